@@ -6,11 +6,19 @@ use std::io::Write;
 /// The start of a line that names an assumption of liveness claims that the user did not state.
 pub(crate) const ALSO_ASSUMES: &str = "liveness also assumes that ";
 
+/// The start of a line that names faults or inputs that no run had.
+pub(crate) const NOT_TRIED: &str = "not tried: ";
+
+/// The start of a line that says why a claim was tested less than it may seem.
+pub(crate) const NOTE: &str = "note: ";
+
 /// The caveats among the lines of a result.
 pub(crate) fn among(lines: &[String]) -> impl Iterator<Item = &str> {
     lines.iter().map(String::as_str).filter(|line| {
         line.starts_with("not evaluated: ")
             || line.starts_with(ALSO_ASSUMES)
+            || line.starts_with(NOT_TRIED)
+            || line.starts_with(NOTE)
             || line.contains(" need not be triggered: ")
     })
 }

@@ -265,6 +265,8 @@ pub fn refines<R: Refines>(
 /// Runs a check as the command line does, and panics unless every expectation is met. The message gives the reason
 /// and the path of an HTML page for each finding. A search without its own limits is cut at [`LIMITS`].
 ///
+/// The check runs whatever its tier, so that no test passes unchecked. To select as [`main`] does, compare with [`tier`].
+///
 /// # Panics
 /// If an expectation is not met, or nothing was checked.
 #[track_caller]
@@ -273,36 +275,43 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     let check = check.into();
     let own = check.identity();
     let stem = file_name(&[&own.protocol, &own.model, &own.kind, &own.scope]);
-    // Leave the program name empty, so that no reproduce command is printed: the check may exist only in this
-    // test.
-    let program = String::new();
-    let context = Context {
-        traces: Some(folder()),
-        threads: 1,
-        limits: LIMITS,
-        program,
-        progress: stderr().is_terminal(),
-        ..Context::default()
-    };
+    let context = Context { progress: stderr().is_terminal(), ..context() };
     let file = test_name().map_or_else(|| stem.clone(), |test| file_name(&[&test, &stem]));
-    let command = own_command().filter(|_| check.live().is_some());
-    let outcome = live_command::recording(command, || check.run(&context, &file));
+    let has_runs = check.live().is_some() || check.is_sampled();
+    let command = own_command().filter(|_| has_runs);
+    let outcome = live_command::recording(command, || crate::cli::run_unregistered(&check, &context, &file));
 
     let stem = stem.trim_end_matches('-');
     eprintln!("quorate: {stem}: {}", searched(&outcome));
-    assert!(!outcome.results.is_empty(), "{stem}: nothing was checked");
-    let failures = unmet(&outcome, DETAILED);
-    if failures.is_empty() {
+    let Some(failure) = failure(&outcome, DETAILED) else {
         caveats::show(&outcome.lines);
         return outcome;
-    }
+    };
 
-    let mut message = format!("{stem}: not as expected{failures}");
-    if check.live().is_some() {
+    let mut message = format!("{stem}: {failure}");
+    if has_runs {
         let mut failed = outcome.results.iter().filter(|result| result.judgement != Judgement::Met);
         offer_explorer(&mut message, || check, failed.find_map(|result| result.trace.as_deref()));
     }
     panic!("{message}");
+}
+
+/// The settings of every check that runs as a test. There is no program to name in the commands that repeat a run.
+fn context() -> Context {
+    Context {
+        traces: Some(folder()),
+        threads: 1,
+        limits: LIMITS,
+        program: String::new(),
+        ..Context::default()
+    }
+}
+
+/// The message with which the test of a check fails, if it does.
+fn failure(outcome: &Outcome, detailed: usize) -> Option<String> {
+    let unmet = unmet(outcome, detailed);
+    let remarks: String = outcome.lines.iter().map(|line| format!("\n  {}", visible(line))).collect();
+    (!unmet.is_empty()).then(|| format!("not as expected{unmet}{remarks}"))
 }
 
 /// Describes each result that is not the expected one, with the state changes of its last `detailed` steps.

@@ -44,6 +44,7 @@ mod trace;
 mod validate;
 
 pub use rerun::run_check;
+pub(crate) use rerun::run_unregistered;
 
 use crate::escape::visible;
 use crate::guard::caught;

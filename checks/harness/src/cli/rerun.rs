@@ -1,4 +1,4 @@
-//! Runs one check for the command line, and replaces the files that the check wrote last time: the traces, the
+//! Runs one check for a command or a test, and replaces the files that the check wrote last time: the traces, the
 //! results, and the list of failures that have no trace.
 
 use crate::registry::{Check, Context, Expect, LastRun, Outcome, PropertyResult, Untraced};
@@ -9,8 +9,25 @@ use std::path::PathBuf;
 /// Runs `check` as the command `check` does: unlike [`Check::run`], this also removes the traces of its earlier runs.
 /// The names of the files that it writes begin with `stem`.
 pub fn run_check(check: &Check, context: &Context, stem: &str) -> Outcome {
-    let before = set_aside(check, context, stem);
     let earlier_results = withdraw_results(check, context);
+    let mut outcome = run_unregistered(check, context, stem);
+
+    if let Err(error) = list_untraced(context, stem, &outcome) {
+        outcome.lines.push(format!("cannot write the list of failures without a trace: {error}"));
+    }
+    if let Some((mut results, traces)) = earlier_results.zip(context.traces.as_ref()) {
+        results.add(check, &outcome);
+        if let Err(error) = results.save(traces) {
+            outcome.lines.push(format!("cannot store the results for the explorer: {error}"));
+        }
+    }
+    outcome
+}
+
+/// The part of [`run_check`] that leaves the stored results alone. A test may run a variant of a registered check under
+/// the same name, and must not replace its result.
+pub(crate) fn run_unregistered(check: &Check, context: &Context, stem: &str) -> Outcome {
+    let before = set_aside(check, context, stem);
     let mut outcome = match super::distributed::cluster() {
         Some(cluster) => cluster.run(check, context, stem),
         None => check.run(context, stem),
@@ -26,15 +43,6 @@ pub fn run_check(check: &Check, context: &Context, stem: &str) -> Outcome {
         let silent =
             PropertyResult::new(check.identity(), "results", "the check reports a result", Expect::Holds);
         outcome.results.push(silent);
-    }
-    if let Err(error) = list_untraced(context, stem, &outcome) {
-        outcome.lines.push(format!("cannot write the list of failures without a trace: {error}"));
-    }
-    if let Some((mut results, traces)) = earlier_results.zip(context.traces.as_ref()) {
-        results.add(check, &outcome);
-        if let Err(error) = results.save(traces) {
-            outcome.lines.push(format!("cannot store the results for the explorer: {error}"));
-        }
     }
     outcome
 }

@@ -42,6 +42,10 @@ pub(super) fn replay(
             out.line(paint.warn("Printed but not replayed: `validate` checks the recorded files again."));
             return Ok(0);
         }
+        Err(_) if kind == Some(crate::world::timed::TRACE_KIND) => {
+            out.line(paint.warn("Printed but not replayed: `check --seeds` repeats a timed run."));
+            return Ok(0);
+        }
         Err(_) if kind == Some(TEST) => {
             out.line(paint.warn(
                 "Printed but not replayed: a test wrote this trace, and only that test has the model.",

@@ -226,7 +226,27 @@ impl<R: Mapping> Refinement<R> {
         action: &Action<R>,
         after: &State<R>,
     ) -> Option<Mismatch<<Abstract<R> as Model>::Action, AbstractState<R>>> {
-        let walk = self.walk(before, action, after);
+        self.mismatch(&self.walk(before, action, after), after)
+    }
+
+    /// Checks and counts a change of state that is no action of the concrete model, such as a tick of a timed run.
+    pub(super) fn check_walk(
+        &self,
+        before: &State<R>,
+        after: &State<R>,
+        witness: impl FnOnce(&mut Walk<'_, Abstract<R>>),
+    ) -> Option<Mismatch<<Abstract<R> as Model>::Action, AbstractState<R>>> {
+        let mut walk = self.walk_from(Cow::Owned(self.abstraction(before)));
+        witness(&mut walk);
+        self.count_actions(&walk, false);
+        self.mismatch(&walk, after)
+    }
+
+    fn mismatch(
+        &self,
+        walk: &Walk<'_, Abstract<R>>,
+        after: &State<R>,
+    ) -> Option<Mismatch<<Abstract<R> as Model>::Action, AbstractState<R>>> {
         let taken = walk.taken().to_vec();
         if let Some((refused, why)) = walk.refused() {
             let allowed = walk.nearest_to(refused);

@@ -239,7 +239,7 @@ fn destination(about: &mut CheckInfo, context: &Context, stem: &str, name: &str)
 }
 
 /// Writes a trace to `file`, if given. Returns the file and the finding in one sentence.
-fn write(mut trace: Trace, file: Option<PathBuf>) -> (Option<PathBuf>, String) {
+pub(super) fn write(mut trace: Trace, file: Option<PathBuf>) -> (Option<PathBuf>, String) {
     live_command::add(&mut trace, live_command::current());
     match file.map(|file| trace.save(&file).map(|()| file)) {
         Some(Ok(file)) => (Some(file), trace.description),

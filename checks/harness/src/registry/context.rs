@@ -1,5 +1,6 @@
 //! The settings shared by all checks of one run: threads, folders, limits and the Ctrl-C flag.
 
+use super::identity::Identity;
 use super::untraced::Untraced;
 use crate::engine::{Limits, Options, Store, ThreadBudget};
 use crate::escape::{file_name, visible};
@@ -76,6 +77,17 @@ impl Context {
     /// Whether this property is selected.
     pub fn wants(&self, property: &str) -> bool {
         self.property.as_deref().is_none_or(|only| only.eq_ignore_ascii_case(property))
+    }
+
+    /// How to repeat one seed of a check: a command, or a builder call in a test.
+    pub(super) fn reproduce_hint(&self, check: &Identity, seed: u64) -> String {
+        let seeds = seed..seed.saturating_add(1);
+        if self.program.is_empty() {
+            return format!("reproduce: add `.seeds({seeds:?})` to the check");
+        }
+
+        let scope = if check.scope.is_empty() { String::new() } else { format!(" --scope {}", check.scope) };
+        format!("reproduce: {} check {}{scope} --seeds {seeds:?}", self.program, check.protocol)
     }
 
     /// The options of a search in this context.

@@ -23,6 +23,7 @@
 //! | `omitted.rs` | the part of an audit that finds fields that both `Hash` and `Eq` omit |
 //! | `sampling.rs`, `proptest_check.rs` | checks by seeded random runs, and by proptest |
 //! | `induction.rs`, `lockstep_test.rs`, `demonstration.rs` | inductive invariants, lockstep tests, and example runs |
+//! | `timed_runs.rs` | checks by timed runs |
 //! | `aliases.rs` | earlier names of models and scopes |
 //! | `launcher.rs` | the hook for checks on several processes |
 //! | `context.rs` | the settings that all checks of one run share |
@@ -74,6 +75,7 @@ mod shorten;
 mod small_search;
 mod stateright;
 mod summary;
+mod timed_runs;
 mod untraced;
 mod untyped;
 
@@ -94,6 +96,7 @@ pub use sampling::Sampling;
 pub use search::{Remarks, Search};
 pub use small_search::{Edge, Found, Goal, Graph, Node};
 pub use summary::Summary;
+pub use timed_runs::TimedRuns;
 pub use untraced::Untraced;
 
 use crate::escape::file_name;

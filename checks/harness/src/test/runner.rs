@@ -1,12 +1,10 @@
-//! Runs each quick check of a registry as a test.
+//! Runs each check of a registry as a test.
 
 use super::summary::Summary;
-use super::{explore, folder, unmet};
-use crate::escape::visible;
-use crate::registry::{Check, Conclusion, Context, Identity, Judgement, Outcome, Registry};
+use super::{context, explore, failure, folder, tier};
+use crate::registry::{Check, Conclusion, Identity, Judgement, Outcome, Registry};
 use crate::trace::live_command;
 use libtest_mimic::{Arguments, Failed, Trial};
-use quorate_spec::Tier;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::{Mutex, PoisonError};
@@ -16,7 +14,8 @@ use std::{env, fs, io};
 const DETAILED: usize = 3;
 
 /// The `main` function of a test program that runs each quick check of `registry` as a test, with the name
-/// `protocol::model::kind::scope`. It takes libtest's filters and flags.
+/// `protocol::model::kind::scope`. It takes libtest's filters and flags. A search without its own limits is cut at
+/// [`LIMITS`](super::LIMITS).
 ///
 /// ```no_run
 /// // tests/checks.rs, with `[[test]]`, `name = "checks"` and `harness = false` in Cargo.toml
@@ -37,10 +36,11 @@ const DETAILED: usize = 3;
 /// | variable | effect |
 /// |---|---|
 /// | `QUORATE_EXPLORE` | [serves the explorer](super#the-explorer) with the stored results. If there are none, or a filter selects checks, those run first |
+/// | `QUORATE_TIER` | `full` or `deep` adds the checks up to that [tier] |
 /// | `QUORATE_RESULTS` | names a folder in which each test writes its results, as `check --json` prints them |
 ///
 /// # Panics
-/// If the registry has no check of the quick tier.
+/// If the registry has no check of the selected tiers.
 pub fn main(registry: Registry) -> ExitCode {
     main_except(registry, &[])
 }
@@ -48,7 +48,7 @@ pub fn main(registry: Registry) -> ExitCode {
 /// Like [`main`], without tests for the checks that are `tested_elsewhere`.
 ///
 /// # Panics
-/// If no check of the quick tier is left.
+/// If no check of the selected tiers is left.
 pub fn main_except(registry: Registry, tested_elsewhere: &[Check]) -> ExitCode {
     let arguments = Arguments::from_args();
     let ports = explore::ports().filter(|_| !arguments.list);
@@ -62,11 +62,11 @@ pub fn main_except(registry: Registry, tested_elsewhere: &[Check]) -> ExitCode {
     let mut tests = Vec::new();
     for check in runner.registry.checks() {
         let has_test = tested_elsewhere.iter().any(|other| other.identity() == check.identity());
-        if check.tier() == Tier::Quick && !has_test {
+        if check.tier() <= tier() && !has_test {
             tests.push(Trial::test(test_name(check), move || runner.test(check)));
         }
     }
-    assert!(!tests.is_empty(), "expected a check of the quick tier");
+    assert!(!tests.is_empty(), "expected a check of the {} tier", tier().name());
 
     if let Some(ports) = &ports
         && arguments.filter.is_none()
@@ -114,10 +114,8 @@ struct Runner {
 impl Runner {
     fn test(&self, check: &Check) -> Result<(), Failed> {
         let command = explore::command(Some(&test_name(check)));
-        let context =
-            Context { traces: Some(folder()), threads: 1, program: String::new(), ..Context::default() };
         let outcome = live_command::recording(Some(command.clone()), || {
-            crate::cli::run_check(check, &context, &self.registry.stem(check))
+            crate::cli::run_check(check, &context(), &self.registry.stem(check))
         });
 
         if let Some(folder) = env::var_os("QUORATE_RESULTS") {
@@ -127,16 +125,15 @@ impl Runner {
             print!("{}", describe(check, &outcome));
         }
 
-        let failures = unmet(&outcome, DETAILED);
-        let remarks: String = outcome.lines.iter().map(|line| format!("\n  {}", visible(line))).collect();
+        let failure = failure(&outcome, DETAILED);
         self.finished
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .push((check.identity().clone(), outcome));
-        if failures.is_empty() {
-            return Ok(());
+        match failure {
+            Some(failure) => Err(format!("{failure}\n  step through it: {command}").into()),
+            None => Ok(()),
         }
-        Err(format!("not as expected{failures}{remarks}\n  step through it: {command}").into())
     }
 }
 

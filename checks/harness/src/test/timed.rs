@@ -10,7 +10,8 @@ use quorate_spec::Spec;
 /// Runs each plan, and panics unless every claim is triggered and holds. The message is that of [`Timed::explain`].
 ///
 /// # Panics
-/// At the first violation; or if no run triggers a claim, or performs an action of the specification.
+/// At the first violation; or if no run triggers a claim, or performs an action of the specification; or if
+/// the scope has requests, and no run has one.
 pub fn timed_runs<M, G, S>(timed: &Timed<M, G, S>, plans: impl IntoIterator<Item = Plan<M>>) -> Report
 where
     M: Checkable,
@@ -23,13 +24,15 @@ where
         assert!(report.failures.is_empty(), "{}", timed.explain(&plan));
     }
 
+    if let Some(reason) = report.missing_requests() {
+        panic!("{reason}");
+    }
     assert!(report.is_green(), "expected at least one claim, and each to be triggered: {report}");
     let gaps = (timed.gaps)(&timed.model);
     assert!(gaps.is_empty(), "{}", gaps.join("; "));
 
     eprintln!("quorate: {report}");
-    let notes = report.unevaluated.iter().map(|id| format!("not evaluated: {id} (in timed runs)"));
-    caveats::show(&notes.collect::<Vec<_>>());
+    caveats::show(&report.caveats());
     report
 }
 

@@ -180,13 +180,7 @@ where
     fn reproduce_hint(&self, sample: &Sample<M>, panicked: Option<&Panicked<M>>) -> Option<String> {
         let broken = sample.broken().map(|(_, seed, _)| seed).next();
         let seed = broken.or_else(|| panicked.and_then(|panicked| panicked.seed))?;
-        let own = self.live.identity();
-        let (program, next) = (&self.context.program, seed.saturating_add(1));
-        if program.is_empty() {
-            return Some(format!("reproduce: add `.seeds({seed}..{next})` to the check"));
-        }
-        let scope = if own.scope.is_empty() { String::new() } else { format!(" --scope {}", own.scope) };
-        Some(format!("reproduce: {program} check {}{scope} --seeds {seed}..{next}", own.protocol))
+        Some(self.context.reproduce_hint(self.live.identity(), seed))
     }
 
     /// Judges a set of runs that found no violation. The check fails if the runs have coverage gaps (`idle`).

@@ -15,7 +15,9 @@ impl Clock {
 
     #[inline]
     pub(super) fn read(&self, now: Duration) -> Duration {
-        self.reading + (now - self.since) * self.percent / 100
+        let elapsed = now - self.since;
+        // Every tick reads every clock, and few of them drift.
+        self.reading + if self.percent == 100 { elapsed } else { elapsed * self.percent / 100 }
     }
 
     /// The first true time at which it shows this reading, at the present rate.

@@ -30,7 +30,7 @@ impl<M: Machine, G> Moment<'_, M, G> {
 
 type Goal<M, G> = fn(&Moment<M, G>) -> Result<(), String>;
 
-/// The claim that, while a premise holds, a goal is never missed for as long as a bound. With a bound of zero it is an
+/// The claim that, while a premise holds, a goal is never missed for longer than a bound. With a bound of zero it is an
 /// invariant that may read the time and the plan.
 #[must_use]
 pub struct Deadline<M: Machine, G = ()> {

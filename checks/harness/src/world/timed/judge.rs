@@ -12,6 +12,16 @@ use std::time::Duration;
 /// The id of a violated claim, and the reason.
 pub(super) type Violated = (&'static str, String);
 
+/// When deadlines are evaluated.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Occasion {
+    /// A later event of the same instant may still meet a goal in time.
+    WithinInstant,
+    EndOfInstant,
+    /// Under `polling`, where the time at which a wait ended is unknown.
+    Poll,
+}
+
 /// A period in which the premise of a deadline holds for one node.
 #[derive(Clone, Copy, Default)]
 struct Period {
@@ -38,11 +48,17 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
         let (claims, others): (Vec<_>, Vec<_>) =
             stated::claims(model).as_slice().iter().copied().partition(is_evaluated);
 
-        let of_claims = claims.iter().map(|claim| (claim.id(), claim.text()));
+        let of_claims = claims.iter().map(|claim| Tally::new(claim.id(), claim.text(), Duration::ZERO));
+        let of_deadlines =
+            deadlines.iter().map(|deadline| Tally::new(deadline.id, deadline.text, deadline.bound));
         let mut tallies: Vec<Tally> = Vec::new();
-        for (id, text) in of_claims.chain(deadlines.iter().map(|deadline| (deadline.id, deadline.text))) {
-            assert!(tallies.iter().all(|other| other.id != id), "two claims have the id {id:?}");
-            tallies.push(Tally { id, text, triggers: 0, longest_wait: Duration::ZERO });
+        for tally in of_claims.chain(of_deadlines) {
+            assert!(
+                tallies.iter().all(|other| other.id != tally.id),
+                "two claims have the id {:?}",
+                tally.id
+            );
+            tallies.push(tally);
         }
 
         Judge {
@@ -65,16 +81,16 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
         self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_)))
     }
 
-    pub(super) fn step(
+    /// Evaluates the claims in the world `after`. Step claims need `step`: the world before, and the event.
+    pub(super) fn claims(
         &mut self,
-        before: Option<&World<M, G>>,
-        event: &Event<M>,
+        step: Option<(&World<M, G>, &Event<M>)>,
         after: &World<M, G>,
     ) -> Result<(), Violated> {
         for (index, claim) in self.claims.iter().enumerate() {
-            let before = before.filter(|_| matches!(claim.shape(), Shape::AlwaysStep(_)));
-            let truth = match before {
-                Some(before) => claim.over_step(self.model, before, event, after),
+            let step = step.filter(|_| matches!(claim.shape(), Shape::AlwaysStep(_)));
+            let truth = match step {
+                Some((before, event)) => claim.over_step(self.model, before, event, after),
                 None if after.is_starting() => Truth::Silent,
                 None => claim.at_state(self.model, after),
             };
@@ -83,8 +99,8 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
             self.values[index] = if truth == Truth::Holds { 'T' } else { '.' };
             if truth == Truth::Broken {
                 self.values[index] = 'F';
-                let reason = match before {
-                    Some(before) => claim.why_step(self.model, before, event, after),
+                let reason = match step {
+                    Some((before, event)) => claim.why_step(self.model, before, event, after),
                     None => claim.why(self.model, after),
                 };
                 return Err((
@@ -96,13 +112,44 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
         Ok(())
     }
 
-    pub(super) fn deadlines(&mut self, run: &Scheduler<M, G>) -> Result<(), Violated> {
+    /// Marks a claim as violated in the trace.
+    pub(super) fn mark_violated(&mut self, id: &str) {
+        if let Some(index) = self.tallies.iter().position(|tally| tally.id == id) {
+            self.values[index] = 'F';
+        }
+    }
+
+    /// The time at which the first open wait expires.
+    pub(super) fn next_expiry(&self) -> Option<Duration> {
+        let expiries = self.deadlines.iter().zip(&self.periods).flat_map(|(deadline, periods)| {
+            periods.iter().filter_map(|period| period.missed_since?.checked_add(deadline.bound))
+        });
+        expiries.min()
+    }
+
+    /// Counts the waits that the end of the run leaves undecided.
+    pub(super) fn count_open_waits(&mut self, now: Duration) {
+        for (tally, periods) in self.tallies[self.claims.len()..].iter_mut().zip(&self.periods) {
+            for since in periods.iter().filter_map(|period| period.missed_since) {
+                tally.open_waits += 1;
+                tally.longest_open_wait = tally.longest_open_wait.max(now - since);
+            }
+        }
+    }
+
+    pub(super) fn deadlines(&mut self, run: &Scheduler<M, G>, occasion: Occasion) -> Result<(), Violated> {
         for (index, deadline) in self.deadlines.iter().enumerate() {
             let tally = &mut self.tallies[self.claims.len() + index];
             let value = &mut self.values[self.claims.len() + index];
             *value = '.';
 
             for (&node, period) in deadline.nodes.iter().zip(&mut self.periods[index]) {
+                if let Some(since) = period.missed_since
+                    && occasion != Occasion::Poll
+                {
+                    tally.longest_wait = tally.longest_wait.max(run.now - since);
+                }
+
                 let moment = Moment { world: &run.world, now: run.now, plan: run.plan, node };
                 if !(deadline.premise)(&moment) {
                     *period = Period::default();
@@ -116,9 +163,11 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
                     continue;
                 };
 
+                tally.waits += u64::from(period.missed_since.is_none());
                 let wait = run.now - *period.missed_since.get_or_insert(run.now);
                 tally.longest_wait = tally.longest_wait.max(wait);
-                if wait >= deadline.bound {
+                if deadline.bound.is_zero() || (wait >= deadline.bound && occasion != Occasion::WithinInstant)
+                {
                     *value = 'F';
                     let reason =
                         if wait.is_zero() { reason } else { format!("after {}, {reason}", Seconds(wait)) };

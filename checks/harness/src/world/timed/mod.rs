@@ -2,6 +2,7 @@
 //!
 //! Time only decides which event of the world comes next, so the world's claims and mappings apply as they are. A
 //! [`Deadline`] adds a claim about time. The plan takes the place of the scope's requests, budgets and bound.
+//! The manual's page `docs/check/time.md` has the exact rules.
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -26,11 +27,13 @@
 
 mod clock;
 mod deadline;
+mod ignored;
 mod in_place;
 mod judge;
 mod plan;
 mod recording;
 mod report;
+mod run;
 mod scheduler;
 
 pub use deadline::{Deadline, Moment};
@@ -38,29 +41,28 @@ pub use plan::{Incident, Plan, Route};
 pub use report::{Failure, Report, Tally};
 
 use super::{Checkable, Event, Ghost, World, WorldModel};
-use crate::guard::{hush, quietly};
 use crate::random::Random;
 use crate::trace::{CheckInfo, Trace, from_debug, without_name};
 use judge::{Judge, Violated};
-use quorate_spec::{Diagram, Kind, Spec};
-use recording::{Frame, NO_PANIC, Recording};
-use scheduler::{Durations, Happening, Scheduler};
+use quorate_machine::NodeId;
+use quorate_spec::Spec;
+use recording::Recording;
+use scheduler::Durations;
 use serde_json::Value;
 use std::fmt::Debug;
 use std::ops::Range;
-use std::sync::Arc;
 use std::time::Duration;
+
+/// The kind of check that the trace of a timed run names.
+pub(crate) const TRACE_KIND: &str = "timed";
 
 /// A trace has at most this many steps of the world: the last ones.
 const MAX_TRACED_STEPS: u64 = 10_000;
 
-/// The caches of a refinement are cleared once in this many steps.
-const FORGET_INTERVAL: u64 = 4_096;
-
-/// By default, deadlines are evaluated after each step, and this often in between.
-const POLL_PERIOD: Duration = Duration::from_millis(10);
-
 type View<M, G> = Box<dyn Fn(&World<M, G>) -> Value + Send + Sync>;
+
+/// Checks a tick, given the world before it, the new readings of the clocks, and the world after it.
+type CheckTick<M, G, S> = fn(&S, &World<M, G>, &[(NodeId, Duration)], &World<M, G>) -> Result<(), Violated>;
 
 /// A world with durations and deadlines. `S` has the claims: the world itself, or its [refinement](Timed::refining).
 #[must_use]
@@ -69,9 +71,12 @@ pub struct Timed<M: Checkable, G: Ghost<M> = (), S = WorldModel<M, G>> {
     world: fn(&S) -> &WorldModel<M, G>,
     /// What the runs so far have failed to cover, apart from claims.
     pub(crate) gaps: fn(&S) -> Vec<String>,
+    check_tick: Option<CheckTick<M, G, S>>,
+    ignored: Vec<&'static str>,
     durations: Durations<M>,
     deadlines: Vec<Deadline<M, G>>,
     polling: Option<Duration>,
+    tick_period: Option<Duration>,
     view: View<M, G>,
 }
 
@@ -85,12 +90,15 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
             is_fifo: world.scope().is_fifo(),
         };
         Timed {
+            ignored: ignored::bounds(world.scope()),
             model: world.for_timed_runs(),
             world: |world| world,
             gaps: |_| Vec::new(),
+            check_tick: None,
             durations,
             deadlines: Vec::new(),
             polling: None,
+            tick_period: None,
             view: Box::new(|world| without_name(from_debug(world))),
         }
     }
@@ -101,9 +109,22 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
         wrap: impl FnOnce(WorldModel<M, G>) -> S,
         world: fn(&S) -> &WorldModel<M, G>,
         gaps: fn(&S) -> Vec<String>,
+        check_tick: CheckTick<M, G, S>,
     ) -> Timed<M, G, S> {
-        let Timed { model, durations, deadlines, polling, view, .. } = self;
-        Timed { model: wrap(model), world, gaps, durations, deadlines, polling, view }
+        let Timed { model, ignored, durations, deadlines, polling, tick_period, view, .. } = self;
+        let check_tick = Some(check_tick);
+        Timed {
+            model: wrap(model),
+            world,
+            gaps,
+            check_tick,
+            ignored,
+            durations,
+            deadlines,
+            polling,
+            tick_period,
+            view,
+        }
     }
 }
 
@@ -139,6 +160,21 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     pub fn polling(self, period: Duration) -> Self {
         assert!(!period.is_zero(), "the polling period must be above zero");
         Timed { polling: Some(period), ..self }
+    }
+
+    /// Tells the ghost and the mapping of each multiple of `period` that a clock has reached, as a search with
+    /// a [`Clock`](super::Clock) does. By default they get the exact readings whenever time advances.
+    ///
+    /// # Panics
+    /// If the period is zero.
+    pub fn ticks(self, period: Duration) -> Self {
+        assert!(!period.is_zero(), "the period of ticks must be above zero");
+        Timed { tick_period: Some(period), ..self }
+    }
+
+    /// The claims and deadlines that runs evaluate.
+    pub(crate) fn claims(&self) -> Vec<Tally> {
+        Judge::new(&self.model, &self.deadlines).tallies
     }
 
     /// Makes traces show this summary instead of the whole world.
@@ -214,7 +250,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             lines.push(format!("the trace omits the first {skipped} steps"));
         }
         let about = CheckInfo {
-            kind: "timed".to_owned(),
+            kind: TRACE_KIND.to_owned(),
             model: world.scope().name.to_owned(),
             says: lines.join("; "),
             engine: "quorate timed run".to_owned(),
@@ -225,131 +261,5 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
         let actors = super::diagram::actors(world);
         Recording { frames, actors, claims: report.claims, failure: report.failures.pop() }.trace(about)
-    }
-
-    /// Runs a plan, and records what follows the first `skipped` steps.
-    fn run_recording(&self, plan: &Plan<M>, skipped: u64, frames: &mut Vec<Frame>) -> Report {
-        hush();
-        // This rejects unknown nodes.
-        self.describe(plan);
-
-        let mut run = Run {
-            timed: self,
-            scheduler: Scheduler::new((self.world)(&self.model), &self.durations, plan),
-            judge: Judge::new(&self.model, &self.deadlines),
-            steps: 0,
-            skipped,
-            frames,
-        };
-        let outcome = quietly(|| run.finish()).unwrap_or_else(|message| Err((NO_PANIC, message)));
-
-        let at = run.scheduler.now;
-        let failure = outcome.err().map(|(claim, reason)| Failure { seed: plan.seed, claim, at, reason });
-        Report {
-            runs: 1,
-            steps: run.steps,
-            simulated: at,
-            claims: run.judge.tallies,
-            unevaluated: run.judge.unevaluated,
-            failures: failure.into_iter().collect(),
-        }
-    }
-}
-
-/// One run in progress.
-struct Run<'r, M: Checkable, G: Ghost<M>, S: Spec> {
-    timed: &'r Timed<M, G, S>,
-    scheduler: Scheduler<'r, M, G>,
-    judge: Judge<'r, M, G, S>,
-    steps: u64,
-    /// The steps before the recording begins.
-    skipped: u64,
-    frames: &'r mut Vec<Frame>,
-}
-
-impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Run<'_, M, G, S> {
-    fn finish(&mut self) -> Result<(), Violated> {
-        let length = self.scheduler.plan.length;
-        let mut poll = Duration::ZERO;
-        self.record(Kind("init"), Diagram::default(), false);
-
-        loop {
-            while let Some(happening) = self.scheduler.advance(poll) {
-                match happening {
-                    Happening::Event(event) => self.step(&event)?,
-                    Happening::Begins(index) => self.record_incident(index, "fault", "from now on"),
-                    Happening::Ends(index) => self.record_incident(index, "heal", "no longer"),
-                }
-                if self.timed.polling.is_none() && !self.scheduler.world.is_starting() {
-                    self.judge_deadlines()?;
-                }
-            }
-
-            self.judge_deadlines()?;
-            if poll == length {
-                return Ok(());
-            }
-            poll = length.min(poll.saturating_add(self.timed.polling.unwrap_or(POLL_PERIOD)));
-        }
-    }
-
-    fn step(&mut self, event: &Event<M>) -> Result<(), Violated> {
-        let model = &self.timed.model;
-        if self.judge.has_claims() {
-            self.scheduler.show_clocks();
-        }
-
-        let is_recorded = self.steps + 1 >= self.skipped;
-        let before = (is_recorded || self.judge.has_step_claims()).then(|| self.scheduler.world.clone());
-
-        let is_idle = self.scheduler.apply(event);
-        self.steps += 1;
-        if self.steps.is_multiple_of(FORGET_INTERVAL) {
-            model.forget();
-        }
-
-        let after = &self.scheduler.world;
-        let verdict = self.judge.step(before.as_ref(), event, after);
-        if is_recorded && let Some(before) = &before {
-            let mut diagram = model.picture(before, event, after);
-            if is_idle {
-                // The incident is marked, and not each message that it loses.
-                diagram.fault = None;
-            }
-            self.record(model.kind(event), diagram, is_idle && verdict.is_ok());
-        }
-        verdict
-    }
-
-    fn judge_deadlines(&mut self) -> Result<(), Violated> {
-        self.scheduler.show_clocks();
-        let verdict = self.judge.deadlines(&self.scheduler);
-        if verdict.is_err() {
-            let diagram = Diagram { label: "the time is up".to_owned(), ..Diagram::default() };
-            self.record(Kind("deadline"), diagram, false);
-        }
-        verdict
-    }
-
-    fn record_incident(&mut self, index: usize, kind: &'static str, prefix: &str) {
-        let scope = (self.timed.world)(&self.timed.model).scope();
-        let (_, incident) = &self.scheduler.plan.incidents[index];
-        let label = format!("{prefix}: {}", incident.describe(&|node| scope.name_of(node)));
-        self.record(Kind(kind), Diagram { label, fault: Some(kind.to_owned()), ..Diagram::default() }, false);
-    }
-
-    fn record(&mut self, kind: Kind, diagram: Diagram, is_idle: bool) {
-        if self.steps < self.skipped {
-            return;
-        }
-
-        let state = (self.timed.view)(&self.scheduler.world);
-        let state = match self.frames.last() {
-            Some(last) if *last.state == state => Arc::clone(&last.state),
-            _ => Arc::new(state),
-        };
-        let diagram = Diagram { kind: kind.to_string(), ..diagram };
-        let values = self.judge.values.clone();
-        self.frames.push(Frame { time: self.scheduler.now, kind, diagram, is_idle, state, values });
     }
 }

@@ -26,9 +26,9 @@ pub enum Incident<M: Machine> {
     Request(NodeId, M::Request),
     /// The node gets one request at the beginning, and the other at the end. This makes a fault of your own.
     Toggle(NodeId, M::Request, M::Request),
-    /// Messages wait until the end, as with TCP.
+    /// Messages wait until the end, as with TCP, even if they are already in flight.
     Stall(Route),
-    /// Messages are lost. Those of a connection wait.
+    /// Messages that are sent or due are lost. Those of a connection wait.
     Loss(Route),
     /// Messages take this much longer.
     SlowLinks(Route, Duration),

@@ -1,6 +1,7 @@
 //! The results of timed runs.
 
 use super::plan::Seconds;
+use crate::caveats::{NOT_TRIED, NOTE};
 use crate::plural::plural;
 use std::fmt;
 use std::time::Duration;
@@ -21,6 +22,11 @@ pub struct Report {
     pub unevaluated: Vec<&'static str>,
     /// The violations. A run stops at its first.
     pub failures: Vec<Failure>,
+    /// The bounds of the scope that the runs ignored, such as its duplicates.
+    pub ignored: Vec<&'static str>,
+    /// The number of requests that nodes got.
+    pub requests: u64,
+    pub(super) scope_has_requests: bool,
 }
 
 /// How thoroughly a claim was tested.
@@ -35,6 +41,43 @@ pub struct Tally {
     pub triggers: u64,
     /// The longest time for which the goal of a deadline was missed.
     pub longest_wait: Duration,
+    /// How often a wait for that goal began.
+    pub waits: u64,
+    /// The waits that had neither ended nor expired when their run reached its end.
+    pub open_waits: u64,
+    /// The longest of those.
+    pub longest_open_wait: Duration,
+    /// How long a wait may last; zero for an invariant.
+    bound: Duration,
+}
+
+impl Tally {
+    pub(super) fn new(id: &'static str, text: &'static str, bound: Duration) -> Tally {
+        Tally {
+            id,
+            text,
+            triggers: 0,
+            longest_wait: Duration::ZERO,
+            waits: 0,
+            open_waits: 0,
+            longest_open_wait: Duration::ZERO,
+            bound,
+        }
+    }
+
+    fn caveat(&self) -> Option<String> {
+        let id = self.id;
+        if self.open_waits > 0 {
+            let waits = plural(self.open_waits, "wait");
+            let longest = Seconds(self.longest_open_wait);
+            return Some(format!(
+                "{NOTE}{id} had {waits} still open at the end of a run, for up to {longest}"
+            ));
+        }
+
+        let never_waited = self.waits == 0 && !self.bound.is_zero();
+        never_waited.then(|| format!("{NOTE}{id} never waited, so its time limit was not tested"))
+    }
 }
 
 /// A violation in a timed run.
@@ -58,35 +101,71 @@ impl Report {
         self.steps += other.steps;
         self.simulated += other.simulated;
         self.failures.extend(other.failures);
+        self.requests += other.requests;
+        self.scope_has_requests |= other.scope_has_requests;
 
-        self.unevaluated.retain(|id| !other.unevaluated.contains(id));
-        self.unevaluated.extend(other.unevaluated);
+        unite(&mut self.unevaluated, other.unevaluated);
+        unite(&mut self.ignored, other.ignored);
 
         for tally in other.claims {
             match self.claims.iter_mut().find(|known| known.id == tally.id) {
                 Some(known) => {
                     known.triggers += tally.triggers;
                     known.longest_wait = known.longest_wait.max(tally.longest_wait);
+                    known.waits += tally.waits;
+                    known.open_waits += tally.open_waits;
+                    known.longest_open_wait = known.longest_open_wait.max(tally.longest_open_wait);
                 }
                 None => self.claims.push(tally),
             }
         }
     }
 
-    /// Whether there are claims, and each was triggered and has held.
+    /// Whether there are claims, and each was triggered and has held. If the scope has requests, a run must have had one.
     pub fn is_green(&self) -> bool {
         self.failures.is_empty()
             && !self.claims.is_empty()
             && self.claims.iter().all(|tally| tally.triggers > 0)
+            && self.missing_requests().is_none()
     }
+
+    /// What a pass leaves open, one line each.
+    pub fn caveats(&self) -> Vec<String> {
+        let mut lines: Vec<String> = self.claims.iter().filter_map(Tally::caveat).collect();
+        for id in &self.unevaluated {
+            lines.push(format!("not evaluated: {id} (a timed run neither comes to rest nor loops)"));
+        }
+        if !self.ignored.is_empty() {
+            lines.push(format!(
+                "{NOT_TRIED}the scope's {} (a timed run follows only its plan)",
+                self.ignored.join(", ")
+            ));
+        }
+        lines
+    }
+
+    pub(crate) fn totals(&self) -> String {
+        let runs = plural(self.runs, "timed run");
+        format!("{runs}, {} simulated, {}", Seconds(self.simulated), plural(self.steps, "step"))
+    }
+
+    pub(crate) fn missing_requests(&self) -> Option<&'static str> {
+        (self.scope_has_requests && self.requests == 0 && self.failures.is_empty()).then_some(
+            "no node got a request: a timed run does not send those of the scope, so add `plan.request(…)`",
+        )
+    }
+}
+
+fn unite(all: &mut Vec<&'static str>, more: Vec<&'static str>) {
+    all.retain(|known| !more.contains(known));
+    all.extend(more);
 }
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let runs = plural(self.runs, "timed run");
-        write!(f, "{runs}, {} simulated, {}", Seconds(self.simulated), plural(self.steps, "step"))?;
+        f.write_str(&self.totals())?;
 
-        for Tally { id, text, triggers, longest_wait } in &self.claims {
+        for Tally { id, text, triggers, longest_wait, .. } in &self.claims {
             let verdict = match self.failures.iter().filter(|failure| failure.claim == *id).count() {
                 0 if *triggers == 0 => "NEVER TRIGGERED".to_owned(),
                 0 => format!("sampled, triggered ×{triggers}"),
@@ -98,8 +177,11 @@ impl fmt::Display for Report {
             }
         }
 
-        for id in &self.unevaluated {
-            write!(f, "\n  not evaluated: {id} (a timed run neither comes to rest nor loops)")?;
+        for line in self.caveats() {
+            write!(f, "\n  {line}")?;
+        }
+        if let Some(reason) = self.missing_requests() {
+            write!(f, "\n  FAILED: {reason}")?;
         }
         self.failures.iter().try_for_each(|failure| write!(f, "\n  {failure}"))
     }

@@ -27,10 +27,14 @@ pub(super) enum Happening<M: Machine> {
     Event(Event<M>),
     Begins(usize),
     Ends(usize),
+    /// An incident begins or ends without an effect of its own. A premise may still read it.
+    Silent,
 }
 
 enum Task<M: Machine> {
     Event(Event<M>),
+    /// A delivery, or the close of a connection, that is still on the link from this sender.
+    Arrive(NodeId, Event<M>),
     Begin(usize),
     End(usize),
     CopyDisk(usize, NodeId),
@@ -49,8 +53,10 @@ struct NodeTimes<M: Machine> {
     sync: Option<(usize, Key)>,
     /// The tasks that wait for the end of a pause or for a restart, with their numbers.
     waiting: Vec<(u64, Event<M>)>,
-    /// By receiver: when the last ordered message arrives.
-    arrivals: Vec<Duration>,
+    /// By sender: when the last ordered message arrives.
+    arrivals: BTreeMap<NodeId, Duration>,
+    /// The number of the last task that was scheduled before its latest crash.
+    crashed_after: u64,
 }
 
 pub(super) struct Scheduler<'r, M: Checkable, G: Ghost<M>> {
@@ -61,7 +67,7 @@ pub(super) struct Scheduler<'r, M: Checkable, G: Ghost<M>> {
     pub(super) now: Duration,
     tasks: BTreeMap<Key, Task<M>>,
     numbered: u64,
-    requests: u64,
+    pub(super) requests: u64,
     steps_at_once: u32,
     nodes: Vec<NodeTimes<M>>,
     /// The incidents that have begun and not ended.
@@ -81,7 +87,8 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
             timers: BTreeMap::new(),
             sync: None,
             waiting: Vec::new(),
-            arrivals: vec![Duration::ZERO; model.scope().replicas.into()],
+            arrivals: BTreeMap::new(),
+            crashed_after: 0,
         };
         let mut scheduler = Scheduler {
             model,
@@ -112,7 +119,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
         scheduler
     }
 
-    fn clock(&self, node: NodeId) -> Duration {
+    pub(super) fn clock(&self, node: NodeId) -> Duration {
         self.nodes[usize::from(node.0)].clock.read(self.now)
     }
 
@@ -129,8 +136,9 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
 
             let happening = match task {
                 Task::Event(event) => self.admit(number, event).map(Happening::Event),
-                Task::Begin(index) => self.begin(index),
-                Task::End(index) => self.end(index),
+                Task::Arrive(from, event) => self.arrive(number, from, event).map(Happening::Event),
+                Task::Begin(index) => self.begin(index).or(Some(Happening::Silent)),
+                Task::End(index) => self.end(index).or(Some(Happening::Silent)),
                 Task::CopyDisk(index, node) => {
                     self.copies.insert(index, self.world.node(node).durable().clone());
                     None
@@ -198,6 +206,24 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
         self.active.iter().map(|index| &self.plan.incidents[*index])
     }
 
+    /// Decides the fate of a message that is due, since a fault may have begun while it was in flight.
+    fn arrive(&mut self, number: u64, from: NodeId, event: Event<M>) -> Option<Event<M>> {
+        let datagram = match &event {
+            Event::Deliver(sent) if !self.model.scope().is_on_stream(&sent.message) => Some(sent),
+            _ => None,
+        };
+
+        match self.passable_at(from, event.node()?, datagram.is_none()) {
+            None => datagram.cloned().map(Event::Drop),
+            Some(due) if due > self.now => {
+                // It keeps its number, and so stays ahead of later messages.
+                self.tasks.insert((due, number), Task::Arrive(from, event));
+                None
+            }
+            Some(_) => self.admit(number, event),
+        }
+    }
+
     /// The event, if it is enabled. Otherwise it waits, or is obsolete.
     fn admit(&mut self, number: u64, mut event: Event<M>) -> Option<Event<M>> {
         let Some(node) = event.node() else { return Some(event) };
@@ -228,6 +254,11 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
             Event::Deliver(sent) => {
                 let connection =
                     self.model.scope().streams.and_then(|streams| (streams.connection)(&sent.message));
+                let has_crashed_since = number <= self.nodes[usize::from(node.0)].crashed_after;
+                if connection.is_none() && self.durations.is_fifo && has_crashed_since {
+                    return Some(Event::Drop(sent.clone()));
+                }
+
                 connection.is_none_or(|on| {
                     stream(on).and_then(|on| on.head(node)).is_some_and(|head| head.same(sent))
                 })
@@ -246,6 +277,8 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
         let (_, incident) = &self.plan.incidents[index];
         if let Some(node) = incident.stopped_node() {
             self.times(node).sync = None;
+            self.times(node).crashed_after = self.numbered;
+            self.times(node).arrivals.clear();
             self.release(node);
         }
 
@@ -339,32 +372,42 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
     fn send(&mut self, sent: Sent<M>) {
         let is_on_stream = self.model.scope().is_on_stream(&sent.message);
         match self.arrival(sent.from, sent.to, is_on_stream) {
-            Some(due) => self.schedule(due, Task::Event(Event::Deliver(sent))),
+            Some(due) => self.schedule(due, Task::Arrive(sent.from, Event::Deliver(sent))),
             None => self.schedule(self.now, Task::Event(Event::Drop(sent))),
         };
     }
 
-    /// When a message that is sent now arrives; `None` if it is lost.
-    fn arrival(&mut self, from: NodeId, to: NodeId, is_on_stream: bool) -> Option<Duration> {
-        let mut latency = self.nodes[usize::from(from.0)].random.duration(self.durations.latency.clone());
-        let mut departure = self.now;
-
+    /// When the present faults let a message pass a link; `None` if they lose it.
+    fn passable_at(&self, from: NodeId, to: NodeId, is_on_stream: bool) -> Option<Duration> {
+        let mut time = self.now;
         for (span, incident) in self.incidents() {
             match incident {
                 Incident::Loss(route) if route.covers(from, to) && !is_on_stream => return None,
                 Incident::Stall(route) | Incident::Loss(route) if route.covers(from, to) => {
-                    departure = departure.max(span.end);
-                }
-                Incident::SlowLinks(route, delay) if route.covers(from, to) => {
-                    latency = latency.saturating_add(*delay);
+                    time = time.max(span.end);
                 }
                 _ => {}
+            }
+        }
+        Some(time)
+    }
+
+    /// When a message that is sent now is due; `None` if it is lost.
+    fn arrival(&mut self, from: NodeId, to: NodeId, is_on_stream: bool) -> Option<Duration> {
+        let mut latency = self.nodes[usize::from(from.0)].random.duration(self.durations.latency.clone());
+        let departure = self.passable_at(from, to, is_on_stream)?;
+
+        for (_, incident) in self.incidents() {
+            if let Incident::SlowLinks(route, delay) = incident
+                && route.covers(from, to)
+            {
+                latency = latency.saturating_add(*delay);
             }
         }
 
         let mut due = departure.saturating_add(latency);
         if is_on_stream || self.durations.is_fifo {
-            let last = &mut self.times(from).arrivals[usize::from(to.0)];
+            let last = self.times(to).arrivals.entry(from).or_default();
             due = due.max(*last);
             *last = due;
         }
@@ -424,7 +467,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
                     && self.closing.insert((node, connection))
                     && let Some(due) = self.arrival(peer, node, true)
                 {
-                    self.schedule(due, Task::Event(Event::Close { node, connection }));
+                    self.schedule(due, Task::Arrive(peer, Event::Close { node, connection }));
                 }
             }
         }

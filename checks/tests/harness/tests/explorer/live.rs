@@ -3,6 +3,7 @@
 use super::lock::Lock;
 use quorate::foreign::caught;
 use quorate::prelude::*;
+use quorate::registry::{Check, Identity, Outcome};
 use quorate::trace::Trace;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
@@ -27,7 +28,7 @@ impl Program {
     fn command(&self, filter: &str, explore: &str) -> Command {
         let mut command = Command::new(self.0.path().join("debug/test"));
         command.arg(filter).env(CHILD, "1").env("QUORATE_EXPLORE", explore).env_remove("QUORATE_RESULTS");
-        command.env("RUST_TEST_NOCAPTURE", "1");
+        command.env("RUST_TEST_NOCAPTURE", "1").env_remove("QUORATE_TIER");
         command
     }
 
@@ -136,6 +137,60 @@ fn a_failing_check_serves_its_model() {
         quorate::test::check(Search::new("lock", "careless", Lock { careless: true }, Form::serde()));
     }
     Program::new().serve("a_failing_check_serves").assert_live();
+}
+
+#[test]
+fn timed_checks_run_as_tests_and_are_served() {
+    if is_child() {
+        let mut registry = Registry::new("toy", "A server.");
+        registry.add(crate::world::timed_verdicts::paused("timed_checks", 0..60));
+        quorate::test::main(registry);
+        std::process::exit(0);
+    }
+
+    let program = Program::new();
+    let served = program.serve("timed_checks");
+    let trace = served.ask("GET", &format!("/api/t/{}", served.trace), "");
+    assert_eq!(trace["harness"]["check"]["property"], "answered");
+
+    let overview = served.ask("GET", "/api/overview", "").to_string();
+    assert!(
+        overview.contains("timed_checks-paused-timed-answered") || overview.contains(&served.trace),
+        "{overview}"
+    );
+}
+
+/// A search that reaches the limit on states takes too long, so this check reports the limits that it gets.
+#[test]
+fn both_runners_have_the_limits_of_tests_and_main_follows_the_tier() {
+    let reporting = |tier: Tier| {
+        let identity = Identity::new("both_runners", "custom", tier.name());
+        Check::custom(identity, Vec::new(), move |context, _| Outcome {
+            lines: vec![format!("{tier:?} has {:?}", context.options("").limits)],
+            ..Outcome::default()
+        })
+        .in_tier(tier)
+    };
+    if is_child() {
+        let mut registry = Registry::new("toy", "Limits.");
+        registry.add(reporting(Tier::Quick)).add(reporting(Tier::Full)).add(reporting(Tier::Deep));
+        quorate::test::main(registry);
+        std::process::exit(0);
+    }
+
+    let limited = |tier: Tier| format!("{tier:?} has {:?}", quorate::test::LIMITS);
+    let message = caught(|| drop(quorate::test::check(reporting(Tier::Full)))).unwrap_err();
+    assert!(message.contains(&limited(Tier::Full)), "{message}");
+
+    let program = Program::new();
+    for selected in [Tier::Quick, Tier::Full] {
+        let output =
+            program.command("both_runners", "").env("QUORATE_TIER", selected.name()).output().unwrap();
+        let text = String::from_utf8(output.stdout).unwrap();
+        for tier in [Tier::Quick, Tier::Full, Tier::Deep] {
+            assert_eq!(text.contains(&limited(tier)), tier <= selected, "{text}");
+        }
+    }
 }
 
 /// The filter `summed` selects this test, and then the checks of the protocol with that name.

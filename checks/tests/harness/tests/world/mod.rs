@@ -23,6 +23,7 @@ mod step_cache;
 mod streams;
 mod symmetry;
 mod timed;
+pub(crate) mod timed_verdicts;
 mod unsent_requests;
 mod variants;
 

@@ -114,6 +114,30 @@ fn faults_of_a_link_delay_or_lose_only_its_messages() {
 }
 
 #[test]
+fn a_fault_also_meets_the_messages_that_are_in_flight() {
+    let link = || Route::one_way([A], [B]);
+    let arrivals = |faults: &[_]| times("deliver", &[(100, Do::Send(1))], faults);
+    assert_eq!(arrivals(&[(105, 300, Incident::Stall(link()))]), [300]);
+    assert_eq!(arrivals(&[(50, 300, Incident::Stall(link())), (200, 400, Incident::Stall(link()))]), [400]);
+    assert!(arrivals(&[(105, 300, Incident::Loss(link()))]).is_empty());
+    assert_eq!(arrivals(&[(105, 110, Incident::Loss(link()))]), [110]);
+}
+
+#[test]
+fn only_a_fifo_link_loses_its_messages_when_the_receiver_restarts() {
+    let received = |scope: Scope<Probe>| {
+        let show = Deadline::<Probe>::new("received", "shows the messages", ms(900), |at| {
+            Err(format!("{:?}", at.world.machine(B).map(|probe| &probe.received)))
+        });
+        let faults = [(50, 500, Incident::Stall(Route::one_way([A], [B]))), (200, 300, Incident::Crash(B))];
+        let plan = plan(&[(100, Do::Send(1)), (400, Do::Send(2))], &faults);
+        exact(scope.world()).deadline(show).run(&plan).failures.remove(0).reason
+    };
+    assert_eq!(received(World::of::<Probe>(2).fifo(0)), "after 0.900 s, Some([2])");
+    assert_eq!(received(World::of::<Probe>(2).lossy(0, 0)), "after 0.900 s, Some([1, 2])");
+}
+
+#[test]
 fn only_fifo_links_keep_the_order() {
     let slow = Incident::SlowLinks(Route::one_way([A], [B]), ms(500));
     let plan = plan(&[(10, Do::Send(1)), (30, Do::Send(2))], &[(0, 20, slow)]);
@@ -181,7 +205,7 @@ fn a_deadline_waits_for_each_node_and_only_while_its_premise_holds() {
     let timed = probes().deadline(is_soon_up().when(|at| at.now < ms(700)));
     let in_turn = timed.run(&plan(&[], &[(100, 290, Incident::Crash(A)), (200, 390, Incident::Crash(B))]));
     assert!(in_turn.is_green(), "{in_turn}");
-    assert_eq!(in_turn.claims[0].longest_wait, ms(180));
+    assert_eq!(in_turn.claims[0].longest_wait, ms(190));
 
     assert!(timed.run(&plan(&[], &[(510, 990, Incident::Crash(B))])).is_green());
     let late = timed.run(&plan(&[], &[(100, 990, Incident::Crash(B))]));

@@ -1,0 +1,232 @@
+//! One run: takes what the scheduler yields, and has the judge evaluate each tick and each step.
+
+use super::judge::{Judge, Occasion, Violated};
+use super::recording::{Frame, NO_PANIC};
+use super::scheduler::{Happening, Scheduler};
+use super::{Failure, Plan, Report, Timed};
+use crate::guard::{hush, quietly};
+use crate::world::{Checkable, Event, Ghost, World};
+use quorate_machine::NodeId;
+use quorate_spec::{Diagram, Kind, Spec};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The caches of a refinement are cleared once in this many states.
+const FORGET_INTERVAL: u64 = 4_096;
+
+/// By default, time advances by at most this much between two evaluations.
+const POLL_PERIOD: Duration = Duration::from_millis(10);
+
+impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Timed<M, G, S> {
+    /// Runs a plan, and records what follows the first `skipped` steps.
+    pub(super) fn run_recording(&self, plan: &Plan<M>, skipped: u64, frames: &mut Vec<Frame>) -> Report {
+        hush();
+        // This rejects unknown nodes.
+        self.describe(plan);
+
+        let world = (self.world)(&self.model);
+        let scope = world.scope();
+        let mut run = Run {
+            timed: self,
+            scheduler: Scheduler::new(world, &self.durations, plan),
+            judge: Judge::new(&self.model, &self.deadlines),
+            last_tick: Duration::ZERO,
+            observed: vec![Duration::ZERO; scope.replicas.into()],
+            readings: Vec::new(),
+            steps: 0,
+            states: 0,
+            skipped,
+            frames,
+        };
+        let outcome = quietly(|| run.finish()).unwrap_or_else(|message| Err((NO_PANIC, message)));
+
+        let at = run.scheduler.now;
+        let failure = outcome.err().map(|(claim, reason)| Failure { seed: plan.seed, claim, at, reason });
+        Report {
+            runs: 1,
+            steps: run.steps,
+            simulated: at,
+            claims: run.judge.tallies,
+            unevaluated: run.judge.unevaluated,
+            failures: failure.into_iter().collect(),
+            ignored: self.ignored.clone(),
+            requests: run.scheduler.requests,
+            scope_has_requests: !scope.requests.is_empty() || scope.clients.is_some(),
+        }
+    }
+}
+
+/// One run in progress.
+struct Run<'r, M: Checkable, G: Ghost<M>, S: Spec> {
+    timed: &'r Timed<M, G, S>,
+    scheduler: Scheduler<'r, M, G>,
+    judge: Judge<'r, M, G, S>,
+    last_tick: Duration,
+    /// By node: the last reading of its clock that the ghost has observed.
+    observed: Vec<Duration>,
+    /// The readings of one tick. They are kept here to reuse the allocation.
+    readings: Vec<(NodeId, Duration)>,
+    steps: u64,
+    /// The states that the model has seen, after steps and after ticks.
+    states: u64,
+    /// The steps before the recording begins.
+    skipped: u64,
+    frames: &'r mut Vec<Frame>,
+}
+
+impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Run<'_, M, G, S> {
+    fn finish(&mut self) -> Result<(), Violated> {
+        let length = self.scheduler.plan.length;
+        let polling = self.timed.polling;
+        let mut poll = Duration::ZERO;
+        self.record(Kind("init"), Diagram::default(), false);
+
+        loop {
+            let expiry = if polling.is_none() { self.judge.next_expiry() } else { None };
+            let happening = self.scheduler.advance(expiry.map_or(poll, |expiry| expiry.min(poll)));
+            let now = self.scheduler.now;
+            if now > self.last_tick {
+                self.tick()?;
+            }
+            if let Some(happening) = happening {
+                self.handle(happening)?;
+                continue;
+            }
+
+            self.judge_deadlines(if polling.is_some() { Occasion::Poll } else { Occasion::EndOfInstant })?;
+            if now == length {
+                self.judge.count_open_waits(now);
+                return Ok(());
+            }
+            if now == poll {
+                poll = length.min(poll.saturating_add(polling.unwrap_or(POLL_PERIOD)));
+            }
+        }
+    }
+
+    /// Judges the world after time has advanced, since the next step may hide what time alone has broken.
+    fn tick(&mut self) -> Result<(), Violated> {
+        self.last_tick = self.scheduler.now;
+        if self.judge.has_claims() || self.timed.polling.is_none() {
+            self.scheduler.show_clocks();
+        }
+
+        let verdict = self.observe_clocks().and_then(|()| self.judge.claims(None, &self.scheduler.world));
+        if let Err((id, _)) = verdict {
+            self.judge.mark_violated(id);
+            let diagram = Diagram { label: "time passes".to_owned(), ..Diagram::default() };
+            self.record(Kind("tick"), diagram, false);
+            return verdict;
+        }
+        self.judge_deadlines(Occasion::WithinInstant)
+    }
+
+    /// Tells the ghost and the mapping the time. With a fixed period, that takes one round for each period.
+    fn observe_clocks(&mut self) -> Result<(), Violated> {
+        let Timed { model, check_tick, tick_period, .. } = self.timed;
+        loop {
+            self.readings.clear();
+            for (observed, node) in self.observed.iter_mut().zip((0..).map(NodeId)) {
+                let reading = self.scheduler.clock(node);
+                let next = tick_period.map_or(reading, |period| observed.saturating_add(period));
+                if next <= reading {
+                    *observed = next;
+                    self.readings.push((node, next));
+                }
+            }
+            if self.readings.is_empty() {
+                return Ok(());
+            }
+
+            let before = check_tick.map(|_| self.scheduler.world.clone());
+            let ghost = self.scheduler.world.ghost.make_mut();
+            for (node, reading) in &self.readings {
+                ghost.observe_tick(*node, *reading);
+            }
+
+            if let Some((check, before)) = check_tick.zip(before) {
+                check(model, &before, &self.readings, &self.scheduler.world)?;
+                self.limit_caches();
+            }
+            if tick_period.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    fn handle(&mut self, happening: Happening<M>) -> Result<(), Violated> {
+        match happening {
+            Happening::Event(event) => self.step(&event)?,
+            Happening::Begins(index) => self.record_incident(index, "fault", "from now on"),
+            Happening::Ends(index) => self.record_incident(index, "heal", "no longer"),
+            Happening::Silent => {}
+        }
+        self.judge_deadlines(Occasion::WithinInstant)
+    }
+
+    fn limit_caches(&mut self) {
+        self.states += 1;
+        if self.states.is_multiple_of(FORGET_INTERVAL) {
+            self.timed.model.forget();
+        }
+    }
+
+    fn step(&mut self, event: &Event<M>) -> Result<(), Violated> {
+        let model = &self.timed.model;
+        let is_recorded = self.steps + 1 >= self.skipped;
+        let before = (is_recorded || self.judge.has_step_claims()).then(|| self.scheduler.world.clone());
+
+        let is_idle = self.scheduler.apply(event);
+        self.steps += 1;
+        self.limit_caches();
+
+        let after = &self.scheduler.world;
+        let verdict = self.judge.claims(before.as_ref().map(|before| (before, event)), after);
+        if is_recorded && let Some(before) = &before {
+            let mut diagram = model.picture(before, event, after);
+            if is_idle {
+                // The incident is marked, and not each message that it loses.
+                diagram.fault = None;
+            }
+            self.record(model.kind(event), diagram, is_idle && verdict.is_ok());
+        }
+        verdict
+    }
+
+    fn judge_deadlines(&mut self, occasion: Occasion) -> Result<(), Violated> {
+        if occasion == Occasion::Poll {
+            self.scheduler.show_clocks();
+        } else if self.timed.polling.is_some() || self.scheduler.world.is_starting() {
+            return Ok(());
+        }
+
+        let verdict = self.judge.deadlines(&self.scheduler, occasion);
+        if verdict.is_err() {
+            let diagram = Diagram { label: "the time is up".to_owned(), ..Diagram::default() };
+            self.record(Kind("deadline"), diagram, false);
+        }
+        verdict
+    }
+
+    fn record_incident(&mut self, index: usize, kind: &'static str, prefix: &str) {
+        let scope = (self.timed.world)(&self.timed.model).scope();
+        let (_, incident) = &self.scheduler.plan.incidents[index];
+        let label = format!("{prefix}: {}", incident.describe(&|node| scope.name_of(node)));
+        self.record(Kind(kind), Diagram { label, fault: Some(kind.to_owned()), ..Diagram::default() }, false);
+    }
+
+    fn record(&mut self, kind: Kind, diagram: Diagram, is_idle: bool) {
+        if self.steps < self.skipped {
+            return;
+        }
+
+        let state = (self.timed.view)(&self.scheduler.world);
+        let state = match self.frames.last() {
+            Some(last) if *last.state == state => Arc::clone(&last.state),
+            _ => Arc::new(state),
+        };
+        let diagram = Diagram { kind: kind.to_string(), ..diagram };
+        let values = self.judge.values.clone();
+        self.frames.push(Frame { time: self.scheduler.now, kind, diagram, is_idle, state, values });
+    }
+}

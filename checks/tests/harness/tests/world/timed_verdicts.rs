@@ -1,0 +1,321 @@
+//! Timed runs: what time alone can break, what a pass leaves open, and timed runs as registered checks.
+
+use quorate::foreign::caught;
+use quorate::prelude::*;
+use quorate::registry::TimedRuns;
+use quorate::trace::Trace;
+use quorate::world::Clock;
+use quorate::world::timed::{Deadline, Incident, Plan, Timed};
+use std::time::Duration;
+
+const NODE: NodeId = NodeId(0);
+const NEVER: u64 = 1_000_000;
+
+fn ms(ms: u64) -> Duration {
+    Duration::from_millis(ms)
+}
+
+/// Holds a request for a while, and then replies.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Server {
+    delay_ms: u64,
+    held: Option<(RequestId, Duration)>,
+}
+
+impl Machine for Server {
+    type Config = u64;
+    type Message = ();
+    type Write = ();
+    type Durable = ();
+    type Request = ();
+    type Response = ();
+    type Notice = ();
+    type TimerKind = ();
+
+    fn recover(delay_ms: &u64, _: NodeId, (): &()) -> Self {
+        Server { delay_ms: *delay_ms, held: None }
+    }
+
+    fn persist((): &mut (), (): &()) {}
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        if let Input::Request { id, .. } = input {
+            self.held = Some((id, effects.now()));
+            effects.set_timer(());
+        } else if let Some((id, _)) = self.held.take() {
+            effects.reply(id, ());
+        }
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, serde::Serialize)]
+struct Stopwatch {
+    now: Duration,
+    asked_at: Option<Duration>,
+}
+
+impl Ghost<Server> for Stopwatch {
+    fn observe(&mut self, _: NodeId, seen: &Observation<Server>) {
+        self.asked_at = matches!(seen, Observation::Requested { .. }).then_some(self.now);
+    }
+
+    fn observe_tick(&mut self, _: NodeId, now: Duration) {
+        self.now = now;
+    }
+}
+
+fn server(delay_ms: u64) -> Scope<Server, Stopwatch> {
+    Scope::new("server", 1, delay_ms)
+}
+
+fn timed(world: WorldModel<Server, Stopwatch>) -> Timed<Server, Stopwatch> {
+    Timed::new(world).timers(|server, (), _| ms(server.delay_ms))
+}
+
+fn answered_within(limit_ms: u64, scope: Scope<Server, Stopwatch>) -> Timed<Server, Stopwatch> {
+    let deadline = Deadline::<Server, Stopwatch>::new("answered", "it answers in time", ms(limit_ms), |at| {
+        if at.world.ghost().asked_at.is_none() { Ok(()) } else { Err("there is no reply".to_owned()) }
+    });
+    timed(scope.world()).deadline(deadline)
+}
+
+fn request_at(at_ms: u64) -> Plan<Server> {
+    let mut plan = Plan::new(0, ms(5_000));
+    plan.request(ms(at_ms), NODE, ());
+    plan
+}
+
+#[test]
+fn requests_that_only_the_scope_has_fail_the_check() {
+    let timed = |delay_ms| answered_within(1_000, server(delay_ms).requests([()]));
+    let empty = |seed| Plan::new(seed, ms(5_000));
+    assert!(!timed(NEVER).run(&empty(0)).is_green());
+    assert!(!timed(NEVER).run(&request_at(6_000)).is_green());
+
+    let direct = caught(|| drop(quorate::test::timed_runs(&timed(NEVER), (0..20).map(empty))));
+    let registered =
+        caught(|| drop(quorate::test::check(TimedRuns::new("toy", "mute", timed(NEVER), empty))));
+    for message in [direct.unwrap_err(), registered.unwrap_err()] {
+        assert!(message.contains("does not send those of the scope"), "{message}");
+    }
+
+    // A drawn plan may lack requests, as long as another has some.
+    quorate::test::timed_runs(&timed(1), [empty(0), request_at(10)]);
+}
+
+#[test]
+fn an_open_wait_and_a_deadline_that_never_waited_are_notes() {
+    let caveats = |delay_ms, at_ms| {
+        quorate::test::timed_runs(&answered_within(5_000, server(delay_ms)), [request_at(at_ms)]).caveats()
+    };
+    assert_eq!(
+        caveats(NEVER, 1_000),
+        ["note: answered had 1 wait still open at the end of a run, for up to 4.000 s"]
+    );
+    assert_eq!(caveats(1, NEVER), ["note: answered never waited, so its time limit was not tested"]);
+    assert!(caveats(1, 1_000).is_empty());
+}
+
+#[test]
+fn a_reply_is_in_time_up_to_its_deadline_and_no_later() {
+    for at_ms in 1_000..1_010 {
+        let run = |delay_ms| answered_within(2, server(delay_ms)).run(&request_at(at_ms));
+        assert!(run(2).is_green());
+        assert_eq!(run(2).claims[0].longest_wait, ms(2));
+        assert_eq!(run(3).failures[0].at, ms(at_ms + 2));
+        assert_eq!(run(8).failures[0].at, ms(at_ms + 2));
+    }
+}
+
+#[test]
+fn polling_sees_only_the_polls() {
+    let run = |delay_ms| answered_within(2, server(delay_ms)).polling(ms(100)).run(&request_at(1_001));
+    assert!(run(199).is_green());
+    assert_eq!(run(200).failures[0].at, ms(1_200));
+}
+
+#[test]
+fn time_alone_breaks_a_lease() {
+    let lease = |delay_ms| {
+        timed(server(delay_ms).claim(|claims| {
+            claims.always("valid", "a lease lasts 1 s", |_, world| {
+                world
+                    .machine(NODE)
+                    .unwrap()
+                    .held
+                    .is_none_or(|(_, since)| world.now(NODE) <= since + ms(1_000))
+            });
+        }))
+    };
+    let plan = request_at(1);
+    assert!(lease(1_000).run(&plan).is_green());
+    assert_eq!(lease(1_001).run(&plan).failures[0].at, ms(1_002));
+    assert_eq!(lease(3_000).run(&plan).failures[0].at, ms(1_010));
+    assert_eq!(lease(3_000).polling(ms(NEVER)).run(&plan).failures[0].at, ms(3_001));
+
+    let harness = lease(3_000).trace(&plan).harness.unwrap();
+    assert_eq!(harness.steps[harness.check.at.unwrap()].kind, "tick");
+}
+
+#[test]
+fn a_ghost_knows_its_nodes_time_at_each_step() {
+    let world = server(100).claim(|claims| {
+        claims.always("current", "the ghost has the time", |_, world| world.ghost().now == world.now(NODE));
+        claims.sometimes("exact", "it times a request", |_, world| world.ghost().asked_at == Some(ms(14)));
+    });
+    let mut plan = request_at(7);
+    plan.add(ms(0), ms(50), Incident::Drift(NODE, 200));
+    quorate::test::timed_runs(&timed(world), [plan]);
+}
+
+/// Counts seconds. At most one second begins while a request waits.
+struct Punctual;
+
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Act {
+    Tick,
+    Ask,
+    Answer,
+}
+
+impl Model for Punctual {
+    type State = (u64, Option<u64>);
+    type Action = Act;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        vec![(0, None)]
+    }
+
+    fn actions(&self, _: &Self::State, actions: &mut Vec<Act>) {
+        actions.extend([Act::Tick, Act::Ask, Act::Answer]);
+    }
+
+    fn next_state(&self, &(now, asked): &Self::State, action: Act) -> Option<Self::State> {
+        match action {
+            Act::Tick => asked.is_none_or(|asked| asked == now).then_some((now + 1, asked)),
+            Act::Ask => Some((now, Some(now))),
+            Act::Answer => Some((now, None)),
+        }
+    }
+}
+
+impl Spec for Punctual {
+    fn kinds(&self) -> Vec<Kind> {
+        vec![Kind("tick"), Kind("call")]
+    }
+
+    fn kind(&self, action: &Act) -> Kind {
+        Kind(if *action == Act::Tick { "tick" } else { "call" })
+    }
+
+    fn claims(&self, _: &mut Claims<Self>) {}
+}
+
+impl Refines for Punctual {
+    type Machine = Server;
+    type Ghost = Stopwatch;
+    type Abstract = Punctual;
+
+    fn specification(&self) -> &Punctual {
+        self
+    }
+
+    fn abstraction(&self, _: &[&()], ghost: &Stopwatch) -> (u64, Option<u64>) {
+        (ghost.now.as_secs(), ghost.asked_at.map(|asked| asked.as_secs()))
+    }
+
+    fn witness(&self, _: NodeId, seen: &Observation<Server>, _: &Stopwatch, walk: &mut Walk<'_, Punctual>) {
+        match seen {
+            Observation::Requested { .. } => walk.take(Act::Ask),
+            Observation::Replied { .. } => walk.take(Act::Answer),
+            _ => {}
+        }
+    }
+
+    fn witness_tick(&self, _: NodeId, _: Duration, _: &Stopwatch, walk: &mut Walk<'_, Punctual>) {
+        walk.take(Act::Tick);
+    }
+
+    fn same(&self, wanted: &Act, named: &Act) -> bool {
+        wanted == named
+    }
+}
+
+#[test]
+fn one_mapping_with_a_clock_serves_a_search_and_timed_runs() {
+    let searched = server(0).requests([()]).timer((), 1).clock(Clock::new(1, ms(1_000)));
+    quorate::test::complete(searched.refining(Punctual));
+
+    let refining = |delay_ms| timed(server(delay_ms).world()).refining(Punctual);
+    let plan = request_at(1_500);
+    quorate::test::timed_runs(&refining(900).ticks(ms(1_000)), [plan.clone()]);
+    quorate::test::timed_runs(&refining(900).ticks(ms(1_000)).polling(ms(NEVER)), [plan.clone()]);
+
+    let late = refining(2_000).ticks(ms(1_000));
+    let failure = late.run(&plan).failures.remove(0);
+    assert_eq!((failure.claim, failure.at), ("refines", ms(3_000)));
+    assert!(late.trace(&plan).description.contains("at a tick"));
+
+    // Without a period, the mapping counts a second for 10 ms.
+    assert_eq!(refining(900).run(&plan).failures[0].at, ms(10));
+}
+
+#[test]
+fn the_result_names_the_bounds_that_it_ignored() {
+    let run = |scope| answered_within(10, Scope { replicas: 2, ..scope }).run(&request_at(0));
+    assert!(run(server(1).lossy(0, 0).slow_disk()).ignored.is_empty());
+    assert_eq!(run(server(1)).ignored, ["lost messages", "duplicates"]);
+    assert_eq!(
+        run(server(1).fifo(0).requests([()]).timer((), 1).crashes(1).partitions(1).bound("any", |_| true))
+            .ignored,
+        ["requests", "timer budgets", "crashes", "partitions", "custom bound"]
+    );
+    assert!(run(server(1).lossy(0, 1)).to_string().contains("not tried: the scope's duplicates ("));
+}
+
+/// A pause of as many milliseconds as the seed delays the reply, so seeds above 50 fail.
+pub(crate) fn paused(protocol: &str, seeds: std::ops::Range<u64>) -> quorate::registry::Check {
+    paused_runs(protocol).seeds(seeds).into()
+}
+
+fn paused_runs(protocol: &str) -> TimedRuns<Server, Stopwatch> {
+    TimedRuns::new(protocol, "paused", answered_within(51, server(5).crashes(1)), |seed| {
+        let mut plan = request_at(10);
+        plan.add(ms(11), ms(seed), Incident::Pause(NODE));
+        plan
+    })
+}
+
+#[test]
+fn registered_timed_runs_take_their_seeds_from_the_command_line() {
+    let mut registry = Registry::new("toys", "A server.");
+    registry.add(paused("toy", 0..20));
+    let folder = tempfile::tempdir().unwrap();
+    let traces = folder.path().join("traces");
+    let run = |arguments: &[&str], code, part: &str| {
+        let mut text = Vec::new();
+        let arguments = [&["toys"], arguments, &["--traces", traces.to_str().unwrap()]].concat();
+        let exit = quorate::cli::run(&registry, arguments, &mut text, false);
+        let text = String::from_utf8(text).unwrap();
+        assert!(exit == code && text.contains(part), "{exit}: {text}");
+        println!("{text}");
+    };
+
+    run(&["check"], 0, "not tried: the scope's crashes");
+    run(&["check", "--seeds", "40..60"], 1, "reproduce: toys check toy --seeds 51..52");
+
+    let file = traces.join("toy-paused-timed-answered.itf.json");
+    assert_eq!(Trace::load(&file).unwrap().harness.unwrap().check.protocol, "toy");
+    run(&["replay", file.to_str().unwrap()], 0, "the time is up");
+
+    run(&["check", "--seeds", "50..51"], 0, "longest wait 51.000ms");
+    assert!(!file.exists());
+}
+
+#[test]
+fn registered_timed_runs_fail_without_the_expected_violation_or_without_runs() {
+    quorate::test::check(paused_runs("toy").seeds(0..60).planted("slow"));
+    for runs in [paused_runs("toy").violated("answered"), paused_runs("toy").seeds(0..0)] {
+        assert!(caught(|| drop(quorate::test::check(runs))).is_err());
+    }
+}
