@@ -143,7 +143,10 @@ impl Agent {
 
         // If the check is critical only because its last result was invalidated, probe at the next tick
         // instead of waiting for the interval.
-        if check.output == VOIDED {
+        // Do the same for a healthy check that the node finds while it starts or catches up. Otherwise a
+        // server that keeps restarting would never notice a dead instance.
+        let may_be_outdated = !host.heartbeats.is_ready() && check.status != Status::Critical;
+        if check.output == VOIDED || may_be_outdated {
             self.monitors.timers.set((id.clone(), Timer::Next), self.clock + 1);
         }
     }

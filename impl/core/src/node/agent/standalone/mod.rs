@@ -447,6 +447,12 @@ impl HostAgent {
         self.uplink.route.preferred
     }
 
+    /// Changes the number of servers. An index that no longer exists wraps around.
+    #[doc(hidden)]
+    pub fn set_servers(&mut self, servers: usize) {
+        self.uplink.set_servers(servers);
+    }
+
     /// The agent's current view of the servers, which decides how client requests are forwarded.
     #[doc(hidden)]
     pub fn route(&self) -> Route {

@@ -99,6 +99,14 @@ impl Uplink {
         }
     }
 
+    pub(super) fn set_servers(&mut self, servers: usize) {
+        let servers = servers.max(1);
+        self.route.servers = servers;
+        self.route.silent.retain(|server| *server < servers);
+        self.route.preferred %= servers;
+        self.target %= servers;
+    }
+
     /// Whether a call to each of the servers has failed since the last successful call.
     pub(super) fn is_cut_off(&self) -> bool {
         self.failures >= self.route.servers
