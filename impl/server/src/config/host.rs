@@ -29,12 +29,12 @@ pub(crate) struct HostFlags {
     /// This host's address in the catalog [default: its address on the route to a server]
     #[arg(long, value_name = "HOST")]
     pub(crate) advertise_addr: Option<String>,
-    /// The address for Consul's API, /ui, /healthz and /readyz [default: 127.0.0.1:8500]
+    /// The address for Consul's API, /ui, /healthz and /readyz; may be repeated [default: 127.0.0.1:8500]
     #[arg(long, value_name = "HOST:PORT")]
-    http_addr: Option<Address>,
-    /// The address for DNS, over UDP and TCP [default: 127.0.0.1:8600]
+    pub(crate) http_addr: Vec<Address>,
+    /// The address for DNS, over UDP and TCP; may be repeated [default: 127.0.0.1:8600]
     #[arg(long, value_name = "HOST:PORT")]
-    pub(crate) dns_addr: Option<Address>,
+    pub(crate) dns_addr: Vec<Address>,
     /// The directory of this host's id and registrations [default: ./quorated-agent]
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
@@ -98,10 +98,6 @@ impl HostFlags {
         Ok((flags, Reloadable { directory, token, default_token }))
     }
 
-    pub(crate) fn http_addr(&self) -> Address {
-        self.http_addr.clone().unwrap_or_else(|| Address::loopback(8500))
-    }
-
     pub(crate) fn data_dir(&self) -> PathBuf {
         self.data_dir.clone().unwrap_or_else(|| "./quorated-agent".into())
     }
@@ -132,7 +128,8 @@ impl HostFlags {
             ..Options::default()
         };
         let alone = members::peer_settings(&options, &[], 1)?;
-        let mut settings = agent::settings(&options, &alone, Some(&self.http_addr()))?;
+        let most_exposed = self.http_addr.iter().min_by_key(|address| address.is_loopback());
+        let mut settings = agent::settings(&options, &alone, most_exposed)?;
         if let Some(token) = &loaded.token {
             settings.access = Access::Token(blake3::hash(token.as_bytes()));
         }

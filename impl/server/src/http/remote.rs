@@ -77,6 +77,13 @@ impl Remote {
         &self.addr.address
     }
 
+    /// The same port and TLS settings on another host.
+    pub(crate) fn at_host(&self, host: &str) -> Remote {
+        let mut remote = Remote { share: None, ..self.clone() };
+        remote.addr.address.host = host.to_owned();
+        remote
+    }
+
     /// One server for each address that the name has now.
     pub(crate) async fn split(&self) -> Vec<Remote> {
         let count = self.with_timeout(self.address().resolve()).await.map_or(1, |all| all.len());

@@ -264,6 +264,7 @@ impl Driver {
         self.admit_arrivals();
         // A client that gets its reply must find that its change is pending.
         self.publish_standing();
+        self.agent.set_servers(self.uplink.servers());
         self.uplink.follow(self.agent.route());
 
         if self.must_save {
@@ -288,7 +289,7 @@ impl Driver {
         let is_heartbeat = matches!(request, CatalogRequest::HostHeartbeat { .. });
         let call = if is_heartbeat { &mut self.heartbeat } else { &mut self.inventory };
         *call = JoinSet::new();
-        call.spawn(async move { (number, uplink.call(server, &request, &tokens).await) });
+        call.spawn(async move { (number, uplink.call(&uplink.pool(server), &request, &tokens).await) });
     }
 
     fn publish_standing(&self) {

@@ -9,6 +9,7 @@
 mod disk;
 mod driver;
 mod expiries;
+mod fallbacks;
 mod store;
 mod tokens;
 
@@ -27,12 +28,14 @@ use crate::{console, dns, http};
 use anyhow::{Context, Result, anyhow, bail};
 use driver::Driver;
 use expiries::ExpiryFile;
+use fallbacks::Fallbacks;
 use quorate_core::node::{HostAgent, HostConfig, Message};
 use std::io::{self, Write};
 use std::net::{IpAddr, ToSocketAddrs, UdpSocket};
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 use store::Store;
+use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -65,19 +68,9 @@ pub(crate) async fn run(given: HostFlags) -> Result<()> {
     for name in names {
         servers.extend(name.split().await);
     }
-    let uplink = Arc::new(Uplink::new(servers, loaded.token.clone(), datacenter.clone()));
+    let uplink = Arc::new(Uplink::new(servers.clone(), loaded.token.clone(), datacenter.clone()));
 
-    let http_addr = flags.http_addr();
-    let listener =
-        http_addr.listen().await.with_context(|| format!("cannot listen on {http_addr} (--http-addr)"))?;
-    let sockets = match &flags.dns_addr {
-        Some(address) => Some(
-            dns::Sockets::open(address)
-                .await
-                .with_context(|| format!("cannot listen on {address} (--dns-addr)"))?,
-        ),
-        None => None,
-    };
+    let ports = Ports::open(&flags).await?;
 
     let data_dir = &flags.data_dir();
     let in_data_dir = || format!("the data directory {}", data_dir.display());
@@ -88,6 +81,7 @@ pub(crate) async fn run(given: HostFlags) -> Result<()> {
     meta.extend_from_slice(&flags.node_meta);
     meta.sort();
 
+    let fallbacks = Fallbacks::load(Arc::clone(&uplink), servers, member.node.name.clone(), data_dir);
     let mut config = HostConfig::new((*member.node).clone(), uplink.servers());
     config.timeout_ms = flags.host_timeout_ms.into();
     config.first_index = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
@@ -117,28 +111,28 @@ pub(crate) async fn run(given: HostFlags) -> Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     services.spawn(reload_on(signal(SignalKind::hangup())?, Arc::clone(&api)));
+    services.spawn(fallbacks.run());
     info!(version = %env!("CARGO_PKG_VERSION"), node = %config.node.name, address = %config.node.address, "started");
-    let dns = match &sockets {
-        Some(sockets) => format!(" dns={}", sockets.local_addr()?),
-        None => String::new(),
-    };
-    let _ = writeln!(io::stdout(), "listening http={}{dns}", listener.local_addr()?);
+    let _ = writeln!(io::stdout(), "listening{}", ports.description);
     quorate_net::systemd::notify_ready();
 
-    if let Some(sockets) = sockets {
+    for sockets in ports.dns {
         let (catalog, reads) = Handle::without_cluster();
-        services.spawn(relay_reads(reads, uplink));
+        services.spawn(relay_reads(reads, Arc::clone(&uplink)));
         // The servers apply the scope of the agent's token to these reads.
-        services.spawn(dns::serve(sockets, datacenter, Access::Open, catalog, files.clone()));
+        services.spawn(dns::serve(sockets, datacenter.clone(), Access::Open, catalog, files.clone()));
     }
-    services.spawn(http::serve(
-        listener,
-        tls::Acceptor::Plain,
-        Arc::clone(&api).routes().merge(console::static_routes()),
-        max_connections,
-        files,
-        Budget::default(),
-    ));
+    let replies = Budget::default();
+    for listener in ports.http {
+        services.spawn(http::serve(
+            listener,
+            tls::Acceptor::Plain,
+            Arc::clone(&api).routes().merge(console::static_routes()),
+            max_connections,
+            files.clone(),
+            replies.clone(),
+        ));
+    }
 
     tokio::select! {
         failure = driver => failure??,
@@ -158,6 +152,34 @@ pub(crate) async fn run(given: HostFlags) -> Result<()> {
     }
     info!("stopped");
     Ok(())
+}
+
+#[derive(Default)]
+struct Ports {
+    http: Vec<TcpListener>,
+    dns: Vec<dns::Sockets>,
+    description: String,
+}
+
+impl Ports {
+    async fn open(flags: &HostFlags) -> Result<Ports> {
+        let mut ports = Ports::default();
+        for address in &flags.http_addr {
+            let listener = address
+                .listen()
+                .await
+                .with_context(|| format!("cannot listen on {address} (--http-addr)"))?;
+            ports.description += &format!(" http={}", listener.local_addr()?);
+            ports.http.push(listener);
+        }
+        for address in &flags.dns_addr {
+            let sockets = dns::Sockets::open(address).await;
+            let sockets = sockets.with_context(|| format!("cannot listen on {address} (--dns-addr)"))?;
+            ports.description += &format!(" dns={}", sockets.local_addr()?);
+            ports.dns.push(sockets);
+        }
+        Ok(ports)
+    }
 }
 
 /// Applies the definition files to a copy of the stored registrations. It opens no port, and writes nothing.

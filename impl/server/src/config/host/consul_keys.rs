@@ -172,34 +172,44 @@ impl Keys {
             let address = address(item, 0, "--advertise-addr")?;
             flags.advertise_addr = (!address.is_wildcard()).then_some(address.host);
         }
-        if flags.http_addr.is_none() {
+        if flags.http_addr.is_empty() {
             flags.http_addr =
                 self.listener("addresses.http client_addr", "ports.http", 8500, "--http-addr")?;
             ensure!(
-                flags.http_addr.is_some(),
+                !flags.http_addr.is_empty(),
                 "ports.http is off, but the agent needs that port: pass --http-addr"
             );
         }
-        if flags.dns_addr.is_none() {
+        if flags.dns_addr.is_empty() {
             flags.dns_addr = self.listener("addresses.dns client_addr", "ports.dns", 8600, "--dns-addr")?;
         }
         Ok(())
     }
 
-    /// `None` if the port is off.
+    /// One address for each host, which spaces separate; none if the port is off.
     fn listener(
         &self,
         hosts: &'static str,
         port: &'static str,
         default: u16,
         flag: &str,
-    ) -> Result<Option<Address>> {
+    ) -> Result<Vec<Address>> {
         if self.find(port).is_some_and(is_off) {
-            return Ok(None);
+            return Ok(Vec::new());
         }
 
         let port = self.get(port)?.unwrap_or(default);
-        self.find(hosts).map_or(Ok(Address::loopback(port)), |item| address(item, port, flag)).map(Some)
+        let Some(item) = self.find(hosts) else { return Ok(vec![Address::loopback(port)]) };
+
+        let mut addresses = Vec::new();
+        for host in parse::<String>(item)?.split_whitespace() {
+            let single = Item { location: item.location.clone(), key: item.key.clone(), value: host.into() };
+            let address = address(&single, port, flag)?;
+            if !addresses.contains(&address) {
+                addresses.push(address);
+            }
+        }
+        Ok(addresses)
     }
 
     fn fill_in_servers(&self, flags: &mut HostFlags) -> Result<()> {

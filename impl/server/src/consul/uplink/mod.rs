@@ -3,16 +3,18 @@
 mod flight;
 mod pool;
 
+pub(crate) use pool::Pool;
+
 use crate::http::Remote;
 use anyhow::{Context, Result, anyhow, bail};
 use axum::http::{HeaderName, Request, Response, StatusCode, header};
 use bytes::Bytes;
 use flight::Flight;
-use pool::Pool;
 use quorate_core::catalog::Name;
 use quorate_core::node::timed::{Next, RequestKind, Route};
 use quorate_core::node::{CatalogReply, CatalogRequest};
 use std::ops::ControlFlow::{Break, Continue};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -27,7 +29,9 @@ pub(crate) const SCOPE_DIGEST: HeaderName = HeaderName::from_static("x-quorate-s
 pub(crate) const BLOCKED: HeaderName = HeaderName::from_static("x-quorate-blocked");
 
 pub(crate) struct Uplink {
-    servers: Vec<Pool>,
+    /// The configured servers, and then the fallbacks.
+    servers: watch::Sender<Vec<Arc<Pool>>>,
+    configured: usize,
     token: watch::Sender<Option<Name>>,
     datacenter: String,
     route: watch::Sender<Route>,
@@ -73,8 +77,9 @@ impl Uplink {
         let token = watch::Sender::new(token);
         fastrand::shuffle(&mut servers);
         let route = watch::Sender::new(Route::new(servers.len()));
-        let servers = servers.into_iter().map(Pool::new).collect();
-        Uplink { servers, token, datacenter, route }
+        let configured = servers.len();
+        let servers = watch::Sender::new(servers.into_iter().map(Pool::new).map(Arc::new).collect());
+        Uplink { servers, configured, token, datacenter, route }
     }
 
     /// The agent's own token.
@@ -87,12 +92,29 @@ impl Uplink {
     }
 
     pub(crate) fn servers(&self) -> usize {
-        self.servers.len()
+        self.servers.borrow().len()
+    }
+
+    pub(crate) fn set_fallbacks(&self, fallbacks: impl Iterator<Item = Remote>) {
+        self.servers.send_modify(|servers| {
+            servers.splice(self.configured.., fallbacks.map(Pool::new).map(Arc::new));
+            fastrand::shuffle(&mut servers[self.configured..]);
+        });
+    }
+
+    /// The index wraps around, because the list may have shrunk.
+    pub(crate) fn pool(&self, server: usize) -> Arc<Pool> {
+        let servers = self.servers.borrow();
+        Arc::clone(&servers[server % servers.len()])
+    }
+
+    pub(crate) fn preferred(&self) -> Arc<Pool> {
+        self.pool(self.route.borrow().preferred)
     }
 
     /// The address of the server that gets the clients' requests.
     pub(crate) fn preferred_address(&self) -> String {
-        self.servers[self.route.borrow().preferred].remote.address().to_string()
+        self.preferred().remote.address().to_string()
     }
 
     /// Applies the route to the clients' requests, including those in flight.
@@ -110,11 +132,10 @@ impl Uplink {
     /// Sends a request of the agent itself to one server.
     pub(crate) async fn call(
         &self,
-        server: usize,
+        pool: &Pool,
         request: &CatalogRequest,
         tokens: &ServiceTokens,
     ) -> Result<Receipt> {
-        let pool = &self.servers[server];
         let request = with_host(self.encode(&(request, tokens))?, pool)?;
         let response = pool.send(pool.take().await?, request).await?;
         let reply = decode(&response).with_context(|| Answered {
@@ -142,7 +163,7 @@ impl Uplink {
         let mut flight = Flight::begin(forward.kind, forward.wait, self.route.subscribe());
 
         loop {
-            let pool = &self.servers[flight.plan.server()];
+            let pool = &self.pool(flight.plan.server());
             let request = (forward.request)(Duration::from_millis(flight.plan.wait_ms()))?;
 
             let (next, result) = match flight.attempt(pool, with_host(request, pool)?).await {

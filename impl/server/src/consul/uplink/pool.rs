@@ -1,12 +1,13 @@
 //! An agent's connections to one server.
 
 use crate::http::Remote;
-use anyhow::{Result, anyhow};
+use anyhow::{Context, Result, anyhow};
 use axum::http::{Request, Response};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper_util::rt::TokioIo;
+use quorate_net::address::Address;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -17,8 +18,8 @@ const MAX_IDLE: usize = 32;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 const MAX_RESPONSE_BYTES: usize = 1 << 30;
 
-pub(super) struct Pool {
-    pub(super) remote: Remote,
+pub(crate) struct Pool {
+    pub(crate) remote: Remote,
     idle: Mutex<Vec<(Instant, Connection)>>,
 }
 
@@ -29,12 +30,20 @@ pub(super) struct Connection {
 }
 
 impl Pool {
-    pub(super) fn new(remote: Remote) -> Pool {
+    pub(crate) fn new(remote: Remote) -> Pool {
         Pool { remote, idle: Mutex::default() }
     }
 
     fn idle(&self) -> MutexGuard<'_, Vec<(Instant, Connection)>> {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The peer addresses of the voters of this server's cluster. The request needs no token.
+    pub(crate) async fn voters(&self) -> Result<Vec<Address>> {
+        let request = super::with_host(Request::get("/v1/status/peers").body(Bytes::new())?, self)?;
+        let response = self.remote.with_timeout(self.send(self.take().await?, request)).await?;
+        serde_json::from_slice(response.body())
+            .with_context(|| format!("{} lists no voters", self.remote.address()))
     }
 
     /// A connection that is ready for a request.

@@ -1,7 +1,9 @@
 //! The settings of Consul's agent, beside the definitions.
 
 use super::addresses;
-use quorate_server_fixtures::cluster::{Cluster, Server};
+use crate::consul::dns::has_dig;
+use quorate_server_fixtures::cluster::{Cluster, Port, Server};
+use quorate_server_fixtures::operator::run;
 use quorate_server_fixtures::rest::Rest;
 
 const SETTINGS: &str = r#"
@@ -70,6 +72,7 @@ fn settings_that_cannot_be_honoured_are_refused() {
         (r#"acl { tokens { agent = "hunter2" } }"#, "at least 16"),
         ("server = true", "consul.hcl: line 2: server: an agent is no server"),
         (r#"client_addr = "0.0.0.0""#, "--insecure-http"),
+        (r#"client_addr = "127.0.0.1 0.0.0.0""#, "--insecure-http"),
         (r#"advertise_addr = "{{ GetPrivateIP }}""#, "Pass --advertise-addr"),
         (r#"start_join = ["provider=none key=hunter2"]"#, "Pass --servers"),
         (r#"watches = [{ type = "nodes" }]"#, "no handlers"),
@@ -90,5 +93,25 @@ fn settings_that_cannot_be_honoured_are_refused() {
             "{line}"
         );
         assert!(agent.log().contains(reason) && !agent.log().contains("hunter2"), "{line}");
+    }
+}
+
+#[test]
+fn every_address_in_client_addr_is_served() {
+    let cluster = Cluster::start(1);
+    let dns = Port::reserve();
+    let port = dns.addr().port();
+    let settings = format!("client_addr = \"127.0.0.1 127.0.0.2\"\nports {{ http = PORT, dns = {port} }}");
+    let mut agent = agent(&settings, &format!("--node-name a --servers {}", addresses(&cluster)));
+    agent.start();
+    agent.wait_until_ready();
+
+    for host in [1, 2] {
+        Rest::new(([127, 0, 0, host], agent.http_addr().port()).into()).get("agent/self");
+        if has_dig() {
+            let answer =
+                run("dig", agent.dir(), &format!("-r @127.0.0.{host} -p {port} +short a.node.consul"));
+            assert_eq!(answer.unwrap(), "127.0.0.1\n");
+        }
     }
 }

@@ -4,6 +4,7 @@ mod availability;
 mod cases;
 mod consul_d;
 mod differential;
+mod discovery;
 mod disk;
 mod files;
 mod moves;
