@@ -15,6 +15,7 @@ use std::convert::Infallible;
 use std::io::ErrorKind;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
@@ -134,6 +135,7 @@ async fn admit(stream: TcpStream, links: Links, operators: Operators) -> Result<
     // Nothing is learned from a clone, not even its membership.
     let process = hello.terms.process();
     if let Some(link) = links.claimed_by(&hello) {
+        link.has_called.store(true, Ordering::Relaxed);
         call_back(&link).await;
         require_member(&link, process)?;
     }

@@ -96,7 +96,7 @@ impl Dialer {
             self.report_lost(&failures, is_needed, &mut throttle).await;
 
             // A removed peer is dialed again only after it has connected to this server.
-            let pause = if is_needed { backoff } else { Duration::MAX };
+            let pause = if is_needed && !self.link.awaits_call() { backoff } else { Duration::MAX };
             let _ = timeout(pause, outbox.redial.notified()).await;
             backoff = MAX_BACKOFF.min(backoff * 2);
         }
@@ -170,6 +170,7 @@ impl Dialer {
             self.link.reads_challenges.store(terms.reads_challenges(), Ordering::Relaxed);
         }
         if terms.has_flag(Flag::RefusesClone) {
+            self.link.has_refused.store(true, Ordering::Relaxed);
             return Err(LinkError::refused(format!(
                 "another process has answered at the address of server {}, so this one is taken for a clone. To test a copy, \
                  use `quorated snapshot save --data-dir` and `quorated snapshot restore`",

@@ -74,9 +74,19 @@ pub(super) struct Link {
     pub(super) reads_space: AtomicBool,
     /// Whether it reads the challenges of a slow leader.
     pub(super) reads_challenges: AtomicBool,
+    /// Whether it has ever taken this process for a clone.
+    pub(super) has_refused: AtomicBool,
+    /// Whether it has ever called this process, which therefore has the member's address.
+    pub(super) has_called: AtomicBool,
 }
 
 impl Link {
+    /// Whether this process must stop dialing. The peer forgets its clones when it restarts, and would admit
+    /// one while the original is down.
+    pub(super) fn awaits_call(&self) -> bool {
+        self.has_refused.load(Ordering::Relaxed) && !self.has_called.load(Ordering::Relaxed)
+    }
+
     /// Whether a process may speak for this peer.
     pub(super) fn admits(&self, process: Option<u64>) -> bool {
         let mut is_admitted = false;
@@ -254,6 +264,8 @@ impl Links {
             callers: Default::default(),
             reads_space: false.into(),
             reads_challenges: false.into(),
+            has_refused: false.into(),
+            has_called: false.into(),
         });
         table.peers.insert(node, Peer { link: Arc::clone(&link), address: address.to_owned() });
         table.fresh.push(Arc::clone(&link));

@@ -3,7 +3,9 @@
 use crate::forgetting::{copy, rest, start};
 use crate::members::wait_for_list;
 use quorate_server_fixtures::cluster::{Server, wait_until};
+use quorate_server_fixtures::operator::member;
 use std::fs;
+use std::time::Instant;
 
 /// A server with the same file and a copy of the data, on other ports.
 fn clone_of(original: &mut Server) -> Server {
@@ -53,4 +55,48 @@ fn clones_are_told_why_they_are_refused_and_disturb_nobody() {
 
     wait_for_list(&cluster[0], "configuration 0: 3 of 3 voters vote");
     assert!(cluster.servers.iter().all(|server| !server.log().contains("quarantined")));
+}
+
+#[test]
+fn refused_clones_stay_out_while_the_originals_restart() {
+    let (mut cluster, _) = start("");
+    let mut clones: Vec<Server> = cluster.servers.iter_mut().map(clone_of).collect();
+    for clone in &mut clones {
+        clone.start();
+        wait_until_refused(clone);
+        clone.write("stderr", "");
+    }
+
+    for server in &mut cluster.servers {
+        server.kill();
+    }
+    cluster[0].start();
+    let started = Instant::now();
+    wait_until("the longest backoff to pass", || {
+        assert!(clones.iter().all(|clone| !clone.log().contains("connected to a peer")));
+        started.elapsed().as_secs() >= 4
+    });
+
+    cluster.start_all();
+    wait_for_list(&cluster[0], "configuration 0: 3 of 3 voters vote");
+    assert!(cluster.servers.iter().all(|server| !server.log().contains("quarantined")));
+}
+
+#[test]
+fn a_refused_successor_rejoins_once_the_member_has_moved_to_its_address() {
+    let (mut cluster, _) = start("");
+    let mut original = cluster.servers.remove(2);
+    cluster.join(Server::new(3), "");
+    wait_until_refused(&cluster[2]);
+
+    original.stop();
+    wait_for_list(&cluster[0], "2 of 3 voters vote");
+    member(&cluster[0], &format!("replace 3 --peer-addr {}", cluster[2].peer_addr())).unwrap();
+    wait_for_list(&cluster[2], "3 of 3 voters vote");
+}
+
+fn wait_until_refused(clone: &Server) {
+    wait_until("both peers to refuse it", || {
+        clone.get("/readyz").is_some_and(|(_, reason)| reason.matches("taken for a clone").count() == 2)
+    });
 }
