@@ -12,7 +12,7 @@ tests:
       - {series: 'quorate_tolerated_failures', values: '1x30'}
       - {series: 'quorate_quota_used_bytes', values: '90x30'}
       - {series: 'quorate_quota_bytes', values: '0x30'}
-      - {series: 'quorate_disk_room_bytes', values: '160x30'}
+      - {series: 'quorate_problem{cause="disk_space"}', values: '0x30'}
       - {series: 'quorate_peer_connected', values: '1x27 0 0 0'}
       - {series: 'quorate_leader_changes_total', values: '9x25 10x4'}
       - {series: 'quorate_commit_duration_seconds_bucket{le="0.25"}', values: '0+9x30'}
@@ -36,7 +36,7 @@ tests:
       - {series: 'quorate_tolerated_failures', values: '0x30'}
       - {series: 'quorate_quota_used_bytes', values: '90x30'}
       - {series: 'quorate_quota_bytes', values: '100x30'}
-      - {series: 'quorate_disk_room_bytes', values: '140x30'}
+      - {series: 'quorate_problem{cause="disk_space"}', values: '1x30'}
       - {series: 'quorate_peer_connected', values: '0x30'}
       - {series: 'quorate_leader_changes_total', values: '0+1x30'}
       - {series: 'quorate_commit_duration_seconds_bucket{le="0.25"}', values: '0+5x30'}

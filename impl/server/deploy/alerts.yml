@@ -44,11 +44,11 @@ groups:
           summary: New data and locks will soon be refused. Delete data, or raise the quota.
 
       - alert: QuorateDiskNearlyFull
-        expr: quorate_quota_used_bytes > 0.6 * (quorate_disk_room_bytes > 0)
+        expr: max without (cause) (quorate_problem{cause=~"disk_space|full_disk"}) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: This disk will soon be too small for the data. Enlarge it, or delete data.
+          summary: This disk will soon be too small for the data. Enlarge it, free space on it, or delete data.
 
       - alert: QuoratePeerDisconnected
         expr: quorate_peer_connected == 0

@@ -29,14 +29,14 @@ pub(crate) use reads::Reads;
 pub(crate) use status::{Histogram, Role, Status};
 
 use crate::cluster::peers::{Event, Links};
-use crate::storage::{Storage, StorageError};
+use crate::storage::{Measurement, Storage, StorageError};
 use disk::{Commit, Commits, Disk};
 use outputs::Outputs;
 use periods::Period;
 use quorate_core::catalog::Member;
 use quorate_core::node::timed::Timers;
 use quorate_core::node::{
-    self, CatalogRequest, DiskSpace, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
+    self, CatalogRequest, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
 };
 use quorate_machine::{Driver, NodeId, RequestId};
 use recorder::Recorder;
@@ -107,7 +107,7 @@ pub(crate) struct Engine {
     election: Period,
     snapshot: Period,
     commits: Commits,
-    space: watch::Receiver<Option<DiskSpace>>,
+    space: watch::Receiver<Option<Measurement>>,
     events: Receiver<Event>,
     report: Report,
     /// The time at which a server that is stopping gives up waiting.
@@ -124,7 +124,7 @@ impl Engine {
         let Parts { mut config, mut storage, durable, links, reads, events, member, probes, recorder } =
             parts;
         let space = storage.watch_space();
-        config.disk_space = *space.borrow();
+        config.disk_space = space.borrow().map(|measured| measured.space);
         let initial = MembershipRequest::Start(links.settings().initial(storage.identity()).into());
         let (disk, commits) = Disk::spawn(storage, recorder.as_ref().map(Recorder::file))?;
         let (handle, commands) = Handle::new(links.clone());
@@ -253,7 +253,9 @@ impl Engine {
         self.request(Request::Clock(clock.as_millis() as u64));
         self.check_superseded()?;
 
-        let space = *self.space.borrow();
+        let measured = *self.space.borrow();
+        self.outputs.status.is_volume_crowded = measured.is_some_and(|measured| measured.is_crowded);
+        let space = measured.map(|measured| measured.space);
         if let Some(space) = space.filter(|space| Some(*space) != self.outputs.status.disk.space) {
             self.request(Request::DiskSpace(space));
         }

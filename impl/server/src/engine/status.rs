@@ -65,6 +65,7 @@ pub(crate) struct Status {
     pub(crate) quota: Option<u64>,
     pub(crate) stored_bytes: u64,
     pub(super) disk: DiskStatus,
+    pub(super) is_volume_crowded: bool,
     /// The stored bytes for which a majority of the voters has room.
     pub(super) disk_limit: Option<u64>,
     pub(super) began_with_snapshot: bool,

@@ -56,6 +56,7 @@ pub(crate) use disk::Stats;
 pub(crate) use error::StorageError;
 pub(crate) use format::CONFIGURED_ID_BYTES;
 pub use recover::replay_untrusted;
+pub(crate) use space::Measurement;
 
 use disk::{Appender, Disk};
 use error::Problem;

@@ -15,11 +15,20 @@ use tokio::sync::watch;
 const RESERVE_BYTES: u64 = 4 << 20;
 /// The space is measured again once the free bytes divided by this are written.
 const MEASURE_DIVISOR: u64 = 32;
+/// A volume with this much left is not nearly full, however large it is.
+const AMPLE_BYTES: u64 = 16 << 30;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Measurement {
+    pub(crate) space: DiskSpace,
+    /// Whether 98 % of the volume are in use, by whatever program.
+    pub(crate) is_crowded: bool,
+}
 
 pub(super) struct Gauge {
     dir: PathBuf,
     /// `None` on a file system that does not report its size.
-    pub(super) space: watch::Sender<Option<DiskSpace>>,
+    pub(super) space: watch::Sender<Option<Measurement>>,
     /// The sum of the used and the free bytes, at the last measurement.
     total: u64,
     /// The snapshot at that time, and the count of written bytes at which the next one is due.
@@ -37,7 +46,7 @@ impl Gauge {
     }
 
     pub(super) fn is_nearly_full(&self) -> bool {
-        self.space.borrow().is_some_and(|space| space.free < 2 * RESERVE_BYTES)
+        self.space.borrow().is_some_and(|last| last.space.free < 2 * RESERVE_BYTES)
     }
 
     /// Publishes the space of a log that ends in the segment `newest`. After a failure, the last measurement stands.
@@ -51,7 +60,9 @@ impl Gauge {
         let free = self.total.max(earlier_total) - used;
 
         self.due_at = written + free / MEASURE_DIVISOR;
-        self.space.send_replace(Some(DiskSpace::new(used, free)));
+        let is_crowded = free < AMPLE_BYTES
+            && statvfs(&self.dir).is_ok_and(|volume| volume.blocks_available() <= volume.blocks() / 50);
+        self.space.send_replace(Some(Measurement { space: DiskSpace::new(used, free), is_crowded }));
     }
 
     fn read(&self, newest: &Header) -> io::Result<DiskSpace> {

@@ -1,9 +1,9 @@
 //! The work between commits: sealing a log that has paused, noticing deleted files, and measuring the space.
 
 use super::format::{Header, Kind, Name};
-use super::space::Gauge;
+use super::space::{Gauge, Measurement};
 use super::{Storage, StorageError};
-use quorate_core::node::{DiskSpace, Write};
+use quorate_core::node::Write;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
@@ -41,7 +41,7 @@ impl Storage {
     }
 
     /// Begins to measure the space, and to keep a reserve.
-    pub(crate) fn watch_space(&mut self) -> watch::Receiver<Option<DiskSpace>> {
+    pub(crate) fn watch_space(&mut self) -> watch::Receiver<Option<Measurement>> {
         let space = self.gauge.insert(Gauge::new(self.disk.path(""))).space.subscribe();
         self.measure();
         space

@@ -124,8 +124,8 @@ impl MemberHealth {
         }
     }
 
-    /// Adds what its disk means for this much data.
-    pub(super) fn with_disk(mut self, disk: DiskStatus, stored_bytes: u64) -> MemberHealth {
+    /// Adds what its disk means for this much data. Only a server itself knows whether its volume is crowded.
+    pub(super) fn with_disk(mut self, disk: DiskStatus, stored_bytes: u64, is_crowded: bool) -> MemberHealth {
         if disk.is_full && !self.cause().is_some_and(Cause::is_outage) {
             let text = "full disk: it takes no writes until the data fits; enlarge the disk, free space on it, or delete data";
             self.problem = Some(Problem::new(Cause::FullDisk, text));
@@ -135,6 +135,9 @@ impl MemberHealth {
         {
             let text = "low disk space: the data takes 75 % or more of what the disk can hold, and growth is refused once most disks \
                         are full; enlarge the disk, free space on it, or delete data";
+            self.problem = Some(Problem::new(Cause::DiskSpace, text));
+        } else if self.problem.is_none() && is_crowded {
+            let text = "low disk space: the volume is at least 98 % full, and the server stops if a write fails; free space on it";
             self.problem = Some(Problem::new(Cause::DiskSpace, text));
         }
         self

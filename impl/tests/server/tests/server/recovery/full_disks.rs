@@ -154,3 +154,18 @@ fn a_server_without_any_space_waits_for_some_or_takes_that_of_a_torn_write() {
     host.spawn(server);
     server.wait_until_ready();
 }
+
+#[test]
+fn a_volume_that_another_program_fills_raises_the_warning() {
+    let host = Host::new();
+    host.set_volume(1000 * MIB);
+    let mut cluster = Cluster::configure(1, 0, "");
+    start_on(&host, &mut cluster);
+
+    let foreign = fs::File::create(cluster[0].data_dir().join(".foreign")).unwrap();
+    for (mib, warnings) in [(986, 1), (900, 0)] {
+        foreign.set_len(mib * MIB).unwrap();
+        wait_for_metric(&cluster[0], "quorate_problem{cause=\"disk_space\"}", warnings);
+        rest(&cluster[0]).put("kv/served", "");
+    }
+}
