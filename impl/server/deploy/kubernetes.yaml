@@ -61,7 +61,7 @@ spec:
   serviceName: quorated-peers
   replicas: 3
   ordinals: {start: 1}
-  # The first start needs every voter. Updates still take one pod at a time.
+  # The first start needs every voter. An update may stop one pod while another is unready, so check all first.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: quorated}

@@ -52,7 +52,7 @@ pub(crate) enum Command {
     Snapshot(Box<Snapshot>),
     /// Write one server's data directory for a new cluster, from ZooKeeper's data
     Import(Box<Import>),
-    /// Resume a cluster that has lost its quorum for good, from the newest data of its servers
+    /// Resume a cluster that has lost its quorum for good, from the newest data of its servers or from a backup
     ///
     /// Start every member first, even those that are quarantined or have lost their data. Then run this once, with the configuration
     /// of any server. It shows what each server holds, and asks before it changes anything.
@@ -129,7 +129,8 @@ impl Snapshot {
             Snapshot::Restore { file, target } => {
                 let target = Target::new(*target)?;
                 let backup = Backup::read(&file)?;
-                target.seed(Some(&backup), |jump| Seed::restored(&backup.state, jump))
+                target
+                    .seed(backup.state.zxid(), backup.generation, |jump| Seed::restored(&backup.state, jump))
             }
             Snapshot::Inspect { file } => Ok(Backup::read(&file)?.to_string()),
         }

@@ -1,31 +1,31 @@
-//! What a restore and an import have in common: they write the data directory of one server of a new cluster.
+//! What a restore, an import and a recovery have in common: they write the data directory of one server of a new cluster.
 //!
 //! The second half of the new cluster id is a hash of the seed and of a random number, which the *seed id* carries from the first
 //! server to the others. Peers compare cluster ids, so they exclude the old servers, servers with other data or none, and those of
 //! an earlier restore of the same backup.
 
 use crate::config::{CommandLine, Config};
-use crate::storage::backup::Backup;
 use crate::storage::origin::{self, Generation, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage};
 use anyhow::{Result, anyhow, bail};
+use quorate_core::lock::Zxid;
 use quorate_core::node::{Seed, SeedError};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-/// More entries than a cluster executes in a second.
-const JUMP_PER_SECOND: u64 = 1 << 20;
-
-pub(super) const DEFAULT_JUMP: u64 = 1 << 40;
+/// 2026-01-01. A clock that shows an earlier time is not set.
+const EARLIEST_TIME_US: u64 = 1_767_225_600_000_000;
+/// About 36 years.
+const ERA_US: u64 = 1 << 50;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Flags {
     /// The id that this command printed for the first server of the new cluster; omit it there
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     seed_id: Option<SeedId>,
-    /// What is added to the last zxid, so that fencing tokens keep rising. A restore adds 2^20 more for each second of the backup's age
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_JUMP, value_parser = clap::value_parser!(u64).range(1..))]
+    /// The least amount by which the zxid rises. The new zxid is also at least the Unix time in microseconds
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     zxid_jump: u64,
     #[command(flatten)]
     server: CommandLine,
@@ -33,7 +33,7 @@ pub(crate) struct Flags {
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct SeedId {
-    unix_time: u64,
+    time_us: u64,
     nonce: u32,
     /// A part of the hash, so that a mismatch shows before anything is written.
     check: u32,
@@ -42,7 +42,17 @@ pub(super) struct SeedId {
 fn parse_id(text: &str) -> Result<SeedId> {
     let id = u128::from_str_radix(text, 16)
         .map_err(|_| anyhow!("expected the id that the first server printed"))?;
-    Ok(SeedId { unix_time: (id >> 64) as u64, nonce: (id >> 32) as u32, check: id as u32 })
+    Ok(SeedId { time_us: (id >> 64) as u64, nonce: (id >> 32) as u32, check: id as u32 })
+}
+
+/// The first zxid of a new cluster: the time in microseconds, plus as many eras as it takes to reach `least`.
+///
+/// No cluster executes an entry every microsecond, so the time exceeds the fencing tokens of all earlier
+/// clusters, even of those that the source knows nothing about. Adding whole eras keeps that true among the
+/// descendants of a source that is ahead of the clock.
+fn first_zxid(time_us: u64, least: u64) -> u64 {
+    let eras = least.saturating_sub(time_us).div_ceil(ERA_US);
+    time_us.saturating_add(eras.saturating_mul(ERA_US))
 }
 
 /// The server whose data directory is to be written.
@@ -61,18 +71,19 @@ impl Target {
 
     /// Writes the data directory, and returns the command's output.
     ///
-    /// `build` makes the seed for a zxid jump. The age of a `backup` increases the jump, and its cluster passes its origin on.
+    /// `build` makes the seed for a jump from `last`, the last zxid of the source.
     pub(crate) fn seed(
         self,
-        backup: Option<&Backup>,
+        last: Zxid,
+        generation: Generation,
         build: impl FnOnce(u64) -> Result<Seed, SeedError>,
     ) -> Result<String> {
-        let (SeedId { unix_time, nonce, check }, summary) = self.write(backup, build)?;
+        let (SeedId { time_us, nonce, check }, summary) = self.write(last, generation, build)?;
 
         let mut report = format!("data directory: {}\n{summary}", self.data_dir.display());
         if self.id.is_none() && self.identity.members.len() > 1 {
             report += &format!(
-                "Repeat this for each other member, with --seed-id {unix_time:x}{nonce:08x}{check:08x}\n"
+                "Repeat this for each other member, with --seed-id {time_us:x}{nonce:08x}{check:08x}\n"
             );
         }
         Ok(report)
@@ -81,27 +92,33 @@ impl Target {
     /// Like [`Target::seed`]. Returns the id for the other servers, and a summary of the new cluster.
     pub(super) fn write(
         &self,
-        backup: Option<&Backup>,
+        last: Zxid,
+        generation: Generation,
         build: impl FnOnce(u64) -> Result<Seed, SeedError>,
     ) -> Result<(SeedId, String)> {
         let mut identity = self.identity.clone();
         // The first server draws the time and the nonce. The others take them from its seed id, so
         // that all write the same state.
-        let unix_time = match self.id {
-            Some(id) => id.unix_time,
-            None => SystemTime::UNIX_EPOCH.elapsed()?.as_secs(),
+        let time_us = match self.id {
+            Some(id) => id.time_us,
+            None => EARLIEST_TIME_US.max(SystemTime::UNIX_EPOCH.elapsed()?.as_micros() as u64),
         };
         let nonce = match self.id {
             Some(id) => id.nonce,
             None => getrandom::u32().map_err(|error| anyhow!("{error}"))?,
         };
 
-        let age_seconds = backup.map_or(0, |backup| unix_time.saturating_sub(backup.unix_time));
-        let jump = self.jump.saturating_add(age_seconds.saturating_mul(JUMP_PER_SECOND));
-        let seed = build(jump)?;
+        let least = last.0.saturating_add(self.jump);
+        let zxid = first_zxid(time_us, least);
+        let seed = build(zxid - last.0)?;
+        if zxid > time_us {
+            tracing::warn!(
+                "the new zxid is ahead of the clock; a later restore of older data may need --zxid-jump"
+            );
+        }
 
         // The hash supplies the second half of the cluster id, and then the check of the seed id.
-        let mut hash = hash_seed(&seed, &identity, unix_time, nonce);
+        let mut hash = hash_seed(&seed, &identity, time_us, nonce, least);
         let mut check = [0; 4];
         hash.fill(&mut identity.cluster[CONFIGURED_ID_BYTES..]);
         hash.fill(&mut check);
@@ -114,7 +131,6 @@ impl Target {
             );
         }
 
-        let generation = backup.map_or(Generation::LATEST, |backup| backup.generation);
         origin::record(&self.data_dir, &Origin { identity: identity.clone(), generation })?;
         Storage::seed(&self.data_dir, &identity, &seed)?;
 
@@ -124,14 +140,20 @@ impl Target {
             seed.state().tree().node_count(),
             seed.state().zxid().0
         );
-        Ok((SeedId { unix_time, nonce, check }, summary))
+        Ok((SeedId { time_us, nonce, check }, summary))
     }
 }
 
 /// Hashes everything that the servers of the new cluster must agree on.
-fn hash_seed(seed: &Seed, identity: &Identity, unix_time: u64, nonce: u32) -> blake3::OutputReader {
+fn hash_seed(
+    seed: &Seed,
+    identity: &Identity,
+    time_us: u64,
+    nonce: u32,
+    least_zxid: u64,
+) -> blake3::OutputReader {
     let mut hasher = blake3::Hasher::new_derive_key("quorated seed 1");
-    let header = (unix_time, nonce, identity.cluster, identity.members.clone(), identity.voters);
+    let header = (time_us, nonce, least_zxid, identity.cluster, identity.members.clone(), identity.voters);
     let mut bytes = Vec::new();
     quorate_wire::encode(&header, &mut bytes);
 

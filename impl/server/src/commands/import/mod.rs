@@ -22,6 +22,7 @@ mod tests;
 mod tree;
 
 use crate::commands::seeding::{self, Target};
+use crate::storage::origin::Generation;
 use anyhow::{Result, anyhow};
 use quorate_core::lock::Zxid;
 use quorate_core::node::Seed;
@@ -56,7 +57,8 @@ impl Import {
         let ephemerals = tree.ephemeral_count();
         let nodes = convert::nodes(tree, self.drop_unsupported_acls)?;
 
-        let report = target.seed(None, |jump| Seed::imported(nodes, Zxid(last_zxid), jump))?;
+        let report = target
+            .seed(Zxid(last_zxid), Generation::LATEST, |jump| Seed::imported(nodes, Zxid(last_zxid), jump))?;
         Ok(format!("ZooKeeper's last zxid: {last_zxid:#x}\ndeleted ephemeral nodes: {ephemerals}\n{report}"))
     }
 }

@@ -1,6 +1,7 @@
-//! `quorated recover`: takes a backup of the newest history that the servers hold, and restores it on all of them.
+//! `quorated recover`: takes a backup of the servers' history, or reads one, and restores it on all of them.
 //!
-//! No server changes before every one has written the new files.
+//! No server changes before every one has written the new files, and has consented. The command only passes
+//! the backup on, because it may share a memory limit with a server.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -13,42 +14,47 @@ mod wire;
 
 pub(super) use responder::Responder;
 
-use super::seeding::{DEFAULT_JUMP, SeedId};
+use super::seeding::SeedId;
 use crate::cluster::peers::{self, Settings};
 use crate::config::{CommandLine, Config};
-use crate::storage::backup::Backup;
+use crate::storage::origin::Generation;
 use crate::system::tls::Stream;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use plan::Plan;
 use serde::de::DeserializeOwned;
-use std::io::{self, IsTerminal, Write};
+use std::fs::File;
+use std::io::{self, IsTerminal, Read, Write};
+use std::path::{Path, PathBuf};
 use std::time::Duration;
-use wire::{Request, Standing, Summary};
+use wire::{Named, Request, Standing, Summary};
 
-/// The age of the disks is unknown, so their backup is dated 2026-01-01. A later recovery from the same copies then jumps further.
-const BACKUP_TIME: u64 = 1_767_225_600;
+const PIECE_BYTES: u64 = 1 << 20;
 /// The longest wait for one reply, which may follow the transfer and the writing of all data.
 const TIMEOUT: Duration = Duration::from_secs(600);
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
 const READY_POLL: Duration = Duration::from_millis(250);
 
 const UNCHANGED: &str = "nothing was changed";
+const REPEAT: &str = "the recovery is incomplete; start every server, and run the command again";
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Recover {
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
-    /// If histories differ, resume from that of this server
+    /// Keep the history of this server. Needed if histories differ, or if most voters are not listed
     #[arg(long, value_name = "ID")]
     from: Option<u64>,
+    /// Replace the data of all servers by this backup, even if they serve; - is standard input
+    #[arg(long, value_name = "FILE", conflicts_with = "from")]
+    backup: Option<PathBuf>,
     #[command(flatten)]
     server: CommandLine,
 }
 
 impl Recover {
     pub(crate) async fn run(self) -> Result<String> {
-        let settings = Config::load(self.server)?.peers;
+        let settings = Config::load(self.server.clone())?.peers;
         ensure!(
             settings.members.len() > 1,
             "expected the configuration of a cluster: pass the flags with which one of its servers runs, such as --config FILE --id 1"
@@ -57,35 +63,111 @@ impl Recover {
         let mut servers = connect(&settings).await?;
         let summaries = inspect(&mut servers).await?;
         print(&plan::describe(&summaries))?;
-        let plan = Plan::new(&summaries, self.from)?;
 
-        let source =
-            servers.iter_mut().find(|server| server.id == plan.source).context("the source is no member")?;
-        let mut backup = Backup { unix_time: BACKUP_TIME, ..source.fetch().await.context(UNCHANGED)? };
-        let left_out = plan.merged.complete(&mut backup.state);
-        print(&plan.describe(&backup.state, left_out))?;
-        if !self.yes {
-            confirm()?;
-        }
+        let report = if let Some(path) = &self.backup {
+            self.restore(path, &mut servers, &summaries).await?
+        } else {
+            let plan = Plan::new(&summaries, self.from)?;
+            if plan.strays.is_empty() {
+                self.resume(&plan, &mut servers, &summaries).await?
+            } else {
+                self.empty_strays(&plan, servers).await?
+            }
+        };
 
-        let summary = stage(&mut servers, &plan, &backup).await.context(UNCHANGED)?;
+        tokio::time::timeout(READY_TIMEOUT, wait_until_serving(&settings)).await.map_err(|_| {
+            anyhow!("the servers have their new files, but not all are ready yet; their logs say why")
+        })?;
+        Ok(report)
+    }
 
-        // A quorum may have returned meanwhile.
-        let latest = inspect(&mut servers).await?;
+    /// Founds a new cluster on the history of the plan.
+    async fn resume(&self, plan: &Plan<'_>, servers: &mut [Server], summaries: &[Summary]) -> Result<String> {
+        servers.sort_by_key(|server| server.id != plan.source);
+        let contents = servers[0].call(&Request::Complete(plan.merged.clone())).await.context(UNCHANGED)?;
+        self.confirm(&plan.describe(contents))?;
+
+        let (source, others) = servers.split_first_mut().context("there is no server")?;
+        source.call::<()>(&Request::Fetch).await.context(UNCHANGED)?;
+        let next_piece = async || exchange(source.id, wire::receive_frame(&mut source.stream)).await;
+        load(others, next_piece).await.context(UNCHANGED)?;
+        let report = stage(servers, summaries, Some(plan.data.generation)).await.context(UNCHANGED)?;
+
+        // A quorum may have come and gone meanwhile.
+        let named = self.from.map_or(Named::Nothing, |_| Named::Server(plan.data.clone()));
+        let latest = prepare(servers, named).await?;
         ensure!(
             Plan::new(&latest, self.from)?.merged == plan.merged,
             "the servers have newer data now, so {UNCHANGED}; run the command again"
         );
 
-        commit(&mut servers)
-            .await
-            .context("the recovery is incomplete; start every server, and run the command again")?;
-        print(&format!("\n{summary}"))?;
+        // This server commits before all others. So wherever the command stops, its history is the one to keep.
+        let first = self.from.unwrap_or(plan.source);
+        servers.sort_by_key(|server| server.id != first);
+        let incomplete = announce_commit(first)?;
+        commit(&mut servers[..1]).await.context(incomplete.clone())?;
+        commit(&mut servers[1..]).await.context(incomplete)?;
+        Ok(report)
+    }
 
-        tokio::time::timeout(READY_TIMEOUT, wait_until_serving(&settings)).await.map_err(|_| {
-            anyhow!("the servers have the new cluster's files, but not all are ready yet; their logs say why")
-        })?;
-        Ok("Every server has restarted, and the new cluster serves.\n".to_owned())
+    /// Founds a new cluster on a backup.
+    async fn restore(&self, path: &Path, servers: &mut [Server], summaries: &[Summary]) -> Result<String> {
+        let unreadable = || format!("cannot read {}", path.display());
+        let mut input: Box<dyn Read> = if path == "-" {
+            Box::new(io::stdin())
+        } else {
+            Box::new(File::open(path).with_context(unreadable)?)
+        };
+        let consequences = plan::consequences(summaries);
+        self.confirm(&format!(
+            "\nThe cluster resumes from the backup.\nLost: every write that it lacks.\n{consequences}"
+        ))?;
+
+        let next_piece = async || {
+            let mut piece = Vec::new();
+            input.by_ref().take(PIECE_BYTES).read_to_end(&mut piece).with_context(unreadable)?;
+            Ok(piece)
+        };
+        load(servers, next_piece).await.context(UNCHANGED)?;
+        let report = stage(servers, summaries, None).await.context(UNCHANGED)?;
+        prepare(servers, Named::Backup).await?;
+
+        // `--from` can name the backup's history only once a server has it.
+        commit(&mut servers[..1]).await.context(REPEAT)?;
+        let incomplete = announce_commit(servers[0].id)?;
+        commit(&mut servers[1..]).await.context(incomplete)?;
+        Ok(report)
+    }
+
+    /// Lets the remaining servers join a history that already serves. Founding it anew would lose writes.
+    async fn empty_strays(&self, plan: &Plan<'_>, mut servers: Vec<Server>) -> Result<String> {
+        let Plan { source, strays, .. } = plan;
+        self.confirm(&format!(
+            "\nThe history of server {source} has a quorum, and goes on. Servers {strays:?} put their files aside, and copy it.\n"
+        ))?;
+
+        let latest = inspect(&mut servers).await?;
+        ensure!(
+            Plan::new(&latest, self.from)?.strays == *strays,
+            "the servers' state is different now, so {UNCHANGED}; run the command again"
+        );
+
+        servers.retain(|server| strays.contains(&server.id));
+        call_all::<()>(&mut servers, &Request::StageEmpty).await.context(UNCHANGED)?;
+        prepare(&mut servers, Named::Server(plan.data.clone())).await?;
+        commit(&mut servers).await.context(REPEAT)?;
+        Ok(format!("Servers {strays:?} have joined the cluster.\n"))
+    }
+
+    fn confirm(&self, proposal: &str) -> Result<()> {
+        print(proposal)?;
+        let mut answer = String::new();
+        if !self.yes && io::stdin().is_terminal() {
+            print("\nType yes to recover: ")?;
+            io::stdin().read_line(&mut answer)?;
+        }
+        ensure!(self.yes || answer.trim() == "yes", "{UNCHANGED}; to confirm, repeat the command with --yes");
+        Ok(())
     }
 }
 
@@ -108,14 +190,12 @@ fn print(text: &str) -> io::Result<()> {
     io::stdout().flush()
 }
 
-fn confirm() -> Result<()> {
-    let mut answer = String::new();
-    if io::stdin().is_terminal() {
-        print("\nType yes to recover: ")?;
-        io::stdin().read_line(&mut answer)?;
-    }
-    ensure!(answer.trim() == "yes", "{UNCHANGED}; to confirm, repeat the command with --yes");
-    Ok(())
+/// Prints how to finish the recovery, since a killed command cannot. Returns the same advice for an error.
+fn announce_commit(first: u64) -> io::Result<String> {
+    let advice =
+        format!("start every server, and run `quorated recover --from {first}` with the same configuration");
+    print(&format!("\nReplacing the files. If this is interrupted, {advice}.\n"))?;
+    Ok(format!("the recovery is incomplete; {advice}"))
 }
 
 /// Every member must answer: one that does not might have newer data, or go on with the old cluster.
@@ -144,9 +224,9 @@ async fn inspect(servers: &mut [Server]) -> Result<Vec<Summary>> {
     let mut summaries = Vec::new();
 
     for server in servers {
-        let reply = server.call(&Request::Inspect, None).await;
+        let reply = server.call(&Request::Inspect).await;
         let summary: Summary =
-            reply.context("cannot examine every server; each needs a release with `quorated recover`")?;
+            reply.context("cannot examine every server; each needs the same release as this command")?;
         ensure!(
             summary.members == listed,
             "server {} lists the members {:?}, but this configuration lists {listed:?}; restart the servers with one list",
@@ -158,20 +238,44 @@ async fn inspect(servers: &mut [Server]) -> Result<Vec<Summary>> {
     Ok(summaries)
 }
 
-/// Returns a summary of the new cluster.
-async fn stage(servers: &mut [Server], plan: &Plan<'_>, backup: &Backup) -> Result<String> {
-    let bytes = backup.to_bytes();
-    let mut id = None;
-    let mut summary = String::new();
-
-    for server in servers {
-        let request =
-            Request::Stage { id, jump: DEFAULT_JUMP + plan.lag(), generation: plan.data.generation };
-        let seeded: (SeedId, String) = server.call(&request, Some(&bytes)).await?;
-        id = Some(seeded.0);
-        summary = seeded.1;
+/// Sends a backup to the servers. Its last piece is empty.
+async fn load(servers: &mut [Server], mut next_piece: impl AsyncFnMut() -> Result<Vec<u8>>) -> Result<()> {
+    call_all::<()>(servers, &Request::Load).await?;
+    loop {
+        let piece = next_piece().await?;
+        for server in servers.iter_mut() {
+            exchange(server.id, wire::send_frame(&mut server.stream, &piece)).await?;
+        }
+        if piece.is_empty() {
+            return Ok(());
+        }
     }
-    Ok(summary)
+}
+
+/// Returns the report to print once the new cluster serves.
+async fn stage(
+    servers: &mut [Server],
+    summaries: &[Summary],
+    generation: Option<Generation>,
+) -> Result<String> {
+    let above = plan::last_token(summaries);
+    let (id, summary): (SeedId, String) =
+        servers[0].call(&Request::Stage { id: None, above, generation }).await?;
+    call_all::<(SeedId, String)>(&mut servers[1..], &Request::Stage { id: Some(id), above, generation })
+        .await?;
+    Ok(format!("\n{summary}Every server has restarted, and the new cluster serves.\n"))
+}
+
+async fn prepare(servers: &mut [Server], named: Named) -> Result<Vec<Summary>> {
+    call_all(servers, &Request::Prepare(named)).await.context(UNCHANGED)
+}
+
+async fn call_all<T: DeserializeOwned>(servers: &mut [Server], request: &Request) -> Result<Vec<T>> {
+    let mut replies = Vec::new();
+    for server in servers {
+        replies.push(server.call(request).await?);
+    }
+    Ok(replies)
 }
 
 /// All requests leave before a reply is awaited, so that one failed server holds no other back.
@@ -191,21 +295,13 @@ struct Server {
 }
 
 impl Server {
-    async fn call<T: DeserializeOwned>(&mut self, request: &Request, backup: Option<&[u8]>) -> Result<T> {
+    async fn call<T: DeserializeOwned>(&mut self, request: &Request) -> Result<T> {
         let stream = &mut self.stream;
         exchange(self.id, async {
             wire::send(stream, request).await?;
-            if let Some(bytes) = backup {
-                wire::send_frame(stream, bytes).await?;
-            }
             receive_reply(stream).await
         })
         .await
-    }
-
-    async fn fetch(&mut self) -> Result<Backup> {
-        self.call::<()>(&Request::Fetch, None).await?;
-        Backup::from_bytes(&exchange(self.id, wire::receive_frame(&mut self.stream)).await?)
     }
 }
 

@@ -1,8 +1,10 @@
 //! Decides from the servers' summaries whether to recover, and from which history. It does no I/O.
 
-use super::wire::{Data, Standing, Summary};
-use anyhow::{Context, Result, bail};
-use quorate_core::node::{State, Survivor};
+use super::wire::{Contents, Data, Standing, Summary};
+use anyhow::{Context, Result, bail, ensure};
+use quorate_core::lock::Zxid;
+use quorate_core::node::Survivor;
+use std::collections::BTreeSet;
 
 /// The history from which the cluster resumes.
 pub(super) struct Plan<'s> {
@@ -11,14 +13,12 @@ pub(super) struct Plan<'s> {
     pub(super) data: &'s Data,
     /// The source's unconfirmed entries, with those that other servers add.
     pub(super) merged: Survivor,
+    /// If that history has a quorum: the servers that lack it. Only they change, and start again empty.
+    pub(super) strays: Vec<u64>,
 }
 
 fn holders(servers: &[Summary]) -> impl DoubleEndedIterator<Item = (u64, &Data)> {
     servers.iter().filter_map(|server| Some((server.id, server.data.as_ref()?)))
-}
-
-fn differ(one: &Data, other: &Data) -> bool {
-    one.cluster != other.cluster || one.survivor.differs_from(&other.survivor)
 }
 
 fn ids_where(servers: &[Summary], selects: impl Fn(&Data) -> bool) -> Vec<u64> {
@@ -46,7 +46,7 @@ pub(super) fn describe(servers: &[Summary]) -> String {
             "server {id}: {standing}; zxid {zxid:#x}; entries not known to be chosen: {unconfirmed}"
         );
 
-        let others = ids_where(servers, |other| differ(data, other));
+        let others = ids_where(servers, |other| data.differs_from(other));
         if !others.is_empty() {
             text += &format!("; its history differs from that of servers {others:?}");
         }
@@ -55,8 +55,24 @@ pub(super) fn describe(servers: &[Summary]) -> String {
     text
 }
 
+/// The highest fencing token that any server is known to have issued.
+pub(super) fn last_token(servers: &[Summary]) -> Zxid {
+    holders(servers).map(|(_, data)| data.survivor.zxid()).max().unwrap_or(Zxid(0))
+}
+
+/// The end of what the operator confirms before all servers are replaced.
+pub(super) fn consequences(servers: &[Summary]) -> String {
+    let mut text = String::new();
+    for voter in BTreeSet::from_iter(servers.iter().flat_map(|server| &server.unlisted)) {
+        text += &format!(
+            "Not examined: server {voter}, which the configuration omits or lists at another address. It must stay stopped.\n"
+        );
+    }
+    text + "All sessions and locks end. Each server keeps its present files in `aside-TIME`, within its data directory.\n"
+}
+
 impl<'s> Plan<'s> {
-    /// Chooses the newest history, or the newest continuation of that of the server `from`.
+    /// Chooses the newest continuation of the only history, or of that of the server `from`.
     pub(super) fn new(servers: &'s [Summary], from: Option<u64>) -> Result<Plan<'s>> {
         let named = |id| {
             holders(servers)
@@ -65,54 +81,63 @@ impl<'s> Plan<'s> {
         };
         let wanted = from.map(named).transpose()?.map(|(_, data)| data);
 
+        // Even a named history can have two continuations.
         let candidates =
-            holders(servers).filter(|(_, data)| wanted.is_none_or(|wanted| !differ(wanted, data)));
-        let (source, data) = candidates
+            || holders(servers).filter(|(_, data)| wanted.is_none_or(|wanted| !wanted.differs_from(data)));
+        for (id, data) in candidates() {
+            if let Some((rival, _)) = candidates().find(|(_, other)| data.differs_from(other)) {
+                bail!(
+                    "servers {id} and {rival} have different histories, so nothing was changed. To keep that of one server, pass \
+                     --from ID. An interrupted recovery has printed the ID that finishes it"
+                );
+            }
+        }
+
+        let (source, data) = candidates()
             .rev()
             .max_by_key(|(_, data)| (data.survivor.zxid(), data.survivor.unconfirmed()))
-            .context("no server has data; stop them, and use `quorated snapshot restore` with a backup")?;
+            .context("no server has data; pass --backup FILE")?;
+        let mut plan = Plan { servers, source, data, merged: data.survivor.clone(), strays: Vec::new() };
+        for (_, other) in candidates() {
+            plan.merged.merge(&other.survivor);
+        }
 
-        let serving = ids_where(servers, |other| {
-            other.standing == Standing::Serving && (from.is_none() || !differ(data, other))
-        });
+        let serving =
+            ids_where(servers, |other| other.standing == Standing::Serving && !data.differs_from(other));
         if !serving.is_empty() {
-            let has_rival = holders(servers).any(|(_, other)| differ(data, other));
-            let hint = if has_rival {
-                ". To replace their history by that of another server, pass --from ID"
-            } else {
-                ""
-            };
-            bail!(
-                "servers {serving:?} have a quorum, so nothing was changed; `quorated member list` shows any server that needs repair{hint}"
+            plan.strays = servers.iter().map(|server| server.id).collect();
+            plan.strays.retain(|id| candidates().all(|(holder, _)| holder != *id));
+            ensure!(
+                from.is_some() && !plan.strays.is_empty(),
+                "servers {serving:?} have a quorum, so nothing was changed; `quorated member list` shows any server that needs repair"
             );
+        } else if from.is_none() {
+            plan.require_lost_quorum()?;
         }
-
-        let sound = ids_where(servers, |other| other.standing == Standing::Voting && !differ(data, other));
-        if from.is_none() && sound.len() * 2 > data.voters.len() {
-            bail!(
-                "servers {sound:?} are a sound majority, so nothing was changed; `quorated status` says what they wait for. \
-                 To recover all the same, pass --from {source}"
-            );
-        }
-
-        let mut merged = data.survivor.clone();
-        for (_, other) in holders(servers).filter(|(_, other)| other.cluster == data.cluster) {
-            merged.merge(&other.survivor);
-        }
-        Ok(Plan { servers, source, data, merged })
+        Ok(plan)
     }
 
-    /// How far any server is ahead of the source. Its clients may hold such fencing tokens.
-    pub(super) fn lag(&self) -> u64 {
-        let newest = holders(self.servers).map(|(_, data)| data.survivor.zxid().0).max();
-        newest.unwrap_or(0).saturating_sub(self.data.survivor.zxid().0)
+    /// Fails if a majority may still be able to serve, here or elsewhere.
+    fn require_lost_quorum(&self) -> Result<()> {
+        let Plan { servers, source, data, .. } = *self;
+        let sound = ids_where(servers, |other| other.standing == Standing::Voting);
+        let unlisted = &servers.iter().find(|server| server.id == source).context("no source")?.unlisted;
+
+        ensure!(
+            unlisted.len() * 2 <= data.voters.len(),
+            "most voters were not examined, so nothing was changed: the configuration omits servers {unlisted:?}, or lists them at \
+             other addresses. If they are stopped for good, pass --from {source}"
+        );
+        ensure!(
+            sound.len() * 2 <= data.voters.len(),
+            "servers {sound:?} are a sound majority, so nothing was changed; `quorated status` says what they wait for. \
+             To recover all the same, pass --from {source}"
+        );
+        Ok(())
     }
 
-    /// What the operator confirms, if this is the state and so many entries lie behind a gap.
-    pub(super) fn describe(&self, state: &State, left_out: usize) -> String {
-        let zxid = state.zxid().0;
-        let znodes = state.tree().node_count();
-        let keys = state.catalog().entries("").count();
+    /// What the operator confirms.
+    pub(super) fn describe(&self, Contents { zxid, znodes, keys, left_out }: Contents) -> String {
         let unconfirmed = match zxid - self.data.survivor.zxid().0 {
             0 => String::new(),
             count => format!(
@@ -129,19 +154,12 @@ impl<'s> Plan<'s> {
             text += &format!("Lost: {left_out} entries behind a gap in the log.\n");
         }
 
-        let rivals = ids_where(self.servers, |other| differ(self.data, other));
+        let rivals = ids_where(self.servers, |other| self.data.differs_from(other));
         if !rivals.is_empty() {
             text += &format!(
                 "Lost: the writes that only servers {rivals:?} have, whose history differs. --from ID resumes from that one.\n"
             );
         }
-        for voter in
-            self.data.voters.iter().filter(|voter| self.servers.iter().all(|server| server.id != **voter))
-        {
-            text += &format!(
-                "Not examined: server {voter}, which the configuration does not list. It must stay stopped.\n"
-            );
-        }
-        text + "All sessions and locks end. Each server keeps its present files in `aside-TIME`, within its data directory.\n"
+        text + &consequences(self.servers)
     }
 }

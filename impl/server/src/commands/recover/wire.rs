@@ -1,11 +1,13 @@
 //! What the command and a server say after their handshake. A frame is a length of 8 bytes, and that many bytes.
 //!
-//! Requests and replies are in postcard's encoding, which is positional: append new variants.
+//! Requests and replies are in postcard's encoding, which is positional: append new variants. A backup
+//! travels as a series of frames that ends with an empty one, so that nobody holds all its bytes in memory.
 
 use crate::commands::seeding::SeedId;
 use crate::storage::origin::Generation;
 use crate::system::tls::Stream;
 use anyhow::{Result, ensure};
+use quorate_core::lock::Zxid;
 use quorate_core::node::Survivor;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -15,12 +17,40 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 pub(super) enum Request {
     /// Asks for a [`Summary`].
     Inspect,
-    /// Asks for the state of the last summary. A frame with its backup follows the reply.
+    /// The second request of releases up to 0.1.6, whose choice of a history is unsafe. It is refused.
+    Outdated,
+    /// Executes these entries on the state of the last summary, and asks for the resulting [`Contents`].
+    Complete(Survivor),
+    /// A backup of that state follows the reply. The server keeps a copy, as after `Load`.
     Fetch,
-    /// A frame with a backup follows. The server restores it beside its files, and replies with the seed id and a text.
-    Stage { id: Option<SeedId>, jump: u64, generation: Generation },
+    /// A backup follows the reply.
+    Load,
+    /// The server restores that backup beside its files, with a zxid above `above`. It replies with the seed
+    /// id and a text.
+    Stage { id: Option<SeedId>, above: Zxid, generation: Option<Generation> },
+    /// The server stages an empty directory.
+    StageEmpty,
+    /// Asks for the server's consent to `Commit`, and for a new [`Summary`].
+    Prepare(Named),
     /// The server restarts from the staged files.
     Commit,
+}
+
+/// The history that the operator has asked for.
+#[derive(Serialize, Deserialize)]
+pub(super) enum Named {
+    Nothing,
+    Server(Data),
+    Backup,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Contents {
+    pub(super) zxid: u64,
+    pub(super) znodes: usize,
+    pub(super) keys: usize,
+    /// The entries behind a gap in the log.
+    pub(super) left_out: usize,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -29,15 +59,24 @@ pub(super) struct Summary {
     /// The members in its configuration file.
     pub(super) members: Vec<u64>,
     pub(super) data: Option<Data>,
+    /// The voters of its cluster that the file omits, or lists at another address.
+    pub(super) unlisted: Vec<u64>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Data {
     pub(super) cluster: [u8; 16],
     pub(super) generation: Generation,
     pub(super) voters: Vec<u64>,
     pub(super) standing: Standing,
     pub(super) survivor: Survivor,
+}
+
+impl Data {
+    /// Whether neither history continues the other. Their zxids then say nothing about which is newer.
+    pub(super) fn differs_from(&self, other: &Data) -> bool {
+        self.cluster != other.cluster || self.survivor.differs_from(&other.survivor)
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -120,7 +120,7 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
     spawn_front_ends(&mut services, listeners, config.clone(), member, &handle, &files, replies)?;
 
     // As a task, the engine queues up behind the tasks that have input for it, and waking it takes no system call.
-    let engine = tokio::spawn(engine.run());
+    let engine = tokio::spawn(responder.supervise(engine.run()));
     tokio::select! {
         result = engine => match result? {
             Err(EngineError::Superseded) if rejoin::is_allowed(&config, &links) => {

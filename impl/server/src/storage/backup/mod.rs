@@ -85,19 +85,12 @@ impl Backup {
     pub(crate) fn read(path: &Path) -> Result<Backup> {
         let context = || path.display().to_string();
         let file = File::open(path).map_err(Problem::Io).with_context(context)?;
-        Backup::decode(BufReader::new(file)).with_context(context)
+        Backup::from_file(file).with_context(context)
     }
 
-    pub(crate) fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = Vec::new();
-        for piece in self.encode() {
-            bytes.extend(piece);
-        }
-        bytes
-    }
-
-    pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Backup> {
-        Ok(Backup::decode(bytes)?)
+    /// Like [`Backup::read`], from the current position of an open file.
+    pub(crate) fn from_file(file: File) -> Result<Backup> {
+        Ok(Backup::decode(BufReader::new(file))?)
     }
 
     /// Parses the layout above. The chunks are decoded only after the hash has been verified.

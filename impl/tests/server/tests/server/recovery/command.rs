@@ -1,14 +1,22 @@
 //! `quorated recover`.
 
+use crate::environment::is_full_tier;
 use crate::forgetting::{copy, leave_one_copy_of_a_write, rest, revert, start, wait_for_metric};
 use crate::members::wait_for_list;
-use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
-use quorate_server_fixtures::operator::{assert_fails, member, quorated, seed};
+use quorate_server_fixtures::client::{Client, PERSISTENT, create};
+use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_until};
+use quorate_server_fixtures::operator::{assert_fails, member, quorated, run, seed};
 use std::fs;
 use std::path::PathBuf;
 
 pub(super) fn recover(at: &Server, flags: &str) -> Result<String, String> {
     quorated(at.dir(), &format!("recover --config quorated.toml {flags}"))
+}
+
+/// Like [`recover`] with `--yes`, after the beginning of a shell's command line.
+pub(super) fn recover_in_shell(at: &Server, prefix: &str, flags: &str) -> Result<String, String> {
+    at.write("recover.sh", format!("{prefix} '{}' recover --config quorated.toml --yes {flags}", program()));
+    run("sh", at.dir(), "recover.sh")
 }
 
 /// Recovers, waits for the new cluster, and returns the command's output.
@@ -167,4 +175,34 @@ fn an_older_cluster_keeps_its_defaults_through_a_restore_and_a_recovery() {
     recover_all(&mut cluster, "");
     assert!(cluster.servers.iter().all(|server| marks(server) == [true, false]));
     assert_eq!(restored_marks(&cluster[0], "d", &online), [true, false]);
+}
+
+#[test]
+fn the_command_holds_no_copy_of_the_data_and_a_server_one_more() {
+    let data_kib = if is_full_tier() { 220 << 10 } else { 48 << 10 };
+    let mut cluster = Cluster::start(2);
+    let mut client = Client::connect(cluster[0].zk_addr());
+    for number in 0..data_kib / 64 {
+        client.ok(create(&format!("/{number}"), &[7; 64 << 10], PERSISTENT));
+    }
+    cluster[1].wipe();
+    wait_for_metric(&cluster[0], "quorate_ready", 0);
+    cluster[1].start();
+
+    let peak_kib = || {
+        let status = fs::read_to_string(format!("/proc/{}/status", cluster[0].pid())).ok()?;
+        status.split_once("VmHWM:")?.1.split_whitespace().next()?.parse::<u64>().ok()
+    };
+    let before = peak_kib().unwrap();
+    let mut peak = before;
+    std::thread::scope(|scope| {
+        let command = scope.spawn(|| recover_in_shell(&cluster[0], "ulimit -d 40000;", "").unwrap());
+        wait_until("the recovery", || {
+            peak = peak.max(peak_kib().unwrap_or(0));
+            command.is_finished()
+        });
+    });
+
+    println!("with {data_kib} KiB of data, the server grew from {before} to {peak} KiB");
+    assert!(peak < before + data_kib * 7 / 4);
 }

@@ -3,7 +3,7 @@
 use crate::forgetting::{rest, wait_for_metric};
 use crate::members::wait_for_list;
 use crate::tls::authority::{Authority, LOOPBACK};
-use quorate_server_fixtures::cluster::{Cluster, program};
+use quorate_server_fixtures::cluster::{Cluster, Port, program, wait_until};
 use quorate_server_fixtures::host::Host;
 use quorate_server_fixtures::network::{Cut, Network};
 use std::process::Command;
@@ -113,4 +113,22 @@ fn a_leader_with_less_memory_keeps_the_quota() {
         wait_for_metric(&cluster[0], "quorate_quota_bytes", 224 << 20);
         cluster[0].stop();
     }
+}
+
+#[test]
+fn a_restarted_server_probes_without_waiting_for_the_interval() {
+    let mut cluster = Cluster::start(3);
+    let dead = Port::reserve();
+    let mut client = rest(&cluster[0]);
+    let check = serde_json::json!({"TCP": dead.addr(), "Interval": "1h", "Status": "passing"});
+    for number in 0..8 {
+        client.put(
+            "agent/service/register",
+            format!(r#"{{"Name": "web", "ID": "{number}", "Check": {check}}}"#),
+        );
+    }
+
+    cluster[0].kill();
+    cluster.start_all();
+    wait_until("the probes", || client.get("health/service/web?passing&stale") == serde_json::json!([]));
 }
