@@ -19,6 +19,10 @@ struct Readme;
 struct Async;
 
 #[cfg(doctest)]
+#[doc = include_str!("check/async-nodes.md")]
+struct AsyncNodes;
+
+#[cfg(doctest)]
 #[doc = include_str!("check/existing-code.md")]
 struct ExistingCode;
 
@@ -96,7 +100,7 @@ mod tests {
 
     #[test]
     fn the_async_tutorial_shows_the_code_that_its_examples_include() {
-        let page = include_str!("check/async.md");
+        let page = include_str!("check/async-nodes.md");
         assert!(page.contains(include_str!("../checks/tokio/snippets/seats.rs")));
         assert!(page.contains(include_str!("../checks/tokio/snippets/glue.rs")));
     }

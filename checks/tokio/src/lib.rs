@@ -1,4 +1,11 @@
-//! Model-checks ordinary async Rust: an `async fn` on unpatched tokio is a node of a [`World`](quorate::world::World).
+//! Model-checks ordinary async Rust on unpatched tokio.
+//!
+//! Start with [`Simulation`]. It runs a program as it is, with its own sockets and files, and tries every run near
+//! the default one. `docs/check/async.md` has a tutorial.
+//!
+//! # Complete searches
+//!
+//! If you can replace a program's network and disk, it can be a node of a [`World`](quorate::world::World):
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -43,7 +50,7 @@
 //! program must be deterministic, and each replay checks that it is.
 //!
 //! A result covers every order of messages, syncs, ticks and crashes within its scope, **for one seed and for tokio's one
-//! order of ready tasks**. States never repeat, so liveness claims are refused. `docs/check/async.md` has a tutorial.
+//! order of ready tasks**. States never repeat, so liveness claims are refused. `docs/check/async-nodes.md` has a tutorial.
 
 mod difference;
 mod history;
@@ -53,6 +60,7 @@ mod packet;
 mod panics;
 mod program;
 mod runtime;
+mod simulation;
 mod streams;
 #[doc(hidden)]
 pub mod system;
@@ -60,3 +68,6 @@ pub mod system;
 pub use hosted::{Hosted, Tick};
 pub use packet::{Packet, Segment};
 pub use program::{Io, Program, Responder};
+#[doc(hidden)]
+pub use simulation::calls;
+pub use simulation::{Setup, Simulation, address, folder, note, reached};

@@ -10,6 +10,15 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+/// A builder of a single-threaded runtime. `seed` decides its random choices, if tokio allows that.
+#[cfg_attr(not(tokio_unstable), allow(unused_mut, unused_variables, reason = "seeding is unstable"))]
+pub(crate) fn seeded_builder(seed: u64) -> Builder {
+    let mut builder = Builder::new_current_thread();
+    #[cfg(tokio_unstable)]
+    builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));
+    builder
+}
+
 pub(crate) struct PausedRuntime {
     runtime: Runtime,
     /// Signalled whenever every task waits.
@@ -23,10 +32,8 @@ impl PausedRuntime {
         let idle = Arc::new(Notify::new());
         let started = Arc::new(OnceLock::new());
 
-        let mut builder = Builder::new_current_thread();
+        let mut builder = seeded_builder(seed);
         builder.enable_time().start_paused(true);
-        #[cfg(tokio_unstable)]
-        builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));
         builder.on_thread_park({
             let idle = Arc::clone(&idle);
             let started = Arc::clone(&started);

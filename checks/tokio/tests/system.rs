@@ -64,3 +64,9 @@ fn a_panic_is_seen_after_the_hook_is_replaced() {
     drop(std::panic::take_hook());
     assert_panics(&["planted"], || script.start(0));
 }
+
+#[test]
+#[should_panic = "needs `quorate_tokio::intercept_io!();`"]
+fn a_simulation_does_not_run_without_its_own_macro() {
+    quorate_tokio::Simulation::new(|_| unreachable!("the program would get real sockets")).check();
+}

@@ -1,0 +1,169 @@
+//! Makes a verdict and a trace of a search.
+
+use super::model::{PROPERTY, PROPERTY_TEXT, Runs, deviations_in};
+use super::run::{Choice, Failure, plural};
+use super::search::{Counts, Search, Stop, describe, follow};
+use super::setup::Subject;
+use quorate::registry::{
+    Check, Conclusion, Context, Expect, Identity, Judgement, Live, Outcome, Property, PropertyResult,
+};
+use quorate::trace::{CheckInfo, Form, Trace};
+use std::io::Write;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Instant;
+
+const GOAL_TEXT: &str = "some run reaches this goal";
+const REACHABLE: Expect = Expect::Reachable { steps: None };
+
+#[derive(Clone, Default)]
+pub(super) struct Expectations {
+    /// A part of the message of the expected violation.
+    pub(super) failure: Option<String>,
+    pub(super) goals: Vec<String>,
+}
+
+struct Checker {
+    subject: Subject,
+    expectations: Expectations,
+    expect: Expect,
+    live: Live<Runs>,
+}
+
+pub(super) fn build(subject: Subject, identity: Identity, expectations: Expectations) -> Check {
+    let identity = Identity { runs_code: true, ..identity }
+        .bound("scope", subject.settings.bounds())
+        .bound("deviations", subject.settings.deviations);
+    let expect =
+        if expectations.failure.is_some() { Expect::Violated { steps: None } } else { Expect::Holds };
+
+    let mut properties = vec![Property { id: PROPERTY.to_owned(), text: PROPERTY_TEXT.to_owned(), expect }];
+    for goal in &expectations.goals {
+        properties.push(Property { id: goal.clone(), text: GOAL_TEXT.to_owned(), expect: REACHABLE });
+    }
+
+    let is_sampled = !subject.settings.random_runs.is_empty();
+    let live = Live::new(Arc::new(Runs::new(subject.clone())), Form::serde(), identity.clone());
+    let replays = live.replays();
+    let checker = Checker { subject, expectations, expect, live };
+    let check = Check::custom(identity, properties, move |context, stem| checker.run(context, stem));
+    if is_sampled { check.sampled() } else { check }.replays_in(replays)
+}
+
+impl Checker {
+    fn run(&self, context: &Context, stem: &str) -> Outcome {
+        let started = Instant::now();
+        let mut search = Search::new(&self.subject, context);
+        let ending = search.run();
+        let counts = search.counts;
+
+        let settings = &self.subject.settings;
+        let bound = plural(settings.deviations.into(), "deviation");
+        let mut lines = vec![plural(counts.runs as usize, "run")];
+        if counts.random_runs > 0 {
+            lines.push(plural(counts.random_runs as usize, "random run"));
+        }
+        lines.push(settings.bounds());
+
+        let result = PropertyResult {
+            triggers: counts.runs + counts.random_runs,
+            transitions: counts.steps,
+            cpu_seconds: counts.cpu_seconds,
+            wall_seconds: started.elapsed().as_secs_f64(),
+            ..PropertyResult::new(self.live.identity(), PROPERTY, PROPERTY_TEXT, self.expect)
+        };
+        let is_finished = ending.is_ok();
+        let mut results = vec![match ending {
+            Ok(()) => {
+                let most = if counts.random_runs > 0 { "most " } else { "" };
+                lines.push(format!("not evaluated: {most}runs with more than {bound}"));
+                lines.extend(settings.untried().map(|untried| format!("not evaluated: {untried}")));
+                let sentence =
+                    self.expectations.failure.as_ref().map(|_| format!("no run fails within {bound}"));
+                conclude(
+                    PropertyResult { sentence, ..result },
+                    Conclusion::Bounded { limit: bound, frontier: 0 },
+                )
+            }
+            Err(Stop::Cut(limit)) => conclude(result, Conclusion::Bounded { limit, frontier: 0 }),
+            Err(Stop::Unsupported(why)) => conclude(result, Conclusion::Unsound { why }),
+            Err(Stop::Violated { plan, seed }) => {
+                let origin = seed.map_or_else(String::new, |seed| format!(", from the random run {seed}"));
+                lines.push(format!("the counterexample has {}{origin}", plural(plan.len(), "deviation")));
+                self.violation(result, &plan, seed, context, stem)
+            }
+        }];
+
+        for goal in self.expectations.goals.iter().filter(|goal| context.wants(goal)) {
+            if is_finished || counts.reached.contains_key(goal) {
+                results.push(self.goal(goal, &counts));
+            } else {
+                lines.push(format!("not evaluated: {goal}, because the search stopped early"));
+            }
+        }
+        Outcome { results, lines, ..Outcome::default() }
+    }
+
+    fn goal(&self, goal: &str, counts: &Counts) -> PropertyResult {
+        let mut result = PropertyResult::new(self.live.identity(), goal, GOAL_TEXT, REACHABLE);
+        result.triggers = counts.reached.get(goal).copied().unwrap_or(0);
+        if result.triggers > 0 {
+            return conclude(result, Conclusion::Reached);
+        }
+        let limit = plural(self.subject.settings.deviations.into(), "deviation");
+        result.sentence = Some(format!("not reached within {limit}"));
+        conclude(result, Conclusion::Bounded { limit, frontier: 0 })
+    }
+
+    fn violation(
+        &self,
+        result: PropertyResult,
+        plan: &[Choice],
+        seed: Option<u64>,
+        context: &Context,
+        stem: &str,
+    ) -> PropertyResult {
+        let path = self.live.model().path(plan);
+        let Some(Failure::Panic(message) | Failure::Unfinished(message)) = path.last().failure() else {
+            let why = format!("a run failed, but {}", Failure::nondeterminism().text());
+            return conclude(result, Conclusion::Unsound { why });
+        };
+
+        let mut result = conclude(result, Conclusion::Violated);
+        if let Some(wanted) = self.expectations.failure.as_ref().filter(|wanted| !message.contains(*wanted)) {
+            result.judgement = Judgement::Unmet(format!("expected a failure with {wanted:?}, found another"));
+        }
+
+        let about = CheckInfo {
+            property: PROPERTY.to_owned(),
+            expect: self.expect.word().to_owned(),
+            unmet: if let Judgement::Unmet(why) = &result.judgement { Some(why.clone()) } else { None },
+            seed: seed.map(|seed| seed.to_string()),
+            ..self.live.about()
+        };
+        let (trace, sentence) = self.live.save(&path, about, context, stem, PROPERTY);
+        PropertyResult { trace, trace_steps: Some(path.len()), sentence: Some(sentence), ..result }
+    }
+}
+
+fn conclude(result: PropertyResult, conclusion: Conclusion) -> PropertyResult {
+    PropertyResult { conclusion, ..result }.judge(false)
+}
+
+#[track_caller]
+pub(super) fn replay(subject: &Subject, file: &Path) {
+    let name = file.display();
+    let trace = Trace::load(file).unwrap_or_else(|error| panic!("cannot read the trace {name}: {error}"));
+    let Some(deviations) = deviations_in(&trace) else { panic!("{name} is not the trace of a simulation") };
+    let Some(plan) = follow(subject, &deviations) else {
+        // libtest captures `eprintln!`, but not a write to the stream itself.
+        let _ = writeln!(std::io::stderr(), "quorate: the run of {name} can no longer happen");
+        return;
+    };
+
+    let run = describe(subject, &plan);
+    if let Some(failure) = run.failure {
+        let steps: Vec<&str> = run.steps.iter().map(|step| step.diagram.label.as_str()).collect();
+        panic!("{}\n  {}", failure.text(), steps.join("\n  "));
+    }
+}

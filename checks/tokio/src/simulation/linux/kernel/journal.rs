@@ -1,0 +1,150 @@
+//! Hands out the deviations of a plan, and records the run.
+
+use crate::history::hash;
+use crate::simulation::run::{
+    Choice, Detail, Deviation, Failure, Fault, HostId, Offer, Position, Run, Step, View, seconds,
+};
+use crate::simulation::settings::Settings;
+use quorate::spec::Diagram;
+use std::collections::VecDeque;
+use std::hash::Hash;
+
+/// A point of the run whose alternatives are wanted.
+#[derive(Clone, Copy)]
+pub(crate) struct Place {
+    at: Position,
+    digest: u64,
+}
+
+pub(crate) struct Journal {
+    pub(crate) run: Run,
+    pub(crate) detail: Detail,
+    pub(super) diagram: Diagram,
+    pub(super) unrecorded_steps: usize,
+    notes: Vec<String>,
+    plan: VecDeque<Choice>,
+    /// What the plan leaves of each fault's budget.
+    budgets: [u8; Fault::ALL.len()],
+    at: Position,
+}
+
+impl Journal {
+    pub(super) fn new(settings: &Settings, plan: &[Choice], detail: Detail) -> Journal {
+        let mut budgets = settings.budgets;
+        for fault in plan.iter().filter_map(|choice| choice.deviation.fault()) {
+            budgets[fault as usize] -= 1;
+        }
+        Journal {
+            run: Run::default(),
+            detail,
+            diagram: Diagram::default(),
+            unrecorded_steps: 0,
+            notes: Vec::new(),
+            plan: plan.iter().copied().collect(),
+            budgets,
+            at: Position::default(),
+        }
+    }
+
+    /// Keeps the first failure, since later ones are usually its consequences.
+    pub(crate) fn fail(&mut self, failure: Failure) {
+        self.run.failure.get_or_insert(failure);
+    }
+
+    pub(super) fn take_run(&mut self) -> Run {
+        // An earlier run with the same deviations got as far as the next one.
+        if !self.plan.is_empty() && !matches!(self.run.failure, Some(Failure::Unsupported(_))) {
+            self.run.failure = Some(Failure::nondeterminism());
+        }
+        // A poll makes its offers after those of its file operations.
+        self.run.offers.sort_by_key(|offer| offer.choice.at);
+        std::mem::take(&mut self.run)
+    }
+
+    /// Adds something that a replay must repeat.
+    pub(super) fn observe(&mut self, fact: impl Hash) {
+        self.run.digest = hash(&(self.run.digest, fact));
+    }
+
+    /// Moves to the next step, and returns the deviation that replaces its event.
+    pub(super) fn next_step(&mut self) -> Option<Deviation> {
+        self.at = Position { step: self.at.step + 1, point: 0 };
+        self.planned()
+    }
+
+    /// Moves to the next poll or file operation, and returns its deviation.
+    pub(crate) fn next_point(&mut self) -> Option<Deviation> {
+        self.at.point += 1;
+        self.planned()
+    }
+
+    fn planned(&mut self) -> Option<Deviation> {
+        let choice = self.plan.pop_front_if(|choice| choice.at <= self.at)?;
+        if choice.at != self.at || choice.digest != self.run.digest {
+            self.fail(Failure::nondeterminism());
+            return None;
+        }
+        Some(choice.deviation)
+    }
+
+    pub(super) fn has_labels(&self) -> bool {
+        matches!(self.detail, Detail::Labels { last_step } if self.at.step <= last_step)
+    }
+
+    pub(crate) fn may_offer_in_step(&self) -> bool {
+        (self.detail == Detail::Offers || self.has_labels())
+            && self.plan.back().is_none_or(|last| last.at.step <= self.at.step)
+    }
+
+    /// The current point, if a deviation there could extend the plan.
+    pub(crate) fn place(&self) -> Option<Place> {
+        (self.plan.is_empty() && self.may_offer_in_step())
+            .then_some(Place { at: self.at, digest: self.run.digest })
+    }
+
+    pub(super) fn allows(&self, fault: Fault) -> bool {
+        self.budgets[fault as usize] > 0
+    }
+
+    pub(crate) fn offer(
+        &mut self,
+        place: Place,
+        deviation: Deviation,
+        host: Option<HostId>,
+        label: impl FnOnce() -> String,
+    ) {
+        if deviation.fault().is_none_or(|fault| self.allows(fault)) {
+            let choice = Choice { at: place.at, deviation, digest: place.digest };
+            let label = if self.has_labels() { label() } else { String::new() };
+            self.run.offers.push(Offer { choice, host, label });
+        }
+    }
+
+    /// Adds to the label of the current step.
+    pub(crate) fn note(&mut self, text: impl FnOnce() -> String) {
+        if self.has_labels() {
+            self.notes.push(text());
+        }
+    }
+
+    /// Forgets the current step, in which nothing has happened.
+    pub(super) fn discard_step(&mut self) {
+        while self.run.offers.pop_if(|offer| offer.choice.at.step == self.at.step).is_some() {}
+        self.diagram = Diagram::default();
+    }
+
+    pub(super) fn record_step(&mut self, after: View) {
+        let mut diagram = std::mem::take(&mut self.diagram);
+        self.notes.dedup();
+        self.notes.insert(0, format!("{} at {}", diagram.label, seconds(after.time_ms)));
+        diagram.label = std::mem::take(&mut self.notes).join("; ");
+        self.run.steps.push(Step { number: self.at.step, diagram, after });
+    }
+
+    pub(super) fn record_end(&mut self, actor: Option<String>, label: &str, after: View) {
+        self.notes.push(format!("{label} at {}", seconds(after.time_ms)));
+        let diagram =
+            Diagram { actor, kind: "end".to_owned(), label: self.notes.join("; "), ..Diagram::default() };
+        self.run.steps.push(Step { number: self.at.step + 1, diagram, after });
+    }
+}

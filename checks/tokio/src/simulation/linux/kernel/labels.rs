@@ -1,0 +1,128 @@
+//! Events and deviations in words and arrows.
+
+use super::Kernel;
+use super::events::Event;
+use super::net::Packet;
+use crate::simulation::run::{Bytes, Cut, Deviation, HostId, Names, Wait, plural, seconds};
+use quorate::spec::{Diagram, DiagramMessage};
+
+impl Kernel {
+    fn name(&self, host: HostId) -> &str {
+        &self.hosts[host].name
+    }
+
+    fn incoming(&self, index: usize) -> String {
+        let Packet { route, body, .. } = &self.net.flight[index];
+        format!("{body} from {}:{}", self.name(route.from), route.source.port())
+    }
+
+    /// The kind of an event, and a sentence.
+    fn event_label(&self, event: Event) -> (&'static str, String) {
+        let host = self.host_of(event).map_or("", |host| self.name(host));
+        match event {
+            Event::Start(_) => ("start", format!("{host} starts")),
+            Event::Restart(_) => ("restart", format!("{host} restarts")),
+            Event::Die(_) => ("crash", format!("{host} crashes")),
+            Event::Timer(_) => ("timer", format!("{host} wakes for a timer")),
+            Event::Resume(_) => ("resume", format!("{host} continues")),
+            Event::Jobs(_) => ("job", format!("{host} runs a blocking job")),
+            Event::Deliver(index) | Event::DeliverCopy(index) => {
+                ("deliver", format!("{host} receives {}", self.incoming(index)))
+            }
+            Event::DeliverPart(index, length) => {
+                ("deliver", format!("{host} receives {} of {}", plural(length, "byte"), self.incoming(index)))
+            }
+            Event::Heal(_) => ("heal", "the partition heals".to_owned()),
+            Event::Idle => ("idle", "all hosts wait".to_owned()),
+        }
+    }
+
+    pub(super) fn deviation_label(&self, deviation: Deviation, events: &[Event]) -> String {
+        let subject = match events.first().copied() {
+            Some(Event::Deliver(index)) => self.incoming(index),
+            Some(Event::Jobs(host)) => format!("the blocking job of {}", self.name(host)),
+            Some(Event::Restart(host)) => format!("the restart of {}", self.name(host)),
+            _ => String::new(),
+        };
+        match deviation {
+            Deviation::First(index) => format!("first, {}", self.event_label(events[index]).1),
+            Deviation::Delay(Wait::Quiet) => format!("{subject} waits for all other events"),
+            Deviation::Delay(Wait::Timer) => format!("{subject} waits for the next timer"),
+            Deviation::Delay(Wait::For(delay)) => format!("{subject} is delayed by {}", seconds(delay)),
+            Deviation::Stall(host) => format!("the tasks of {} wait for all other events", self.name(host)),
+            Deviation::Split(length) => format!("{subject} is split after {}", plural(length, "byte")),
+            Deviation::Reset => format!("{subject} is lost, and its connection is reset"),
+            Deviation::Lose => format!("{subject} is lost"),
+            Deviation::Duplicate => format!("{subject} is duplicated"),
+            Deviation::Partition(cut, duration) => {
+                let (host, others) = match cut {
+                    Cut::Link(host, other) => (host, self.name(other)),
+                    Cut::FromAll(host) => (host, "all others"),
+                    Cut::FromServers(host) => (host, "the other servers"),
+                };
+                format!("{} is cut off from {others} for {}", self.name(host), seconds(duration))
+            }
+            Deviation::Kill(host) => format!("{} is killed", self.name(host)),
+            Deviation::PowerCut(host, names, bytes) => {
+                format!("{} loses power{}", self.name(host), losses(names, bytes))
+            }
+            #[cfg(tokio_unstable)]
+            Deviation::Preempt { .. } | Deviation::SkipDraws(_) => {
+                unreachable!("a poll labels its own offers")
+            }
+        }
+    }
+
+    pub(super) fn arrow(&self, packet: &Packet) -> DiagramMessage {
+        DiagramMessage {
+            key: packet.id.to_string(),
+            kind: packet.body.kind().to_owned(),
+            label: packet.body.to_string(),
+            from: self.name(packet.route.from).to_owned(),
+            to: self.name(packet.route.to).to_owned(),
+        }
+    }
+
+    pub(super) fn draw_event(&mut self, event: Event) {
+        let (kind, label) = self.event_label(event);
+        self.journal.diagram = Diagram {
+            actor: self.host_of(event).map(|host| self.name(host).to_owned()),
+            kind: kind.to_owned(),
+            label,
+            receives: match event {
+                Event::Deliver(index) | Event::DeliverCopy(index) => {
+                    Some(self.arrow(&self.net.flight[index]))
+                }
+                _ => None,
+            },
+            fault: matches!(event, Event::Die(_) | Event::Restart(_)).then(|| kind.to_owned()),
+            ..Diagram::default()
+        };
+    }
+
+    pub(super) fn draw_sends(&mut self) {
+        for packet in self.net.unsealed() {
+            let arrow = self.arrow(packet);
+            self.journal.note(|| format!("sends {} to {}", arrow.label, arrow.to));
+            self.journal.diagram.sends.push(arrow);
+        }
+    }
+}
+
+fn losses(names: Names, bytes: Bytes) -> String {
+    let names = match names {
+        Names::Kept => "",
+        Names::Lost => ", and its unsynced directory changes",
+        Names::OnlyDeletions => ", and its unsynced directory changes except deletions",
+    };
+    let bytes = match bytes {
+        Bytes::Kept => return names.to_owned(),
+        Bytes::Lost => "its unsynced bytes",
+        Bytes::FirstHalf => "the second half of its unsynced bytes",
+        Bytes::SecondHalf => "the first half of its unsynced bytes",
+        Bytes::AllButLast => "its last unsynced byte",
+        Bytes::OnlyLength => "its unsynced bytes, but not the files' lengths",
+        Bytes::LostIn(index) => &format!("the unsynced bytes of changed file {}", index + 1),
+    };
+    format!("{names}, and {bytes}")
+}

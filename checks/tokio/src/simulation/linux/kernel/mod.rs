@@ -1,0 +1,220 @@
+//! A safe model of the operating systems of all hosts, and of the network between them.
+//!
+//! `net` and `disks` hold the state, which a program reaches through `descriptors` and `files`. `events` says what
+//! happens next by default, `deviations` what could happen instead, and `journal` records both.
+
+mod delay;
+mod descriptors;
+mod deviations;
+mod disks;
+mod events;
+mod files;
+mod host;
+mod journal;
+mod labels;
+mod net;
+mod turns;
+
+pub(super) use events::Work;
+#[cfg(tokio_unstable)]
+pub(super) use journal::Place;
+pub(super) use net::{Errno, addresses};
+
+use crate::simulation::run::{Choice, Detail, Failure, HostId, Millis, Run, View, plural};
+use crate::simulation::settings::Settings;
+use crate::{panics, system};
+use descriptors::Descriptors;
+use disks::Disks;
+use events::Agenda;
+use host::{Host, Role, Status};
+use journal::Journal;
+use net::{MAX_HOSTS, Network};
+use quorate::spec::Actor;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::time::Duration;
+use turns::Turns;
+
+pub(super) struct Kernel {
+    pub(super) settings: Settings,
+    pub(super) hosts: Vec<Host>,
+    pub(super) net: Network,
+    pub(super) disks: Disks,
+    pub(super) journal: Journal,
+    pub(super) turns: Turns,
+    /// The number of steps and polls so far.
+    pub(super) progress: u64,
+    pub(super) is_building_runtime: bool,
+    descriptors: Descriptors,
+    agenda: Agenda,
+    now: Millis,
+    /// The host whose code runs; `None` in the test's own closures.
+    current: Option<HostId>,
+    has_ended: bool,
+}
+
+impl Kernel {
+    pub(super) fn new(settings: Settings, plan: &[Choice], detail: Detail) -> Kernel {
+        Kernel {
+            hosts: Vec::new(),
+            net: Network::new(settings.window),
+            disks: Disks::default(),
+            journal: Journal::new(&settings, plan, detail),
+            turns: Turns::default(),
+            progress: 0,
+            is_building_runtime: false,
+            descriptors: Descriptors::default(),
+            agenda: Agenda::default(),
+            now: 0,
+            current: None,
+            has_ended: false,
+            settings,
+        }
+    }
+
+    fn find_host(&self, name: &str) -> Option<HostId> {
+        self.hosts.iter().position(|host| host.name.eq_ignore_ascii_case(name))
+    }
+
+    /// A host gets its id when it is first mentioned, which may be before it is defined.
+    pub(super) fn host_named(&mut self, name: &str) -> HostId {
+        self.find_host(name).unwrap_or_else(|| {
+            self.hosts.push(Host::new(name));
+            if self.progress > 0 {
+                self.check_hosts();
+            }
+            self.hosts.len() - 1
+        })
+    }
+
+    pub(super) fn define(&mut self, name: &str, is_client: bool) -> HostId {
+        if name.is_empty() || name.eq_ignore_ascii_case("localhost") || name.parse::<IpAddr>().is_ok() {
+            self.refuse(
+                &format!("names a host {name:?}"),
+                "use a name such as \"db\", and `address` for its IP",
+            );
+        }
+        let host = self.host_named(name);
+        if self.hosts[host].role.replace(if is_client { Role::Client } else { Role::Server }).is_some() {
+            self.refuse(&format!("adds two hosts named {name}"), "give each its own name");
+        }
+        host
+    }
+
+    fn check_hosts(&mut self) {
+        if let Some(unknown) = self.hosts.iter().find(|host| host.role.is_none()) {
+            self.refuse(
+                &format!("mentions the unknown host {}", unknown.name),
+                "add it with `host` or `client`",
+            );
+        } else if !self.hosts.iter().any(Host::is_client) {
+            self.refuse("has no client", "add one, because a run ends when its clients have finished");
+        } else if self.hosts.len() > MAX_HOSTS {
+            self.refuse(&format!("has {} hosts", self.hosts.len()), &format!("the limit is {MAX_HOSTS}"));
+        }
+    }
+
+    /// Ends the setup.
+    pub(super) fn boot(&mut self) {
+        self.check_hosts();
+        self.net.hosts = self.hosts.len();
+        self.on_disks(Disks::sync_everything);
+
+        if self.journal.has_labels() {
+            self.journal.run.initial = self.view();
+            for host in &self.hosts {
+                let role = if host.is_client() { "client" } else { "server" }.to_owned();
+                self.journal.run.actors.push(Actor { id: host.name.clone(), name: host.name.clone(), role });
+            }
+        }
+    }
+
+    pub(super) fn end(&mut self) {
+        self.has_ended = true;
+        if self.journal.detail != Detail::Verdict {
+            let mut label = match &self.journal.run.failure {
+                None => "the run ends".to_owned(),
+                Some(Failure::Panic(_)) => format!("{} panics", self.caller()),
+                Some(Failure::Unfinished(_)) => format!("{} is still not finished", self.caller()),
+                Some(Failure::Unsupported(_)) => "the simulation stops".to_owned(),
+            };
+            if self.journal.unrecorded_steps > 0 {
+                label = format!("{label}, {} later,", plural(self.journal.unrecorded_steps, "step"));
+            }
+            let actor = self.current.map(|host| self.hosts[host].name.clone());
+            self.journal.record_end(actor, &label, self.view());
+        }
+    }
+
+    pub(super) fn take_run(&mut self) -> Run {
+        self.has_ended = true;
+        self.disks = Disks::default();
+        self.journal.take_run()
+    }
+
+    fn view(&self) -> View {
+        let hosts = self.hosts.iter().map(|host| (host.name.clone(), host.state()));
+        View { time_ms: self.now, hosts: hosts.collect() }
+    }
+
+    fn caller(&self) -> &str {
+        self.current.map_or("the test", |host| &self.hosts[host].name)
+    }
+
+    /// Fails if the calling code runs only because a thread cannot be killed.
+    pub(super) fn alive(&self) -> Result<(), Errno> {
+        let has_crashed = self.current.is_some_and(|host| self.hosts[host].status != Status::Up);
+        if has_crashed || self.has_ended || self.journal.run.failure.is_some() {
+            Err(libc::EIO)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Stops the check, because the caller does something that is not simulated.
+    pub(super) fn refuse(&mut self, deed: &str, remedy: &str) -> Errno {
+        self.collect_panic();
+        if self.alive().is_ok() {
+            self.stop_check(deed, remedy);
+        }
+        libc::EPERM
+    }
+
+    pub(super) fn stop_check(&mut self, deed: &str, remedy: &str) {
+        self.journal.fail(Failure::Unsupported(format!("{} {deed}: {remedy}", self.caller())));
+    }
+
+    /// Fails the run if this thread has panicked.
+    pub(super) fn collect_panic(&mut self) {
+        if let Some(panic) = panics::take().filter(|_| self.alive().is_ok()) {
+            self.journal.fail(Failure::Panic(self.disks.without_root(&panic)));
+        }
+    }
+
+    /// Sets the clocks of this thread.
+    pub(super) fn publish_time(&self) {
+        system::set_uptime(Duration::from_millis(self.now));
+    }
+
+    fn advance_to(&mut self, time: Millis) {
+        self.now = time;
+        self.net.now = time;
+        self.publish_time();
+    }
+
+    /// A sleeping thread keeps its turn, so all hosts stand still meanwhile.
+    pub(super) fn sleep(&mut self, duration: Millis) {
+        if self.alive().is_ok() {
+            self.advance_to(self.now + duration);
+        }
+    }
+
+    /// The addresses of a host name or a numeric address. No resolver is asked.
+    pub(super) fn resolve(&mut self, name: &str) -> Vec<IpAddr> {
+        self.journal.note(|| format!("looks up {name}"));
+        let name = name.strip_suffix('.').unwrap_or(name);
+        if name.eq_ignore_ascii_case("localhost") {
+            return vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
+        }
+        self.find_host(name).into_iter().flat_map(addresses).chain(name.parse().ok()).collect()
+    }
+}

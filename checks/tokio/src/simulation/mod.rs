@@ -1,0 +1,327 @@
+//! Checks a program with its own sockets and files, on a simulated system below tokio.
+//!
+//! A run is a function of its plan, which is a list of deviations (`run`). `linux` executes one plan, and reports
+//! the choices that could extend it. `search` enumerates plans, `check` makes a verdict of them, and `model`
+//! presents runs to traces and the explorer.
+
+#![cfg_attr(
+    not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
+    allow(dead_code, reason = "nothing runs on this platform")
+)]
+
+mod check;
+mod model;
+mod run;
+mod search;
+mod settings;
+mod setup;
+
+#[cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
+mod linux;
+#[cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
+use linux as platform;
+
+#[cfg(not(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+)))]
+mod unsupported;
+#[cfg(not(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+)))]
+use unsupported as platform;
+
+pub use platform::calls;
+pub use setup::Setup;
+
+use check::Expectations;
+use quorate::prelude::Spec;
+use quorate::registry::{Check, Identity, Outcome};
+use run::{Fault, Millis};
+use serde::Serialize;
+use setup::Subject;
+use std::fmt::{Debug, Display};
+use std::hash::Hash;
+use std::net::IpAddr;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Lets a [`Simulation`] replace the sockets, files, clocks and random numbers of its hosts.
+///
+/// ```standalone_crate
+/// quorate_tokio::intercept_io!();
+///
+/// fn main() {}
+/// ```
+///
+/// Invoke it once in a test program, and never in one that ships. It includes
+/// [`intercept_system!`](crate::intercept_system), so do not invoke both. It defines functions of the C library for
+/// the whole program, with `unsafe` code. Threads outside a simulation get the real functions.
+#[macro_export]
+macro_rules! intercept_io {
+    () => {
+        $crate::intercept_system!();
+        $crate::define_c_functions!();
+    };
+}
+
+/// A check of servers and clients that use `tokio::net`, files and timers as they do in production.
+///
+/// ```standalone_crate
+/// use quorate_tokio::Simulation;
+/// use tokio::io::{AsyncReadExt, AsyncWriteExt};
+/// use tokio::net::{TcpListener, TcpStream};
+///
+/// quorate_tokio::intercept_io!();
+///
+/// fn main() {
+///     let simulation = Simulation::new(|sim| {
+///         sim.host("db", || async {
+///             let listener = TcpListener::bind("0.0.0.0:80").await.unwrap();
+///             let (mut stream, _) = listener.accept().await.unwrap();
+///             stream.write_all(b"hello").await.unwrap();
+///         });
+///         sim.client("app", async {
+///             let mut stream = TcpStream::connect("db:80").await.unwrap();
+///             assert_eq!(stream.read(&mut [0; 5]).await.unwrap(), 5, "a short read");
+///         });
+///     });
+///     simulation.deviations(1).fails_with("a short read").check();
+/// }
+/// ```
+///
+/// In the default run, every packet arrives at once and nothing fails. A *deviation* reorders, delays or splits
+/// something, or is a fault. A run fails if a task panics or a client never finishes.
+///
+/// It needs Linux with glibc, on x86-64 or AArch64. Raw system calls escape, so it is no sandbox.
+#[derive(Clone)]
+#[must_use = "a simulation runs only in `check`, or in a registry"]
+pub struct Simulation {
+    subject: Subject,
+    identity: Identity,
+    expectations: Expectations,
+}
+
+impl Simulation {
+    /// `setup` is called at the start of every run. Create all state inside it, so that runs share nothing.
+    #[track_caller]
+    pub fn new(setup: impl Fn(&mut Setup) + Send + Sync + 'static) -> Self {
+        Simulation {
+            subject: Subject::new(setup),
+            identity: Identity::new("tokio", "simulation", "hosts"),
+            expectations: Expectations::default(),
+        }
+    }
+
+    /// Tries every run with at most this many deviations, fewest first. The default is 2.
+    pub fn deviations(mut self, max: u8) -> Self {
+        self.subject.settings.deviations = max;
+        self
+    }
+
+    /// After the search, makes one random run for each seed, with up to 8 deviations more than the bound.
+    pub fn random_runs(mut self, seeds: Range<u64>) -> Self {
+        self.subject.settings.random_runs = seeds;
+        self
+    }
+
+    /// Allows this many resets, losses, duplicates, partitions, kills and power cuts in a run, of each kind.
+    /// The default is 0. Every fault also counts as a deviation.
+    pub fn faults(mut self, max: u8) -> Self {
+        self.subject.settings.budgets.fill(max);
+        self
+    }
+
+    /// Allows this many TCP connections to be reset. Their bytes in flight are lost.
+    pub fn resets(self, max: u8) -> Self {
+        self.budget(Fault::Reset, max)
+    }
+
+    /// Allows this many UDP datagrams to be lost.
+    pub fn losses(self, max: u8) -> Self {
+        self.budget(Fault::Loss, max)
+    }
+
+    /// Allows this many UDP datagrams to arrive twice.
+    pub fn duplicates(self, max: u8) -> Self {
+        self.budget(Fault::Duplicate, max)
+    }
+
+    /// Allows this many partitions, each as long as a delay. TCP waits for the end, and datagrams are lost.
+    pub fn partitions(self, max: u8) -> Self {
+        self.budget(Fault::Partition, max)
+    }
+
+    /// Allows this many kills of a server's process. Its connections close, and its files stay as they are.
+    pub fn kills(self, max: u8) -> Self {
+        self.budget(Fault::Kill, max)
+    }
+
+    /// Allows this many power cuts of a server. Its peers are not told, and it may lose what it has not synced.
+    pub fn power_cuts(self, max: u8) -> Self {
+        self.budget(Fault::PowerCut, max)
+    }
+
+    fn budget(mut self, fault: Fault, max: u8) -> Self {
+        self.subject.settings.budgets[fault as usize] = max;
+        self
+    }
+
+    /// Limits each delay and partition. The search tries this length, its half, its quarter and so on, and a
+    /// wait for the next timer. By default, the lengths begin at 64 s, and that wait may take an hour.
+    pub fn max_delay(mut self, delay: Duration) -> Self {
+        self.subject.settings.max_delay = Some(millis(delay));
+        self
+    }
+
+    /// Sets the time from a crash to the restart, which a deviation may delay further. The default is 1 s.
+    pub fn downtime(mut self, downtime: Duration) -> Self {
+        self.subject.settings.downtime = millis(downtime);
+        self
+    }
+
+    /// Sets the virtual time in which the clients must finish, counted from the end of the last delay or fault.
+    /// The default is 10 minutes.
+    pub fn time_limit(mut self, limit: Duration) -> Self {
+        self.subject.settings.time_limit = millis(limit);
+        self
+    }
+
+    /// Sets the real time for which one poll or blocking job may run. The default is 30 s.
+    pub fn stall_limit(mut self, limit: Duration) -> Self {
+        self.subject.settings.stall_limit = limit;
+        self
+    }
+
+    /// Sets the number of runs after which the check is cut, and so does not pass. The default is a million.
+    pub fn max_runs(mut self, runs: u64) -> Self {
+        self.subject.settings.max_runs = runs;
+        self
+    }
+
+    /// Sets how many bytes a TCP socket can write before its peer reads. The default is 64 KiB.
+    ///
+    /// # Panics
+    /// If `bytes` is 0.
+    pub fn window(mut self, bytes: usize) -> Self {
+        assert!(bytes > 0, "the window must be at least 1 byte");
+        self.subject.settings.window = bytes;
+        self
+    }
+
+    /// Keeps tokio's order of tasks and its choices in `select!`, even with `--cfg tokio_unstable`.
+    pub fn fixed_task_order(mut self) -> Self {
+        self.subject.settings.steers_tasks = false;
+        self
+    }
+
+    /// Tries every first branch of a `select!` with up to this many branches. The default is 4.
+    ///
+    /// # Panics
+    /// Unless `branches` is from 1 to 16.
+    pub fn select_branches(mut self, branches: u8) -> Self {
+        assert!((1..=16).contains(&branches), "expected 1 to 16 branches, got {branches}");
+        self.subject.settings.select_branches = branches;
+        self
+    }
+
+    /// Seeds the program's own random numbers and hash maps, alike in every run. The default is 0.
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.subject.settings.seed = seed;
+        self
+    }
+
+    /// Requires some run to call [`reached`] with `goal`. This shows that the assertions are not vacuous.
+    pub fn sometimes(mut self, goal: &str) -> Self {
+        self.expectations.goals.push(goal.to_owned());
+        self
+    }
+
+    /// Expects a violation whose message contains `text`, as for a planted defect.
+    pub fn fails_with(mut self, text: &str) -> Self {
+        self.expectations.failure = Some(text.to_owned());
+        self
+    }
+
+    /// Sets the names by which a [`Registry`](quorate::registry::Registry) and traces know this check.
+    pub fn named(mut self, protocol: &str, model: &str) -> Self {
+        self.identity = Identity::new(protocol, "simulation", model);
+        self
+    }
+
+    /// Runs the check, as [`quorate::test::check`] does. On an unsupported platform it prints `SKIPPED`, and
+    /// returns no results.
+    ///
+    /// # Panics
+    /// If a run fails, a goal is not reached, the search is cut, or the program cannot be simulated.
+    #[track_caller]
+    pub fn check(self) -> Outcome {
+        if platform::skips() { Outcome::default() } else { quorate::test::check(self) }
+    }
+
+    /// Repeats the deviations of a saved trace, without a search. If the program has changed so that one of
+    /// them is no longer possible, it says so and passes.
+    ///
+    /// # Panics
+    /// If the run fails, or `trace` is not the trace of a simulation.
+    #[track_caller]
+    pub fn replay(self, trace: impl AsRef<Path>) {
+        if !platform::skips() {
+            check::replay(&self.subject, trace.as_ref());
+        }
+    }
+
+    /// The runs as a model, for the regression tests that the explorer exports.
+    pub fn model(
+        self,
+    ) -> impl Spec<State: Clone + Debug + Hash + Serialize, Action: Clone + Debug + Serialize> {
+        model::Runs::new(self.subject)
+    }
+}
+
+impl From<Simulation> for Check {
+    fn from(simulation: Simulation) -> Check {
+        check::build(simulation.subject, simulation.identity, simulation.expectations)
+    }
+}
+
+/// Rounds up, and stops at about 35 years so that sums cannot overflow.
+fn millis(duration: Duration) -> Millis {
+    duration.as_nanos().div_ceil(1_000_000).min(1 << 40) as Millis
+}
+
+/// The IPv4 address of a host or client, which may be added later. Its name also resolves to an IPv6 address.
+///
+/// # Panics
+/// Outside a [`Simulation`].
+pub fn address(host: &str) -> IpAddr {
+    platform::address(host).expect("expected `address` to be called inside a simulation")
+}
+
+/// The disk of a host or client: a folder that is empty at the start of each run, and survives crashes. What the
+/// closure of [`Simulation::new`] writes there counts as synced.
+///
+/// # Panics
+/// Outside a [`Simulation`], or if the folder cannot be created.
+pub fn folder(host: &str) -> PathBuf {
+    let folder = platform::folder(host).expect("expected `folder` to be called inside a simulation");
+    folder.unwrap_or_else(|error| panic!("cannot create the folder of {host}: {error}"))
+}
+
+/// Records that this run reaches a goal of [`Simulation::sometimes`]. It does nothing outside a simulation.
+pub fn reached(goal: &str) {
+    platform::reached(goal);
+}
+
+/// Adds `text` to the current step of a counterexample. It does nothing outside a simulation.
+pub fn note(text: impl Display) {
+    platform::note(&text.to_string());
+}

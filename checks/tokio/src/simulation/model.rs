@@ -1,0 +1,221 @@
+//! The runs of a simulation as a model, for traces and the explorer.
+//!
+//! A state is a plan and a number of steps. A plan is executed only once a state of it is examined, because a
+//! trace lists thousands of alternatives.
+
+use super::run::{Choice, Failure, Offer, Position, Run, View};
+use super::search::describe;
+use super::setup::Subject;
+use quorate::prelude::{Claims, Kind, Model, Spec};
+use quorate::spec::{Actor, Counterpart, Diagram};
+use quorate::trace::Trace;
+use quorate::verdict;
+use serde::{Serialize, Serializer};
+use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
+use std::sync::{Arc, OnceLock};
+
+pub(super) const PROPERTY: &str = "assertions";
+pub(super) const PROPERTY_TEXT: &str = "no task panics, and every client finishes";
+
+pub(super) struct Runs {
+    initial: State,
+}
+
+struct Branch {
+    subject: Subject,
+    plan: Vec<Choice>,
+    run: OnceLock<Run>,
+}
+
+#[derive(Clone)]
+pub(super) struct State {
+    branch: Arc<Branch>,
+    steps: usize,
+    /// A deviation is never the last step, so such a state can be judged without executing it.
+    has_just_deviated: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[serde(untagged)]
+pub(super) enum Action {
+    Event { event: String },
+    Deviation { deviation: String, step: u64, point: u64 },
+}
+
+impl Action {
+    fn of(offer: &Offer) -> Action {
+        let Position { step, point } = offer.choice.at;
+        Action::Deviation { deviation: offer.label.clone(), step, point }
+    }
+}
+
+/// The deviations of a trace; `None` unless all its steps are those of a simulation.
+pub(super) fn deviations_in(trace: &Trace) -> Option<Vec<(Position, String)>> {
+    let mut deviations = Vec::new();
+    for step in trace.harness.as_ref()?.steps.iter().skip(1) {
+        let action = step.event.as_ref()?;
+        if action.get("event").is_none() {
+            let at = Position { step: action["step"].as_u64()?, point: action["point"].as_u64()? };
+            deviations.push((at, action["deviation"].as_str()?.to_owned()));
+        }
+    }
+    Some(deviations)
+}
+
+impl State {
+    fn run(&self) -> &Run {
+        self.branch.run.get_or_init(|| describe(&self.branch.subject, &self.branch.plan))
+    }
+
+    fn view(&self) -> &View {
+        let run = self.run();
+        run.steps.iter().take(self.steps).next_back().map_or(&run.initial, |step| &step.after)
+    }
+
+    pub(super) fn failure(&self) -> Option<&Failure> {
+        let is_end = !self.has_just_deviated && self.steps >= self.run().steps.len();
+        if is_end { self.run().failure.as_ref() } else { None }
+    }
+
+    fn event(&self) -> Option<Action> {
+        Some(Action::Event { event: self.run().steps.get(self.steps)?.diagram.label.clone() })
+    }
+
+    fn offers(&self) -> &[Offer] {
+        let Run { steps, offers, .. } = self.run();
+        let Some(next) = steps.get(self.steps) else { return &[] };
+        let start = offers.partition_point(|offer| offer.choice.at.step < next.number);
+        &offers[start..offers.partition_point(|offer| offer.choice.at.step <= next.number)]
+    }
+
+    fn offer(&self, action: &Action) -> Option<&Offer> {
+        let Action::Deviation { deviation, step, point } = action else { return None };
+        let at = Position { step: *step, point: *point };
+        self.offers().iter().find(|offer| offer.choice.at == at && offer.label == *deviation)
+    }
+
+    fn advance(&self) -> State {
+        State { branch: Arc::clone(&self.branch), steps: self.steps + 1, has_just_deviated: false }
+    }
+
+    fn deviate(&self, choice: Choice) -> State {
+        let plan = [&self.branch.plan[..], &[choice]].concat();
+        let branch = Arc::new(Branch { subject: self.branch.subject.clone(), plan, run: OnceLock::new() });
+        // A deviation at point 0 replaces the step. A later one is announced before the step that it changes.
+        State { branch, steps: self.steps + usize::from(choice.at.point == 0), has_just_deviated: true }
+    }
+}
+
+impl Hash for State {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (&self.branch.plan, self.steps).hash(hasher);
+    }
+}
+
+impl Debug for State {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.view().fmt(formatter)
+    }
+}
+
+impl Serialize for State {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.view().serialize(serializer)
+    }
+}
+
+impl Runs {
+    pub(super) fn new(subject: Subject) -> Runs {
+        let branch = Arc::new(Branch { subject, plan: Vec::new(), run: OnceLock::new() });
+        Runs { initial: State { branch, steps: 0, has_just_deviated: false } }
+    }
+
+    /// The path through the model that `plan` defines.
+    pub(super) fn path(&self, plan: &[Choice]) -> verdict::Run<Runs> {
+        let mut path = verdict::Run::<Runs> { init: self.initial.clone(), steps: Vec::new() };
+        while let Some(event) = path.last().event() {
+            let state = path.last();
+            let planned = plan.get(state.branch.plan.len());
+            let step = match state.offers().iter().find(|offer| Some(&offer.choice) == planned) {
+                Some(offer) => (Action::of(offer), state.deviate(offer.choice)),
+                None => (event, state.advance()),
+            };
+            path.steps.push(step);
+        }
+        path
+    }
+}
+
+impl Model for Runs {
+    type State = State;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<State> {
+        vec![self.initial.clone()]
+    }
+
+    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
+        actions.extend(state.event());
+        actions.extend(state.offers().iter().map(Action::of));
+    }
+
+    fn next_state(&self, state: &State, action: Action) -> Option<State> {
+        match state.offer(&action) {
+            Some(offer) => Some(state.deviate(offer.choice)),
+            None => (state.event()? == action).then(|| state.advance()),
+        }
+    }
+}
+
+impl Spec for Runs {
+    fn kinds(&self) -> Vec<Kind> {
+        vec![Kind("event"), Kind("deviation")]
+    }
+
+    fn kind(&self, action: &Action) -> Kind {
+        Kind(if self.is_fault(action) { "deviation" } else { "event" })
+    }
+
+    fn is_fault(&self, action: &Action) -> bool {
+        matches!(action, Action::Deviation { .. })
+    }
+
+    fn again(&self, state: &State, action: &Action) -> Counterpart<Action> {
+        let is_enabled = self.next_state(state, action.clone()).is_some();
+        if is_enabled { Counterpart::Here(action.clone()) } else { Counterpart::Gone }
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims.always(PROPERTY, PROPERTY_TEXT, |_, state| match state.failure() {
+            Some(failure) => Err(failure.text().to_owned()),
+            None => Ok(()),
+        });
+        claims.stated_at(self.initial.branch.subject.stated_at);
+    }
+
+    fn runs_code(&self) -> bool {
+        true
+    }
+
+    fn actors(&self, initial: &State) -> Vec<Actor> {
+        initial.run().actors.clone()
+    }
+
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        // An alternative that nobody took is not executed just for its arrows.
+        let executed = after.branch.run.get().filter(|_| after.steps > before.steps);
+        let step = executed.and_then(|run| run.steps.get(before.steps));
+        let diagram = step.map(|step| step.diagram.clone()).unwrap_or_default();
+
+        let Some(offer) = before.offer(action) else { return diagram };
+        let fault = offer.choice.deviation.fault().filter(|_| offer.choice.at.point == 0);
+        Diagram {
+            actor: offer.host.map(|host| before.run().actors[host].id.clone()),
+            kind: "deviation".to_owned(),
+            label: format!("deviation: {}", offer.label),
+            fault: fault.map(|fault| fault.word().to_owned()),
+            ..diagram
+        }
+    }
+}

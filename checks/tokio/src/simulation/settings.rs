@@ -1,0 +1,93 @@
+//! The bounds of a simulation, and how a verdict states them.
+
+use super::run::{Fault, Millis, seconds};
+use std::ops::Range;
+use std::time::Duration;
+
+/// The longest delay of a fixed length, unless the user sets a limit.
+const LONGEST_DELAY: Millis = 64_000;
+
+/// The longest wait for the next timer, unless the user sets a limit.
+const LONGEST_TIMER_WAIT: Millis = 3_600_000;
+
+#[derive(Clone, Debug)]
+pub(super) struct Settings {
+    pub(super) deviations: u8,
+    pub(super) random_runs: Range<u64>,
+    /// How often each [`Fault`] may occur in one run.
+    pub(super) budgets: [u8; Fault::ALL.len()],
+    pub(super) max_delay: Option<Millis>,
+    pub(super) downtime: Millis,
+    pub(super) time_limit: Millis,
+    pub(super) stall_limit: Duration,
+    pub(super) max_runs: u64,
+    pub(super) window: usize,
+    pub(super) steers_tasks: bool,
+    pub(super) select_branches: u8,
+    pub(super) seed: u64,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Settings {
+            deviations: 2,
+            random_runs: 0..0,
+            budgets: Default::default(),
+            max_delay: None,
+            downtime: 1_000,
+            time_limit: 600_000,
+            stall_limit: Duration::from_secs(30),
+            max_runs: 1_000_000,
+            window: 64 * 1024,
+            steers_tasks: cfg!(tokio_unstable),
+            select_branches: 4,
+            seed: 0,
+        }
+    }
+}
+
+impl Settings {
+    pub(super) fn budget(&self, fault: Fault) -> u8 {
+        self.budgets[fault as usize]
+    }
+
+    pub(super) fn longest_delay(&self) -> Millis {
+        self.max_delay.unwrap_or(LONGEST_DELAY)
+    }
+
+    pub(super) fn longest_timer_wait(&self) -> Millis {
+        self.max_delay.unwrap_or(LONGEST_TIMER_WAIT)
+    }
+
+    /// The bounds in one line.
+    pub(super) fn bounds(&self) -> String {
+        let mut bounds = vec![
+            format!("delays up to {}", seconds(self.longest_delay())),
+            format!("a TCP window of {} bytes", self.window),
+            format!("seed {}", self.seed),
+        ];
+        for fault in Fault::ALL.into_iter().filter(|fault| self.budget(*fault) > 0) {
+            bounds.push(format!("{} ≤ {}", fault.plural(), self.budget(fault)));
+        }
+        bounds.join(", ")
+    }
+
+    /// What no run tries, whatever the number of deviations.
+    pub(super) fn untried(&self) -> [String; 2] {
+        let absent = Fault::ALL.into_iter().filter(|fault| self.budget(*fault) == 0);
+        let mut faults: Vec<&str> = absent.map(Fault::plural).collect();
+        faults.extend(["disk errors", "clock drift", "overlapping blocking jobs"]);
+
+        let tasks = if self.steers_tasks {
+            format!(
+                "preemption before a task's first tokio operation, just before `lock()` or between plain \
+                 statements; some choices of a `select!` with more than {} branches",
+                self.select_branches
+            )
+        } else {
+            let reason = if cfg!(tokio_unstable) { "turned off" } else { "they need `--cfg tokio_unstable`" };
+            format!("other orders of tasks and choices of `select!` ({reason})")
+        };
+        [format!("{}, most delays over {}", faults.join(", "), seconds(self.longest_delay())), tasks]
+    }
+}

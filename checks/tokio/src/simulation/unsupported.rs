@@ -1,0 +1,42 @@
+//! Stands in for `linux` on other platforms, where a simulation compiles and skips.
+
+use super::run::{Choice, Detail, Failure, Run};
+use super::setup::Subject;
+use std::io::{self, Write};
+use std::net::IpAddr;
+use std::path::PathBuf;
+
+const REASON: &str = "a simulation needs Linux with glibc, on x86-64 or AArch64";
+
+/// No function is replaced.
+pub mod calls {}
+
+#[doc(hidden)]
+#[macro_export]
+macro_rules! define_c_functions {
+    () => {};
+}
+
+pub(super) fn skips() -> bool {
+    assert!(std::env::var_os("QUORATE_REQUIRE_ALL").is_none(), "{REASON}, and QUORATE_REQUIRE_ALL is set");
+    let line = format!("SKIPPED {}: {REASON}\n", std::thread::current().name().unwrap_or("a test"));
+    // libtest captures `eprintln!`, but not a write to the stream itself.
+    let _ = io::stderr().write_all(line.as_bytes());
+    true
+}
+
+pub(super) fn execute(_: &Subject, _: &[Choice], _: Detail) -> Run {
+    Run::failed(Failure::Unsupported(REASON.to_owned()))
+}
+
+pub(super) fn address(_: &str) -> Option<IpAddr> {
+    None
+}
+
+pub(super) fn folder(_: &str) -> Option<io::Result<PathBuf>> {
+    None
+}
+
+pub(super) fn reached(_: &str) {}
+
+pub(super) fn note(_: &str) {}

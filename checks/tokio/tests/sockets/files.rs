@@ -1,0 +1,181 @@
+//! What kills and power cuts leave of files.
+
+use crate::programs::{SECOND, call_once, listen, pause};
+use crate::system::sync_dir;
+use crate::{alone, results};
+use quorate_tokio::{Simulation, folder};
+use std::cell::Cell;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::path::Path;
+use std::rc::Rc;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::task::spawn_blocking;
+
+fn listing(directory: &Path) -> String {
+    let mut entries = Vec::new();
+    for entry in fs::read_dir(directory).unwrap().map(Result::unwrap) {
+        let content =
+            fs::read_to_string(entry.path()).unwrap_or_else(|_| format!("[{}]", listing(&entry.path())));
+        entries.push(format!("{}={}", entry.file_name().display(), content.replace('\0', "0")));
+    }
+    entries.sort();
+    entries.join(" ")
+}
+
+/// Every disk that a restart finds after `work` has ended, or has been interrupted. It starts with `log=ab`.
+fn disks(
+    faults: fn(Simulation) -> Simulation,
+    has_ended: bool,
+    work: fn(&Path) -> io::Result<()>,
+) -> Vec<String> {
+    results(faults, move |sim, seen| {
+        fs::write(folder("db").join("log"), "ab").unwrap();
+        let is_done = Rc::new(Cell::new(None));
+        sim.host("db", move || {
+            let is_done = Rc::clone(&is_done);
+            let seen = seen.clone();
+            async move {
+                match is_done.replace(Some(false)) {
+                    None => {
+                        spawn_blocking(move || work(&folder("db"))).await.unwrap().unwrap();
+                        is_done.set(Some(true));
+                    }
+                    Some(is_done) if is_done == has_ended => seen.add(listing(&folder("db"))),
+                    Some(_) => {}
+                }
+            }
+        });
+        sim.client("app", pause(SECOND));
+    })
+}
+
+fn after_power_cut(work: fn(&Path) -> io::Result<()>) -> Vec<String> {
+    disks(|it| it.power_cuts(1), true, work)
+}
+
+fn append(disk: &Path, flags: i32) -> io::Result<File> {
+    let mut file = File::options().append(true).custom_flags(flags).open(disk.join("log"))?;
+    file.write_all(b"cdef")?;
+    Ok(file)
+}
+
+fn replace(disk: &Path, name: &str) -> io::Result<()> {
+    fs::write(disk.join("new"), "xy")?;
+    File::open(disk.join("new"))?.sync_all()?;
+    fs::rename(disk.join("new"), disk.join(name))
+}
+
+#[test]
+fn an_unsynced_tail_is_kept_lost_or_torn() {
+    let torn = ["log=ab", "log=ab0000", "log=ab00ef", "log=abcd", "log=abcde", "log=abcdef"];
+    assert_eq!(after_power_cut(|disk| append(disk, 0).map(drop)), torn);
+}
+
+#[test]
+fn a_sync_or_a_mere_kill_loses_nothing() {
+    assert_eq!(after_power_cut(|disk| append(disk, 0)?.sync_data()), ["log=abcdef"]);
+    assert_eq!(after_power_cut(|disk| append(disk, libc::O_DSYNC).map(drop)), ["log=abcdef"]);
+    assert_eq!(disks(|it| it.kills(1), true, |disk| append(disk, 0).map(drop)), ["log=abcdef"]);
+}
+
+#[test]
+fn truncations_and_overwrites_need_a_sync() {
+    fn open(disk: &Path) -> io::Result<File> {
+        File::options().write(true).open(disk.join("log"))
+    }
+    assert_eq!(after_power_cut(|disk| open(disk)?.set_len(1)), ["log=a", "log=ab"]);
+    assert_eq!(after_power_cut(|disk| open(disk)?.set_len(1).and(open(disk)?.sync_data())), ["log=a"]);
+    assert_eq!(
+        after_power_cut(|disk| open(disk)?.write_all_at(b"xy", 0)),
+        ["log=ab", "log=ay", "log=xb", "log=xy"]
+    );
+}
+
+#[test]
+fn a_name_needs_a_sync_of_its_directory() {
+    assert_eq!(after_power_cut(|disk| replace(disk, "log")), ["log=ab", "log=xy"]);
+    assert_eq!(after_power_cut(|disk| replace(disk, "log").and(sync_dir(disk))), ["log=xy"]);
+
+    let nested = after_power_cut(|disk| {
+        fs::create_dir_all(disk.join("sub"))?;
+        replace(&disk.join("sub"), "a")?;
+        sync_dir(disk.join("sub"))
+    });
+    assert_eq!(nested, ["log=ab", "log=ab sub=[a=xy]"]);
+}
+
+#[test]
+fn a_deletion_can_overtake_a_rename() {
+    let disks = after_power_cut(|disk| replace(disk, "snapshot").and(fs::remove_file(disk.join("log"))));
+    assert_eq!(disks, ["", "log=ab", "snapshot=xy"]);
+}
+
+#[test]
+fn a_kill_interrupts_a_job_between_any_two_operations() {
+    let disks = disks(|it| it.kills(1), false, |disk| replace(disk, "log").and(sync_dir(disk)));
+    assert_eq!(disks, ["log=ab", "log=ab new=", "log=ab new=xy", "log=xy"]);
+}
+
+#[test]
+fn a_lock_excludes_until_its_file_is_closed_or_its_host_crashes() {
+    let simulation = Simulation::new(|sim| {
+        sim.host("db", || async {
+            let open = || File::create(folder("db").join("lock")).unwrap();
+            open().lock().unwrap();
+            Box::leak(Box::new(open())).try_lock().unwrap();
+            assert!(open().try_lock().is_err());
+        });
+        sim.client("app", pause(SECOND));
+    });
+    simulation.faults(1).deviations(1).check();
+}
+
+#[test]
+fn one_power_cut_exposes_a_reply_before_its_sync() {
+    let simulation = |waits: bool| {
+        Simulation::new(move |sim| {
+            fs::write(folder("db").join("log"), "").unwrap();
+            sim.host("db", move || async move {
+                let (mut stream, _) = listen().await.accept().await.unwrap();
+                let Ok(request) = stream.read_u8().await else { return };
+                let file = spawn_blocking(|| append(&folder("db"), 0)).await.unwrap().unwrap();
+                let sync = spawn_blocking(move || file.sync_data().unwrap());
+                if waits {
+                    sync.await.unwrap();
+                }
+                let _ = stream.write_u8(request).await;
+            });
+            sim.client("app", async {
+                if let Ok(Ok(_)) = tokio::time::timeout(SECOND, call_once(1)).await {
+                    pause(SECOND).await;
+                    assert_eq!(listing(&folder("db")), "log=cdef", "a lost write");
+                }
+            });
+        })
+    };
+    simulation(false).deviations(1).kills(1).check();
+    simulation(false).deviations(1).power_cuts(1).fails_with("a lost write").check();
+    simulation(true).deviations(1).faults(2).random_runs(0..50).check();
+}
+
+#[test]
+fn ordinary_file_operations_work_and_the_folder_is_removed() {
+    let (folders, used) = std::sync::mpsc::channel();
+    let simulation = alone(move || {
+        folders.send(folder("app")).unwrap();
+        async {
+            let disk = folder("app");
+            fs::create_dir_all(disk.join("a/b")).unwrap();
+            fs::write(disk.join("a/b/c"), "x").unwrap();
+            fs::copy(disk.join("a/b/c"), disk.join("copy")).unwrap();
+            fs::hard_link(disk.join("copy"), disk.join("link")).unwrap();
+            fs::remove_dir_all(disk.join("a")).unwrap();
+            sync_dir(disk.parent().unwrap()).unwrap();
+            assert_eq!(listing(&disk), "copy=x link=x");
+        }
+    });
+    simulation.check();
+    assert_eq!(used.try_iter().map(|folder| folder.parent().unwrap().exists()).max(), Some(false));
+}

@@ -1,0 +1,165 @@
+//! A check harms nothing real, and says what it cannot simulate.
+
+use crate::programs::SECOND;
+use crate::{alone, assert_stops};
+use quorate_tokio::{Simulation, address, folder};
+use std::fs::{self, File, Permissions};
+use std::io::{self, ErrorKind, Read, Write};
+use std::net::{TcpListener, TcpStream, UdpSocket};
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::Path;
+use std::sync::{Arc, Barrier};
+
+/// The check stops although the program ignores the error, whether a task or a blocking job makes the call.
+#[track_caller]
+fn assert_refused<T>(text: &str, deed: impl Fn() -> T + Send + Sync + 'static) {
+    let deed = Arc::new(move || drop(deed()));
+    for is_job in [false, true] {
+        let deed = Arc::clone(&deed);
+        let simulation = alone(move || {
+            let deed = Arc::clone(&deed);
+            async move { if is_job { drop(tokio::task::spawn_blocking(move || deed()).await) } else { deed() } }
+        });
+        assert_stops(simulation, text);
+    }
+}
+
+#[test]
+fn a_host_does_not_reach_a_real_listener() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let datagrams = UdpSocket::bind("127.0.0.1:0").unwrap();
+    let tcp = listener.local_addr().unwrap();
+    let udp = datagrams.local_addr().unwrap();
+
+    let simulation = alone(move || async move {
+        assert_eq!(
+            tokio::net::TcpStream::connect(tcp).await.unwrap_err().kind(),
+            ErrorKind::ConnectionRefused
+        );
+        UdpSocket::bind("127.0.0.1:0").unwrap().send_to(b"x", udp).unwrap();
+    });
+    simulation.check();
+    let real = UdpSocket::bind("127.0.0.1:0").unwrap();
+    assert_refused("uses a real socket", move || real.send_to(b"x", udp));
+    assert_refused("waits in `connect` on a blocking socket", move || TcpStream::connect(tcp));
+
+    listener.set_nonblocking(true).unwrap();
+    datagrams.set_nonblocking(true).unwrap();
+    assert_eq!(listener.accept().unwrap_err().kind(), ErrorKind::WouldBlock);
+    assert_eq!(datagrams.recv(&mut [0]).unwrap_err().kind(), ErrorKind::WouldBlock);
+}
+
+#[test]
+fn other_threads_keep_their_real_sockets_during_a_run() {
+    static MEETING: Barrier = Barrier::new(2);
+    static FIRST_RUN: std::sync::Once = std::sync::Once::new();
+    let wait_twice = || {
+        MEETING.wait();
+        MEETING.wait();
+    };
+    let check =
+        std::thread::spawn(move || alone(move || async move { FIRST_RUN.call_once(wait_twice) }).check());
+
+    MEETING.wait();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    TcpStream::connect(listener.local_addr().unwrap()).unwrap().write_all(b"real").unwrap();
+    let mut text = String::new();
+    listener.accept().unwrap().0.read_to_string(&mut text).unwrap();
+    assert_eq!(text, "real");
+    MEETING.wait();
+    check.join().unwrap();
+}
+
+#[test]
+fn a_change_outside_the_folder_is_refused_before_it_happens() {
+    let outside = tempfile::tempdir().unwrap();
+    let file = outside.path().join("file");
+    fs::write(&file, "kept").unwrap();
+    let permissions = file.metadata().unwrap().permissions();
+
+    let changes: [fn(&Path) -> io::Result<()>; 11] = [
+        |file| fs::write(file, "x"),
+        |file| fs::write(file.with_extension("new"), "x"),
+        |file| fs::write(folder("app").join("../".repeat(20)).join(file.strip_prefix("/").unwrap()), "x"),
+        |file| fs::remove_file(file),
+        |file| fs::remove_dir_all(file.parent().unwrap()),
+        |file| fs::create_dir(file.with_extension("new")),
+        |file| fs::rename(file, folder("app").join("moved")),
+        |file| fs::hard_link(file, folder("app").join("link")),
+        |file| fs::set_permissions(file, Permissions::from_mode(0o400)),
+        |file| File::open(file)?.set_permissions(Permissions::from_mode(0o400)),
+        |file| File::open(file)?.lock(),
+    ];
+    for change in changes {
+        let file = file.clone();
+        assert_refused("outside the simulation: keep all files in", move || change(&file));
+    }
+    let opened = File::options().write(true).open(&file).unwrap();
+    assert_refused("outside the simulation", move || ((&opened).write(b"x"), opened.set_len(0)));
+    let target = file.clone();
+    assert_refused("`symlink`", move || symlink(&target, folder("app").join("link")));
+
+    assert_eq!(fs::read_dir(&outside).unwrap().count(), 1);
+    assert_eq!(file.metadata().unwrap().permissions(), permissions);
+    let read = move || {
+        let file = file.clone();
+        async { assert_eq!(fs::read_to_string(file).unwrap(), "kept") }
+    };
+    alone(read).check();
+}
+
+#[test]
+fn what_is_not_simulated_stops_the_check_with_its_name() {
+    assert_refused("app starts a thread with `pthread_create`: use", || std::thread::spawn(|| ()));
+    assert_refused("`posix_spawnp`", || std::process::Command::new("true").status());
+    assert_refused("`epoll_create1`", || tokio::runtime::Builder::new_current_thread().enable_io().build());
+    assert_refused("Unix or raw socket", std::os::unix::net::UnixDatagram::unbound);
+    assert_refused("setsockopt", || UdpSocket::bind("127.0.0.1:0")?.set_multicast_loop_v4(true));
+    assert_refused("waits in `flock`", || {
+        let files = [(); 2].map(|()| File::create(folder("app").join("lock")).unwrap());
+        files.iter().try_for_each(File::lock)
+    });
+}
+
+#[test]
+fn a_job_that_waits_for_a_task_is_reported() {
+    let simulation = alone(|| async {
+        let (_sender, receiver) = tokio::sync::oneshot::channel::<()>();
+        let _ = tokio::task::spawn_blocking(|| receiver.blocking_recv()).await;
+    });
+    assert_stops(simulation.stall_limit(SECOND / 5), "blocks its thread");
+}
+
+#[test]
+fn a_host_that_awaits_ctrl_c_does_not_catch_the_real_signal() {
+    alone(|| async { assert!(tokio::time::timeout(SECOND, tokio::signal::ctrl_c()).await.is_err()) }).check();
+
+    let status = fs::read_to_string("/proc/self/status").unwrap();
+    let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
+    assert_eq!(u64::from_str_radix(caught.trim(), 16).unwrap() & (1 << (libc::SIGINT - 1)), 0);
+}
+
+#[test]
+fn a_host_that_exits_fails_the_test_program() {
+    const IS_CHILD: &str = "QUORATE_TOKIO_TEST_EXIT";
+    if std::env::var_os(IS_CHILD).is_some() {
+        alone(|| async { std::process::exit(0) }).check();
+        return;
+    }
+    let mut child = std::process::Command::new(std::env::current_exe().unwrap());
+    let output = child.arg("a_host_that_exits").env(IS_CHILD, "1").output().unwrap();
+    assert_eq!(output.status.code(), Some(101));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("calls `exit(0)`"), "{output:?}");
+}
+
+#[test]
+fn a_wrong_setup_is_named() {
+    assert_stops(Simulation::new(|sim| sim.host("db", || async {})), "has no client");
+    assert_stops(Simulation::new(|sim| sim.client("localhost", async {})), "names a host \"localhost\"");
+    assert_refused("the unknown host typo", || address("typo"));
+    let twins = Simulation::new(|sim| {
+        sim.host("db", || async {});
+        sim.client("db", async {});
+    });
+    assert_stops(twins, "two hosts named db");
+}
