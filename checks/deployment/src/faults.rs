@@ -4,7 +4,7 @@
 
 use crate::computer::Computer;
 use crate::io::{HostFiles, Order};
-use crate::premise::{SOUND_RATES, bit, impaired, members};
+use crate::premise::{SINGLE_FAULT_PERIOD, SOUND_RATES, bit, impaired, members};
 use crate::setup::{Disks, INSTANCES, Setup};
 use quorate::simulate::Random;
 use quorate::world::timed::{Incident, Plan, Route};
@@ -13,8 +13,12 @@ use std::time::Duration;
 
 type Fault = Incident<Computer>;
 
-/// Each draws a fault of one victim; `None` if it cannot have such a fault.
-const KINDS: &[fn(&mut Draw, NodeId) -> Option<Fault>] = &[
+/// Draws a fault of one victim; `None` if it cannot have such a fault.
+type Kind = fn(&mut Draw, NodeId) -> Option<Fault>;
+
+const KILL: Kind = |_, victim| Some(Incident::Toggle(victim, Order::Kill, Order::Start));
+
+const KINDS: &[Kind] = &[
     |draw, victim| Some(Incident::Stall(Route::between([victim], draw.far_ends(victim)))),
     |draw, victim| Some(Incident::Stall(draw.route(victim))),
     |draw, victim| Some(Incident::SlowLinks(draw.route(victim), draw.around(&[100, 300, 700, 1_500]))),
@@ -24,7 +28,7 @@ const KINDS: &[fn(&mut Draw, NodeId) -> Option<Fault>] = &[
         Some(Incident::Drift(victim, draw.pick(&[50, *SOUND_RATES.start(), *SOUND_RATES.end(), 200])))
     },
     |_, victim| Some(Incident::Crash(victim)),
-    |_, victim| Some(Incident::Toggle(victim, Order::Kill, Order::Start)),
+    KILL,
 ];
 
 /// The system's own timeouts in milliseconds, around which the durations of faults are drawn.
@@ -43,12 +47,8 @@ struct Draw {
     others: Vec<NodeId>,
 }
 
-pub(crate) fn plan(setup: Setup, mut random: Random, length: Duration) -> Plan<Computer> {
-    let mut core = setup.shuffled_servers(&mut random);
-    let others = core.split_off(core.len() / 2 + 1);
-    let ending = length.saturating_sub(Duration::from_secs(45));
-    let mut draw = Draw { plan: Plan::new(random.seed(), length), random, setup, ending, core, others };
-
+pub(crate) fn plan(setup: Setup, random: Random, length: Duration) -> Plan<Computer> {
+    let mut draw = Draw::new(setup, random, length);
     draw.faults();
     draw.hosts();
     draw.operations();
@@ -66,7 +66,33 @@ pub(crate) fn plan(setup: Setup, mut random: Random, length: Duration) -> Plan<C
     draw.plan
 }
 
+/// A plan in which each fault follows a calm period. The servers take turns, so that one fault hits the leader.
+pub(crate) fn single_faults(setup: Setup, random: Random, length: Duration) -> Plan<Computer> {
+    let mut draw = Draw::new(setup, random, length);
+    let mut victims = setup.shuffled_servers(&mut draw.random);
+    // A killed leader has the tightest bound.
+    let kinds = if draw.one_in(3) { &[KILL] } else { KINDS };
+
+    let mut at = SINGLE_FAULT_PERIOD;
+    while at < length {
+        let fault = draw.pick(kinds)(&mut draw, victims[0]).expect("a server can have every fault");
+        let lasting = draw.around(&[10_000]);
+        draw.plan.add(at, lasting, fault);
+
+        victims.rotate_left(1);
+        at += lasting + SINGLE_FAULT_PERIOD;
+    }
+    draw.plan
+}
+
 impl Draw {
+    fn new(setup: Setup, mut random: Random, length: Duration) -> Draw {
+        let mut core = setup.shuffled_servers(&mut random);
+        let others = core.split_off(core.len() / 2 + 1);
+        let ending = length.saturating_sub(Duration::from_secs(45));
+        Draw { plan: Plan::new(random.seed(), length), random, setup, ending, core, others }
+    }
+
     fn faults(&mut self) {
         let mut kinds: Vec<_> = (0..=self.random.below(2)).map(|_| self.pick(KINDS)).collect();
         // Stalls are the most common fault.

@@ -6,7 +6,7 @@
 //! | `setup.rs`, `faults.rs` | what a seed draws |
 //! | `computer.rs`, `io.rs` | a computer as a node of the world |
 //! | `server/`, `host/`, `locker.rs` | the production cores, each in a model of its shell |
-//! | `client/` | the writers, and the operator |
+//! | `client/` | the writers, the stock ZooKeeper clients, and the operator |
 //! | `property.rs`, `premise.rs` | what must hold, and when |
 //! | `history.rs`, `view.rs` | what the properties read |
 
@@ -47,7 +47,17 @@ impl Deployment {
     /// Draws the deployment and its faults.
     pub fn draw(seed: u64, length: Duration) -> Deployment {
         let mut random = Random::new(seed);
-        let setup = Setup::draw(&mut random, length.as_millis() as u64);
+        let mut setup = Setup::draw(&mut random, length.as_millis() as u64);
+
+        // The seed itself selects the kind of run. Any further draw or packet would change the runs of the
+        // seeds that tests and mutants have recorded.
+        setup.has_stock_clients = matches!(seed % 8, 0 | 6);
+        let plan = if seed.is_multiple_of(8) {
+            setup = setup.plain();
+            faults::single_faults(setup, random, length)
+        } else {
+            faults::plan(setup, random, length)
+        };
 
         let scope = Scope::<Computer, History>::new("deployment", setup.client().0 + 1, setup);
         let timed = Timed::new(scope.roles(Computer::role).fifo(0).world())
@@ -56,7 +66,7 @@ impl Deployment {
             .showing(view::summary);
 
         let timed = property::all(setup).into_iter().fold(timed, Timed::deadline);
-        Deployment { setup, timed, plan: faults::plan(setup, random, length) }
+        Deployment { setup, timed, plan }
     }
 
     /// The number of servers, including one that is added later.

@@ -16,6 +16,12 @@ pub(crate) type At<'r> = Moment<'r, Computer, History>;
 /// The rates of sound clocks, in percent. The fastest is less than a third faster than the slowest.
 pub(crate) const SOUND_RATES: RangeInclusive<u32> = 87..=115;
 
+/// A fault counts as single while the servers have had no other for this long.
+pub(crate) const SINGLE_FAULT_PERIOD: Duration = Duration::from_secs(25);
+
+/// A server reports a ping to the leader at its next tick, which a slow but sound clock delays to this.
+const PING_REPORT: Duration = Duration::from_millis(115);
+
 /// A set of nodes, with one bit for each.
 pub(crate) type Nodes = u16;
 
@@ -110,13 +116,58 @@ impl Health {
 
     /// Whether all servers run, and are connected to each other and to this node.
     pub(crate) fn is_calm_for(&self, at: &At, node: NodeId) -> bool {
-        let servers: Nodes = view::client(at.world).setup.servers().map(bit).sum();
-        self.connects(servers | bit(node)) && self.has_majority()
+        self.connects(servers(at) | bit(node)) && self.has_majority()
+    }
+
+    /// Whether all servers but one are sound, and connected to each other.
+    pub(crate) fn spares_all_but_one(&self, at: &At) -> bool {
+        let mut rests = members(servers(at)).map(|victim| servers(at) & !bit(victim));
+        rests.any(|rest| rest & self.forgetful == 0 && self.connects(rest)) && self.has_majority()
     }
 
     fn connects(&self, nodes: Nodes) -> bool {
         nodes & self.faulty == 0 && members(nodes).all(|node| self.cut[usize::from(node.0)] & nodes == 0)
     }
+}
+
+/// The servers that an incident impairs, or whose links to other servers it does.
+fn troubled_servers(at: &At, incident: &Incident<Computer>) -> Nodes {
+    let servers = servers(at);
+    match incident {
+        Incident::Stall(route) | Incident::Loss(route) | Incident::SlowLinks(route, _) => {
+            let links = route.links().map(|(from, to)| bit(from) | bit(to));
+            links.filter(|ends| ends & !servers == 0).fold(0, |nodes, ends| nodes | ends)
+        }
+        other => impaired(other) & servers,
+    }
+}
+
+fn servers(at: &At) -> Nodes {
+    view::client(at.world).setup.servers().map(bit).sum()
+}
+
+pub(crate) fn recent_server_faults<'a>(at: &'a At) -> impl Iterator<Item = &'a Incident<Computer>> {
+    at.incidents(SINGLE_FAULT_PERIOD).filter(|incident| troubled_servers(at, incident) != 0)
+}
+
+/// Whether the servers have recently had at most one fault, which has spared a majority. A change of the
+/// members, a small volume or a disk that has forgotten rules that out.
+pub(crate) fn has_single_fault(at: &At) -> bool {
+    let setup = view::client(at.world).setup;
+    !setup.has_spare
+        && !setup.has_small_volume()
+        && recent_server_faults(at).count() <= 1
+        && forgetful(at) == 0
+        && Health::over(at, SINGLE_FAULT_PERIOD).has_majority()
+}
+
+/// Whether a fault may have kept a server from reporting a ping that it answered at this time.
+pub(crate) fn may_lose_ping(at: &At, server: NodeId, answered: Duration) -> bool {
+    at.plan.incidents.iter().any(|(span, incident)| {
+        span.start <= answered + PING_REPORT
+            && answered <= span.end
+            && troubled_servers(at, incident) & bit(server) != 0
+    })
 }
 
 /// Whether the filler's largest key exists, which a small volume cannot hold. A write that has timed out at a stalled server can

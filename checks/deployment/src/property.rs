@@ -4,8 +4,11 @@ use crate::computer::Computer;
 use crate::history::{GROWTH_SECONDS, History};
 use crate::io::{Lock, Note, Order};
 use crate::locker::Locker;
-use crate::premise::{self, At, Health, SOUND_RATES, bit, members};
-use crate::setup::{INSTANCES, LARGE_METADATA_BYTES, RAISED_QUOTA_BYTES, Setup, instance_name, node_name};
+use crate::premise::{self, At, Health, SINGLE_FAULT_PERIOD, SOUND_RATES, bit, members};
+use crate::setup::{
+    INSTANCES, LARGE_METADATA_BYTES, LONG_SESSION_MS, RAISED_QUOTA_BYTES, SHORT_SESSION_MS, Setup,
+    instance_name, node_name,
+};
 use crate::view;
 use quorate::world::timed::{Deadline, Incident};
 use quorate_core::catalog::{SERVER_CHECK, Status};
@@ -17,6 +20,10 @@ type Property = Deadline<Computer, History>;
 type Verdict = Result<(), String>;
 
 const AT_ONCE: Duration = Duration::ZERO;
+/// The time in which a sound majority gets over a single fault. It includes up to 2 s between two writes.
+const FAILOVER: Duration = Duration::from_secs(5);
+/// The same for a killed process. Its connections are reset, so no server needs to wait for a timeout.
+const QUICK_FAILOVER: Duration = Duration::from_secs(3);
 /// The time in which a sound majority gets over any earlier fault.
 const RECOVERY: Duration = Duration::from_secs(20);
 /// The time in which the catalog and the membership follow a change.
@@ -123,6 +130,30 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
                 .is_calm_for(at, at.node)
         })
         .for_each(setup.lockers()),
+        Property::new(
+            "AV-16",
+            "a single fault interrupts writes for at most 5 s, and a killed process for 3 s",
+            AT_ONCE,
+            fails_over,
+        )
+        .when(premise::has_single_fault),
+        Property::new(
+            "AV-17",
+            "a stock client keeps a session of 10 s through a single fault",
+            AT_ONCE,
+            |at| keeps_sessions(at, SHORT_SESSION_MS),
+        )
+        .when(|at| has_stock_session(at) && premise::has_single_fault(at)),
+        Property::new(
+            "AV-18",
+            "a stock client keeps a session of 30 s while only one server has faults",
+            AT_ONCE,
+            |at| keeps_sessions(at, LONG_SESSION_MS),
+        )
+        .when(|at| {
+            has_stock_session(at)
+                && Health::over(at, RECOVERY + Duration::from_millis(LONG_SESSION_MS)).spares_all_but_one(at)
+        }),
     ]
 }
 
@@ -155,6 +186,15 @@ fn acknowledge(at: &At, servers: premise::Nodes, period: Duration) -> Verdict {
 
 fn majority_acknowledges(at: &At) -> Verdict {
     Health::over(at, RECOVERY).majorities().try_for_each(|majority| acknowledge(at, majority, RECOVERY))
+}
+
+fn fails_over(at: &At) -> Verdict {
+    let is_kill =
+        premise::recent_server_faults(at).all(|fault| matches!(fault, Incident::Toggle(_, Order::Kill, _)));
+    let bound = if is_kill { QUICK_FAILOVER } else { FAILOVER };
+
+    let health = Health::over(at, SINGLE_FAULT_PERIOD);
+    health.majorities().try_for_each(|majority| acknowledge(at, majority, bound))
 }
 
 fn serves_and_votes(at: &At) -> Verdict {
@@ -361,7 +401,47 @@ fn has_changed(at: &At) -> Verdict {
 
 fn keeps_writes(at: &At) -> Verdict {
     let has_lost = view::client(at.world).writers.iter().any(|writer| writer.has_lost_write);
-    require(!has_lost, || "a znode has gone back to an earlier version".to_owned())
+    require(!has_lost, || "a znode has gone back to an earlier version".to_owned())?;
+    view::client(at.world).setup.servers().try_for_each(|server| keeps_keys(at, server))
+}
+
+/// A server that has reached the index of an acknowledged write has that version of the key, or a later one.
+fn keeps_keys(at: &At, server: NodeId) -> Verdict {
+    let Some(node) = view::node(at.world, server) else { return Ok(()) };
+    let acknowledged = view::client(at.world).writers.iter().filter_map(|writer| writer.entry.as_ref());
+
+    for written in acknowledged.filter(|written| written.indexes.modified <= node.zxid().0) {
+        let index = written.indexes.modified;
+        let is_kept = node.state().catalog().entries(&written.key).next().is_some_and(|stored| {
+            let is_same = stored.indexes.modified == index && stored.flags == written.flags;
+            stored.indexes.created == written.indexes.created && (is_same || stored.indexes.modified > index)
+        });
+        require(is_kept, || {
+            format!("server {server} has lost the write of {} at index {index}", written.key)
+        })?;
+    }
+    Ok(())
+}
+
+fn has_stock_session(at: &At) -> bool {
+    view::client(at.world).stock.iter().any(|client| client.has_session() || client.last_expiry.is_some())
+}
+
+fn keeps_sessions(at: &At, timeout_ms: u64) -> Verdict {
+    let clients = view::client(at.world).stock.iter().filter(|client| client.timeout_ms == timeout_ms);
+    for expiry in clients.filter_map(|client| client.last_expiry) {
+        // An expiry counts for a second, so that no poll misses it.
+        let is_recent = at.now < Duration::from_millis(expiry.at + 1_000);
+
+        // If the leader never learns of the last ping, the session ends just as the client leaves its silent server.
+        let is_excused = || {
+            expiry.silence.is_some_and(|(server, answered)| {
+                premise::may_lose_ping(at, server, Duration::from_millis(answered))
+            })
+        };
+        require(!is_recent || is_excused(), || format!("a session of {timeout_ms} ms has expired"))?;
+    }
+    Ok(())
 }
 
 fn has_reconnected(at: &At) -> Verdict {

@@ -7,6 +7,10 @@ pub(crate) const QUOTA_BYTES: u64 = 256 << 10;
 pub(crate) const RAISED_QUOTA_BYTES: u64 = 64 << 20;
 pub(crate) const LARGE_METADATA_BYTES: usize = 22_000;
 
+/// The session timeouts of the stock ZooKeeper clients.
+pub(crate) const SHORT_SESSION_MS: u64 = 10_000;
+pub(crate) const LONG_SESSION_MS: u64 = 30_000;
+
 /// The instances that a host's files may define. Those with even numbers are probed, and the others report to TTL checks.
 pub(crate) const INSTANCES: u8 = 4;
 
@@ -21,6 +25,7 @@ pub(crate) struct Setup {
     /// The size of an instance's metadata. Three large instances exceed what a full cluster always takes.
     pub(crate) metadata_bytes: usize,
     pub(crate) disks: Disks,
+    pub(crate) has_stock_clients: bool,
 }
 
 /// What else happens to the servers' disks.
@@ -42,6 +47,7 @@ impl Setup {
             quota_until_ms: (random.below(3) == 0).then(|| [length_ms / 2, length_ms][random.below(2)]),
             metadata_bytes: [100, LARGE_METADATA_BYTES, LARGE_METADATA_BYTES][random.below(3)],
             disks: Disks::Ordinary,
+            has_stock_clients: false,
         };
         if setup.has_spare || setup.quota_until_ms.is_some() {
             return setup;
@@ -56,6 +62,11 @@ impl Setup {
             }
             _ => setup,
         }
+    }
+
+    /// The same founders, without a spare server, a small quota or unusual disks.
+    pub(crate) fn plain(self) -> Setup {
+        Setup { has_spare: false, quota_until_ms: None, disks: Disks::Ordinary, ..self }
     }
 
     pub(crate) fn has_small_volume(self) -> bool {

@@ -2,13 +2,15 @@
 
 mod filler;
 mod operator;
+mod stock;
 mod writer;
 
 use crate::io::{Io, Note, Order, Packet, Program};
-use crate::setup::Setup;
+use crate::setup::{LONG_SESSION_MS, SHORT_SESSION_MS, Setup};
 use filler::Filler;
 use operator::Operator;
 use quorate_machine::NodeId;
+use stock::StockClient;
 use writer::Writer;
 
 const LARGE_VALUE_BYTES: usize = 500_000;
@@ -18,6 +20,7 @@ pub(crate) struct Client {
     pub(crate) setup: Setup,
     /// By server.
     pub(crate) writers: Vec<Writer>,
+    pub(crate) stock: Vec<StockClient>,
     pub(crate) operator: Operator,
     filler: Filler,
     value_bytes: usize,
@@ -30,6 +33,7 @@ impl Client {
         Client {
             setup,
             writers: setup.servers().map(Writer::new).collect(),
+            stock: if setup.has_stock_clients { stock_clients(setup) } else { Vec::new() },
             operator: Operator::new(setup.founders),
             filler: Filler::default(),
             value_bytes: 0,
@@ -64,11 +68,28 @@ impl Client {
     }
 }
 
+/// One client with each timeout begins at each server.
+fn stock_clients(setup: Setup) -> Vec<StockClient> {
+    let mut servers: Vec<NodeId> = setup.servers().collect();
+    let mut clients = Vec::new();
+    for _ in setup.servers() {
+        for timeout_ms in [SHORT_SESSION_MS, LONG_SESSION_MS] {
+            let id = NodeId(0xf100 + clients.len() as u16);
+            clients.push(StockClient::new(id, servers.clone(), timeout_ms));
+        }
+        servers.rotate_left(1);
+    }
+    clients
+}
+
 impl Program for Client {
     fn receive(&mut self, from: NodeId, packet: Packet, io: &mut Io) {
         self.writers[usize::from(from.0)].receive(&packet, io);
         self.filler.receive(from, &packet, io);
         self.operator.receive(&packet, io);
+        for client in &mut self.stock {
+            client.receive(&packet, io);
+        }
     }
 
     fn obey(&mut self, order: Order, _: &mut Io) {
@@ -86,6 +107,8 @@ impl Program for Client {
             self.begin_second(io);
         }
         self.writes += io.packets.len() as u64;
-        self.seconds * 1_000
+
+        // These come after the count, because a ping is no write.
+        self.stock.iter_mut().map(|client| client.advance(io)).fold(self.seconds * 1_000, u64::min)
     }
 }

@@ -1,7 +1,7 @@
 //! Writes at one server, through both protocols. A refusal for the quota counts as an answer.
 
 use crate::io::{Http, Io, Packet, Socket};
-use quorate_core::catalog::{self, Entry};
+use quorate_core::catalog::{self, Entry, Record};
 use quorate_core::lock::{self, Lifetime, Outcome, Permissions, SessionId};
 use quorate_core::node::{
     AclEntry, Body, CatalogReply, CatalogRequest, ClientRequest, ConnectRequest, ConnectResponse,
@@ -9,6 +9,7 @@ use quorate_core::node::{
 };
 use quorate_machine::{Connection, NodeId};
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 const SESSION_MS: u32 = 10_000;
 
@@ -28,6 +29,8 @@ pub(crate) struct Writer {
     heard_at: Option<u64>,
     /// The version of its znode after the last acknowledged write.
     version: Option<i32>,
+    /// Its key after the acknowledged write with the highest index.
+    pub(crate) entry: Option<Arc<Entry>>,
     pub(crate) has_lost_write: bool,
     pub(crate) consul_answered_at: u64,
     pub(crate) zookeeper_answered_at: u64,
@@ -43,6 +46,7 @@ impl Writer {
             is_open: false,
             heard_at: None,
             version: None,
+            entry: None,
             has_lost_write: false,
             consul_answered_at: 0,
             zookeeper_answered_at: 0,
@@ -50,7 +54,11 @@ impl Writer {
     }
 
     pub(super) fn write_key(&mut self, bytes: usize, io: &mut Io) {
-        let put = catalog::Operation::put(Entry::new(&format!("writer/{}", self.server), &vec![0; bytes]));
+        let mut entry = Entry::new(&format!("writer/{}", self.server), &vec![0; bytes]);
+        // Each write must change the key, or its loss could not be seen.
+        entry.flags = io.now / 2_000;
+
+        let put = catalog::Operation::put(entry);
         let request = CatalogRequest::Execute(vec![put].into(), Consistency::Default);
         self.requests.truncate(MAX_REQUESTS - 1);
         self.requests.push_front(io.request(self.server, Http::Call(request)));
@@ -80,8 +88,15 @@ impl Writer {
 
     pub(super) fn receive(&mut self, packet: &Packet, io: &mut Io) {
         match packet {
-            Packet::Response(socket, Some(CatalogReply::Executed(_))) if self.requests.contains(socket) => {
+            Packet::Response(socket, Some(CatalogReply::Executed(outcome)))
+                if self.requests.contains(socket) =>
+            {
                 self.consul_answered_at = io.now;
+                if let Ok([(_, Record::Entry(entry))]) = outcome.as_deref()
+                    && self.entry.as_ref().is_none_or(|last| last.indexes.modified < entry.indexes.modified)
+                {
+                    self.entry = Some(Arc::clone(entry));
+                }
             }
             Packet::Client(message) if message.connection() == Some(self.connection) => {
                 self.heard_at = Some(io.now);
