@@ -203,7 +203,13 @@ async fn connect(settings: &Settings) -> Result<Vec<Server>> {
     let mut servers = Vec::new();
     let mut absent = Vec::new();
     for member in &settings.members {
-        match peers::connect_as_operator(member, settings).await {
+        let mut attempt = peers::connect_as_operator(member, settings).await;
+        if attempt.is_err() {
+            // An empty server drops its unfinished handshakes when it enters a cluster.
+            attempt = peers::connect_as_operator(member, settings).await;
+        }
+
+        match attempt {
             Ok(stream) => servers.push(Server { id: member.id, stream }),
             Err(error) => absent.push(format!("server {} ({}: {error})", member.id, member.address)),
         }

@@ -111,7 +111,8 @@ impl Backup {
         let mut encoded = Vec::new();
         for _ in 0..chunk_count {
             let length = input.number()?;
-            encoded.push(input.bytes(length)?);
+            // Spare capacity would stay in the heap between the chunks.
+            encoded.push(input.bytes(length)?.into_boxed_slice());
         }
 
         let computed_hash = input.hasher.finalize();

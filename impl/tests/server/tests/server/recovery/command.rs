@@ -204,5 +204,5 @@ fn the_command_holds_no_copy_of_the_data_and_a_server_one_more() {
     });
 
     println!("with {data_kib} KiB of data, the server grew from {before} to {peak} KiB");
-    assert!(peak < before + data_kib * 7 / 4);
+    assert!(peak < before + data_kib * 3 / 2);
 }
