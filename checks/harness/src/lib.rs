@@ -28,7 +28,8 @@
 //! |---|---|---|
 //! | check an invariant of your code, as above | [`Machine`](machine::Machine) | [`World::of`](world::World::of), then [`test::complete`] |
 //! | check a model | [`Model`](stateright::Model) and [`Spec`](spec::Spec) | [`test::complete`] |
-//! | check that a model allows each step of your code | [`Refines`](refine::Refines) | [`test::refines`] |
+//! | check that a model allows each step of your code | [`Describes`](refine::Describes), or [`Refines`](refine::Refines) | [`Scope::following`](world::Scope::following), or [`test::refines`] |
+//! | check running code against a model, as under loom or proptest | a model | [`Oracle`](oracle::Oracle) |
 //! | check the log of a running program against a model | a model, and a mapping from log events to its actions | [`test::validates`] |
 //!
 //! The crate `quorate-tokio` checks async code that is not written as a `Machine`.
@@ -81,7 +82,7 @@
 //!
 //! To test this crate, run `cargo test --workspace --test harness` in the repository.
 
-pub use {quorate_machine as machine, quorate_spec as spec, stateright};
+pub use {proptest, quorate_machine as machine, quorate_spec as spec, stateright};
 
 pub mod adapter;
 mod caveats;
@@ -96,6 +97,7 @@ pub mod foreign;
 mod guard;
 pub mod linear;
 pub mod lockstep;
+pub mod oracle;
 mod plural;
 pub mod prelude;
 mod random;

@@ -42,14 +42,15 @@
 
 pub use crate::adapter::Adapter;
 pub use crate::linear::Sequential;
-pub use crate::refine::{OnWorld, Refinement, Refines, Walk};
+pub use crate::oracle::Oracle;
+pub use crate::refine::{Describes, OnWorld, Refinement, Refines, Walk};
 pub use crate::registry::{LockstepTest, ProptestCheck, Registry, Sampling, Search};
 pub use crate::trace::Form;
 pub use crate::world::{
     Calls, ExtendedWorld, Ghost, Linearizable, Observation, Role, Scope, Step, World, WorldModel,
 };
 pub use quorate_machine::{Driver, Effects, Input, Machine, NodeId, RequestId};
-pub use quorate_spec::{Claims, Fairness, Kind, Spec, Tier, property};
+pub use quorate_spec::{Claims, Fairness, Kind, Spec, Tier, kinds, property};
 pub use stateright::Model;
 
 #[doc(hidden)]

@@ -440,7 +440,7 @@ fn about<M: Spec>() -> CheckInfo {
 }
 
 /// The steps of a run as text, with the variables that each step changes.
-fn steps_of(trace: &Trace, detailed: usize) -> String {
+pub(crate) fn steps_of(trace: &Trace, detailed: usize) -> String {
     let mut text = String::new();
     let Some(harness) = &trace.harness else { return text };
     let first_detailed = harness.steps.len().saturating_sub(detailed);
@@ -473,7 +473,7 @@ fn steps_of(trace: &Trace, detailed: usize) -> String {
 }
 
 /// Writes an HTML page next to the trace file, and returns the message line that points to it.
-fn look(trace: &Trace, file: &Path) -> String {
+pub(crate) fn look(trace: &Trace, file: &Path) -> String {
     let name = file.to_string_lossy();
     let page = PathBuf::from(format!("{}.html", name.strip_suffix(".itf.json").unwrap_or(&name)));
     match std::fs::write(&page, explorer::page(trace, explorer::MAX_PAGE_BYTES)) {
@@ -486,18 +486,18 @@ fn look(trace: &Trace, file: &Path) -> String {
 
 /// The traces folder inside the `target` directory that holds the running program. Doc tests are built elsewhere, so
 /// they use the system's temporary folder.
-fn folder() -> PathBuf {
+pub(crate) fn folder() -> PathBuf {
     let program = std::env::current_exe().unwrap_or_default();
     let profile = program.ancestors().find(|folder| folder.join(".cargo-lock").exists());
     profile.and_then(Path::parent).map_or_else(std::env::temp_dir, Path::to_owned).join("quorate/traces")
 }
 
 /// The full name of the running test, which keeps the traces of different tests apart.
-fn test_name() -> Option<String> {
+pub(crate) fn test_name() -> Option<String> {
     std::thread::current().name().filter(|test| *test != "main").map(|test| test.replace("::", "-"))
 }
 
-fn short_name<M>() -> String {
+pub(crate) fn short_name<M>() -> String {
     let full = std::any::type_name::<M>();
     let bare = full.split('<').next().unwrap_or(full);
     bare.rsplit("::").next().unwrap_or(bare).to_owned()

@@ -39,6 +39,7 @@ mod claim;
 mod closure;
 mod diagram;
 mod fairness;
+mod kinds;
 mod liveness;
 mod named;
 mod predicate;
@@ -151,7 +152,7 @@ pub struct Remarks {
 /// }
 /// ```
 ///
-/// `quorate::test::complete(Lock)` checks this model. Only the three methods above are required.
+/// `quorate::test::complete(Lock)` checks this model. Only the three methods above are required, and [`kinds!`] writes two of them.
 pub trait Spec: Model + Sized {
     /// Every kind of action that the configured model has. A kind that no search takes is reported.
     fn kinds(&self) -> Vec<Kind>;

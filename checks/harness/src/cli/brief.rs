@@ -3,19 +3,18 @@
 
 use super::paint::Paint;
 use super::text::{grouped, seconds};
-use crate::registry::{Check, Conclusion, Judgement, PropertyResult, Registry};
+use crate::registry::{Check, Conclusion, Counts, Judgement, Outcome, Registry};
 use std::collections::BTreeMap;
 
-/// The key of a row: the protocol, the model, and whether the row's checks run production code.
-type Name = (String, String, bool);
+/// The key of a row: the protocol, the model, and what the row's checks run.
+type Name = (String, String, &'static str);
 
 /// The running totals of one row.
 #[derive(Default)]
 struct Sum {
     /// The number of this row's checks that have not reported their results yet.
     left: usize,
-    /// The number of properties in each column of [`HEADS`].
-    counts: [usize; 4],
+    counts: Counts,
     states: u64,
     seconds: f64,
     is_met: bool,
@@ -26,53 +25,50 @@ struct Sum {
 /// The column headers.
 const HEADS: [&str; 4] = ["hold", "refuted", "reached", "sampled"];
 
-/// The labels of the two kinds of rows.
-const MODEL: &str = "model";
-const CODE: &str = "production code";
+/// The width of the longest label of what a row's checks run.
+const SUBJECT: usize = "superseded model".len();
 
 /// The summary table, filled in as checks finish.
 pub(super) struct Brief {
     sums: BTreeMap<Name, Sum>,
     width: usize,
+    /// The protocols and models that the user has named.
+    names: Vec<String>,
     /// The protocol whose heading was printed last.
     protocol: Option<String>,
 }
 
-fn name(check: &Check) -> Name {
-    let own = check.identity();
-    (own.protocol.clone(), own.model.clone(), own.runs_code)
+fn name(registry: &Registry, check: &Check, names: &[String]) -> Name {
+    let heading = registry.heading(check, names);
+    (heading.to_owned(), check.identity().model_under(heading), registry.subject(check))
 }
 
 impl Brief {
     /// An empty table with the rows that these checks need.
-    pub(super) fn of(checks: &[&Check]) -> Brief {
+    pub(super) fn of(registry: &Registry, checks: &[&Check], names: &[String]) -> Brief {
         let mut sums: BTreeMap<Name, Sum> = BTreeMap::new();
         for check in checks {
-            sums.entry(name(check)).or_insert_with(|| Sum { is_met: true, ..Sum::default() }).left += 1;
+            sums.entry(name(registry, check, names))
+                .or_insert_with(|| Sum { is_met: true, ..Sum::default() })
+                .left += 1;
         }
         let width = sums.keys().map(|(_, model, _)| model.chars().count()).max().unwrap_or_default();
-        Brief { sums, width, protocol: None }
+        Brief { sums, width, names: names.to_vec(), protocol: None }
     }
 
     /// The header line.
     pub(super) fn head(&self, paint: Paint) -> String {
         let heads: String = HEADS.iter().map(|head| format!("{head:>9}")).collect();
-        paint.faint(&format!(
-            "  {:w$}{heads}{:>13}{:>9}",
-            "",
-            "states",
-            "time",
-            w = self.width + 2 + CODE.len()
-        ))
+        paint.faint(&format!("  {:w$}{heads}{:>13}{:>9}", "", "states", "time", w = self.width + 2 + SUBJECT))
     }
 
     /// The heading for the protocol of `check`; `None` unless `check` is the first check of that protocol.
     pub(super) fn protocol(&mut self, registry: &Registry, check: &Check, paint: Paint) -> Option<String> {
-        let name = &check.identity().protocol;
-        if self.protocol.replace(name.clone()).as_ref() == Some(name) {
+        let name = registry.heading(check, &self.names);
+        if self.protocol.replace(name.to_owned()).as_deref() == Some(name) {
             return None;
         }
-        let known = registry.protocols().iter().find(|known| known.name == *name);
+        let known = registry.protocols().iter().find(|known| known.name == name);
         let says = known.map(|known| known.says.as_str()).filter(|says| !says.is_empty());
         Some(paint.strong(name) + &says.map_or_else(String::new, |says| paint.faint(&format!(": {says}"))))
     }
@@ -83,28 +79,18 @@ impl Brief {
         &mut self,
         registry: &Registry,
         check: &Check,
-        results: &[PropertyResult],
+        outcome: &Outcome,
         paint: Paint,
     ) -> Option<String> {
-        let name = name(check);
+        let name = name(registry, check, &self.names);
         let sum = self.sums.get_mut(&name)?;
-        for result in results {
+        sum.counts.add(check, outcome);
+        for result in &outcome.results {
             sum.is_met &= matches!(result.judgement, Judgement::Met);
-            let column = match result.conclusion {
-                Conclusion::Complete => 0,
-                Conclusion::Violated => 1,
-                Conclusion::Reached => 2,
-                Conclusion::Sampled { .. } => 3,
-                Conclusion::Bounded { .. } => {
-                    sum.is_cut = true;
-                    continue;
-                }
-                Conclusion::Unreached | Conclusion::Vacuous | Conclusion::Unsound { .. } => continue,
-            };
-            sum.counts[column] += 1;
+            sum.is_cut |= matches!(result.conclusion, Conclusion::Bounded { .. });
         }
         // All results of a check carry the statistics of the same search, so count them once.
-        if let Some(result) = results.first() {
+        if let Some(result) = outcome.results.first() {
             sum.states += result.unique_states;
             sum.seconds += result.wall_seconds;
         }
@@ -123,16 +109,16 @@ impl Brief {
     }
 }
 
-fn line((_, model, runs_code): &Name, sum: &Sum, width: usize, paint: Paint) -> String {
+fn line((_, model, subject): &Name, sum: &Sum, width: usize, paint: Paint) -> String {
     let mark = match (sum.is_met, sum.is_cut) {
         (false, _) => paint.bad("✗"),
         (true, true) => paint.warn("~"),
         (true, false) => paint.good("✓"),
     };
     let count = |count: &usize| format!("{:>9}", if *count == 0 { String::new() } else { count.to_string() });
-    let counts: String = sum.counts.iter().map(count).collect();
+    let counts: String = sum.counts.columns().iter().map(count).collect();
     let name = format!("{model:<width$}");
-    let label = format!("{:<w$}", if *runs_code { CODE } else { MODEL }, w = CODE.len());
+    let label = format!("{subject:<SUBJECT$}");
     // Randomized checks do not count states, so their cell stays empty.
     let states = if sum.states == 0 { String::new() } else { grouped(sum.states) };
     let effort = format!("{states:>13}{:>9}", seconds(sum.seconds));

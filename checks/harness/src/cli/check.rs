@@ -47,11 +47,11 @@ pub(super) fn check(
             json,
             &mut Out::new(&mut stderr, Paint::off()),
             Paint::off(),
-            args.verbose,
+            args,
         )?;
         return Ok(totals.exit_code());
     }
-    let mut totals = run_and_print(registry, &selected, &context, json, out, paint, args.verbose)?;
+    let mut totals = run_and_print(registry, &selected, &context, json, out, paint, args)?;
     let is_whole = args.protocols.is_empty() && args.property.is_none() && args.scope.is_none();
     let is_as_registered = args.seeds.is_none() && args.deviations.is_none();
     if is_whole && is_as_registered && !args.quick && !args.skip_quick && !totals.interrupted {
@@ -94,13 +94,15 @@ fn run_and_print(
     mut json: Option<Box<dyn Write>>,
     out: &mut Out<'_>,
     paint: Paint,
-    verbose: bool,
+    args: &CheckArgs,
 ) -> Result<Totals, Failure> {
-    let mut brief = (selected.len() > MANY && !verbose).then(|| Brief::of(selected));
+    let mut brief =
+        (selected.len() > MANY && !args.verbose).then(|| Brief::of(registry, selected, &args.protocols));
     brief.iter().for_each(|brief| out.line(brief.head(paint)));
     let widths = widths(selected, context);
     let begin = Instant::now();
     let mut totals = Totals::default();
+    let mut finished = Vec::new();
     let not_run = schedule::run(registry, selected, context, |check, outcome| {
         if brief.is_none() {
             out.line("");
@@ -129,11 +131,13 @@ fn run_and_print(
             let remarks = outcome.lines.iter().flat_map(|text| text.lines());
             remarks.for_each(|text| out.line(paint.faint(&format!("      {text}"))));
         }
-        let sum = brief.as_mut().and_then(|brief| brief.take(registry, check, &outcome.results, paint));
+        let sum = brief.as_mut().and_then(|brief| brief.take(registry, check, &outcome, paint));
         sum.into_iter().for_each(|text| out.line(text));
-        totals.results.extend(outcome.results);
+        totals.results.extend(outcome.results.iter().cloned());
+        finished.push((check.identity().clone(), outcome));
         Ok(())
     })?;
+    totals.by_protocol = registry.count_by_protocol(&finished, &args.protocols);
     totals.not_run = not_run;
     totals.seconds = begin.elapsed().as_secs_f64();
     totals.interrupted = context.is_interrupted();
@@ -172,7 +176,8 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
     }
     let protocols = registry.protocols();
     selected.shared_sort_by_key(|check| {
-        protocols.iter().position(|known| known.name == check.identity().protocol)
+        let heading = registry.heading(check, &args.protocols);
+        (protocols.iter().position(|known| known.name == heading), registry.standing(check))
     });
     Ok((selected, left_out))
 }

@@ -5,6 +5,7 @@ use super::out::Out;
 use super::paint::Paint;
 use crate::plural::plural;
 use crate::registry::{Check, Expect, Property, Registry};
+use crate::sorting::SharedSort;
 
 /// Lists protocols, their checks, and the expected results.
 pub(super) fn list(
@@ -17,14 +18,18 @@ pub(super) fn list(
     for protocol in registry.protocols() {
         let mut checks: Vec<&Check> = registry.checks().iter().collect();
         checks.retain(|check| {
-            check.identity().protocol == protocol.name && super::is_named(registry, check, protocols)
+            // The whole list has each check under its own protocol.
+            let own = check.identity().protocol.as_str();
+            let heading = if protocols.is_empty() { own } else { registry.heading(check, protocols) };
+            heading == protocol.name && super::is_named(registry, check, protocols)
         });
+        checks.shared_sort_by_key(|check| registry.standing(check));
         if checks.is_empty() && !protocols.is_empty() && !protocols.contains(&protocol.name) {
             continue;
         }
         out.line(format!("{}  {}", paint.strong(&protocol.name), protocol.says));
         for check in checks {
-            describe(check, out, paint);
+            describe(registry, check, &protocol.name, out, paint);
         }
     }
     out.line("");
@@ -34,10 +39,13 @@ pub(super) fn list(
     Ok(0)
 }
 
-fn describe(check: &Check, out: &mut Out<'_>, paint: Paint) {
+fn describe(registry: &Registry, check: &Check, heading: &str, out: &mut Out<'_>, paint: Paint) {
     let own = check.identity();
     let tier = check.tier().name();
-    out.line(format!("  {} · {} · {} ({tier}): {}", paint.strong(&own.model), own.kind, own.scope, own.says));
+    let name = paint.strong(&own.model_under(heading));
+    let label =
+        registry.standing(check).map_or_else(String::new, |_| format!("[{}] ", registry.subject(check)));
+    out.line(format!("  {name} · {} · {} ({tier}): {label}{}", own.kind, own.scope, own.says));
     for property in check.properties() {
         out.line(format!("      {:<8} {}{}", property.id, property.text, expectation(property)));
     }

@@ -207,14 +207,14 @@ fn unknown_property<'c>(checks: impl IntoIterator<Item = &'c Check>, id: &str) -
     })
 }
 
-/// Whether one of `names` is the check's protocol or its model. The name of a protocol never selects a model of another one, and an empty
-/// list selects every check.
+/// Whether one of `names` is a protocol that the check is evidence for, or its model. The name of a protocol is never taken
+/// for that of a model, and an empty list selects every check.
 fn is_named(registry: &Registry, check: &Check, names: &[String]) -> bool {
     let identity = check.identity();
     let selects = |name: &String| {
         let is_protocol = registry.protocols().iter().any(|protocol| protocol.name == *name);
         if is_protocol {
-            identity.protocol == *name
+            registry.is_about(check, name)
         } else {
             registry.model_names(identity).any(|model| model == name)
         }

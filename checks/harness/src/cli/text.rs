@@ -31,9 +31,10 @@ pub(super) fn heading(check: &Check, seeds: Option<&Range<u64>>, paint: Paint) -
     let says = if own.says.is_empty() { &own.scope } else { &own.says };
     let mut lines = vec![format!("{} · {} · {}", paint.strong(&own.model), own.kind, paint.faint(says))];
     let plain = |value: &serde_json::Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let bound = |(name, value): (&String, _)| match seeds.filter(|_| name == "seeds") {
-        Some(seeds) => format!("seeds {seeds:?}"),
-        None => format!("{name} {}", plain(value)),
+    let bound = |(name, value): (&String, _)| match seeds {
+        Some(seeds) if name == "seeds" => format!("seeds {seeds:?}"),
+        Some(seeds) if name == "seed" => format!("seed {}", seeds.start),
+        _ => format!("{name} {}", plain(value)),
     };
     let bounds: Vec<String> = own.bounds.iter().map(bound).collect();
     if !bounds.is_empty() {
@@ -133,6 +134,8 @@ fn verdict(result: &PropertyResult) -> String {
 pub(super) struct Totals {
     pub(super) checks: usize,
     pub(super) results: Vec<PropertyResult>,
+    /// The number of distinct properties of each protocol, as lines.
+    pub(super) by_protocol: Vec<String>,
     pub(super) not_run: usize,
     /// The lines under "Not run:", each with the command that runs the skipped checks.
     pub(super) left_out: Vec<String>,
@@ -163,10 +166,10 @@ impl Totals {
         let met = |result: &PropertyResult| result.judgement == Judgement::Met;
         let came =
             |test: fn(&Conclusion) -> bool| self.count(|result| met(result) && test(&result.conclusion));
-        let total = plural(self.results.len(), "property");
+        let total = plural(self.results.len(), "result");
         let mut lines = vec![String::new()];
         lines.push(format!(
-            "Ran {} in {}, covering {total}:",
+            "Ran {} in {}, with {total} (one for each property in each scope):",
             plural(self.checks, "check"),
             seconds(self.seconds)
         ));
@@ -207,6 +210,10 @@ impl Totals {
                 "  Probability that a 128-bit hash collision hid a state: {:.0e}.",
                 self.collision_odds
             ));
+        }
+        if self.checks > 1 {
+            lines.push("Distinct properties, within the bounds of each check:".to_owned());
+            lines.extend(self.by_protocol.iter().cloned());
         }
         if !self.left_out.is_empty() {
             lines.push("Not run:".to_owned());

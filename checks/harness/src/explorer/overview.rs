@@ -27,6 +27,7 @@ pub(super) fn overview(registry: &Registry, traces: &Path) -> HttpResponse {
         "omitted": registry.omitted(),
         "protocols": protocols.collect::<Value>(),
         "summaries": registry.summaries(),
+        "matrix": registry.matrix,
         "checks": checks(registry, traces),
         "explorable": registry.models().map(|live| live.identity().full_name()).collect::<Value>(),
         "mutants": mutants.collect::<Value>(),

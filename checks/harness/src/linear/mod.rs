@@ -60,12 +60,13 @@ mod sets;
 pub use history::{History, HistoryError, Operation, OperationId, Outcome};
 pub use ledger::{Adder, Ledger, LedgerOperation};
 pub use linearizability::{Linearizability, Refutation};
+pub(crate) use search::Found;
 
 use crate::sorting::SharedSort;
 use part::Part;
 use quorate_flat::Map;
 use rules::Plain;
-use search::{Found, Unknowns, search, search_fast};
+use search::{Unknowns, search, search_fast};
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -145,6 +146,17 @@ pub fn check<S: Sequential>(
         Some(key) => Linearizability::Unknown { budget, key },
         None => Linearizability::Linearizable { order: merge(history, orders) },
     }
+}
+
+/// Searches for an order of the whole `history`. Unlike [`check`], this does not minimise a refutation.
+pub(crate) fn find_order<S: Sequential>(
+    object: &S,
+    history: &History<S::Operation, S::Response>,
+    budget: u64,
+) -> Found {
+    let ids: Vec<OperationId> = history.operations().map(|(id, _)| id).collect();
+    let part = Part::new(history, &ids);
+    search(&Plain { object, part: &part }, &part, Unknowns::Once, budget).0
 }
 
 /// Groups the operations by key. If any operation has no key, all operations form a single group.

@@ -25,7 +25,7 @@ const TURN: u64 = 1_000;
 const ALLOCATION_BYTES: usize = 128;
 
 /// The result of a search.
-pub(super) enum Found {
+pub(crate) enum Found {
     /// An order that explains every response. It contains the operations of unknown outcome that took effect.
     Order(Vec<OperationId>),
     /// No linearization exists.

@@ -1,16 +1,21 @@
 //! Lockstep driven by proptest: a list of numbers selects the events, and a failing list is shrunk.
 
+use super::cases::{Family, MergedRemarks, Value, nothing};
+use super::choice_walk::{Halt, Walker, begin, is_about_ends};
 use crate::caveats;
 use crate::escape::visible;
 use crate::guard::{culprit, quietly};
 use crate::plural::plural;
 use crate::stated;
-use crate::steps::{self, Attempt, Same};
+use crate::steps::{self, Same};
 use crate::verdict::Run;
+use proptest::strategy::{SBoxedStrategy, Strategy};
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
-use quorate_spec::{Claim, Shape, Spec, Truth};
-use std::cell::{Cell, RefCell};
+use quorate_spec::{Claim, Spec};
+use std::cell::RefCell;
 use std::fmt;
+
+const NO_START: &str = "the model has no initial state within its boundary";
 
 /// The settings for proptest. Each test case is a list of numbers, and each number selects one step of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,107 +38,9 @@ where
     M::State: Clone,
     M::Action: Clone,
 {
-    let claims = stated::claims(model);
-    let mut triggers = vec![0; claims.as_slice().len()];
-    let init = begin(&steps::initial(model), choices);
-    let init = init.expect("the model has no initial state within its boundary, so it has no runs");
-    let mut run = Run { init, steps: Vec::new() };
-    let broken =
-        walk(model, claims.as_slice(), choices, &mut run, &mut triggers, steps::incomparable).broken();
-    (run, broken)
-}
-
-/// Picks the initial state from the sum of the choices, so that every initial state can be picked.
-fn begin<S: Clone>(initial: &[(usize, S)], choices: &[u16]) -> Option<S> {
-    let sum: usize = choices.iter().map(|choice| usize::from(*choice)).sum();
-    initial.get(sum.checked_rem(initial.len())?).map(|(_, state)| state.clone())
-}
-
-/// The reason why a run stopped.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Halt {
-    /// It violated the claim with this id.
-    Broken(&'static str),
-    /// It reached an end, or the boundary.
-    Over,
-    /// Its choices were used up before that.
-    Cut,
-}
-
-impl Halt {
-    fn broken(self) -> Option<&'static str> {
-        match self {
-            Halt::Broken(claim) => Some(claim),
-            Halt::Over | Halt::Cut => None,
-        }
-    }
-}
-
-/// Extends `run` by one step for each number in `choices`. `triggers` counts how often each claim was triggered
-/// or reached.
-fn walk<M: Spec>(
-    model: &M,
-    claims: &[Claim<M>],
-    choices: &[u16],
-    run: &mut Run<M>,
-    triggers: &mut [u64],
-    is_same: Same<M::State>,
-) -> Halt
-where
-    M::State: Clone,
-    M::Action: Clone,
-{
-    let mut judge = |says: &dyn Fn(&Claim<M>) -> Truth| {
-        let mut broken = None;
-        for (claim, triggers) in claims.iter().zip(&mut *triggers) {
-            let truth = says(claim);
-            *triggers += u64::from(truth != Truth::Silent);
-            broken = broken.or((truth == Truth::Broken).then(|| claim.id()));
-        }
-        broken
-    };
-    if let Some(broken) = judge(&|claim| claim.at_state(model, run.last())) {
-        return Halt::Broken(broken);
-    }
-    let has_end_claims = claims.iter().any(is_about_ends);
-    for choice in choices {
-        let mut is_end = has_end_claims;
-        let mut possible = Vec::new();
-        for action in steps::offers(model, run.last()) {
-            let is_fault = model.is_fault(&action);
-            match steps::attempt(model, run.last(), action.clone()) {
-                Attempt::Ignored => continue,
-                Attempt::Outside(_) => is_end &= is_fault,
-                Attempt::To(next) => {
-                    if is_end && !is_fault {
-                        is_end = steps::is_self_loop(model, run.last(), &next, is_same);
-                    }
-                    possible.push((action, next));
-                }
-            }
-        }
-        let broken = if is_end { judge(&|claim| claim.at_end(model, run.last())) } else { None };
-        if broken.is_some() || possible.is_empty() {
-            return broken.map_or(Halt::Over, Halt::Broken);
-        }
-        let (action, next) = possible.swap_remove((usize::from(*choice) * possible.len()) >> 16);
-        let before = run.last();
-        let broken = judge(&|claim| claim.over_step(model, before, &action, &next));
-        let broken = broken.or(judge(&|claim| claim.at_state(model, &next)));
-        run.steps.push((action, next));
-        if let Some(broken) = broken {
-            return Halt::Broken(broken);
-        }
-    }
-    // The last choice may have led to an end.
-    if has_end_claims && steps::is_end_by(model, run.last(), is_same) {
-        return judge(&|claim| claim.at_end(model, run.last())).map_or(Halt::Over, Halt::Broken);
-    }
-    Halt::Cut
-}
-
-fn is_about_ends<M: Spec>(claim: &Claim<M>) -> bool {
-    matches!(claim.shape(), Shape::AtEnd(_))
+    let Some(mut run) = begin(model, choices) else { panic!("{NO_START}, so it has no runs") };
+    let halt = Walker::new(model, None, steps::incomparable).walk(choices, &mut run);
+    (run, halt.broken())
 }
 
 /// Tries random lists of choices, and shrinks the first that breaks a claim. Every claim must be triggered at least
@@ -163,8 +70,8 @@ where
     M::State: Clone,
     M::Action: Clone + fmt::Debug,
 {
-    let passed =
-        try_choices(model, choices, demanded, steps::incomparable).map_err(|failure| failure.text)?;
+    let trial = Trial { model, family: None, choices, rare: None, is_same: steps::incomparable };
+    let passed = trial.run(demanded, &|_| false).map_err(|failure| failure.text)?;
     caveats::show(&[stated::unsampled(model), passed.lines].concat());
     Ok(())
 }
@@ -175,11 +82,13 @@ pub(crate) struct Failure<M: Spec> {
     pub(crate) text: String,
     /// The violated claim and the shrunk run, if the failure is a violation.
     pub(crate) broken: Option<(&'static str, Run<M>)>,
+    /// The shrunk value of a family's strategy.
+    pub(crate) drawn: Option<Value>,
 }
 
 impl<M: Spec> From<String> for Failure<M> {
     fn from(text: String) -> Self {
-        Failure { text, broken: None }
+        Failure { text, broken: None, drawn: None }
     }
 }
 
@@ -187,89 +96,153 @@ impl<M: Spec> From<String> for Failure<M> {
 pub(crate) struct Passed {
     pub(crate) steps: u64,
     pub(crate) faults: u64,
-    /// How often each claim was triggered or reached, in the order of the claims.
-    pub(crate) triggers: Vec<u64>,
+    /// How often each claim was triggered or reached.
+    pub(crate) triggers: Vec<(&'static str, u64)>,
     /// The remarks that the model makes about the runs.
     pub(crate) lines: Vec<String>,
 }
 
-/// As [`choice_driven_for`], with the counts of the runs.
-pub(crate) fn try_choices<M: Spec>(
-    model: &M,
-    choices: Choices,
-    demanded: &[&str],
-    is_same: Same<M::State>,
-) -> Result<Passed, Failure<M>>
-where
-    M::State: Clone,
-    M::Action: Clone + fmt::Debug,
-{
-    let seed = choices.seed;
-    let claims = stated::claims(model);
-    let claims = claims.as_slice();
-    if let Some(unknown) = demanded.iter().find(|id| claims.iter().all(|claim| claim.id() != **id)) {
-        return Err(format!("the model has no property {unknown}").into());
+/// All cases of one proptest check.
+pub(crate) struct Trial<'a, M: Spec> {
+    /// The model of every case, or an example of the family.
+    pub(crate) model: &'a M,
+    pub(crate) family: Option<&'a Family<M>>,
+    pub(crate) choices: Choices,
+    /// The kinds of step that are chosen rarely; `None` for an even choice among all successors.
+    pub(crate) rare: Option<&'static [&'static str]>,
+    pub(crate) is_same: Same<M::State>,
+}
+
+/// What is known of one claim over all cases.
+struct Counted {
+    id: &'static str,
+    is_liveness: bool,
+    is_about_ends: bool,
+    triggers: u64,
+}
+
+#[derive(Default)]
+struct Totals {
+    claims: Vec<Counted>,
+    steps: u64,
+    faults: u64,
+    cut: u64,
+    remarks: MergedRemarks,
+}
+
+impl Totals {
+    fn count<M: Spec>(&mut self, claim: &Claim<M>, triggers: u64) {
+        match self.claims.iter_mut().find(|known| known.id == claim.id()) {
+            Some(known) => known.triggers += triggers,
+            None => self.claims.push(Counted {
+                id: claim.id(),
+                is_liveness: claim.liveness().is_some(),
+                is_about_ends: is_about_ends(claim),
+                triggers,
+            }),
+        }
     }
-    let initial = steps::initial(model);
-    if initial.is_empty() {
-        return Err("the model has no initial state within its boundary".to_owned().into());
-    }
-    let triggers = RefCell::new(vec![0; claims.len()]);
-    let (steps, faults, cut) = (Cell::new(0), Cell::new(0), Cell::new(0));
-    let go = |list: &[u16]| {
-        let mut run =
-            Run { init: begin(&initial, list).expect("expected an initial state"), steps: Vec::new() };
-        let halt = quietly(|| walk(model, claims, list, &mut run, &mut triggers.borrow_mut(), is_same));
-        (run, halt)
-    };
-    let counted = |list: &[u16]| {
-        let (run, halt) = go(list);
-        steps.set(steps.get() + run.len() as u64);
-        faults.set(faults.get() + run.actions().filter(|action| model.is_fault(action)).count() as u64);
-        cut.set(cut.get() + u64::from(halt == Ok(Halt::Cut)));
-        model.forget();
-        halt.map(Halt::broken).map_err(|message| format!("{} panics: {message}", culprit(model.runs_code())))
-    };
-    let is_demanded = |claim: &&Claim<M>| demanded.contains(&claim.id());
-    let ends: Vec<&str> =
-        claims.iter().filter(is_demanded).filter(|claim| is_about_ends(claim)).map(Claim::id).collect();
-    model.before_runs();
-    let tried = try_lists(choices, 1, &counted).and_then(|()| {
+}
+
+impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
+    /// Runs the cases. They must trigger the `demanded` claims, and each safety claim for which `also` holds.
+    pub(crate) fn run(&self, demanded: &[&str], also: &dyn Fn(&str) -> bool) -> Result<Passed, Failure<M>> {
+        let mut totals = Totals::default();
+        for claim in stated::claims(self.model).as_slice() {
+            totals.count(claim, 0);
+        }
+        if let Some(unknown) = demanded.iter().find(|id| totals.claims.iter().all(|claim| claim.id != **id)) {
+            return Err(format!("the model has no property {unknown}").into());
+        }
+        let Some(Run { init, .. }) = begin(self.model, &[]) else { return Err(NO_START.to_owned().into()) };
+
+        self.model.before_runs();
+        self.try_cases(1, &mut totals)?;
+
+        let is_demanded =
+            |claim: &&Counted| demanded.contains(&claim.id) || (!claim.is_liveness && also(claim.id));
+        let ends = totals.claims.iter().filter(is_demanded).filter(|claim| claim.is_about_ends);
+        let ends: Vec<&str> = ends.map(|claim| claim.id).collect();
         // A short list cuts its run even if the model always ends, so only lists of the greatest length count.
-        cut.set(0);
-        if ends.is_empty() { Ok(()) } else { try_lists(choices, choices.longest, &counted) }
-    });
-    match tried {
-        Ok(()) => {
-            let (triggers, remarks) = (triggers.take(), model.after_runs());
-            let idle =
-                claims.iter().zip(&triggers).filter(|(claim, count)| **count == 0 && is_demanded(claim));
-            let mut missing = untested(
-                &idle.map(|(claim, _)| (claim.id(), claim.liveness().is_some())).collect::<Vec<_>>(),
-            );
-            if let Some(failure) = unfinished(&ends, cut.get(), choices) {
-                missing.push(failure);
-                let (_, state) = &initial[0];
-                if !steps::is_self_loop(model, state, state, is_same) {
-                    missing.push(steps::SELF_LOOP_ADVICE.to_owned());
-                }
-            }
-            missing.extend(remarks.failures);
-            if !missing.is_empty() {
-                return Err(format!("seed {seed}: {}", missing.join("; ")).into());
-            }
-            Ok(Passed { steps: steps.get(), faults: faults.get(), triggers, lines: remarks.lines })
+        totals.cut = 0;
+        if !ends.is_empty() {
+            self.try_cases(self.choices.longest, &mut totals)?;
         }
-        Err(TestError::Abort(reason)) => Err(format!("seed {seed}: {reason}").into()),
-        Err(TestError::Fail(found, list)) => {
-            let (run, halt) = go(&list);
-            let mut text = format!("{found}; seed {seed}, shrunk choices {list:?}\n");
-            for (at, (action, _)) in run.steps.iter().enumerate() {
-                text.push_str(&format!("{:>4}  {}\n", at + 1, visible(&format!("{action:?}"))));
+
+        let idle = totals.claims.iter().filter(is_demanded).filter(|claim| claim.triggers == 0);
+        let mut missing = untested(&Vec::from_iter(idle.map(|claim| (claim.id, claim.is_liveness))));
+        if let Some(failure) = unfinished(&ends, totals.cut, self.choices) {
+            missing.push(failure);
+            if !steps::is_self_loop(self.model, &init, &init, self.is_same) {
+                missing.push(steps::SELF_LOOP_ADVICE.to_owned());
             }
-            Err(Failure { text, broken: halt.ok().and_then(Halt::broken).map(|claim| (claim, run)) })
         }
+
+        let remarks = if self.family.is_some() { totals.remarks.finish() } else { self.model.after_runs() };
+        missing.extend(remarks.failures);
+        if !missing.is_empty() {
+            return Err(format!("seed {}: {}", self.choices.seed, missing.join("; ")).into());
+        }
+
+        let triggers = totals.claims.iter().map(|claim| (claim.id, claim.triggers)).collect();
+        Ok(Passed { steps: totals.steps, faults: totals.faults, triggers, lines: remarks.lines })
     }
+
+    /// Tries cases of at least `shortest` choices, and shrinks one that fails.
+    fn try_cases(&self, shortest: usize, totals: &mut Totals) -> Result<(), Failure<M>> {
+        let seed = self.choices.seed;
+        let values = self.family.map_or_else(nothing, |family| family.strategy.clone());
+        let mut walk = |value: &Value, list: &[u16]| self.case(value, list, totals).1;
+        let (found, (value, list)) = match try_lists(self.choices, values, shortest, &mut walk) {
+            Ok(()) => return Ok(()),
+            Err(TestError::Abort(reason)) => return Err(format!("seed {seed}: {reason}").into()),
+            Err(TestError::Fail(found, case)) => (found, case),
+        };
+
+        let (run, walked) = self.case(&value, &list, totals);
+        let drawn = self.family.map(|_| value);
+        let mut text = match &drawn {
+            Some(value) => format!("{found}; seed {seed}, shrunk case {value:?}\n"),
+            None => format!("{found}; seed {seed}, shrunk choices {list:?}\n"),
+        };
+        for (at, action) in run.iter().flat_map(Run::actions).enumerate() {
+            text.push_str(&format!("{:>4}  {}\n", at + 1, visible(&format!("{action:?}"))));
+        }
+        Err(Failure { text, broken: walked.ok().flatten().zip(run), drawn })
+    }
+
+    /// Runs one case. There is no run if the model cannot be built or started.
+    fn case(&self, value: &Value, list: &[u16], totals: &mut Totals) -> (Option<Run<M>>, Walked) {
+        let mut started = None;
+        let halt = quietly(|| {
+            let built = self.family.map(|family| family.build(value)).inspect(Spec::before_runs);
+            let model = built.as_ref().unwrap_or(self.model);
+            let run = started.insert(begin(model, list).expect(NO_START));
+
+            let mut walker = Walker::new(model, self.rare, self.is_same);
+            let halt = walker.walk(list, run);
+            for (claim, triggers) in walker.triggers() {
+                totals.count(claim, *triggers);
+            }
+            totals.steps += run.len() as u64;
+            totals.faults += run.actions().filter(|action| model.is_fault(action)).count() as u64;
+            totals.cut += u64::from(halt == Halt::Cut);
+
+            match &built {
+                Some(built) => totals.remarks.add(built.after_runs()),
+                None => model.forget(),
+            }
+            halt.broken()
+        });
+        (started, halt.map_err(|message| format!("{} panics: {message}", culprit(self.model.runs_code()))))
+    }
+}
+
+/// One model of `family`, which is the same in every process.
+pub(crate) fn example<M>(family: &Family<M>) -> M {
+    let mut runner = runner(Choices { cases: 1, longest: 1, seed: 0 });
+    let tree = family.strategy.new_tree(&mut runner).expect("expected the strategy to draw a value");
+    family.build(&tree.current())
 }
 
 /// The failures for the claims that no run triggered. Each claim is given by its id, and by whether it is a liveness
@@ -296,11 +269,13 @@ type Walked = Result<Option<&'static str>, String>;
 /// that proptest's runner is compiled once.
 fn try_lists(
     choices: Choices,
+    values: SBoxedStrategy<Value>,
     shortest: usize,
-    walk: &dyn Fn(&[u16]) -> Walked,
-) -> Result<(), TestError<Vec<u16>>> {
+    walk: &mut dyn FnMut(&Value, &[u16]) -> Walked,
+) -> Result<(), TestError<(Value, Vec<u16>)>> {
+    let walk = RefCell::new(walk);
     let lists = proptest::collection::vec(0..=u16::MAX, shortest..=choices.longest);
-    runner(choices).run(&lists, |list| match walk(&list) {
+    runner(choices).run(&(values, lists), |(value, list)| match walk.borrow_mut()(&value, &list) {
         Ok(None) => Ok(()),
         Ok(Some(claim)) => Err(TestCaseError::fail(format!("{claim} is broken"))),
         Err(message) => Err(TestCaseError::fail(message)),

@@ -19,11 +19,14 @@
 //! quorate::test::check(ProptestCheck::new("tickets", "server", refinement(), Form::serde()));
 //! ```
 
+mod cases;
+mod choice_walk;
 mod choices;
 mod claims;
 mod model_driven;
 
+pub(crate) use cases::Family;
 pub use choices::{Choices, choice_driven, choice_driven_for, follow};
-pub(crate) use choices::{Failure, Passed, try_choices};
+pub(crate) use choices::{Failure, Passed, Trial, example};
 pub use model_driven::{Lockstep, Reach, model_driven};
 pub(crate) use model_driven::{Walks, walks};

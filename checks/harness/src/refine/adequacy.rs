@@ -65,6 +65,52 @@ impl fmt::Display for Adequacy {
     }
 }
 
+/// The start of the failure for a kind of action that was neither performed nor waived.
+pub(super) const NEVER_PERFORMS: &str = "the code never performs ";
+
+const PERFORMED: &str = "the code performed: ";
+
+/// How often random runs have performed each kind of action. A model reports this as a line of its remarks, and a check of
+/// many models adds those lines up.
+#[derive(Default)]
+pub(crate) struct Performed(Vec<(String, u64)>);
+
+impl Performed {
+    pub(super) fn of(adequacy: &Adequacy) -> Performed {
+        Performed(adequacy.hits.iter().map(|(kind, hits)| (kind.to_string(), *hits)).collect())
+    }
+
+    /// Adds the counts in `line`. Returns false if the line is about something else.
+    pub(crate) fn add(&mut self, line: &str) -> bool {
+        let Some(counts) = line.strip_prefix(PERFORMED) else { return false };
+
+        for (kind, count) in counts.split(", ").filter_map(|entry| entry.rsplit_once(' ')) {
+            let count = count.parse().unwrap_or(0);
+            match self.0.iter_mut().find(|(known, _)| known == kind) {
+                Some((_, total)) => *total += count,
+                None => self.0.push((kind.to_owned(), count)),
+            }
+        }
+        true
+    }
+
+    /// Whether `failure` misses a kind of action that these runs have performed.
+    pub(crate) fn refutes(&self, failure: &str) -> bool {
+        self.0.iter().any(|(kind, count)| *count > 0 && failure.strip_prefix(NEVER_PERFORMS) == Some(kind))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+impl fmt::Display for Performed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let counts: Vec<String> = self.0.iter().map(|(kind, count)| format!("{kind} {count}")).collect();
+        write!(f, "{PERFORMED}{}", counts.join(", "))
+    }
+}
+
 /// Sharded counters that many threads can increment with little contention: each thread uses one of a few
 /// shards.
 pub(super) struct Tally {

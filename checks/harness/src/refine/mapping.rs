@@ -52,6 +52,10 @@ pub trait Mapping: Sync {
         None
     }
 
+    /// Gives a world its initial ghost and further claims, before anything else reads it.
+    #[doc(hidden)]
+    fn prepare_concrete(&self, _concrete: &mut Self::Concrete) {}
+
     /// Makes the first start of a world a step, if the specification must allow it. Returns whether it did. Every initial
     /// state is then reached from one that corresponds to an initial state of the specification.
     #[doc(hidden)]
@@ -64,12 +68,14 @@ pub trait Mapping: Sync {
     fn keep_cycles(&self, _concrete: &mut Self::Concrete) {}
 
     /// Used by lockstep tests: whether the action `named`, which the code performed, is accepted in place of
-    /// the action `wanted`, which the test picked.
+    /// the action `wanted`, which the test picked. By default their `Debug` texts must be equal.
     fn same(
         &self,
         wanted: &<Self::Abstract as Model>::Action,
         named: &<Self::Abstract as Model>::Action,
-    ) -> bool;
+    ) -> bool {
+        format!("{wanted:?}") == format!("{named:?}")
+    }
 
     /// Rewrites a reason that the specification gives in the terms of the code, for a mapping that renames or
     /// renumbers things.

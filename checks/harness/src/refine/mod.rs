@@ -1,7 +1,9 @@
 //! Refinement: every step of the production code performs actions of the specification, or is a
 //! *stutter*: a step that changes nothing in the specification.
 //!
-//! A mapping has two parts. The *abstraction* computes a specification state from a concrete one, using disks
+//! The shortest mapping is [`Describes`], which only names the action that an observation stands for.
+//!
+//! A general mapping has two parts. The *abstraction* computes a specification state from a concrete one, using disks
 //! and history but never a replica's memory. The *witness* names the specification's actions that each
 //! concrete event performs. Both are needed: one planted defect produced only reachable abstract states, and
 //! was caught only because the faulty event had to name its action.
@@ -29,6 +31,7 @@
 mod adequacy;
 mod allowed;
 mod beside;
+mod by_action;
 mod explain;
 mod index_set;
 mod lifted;
@@ -42,11 +45,14 @@ mod sources;
 mod spec;
 mod walk;
 
+pub(crate) use adequacy::Performed;
 pub use adequacy::{Adequacy, Waiver};
+pub use by_action::{ByAction, Describes, Followed, Shadow, Specification};
 pub use mapping::Mapping;
 pub use mismatch::Mismatch;
 pub use model::Refinement;
 pub use on_extended::OnExtendedWorld;
 pub use on_world::{OnWorld, Refines};
 pub(crate) use spec::REFINES;
+pub(crate) use walk::NOT_OFFERED;
 pub use walk::Walk;

@@ -8,7 +8,7 @@
 
 use super::{
     Adequacy, Mapping, Mismatch, Walk,
-    adequacy::Tally,
+    adequacy::{NEVER_PERFORMS, Tally},
     allowed::{Allowed, Counters},
     index_set::IndexSet,
 };
@@ -105,6 +105,7 @@ impl<R: Mapping> Refinement<R> {
     /// If an initial state of the concrete model corresponds to no initial state of the specification.
     #[track_caller]
     pub fn new(mut concrete: R::Concrete, mapping: R) -> Self {
+        mapping.prepare_concrete(&mut concrete);
         let claims = stated::claims(mapping.specification());
         let is_evaluated = |id: &str| mapping.unevaluated().iter().all(|(other, _)| *other != id);
         if claims.as_slice().iter().any(|claim| claim.liveness().is_some() && is_evaluated(claim.id())) {
@@ -198,8 +199,11 @@ impl<R: Mapping> Refinement<R> {
         if self.refuted.load(Relaxed) {
             return Vec::new();
         }
-        let missed = self.adequacy().missed();
-        missed.into_iter().map(|kind| format!("the code never performs {kind}")).collect()
+        let adequacy = self.adequacy();
+        if adequacy.hits.is_empty() && adequacy.stutters == adequacy.steps {
+            return vec![format!("{NEVER_PERFORMS}any action")];
+        }
+        adequacy.missed().into_iter().map(|kind| format!("{NEVER_PERFORMS}{kind}")).collect()
     }
 
     /// The coverage of the specification's actions in the most recent search or random runs.

@@ -58,6 +58,10 @@ impl<R: Refines> Mapping for OnExtendedWorld<R> {
         }
     }
 
+    fn prepare_concrete(&self, concrete: &mut Self::Concrete) {
+        self.0.prepare_concrete(&mut concrete.plain);
+    }
+
     fn keep_cycles(&self, concrete: &mut Self::Concrete) {
         concrete.plain.keep_cycles();
     }

@@ -40,6 +40,10 @@ pub trait Refines: Sync {
     /// The specification, as configured for this scope.
     fn specification(&self) -> &Self::Abstract;
 
+    /// Gives the world its initial ghost and further claims, before anything else reads it.
+    #[doc(hidden)]
+    fn prepare_world(&self, _world: &mut WorldModel<Self::Machine, Self::Ghost>) {}
+
     /// The specification's state that corresponds to these disks (by replica id) and this history.
     fn abstraction(
         &self,
@@ -59,12 +63,14 @@ pub trait Refines: Sync {
     );
 
     /// Used by lockstep tests: whether the action `named`, which the code performed, is accepted in place of
-    /// the action `wanted`, which the test picked.
+    /// the action `wanted`, which the test picked. By default their `Debug` texts must be equal.
     fn same(
         &self,
         wanted: &<Self::Abstract as Model>::Action,
         named: &<Self::Abstract as Model>::Action,
-    ) -> bool;
+    ) -> bool {
+        format!("{wanted:?}") == format!("{named:?}")
+    }
 
     /// Like [`Refines::witness`], for a tick after which the clock of replica `at` reads `now`. By default a tick is a
     /// stutter.
@@ -199,6 +205,10 @@ impl<R: Refines> Mapping for OnWorld<R> {
             concrete.show_start();
         }
         acts
+    }
+
+    fn prepare_concrete(&self, concrete: &mut Self::Concrete) {
+        self.0.prepare_world(concrete);
     }
 
     fn keep_cycles(&self, concrete: &mut Self::Concrete) {

@@ -7,7 +7,7 @@
 //! actor's line in a diagram.
 
 use super::model::Refinement;
-use super::{Mapping, Mismatch, explain::disabling_changes, lifted, sources};
+use super::{Mapping, Mismatch, Performed, explain::disabling_changes, lifted, sources};
 use crate::guard::quietly;
 use crate::trace::from_debug;
 use quorate_spec::{
@@ -198,9 +198,7 @@ impl<R: Mapping> Spec for Refinement<R> {
     /// each one that was neither performed nor waived.
     fn after_runs(&self) -> Remarks {
         let mut remarks = self.concrete.after_runs();
-        let adequacy = self.adequacy();
-        let counts = adequacy.hits.iter().map(|(kind, hits)| format!("{kind} {hits}"));
-        remarks.lines.push(format!("the code performed: {}", counts.collect::<Vec<_>>().join(", ")));
+        remarks.lines.push(Performed::of(&self.adequacy()).to_string());
         remarks.lines.extend(self.gaps());
         remarks.failures.extend(self.missed());
 

@@ -11,6 +11,9 @@ use quorate_spec::{Claim, Spec, Truth};
 use std::borrow::Cow;
 use std::panic::Location;
 
+/// The end of the reason for an action that the specification does not list as enabled.
+pub(crate) const NOT_OFFERED: &str = "does not offer it";
+
 /// The path of a type, without its parameters.
 fn name<T>() -> &'static str {
     let name = std::any::type_name::<T>();
@@ -56,6 +59,11 @@ where
         if self.refused.is_none() {
             self.place = Some(Location::caller());
         }
+        self.take_unlocated(action);
+    }
+
+    /// Like [`Walk::take`], for a caller within the harness, whose line would tell the user nothing.
+    pub(super) fn take_unlocated(&mut self, action: S::Action) {
         self.step(action, !self.model.is_guarded());
     }
 
@@ -82,7 +90,7 @@ where
             return;
         };
         if checks_offer && !self.is_offered(&action) {
-            self.refused = Some((action, format!("{} does not offer it", name::<S>())));
+            self.refused = Some((action, format!("{} {NOT_OFFERED}", name::<S>())));
             return;
         }
         if let Some(broken) = broken_step_claim(self.model, self.claims, &self.state, &action, &next) {

@@ -4,7 +4,7 @@ use super::context::Context;
 use super::identity::Identity;
 use super::live_model::{ClaimInfo, LiveModel};
 use super::result::{Conclusion, Expect, Judgement, NO_PANIC, PANICKED, PropertyResult};
-use crate::guard::{caught, culprit};
+use crate::guard::{caught, culprit, quietly};
 use crate::verdict::PANIC;
 use quorate_spec::Tier;
 use std::sync::Arc;
@@ -83,6 +83,7 @@ pub struct Check {
     /// Further claims that the check evaluates. It reports one of them only if that one is violated or selected.
     pub(super) covered: Vec<Property>,
     pub(super) tier: Tier,
+    pub(super) also_in: Option<&'static str>,
     pub(super) sampled: bool,
     /// The reason why the check cannot be split among processes, if it cannot.
     pub(super) unsplit: Option<&'static str>,
@@ -107,6 +108,7 @@ impl Check {
             properties,
             covered,
             tier: Tier::Quick,
+            also_in: None,
             sampled: false,
             unsplit,
             live: None,
@@ -124,6 +126,21 @@ impl Check {
     /// Runs the check only under `--deep`.
     pub fn deep(self) -> Self {
         self.in_tier(Tier::Deep)
+    }
+
+    /// Lists the check with a second protocol too. [`Summary::also_in`](super::Summary::also_in) does so for all checks of
+    /// a model.
+    pub fn also_in(mut self, protocol: &'static str) -> Self {
+        self.also_in = Some(protocol);
+        self
+    }
+
+    /// The invariants that random runs evaluate besides the one that they report. The runs need not reach a goal.
+    pub(super) fn also_sampled(&self) -> Vec<&Property> {
+        let live = self.live.as_ref().filter(|_| self.sampled);
+        let claims = live.and_then(|live| quietly(|| live.claims()).ok()).unwrap_or_default();
+        let is_invariant = |id: &str| claims.iter().any(|claim| claim.id == id && claim.kind != "sometimes");
+        self.covered.iter().filter(|property| is_invariant(&property.id)).collect()
     }
 
     /// Marks the check as randomized. It must use [`Context::seeds`] if that is set.
@@ -146,7 +163,11 @@ impl Check {
 
     /// This check with another bound on deviations; `None` unless it is a search.
     pub(crate) fn with_deviations(&self, deviations: u8) -> Option<Check> {
-        self.with_deviations.as_ref().map(|build| build(deviations).in_tier(self.tier))
+        self.with_deviations.as_ref().map(|build| Check {
+            tier: self.tier,
+            also_in: self.also_in,
+            ..build(deviations)
+        })
     }
 
     /// The check's protocol, kind, model and scope.

@@ -71,6 +71,15 @@ impl Identity {
         format!("{}/{}/{}/{}", self.protocol, self.kind, self.model, self.scope)
     }
 
+    /// The model's name, preceded by its protocol unless that is the `heading` under which it is printed.
+    pub(crate) fn model_under(&self, heading: &str) -> String {
+        if self.protocol == heading {
+            self.model.clone()
+        } else {
+            format!("{} {}", self.protocol, self.model)
+        }
+    }
+
     /// Whether this is the identity with these names.
     pub(crate) fn is(&self, protocol: &str, kind: &str, model: &str, scope: &str) -> bool {
         self.protocol == protocol && self.kind == kind && self.model == model && self.scope == scope

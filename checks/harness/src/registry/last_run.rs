@@ -30,6 +30,8 @@ pub(crate) struct LastRun {
     bounds: Map<String, Value>,
     defect: Option<String>,
     runs_code: bool,
+    #[serde(default)]
+    also_in: Option<String>,
     tier: String,
     /// What a pass leaves open, and the reductions that it relies on.
     caveats: Vec<String>,
@@ -113,11 +115,7 @@ impl LastRun {
         let claims = check.live().and_then(|live| quietly(|| live.claims()).ok()).unwrap_or_default();
         let claim = |id: &str| claims.iter().find(|claim| claim.id == id);
 
-        // Random runs evaluate every invariant, although they report only one. They need not reach a goal.
-        let covered = check.covered.iter().filter(|property| {
-            check.sampled && claim(&property.id).is_some_and(|claim| claim.kind != "sometimes")
-        });
-        let properties = check.properties.iter().chain(covered).map(|property| StoredProperty {
+        let properties = check.properties.iter().chain(check.also_sampled()).map(|property| StoredProperty {
             id: property.id.clone(),
             text: property.text.clone(),
             expect: property.expect.word().to_owned(),
@@ -137,6 +135,7 @@ impl LastRun {
             bounds,
             defect,
             runs_code,
+            also_in: check.also_in.map(str::to_owned),
             tier: check.tier.name().to_owned(),
             caveats: Vec::new(),
             properties: properties.collect(),

@@ -30,6 +30,7 @@
 //! | `result.rs` | the result of one property in one check, and whether it was expected |
 //! | `untraced.rs` | the list of failures that have no trace |
 //! | `last_run.rs`, `summary.rs` | the stored results and the descriptions that the explorer's overview shows |
+//! | `evidence.rs`, `counts.rs` | how summaries group checks by protocol, and count their properties |
 //! | `recorded.rs` | recorded results of source mutants |
 //!
 //! A registered model is used in two ways. A search needs the model's concrete types for speed. The code that
@@ -51,7 +52,9 @@ mod aliases;
 mod any_live;
 mod check;
 mod context;
+mod counts;
 mod demonstration;
+mod evidence;
 mod falsify;
 mod identity;
 mod induction;
@@ -81,6 +84,7 @@ mod untyped;
 
 pub use check::{Check, Outcome, Property};
 pub use context::{Context, TRACES};
+pub(crate) use counts::Counts;
 pub use demonstration::{Demonstration, SelectedRun, find};
 pub use identity::Identity;
 pub use induction::{FromAnywhere, Inductive};
@@ -133,6 +137,7 @@ pub struct Registry {
     scope_aliases: Aliases,
     descriptions: Vec<Description>,
     summaries: Vec<Summary>,
+    pub(crate) matrix: Vec<evidence::Cell>,
     omitted: Vec<String>,
     pub(crate) validators: Vec<Validator>,
     launcher: Option<&'static dyn launcher::Launcher>,
@@ -152,6 +157,7 @@ impl Registry {
             scope_aliases: Aliases::default(),
             descriptions: Vec::new(),
             summaries: Vec::new(),
+            matrix: Vec::new(),
             omitted: Vec::new(),
             validators: Vec::new(),
             launcher: None,

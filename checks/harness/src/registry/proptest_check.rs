@@ -4,29 +4,49 @@ use super::check::{Check, Outcome, Property};
 use super::context::Context;
 use super::identity::Identity;
 use super::live::Live;
-use super::naming::naming_methods;
+use super::naming::{must_declare, naming_methods};
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
+use super::sampling::{FAULTS, faults_among};
 use crate::guard::quietly;
-use crate::lockstep::{Choices, Failure, Passed, try_choices};
+use crate::lockstep::{Choices, Failure, Family, Passed, Trial, example};
 use crate::stated;
 use crate::steps::same_hash;
 use crate::trace::{CheckInfo, Form};
+use proptest::strategy::Strategy;
 use quorate_spec::{Spec, Tier};
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Instant;
 
 /// [`choice_driven`](crate::lockstep::choice_driven) as a registered check. A run that breaks a claim is saved
 /// as a trace.
 ///
-/// `checks/examples/lock.rs` registers one. Every claim is evaluated, and the result is listed under one of them
+/// ```
+/// use quorate::prelude::*;
+/// use quorate::proptest::collection::vec;
+///
+#[doc = include_str!("../../snippets/seats.rs")]
+///
+#[doc = include_str!("../../snippets/seats_model.rs")]
+///
+/// let world = |(capacity, requests): (u32, Vec<u32>)| {
+///     World::of::<BoxOffice>(1).config(capacity).requests(requests).crashes(3).following(Seats { capacity })
+/// };
+/// let cases = (1..50_u32, vec(1..9_u32, 1..20));
+/// quorate::test::check(ProptestCheck::drawn("seats", "server", cases, world, Form::debug()));
+/// ```
+///
+/// Every claim is evaluated, and the result is listed under one of them
 /// ([`ProptestCheck::property`]). With a planted defect, some run must break the listed claim.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct ProptestCheck<M: Spec> {
     identity: Identity,
     tier: Tier,
     model: M,
+    family: AssertUnwindSafe<Option<Family<M>>>,
+    rare: Option<&'static [&'static str]>,
     form: Form<M>,
     choices: Choices,
     property: Option<&'static str>,
@@ -44,6 +64,8 @@ impl<M: Spec> ProptestCheck<M> {
             identity,
             tier: Tier::Quick,
             model,
+            family: AssertUnwindSafe(None),
+            rare: None,
             form,
             choices,
             property: None,
@@ -52,7 +74,46 @@ impl<M: Spec> ProptestCheck<M> {
         }
     }
 
+    /// Like [`ProptestCheck::new`], with a model for each case, which `build` makes from a value of `strategy`. The value
+    /// can hold the requests and the configuration, and shrinks with the run.
+    ///
+    /// Triggers and actions count over all cases. Faults are [rare](ProptestCheck::rare). The trace of a failure opens in
+    /// the explorer, but cannot be continued there, because its model is not registered.
+    ///
+    /// # Panics
+    /// If the strategy cannot draw a value.
+    pub fn drawn<T: Clone + Debug + 'static>(
+        protocol: &str,
+        name: &str,
+        strategy: impl Strategy<Value = T> + Send + Sync + 'static,
+        build: impl Fn(T) -> M + Send + Sync + 'static,
+        form: Form<M>,
+    ) -> Self {
+        let family = Family::new(strategy, build);
+        let mut check = ProptestCheck::new(protocol, name, example(&family), form).kind("proptest");
+        // The bounds of the example are not those of the other cases.
+        check.identity.bounds.clear();
+        *check.family = Some(family);
+
+        let kinds = Vec::from_iter(check.model.kinds().iter().map(|kind| kind.0));
+        check.rare = Some(faults_among(&kinds));
+        check
+    }
+
     naming_methods!();
+
+    /// Chooses steps of these kinds rarely, so that their budgets last for the whole run. List the faults, and also `timer`
+    /// or `request` if those would crowd out the messages.
+    ///
+    /// # Panics
+    /// If a name is neither one of the model's kinds nor one of a world's faults.
+    pub fn rare(mut self, kinds: &'static [&'static str]) -> Self {
+        for kind in kinds.iter().filter(|kind| !FAULTS.contains(kind)) {
+            must_declare(&self.model, kind);
+        }
+        self.rare = Some(kinds);
+        self
+    }
 
     /// The number of runs.
     pub fn cases(mut self, cases: u32) -> Self {
@@ -66,7 +127,8 @@ impl<M: Spec> ProptestCheck<M> {
         self
     }
 
-    /// The seed from which all runs are generated.
+    /// The seed from which all runs are generated. The environment variable `QUORATE_SEED` replaces it. So does the
+    /// start of `--seeds`, which also raises the number of runs to the length of its range.
     pub fn seed(mut self, seed: u64) -> Self {
         self.choices.seed = seed;
         self
@@ -100,7 +162,8 @@ where
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
     fn from(check: ProptestCheck<M>) -> Check {
-        let ProptestCheck { identity, tier, model, form, choices, property, expect, untested } = check;
+        let ProptestCheck { identity, tier, model, family, rare, form, choices, property, expect, untested } =
+            check;
         let identity = identity
             .bound("cases", choices.cases)
             .bound("steps", choices.longest)
@@ -110,34 +173,68 @@ where
         let claims = quietly(|| live.claims()).unwrap_or_default();
         let listed = Property::representative(&claims, property, expect.unwrap_or(Expect::of(&identity)));
         let (properties, replays) = (vec![listed.clone()], live.replays());
-        let covered = listed.covered(&claims);
+        let is_tested = move |id: &str| untested.iter().all(|(waived, _)| *waived != id);
+        let mut covered = listed.covered(&claims);
+        covered.retain(|property| is_tested(&property.id));
         let others = covered.clone();
         let run = move |context: &Context, stem: &str| {
             let listed = listed.or_selected(&others, context);
             let start = Instant::now();
-            let ids = claims.iter().filter(|claim| !claim.is_liveness()).map(|claim| claim.id.as_str());
-            let demanded = ids.filter(|id| untested.iter().all(|(waived, _)| waived != id));
-            let demanded: Vec<&str> = demanded.chain([listed.id.as_str()]).collect();
+            let choices = with_seeds(choices, context);
             let mut result = PropertyResult::new(live.identity(), &listed.id, &listed.text, listed.expect);
-            let tried = try_choices(live.model(), choices, &demanded, same_hash);
+            result.bounds.insert("seed".to_owned(), choices.seed.into());
+            result.bounds.insert("cases".to_owned(), choices.cases.into());
+
+            let trial =
+                Trial { model: live.model(), family: family.as_ref(), choices, rare, is_same: same_hash };
+            let tried = trial.run(&[&listed.id], &is_tested);
             result.wall_seconds = start.elapsed().as_secs_f64();
             result.cpu_seconds = result.wall_seconds;
             let mut lines = stated::unsampled(live.model());
             let result = match tried {
                 Ok(Passed { steps, faults, triggers, lines: remarks }) => {
                     lines.extend(remarks);
-                    let own = claims.iter().zip(triggers).find(|(claim, _)| claim.id == listed.id);
+                    let own = triggers.into_iter().find(|(id, _)| *id == listed.id);
                     let triggers = own.map_or(0, |(_, count)| count);
                     let conclusion = Conclusion::Sampled { seeds: choices.cases.into(), steps, faults };
                     PropertyResult { conclusion, triggers, transitions: steps, ..result }.judge(false)
                 }
-                Err(failure) => failed(&live, failure, result, context, stem),
+                Err(failure) => match (family.as_ref(), failure.drawn.clone()) {
+                    (Some(family), Some(value)) if failure.broken.is_some() => {
+                        let case = format!("the shrunk case is {value:?}");
+                        let own = Identity { bounds: result.bounds.clone(), ..live.identity().clone() };
+                        // Under the check's own name, the trace would be replayed on the model of another case.
+                        let own = own.scope(format!("{} shrunk", live.identity().scope).trim(), &case);
+                        let shrunk = Live::new(Arc::new(family.build(&value)), form, own);
+
+                        let mut result = failed(&shrunk, failure, result, context, stem);
+                        result
+                            .sentence
+                            .get_or_insert_default()
+                            .push_str(&format!("\n{case} (seed {})", choices.seed));
+                        result
+                    }
+                    _ => failed(&live, failure, result, context, stem),
+                },
             };
+            lines.push(format!("QUORATE_SEED={}", choices.seed));
             lines.extend(untested.iter().map(|(id, why)| format!("{id} need not be triggered: {why}")));
             Outcome { results: vec![result], lines, ..Outcome::default() }
         };
-        Check { tier, covered, ..Check::custom(identity, properties, run).replays_in(replays) }
+        Check { tier, covered, ..Check::custom(identity, properties, run).replays_in(replays).sampled() }
     }
+}
+
+/// Applies `--seeds`, or else `QUORATE_SEED`.
+fn with_seeds(choices: Choices, context: &Context) -> Choices {
+    if let Some(seeds) = &context.seeds {
+        let count = u32::try_from(seeds.end.saturating_sub(seeds.start)).unwrap_or(u32::MAX);
+        return Choices { seed: seeds.start, cases: choices.cases.max(count), ..choices };
+    }
+
+    let Ok(text) = std::env::var("QUORATE_SEED") else { return choices };
+    let seed = text.parse().unwrap_or_else(|_| panic!("QUORATE_SEED expects an integer, got {text:?}"));
+    Choices { seed, ..choices }
 }
 
 /// Turns a proptest failure into a result. The failure counts as expected only if it violates the claim that

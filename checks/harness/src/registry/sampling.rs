@@ -22,7 +22,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 /// The kinds of world events that count as faults.
-const FAULTS: [&str; 12] = [
+pub(super) const FAULTS: [&str; 12] = [
     "crash",
     "crash-during",
     "wipe",
@@ -243,7 +243,7 @@ where
 }
 
 /// Keeps those of `kinds` that are faults. The returned list is leaked, which happens once per check.
-fn faults_among(kinds: &[&str]) -> &'static [&'static str] {
+pub(super) fn faults_among(kinds: &[&str]) -> &'static [&'static str] {
     FAULTS.into_iter().filter(|fault| kinds.contains(fault)).collect::<Vec<_>>().leak()
 }
 

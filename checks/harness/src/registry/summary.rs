@@ -1,6 +1,15 @@
 //! [`Summary`]: how the explorer's overview introduces a model, or a part of the production code.
 
+use super::identity::Identity;
 use serde::Serialize;
+
+/// The role of some code in the product.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Standing {
+    Shipped,
+    Library,
+    Superseded,
+}
 
 /// One sentence about the subject of some checks, and its position in the explorer's overview.
 ///
@@ -21,14 +30,25 @@ pub struct Summary {
     runs_code: bool,
     says: &'static str,
     heading: Option<&'static str>,
-    also_in: Option<&'static str>,
+    #[serde(skip)]
+    pub(super) standing: Option<Standing>,
+    pub(super) also_in: Option<&'static str>,
     start: Option<(&'static str, &'static str)>,
 }
 
 impl Summary {
     /// Describes the subject of the checks of `model` that run no production code.
     pub const fn model(protocol: &'static str, model: &'static str, says: &'static str) -> Self {
-        Summary { protocol, model, runs_code: false, says, heading: None, also_in: None, start: None }
+        Summary {
+            protocol,
+            model,
+            runs_code: false,
+            says,
+            heading: None,
+            standing: None,
+            also_in: None,
+            start: None,
+        }
     }
 
     /// Describes the production code that the checks with the model name `model` run.
@@ -41,7 +61,26 @@ impl Summary {
         Summary { heading: Some(heading), ..self }
     }
 
-    /// Lists the subject with a second protocol too.
+    /// Labels the subject as code that the product runs. The command line prints it after the models.
+    pub const fn shipped(self) -> Self {
+        Summary { standing: Some(Standing::Shipped), ..self }
+    }
+
+    /// Labels the subject as a library that the product does not run. It is printed after the shipped code.
+    pub const fn library(self) -> Self {
+        Summary { standing: Some(Standing::Library), ..self }
+    }
+
+    /// Labels the subject as superseded. It is printed last.
+    pub const fn superseded(self) -> Self {
+        Summary { standing: Some(Standing::Superseded), ..self }
+    }
+
+    pub(super) fn describes(&self, check: &Identity) -> bool {
+        self.protocol == check.protocol && self.model == check.model && self.runs_code == check.runs_code
+    }
+
+    /// Lists the subject with a second protocol too. The name of that protocol then also selects its checks.
     pub const fn also_in(self, protocol: &'static str) -> Self {
         Summary { also_in: Some(protocol), ..self }
     }

@@ -68,6 +68,7 @@ impl Untraced {
     /// If the file cannot be written or removed.
     pub fn save(file: &Path, failures: &[Untraced]) -> io::Result<()> {
         if !failures.is_empty() {
+            fs::create_dir_all(file.parent().unwrap_or(Path::new("")))?;
             return fs::write(file, serde_json::to_string_pretty(failures)?);
         }
         match fs::remove_file(file) {

@@ -17,7 +17,7 @@ const TRIES: usize = 200;
 pub const ONE_IN: usize = 8;
 
 /// The next step of a run.
-pub(super) enum Next<M: Model> {
+pub(crate) enum Next<M: Model> {
     /// The action to take, and the state after it.
     Step(M::Action, M::State),
     /// The state has no successor.
@@ -27,21 +27,21 @@ pub(super) enum Next<M: Model> {
 }
 
 /// Chooses the steps of a run.
-pub(super) struct Chooser<M: Model> {
-    pub(super) random: Random,
-    pub(super) is_same: Same<M::State>,
-    pub(super) propose: Option<Pick<M>>,
+pub(crate) struct Chooser<M: Model> {
+    pub(crate) random: Random,
+    pub(crate) is_same: Same<M::State>,
+    pub(crate) propose: Option<Pick<M>>,
     /// The kinds of action that are chosen only rarely.
-    pub(super) rare: &'static [&'static str],
+    pub(crate) rare: &'static [&'static str],
     /// The claims, each with the number of skipped stuttering steps on which it was triggered and held.
-    pub(super) claims: Vec<(Claim<M>, u64)>,
+    pub(crate) claims: Vec<(Claim<M>, u64)>,
 }
 
 impl<M: Spec> Chooser<M>
 where
     M::Action: Clone,
 {
-    pub(super) fn next(&mut self, model: &M, state: &M::State) -> Next<M> {
+    pub(crate) fn next(&mut self, model: &M, state: &M::State) -> Next<M> {
         match self.proposed_step(model, state) {
             Some((action, next)) => Next::Step(action, next),
             None => self.pick(model, state, steps::offers(model, state)),

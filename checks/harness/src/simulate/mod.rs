@@ -25,6 +25,7 @@ mod spread;
 pub mod steer;
 
 pub use crate::random::Random;
+pub(crate) use chooser::{Chooser, Next};
 pub use chooser::{ONE_IN, Pick};
 pub(crate) use sample::Panicked;
 pub use sample::{Plan, Sample, Sampled, Steering, Tally, random_runs, steered_runs};

@@ -1,71 +1,58 @@
 //! The summary with which [`main`](super::main) ends.
 
+use crate::caveats::ALSO_ASSUMES;
 use crate::escape::visible;
 use crate::plural::plural;
-use crate::registry::{Conclusion, Identity, Judgement, Outcome, Registry};
+use crate::registry::{Identity, Outcome, Registry};
 use crate::stated::REPLACED;
-use quorate_spec::Tier;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 pub(super) struct Summary<'a> {
-    protocols: Vec<(&'a str, Totals<'a>)>,
+    /// A line for each protocol.
+    protocols: Vec<String>,
     /// What was not evaluated, by its reason.
     unevaluated: BTreeMap<&'a str, BTreeSet<&'a str>>,
-    /// The other caveats.
+    /// The assumptions that the user did not state.
     assumed: BTreeSet<&'a str>,
-    /// The number of checks above the quick tier.
+    /// The number of checks above the tier that has run.
     larger: usize,
-}
-
-/// The results of one protocol. A property counts once, in however many checks it holds.
-#[derive(Default)]
-struct Totals<'a> {
-    checks: usize,
-    failed_checks: usize,
-    expected_violations: usize,
-    failed: BTreeSet<&'a str>,
-    complete: BTreeSet<&'a str>,
-    /// Those among the complete ones that hold for production code.
-    of_code: BTreeSet<&'a str>,
-    /// Those that hold in random runs, or within a bound.
-    partial: BTreeSet<&'a str>,
 }
 
 impl<'a> Summary<'a> {
     pub(super) fn of(registry: &'a Registry, finished: &'a [(Identity, Outcome)]) -> Summary<'a> {
         let mut summary = Summary {
-            protocols: Vec::new(),
+            protocols: registry.count_by_protocol(finished, &[]),
             unevaluated: BTreeMap::new(),
             assumed: BTreeSet::new(),
-            larger: registry.checks().iter().filter(|check| check.tier() != Tier::Quick).count(),
+            larger: registry.checks().iter().filter(|check| check.tier() > super::tier()).count(),
         };
 
-        for protocol in registry.protocols() {
-            let mut totals = Totals::default();
-            for (identity, outcome) in finished.iter().filter(|(own, _)| own.protocol == protocol.name) {
-                totals.add(identity, outcome);
-                // A check that refutes a planted defect claims nothing.
-                for caveat in outcome.caveats().filter(|_| identity.defect.is_none()) {
-                    summary.add_caveat(caveat);
-                }
-            }
-            if totals.checks > 0 {
-                summary.protocols.push((&protocol.name, totals));
+        // A check that refutes a planted defect claims nothing.
+        for (_, outcome) in finished.iter().filter(|(own, _)| own.defect.is_none()) {
+            for caveat in outcome.caveats() {
+                summary.add_caveat(caveat);
             }
         }
         summary
     }
 
     fn add_caveat(&mut self, caveat: &'a str) {
-        let Some(rest) = caveat.strip_prefix("not evaluated: ") else {
+        if caveat.starts_with(ALSO_ASSUMES) {
             self.assumed.insert(caveat);
+            return;
+        }
+        let Some(rest) = caveat.strip_prefix("not evaluated: ") else {
+            let (what, why) = caveat.split_once(" need not be triggered: ").unwrap_or((caveat, ""));
+            self.unevaluated.entry(why).or_default().insert(what);
             return;
         };
 
         let (what, why) = match rest.strip_suffix(')').and_then(|rest| rest.split_once(" (")) {
             // Its parentheses have the names of the properties, which are evaluated as claims.
-            Some((REPLACED, _)) => (REPLACED, ""),
+            Some((REPLACED, _)) => {
+                ("stateright properties that have the name of a claim", "the claim is checked instead")
+            }
             Some(parts) => parts,
             None => (rest, ""),
         };
@@ -73,74 +60,30 @@ impl<'a> Summary<'a> {
     }
 }
 
-impl<'a> Totals<'a> {
-    fn add(&mut self, identity: &Identity, outcome: &'a Outcome) {
-        self.checks += 1;
-        self.failed_checks += usize::from(outcome.results.iter().any(|it| it.judgement != Judgement::Met));
-
-        for result in &outcome.results {
-            let id = result.property.as_str();
-            match result.conclusion {
-                _ if result.judgement != Judgement::Met => _ = self.failed.insert(id),
-                Conclusion::Violated => self.expected_violations += 1,
-                _ if identity.defect.is_some() => {}
-                Conclusion::Complete => {
-                    self.complete.insert(id);
-                    self.of_code.extend(identity.runs_code.then_some(id));
-                }
-                Conclusion::Sampled { .. } | Conclusion::Bounded { .. } => _ = self.partial.insert(id),
-                _ => {}
-            }
-        }
-    }
-
-    fn sentence(&self) -> String {
-        let passed = |ids: &BTreeSet<&str>| ids.difference(&self.failed).count();
-        let partial = self.partial.difference(&self.complete).filter(|id| !self.failed.contains(*id)).count();
-
-        let mut parts = Vec::new();
-        if self.failed_checks > 0 {
-            let ids = Vec::from_iter(self.failed.iter().copied()).join(", ");
-            parts.push(format!("{} FAILED ({ids})", self.failed_checks));
-        }
-        match (passed(&self.complete), passed(&self.of_code)) {
-            (0, _) => {}
-            (all, 0) => parts.push(hold(all)),
-            (all, of_code) => parts.push(format!("{}, {of_code} of them for production code", hold(all))),
-        }
-        if partial > 0 {
-            parts.push(format!("{} in random or bounded runs", hold(partial)));
-        }
-        if self.expected_violations > 0 {
-            parts.push(format!("{} found", plural(self.expected_violations, "expected violation")));
-        }
-        parts.join("; ")
-    }
-}
-
-fn hold(count: usize) -> String {
-    format!("{} {}", plural(count, "property"), if count == 1 { "holds" } else { "hold" })
-}
-
 impl fmt::Display for Summary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let width = self.protocols.iter().map(|(name, _)| name.chars().count()).max().unwrap_or_default();
-        writeln!(f, "Within the bounds of each check:")?;
-        for (name, totals) in &self.protocols {
-            let checks = plural(totals.checks, "check");
-            writeln!(f, "  {:width$} {checks:>10}  {}", visible(name), visible(&totals.sentence()))?;
+        writeln!(f, "Summary. Each result holds within the bounds of its check:")?;
+        for line in &self.protocols {
+            writeln!(f, "{}", visible(line))?;
         }
 
         let mut open = Vec::new();
         for (why, what) in &self.unevaluated {
-            let what = Vec::from_iter(what.iter().copied()).join("; ");
-            open.push(if why.is_empty() { what } else { format!("{what} ({why})") });
+            let what = what.iter().map(|text| (*text).to_owned());
+            if why.is_empty() {
+                open.extend(what);
+            } else {
+                open.push(format!("{}: {why}", Vec::from_iter(what).join(", ")));
+            }
         }
         if self.larger > 0 {
-            open.push(format!("{} of the full and deep tiers", plural(self.larger, "check")));
+            open.push(format!(
+                "{} with larger bounds: they belong to a higher tier",
+                plural(self.larger, "check")
+            ));
         }
 
-        section(f, "Not evaluated in some checks:", open.iter().map(String::as_str).collect())?;
+        section(f, "What some checks left out, and why:", open.iter().map(String::as_str).collect())?;
         section(f, "Assumed:", self.assumed.iter().copied().collect())
     }
 }

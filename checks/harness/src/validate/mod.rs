@@ -48,7 +48,7 @@ pub use mapping::EventMapping;
 pub use recording::InputError;
 pub use report::{Unexplained, Validation, Verdict};
 pub use rules::{Objection, Rules, Taken};
-pub(crate) use trace::TRACE_KIND;
+pub(crate) use trace::{Rejection, TRACE_KIND, TraceBuilder};
 pub use unlogged::UnloggedSteps;
 
 use crate::trace::Form;

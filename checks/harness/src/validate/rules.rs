@@ -1,6 +1,6 @@
 //! One step of a model: its guard, its step claims, and the invariants of the state that it reaches.
 
-use crate::refine::Walk;
+use crate::refine::{NOT_OFFERED, Walk};
 use crate::stated::{self, titled};
 use quorate_spec::{Claim, Kind, Shape, Spec, Truth};
 use std::borrow::Cow;
@@ -32,19 +32,19 @@ impl Objection {
 /// Counts the actions of a run, for the report.
 #[derive(Debug, Default)]
 pub struct Taken {
-    pub(super) kinds: BTreeSet<Kind>,
-    pub(super) count: u64,
+    pub(crate) kinds: BTreeSet<Kind>,
+    pub(crate) count: u64,
     /// The claims that one unfinished run cannot decide.
-    pub(super) unevaluated: BTreeSet<&'static str>,
+    pub(crate) unevaluated: BTreeSet<&'static str>,
     /// For each of the other claims, whether it has applied to a state or a step.
-    pub(super) is_triggered: BTreeMap<&'static str, bool>,
+    pub(crate) is_triggered: BTreeMap<&'static str, bool>,
     /// The actions as text, while a trace is recorded.
     pub(super) texts: Option<Vec<String>>,
 }
 
 /// A model with its claims. An [`EventMapping`](super::EventMapping) takes its actions through this.
 pub struct Rules<M: Spec> {
-    pub(super) model: M,
+    pub(crate) model: M,
     claims: Vec<Claim<M>>,
     unevaluated: Vec<&'static str>,
 }
@@ -68,26 +68,30 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
     /// # Errors
     /// If the model does not allow the action, or a claim is violated. `state` is then unchanged.
     pub fn take(&self, state: &mut M::State, action: M::Action, taken: &mut Taken) -> Result<(), Objection> {
-        let mut walk = Walk::new(&self.model, &self.claims, Cow::Borrowed(&*state));
-        walk.take(action.clone());
-        let next = self.finish(walk);
-        let next = next.map_err(|reason| Objection::new(&action, self.explain(state, &action, reason)))?;
-
+        let next = self.next(state, &action).map_err(|reason| Objection::new(&action, reason))?;
         self.note_step(state, &action, &next, taken);
         *state = next;
         Ok(())
     }
 
+    /// The state after `action`, or the reason why the model refuses it.
+    pub(crate) fn next(&self, state: &M::State, action: &M::Action) -> Result<M::State, String> {
+        let mut walk = Walk::new(&self.model, &self.claims, Cow::Borrowed(state));
+        walk.take(action.clone());
+        self.finish(walk).map_err(|reason| self.explain(state, action, reason))
+    }
+
     /// Counts the initial state of a run.
-    pub(super) fn note_start(&self, state: &M::State, taken: &mut Taken) {
+    pub(crate) fn note_start(&self, state: &M::State, taken: &mut Taken) {
         taken.unevaluated.extend(&self.unevaluated);
         for claim in &self.claims {
-            taken.is_triggered.insert(claim.id(), claim.at_state(&self.model, state) == Truth::Holds);
+            *taken.is_triggered.entry(claim.id()).or_default() |=
+                claim.at_state(&self.model, state) == Truth::Holds;
         }
     }
 
     /// Counts a step of a run.
-    pub(super) fn note_step(
+    pub(crate) fn note_step(
         &self,
         before: &M::State,
         action: &M::Action,
@@ -117,9 +121,10 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
         self.finish(walk)
     }
 
-    /// The model's own words if its guard refuses the action, and otherwise `reason`.
+    /// The model's own words if it refuses the action, and otherwise `reason`.
     pub(super) fn explain(&self, state: &M::State, action: &M::Action, reason: String) -> String {
         match self.model.next_state(state, action.clone()) {
+            Some(_) if reason.ends_with(NOT_OFFERED) => self.model.refusal(state, action).unwrap_or(reason),
             Some(_) => reason,
             None => self.model.refusal(state, action).unwrap_or_else(|| "its guard does not hold".to_owned()),
         }
@@ -134,7 +139,7 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
     }
 
     /// The first invariant that `state` violates, with its reason.
-    pub(super) fn broken_invariant(&self, state: &M::State) -> Option<String> {
+    pub(crate) fn broken_invariant(&self, state: &M::State) -> Option<String> {
         let claim = self.claims.iter().find(|claim| claim.at_state(&self.model, state) == Truth::Broken)?;
         Some(match claim.why(&self.model, state) {
             Some(why) if !why.text.is_empty() => format!("{}: {}", claim.id(), why.text),

@@ -19,54 +19,32 @@ const PROPERTY: &str = "conforms";
 const TEXT: &str = "the model explains every recorded event";
 
 pub(super) fn to_trace(model: &str, recording: &Recording, stop: &Stop, summary: &str) -> Trace {
-    let mut builder = Builder::default();
+    let mut builder = TraceBuilder::default();
     for shown in &stop.steps {
         builder.add(recording, shown);
     }
-    let Builder { states, mut steps, messages, .. } = builder;
-
-    let last = steps.len() - 1;
-    steps[last].refines = None;
-    let at = (!stop.is_cut).then_some(last);
 
     let events = stop.steps[1..].iter().filter(|step| step.event.is_some()).count();
-    let check = CheckInfo {
-        kind: TRACE_KIND.to_owned(),
-        model: model.to_owned(),
-        says: format!("this trace shows the last {events} of the first {} events", stop.explained + 1),
-        engine: "quorate validate".to_owned(),
-        property: PROPERTY.to_owned(),
-        text: TEXT.to_owned(),
-        expect: "holds".to_owned(),
-        verdict: if stop.is_cut { "unknown" } else { "violated" }.to_owned(),
-        at,
-        ..CheckInfo::default()
-    };
+    let lanes = lanes(recording);
+    builder.finish(Rejection {
+        model,
+        engine: "quorate validate",
+        says: &format!("this trace shows the last {events} of the first {} events", stop.explained + 1),
+        summary,
+        reason: (!stop.is_cut).then(|| reason(recording, stop, &lanes)),
+        lanes,
+    })
+}
 
-    let actors = lanes(recording);
-    let row = PropertyRow {
-        name: PROPERTY.to_owned(),
-        text: TEXT.to_owned(),
-        kind: "always".to_owned(),
-        values: "T".repeat(last) + if stop.is_cut { "?" } else { "F" },
-        why: BTreeMap::from_iter(at.map(|at| (at, reason(recording, stop, &actors)))),
-    };
-
-    let schema = SCHEMA.to_owned();
-    let mut harness =
-        Harness { schema, check, actors, messages, steps, properties: vec![row], ..Harness::default() };
-    harness.check.signature = signature(&harness);
-
-    let variables = stop.steps[0].state.keys().map(String::as_str);
-    Trace {
-        source: model.to_owned(),
-        status: if stop.is_cut { "example" } else { "violation" }.to_owned(),
-        description: summary.to_owned(),
-        vars: variables.chain([ACTION_TAKEN, PICKS]).map(str::to_owned).collect(),
-        states,
-        harness: Some(harness),
-        ..Trace::default()
-    }
+/// What a trace says about a run that is not accepted.
+pub(crate) struct Rejection<'a> {
+    pub(crate) model: &'a str,
+    pub(crate) engine: &'a str,
+    pub(crate) says: &'a str,
+    pub(crate) summary: &'a str,
+    /// Why the model refuses the last step; `None` if the search was cut there.
+    pub(crate) reason: Option<String>,
+    pub(crate) lanes: Vec<Lane>,
 }
 
 fn reason(recording: &Recording, stop: &Stop, lanes: &[Lane]) -> String {
@@ -100,7 +78,8 @@ fn lanes(recording: &Recording) -> Vec<Lane> {
 }
 
 #[derive(Default)]
-struct Builder {
+pub(crate) struct TraceBuilder {
+    variables: Vec<String>,
     states: States,
     steps: Vec<Step>,
     messages: Vec<Message>,
@@ -110,7 +89,52 @@ struct Builder {
     sent: BTreeMap<usize, (usize, String)>,
 }
 
-impl Builder {
+impl TraceBuilder {
+    pub(crate) fn finish(self, rejection: Rejection<'_>) -> Trace {
+        let TraceBuilder { mut variables, states, mut steps, messages, .. } = self;
+        let Rejection { model, engine, says, summary, reason, lanes: actors } = rejection;
+
+        let last = steps.len() - 1;
+        steps[last].refines = None;
+        let is_cut = reason.is_none();
+
+        let check = CheckInfo {
+            kind: TRACE_KIND.to_owned(),
+            model: model.to_owned(),
+            says: says.to_owned(),
+            engine: engine.to_owned(),
+            property: PROPERTY.to_owned(),
+            text: TEXT.to_owned(),
+            expect: "holds".to_owned(),
+            verdict: if is_cut { "unknown" } else { "violated" }.to_owned(),
+            at: (!is_cut).then_some(last),
+            ..CheckInfo::default()
+        };
+        let row = PropertyRow {
+            name: PROPERTY.to_owned(),
+            text: TEXT.to_owned(),
+            kind: "always".to_owned(),
+            values: "T".repeat(last) + if is_cut { "?" } else { "F" },
+            why: BTreeMap::from_iter(reason.map(|reason| (last, reason))),
+        };
+
+        let schema = SCHEMA.to_owned();
+        let mut harness =
+            Harness { schema, check, actors, messages, steps, properties: vec![row], ..Harness::default() };
+        harness.check.signature = signature(&harness);
+
+        variables.extend([ACTION_TAKEN, PICKS].map(str::to_owned));
+        Trace {
+            source: model.to_owned(),
+            status: if is_cut { "example" } else { "violation" }.to_owned(),
+            description: summary.to_owned(),
+            vars: variables,
+            states,
+            harness: Some(harness),
+            ..Trace::default()
+        }
+    }
+
     fn add(&mut self, recording: &Recording, shown: &Shown) {
         let index = self.steps.len();
         let actions = shortened(&shown.actions.join(", "), 500);
@@ -130,7 +154,15 @@ impl Builder {
             }
         };
 
-        let mut state = shown.state.clone();
+        self.push(step, shown.state.clone());
+    }
+
+    /// Adds a step, with the model's state after it.
+    pub(crate) fn push(&mut self, step: Step, mut state: Map<String, Value>) {
+        if self.steps.is_empty() {
+            self.variables = state.keys().cloned().collect();
+        }
+
         state.insert(ACTION_TAKEN.to_owned(), step.kind.as_str().into());
         state.insert(PICKS.to_owned(), Map::new().into());
         self.states.push(state.into());

@@ -175,8 +175,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// The world in which the nodes of `order` have started, and nothing else has happened. `left` holds its budgets.
     fn started(&self, left: RemainingBudgets, order: &[NodeId]) -> World<M, G> {
         let scope = self.scope();
-        // `past` gives the ghost history with which every run begins.
-        let mut ghost = (scope.past)();
+        let mut ghost = self.first_ghost();
         let mut network = Network::default();
         let mut clocks = Clocks::default();
         let mut connections = Connections::default();

@@ -114,6 +114,7 @@ pub(crate) use clocks::Clocks;
 pub(crate) use memo::Memo;
 pub(crate) use of::UNNAMED;
 pub(crate) use shared::{digest, mix};
+pub(crate) use spec::NEVER_SENT;
 
 #[doc(hidden)]
 pub use crate::renamed::world::*;

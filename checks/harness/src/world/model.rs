@@ -58,6 +58,8 @@ pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     pub(super) reducing: Reducing<M>,
     pub(super) merging: Merging,
     pub(super) first_start: FirstStart,
+    /// Replaces [`Scope::past`], which cannot capture a value.
+    first_ghost: AssertUnwindSafe<Option<Box<G>>>,
     pub(super) repeats: Repeats<M>,
     /// The inputs of each node before its first start.
     pub(super) first_inputs: NodeInputs,
@@ -102,6 +104,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             reducing: Reducing::default(),
             merging: Merging::default(),
             first_start: FirstStart::default(),
+            first_ghost: AssertUnwindSafe(None),
             repeats: Repeats::default(),
             first_inputs: NodeInputs::default(),
             orbits: Orbits::default(),
@@ -133,6 +136,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Like [`WorldModel::claim`], for a closure that captures variables.
     pub fn claim_with(mut self, claims: impl Fn(&mut Claims<Self>) + Send + Sync + 'static) -> Self {
+        self.add_claims(claims);
+        self
+    }
+
+    pub(crate) fn add_claims(&mut self, claims: impl Fn(&mut Claims<Self>) + Send + Sync + 'static) {
         self.claims.push(AssertUnwindSafe(Box::new(claims)));
 
         // These two caches are computed from the claims: their list, and whether the first start is a step.
@@ -140,10 +148,20 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.first_start.is_shown.take();
 
         // A panic is ignored here; it occurs again when a check lists the claims, and is reported there.
-        if quietly(|| stated::has_liveness(&self)) == Ok(true) {
+        if quietly(|| stated::has_liveness(&*self)) == Ok(true) {
             self.keep_cycles();
         }
-        self
+    }
+
+    /// Sets the ghost with which every run begins.
+    pub(crate) fn begin_with(&mut self, ghost: G) {
+        *self.first_ghost = Some(Box::new(ghost));
+        self.first_start.orders.take();
+    }
+
+    /// The ghost with which every run begins.
+    pub(super) fn first_ghost(&self) -> G {
+        self.first_ghost.as_deref().cloned().unwrap_or_else(self.scope.past)
     }
 
     /// Prepares for a liveness claim. Dead messages, and deliveries that only reset a timer, can be part of a fair cycle.

@@ -297,9 +297,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             0 => String::new(),
             others => format!(", nor the {} after it", plural(others, "request")),
         };
-        Some(format!("request {index} of the script, {request}, is never sent{within}{others}"))
+        Some(format!("request {index} of the script, {request}, {NEVER_SENT}{within}{others}"))
     }
 }
+
+/// A part of the failure for a scripted request that no run sends.
+pub(crate) const NEVER_SENT: &str = "is never sent";
 
 /// The kinds of event whose flag in `kinds` is set.
 fn possible_kinds(kinds: &[(bool, &'static str)]) -> Vec<Kind> {

@@ -28,7 +28,7 @@ pub(super) fn unstarted<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> 
         connections: scope.has_connections().then(|| Shared::new(Connections::default())),
         clocks: None,
         left: RemainingBudgets::of(scope)[0],
-        ghost: Shared::new((scope.past)()),
+        ghost: Shared::new(model.first_ghost()),
     }
 }
 

@@ -215,8 +215,8 @@ fn the_checks_of_a_registry_are_summed_up_and_served() {
     for part in [
         "test summed::careful::exhaustive::two",
         "-- --exact summed::careless::exhaustive::two",
-        "summed   5 checks  1 FAILED (L1); 1 expected violation found",
-        "1 check of the full and deep tiers",
+        "summed   5 checks  1 FAILED (L1); 1 planted defect found",
+        "1 check with larger bounds",
         "step through the runs: QUORATE_EXPLORE=1 ",
     ] {
         assert!(text.contains(part), "expected {part:?} in {text}");

@@ -1,7 +1,9 @@
 //! Tests that a refinement check reports specification actions that the code never performs: in tests,
 //! searches, random runs and lockstep.
 
+mod by_action;
 mod many;
+mod oracle;
 mod premises;
 
 use quorate::engine::{Limits, Options, Stop, search};

@@ -1,0 +1,4 @@
+use quorate::prelude::*;
+
+include!("seats.rs");
+include!("seats_model.rs");

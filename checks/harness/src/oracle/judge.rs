@@ -1,0 +1,279 @@
+//! Decides whether the model allows some order of the recorded steps.
+//!
+//! Each step is one operation for the linearizability checker, with the interval of its call. The interval of a relaxed
+//! call extends to the joins before and after it. The order within one caller is kept by [`Ordered`].
+
+use super::witness::{Allowed, Witness};
+use crate::linear::{Found, History, Sequential, find_order};
+use crate::refine::Specification;
+use crate::trace::Form;
+use crate::validate::{Rules, Taken};
+use serde_json::{Map, Value};
+
+/// The number of partial orders that are examined, besides one for each step.
+const BUDGET: u64 = 1_000_000;
+
+/// A trace has at most this many steps before the refused one.
+const MAX_SHOWN: usize = 1_000;
+
+/// The number of reasons that a failure gives for a step with many alternatives.
+const MAX_REASONS: usize = 3;
+
+#[derive(Clone, Copy)]
+pub(super) enum Timing {
+    RealTime,
+    Relaxed,
+}
+
+/// One step of a call.
+pub(super) struct Entry<S: Specification> {
+    pub(super) caller: String,
+    pub(super) witness: Witness<S>,
+    pub(super) start: u64,
+    /// `None` if the caller gave up.
+    pub(super) end: Option<u64>,
+    /// The index of the caller's entry that precedes this one.
+    pub(super) after: Option<usize>,
+    pub(super) timing: Timing,
+}
+
+pub(super) struct Log<S: Specification> {
+    pub(super) entries: Vec<Entry<S>>,
+    /// The times at which all threads have synchronised.
+    pub(super) joins: Vec<u64>,
+}
+
+impl<S: Specification> Log<S> {
+    /// The times between which an entry takes effect.
+    fn interval(&self, entry: &Entry<S>) -> (u64, Option<u64>) {
+        let Timing::Relaxed = entry.timing else { return (entry.start, entry.end) };
+
+        let joins = || self.joins.iter().copied();
+        let start = joins().rfind(|join| *join < entry.start).unwrap_or(0);
+        let end = entry.end.map(|end| joins().find(|join| *join > end).unwrap_or(u64::MAX));
+        (start, end)
+    }
+}
+
+/// A step of a rejected run, with the model's state after it.
+pub(super) struct Shown {
+    pub(super) caller: String,
+    pub(super) kind: &'static str,
+    pub(super) label: String,
+    pub(super) state: Map<String, Value>,
+}
+
+pub(super) enum Failure {
+    /// The steps begin with the initial state, and end with the step that the model refuses.
+    Refused {
+        steps: Vec<Shown>,
+        reason: String,
+    },
+    Other(String),
+}
+
+/// Judges `log`. If it is accepted, this counts its actions and triggers in `taken`.
+pub(super) fn judge<S: Specification>(
+    rules: &Rules<S>,
+    log: &Log<S>,
+    taken: &mut Taken,
+) -> Result<(), Failure> {
+    let initial = rules.model.init_states();
+    if initial.is_empty() {
+        return Err(Failure::Other("the model has no initial state".to_owned()));
+    }
+    if let Some(broken) = initial.iter().find_map(|state| rules.broken_invariant(state)) {
+        return Err(Failure::Other(format!("an initial state of the model breaks {broken}")));
+    }
+
+    let history = history(Vec::from_iter(log.entries.iter().map(|entry| log.interval(entry))));
+    let budget = BUDGET + log.entries.len() as u64;
+    let (ids, is_whole) = match find_order(&Ordered::new(rules, log), &history, budget) {
+        Found::Order(order) => (order, true),
+        Found::Nothing { longest } => (longest, false),
+        Found::Cut { .. } => {
+            return Err(Failure::Other(format!(
+                "undecided after {budget} partial orders: use fewer concurrent calls"
+            )));
+        }
+    };
+
+    let order: Vec<usize> = ids.into_iter().map(|id| history[id].asked).collect();
+    let path = replay(rules, log, &order);
+    if !is_whole {
+        return Err(refusal(rules, log, &order, &path));
+    }
+
+    rules.note_start(&path[0].state, taken);
+    for pair in path.windows(2) {
+        if let Some(action) = &pair[1].action {
+            rules.note_step(&pair[0].state, action, &pair[1].state, taken);
+        }
+    }
+    Ok(())
+}
+
+/// A history whose operations are the indices of `intervals`.
+fn history(intervals: Vec<(u64, Option<u64>)>) -> History<usize, ()> {
+    // At a join, the ends sort before the starts.
+    let mut events = Vec::new();
+    for (index, (start, end)) in intervals.iter().enumerate() {
+        events.push((*start, true, index));
+        events.extend(end.map(|end| (end, false, index)));
+    }
+    events.sort_unstable();
+
+    let mut history = History::default();
+    let mut ids = vec![None; intervals.len()];
+    for (_, _, index) in events {
+        match ids[index] {
+            None => ids[index] = Some(history.invoke(0, index)),
+            Some(id) => history.complete(id, ()).expect("an interval ends once"),
+        }
+    }
+    history
+}
+
+/// The model as a sequential object that takes an entry only after its predecessor.
+struct Ordered<'a, S: Specification> {
+    rules: &'a Rules<S>,
+    entries: &'a [Entry<S>],
+    successors: Vec<Vec<usize>>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Progress<State> {
+    /// `None` stands for every initial state.
+    state: Option<State>,
+    /// The entries that are not taken yet, but whose predecessors are. The list is sorted.
+    ready: Vec<usize>,
+}
+
+impl<'a, S: Specification> Ordered<'a, S> {
+    fn new(rules: &'a Rules<S>, log: &'a Log<S>) -> Self {
+        let mut successors = vec![Vec::new(); log.entries.len()];
+        for (index, entry) in log.entries.iter().enumerate() {
+            if let Some(predecessor) = entry.after {
+                successors[predecessor].push(index);
+            }
+        }
+        Ordered { rules, entries: &log.entries, successors }
+    }
+}
+
+impl<S: Specification> Sequential for Ordered<'_, S> {
+    type State = Progress<S::State>;
+    type Operation = usize;
+    type Response = ();
+    type Key = ();
+
+    fn init(&self) -> Self::State {
+        Progress { state: None, ready: Vec::new() }
+    }
+
+    fn step(
+        &self,
+        before: &Self::State,
+        index: &usize,
+        _: Option<&()>,
+    ) -> impl IntoIterator<Item = Self::State> {
+        let entry = &self.entries[*index];
+        if entry.after.is_some() && !before.ready.contains(index) {
+            return Vec::new();
+        }
+
+        let mut ready = [&before.ready[..], &self.successors[*index]].concat();
+        ready.retain(|other| other != index);
+        ready.sort_unstable();
+
+        let initial = if before.state.is_none() { self.rules.model.init_states() } else { Vec::new() };
+        let mut after = Vec::new();
+        for state in before.state.iter().chain(&initial) {
+            for allowed in entry.witness.attempts(self.rules, state).flatten() {
+                after.push(Progress { state: Some(allowed.state), ready: ready.clone() });
+            }
+        }
+        after
+    }
+}
+
+/// A run of the model that takes the entries in `order`. Its first item is the initial state.
+fn replay<S: Specification>(rules: &Rules<S>, log: &Log<S>, order: &[usize]) -> Vec<Allowed<S>> {
+    // Each level has the states after one more entry, each with the index of its parent in the level before.
+    let initial =
+        rules.model.init_states().into_iter().map(|state| (0, Allowed::<S> { action: None, state }));
+    let mut levels = vec![Vec::from_iter(initial)];
+    for (depth, index) in order.iter().enumerate() {
+        let mut level: Vec<(usize, Allowed<S>)> = Vec::new();
+        for (parent, (_, before)) in levels[depth].iter().enumerate() {
+            for allowed in log.entries[*index].witness.attempts(rules, &before.state).flatten() {
+                if level.iter().all(|(_, known)| known.state != allowed.state) {
+                    level.push((parent, allowed));
+                }
+            }
+        }
+        assert!(
+            !level.is_empty(),
+            "the model is not a function of its state: it refuses a step that it has allowed"
+        );
+        levels.push(level);
+    }
+
+    let mut path = Vec::new();
+    let mut position = 0;
+    for mut level in levels.into_iter().rev() {
+        let (parent, step) = level.swap_remove(position);
+        path.push(step);
+        position = parent;
+    }
+    path.reverse();
+    path
+}
+
+/// Explains why the longest `order` cannot continue.
+fn refusal<S: Specification>(
+    rules: &Rules<S>,
+    log: &Log<S>,
+    order: &[usize],
+    path: &[Allowed<S>],
+) -> Failure {
+    let mut is_taken = vec![false; log.entries.len()];
+    for index in order {
+        is_taken[*index] = true;
+    }
+
+    // Entries are in the order of their returns, so nothing has to precede the first one that is left.
+    let left = log.entries.iter().zip(is_taken).find(|(entry, is_taken)| entry.end.is_some() && !is_taken);
+    let (refused, _) = left.expect("a partial order leaves out a step");
+    let last = &path[order.len()].state;
+
+    let mut reasons = Vec::new();
+    for reason in refused.witness.attempts(rules, last).filter_map(Result::err) {
+        if !reasons.contains(&reason) && reasons.len() < MAX_REASONS {
+            reasons.push(reason);
+        }
+    }
+
+    let variables = |state| Form::<S>::debug().vars(&rules.model, state);
+    let show = |entry: &Entry<S>, action: Option<&S::Action>, state| Shown {
+        caller: entry.caller.clone(),
+        kind: action.map_or("read", |action| rules.model.kind(action).0),
+        label: entry.witness.label(action),
+        state: variables(state),
+    };
+
+    let first = order.len().saturating_sub(MAX_SHOWN);
+    let state = variables(&path[first].state);
+    let mut steps = vec![Shown { caller: String::new(), kind: "init", label: String::new(), state }];
+    for (index, step) in order.iter().zip(&path[1..]).skip(first) {
+        let entry = &log.entries[*index];
+        if step.action.is_some() || entry.witness.has_results() {
+            steps.push(show(entry, step.action.as_ref(), &step.state));
+        }
+    }
+    steps.push(show(refused, refused.witness.first_action(), last));
+
+    let label = refused.witness.label(refused.witness.first_action());
+    let reason = format!("the model refuses `{label}` of {}: {}", refused.caller, reasons.join("; or "));
+    Failure::Refused { steps, reason }
+}

@@ -1,0 +1,167 @@
+//! What an oracle reports: the trace of a failure, and at the end of the test what no run has exercised.
+
+use super::judge::{Failure, Shown};
+use crate::escape::{file_name, visible};
+use crate::plural::plural;
+use crate::refine::REFINES;
+use crate::registry::{
+    Check, Conclusion, Expect, Identity, Judgement, LastRun, Outcome, Property, PropertyResult,
+};
+use crate::test::{folder, look, steps_of, test_name};
+use crate::trace::{Lane, Step, Trace};
+use crate::validate::{Rejection, Taken, TraceBuilder};
+use crate::{caveats, stated};
+use quorate_spec::Kind;
+use std::path::PathBuf;
+use std::thread;
+
+const TEXT: &str = "the model allows what the code did";
+
+const NO_ACTION: &str =
+    "no run took an action of the model, so nothing was checked: does the mapping name any?";
+
+/// A failure prints the state changes of this many final steps.
+const DETAILED: usize = 20;
+
+/// The results of all runs of one oracle.
+pub(super) struct Totals {
+    model: String,
+    kinds: Vec<Kind>,
+    test: Option<String>,
+    /// The check under which the explorer lists the result. It is never run.
+    listed: Option<Check>,
+    pub(super) runs: u64,
+    pub(super) taken: Taken,
+    failure: Option<String>,
+    trace: Option<PathBuf>,
+}
+
+impl Totals {
+    pub(super) fn new(model: String, kinds: Vec<Kind>) -> Totals {
+        let taken = Taken::default();
+        Totals { model, kinds, test: test_name(), listed: None, runs: 0, taken, failure: None, trace: None }
+    }
+
+    pub(super) fn list_as(&mut self, identity: Identity) {
+        let property = Property { id: REFINES.to_owned(), text: TEXT.to_owned(), expect: Expect::Holds };
+        let check = Check::custom(Identity { runs_code: true, ..identity }, vec![property], |_, _| {
+            Outcome::default()
+        });
+
+        // A test that is killed must not leave an earlier pass behind.
+        store(&check, &Outcome::default());
+        self.listed = Some(check);
+    }
+
+    /// Records a failure, and returns its message.
+    pub(super) fn fail(&mut self, reason: String) -> String {
+        visible(self.failure.insert(reason)).into_owned()
+    }
+
+    /// Like [`Totals::fail`], with the steps of the run and the path of its page.
+    pub(super) fn report(&mut self, failure: Failure, writes_trace: bool) -> String {
+        let (steps, reason) = match failure {
+            Failure::Refused { steps, reason } if writes_trace => (steps, reason),
+            Failure::Refused { reason, .. } | Failure::Other(reason) => return self.fail(reason),
+        };
+
+        let trace = self.to_trace(steps, &reason);
+        let file = self.file();
+        let page = match trace.save(&file) {
+            Ok(()) => look(&trace, self.trace.insert(file)),
+            Err(error) => format!("\n  the trace was not written: {error}"),
+        };
+        format!("{}{}{page}", self.fail(reason), steps_of(&trace, DETAILED))
+    }
+
+    fn file(&self) -> PathBuf {
+        folder().join(file_name(&["oracle", self.test.as_deref().unwrap_or(&self.model)]) + ".itf.json")
+    }
+
+    fn to_trace(&self, steps: Vec<Shown>, reason: &str) -> Trace {
+        let mut builder = TraceBuilder::default();
+        let mut lanes: Vec<Lane> = Vec::new();
+
+        for (index, Shown { caller, kind, label, state }) in steps.into_iter().enumerate() {
+            let mut step = Step { token: "init".to_owned(), kind: kind.to_owned(), ..Step::default() };
+            if index > 0 {
+                let lane = lanes.iter().position(|lane| lane.name == caller).unwrap_or(lanes.len());
+                step.token = format!("step-{index}");
+                step.label = format!("{caller}: {label}");
+                step.action = label;
+                step.actor = Some(format!("p{lane}"));
+                if lane == lanes.len() {
+                    lanes.push(Lane { id: format!("p{lane}"), name: caller, role: "caller".to_owned() });
+                }
+            }
+            builder.push(step, state);
+        }
+
+        builder.finish(Rejection {
+            model: &self.model,
+            engine: "quorate oracle",
+            says: "the longest order of the reported steps that the model allows, and a step that cannot follow it",
+            summary: reason,
+            reason: Some(reason.to_owned()),
+            lanes,
+        })
+    }
+
+    /// The caveats of a pass.
+    fn gaps(&self) -> Vec<String> {
+        let Taken { kinds, unevaluated, is_triggered, .. } = &self.taken;
+        let untaken = self.kinds.iter().filter(|kind| !kinds.contains(kind)).map(|kind| kind.0);
+        let idle = is_triggered.iter().filter(|(_, is_triggered)| !**is_triggered).map(|(id, _)| *id);
+
+        let gaps = [
+            (Vec::from_iter(untaken), "no run took these actions"),
+            (Vec::from_iter(idle), "no run triggered these claims"),
+            (Vec::from_iter(unevaluated.iter().copied()), "an oracle checks only invariants and step claims"),
+        ];
+        gaps.iter().filter_map(|(names, why)| stated::not_evaluated(names, why)).collect()
+    }
+
+    fn outcome(&self, identity: &Identity) -> Outcome {
+        let mut result = PropertyResult::new(identity, REFINES, TEXT, Expect::Holds);
+        result.trace.clone_from(&self.trace);
+        if let Some(reason) = &self.failure {
+            result.conclusion = Conclusion::Violated;
+            result.judgement = Judgement::Unmet(reason.clone());
+        } else {
+            result.conclusion = Conclusion::Sampled { seeds: self.runs, steps: self.taken.count, faults: 0 };
+            result.judgement = Judgement::Met;
+        }
+        Outcome { results: vec![result], lines: self.gaps(), ..Outcome::default() }
+    }
+}
+
+impl Drop for Totals {
+    fn drop(&mut self) {
+        if thread::panicking() {
+            self.failure.get_or_insert_with(|| "the test panicked".to_owned());
+        }
+        let is_vacuous = self.failure.is_none() && self.taken.count == 0;
+        if is_vacuous {
+            self.fail(NO_ACTION.to_owned());
+        }
+
+        if let Some(check) = &self.listed {
+            store(check, &self.outcome(check.identity()));
+        }
+        assert!(!is_vacuous, "{NO_ACTION}");
+
+        if self.failure.is_none() {
+            let actions = plural(self.taken.count, "action");
+            eprintln!("quorate: {} allows {}, with {actions}", self.model, plural(self.runs, "run"));
+            caveats::show(&self.gaps());
+        }
+    }
+}
+
+fn store(check: &Check, outcome: &Outcome) {
+    let mut results = LastRun::of(check, None);
+    results.add(check, outcome);
+    if let Err(error) = results.save(&folder()) {
+        eprintln!("quorate: cannot store the result for the explorer: {error}");
+    }
+}
