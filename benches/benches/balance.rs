@@ -13,9 +13,9 @@ mod threads;
 
 use criterion::{BenchmarkId, Criterion};
 use quorate_benches::clock::{lap, race};
-use quorate_benches::overview;
 use quorate_benches::picks::{self, HOSTS, PICKS, POLICIES, ask, balancer, name, picking, send};
 use quorate_benches::rounding::rounded;
+use quorate_benches::{overview, shipped};
 use quorate_core::balance::{
     Change, HostId, Outcome, Policy,
     health::{self, Health, INSTANCE, Incarnation, Probe, Status},
@@ -159,6 +159,12 @@ fn summary() {
 }
 
 fn picks(criterion: &mut Criterion) {
+    let (_publisher, mut picker) = balancer(Policy::ADAPTIVE, 1_000);
+    let mut state = 1;
+    shipped::measure(criterion, "balance", "one pick", 1, || {
+        shipped::elapsed(|| send(&mut picker, &mut state))
+    });
+
     let mut group = criterion.benchmark_group("balance/pick");
     for (name, policy) in POLICIES {
         for hosts in HOSTS {

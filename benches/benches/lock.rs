@@ -5,9 +5,9 @@
 //! including memory per node. Without `--summary` criterion runs the benches, and `-- --test` runs each once.
 
 use criterion::{BenchmarkId, Criterion, Throughput};
-use quorate_benches::overview;
 use quorate_benches::rounding::rounded;
 use quorate_benches::{applied::Applied, clock::timed, trio::Trio};
+use quorate_benches::{node, overview, shipped};
 use quorate_core::lock::{
     Caller, Command, Create, Demand, Entry, Grant, Lifetime, LockReply, LockRequest, Operation, Operations,
     Output, Query, ReadRequest, Service, ServiceOutput, SessionId, Tree, Zxid,
@@ -237,11 +237,21 @@ fn locks(criterion: &mut Criterion) {
     group.finish();
 }
 
+/// ZooKeeper's recipe on the nodes that `quorated` runs.
+fn hand_overs(criterion: &mut Criterion) {
+    for (name, locks) in [("one lock", 1), ("64 locks", 64)] {
+        let mut cluster = node::Cluster::start();
+        let mut round = node::hand_overs(&mut cluster, locks);
+        shipped::measure(criterion, "lock", name, locks as u64, || round(&mut cluster));
+    }
+}
+
 fn main() {
     if std::env::args().any(|argument| argument == "--summary") {
         return summary();
     }
     overview::run(env!("CARGO_TARGET_TMPDIR"), "lock", |criterion| {
+        hand_overs(criterion);
         writes(criterion);
         locks(criterion);
     });

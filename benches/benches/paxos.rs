@@ -20,14 +20,14 @@ mod figures;
 mod peers;
 mod report;
 
-use criterion::{BatchSize, BenchmarkGroup, BenchmarkId, Throughput, measurement::WallTime};
+use criterion::{BatchSize, BenchmarkGroup, BenchmarkId, Criterion, Throughput, measurement::WallTime};
 use figures::Effort;
 use peers::{omni::Omni, raft::Raft};
 use quorate_benches::applied::{Applied, Weighing};
 use quorate_benches::clock::{median, timed};
 use quorate_benches::ours::Ours;
-use quorate_benches::overview;
 use quorate_benches::trio::{Trio, decide};
+use quorate_benches::{overview, shipped};
 use quorate_core::batch::Batch;
 use quorate_core::paxos::server::Command;
 use quorate_core::paxos::server::clients::{ClientId, CommandId, Sequence};
@@ -187,6 +187,21 @@ fn bench<T: Trio>(group: &mut BenchmarkGroup<'_, WallTime>, name: &str, command:
     }
 }
 
+/// The replica with commit messages, as `quorated` runs it.
+fn decisions(criterion: &mut Criterion) {
+    let command = shared();
+    for (name, window) in [("one command", 1), ("64 commands", 64)] {
+        let mut trio = Ours::<Batch<u8>, true>::start(window);
+        shipped::measure(criterion, "paxos", name, window as u64, || {
+            // Nothing compacts these logs.
+            if trio.decided() >= entries(window) {
+                trio = Trio::start(window);
+            }
+            shipped::elapsed(|| decide(&mut trio, &command, window, window))
+        });
+    }
+}
+
 fn main() {
     let arguments: Vec<String> = std::env::args().collect();
     // Returns `None` if the flag is absent, and otherwise the optional path that follows the flag.
@@ -204,6 +219,7 @@ fn main() {
         return rates_alone(path);
     }
     overview::run(env!("CARGO_TARGET_TMPDIR"), "paxos", |criterion| {
+        decisions(criterion);
         let mut group = criterion.benchmark_group("paxos/decided");
         bench::<Ours<Batch<u8>, false>>(&mut group, "quorate-shared", &shared());
         bench::<Omni<Batch<u8>>>(&mut group, "omnipaxos-shared", &shared());

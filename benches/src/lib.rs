@@ -3,8 +3,10 @@
 
 pub mod applied;
 pub mod clock;
+pub mod node;
 pub mod ours;
 pub mod overview;
 pub mod picks;
 pub mod rounding;
+pub mod shipped;
 pub mod trio;

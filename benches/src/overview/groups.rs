@@ -9,7 +9,22 @@ pub(super) struct Group {
     pub(super) meaning: &'static str,
 }
 
-pub(super) const GROUPS: [Group; 11] = [
+pub(super) const GROUPS: [Group; 14] = [
+    Group {
+        name: "paxos/shipped",
+        unit: Some("commands"),
+        meaning: "Three replicas in one thread decide one batch of commands at a time. Nothing is synced.",
+    },
+    Group {
+        name: "lock/shipped",
+        unit: Some("hand-overs"),
+        meaning: "Locks pass to their waiters, on three servers in one thread. Nothing is encoded or synced.",
+    },
+    Group {
+        name: "balance/shipped",
+        unit: Some("picks"),
+        meaning: "The proxy's default policy picks one of 1,000 hosts. Each time includes a reading of the clock.",
+    },
     Group {
         name: "node/latency",
         unit: None,

@@ -22,8 +22,9 @@ pub(crate) struct Session {
     on: Connection,
 }
 
+/// The nodes, and the messages between them and their clients.
 #[derive(Default)]
-pub(crate) struct Cluster {
+pub struct Cluster {
     drivers: Vec<Driver<Node>>,
     /// The messages in flight, each with its sender and its receiver.
     network: VecDeque<(NodeId, NodeId, Message)>,
@@ -33,7 +34,7 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Ready servers that have joined the catalog. No time passes afterwards, so no session expires.
-    pub(crate) fn start() -> Cluster {
+    pub fn start() -> Cluster {
         let mut cluster = Cluster::default();
         for server in SERVERS {
             let mut disk = Durable::default();
