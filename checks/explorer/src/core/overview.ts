@@ -7,10 +7,20 @@ export interface Overview {
   omitted: string[];
   protocols: { name: string; says: string }[];
   summaries: Summary[];
+  matrix?: Cell[];
   checks: CheckRecord[];
   /** The names of the checks whose models this program can execute. */
   explorable: string[];
   mutants: Mutant[];
+}
+
+/** One kind of evidence for one protocol. */
+export interface Cell {
+  protocol: string;
+  stage: string;
+  text: string;
+  /** A part of the test names of the checks whose results the cell shows. */
+  selects: string | null;
 }
 
 interface SubjectName {
@@ -34,6 +44,7 @@ export interface CheckRecord extends SubjectName {
   says: string;
   bounds: Record<string, unknown>;
   defect: string | null;
+  also_in?: string | null;
   tier: string;
   caveats: string[];
   properties: PropertyRecord[];
@@ -102,6 +113,19 @@ export const resultsOf = (check: CheckRecord): Result[] => check.properties.flat
 
 export const hasRun = (check: CheckRecord): boolean => resultsOf(check).length > 0;
 
+export function selectedBy(checks: CheckRecord[], filter: string): CheckRecord[] {
+  return checks.filter(({ protocol, model, kind, scope }) => [protocol, model, kind, scope].join("::").includes(filter));
+}
+
+/** The subjects of a protocol. One of another protocol has only the checks that are evidence for this one. */
+export function subjectsIn(subjects: Subject[], protocol: string): Subject[] {
+  return subjects.flatMap((subject) => {
+    if (subject.protocol === protocol || subject.also_in === protocol) return [subject];
+    const checks = subject.checks.filter((check) => check.also_in === protocol);
+    return checks.length === 0 ? [] : [{ ...subject, checks, mutants: [] }];
+  });
+}
+
 /** Groups items by a key, in the order of first appearance. */
 export function groupBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, [T, ...T[]]> {
   const groups = new Map<K, [T, ...T[]]>();
@@ -145,7 +169,12 @@ function checkOfMutant(checks: CheckRecord[], mutant: Mutant): CheckRecord | und
 /** The number of distinct properties with each status; for `caught`, the number of distinct defects. */
 export function tally(checks: CheckRecord[]): Map<Status, number> {
   const nameOf = (claim: Claim): string | null => (statusOf(claim) === "caught" ? claim.check.defect : claim.property.id);
-  const groups = [...groupBy(claimsOf(checks), statusOf)];
+  const claims = claimsOf(checks);
+
+  // As in `counts.rs`, a property that fails in one check does not count as holding in another.
+  const failed = new Set(claims.filter(({ property }) => property.result?.unmet).map(({ property }) => property.id));
+  const counts = (claim: Claim): boolean => !failed.has(claim.property.id) || !["complete", "sampled"].includes(statusOf(claim));
+  const groups = [...groupBy(claims.filter(counts), statusOf)];
   return new Map(groups.map(([status, claims]) => [status, new Set(claims.map(nameOf)).size]));
 }
 

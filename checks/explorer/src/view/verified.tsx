@@ -2,9 +2,10 @@
 
 import { computed } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { claimsOf, firstTrace, groupBy, hasRun, resultsOf, statusOf, subjectKey, subjectsOf, type CheckRecord, type Subject } from "../core/overview.ts";
+import { claimsOf, firstTrace, groupBy, hasRun, resultsOf, statusOf, subjectKey, subjectsIn, subjectsOf, type CheckRecord, type Subject } from "../core/overview.ts";
 import { count, sentence } from "../core/words.ts";
 import { failed, overview, runs } from "./library.ts";
+import { Matrix } from "./matrix.tsx";
 import { Link, TraceLink } from "./navigation.tsx";
 import { Prose, StatusMark, Tally } from "./status.tsx";
 import { view } from "./store.ts";
@@ -25,7 +26,7 @@ const protocols = computed<Protocol[]>(() => {
   const names = new Set([...declared.map(({ name }) => name), ...overview.value.checks.map((check) => check.protocol)]);
 
   return [...names].map((name) => {
-    const subjects = all.filter((subject) => subject.protocol === name || subject.also_in === name);
+    const subjects = subjectsIn(all, name);
     const says = declared.find((protocol) => protocol.name === name)?.says ?? "";
     return { name, says, subjects, checks: subjects.flatMap((subject) => subject.checks) };
   });
@@ -130,6 +131,7 @@ function AllProtocols() {
           </Link>
         ))}
       </div>
+      {overview.value !== null && <Matrix overview={overview.value} />}
 
       {protocols.value.map((protocol) => (
         <section key={protocol.name} class="protocol">
