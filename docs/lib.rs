@@ -5,7 +5,7 @@
 // The crates that the examples use.
 #[cfg(doctest)]
 use {
-    http as _, http_body_util as _, hyper as _, hyper_util as _, quorate as _, quorate_core as _,
+    http as _, http_body_util as _, hyper as _, hyper_util as _, loom as _, quorate as _, quorate_core as _,
     quorate_distributed as _, quorate_machine as _, quorate_tokio as _, quorate_tower as _, serde as _,
     tempfile as _, tokio as _, tower as _, tracing as _, tracing_subscriber as _,
 };
@@ -33,6 +33,10 @@ struct LargeSearches;
 #[cfg(doctest)]
 #[doc = include_str!("check/liveness.md")]
 struct Liveness;
+
+#[cfg(doctest)]
+#[doc = include_str!("check/model-to-bench.md")]
+struct ModelToBench;
 
 #[cfg(doctest)]
 #[doc = include_str!("check/properties.md")]
@@ -103,6 +107,13 @@ mod tests {
         let page = include_str!("check/async-nodes.md");
         assert!(page.contains(include_str!("../checks/tokio/snippets/seats.rs")));
         assert!(page.contains(include_str!("../checks/tokio/snippets/glue.rs")));
+    }
+
+    #[test]
+    fn the_guide_to_all_five_stages_shows_the_code_that_its_examples_include() {
+        let page = include_str!("check/model-to-bench.md");
+        assert!(page.contains(include_str!("../checks/harness/snippets/seats.rs")));
+        assert!(page.contains(include_str!("../checks/harness/snippets/seats_model.rs")));
     }
 
     /// The tutorial prints this code once, and its later steps include the file.

@@ -44,7 +44,7 @@ use quorate::registry::Registry;
 #[inline]
 pub fn register(registry: &mut Registry) {
     quorate_model_checks::lock::register(registry);
-    tree::register(registry);
+    register_shipped(registry);
     native::register(registry);
     service::register(registry);
     legacy::register(registry);
@@ -54,6 +54,7 @@ pub fn register(registry: &mut Registry) {
 #[inline]
 pub fn register_shipped(registry: &mut Registry) {
     tree::register(registry);
+    tree::register_drawn(registry);
 }
 
 #[doc(hidden)]

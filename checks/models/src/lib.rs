@@ -9,6 +9,7 @@ pub mod balance;
 pub mod calibration;
 mod livelocks;
 pub mod lock;
+mod matrix;
 pub mod paxos;
 mod renamed;
 mod scoped;

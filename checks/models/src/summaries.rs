@@ -7,12 +7,17 @@ use quorate::registry::{Registry, Summary};
 /// Adds the summaries: shipped code first, then models, then code that `quorated` does not run.
 pub fn summarise(registry: &mut Registry) {
     registry.protocol("node", "the state machine of a server, which joins the three protocols");
+    crate::matrix::describe(registry);
 
-    registry.summarise(SHIPPED.iter().map(|summary| summary.under("Shipped code")));
+    registry.summarise(SHIPPED.iter().map(|summary| summary.shipped().under("Shipped code")));
     registry.summarise(MODELS.iter().copied());
     registry.summarise(TUTORIAL.iter().map(|summary| summary.under("A tutorial's Paxos, without ballots")));
-    registry.summarise(LIBRARY.iter().map(|summary| summary.under("Libraries that the server does not run")));
-    registry.summarise(SUPERSEDED.iter().map(|summary| summary.under("Superseded code and its models")));
+    registry.summarise(
+        LIBRARY.iter().map(|summary| summary.library().under("Libraries that the server does not run")),
+    );
+    registry.summarise(
+        SUPERSEDED.iter().map(|summary| summary.superseded().under("Superseded code and its models")),
+    );
     registry.summarise(THIRD_PARTY.iter().map(|summary| summary.under("Other projects' code")));
     registry.summarise(CALIBRATION.iter().map(|summary| summary.under("Tests of the harness")));
 }

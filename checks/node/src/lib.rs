@@ -47,7 +47,7 @@ pub use forgetting::register_disk_faults;
 pub use locks::register_locks;
 use quorate::{
     engine::Stop,
-    registry::{Registry, Search},
+    registry::{Check, Registry, Search},
     trace::Form,
 };
 use quorate_spec::Tier;
@@ -76,12 +76,16 @@ pub fn register(registry: &mut Registry) {
 /// Adds the complete searches, and the refutation of the lease without its assumption.
 #[inline]
 pub fn register_searches(registry: &mut Registry) {
-    for (tier, scope) in [scopes::TIERED, agent::TIERED, locks::reaping::TIERED, sessions::TIERED].concat() {
-        registry.add(search(scope()).in_tier(tier));
+    // The clients of these scopes use either ZooKeeper's sessions and tree, or Consul's catalog.
+    let of_lock = [scopes::TIERED, locks::reaping::TIERED, sessions::TIERED].concat();
+    for (protocol, scopes) in [("lock", &of_lock[..]), ("balance", agent::TIERED)] {
+        for (tier, scope) in scopes {
+            registry.add(Check::from(search(scope()).in_tier(*tier)).also_in(protocol));
+        }
     }
     locks::register(registry);
     let refuted = search(scopes::paused()).only(&["ND-S9"]).violated("ND-S9", 5);
-    registry.add(refuted.stop(Stop::FirstViolation).in_tier(Tier::Quick));
+    registry.add(Check::from(refuted.stop(Stop::FirstViolation).in_tier(Tier::Quick)).also_in("lock"));
     sessions::register(registry);
     agent::register(registry);
     refine::members::register_model(registry);

@@ -22,5 +22,7 @@ pub fn registry() -> Registry {
 
     quorate_checks_node::register_searches(&mut registry);
     quorate_checks_node::register_quick_faults(&mut registry);
+
+    models::summarise(&mut registry);
     registry
 }

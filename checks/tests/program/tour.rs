@@ -1,7 +1,7 @@
 //! The README's first command. Its checks are among those of `cargo test`, so they are not searched again here.
 
 use quorate::explorer::{HttpRequest, Library, Site};
-use quorate::registry::{Check, Expect, Registry};
+use quorate::registry::{Check, Expect, Identity, Registry};
 use quorate::spec::Tier;
 
 fn quick_checks(registry: &Registry) -> impl Iterator<Item = &Check> {
@@ -16,6 +16,17 @@ fn tour(arguments: &[&str]) -> String {
     let text = String::from_utf8(output).unwrap();
     assert_eq!(code, 0, "{text}");
     text
+}
+
+fn overview(registry: &Registry) -> serde_json::Value {
+    let folder = tempfile::tempdir().unwrap();
+    let site = Site { registry: registry, library: Library::new(folder.path()).into(), defects: None };
+    let request = HttpRequest {
+        url: "/api/overview".to_owned(),
+        host: "localhost:1".to_owned(),
+        ..HttpRequest::default()
+    };
+    serde_json::from_str(&site.answer(&request, 1).body).unwrap()
 }
 
 #[test]
@@ -61,14 +72,7 @@ fn the_liveness_counterexample_replays_and_the_other_checks_are_named() {
 #[test]
 fn the_overview_has_a_summary_of_every_model_and_recommends_traces_that_the_tour_writes() {
     let tour = quorate_tour::registry();
-    let folder = tempfile::tempdir().unwrap();
-    let site = Site { registry: &tour, library: Library::new(folder.path()).into(), defects: None };
-    let request = HttpRequest {
-        url: "/api/overview".to_owned(),
-        host: "localhost:1".to_owned(),
-        ..HttpRequest::default()
-    };
-    let overview: serde_json::Value = serde_json::from_str(&site.answer(&request, 1).body).unwrap();
+    let overview = overview(&tour);
     let summaries = overview["summaries"].as_array().unwrap();
 
     let describes = |summary: &serde_json::Value, check: &Check| {
@@ -102,5 +106,64 @@ fn the_description_of_a_scope_names_the_cause_of_its_counterexamples() {
     for (scope, cause) in causes {
         let says = &registry.model_named(scope).unwrap().identity().says;
         assert!(says.contains(cause), "{scope}: {says}");
+    }
+}
+
+/// The loom tests list what their own commands select.
+#[test]
+fn the_readme_shows_the_matrix_and_each_command_selects_checks_of_its_kind() {
+    let registry = quorate_checks_quick::registry();
+    let readme = Vec::from_iter(include_str!("../../../README.md").lines().take(30)).join("\n");
+    let overview = overview(&registry);
+    let cells = overview["matrix"].as_array().unwrap();
+    assert_eq!(cells.len(), 15);
+
+    for cell in cells {
+        let text = cell["text"].as_str().unwrap();
+        assert!(readme.contains(text), "the README's first 30 lines lack {text}");
+
+        let command = text.split('`').nth(1).unwrap();
+        if let Some(filter) = command.strip_prefix("cargo test --test quick ") {
+            let kind = if cell["stage"] == "model" { "exhaustive" } else { cell["stage"].as_str().unwrap() };
+            let is_selected = |own: &Identity| {
+                own.kind == kind
+                    && format!("{}::{}::{kind}::{}", own.protocol, own.model, own.scope).contains(filter)
+            };
+            assert!(
+                quick_checks(&registry).map(Check::identity).any(is_selected),
+                "{command} selects nothing"
+            );
+        } else if let Some(bench) = command.strip_prefix("cargo bench --bench ") {
+            let target = format!("[[bench]]\nname = \"{bench}\"");
+            assert!(
+                include_str!("../../../benches/Cargo.toml").contains(&target),
+                "{command} selects nothing"
+            );
+        } else {
+            assert!(command.starts_with("cargo test --test loom "), "{command}");
+        }
+    }
+}
+
+#[test]
+fn a_protocol_includes_the_nodes_checks_and_lists_shipped_code_before_libraries_and_superseded_code() {
+    let registry = quorate_checks::registry();
+    let parts = [
+        ("paxos", ["node agreed", "node members", "node disks"]),
+        ("lock", ["node locks", "node watches", "node cluster · exhaustive · silent"]),
+        ("balance", ["node health", "node watchers", "node cluster · exhaustive · agent-ttl"]),
+    ];
+
+    for (protocol, of_node) in parts {
+        let mut output = Vec::new();
+        assert_eq!(quorate::cli::run(&registry, ["quorate", "list", protocol], &mut output, false), 0);
+        let text = String::from_utf8(output).unwrap();
+        assert!(of_node.iter().all(|name| text.contains(name)), "{text}");
+
+        let rank = |line: &str| {
+            ["[shipped ", "[library ", "[superseded "].iter().position(|label| line.contains(label))
+        };
+        let ranks = Vec::from_iter(text.lines().filter_map(rank));
+        assert!(ranks.is_sorted() && ranks.first() == Some(&0) && ranks.last() > Some(&0), "{text}");
     }
 }

@@ -28,29 +28,34 @@ const INSTANCE_CHECK: &str = "ping";
 
 /// The mapping from the catalog to its model.
 #[derive(Clone, Debug)]
-struct RefinesCatalog(model::Catalog);
+pub(super) struct RefinesCatalog(model::Catalog);
 
 /// Registers the refinement in each scope of the model.
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
     for (tier, scope) in model::scopes::tiered() {
         let model::Catalog { longest, has_pairs, .. } = scope.model;
-        let sequences = Sequences {
-            begin: vec![transaction(action::setup())],
-            offer: if has_pairs { offer::<true> } else { offer::<false> },
-            longest,
-            kinds: scope.model.kinds(),
-            kind: |transaction| abstract_operation(&transaction.operations[0]).kind(),
-            claims: |_| {},
-            apply: None,
-        };
-        let refinement = Refinement::new(sequences, RefinesCatalog(scope.model));
+        let refinement = refining(scope.model);
         let search = Search::new(PROTOCOL, "records", refinement, Form::serde().beside_specification())
             .scope(scope.name, scope.says)
             .bound("transactions", longest)
             .bound("operations in each", 1 + u8::from(has_pairs));
         registry.add(search.kind("refinement").in_tier(tier));
     }
+}
+
+/// The catalog, with the claim that it refines `model` in that model's transactions.
+pub(super) fn refining(model: model::Catalog) -> Refinement<RefinesCatalog> {
+    let sequences = Sequences {
+        begin: vec![transaction(action::setup())],
+        offer: if model.has_pairs { offer::<true> } else { offer::<false> },
+        longest: model.longest,
+        kinds: model.kinds(),
+        kind: |transaction| abstract_operation(&transaction.operations[0]).kind(),
+        claims: |_| {},
+        apply: None,
+    };
+    Refinement::new(sequences, RefinesCatalog(model))
 }
 
 fn offer<const HAS_PAIRS: bool>(applied: &Applied<Catalog>) -> Vec<Transaction> {

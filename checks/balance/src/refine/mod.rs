@@ -17,6 +17,7 @@
 pub(crate) mod catalog;
 pub mod choose;
 pub(crate) mod dispatch;
+pub(crate) mod drawn;
 pub mod lockstep;
 pub(crate) mod overload;
 pub mod schedule;

@@ -15,7 +15,7 @@ use super::{PROTOCOL, refine::tree::refining};
 use quorate::spec::Tier;
 use quorate::{
     engine::Stop,
-    registry::{Expect, Registry, Search},
+    registry::{Expect, ProptestCheck, Registry, Search},
     trace::Form,
 };
 use quorate_core::lock::Tree;
@@ -25,6 +25,9 @@ pub type Sequences = quorate::replicated::Sequences<Tree>;
 
 /// The maximum number of writes in one run of the quick tier (`check --quick`).
 const QUICK_WRITES: u64 = 5;
+
+/// The maximum number of writes in one case of a property test.
+const DRAWN_WRITES: usize = 80;
 
 /// Registers the exhaustive searches and the planted defects of the data tree.
 #[inline]
@@ -42,6 +45,15 @@ pub fn register(registry: &mut Registry) {
         let expect = Expect::Violated { steps: Some(planted.steps) };
         registry.add(search.stop(Stop::FirstViolation).expect("refines", expect));
     }
+}
+
+/// Registers the property test of the data tree.
+#[inline]
+pub(crate) fn register_drawn(registry: &mut Registry) {
+    let model = refining(scopes::at_random(DRAWN_WRITES as u64), scopes::unused());
+    let check = ProptestCheck::new(PROTOCOL, "data tree", model, Form::serde().beside_specification());
+    let says = "long sequences of every kind of write, by many sessions, on a tree of several levels";
+    registry.add(check.kind("proptest").scope("lock-tree", says).cases(300).steps(DRAWN_WRITES).rare(&[]));
 }
 
 #[inline]

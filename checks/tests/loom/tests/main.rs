@@ -4,3 +4,4 @@ mod balance;
 mod channel;
 mod manifest;
 mod primitives;
+mod refine;

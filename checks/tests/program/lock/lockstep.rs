@@ -11,14 +11,6 @@ use quorate_checks::lock::{
 const MAX_STEPS: u64 = 80;
 
 #[test]
-fn the_tree_refines_the_model_in_runs_picked_by_proptest() {
-    let choices = Choices { cases: 300, longest: MAX_STEPS as usize, seed: 7 };
-    let found =
-        choice_driven_for(&refining(scopes::at_random(MAX_STEPS), scopes::unused()), choices, &["refines"]);
-    found.expect("expected the tree to refine the model");
-}
-
-#[test]
 fn proptest_catches_a_planted_defect_and_shrinks_it() {
     for planted in planted::all() {
         let sequences = Sequences { apply: Some(planted.apply), ..scopes::at_random(MAX_STEPS) };

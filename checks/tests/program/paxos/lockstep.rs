@@ -1,20 +1,10 @@
-//! The core refines its model in runs picked by proptest.
+//! proptest shrinks a failing run of the core.
 
-use quorate::lockstep::{Choices, choice_driven, choice_driven_for};
+use quorate::lockstep::{Choices, choice_driven};
 use quorate_checks::paxos::{
     log::{planted::P01, scopes},
     refine::claim::refining,
 };
-
-#[test]
-fn the_core_refines_the_model_in_runs_picked_by_proptest() {
-    let choices = Choices { cases: 200, longest: 60, seed: 7 };
-    let refines = &["refines"];
-    let found = choice_driven_for(&refining(scopes::two_slots()), choices, refines);
-    found.expect("expected the core to refine the model");
-    choice_driven_for(&refining(scopes::crash()), choices, refines)
-        .expect("expected the core to refine the model with crashes");
-}
 
 #[test]
 fn proptest_catches_a_planted_defect_and_shrinks_it() {

@@ -86,6 +86,8 @@ const DEEP: Plan = &[&[&[
     Step::in_parts("claims", mutants::claims::models, mutants::claims::run_model),
     Step::in_parts("mutants", mutants::programs, mutants::run_program)
         .aliases(&["kills", "generated-mutants"]),
+    Step::new("tested-mutants", mutants::tested::run),
+    Step::shell("proptest", "QUORATE_SEED=$(date +%s) cargo test --workspace --locked --test quick proptest"),
     Step::new("coverage-build", coverage::build),
     Step::in_parts("coverage", coverage::parts, coverage::run_part).needs("coverage-build"),
     BENCH_SMOKE.needs("build"),

@@ -8,6 +8,7 @@ pub(crate) mod claims;
 mod patch;
 mod record;
 mod schema;
+pub(crate) mod tested;
 #[cfg(all(test, unix))]
 mod tests;
 mod workspace;

@@ -32,6 +32,10 @@ pub(super) struct Mutant {
     /// The source line that locates the defect: the first line that the patch removes, or else the line above
     /// its first addition.
     pub line: String,
+    /// The test program and the filter of the tests that must detect the mutant. Empty if the header names none.
+    pub test: String,
+    /// A part of the reason that those tests must give.
+    pub reports: String,
     /// The patched files.
     pub files: Files,
 }
@@ -43,8 +47,18 @@ impl Mutant {
     }
 }
 
-/// Reads and applies every patch, in the order of their ids. Fails if any is invalid or no longer applies.
+/// The mutants that a search must detect.
 pub(super) fn read_all(root: &Path) -> Result<Vec<Mutant>> {
+    Ok(read(root)?.into_iter().filter(|mutant| !mutant.breaks.is_empty()).collect())
+}
+
+/// The mutants that a property test or a loom test must detect.
+pub(super) fn read_tested(root: &Path) -> Result<Vec<Mutant>> {
+    Ok(read(root)?.into_iter().filter(|mutant| !mutant.test.is_empty()).collect())
+}
+
+/// Reads and applies every patch, in the order of their ids. Fails if any is invalid or no longer applies.
+fn read(root: &Path) -> Result<Vec<Mutant>> {
     let (mut mutants, mut problems) = (Vec::new(), Vec::new());
     for entry in fs::read_dir(root.join(DIRECTORY)).with_context(|| format!("cannot read {DIRECTORY}"))? {
         let entry = entry?;
@@ -72,7 +86,11 @@ fn parse(root: &Path, id: &str, text: &str) -> Result<Mutant> {
     };
     let mut mutant = Mutant { id: id.to_owned(), what: field("what")?, ..Mutant::default() };
     mutant.breaks = field("breaks").unwrap_or_default().split_whitespace().map(String::from).collect();
-    if mutant.breaks.is_empty() || field("scope").is_ok() {
+    if let Ok(test) = field("test") {
+        mutant.test = test;
+        mutant.reports = field("reports")?;
+    }
+    if (mutant.breaks.is_empty() && mutant.test.is_empty()) || field("scope").is_ok() {
         let search = field("scope")?;
         let (program, scope) = search.split_once(' ').context("expected `scope: PROGRAM SCOPE`")?;
         (mutant.program, mutant.scope) = (program.to_owned(), scope.to_owned());

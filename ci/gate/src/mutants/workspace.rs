@@ -13,6 +13,7 @@ use cargo_metadata::Metadata;
 use serde::Deserialize;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 const DIRECTORY: &str = "target/quorate/mutants";
 
@@ -61,7 +62,6 @@ impl<'a> Workspace<'a> {
 
     /// Compiles a search program against the core with these files replaced, and returns its path.
     pub(super) fn build(&self, program: &str, patched: &Files) -> Result<PathBuf> {
-        self.mirror("", patched)?;
         let (name, packages) = (format!("mutant-{program}"), self.metadata.workspace_packages());
         let mut targets =
             packages.iter().flat_map(|package| package.targets.iter().map(move |target| (package, target)));
@@ -70,26 +70,11 @@ impl<'a> Workspace<'a> {
             .with_context(|| format!("there is no program {name}"))?;
         let (flag, directory) =
             if target.is_example() { ("--example", "debug/examples") } else { ("--bin", "debug") };
-        let mut cargo = self.job.command("cargo")?;
-        // `--workspace` gives dependencies the features that they have in `cargo test`.
-        cargo.args(["build", "--quiet", "--locked", "--workspace", "--message-format", "short", flag, &name]);
-        cargo
-            .arg("--target-dir")
-            .arg(&self.metadata.target_directory)
-            .current_dir(self.job.root.join(DIRECTORY));
+        let mut cargo = self.cargo("build", patched, &target.required_features)?;
+        cargo.args([flag, &name]);
         cargo.args(
             target.required_features.iter().map(|feature| format!("--features={}/{feature}", package.name)),
         );
-        let protocols = target.required_features.iter().map(|feature| format!("quorate-checks-{feature}"));
-        for package in REBUILT.map(String::from).into_iter().chain(protocols) {
-            if packages.iter().any(|member| member.name == package) {
-                // These must differ from the settings of `cargo retest`, or it would use the patched core.
-                let settings = ["incremental=true", "codegen-units=128"];
-                cargo.args(
-                    settings.map(|setting| format!("--config=profile.dev.package.{package}.{setting}")),
-                );
-            }
-        }
         let output = cargo.output().context("cannot run cargo")?;
         ensure!(
             output.status.success(),
@@ -97,6 +82,31 @@ impl<'a> Workspace<'a> {
             String::from_utf8_lossy(&output.stderr)
         );
         Ok(self.metadata.target_directory.join(directory).join(name).into())
+    }
+
+    /// A cargo command for the core with these files replaced. The checks of `protocols` are built incrementally too.
+    pub(super) fn cargo(&self, command: &str, patched: &Files, protocols: &[String]) -> Result<Command> {
+        self.mirror("", patched)?;
+        let mut cargo = self.job.command("cargo")?;
+        // `--workspace` gives dependencies the features that they have in `cargo test`.
+        cargo.args([command, "--quiet", "--locked", "--workspace", "--message-format", "short"]);
+        cargo
+            .arg("--target-dir")
+            .arg(&self.metadata.target_directory)
+            .current_dir(self.job.root.join(DIRECTORY));
+
+        let members = self.metadata.workspace_packages();
+        let checks = protocols.iter().map(|protocol| format!("quorate-checks-{protocol}"));
+        for package in REBUILT.map(String::from).into_iter().chain(checks) {
+            if members.iter().any(|member| member.name == package) {
+                // These must differ from the settings of `cargo retest`, or it would use the patched core.
+                let settings = ["incremental=true", "codegen-units=128"];
+                cargo.args(
+                    settings.map(|setting| format!("--config=profile.dev.package.{package}.{setting}")),
+                );
+            }
+        }
+        Ok(cargo)
     }
 
     /// Searches a scope with this mutant selected, or with none. With `trace`, prints the counterexample.

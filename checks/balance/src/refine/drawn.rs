@@ -1,0 +1,90 @@
+//! Property tests of picks, health checks, retries and the catalog against their models, with settings that proptest draws.
+
+use super::{catalog, choose};
+use crate::{PROTOCOL, health, requests};
+use quorate::proptest::collection::vec;
+use quorate::proptest::prelude::{Strategy, any};
+use quorate::proptest::sample::select;
+use quorate::registry::{ProptestCheck, Registry};
+use quorate::trace::Form;
+use quorate_core::balance::Retries;
+use quorate_core::balance::health::Config;
+use quorate_model::balance::catalog::Catalog;
+use quorate_model::balance::choose::{Choose, Panic, Policy};
+
+const MAX_TRANSACTIONS: usize = 60;
+
+#[inline]
+pub(crate) fn register(registry: &mut Registry) {
+    let picks = |model| choose::claim::refining(model, None);
+    let check =
+        ProptestCheck::drawn(PROTOCOL, "picks", balancers(), picks, Form::serde().beside_specification());
+    let says =
+        "8 requests to 2 to 5 weighted hosts, with changes of health, ejections, slow start and panic mode";
+    registry.add(check.scope("balance-picks", says).steps(100).rare(&["Look", "Health", "Drain", "Tick"]));
+
+    let form = Form::serde().beside_specification();
+    let check = ProptestCheck::drawn(PROTOCOL, "health-check", thresholds(), health_check, form);
+    let says = "many probes, registrations and a restart, with thresholds of 1 to 3";
+    registry.add(check.scope("balance-health", says).cases(300).steps(120).rare(&["request", "crash"]));
+
+    let budgets = (0..=4_u32, 20..=60_u32).prop_map(|(burst, percent)| Retries { burst, percent });
+    let check =
+        ProptestCheck::drawn(PROTOCOL, "requests", budgets, retries, Form::serde().beside_specification());
+    registry.add(
+        check
+            .scope("balance-retries", "four requests to four hosts, with any small budget")
+            .cases(300)
+            .steps(80),
+    );
+
+    let records = catalog::refining(Catalog::new(MAX_TRANSACTIONS as u64, false, None));
+    let check = ProptestCheck::new(PROTOCOL, "records", records, Form::serde().beside_specification());
+    let says = "long sequences of operations on two nodes, services, sessions and keys";
+    registry.add(check.kind("proptest").scope("balance-catalog", says).steps(MAX_TRANSACTIONS).rare(&[]));
+}
+
+fn balancers() -> impl Strategy<Value = Choose> {
+    let policies = select(vec![Policy::Random, Policy::TwoChoices, Policy::LeastRequests]);
+    let settings = (policies, vec(0..=2_u8, 2..=5), select(vec![0, 50]), any::<bool>(), 0..=2_u8, 1..=2_u8);
+
+    settings.prop_map(|(policy, weights, threshold, refuses, slow_start, failures)| Choose {
+        changes: 4,
+        ticks: 12,
+        threshold,
+        panic: if refuses { Panic::Refuse } else { Panic::Spread },
+        slow_start: slow_start.min(longest_slow_start(&weights)),
+        failures,
+        ejected: 50,
+        ..Choose::new(policy, &weights, 8)
+    })
+}
+
+/// The sampled random numbers reach a host only if it has more than a twelfth of the total weight. A host that begins its
+/// slow start has its own weight, while the others have a multiple of theirs.
+fn longest_slow_start(weights: &[u8]) -> u8 {
+    let total: u8 = weights.iter().sum();
+    11 / total.max(1) - 1
+}
+
+fn thresholds() -> impl Strategy<Value = Config> {
+    let usual = health::scopes::wild().config.health;
+    (1..=3_u8, 1..=3_u8, 0..=2_u8).prop_map(move |(failures, successes, falls)| Config {
+        failures,
+        successes,
+        falls,
+        ..usual
+    })
+}
+
+fn health_check(config: Config) -> health::refine::Refining {
+    let mut scope = health::scopes::wild();
+    scope.config.health = config;
+    health::refine::refining(scope)
+}
+
+fn retries(budget: Retries) -> requests::refine::Refining {
+    let mut scope = requests::scopes::wild();
+    scope.config.retries = budget;
+    requests::refine::refining(scope)
+}

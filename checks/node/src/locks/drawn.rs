@@ -1,0 +1,60 @@
+//! Property tests of servers and lock clients against the model `recipe`, with clients that proptest draws.
+
+use super::prelude::{InFlight, Prelude};
+use super::runs::PROPERTIES;
+use crate::client::locker::Plan;
+use crate::refine::{Refining, refining};
+use crate::scopes::{LEADER, settings, with_election, with_quiet_audit, with_ticks};
+use crate::start::Model;
+use crate::{BALLOT, PROTOCOL};
+use quorate::proptest::collection::vec;
+use quorate::proptest::prelude::Strategy;
+use quorate::proptest::sample::select;
+use quorate::registry::{ProptestCheck, Registry};
+use quorate::trace::Form;
+use quorate_machine::NodeId;
+
+const VOTERS: u16 = 3;
+
+#[derive(Clone, Debug)]
+struct Contender {
+    first_server: u16,
+    plan: Plan,
+}
+
+fn contenders() -> impl Strategy<Value = Vec<Contender>> {
+    let plans = select(vec![Plan::Release, Plan::Try, Plan::Repeat, Plan::Keep]);
+    vec((0..VOTERS, plans).prop_map(|(first_server, plan)| Contender { first_server, plan }), 4..=6)
+}
+
+/// A client that keeps the lock has a short session, so that the others can get it.
+fn model(contenders: Vec<Contender>) -> Refining {
+    // The leader needs room for a command of every client.
+    let mut nodes = settings(VOTERS, 0);
+    for config in &mut nodes {
+        config.log.queue = 16;
+        config.log.reads = 16;
+    }
+
+    let mut prelude = Prelude::with_folder(nodes);
+    for Contender { first_server, plan } in contenders {
+        if plan == Plan::Keep {
+            prelude = prelude.short_lived();
+        }
+        let servers = Vec::from_iter((0..VOTERS).map(|turn| NodeId((first_server + turn) % VOTERS)));
+        prelude = prelude.locker(&servers, plan, InFlight::Create);
+    }
+
+    let scope = with_quiet_audit(prelude.scope("lock-clients")).connections(2);
+    let scope = with_election(with_ticks(scope, &[(LEADER, 12)]));
+    let world = PROPERTIES.into_iter().fold(scope.world().forgetting(), Model::claim);
+    refining(world, super::runs::layers())
+}
+
+#[inline]
+pub(super) fn register(registry: &mut Registry) {
+    let says = "4 to 6 clients of three voters take, give up or keep the lock, with cut connections, expiries and an election";
+    let form = Form::serde().dotted(BALLOT).beside_specification();
+    let check = ProptestCheck::drawn(PROTOCOL, "locks", contenders(), model, form);
+    registry.add(check.scope("lock-clients", says).cases(50).steps(400).rare(&["timer", "cut"]));
+}

@@ -1,0 +1,55 @@
+//! Checks that the property tests and the loom tests detect the mutants that name them.
+
+use super::patch::{self, Mutant};
+use super::schema::{Schema, VARIABLE};
+use super::workspace::Workspace;
+use crate::job::{Job, fail_on};
+use anyhow::{Context, Result, ensure};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// A failed test prints this before the path of its trace's page.
+const PAGE: &str = "look at it in a browser: ";
+
+/// Each test must pass without a mutant. With one, it must fail with the model's reason and a trace.
+pub(crate) fn run(job: &mut Job<'_>) -> Result<()> {
+    let mutants = patch::read_tested(job.root)?;
+    let schema = Schema::new(job.root, &mutants)?;
+    let workspace = Workspace::open(job)?;
+
+    let run_test = |test: &str, id: &str| -> Result<(bool, String)> {
+        let mut cargo = workspace.cargo("test", &schema.files, &[])?;
+        let output = cargo.arg("--test").args(test.split(' ')).env(VARIABLE, id).output()?;
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        Ok((output.status.success(), text))
+    };
+
+    for test in BTreeSet::from_iter(mutants.iter().map(|mutant| &mutant.test)) {
+        let (has_passed, text) = run_test(test, "")?;
+        ensure!(has_passed, "`{test}` fails without a mutant:\n{text}");
+    }
+
+    let mut notes = Vec::new();
+    let mut problems = Vec::new();
+    for Mutant { id, test, reports, .. } in &mutants {
+        ensure!(schema.ids.contains(id), "{id} names a test, so it may change only the bodies of functions");
+        let (has_passed, text) = run_test(test, id)?;
+        match reason(has_passed, &text, reports) {
+            Ok(reason) => notes.push(format!("{id}: {reason}")),
+            Err(error) => problems.push(format!("{text}\n{id}: `{test}` {error}")),
+        }
+    }
+
+    drop(workspace);
+    job.notes = notes;
+    fail_on(&problems)
+}
+
+fn reason<'t>(has_passed: bool, text: &'t str, expected: &str) -> Result<&'t str> {
+    ensure!(!has_passed, "passes");
+    let mut pages = text.lines().filter_map(|line| line.split_once(PAGE));
+    ensure!(pages.any(|(_, page)| Path::new(page).exists()), "fails without a trace");
+
+    let line = text.lines().find(|line| line.contains(expected));
+    line.map(str::trim).with_context(|| format!("does not report {expected:?}"))
+}
