@@ -158,6 +158,14 @@ impl<M: Machine, L: Layer<M>> Machine for Wrapper<M, L> {
         self.layer.check_invariants(&self.inner);
     }
 
+    fn replay_caveats(&self) -> Vec<(&'static str, bool)> {
+        self.inner.replay_caveats()
+    }
+
+    fn byte_stream(message: &Self::Message) -> Option<u64> {
+        M::byte_stream(message)
+    }
+
     fn replay_conditions(&self) -> Option<String> {
         self.inner.replay_conditions()
     }

@@ -5,6 +5,7 @@ use quorate::machine::{NodeId, RequestId};
 use serde::Serialize;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
 
 /// What a program starts from.
 pub(crate) struct Origin<P: Program> {
@@ -14,6 +15,8 @@ pub(crate) struct Origin<P: Program> {
     /// How often the node has crashed.
     pub(crate) incarnation: u16,
     pub(crate) durable: P::Durable,
+    /// In a timed run: the node's clock at this start.
+    pub(crate) started: Option<Duration>,
 }
 
 pub(crate) type EventOf<P> = Event<PacketOf<P>, <P as Program>::Request>;
@@ -25,6 +28,8 @@ pub(crate) enum Event<M, R> {
     Tick,
     From(NodeId, M),
     Request(RequestId, R),
+    /// Time passes in a timed run, where no other input takes any.
+    Elapsed(Duration),
 }
 
 /// One step of a history. Histories share the entries of their common prefix.

@@ -6,13 +6,21 @@ use crate::instance::Instance;
 use crate::packet::{Packet, with_content};
 use crate::program::{Output, OutputOf, Program};
 use quorate::machine::{Effects, Input, Labelled, Machine, NodeId};
+use quorate::world::timed::step_time;
 use serde::{Deserialize, Serialize, Serializer};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// One step in this many is replayed even if it need not be, so that random runs test determinism too.
 const REPLAY_ONE_IN: u64 = 32;
+
+const IDLE_TICKS: &str = "note: no tick woke a task that then sent, wrote, replied or published, so timeouts may be \
+                          untested: raise `Program::TICK` or the budget of `Tick`";
+const LATE_WAKEUPS: &str = "note: a sleeping task wakes only at its node's next input or `Tick`";
+const PERFECT_STREAMS: &str = "not tried: split reads, failed reads, refused connections and full buffers \
+                               (the streams of `Io` have none of these)";
 
 /// The timer of a hosted node, which advances its clock by [`Program::TICK`]. Every scope needs a budget for it, such as
 /// `.timer(Tick, 2)`, or `.timer(Tick, 0)` to leave timeouts out.
@@ -27,6 +35,8 @@ pub struct Tick;
 pub struct Hosted<P: Program> {
     origin: Arc<Origin<P>>,
     history: Vec<Arc<Entry<P>>>,
+    /// The sum of the history's [`Event::Elapsed`].
+    elapsed: Duration,
 }
 
 impl<P: Program> Machine for Hosted<P> {
@@ -48,8 +58,9 @@ impl<P: Program> Machine for Hosted<P> {
             id,
             incarnation: quorate::world::starting_incarnation(),
             durable: durable.clone(),
+            started: step_time(),
         };
-        Hosted { origin: Arc::new(origin), history: Vec::new() }
+        Hosted { origin: Arc::new(origin), history: Vec::new(), elapsed: Duration::ZERO }
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
@@ -63,7 +74,8 @@ impl<P: Program> Machine for Hosted<P> {
             effects.set_timer(Tick);
         }
 
-        let outputs = self.step(input);
+        let mut outputs = self.catch_up();
+        outputs.extend(self.step(input));
         self.emit(outputs, effects);
     }
 
@@ -75,10 +87,34 @@ impl<P: Program> Machine for Hosted<P> {
         Some(format!("ticks of {:?}, seed {}, one order of tasks", P::TICK, self.origin.seed))
     }
 
+    fn replay_caveats(&self) -> Vec<(&'static str, bool)> {
+        let mut caveats = Vec::new();
+        let mut ticks = self.history.iter().filter(|entry| entry.input == Event::Tick).peekable();
+        if self.origin.started.is_some() {
+            caveats.push((LATE_WAKEUPS, false));
+        } else if ticks.peek().is_some() {
+            caveats.push((IDLE_TICKS, ticks.any(|tick| !tick.outputs.is_empty())));
+        }
+
+        let mut outputs = self.history.iter().flat_map(|entry| &entry.outputs);
+        let mut inputs = self.history.iter().map(|entry| &entry.input);
+        if outputs.any(|output| matches!(output, Output::Send(_, Packet::Segment(_))))
+            || inputs.any(|input| matches!(input, Event::From(_, Packet::Segment(_))))
+        {
+            caveats.push((PERFECT_STREAMS, false));
+        }
+        caveats
+    }
+
+    fn byte_stream(packet: &Self::Message) -> Option<u64> {
+        if let Packet::Segment(segment) = packet { Some(segment.stream_number()) } else { None }
+    }
+
     /// Claims cannot read the program's memory, so a step also tells what the program replies and publishes.
     fn trace_label(item: Labelled<'_, Self>, _: &dyn Fn(NodeId) -> String) -> Option<String> {
         match item {
             Labelled::Message(packet) => Some(packet.label()),
+            Labelled::Timer(Tick) if step_time().is_some() => Some("its clock advances".to_owned()),
             Labelled::Timer(Tick) => Some(format!("its clock advances by {:?}", P::TICK)),
             Labelled::Response(response) => Some(with_content("replies", " ", response)),
             Labelled::Notice(notice) => Some(with_content("publishes", " ", notice)),
@@ -88,6 +124,16 @@ impl<P: Program> Machine for Hosted<P> {
 }
 
 impl<P: Program> Hosted<P> {
+    /// In a timed run, advances the program's clock to that of its node.
+    fn catch_up(&mut self) -> Vec<OutputOf<P>> {
+        let Some((started, now)) = self.origin.started.zip(step_time()) else { return Vec::new() };
+
+        // tokio rounds a sleep up to whole milliseconds, which would make a busy node's clock gain.
+        let lag = Duration::from_millis(now.saturating_sub(started + self.elapsed).as_millis() as u64);
+        self.elapsed += lag;
+        if lag.is_zero() { Vec::new() } else { self.step(Event::Elapsed(lag)) }
+    }
+
     /// Gives `input` to the program, and appends it to the history.
     fn step(&mut self, input: EventOf<P>) -> Vec<OutputOf<P>> {
         let id = self.origin.id;

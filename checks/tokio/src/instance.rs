@@ -9,6 +9,7 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
+use std::time::Duration;
 use tokio::sync::oneshot;
 
 /// The number of instances that each searching thread keeps. A random run needs one for each node.
@@ -45,10 +46,15 @@ impl<P: Program> Instance<P> {
             let io = Io::new(origin.id, origin.incarnation);
 
             let mut step = |input| {
-                let duration = if input == Event::Tick { P::TICK } else { P::STEP };
+                let duration = match input {
+                    Event::Elapsed(duration) => duration,
+                    _ if origin.started.is_some() => Duration::ZERO,
+                    Event::Tick => P::TICK,
+                    _ => P::STEP,
+                };
                 match input {
                     Event::Start => runtime.spawn(main(Arc::clone(&origin), io.clone())),
-                    Event::Tick => {}
+                    Event::Tick | Event::Elapsed(_) => {}
                     Event::From(from, packet) => io.deliver(from, packet),
                     Event::Request(id, request) => io.deliver_request(id, request),
                 }

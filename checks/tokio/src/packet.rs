@@ -69,6 +69,12 @@ pub(crate) enum End {
 }
 
 impl Segment {
+    /// Distinguishes its stream from the others between the same two nodes, whichever has opened them.
+    pub(crate) fn stream_number(&self) -> u64 {
+        let (incarnation, serial) = self.stream;
+        (u64::from(self.is_from_client) << 48) | (u64::from(incarnation) << 32) | u64::from(serial)
+    }
+
     fn label(&self) -> String {
         let (_, stream) = self.stream;
         let shown = self.bytes[..self.bytes.len().min(SHOWN_BYTES)].escape_ascii();

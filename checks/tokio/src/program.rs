@@ -32,6 +32,8 @@ pub trait Program: Clone + Debug + Send + Sync + 'static {
     const TICK: Duration = Duration::from_secs(1);
 
     /// How far any other input advances it, so that code which sleeps briefly, as for batching, needs no tick.
+    ///
+    /// A timed run uses neither constant: before each input, the program's clock catches up with that of its node.
     const STEP: Duration = Duration::from_millis(1);
 
     /// The real time after which a step, with its replay, counts as an endless loop and fails the check.
@@ -128,6 +130,7 @@ impl<P: Program> Io<P> {
     }
 
     /// Opens a byte stream, which `to` gets from [`Io::accept`]. Give the scope `.fifo(cuts)`, which has the fewest states.
+    /// Separate streams are not ordered with each other.
     ///
     /// The bytes of one step travel as one message, and a lost message stalls its direction for good. A crash is silent, as
     /// a power failure is. If the peer had sent something before its crash, the next write to it ends the stream.

@@ -5,3 +5,4 @@ mod election;
 mod io;
 mod script;
 mod searches;
+mod verdicts;

@@ -272,6 +272,19 @@ pub trait Machine: Sized {
         None
     }
 
+    /// Caveats that apply to the inputs of a replayed machine so far, each with whether they refute it. A result prints
+    /// those that no state has refuted.
+    #[doc(hidden)]
+    fn replay_caveats(&self) -> Vec<(&'static str, bool)> {
+        Vec::new()
+    }
+
+    /// The byte stream on which a replayed machine sends this message. FIFO links do not order separate streams.
+    #[doc(hidden)]
+    fn byte_stream(_message: &Self::Message) -> Option<u64> {
+        None
+    }
+
     /// The words for `item` in traces. `name_of` names a node as the trace does. By default, inputs appear as
     /// shortened `Debug` text, and responses and notices do not appear.
     fn trace_label(_item: Labelled<'_, Self>, _name_of: &dyn Fn(NodeId) -> String) -> Option<String> {

@@ -3,7 +3,8 @@
 //! The network holds its messages as a sorted multiset in any case. These methods keep its [`Order`] in step with it.
 //!
 //! A link's *ends* are its sender and receiver. `cuts` is the remaining budget for breaking connections. A message on a
-//! *stream*, a connection between a client and a server, does not travel on these links.
+//! *stream*, a connection between a client and a server, does not travel on these links. The *byte streams* of an async
+//! program do, and each has an order of its own.
 
 use super::{
     Checkable, Network, Observation, Renaming, Scope, Shared, Symmetric, network::Envelope, node::Transition,
@@ -17,7 +18,15 @@ impl<M: Checkable> Network<M> {
     /// Whether no older message on a FIFO link keeps `sent` waiting.
     #[inline]
     pub(super) fn is_next(&self, sent: &Sent<M>) -> bool {
-        self.order.is_empty() || self.order.oldest((sent.from, sent.to)).is_none_or(|oldest| oldest == sent)
+        self.order.is_empty() || self.oldest_of_stream(sent).is_none_or(|(_, oldest)| oldest == sent)
+    }
+
+    /// The oldest message that has the link and the byte stream of `sent`, with its index on that link.
+    #[inline]
+    fn oldest_of_stream(&self, sent: &Sent<M>) -> Option<(usize, &Sent<M>)> {
+        let stream = M::byte_stream(&sent.message);
+        let mut queue = self.order.messages((sent.from, sent.to)).enumerate();
+        queue.find(|(_, queued)| M::byte_stream(&queued.message) == stream)
     }
 
     /// Queues the messages that node `id` sends in `step`, which the network already contains. Breaks the node's
@@ -47,13 +56,11 @@ impl<M: Checkable> Network<M> {
     /// whether the receiver is up. A duplicate leaves the message in the network.
     pub(super) fn after_arrival(&self, sent: &Sent<M>, is_up: bool, is_duplicate: bool) -> Option<Self> {
         let ends = (sent.from, sent.to);
-        if self.order.oldest(ends)? != sent {
-            return None;
-        }
+        let (index, _) = self.oldest_of_stream(sent).filter(|(_, oldest)| *oldest == sent)?;
 
         let mut next = if is_duplicate { self.clone() } else { self.without(sent)? };
         if !is_duplicate {
-            next.order.take(ends);
+            next.order.take(ends, index);
         }
         if is_up {
             next.order.reconnect(ends);
@@ -64,12 +71,10 @@ impl<M: Checkable> Network<M> {
     /// The network after the link of `sent` loses it; see [`Order::lose`]. `None` if it is not the oldest message.
     pub(super) fn after_loss(&self, sent: &Sent<M>, is_blocked: bool, cuts: &mut u8) -> Option<Self> {
         let ends = (sent.from, sent.to);
-        if self.order.oldest(ends)? != sent {
-            return None;
-        }
+        let (index, _) = self.oldest_of_stream(sent).filter(|(_, oldest)| *oldest == sent)?;
 
         let mut next = self.clone();
-        let lost = next.order.lose(ends, is_blocked, cuts)?;
+        let lost = next.order.lose(ends, index, is_blocked, cuts)?;
         for envelope in &lost {
             next = next.without(envelope)?;
         }

@@ -149,6 +149,17 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
         }
     }
 
+    fn replay_caveats(&self) -> Vec<(&'static str, bool)> {
+        match self {
+            Member::Server(machine) => machine.replay_caveats(),
+            Member::Client(machine) => machine.replay_caveats(),
+        }
+    }
+
+    fn byte_stream(message: &Self::Message) -> Option<u64> {
+        S::byte_stream(message).or_else(|| C::byte_stream(message))
+    }
+
     fn replay_conditions(&self) -> Option<String> {
         match self {
             Member::Server(machine) => machine.replay_conditions(),

@@ -51,6 +51,15 @@ struct Link<T> {
 }
 
 impl<T> Link<T> {
+    /// Removes a message. Its predecessor takes over its crash mark.
+    fn remove(&mut self, index: usize) -> Option<T> {
+        let removed = self.queue.remove(index)?;
+        if index > 0 {
+            self.queue[index - 1].precedes_crash |= removed.precedes_crash;
+        }
+        Some(removed.message)
+    }
+
     /// The number of messages up to the sender's first crash; `None` if it has not crashed since it sent them.
     fn until_crash(&self) -> Option<usize> {
         self.queue.iter().position(|queued| queued.precedes_crash).map(|index| index + 1)
@@ -74,9 +83,9 @@ impl<T> Order<T> {
         self.0.is_empty()
     }
 
-    /// The oldest message of a link.
-    pub(super) fn oldest(&self, ends: Ends) -> Option<&T> {
-        self.0.get(&ends)?.queue.front().map(|queued| &queued.message)
+    /// The messages of a link, oldest first.
+    pub(super) fn messages(&self, ends: Ends) -> impl Iterator<Item = &T> {
+        self.0.get(&ends).into_iter().flat_map(|link| &link.queue).map(|queued| &queued.message)
     }
 
     /// Whether a link can lose its oldest message without using the budget.
@@ -88,9 +97,9 @@ impl<T> Order<T> {
         self.link(ends).queue.push_back(Queued { message, precedes_crash: false, is_merged: false });
     }
 
-    /// Removes the oldest message of a link.
-    pub(super) fn take(&mut self, ends: Ends) {
-        self.link(ends).queue.pop_front();
+    /// Removes the message at this index of a link.
+    pub(super) fn take(&mut self, ends: Ends, index: usize) {
+        self.link(ends).remove(index);
         self.remove_empty_links();
     }
 
@@ -100,9 +109,15 @@ impl<T> Order<T> {
         self.remove_empty_links();
     }
 
-    /// Loses the oldest message of a link, and returns every message that is lost with it; `None` if it cannot be
+    /// Loses the message at `index` of a link, and returns every message that is lost with it; `None` if it cannot be
     /// lost. `cuts` is the remaining budget. `is_blocked` says whether a partition or a failure blocks the link.
-    pub(super) fn lose(&mut self, ends: Ends, is_blocked: bool, cuts: &mut u8) -> Option<Vec<T>> {
+    pub(super) fn lose(
+        &mut self,
+        ends: Ends,
+        index: usize,
+        is_blocked: bool,
+        cuts: &mut u8,
+    ) -> Option<Vec<T>> {
         let link = self.0.get_mut(&ends).filter(|link| !link.queue.is_empty())?;
 
         // The loss is free on a blocked link, and within a gap that has already begun.
@@ -113,17 +128,17 @@ impl<T> Order<T> {
                 link.gap = Some(Gap::Cut);
             } else {
                 // Without a cut, only the whole suffix before a crash of the sender can be lost.
-                count = link.until_crash()?;
+                count = link.until_crash().filter(|_| index == 0)?;
             }
         }
 
         // A gap that extends to the sender's crash is a lost suffix, so it was no cut after all.
-        if link.gap == Some(Gap::Cut) && link.until_crash() == Some(count) {
+        if link.gap == Some(Gap::Cut) && index == 0 && link.until_crash() == Some(count) {
             *cuts += 1;
             link.gap = None;
         }
 
-        let lost = link.queue.drain(..count).map(|queued| queued.message).collect();
+        let lost = (0..count).filter_map(|_| link.remove(index)).collect();
         self.remove_empty_links();
         Some(lost)
     }

@@ -51,6 +51,8 @@ struct Found {
     /// The lowest node id that sends or replies before a write is synced, in a scope where crashes never lose
     /// writes.
     early: Option<NodeId>,
+    /// The caveats of replayed machines, and whether a state has refuted each.
+    caveats: Map<&'static str, bool>,
 }
 
 impl<M: Machine> Default for OutOfScope<M> {
@@ -77,6 +79,18 @@ impl<M: Checkable> OutOfScope<M> {
                     && request.0 >= u64::from(sent_requests)
                 {
                     keep_least(&mut lock(&self.found).replies, id, *request);
+                }
+            }
+        }
+
+        if M::IS_REPLAYED
+            && let Some(driver) = step.node.driver()
+        {
+            for (caveat, is_refuted) in driver.machine().replay_caveats() {
+                let caveats = &mut lock(&self.found).caveats;
+                if caveats.get(&caveat).is_none_or(|was_refuted| is_refuted && !was_refuted) {
+                    caveats.insert(caveat, is_refuted);
+                    note_evidence();
                 }
             }
         }
@@ -193,6 +207,12 @@ impl<M: Checkable> OutOfScope<M> {
             lines.push(format!(
                 "scope limit: {kind:?} stays armed after its budget is used up; liveness needs `.retry_timer`, `.idle_timer` or `.optional_timer`"
             ));
+        }
+
+        for (caveat, is_refuted) in &lock(&self.found).caveats {
+            if !is_refuted {
+                lines.push((*caveat).to_owned());
+            }
         }
 
         if let Some(id) = lock(&self.found).early {

@@ -94,6 +94,14 @@ impl<M: Machine> Machine for Receiving<M> {
         self.0.check_invariants();
     }
 
+    fn replay_caveats(&self) -> Vec<(&'static str, bool)> {
+        self.0.replay_caveats()
+    }
+
+    fn byte_stream(message: &Self::Message) -> Option<u64> {
+        M::byte_stream(message)
+    }
+
     fn replay_conditions(&self) -> Option<String> {
         self.0.replay_conditions()
     }

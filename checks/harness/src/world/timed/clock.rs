@@ -1,6 +1,17 @@
 //! A node's clock, whose rate may change.
 
+use std::cell::Cell;
 use std::time::Duration;
+
+thread_local! {
+    pub(super) static STEP_TIME: Cell<Option<Duration>> = const { Cell::new(None) };
+}
+
+/// The clock of the replayed machine that is taking a step of a timed run on this thread; `None` in any other check.
+#[doc(hidden)]
+pub fn step_time() -> Option<Duration> {
+    STEP_TIME.get()
+}
 
 #[derive(Clone, Copy)]
 pub(super) struct Clock {

@@ -36,6 +36,8 @@ mod report;
 mod run;
 mod scheduler;
 
+#[doc(hidden)]
+pub use clock::step_time;
 pub use deadline::{Deadline, Moment};
 pub use plan::{Incident, Plan, Route};
 pub use report::{Failure, Report, Tally};

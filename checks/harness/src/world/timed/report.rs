@@ -3,6 +3,7 @@
 use super::plan::Seconds;
 use crate::caveats::{NOT_TRIED, NOTE};
 use crate::plural::plural;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
@@ -27,6 +28,7 @@ pub struct Report {
     /// The number of requests that nodes got.
     pub requests: u64,
     pub(super) scope_has_requests: bool,
+    pub(super) machine_caveats: BTreeSet<&'static str>,
 }
 
 /// How thoroughly a claim was tested.
@@ -106,6 +108,7 @@ impl Report {
 
         unite(&mut self.unevaluated, other.unevaluated);
         unite(&mut self.ignored, other.ignored);
+        self.machine_caveats.extend(other.machine_caveats);
 
         for tally in other.claims {
             match self.claims.iter_mut().find(|known| known.id == tally.id) {
@@ -141,6 +144,7 @@ impl Report {
                 self.ignored.join(", ")
             ));
         }
+        lines.extend(self.machine_caveats.iter().copied().map(str::to_owned));
         lines
     }
 

@@ -1,5 +1,6 @@
 //! One run: takes what the scheduler yields, and has the judge evaluate each tick and each step.
 
+use super::clock::STEP_TIME;
 use super::judge::{Judge, Occasion, Violated};
 use super::recording::{Frame, NO_PANIC};
 use super::scheduler::{Happening, Scheduler};
@@ -8,6 +9,7 @@ use crate::guard::{hush, quietly};
 use crate::world::{Checkable, Event, Ghost, World};
 use quorate_machine::NodeId;
 use quorate_spec::{Diagram, Kind, Spec};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,12 +35,14 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             last_tick: Duration::ZERO,
             observed: vec![Duration::ZERO; scope.replicas.into()],
             readings: Vec::new(),
+            machine_caveats: BTreeSet::new(),
             steps: 0,
             states: 0,
             skipped,
             frames,
         };
         let outcome = quietly(|| run.finish()).unwrap_or_else(|message| Err((NO_PANIC, message)));
+        STEP_TIME.set(None);
 
         let at = run.scheduler.now;
         let failure = outcome.err().map(|(claim, reason)| Failure { seed: plan.seed, claim, at, reason });
@@ -50,6 +54,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             unevaluated: run.judge.unevaluated,
             failures: failure.into_iter().collect(),
             ignored: self.ignored.clone(),
+            machine_caveats: run.machine_caveats,
             requests: run.scheduler.requests,
             scope_has_requests: !scope.requests.is_empty() || scope.clients.is_some(),
         }
@@ -66,6 +71,7 @@ struct Run<'r, M: Checkable, G: Ghost<M>, S: Spec> {
     observed: Vec<Duration>,
     /// The readings of one tick. They are kept here to reuse the allocation.
     readings: Vec<(NodeId, Duration)>,
+    machine_caveats: BTreeSet<&'static str>,
     steps: u64,
     /// The states that the model has seen, after steps and after ticks.
     states: u64,
@@ -173,6 +179,11 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
     fn step(&mut self, event: &Event<M>) -> Result<(), Violated> {
         let model = &self.timed.model;
+        let replayed = event.node().filter(|_| M::IS_REPLAYED);
+        if let Some(node) = replayed {
+            STEP_TIME.set(Some(self.scheduler.clock(node)));
+        }
+
         let is_recorded = self.steps + 1 >= self.skipped;
         let before = (is_recorded || self.judge.has_step_claims()).then(|| self.scheduler.world.clone());
 
@@ -181,6 +192,10 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         self.limit_caches();
 
         let after = &self.scheduler.world;
+        if let Some(machine) = replayed.and_then(|node| after.machine(node)) {
+            self.machine_caveats.extend(machine.replay_caveats().into_iter().map(|(caveat, _)| caveat));
+        }
+
         let verdict = self.judge.claims(before.as_ref().map(|before| (before, event)), after);
         if is_recorded && let Some(before) = &before {
             let mut diagram = model.picture(before, event, after);

@@ -53,8 +53,8 @@ struct NodeTimes<M: Machine> {
     sync: Option<(usize, Key)>,
     /// The tasks that wait for the end of a pause or for a restart, with their numbers.
     waiting: Vec<(u64, Event<M>)>,
-    /// By sender: when the last ordered message arrives.
-    arrivals: BTreeMap<NodeId, Duration>,
+    /// By sender and byte stream: when the last ordered message arrives.
+    arrivals: BTreeMap<(NodeId, Option<u64>), Duration>,
     /// The number of the last task that was scheduled before its latest crash.
     crashed_after: u64,
 }
@@ -371,7 +371,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
 
     fn send(&mut self, sent: Sent<M>) {
         let is_on_stream = self.model.scope().is_on_stream(&sent.message);
-        match self.arrival(sent.from, sent.to, is_on_stream) {
+        match self.arrival(sent.from, sent.to, is_on_stream, M::byte_stream(&sent.message)) {
             Some(due) => self.schedule(due, Task::Arrive(sent.from, Event::Deliver(sent))),
             None => self.schedule(self.now, Task::Event(Event::Drop(sent))),
         };
@@ -393,7 +393,13 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
     }
 
     /// When a message that is sent now is due; `None` if it is lost.
-    fn arrival(&mut self, from: NodeId, to: NodeId, is_on_stream: bool) -> Option<Duration> {
+    fn arrival(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        is_on_stream: bool,
+        byte_stream: Option<u64>,
+    ) -> Option<Duration> {
         let mut latency = self.nodes[usize::from(from.0)].random.duration(self.durations.latency.clone());
         let departure = self.passable_at(from, to, is_on_stream)?;
 
@@ -407,7 +413,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
 
         let mut due = departure.saturating_add(latency);
         if is_on_stream || self.durations.is_fifo {
-            let last = self.times(to).arrivals.entry(from).or_default();
+            let last = self.times(to).arrivals.entry((from, byte_stream)).or_default();
             due = due.max(*last);
             *last = due;
         }
@@ -465,7 +471,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
             for (node, peer) in [(connection.client, stream.server()), (stream.server(), connection.client)] {
                 if stream.may_close(node)
                     && self.closing.insert((node, connection))
-                    && let Some(due) = self.arrival(peer, node, true)
+                    && let Some(due) = self.arrival(peer, node, true, None)
                 {
                     self.schedule(due, Task::Arrive(peer, Event::Close { node, connection }));
                 }
