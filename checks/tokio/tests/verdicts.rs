@@ -8,7 +8,7 @@ use quorate_tokio::{Hosted, Io, Tick};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, timeout};
 
 const CLIENT: NodeId = NodeId(0);
 const SERVER: NodeId = NodeId(1);
@@ -82,7 +82,7 @@ fn a_result_names_the_faults_that_streams_lack() {
 #[test]
 fn a_result_says_if_no_tick_woke_a_task() {
     async fn main(io: Io<Script>) {
-        sleep(ms(5_000)).await;
+        timeout(ms(5_000), io.next_message()).await.unwrap_err();
         io.publish("late".to_owned());
     }
 

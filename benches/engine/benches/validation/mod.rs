@@ -82,16 +82,19 @@ fn ten_files(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("engine/validate-cluster");
     group.sample_size(10).sampling_mode(SamplingMode::Flat);
 
-    for (name, is_damaged) in [("accepted", false), ("rejected", true)] {
+    for (name, is_damaged) in [("accepted", false), ("damaged", true)] {
         let files = cluster::record(is_damaged);
         let (server, line) = cluster::DAMAGED;
+        let expected = if is_damaged {
+            format!("no action explains {}:{line}.", files[server].display())
+        } else {
+            "Accepted: ".to_owned()
+        };
+
         group.bench_function(name, |bencher| {
-            bencher.iter(|| match validator.validate(&files).map(|run| run.verdict) {
-                Ok(Verdict::Accepted) if !is_damaged => {}
-                Ok(Verdict::Rejected(event)) if is_damaged => {
-                    assert_eq!((&event.file, event.line), (&files[server], line))
-                }
-                other => panic!("expected the run to be {name}, found {other:?}"),
+            bencher.iter(|| {
+                let report = validator.validate(&files).expect("expected readable files").to_string();
+                assert!(report.contains(&expected), "{report}");
             });
         });
     }

@@ -17,7 +17,7 @@ Exit codes:
   0  accepted
   1  rejected
   2  invalid usage, an invalid recording, or a file that cannot be read or written
-  3  unknown: the budget ran out"#;
+  3  unknown: the budget ran out, or the events have too many orders"#;
 
 #[derive(clap::Args, Debug)]
 #[command(after_help = HELP)]

@@ -95,7 +95,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
                 self.tick()?;
             }
             if let Some(happening) = happening {
-                self.handle(happening)?;
+                self.perform(happening)?;
                 continue;
             }
 
@@ -160,7 +160,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         }
     }
 
-    fn handle(&mut self, happening: Happening<M>) -> Result<(), Violated> {
+    fn perform(&mut self, happening: Happening<M>) -> Result<(), Violated> {
         match happening {
             Happening::Event(event) => self.step(&event)?,
             Happening::Begins(index) => self.record_incident(index, "fault", "from now on"),
