@@ -9,10 +9,12 @@
 //! | `scope.rs` | which level a scope gives for a name |
 //! | `reads.rs`, `writes.rs` | what a query shows; whether a transaction may run |
 //! | `browsers.rs` | which web pages may send requests without a token |
+//! | `metrics_port.rs` | what a port that was opened for metrics refuses |
 //! | `znodes.rs` | who sees ZooKeeper's tree on the page |
 
 mod browsers;
 mod file;
+mod metrics_port;
 mod reads;
 mod scope;
 #[cfg(test)]
@@ -22,10 +24,11 @@ mod znodes;
 
 pub(crate) use browsers::Browsers;
 pub(crate) use file::AclFile;
+pub(crate) use metrics_port::MetricsPort;
 pub(crate) use reads::View;
 pub(crate) use scope::{Level, Resource, Scope};
 pub(crate) use writes::{Owners, Rejection};
-pub(crate) use znodes::ZnodePolicy;
+pub(crate) use znodes::{ZnodePolicy, is_public};
 
 use std::sync::Arc;
 
@@ -84,6 +87,18 @@ impl Access {
         match self {
             Access::Scoped(file) => file.explicit_dns_scope(),
             _ => None,
+        }
+    }
+
+    /// The scope of an agent's DNS. `own` is that of the agent's token. An agent that follows Consul's rule also sends
+    /// its default token, which is empty if it has none.
+    pub(crate) fn agent_dns_scope(&self, own: &Arc<Scope>, default_token: Option<&str>) -> Arc<Scope> {
+        match (self, default_token) {
+            (Access::Scoped(file), Some("")) if file.explicit_dns_scope().is_none() => file.dns_scope(),
+            (Access::Scoped(file), Some(token)) if !token.is_empty() => {
+                file.scope_of(Some(token)).unwrap_or_else(|_| Scope::none())
+            }
+            _ => Arc::clone(own),
         }
     }
 

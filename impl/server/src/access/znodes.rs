@@ -1,6 +1,12 @@
 //! Who may see ZooKeeper's tree on the page, which bypasses the authentication of ZooKeeper's ports.
 
 use super::Scope;
+use quorate_core::lock::{Holder, Node, Permissions};
+
+/// Whether anybody may read the node.
+pub(crate) fn is_public(node: &Node) -> bool {
+    node.acl.iter().any(|grant| grant.to == Holder::Anyone && grant.permissions.0 & Permissions::READ.0 != 0)
+}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ZnodePolicy {

@@ -1,13 +1,14 @@
 //! `quorated snapshot save`: streams a copy of the state, which shares its pages, while the server goes on.
 
 use super::reply::{ApiError, Reply};
+use crate::access::{MetricsPort, is_public};
 use crate::engine::Handle;
 use crate::http::Remote;
 use crate::storage::backup::{Backup, Output};
 use anyhow::Result;
-use axum::http::{Method, Uri, header};
+use axum::http::{Method, StatusCode, Uri, header};
 use axum::response::IntoResponse;
-use axum::{Router, extract::State, routing::get};
+use axum::{Extension, Router, extract::State, routing::get};
 use bytes::Bytes;
 use hyper::body::{Body, Frame};
 use quorate_core::node::{ClientRequest, ConnectRequest, ConnectResponse, Message};
@@ -26,7 +27,11 @@ pub(super) fn routes() -> Router<Handle> {
 
 /// `GET /snapshot`: streams a backup. Without `?stale`, a quorum must first confirm that this
 /// server is up to date.
-async fn stream_backup(State(engine): State<Handle>, uri: Uri) -> Reply {
+async fn stream_backup(
+    State(engine): State<Handle>,
+    port: Option<Extension<MetricsPort>>,
+    uri: Uri,
+) -> Reply {
     let is_stale = uri.query() == Some("stale");
     if !is_stale {
         confirm_up_to_date(&engine).await?;
@@ -36,6 +41,11 @@ async fn stream_backup(State(engine): State<Handle>, uri: Uri) -> Reply {
         Some(state) if state.applied().0 > 0 => state,
         _ => return Err(ApiError::unavailable("this server has no data")),
     };
+
+    let is_anonymous = port.is_some_and(|port| port.is_admin_open);
+    if is_anonymous && !state.skips_acl() && !state.tree().nodes().all(|(_, node)| is_public(node)) {
+        return Ok((StatusCode::FORBIDDEN, MetricsPort::ADMIN_REFUSAL).into_response());
+    }
 
     let unix_time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
     let generation = engine.links().generation();

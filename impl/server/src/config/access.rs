@@ -6,13 +6,11 @@ use crate::access::ZnodePolicy;
 use crate::system::text::{self, Secret};
 use crate::zookeeper::{Authentication, Users};
 use anyhow::{Context, Result, bail, ensure};
-use quorate_auth::jaas;
+use quorate_auth::{jaas, jvm};
 use quorate_core::node::Schemes;
-use std::collections::BTreeMap;
 use std::path::Path;
-use tracing::warn;
+use tracing::{info, warn};
 
-pub(super) const DEFAULT_SECTION: &str = "Server";
 pub(super) const NO_KERBEROS: &str =
     "quorated has no Kerberos. Use DigestLoginModule with users in the JAAS file, or client certificates";
 
@@ -86,18 +84,16 @@ pub(super) fn znode_policy(options: &Options, has_plain_port: bool, opt_in: &Opt
     }
 }
 
-/// The users in `jaas_file`, or else those that the JVM flags name.
+/// The `user_NAME` options in `jaas_file`, or else in the file that the JVM flags name. As in ZooKeeper, their login
+/// module does not matter.
 pub(super) fn sasl_users(jaas_file: Option<&Path>, options: &Options) -> Result<Users> {
-    match jaas_file {
-        Some(path) => read_users(path, DEFAULT_SECTION, &BTreeMap::new()),
-        None => Ok(options.java.sasl_users.clone()),
-    }
-}
-
-/// The `user_NAME` options in a section of a JAAS file. As in ZooKeeper, their login module does not matter.
-pub(super) fn read_users(path: &Path, section: &str, properties: &BTreeMap<&str, &str>) -> Result<Users> {
+    let java = &options.java;
+    let Some(path) = jaas_file.or(java.jaas_file.as_deref()) else { return Ok(Users::new()) };
     let file = path.display();
-    let modules = jaas::section(&text::read(path)?, section, properties).with_context(|| file.to_string())?;
+    let text = text::read(path).context("jaas_file (java.security.auth.login.config)")?;
+    let section = java.jaas_section.as_deref().unwrap_or("Server");
+    let properties = jvm::system_properties(&java.jvm_flags.0);
+    let modules = jaas::section(&text, section, &properties).with_context(|| file.to_string())?;
 
     let mut users = Users::new();
     for module in modules {
@@ -109,6 +105,13 @@ pub(super) fn read_users(path: &Path, section: &str, properties: &BTreeMap<&str,
         }
     }
 
+    if java.jaas_section.is_some() {
+        info!("{file}: only the users of the section {section} can log in (sasl.serverconfig)");
+    }
+    if let (Some(password), Some(listed)) = (&java.super_password, users.get_mut("super")) {
+        info!("{file}: superPassword replaces the password of the user `super`");
+        *listed = password.clone();
+    }
     if users.is_empty() {
         warn!(
             "{file}: no client can use SASL, because the section {section} is missing or has no user_NAME option"

@@ -8,7 +8,7 @@ use crate::access::Access;
 use crate::consul::Settings;
 use crate::consul::hosts::{Directory, Reloadable};
 use crate::http::Remote;
-use crate::system::text;
+use crate::system::{text, tls};
 use anyhow::{Context, Result, bail, ensure};
 use consul_keys::Keys;
 use quorate_core::catalog::Pairs;
@@ -79,6 +79,8 @@ pub(crate) struct HostFlags {
     pub(crate) check_ca_file: Option<PathBuf>,
     #[arg(skip)]
     pub(crate) node_meta: Pairs,
+    #[arg(skip)]
+    pub(crate) discards_check_output: bool,
 }
 
 impl HostFlags {
@@ -95,7 +97,23 @@ impl HostFlags {
             Some(path) => Some(String::from_utf8(text::read_token(path)?)?.into()),
             None => keys.agent_token()?,
         };
-        Ok((flags, Reloadable { directory, token, default_token }))
+
+        let has_consul_tokens = token.is_some() && self.http_token_file.is_none();
+        let dns_token = has_consul_tokens.then(|| default_token.clone().unwrap_or_default());
+        if has_consul_tokens {
+            tracing::info!(
+                "DNS has the rights of acl.tokens.default, or else the servers' [dns] or [anonymous] rules"
+            );
+        }
+        if let Some(path) = flags.ca_file.as_ref().filter(|_| self.check) {
+            tls::log_leaves(&tls::read_pem(path)?)?;
+        }
+
+        let denies_in_outage = keys.denies_in_outage()?;
+        if denies_in_outage {
+            tracing::info!("down_policy is deny: tokens with scopes are refused while no server answers");
+        }
+        Ok((flags, Reloadable { directory, token, default_token, dns_token, denies_in_outage }))
     }
 
     pub(crate) fn data_dir(&self) -> PathBuf {

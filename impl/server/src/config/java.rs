@@ -1,8 +1,9 @@
 //! The settings that only a `zoo.cfg` or the JVM flags can give.
 
 use super::opt_in::Feature;
+use crate::system::text::Secret;
 use crate::system::tls;
-use crate::zookeeper::Users;
+use std::path::PathBuf;
 
 #[derive(Clone, PartialEq, Debug, Default)]
 pub(super) struct JavaOptions {
@@ -10,7 +11,13 @@ pub(super) struct JavaOptions {
     pub(super) implied_features: Vec<Feature>,
     /// Whether a wildcard address for clients also stands for IPv6, as in Java.
     pub(super) is_dual_stack: bool,
-    pub(super) sasl_users: Users,
+    /// Whether only `metricsProvider.*` has opened the HTTP port.
+    pub(super) is_http_for_metrics: bool,
+    /// The JAAS file in the JVM flags. The next three settings also apply to the one that replaces it.
+    pub(super) jaas_file: Option<PathBuf>,
+    pub(super) jaas_section: Option<String>,
+    pub(super) super_password: Option<Secret>,
+    pub(super) jvm_flags: Secret,
     /// A setting that shows that clients are meant to use SASL.
     pub(super) sign_of_sasl: Option<String>,
     pub(super) has_sasl_provider: bool,

@@ -17,10 +17,11 @@ pub(crate) use host::HostFlags;
 pub(crate) use opt_in::Feature;
 pub(crate) use options::CommandLine;
 
+use crate::access::{Access, Level, MetricsPort};
 use crate::cluster::peers;
 use crate::storage::origin::Generation;
 use crate::system::text;
-use crate::{consul, storage, zookeeper};
+use crate::{admin, consul, storage, zookeeper};
 use anyhow::{Result, anyhow, bail};
 use opt_in::OptIn;
 use options::{MemberOptions, Options};
@@ -121,7 +122,8 @@ impl Config {
 
         let has_clients = zk_addr.is_some() || options.zk_tls_addr.is_some();
         let mut security = Security::new(options, &peers.tls)?;
-        if has_clients && !consul.znodes.serves_anonymous_clients {
+        let must_authenticate = has_clients && !consul.znodes.serves_anonymous_clients;
+        if must_authenticate {
             security.require_admin_token(http_addr.as_ref(), &mut opt_in);
 
             let has_page = http_addr.is_some() || options.https_addr.is_some();
@@ -129,6 +131,23 @@ impl Config {
                 && !consul.znodes.has_opted_in
                 && opt_in
                     .allows(Feature::HideLocks, "that /ui shows the locks of clients that must authenticate");
+        }
+
+        if options.java.is_http_for_metrics {
+            let is_open = matches!(consul.access, Access::Open) && !options.insecure_http;
+            let api = match is_open {
+                true if options.https_client_ca_file.is_some() => Level::Deny,
+                true if must_authenticate => Level::Read,
+                _ => Level::Write,
+            };
+            let has_credentials = must_authenticate
+                || !zookeeper.authentication.users.is_empty()
+                || options.super_digest.is_some()
+                || options.zk_client_ca_file.is_some()
+                || options.https_client_ca_file.is_some();
+            let is_admin_open = matches!(security.admin, admin::Access::Loopback);
+            security.metrics_port = Some(MetricsPort { is_admin_open, has_credentials, api });
+            consul.znodes.hides_locks |= api == Level::Read;
         }
 
         Ok(Config {

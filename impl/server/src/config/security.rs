@@ -2,6 +2,7 @@
 
 use super::opt_in::{Feature, OptIn};
 use super::options::Options;
+use crate::access::MetricsPort;
 use crate::admin;
 use crate::engine::probes;
 use crate::system::text;
@@ -24,6 +25,7 @@ pub(crate) struct Security {
     /// The certificates of all ports, including that for peers.
     pub(crate) credentials: Vec<Credentials>,
     pub(crate) admin: admin::Access,
+    pub(crate) metrics_port: Option<MetricsPort>,
 }
 
 impl Security {
@@ -84,6 +86,7 @@ impl Security {
             zk_tls: zk.map_or(Acceptor::Plain, Acceptor::Tls),
             https: https.map_or(Acceptor::Plain, Acceptor::Tls),
             admin: admin_access(options)?,
+            metrics_port: None,
         })
     }
 

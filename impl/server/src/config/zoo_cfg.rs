@@ -220,6 +220,7 @@ impl File {
             options.http_addr =
                 or_default(self.take_default_metrics_address(), "the metrics port stays closed");
         }
+        options.java.is_http_for_metrics = options.http_addr.is_some() && flags.http_addr.is_none();
 
         if self.take_with("quorumListenOnAllIPs", parse_bool)? == Some(true) {
             options.peer_addr = this_server.map(|this_server| Address::wildcard(this_server.peer_addr.port));

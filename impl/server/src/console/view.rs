@@ -2,10 +2,11 @@
 
 use super::scan::{Cursors, Scan};
 use super::timeline::Timeline;
+use crate::access::is_public;
 use crate::consul::{Call, Reply, ensure};
 use crate::zookeeper::Table;
 use quorate_core::catalog::{Catalog, Found, Query};
-use quorate_core::lock::{Holder, Permissions, SessionId, Tree};
+use quorate_core::lock::{SessionId, Tree};
 use quorate_core::node::State;
 use quorate_machine::Replicated;
 use serde_json::{Value, json};
@@ -158,8 +159,7 @@ pub(super) fn excerpt(value: &[u8], max_bytes: usize) -> String {
 
 /// Whether anybody may read a node's data and list its children. The HTTP port knows no ZooKeeper identities.
 pub(super) fn is_readable(tree: &Tree, path: &str) -> bool {
-    let Some(node) = tree.node(path) else { return false };
-    node.acl.iter().any(|grant| grant.to == Holder::Anyone && grant.permissions.0 & Permissions::READ.0 != 0)
+    tree.node(path).is_some_and(is_public)
 }
 
 /// Whether anybody can learn a node's path, by listing each of its ancestors.

@@ -21,6 +21,8 @@ const MAX_WAIT: Duration = Duration::from_secs(600);
 pub(crate) struct Call {
     pub(crate) settings: Arc<Settings>,
     pub(crate) token: Option<Name>,
+    /// Whether the caller has sent no token, so that `token` is its agent's default one.
+    pub(super) inherits_token: bool,
     /// What the caller may read and write.
     pub(crate) scope: Arc<Scope>,
     pub(super) method: Method,
@@ -84,6 +86,7 @@ impl Call {
         let call = Call {
             settings: Arc::clone(settings),
             token: None,
+            inherits_token: false,
             scope: Scope::none(),
             method: head.method.clone(),
             uri: head.uri.clone(),
@@ -122,6 +125,7 @@ impl Call {
         Call {
             settings: Arc::clone(settings),
             token: None,
+            inherits_token: false,
             scope: Scope::all(),
             method: Method::PUT,
             uri: Uri::from_static(path),

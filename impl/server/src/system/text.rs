@@ -11,7 +11,7 @@ const MAX_BYTES: u64 = 1 << 20;
 const MIN_TOKEN_BYTES: usize = 16;
 
 /// A password, which debug output omits.
-#[derive(Clone, PartialEq)]
+#[derive(Clone, PartialEq, Default)]
 pub(crate) struct Secret(pub(crate) String);
 
 impl fmt::Debug for Secret {

@@ -1,20 +1,23 @@
 //! The TLS set-up of every client and server: rustls with ring, and certificates from PEM files.
 
+mod certificate;
 mod pem;
 mod remedy;
+mod trust;
 mod unverified;
 
 pub use pem::{Pem, PemError};
 pub use remedy::explain;
+pub use trust::TrustStore;
 pub use unverified::skip_verification;
 
 use der::{Decode, asn1::AnyRef};
 use rustls::client::Resumption;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::ServerName;
-use rustls::server::{ClientCertVerifierBuilder, WebPkiClientVerifier, danger::ClientCertVerifier};
+use rustls::server::{WebPkiClientVerifier, danger::ClientCertVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{ClientConfig, RootCertStore, ServerConfig, SupportedProtocolVersion};
+use rustls::{ClientConfig, ServerConfig, SupportedProtocolVersion};
 use std::{io, sync::Arc};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
@@ -37,7 +40,8 @@ pub fn identity(cert: &Pem, key: &Pem) -> Result<Identity, PemError> {
     })?;
 
     // The comparison in rustls would refuse a version 1 certificate, which is for the other side to judge.
-    let certified = pem::public_key(&chain[0]).ok_or_else(|| cert.error("a certificate is malformed"))?;
+    let certified =
+        certificate::public_key(&chain[0]).ok_or_else(|| cert.error("a certificate is malformed"))?;
     if signer.public_key().is_some_and(|own| AnyRef::from_der(&own) != Ok(certified)) {
         let cert_path = cert.path.display();
         return Err(key.error(format_args!("this is not the key of the first certificate in {cert_path}")));
@@ -46,18 +50,17 @@ pub fn identity(cert: &Pem, key: &Pem) -> Result<Identity, PemError> {
 }
 
 /// The system's authorities, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
-pub fn system_authorities() -> RootCertStore {
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    roots
+pub fn system_authorities() -> TrustStore {
+    TrustStore::new(rustls_native_certs::load_native_certs().certs)
 }
 
 /// A client that trusts these authorities. It resumes no session, so each connection checks the server's certificate.
-pub fn client_config(authorities: RootCertStore, identity: Option<Identity>) -> ClientConfig {
+pub fn client_config(authorities: TrustStore, identity: Option<Identity>) -> ClientConfig {
     let builder = ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()
         .expect("ring supports the default versions")
-        .with_root_certificates(authorities);
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(authorities));
 
     let mut config = match identity {
         Some(identity) => builder.with_client_cert_resolver(identity),
@@ -70,16 +73,7 @@ pub fn client_config(authorities: RootCertStore, identity: Option<Identity>) -> 
 /// Requires a client certificate from an authority in `ca`. Without `ca`, every client is admitted.
 pub fn client_verifier(ca: Option<&Pem>) -> Result<Arc<dyn ClientCertVerifier>, PemError> {
     let Some(ca) = ca else { return Ok(WebPkiClientVerifier::no_client_auth()) };
-    verifier_builder(ca)?.build().map_err(|error| ca.error(error))
-}
-
-/// Like [`client_verifier`], but also admits a client that shows no certificate.
-pub fn optional_client_verifier(ca: &Pem) -> Result<Arc<dyn ClientCertVerifier>, PemError> {
-    verifier_builder(ca)?.allow_unauthenticated().build().map_err(|error| ca.error(error))
-}
-
-fn verifier_builder(ca: &Pem) -> Result<ClientCertVerifierBuilder, PemError> {
-    Ok(WebPkiClientVerifier::builder_with_provider(ca.authorities()?.into(), provider()))
+    Ok(Arc::new(ca.authorities()?))
 }
 
 /// A server that presents `identity`, and admits the clients that `verifier` accepts.

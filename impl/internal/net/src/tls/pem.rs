@@ -1,8 +1,8 @@
 //! Parses certificates and keys.
 
+use super::certificate::not_after;
 use super::remedy::explain;
-use der::asn1::{AnyRef, GeneralizedTime, UtcTime};
-use der::{Decode, SliceReader, Tag, Tagged};
+use super::trust::TrustStore;
 use rustls::RootCertStore;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
 use std::fmt::Display;
@@ -46,13 +46,13 @@ impl Pem {
         Ok(certificates)
     }
 
-    /// The certificates in the file, as trusted authorities.
-    pub fn authorities(&self) -> Result<RootCertStore, PemError> {
-        let mut roots = RootCertStore::empty();
-        for certificate in self.certificates()? {
-            roots.add(certificate).map_err(|error| self.error(explain(&error)))?;
+    /// The certificates in the file, as a trust store.
+    pub fn authorities(&self) -> Result<TrustStore, PemError> {
+        let certificates = self.certificates()?;
+        for certificate in &certificates {
+            RootCertStore::empty().add(certificate.clone()).map_err(|error| self.error(explain(&error)))?;
         }
-        Ok(roots)
+        Ok(TrustStore::new(certificates))
     }
 
     pub(super) fn private_key(&self) -> Result<PrivateKeyDer<'static>, PemError> {
@@ -72,32 +72,4 @@ impl Pem {
         }
         Ok(earliest)
     }
-}
-
-/// The sequences in `tbsCertificate`: the signature algorithm, the issuer, the validity, the subject and the public key.
-fn sequences(certificate: &[u8]) -> Option<impl Iterator<Item = AnyRef<'_>>> {
-    let tbs_certificate = fields(AnyRef::from_der(certificate).ok()?).next()?;
-    Some(fields(tbs_certificate).filter(|field| field.tag() == Tag::Sequence))
-}
-
-pub(super) fn public_key(certificate: &[u8]) -> Option<AnyRef<'_>> {
-    sequences(certificate)?.nth(4)
-}
-
-/// Reads `tbsCertificate.validity.notAfter` (RFC 5280, section 4.1), as a Unix time.
-fn not_after(certificate: &[u8]) -> Option<u64> {
-    let validity = sequences(certificate)?.nth(2)?;
-    let not_after = fields(validity).nth(1)?;
-
-    let since_epoch = match not_after.tag() {
-        Tag::UtcTime => not_after.decode_as::<UtcTime>().ok()?.to_unix_duration(),
-        _ => not_after.decode_as::<GeneralizedTime>().ok()?.to_unix_duration(),
-    };
-    Some(since_epoch.as_secs())
-}
-
-/// The fields of a DER sequence, up to the first malformed one.
-fn fields(sequence: AnyRef<'_>) -> impl Iterator<Item = AnyRef<'_>> {
-    let mut reader = SliceReader::new(sequence.value()).ok();
-    std::iter::from_fn(move || AnyRef::decode(reader.as_mut()?).ok())
 }

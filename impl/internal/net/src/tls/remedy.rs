@@ -24,7 +24,8 @@ fn remedy(cause: &CertificateError) -> &'static str {
             "it is marked as an authority. Issue it again with `basicConstraints=CA:FALSE`"
         }
         Cause::UnknownIssuer | Cause::BadSignature => {
-            "no trusted authority has signed it. Add its authority to the trusted ones, or its intermediates to its chain"
+            "no trusted authority has signed it. Add its authority to the trusted ones, or its intermediates to its chain. \
+             An authority needs `basicConstraints=CA:TRUE`; any other trusted certificate admits only itself"
         }
         Cause::Expired | Cause::ExpiredContext { .. } => "renew it",
         Cause::NotValidYet | Cause::NotValidYetContext { .. } => {

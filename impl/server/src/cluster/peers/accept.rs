@@ -1,8 +1,8 @@
 //! The receiving side: admits the connections of peers, and passes their messages to the engine.
 
+use super::admission;
 use super::connection::{Inbox, LinkError, Silence};
 use super::frame::KEEPALIVE;
-use super::handshake;
 use super::hello::{Flag, Hello, Lane};
 use super::links::{Event, Link, Links};
 use super::operator::Operators;
@@ -118,14 +118,12 @@ impl Connections {
 
 /// Makes the handshake, and identifies the peer.
 async fn admit(stream: TcpStream, links: Links, operators: Operators) -> Result<Inbound, LinkError> {
-    let settings = links.settings();
-    let mut stream = settings.tls.accept(stream).await?;
     let answer = |theirs: &Hello| {
         let is_clone = links.claimed_by(theirs).is_some_and(|link| !link.admits(theirs.terms.process()));
         let ours = links.hello(theirs.from, theirs.lane);
         Some(Hello { terms: ours.terms.with_flag(Flag::RefusesClone, is_clone), ..ours })
     };
-    let (hello, inbox) = handshake::accept(&mut stream, &settings.secrets, answer).await?;
+    let (hello, stream, inbox) = admission::accept(stream, links.settings(), Some(&links), answer).await?;
     if hello.is_joining() {
         // A joining server only wanted this server's hello.
         operators.offer(&hello, stream);

@@ -68,10 +68,10 @@ where
 /// Answers on a connection that somebody else has opened. Returns that side's hello.
 ///
 /// `answer` gives this side's hello, or `None` to close the connection. Its addressee and its lane are taken from the dialer.
-pub(super) async fn accept<S>(
+pub(super) async fn accept<S, A: Future<Output = Option<Hello>>>(
     stream: &mut S,
     secrets: &[Secret],
-    answer: impl FnOnce(&Hello) -> Option<Hello>,
+    answer: impl FnOnce(Hello) -> A,
 ) -> Result<(Hello, Inbox), LinkError>
 where
     S: AsyncRead + AsyncWrite + Unpin,
@@ -95,7 +95,7 @@ where
         };
 
         // The hello is sent even if the two disagree, so that the dialer can name the mismatch too.
-        let ours = answer(&theirs).ok_or(LinkError::Closed)?;
+        let ours = answer(theirs.clone()).await.ok_or(LinkError::Closed)?;
         let ours = Hello { to: theirs.from, lane: theirs.lane, ..ours };
         send(stream, &Some(session.prove(Side::Acceptor, &ours))).await?;
         ours.agree(&theirs)

@@ -33,6 +33,8 @@ pub(super) enum Flag {
     Serves,
     /// It takes the dialer for a clone.
     RefusesClone,
+    /// It does not take the dialer's certificate for a server's.
+    RefusesCertificate,
     /// It is `quorated recover`, whose requests follow the handshake.
     Recovers,
 }
@@ -42,6 +44,7 @@ impl Flag {
         match self {
             Flag::Serves => "own.serves",
             Flag::RefusesClone => "own.refuses_clone",
+            Flag::RefusesCertificate => "own.refuses_certificate",
             Flag::Recovers => "own.recovers",
         }
     }
@@ -52,6 +55,9 @@ const NEW_CLUSTER: &str = "new_cluster";
 const STRICT: &str = "strict";
 
 const OTHER_CLUSTER: &str = "the data directories belong to different clusters. A server that is new to this cluster needs a new one and --join";
+
+const FOREIGN_CERTIFICATE: &str = "the caller's certificate is not for a member's host. Use a server's certificate, or list \
+                                   the caller in the configuration of the server that refuses it";
 
 /// Each server opens two connections to each peer, so that snapshots do not delay heartbeats.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -248,6 +254,10 @@ impl Hello {
 
     /// Compares the hellos of both sides, and fails with all mismatches. Both sides come to the same verdict.
     pub(super) fn agree(&self, theirs: &Hello) -> Result<(), Refusal> {
+        if self.terms.has_flag(Flag::RefusesCertificate) || theirs.terms.has_flag(Flag::RefusesCertificate) {
+            return Err(Refusal(FOREIGN_CERTIFICATE.to_owned()));
+        }
+
         let mut reasons = Vec::new();
         if theirs.to != self.from {
             reasons.push(format!(

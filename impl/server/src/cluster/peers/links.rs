@@ -192,6 +192,12 @@ impl Links {
         Arc::clone(&self.table().newest)
     }
 
+    /// The members' addresses in this server's own log. What a handshake has claimed does not count.
+    pub(super) fn stored_addresses(&self) -> Vec<Address> {
+        let current = Arc::clone(&self.table().current);
+        current.members().iter().filter_map(|member| member.server.peer_addr.parse().ok()).collect()
+    }
+
     /// The server id of a node.
     pub(crate) fn id_of(&self, node: NodeId) -> Option<u64> {
         if node == self.shared.node {

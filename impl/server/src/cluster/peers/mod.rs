@@ -8,6 +8,7 @@
 //! | `frame.rs` | the encoding, as pure functions |
 //! | `links.rs`, `outbox.rs` | the known peers, and the bounded queues between the engine and the connections |
 //! | `hello.rs`, `handshake.rs` | what two servers must agree on, and how they prove the shared secret |
+//! | `admission.rs` | who is a peer, and who may recover |
 //! | `connection.rs` | reading frames, and detecting silence |
 //! | `dial.rs`, `accept.rs` | the sending and the receiving side |
 //! | `resolver.rs` | the last known addresses of names |
@@ -16,6 +17,7 @@
 //! | `survey.rs` | an empty server asks the members whether they have a cluster |
 
 mod accept;
+mod admission;
 mod connection;
 mod dial;
 mod frame;

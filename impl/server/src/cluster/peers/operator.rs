@@ -1,9 +1,9 @@
-//! The connections of `quorated recover`. It uses the peer port, which every member has, and proves what a peer must prove.
+//! The connections of `quorated recover`. It uses the peer port, which every member has, with a member's credentials.
 
 use super::connection::LinkError;
 use super::hello::{Flag, Hello};
 use super::settings::{Member, Settings};
-use super::{dial, handshake};
+use super::{admission, dial};
 use crate::system::files::peer_handshakes;
 use crate::system::tls::Stream;
 use std::convert::Infallible;
@@ -37,11 +37,10 @@ impl Operators {
     }
 
     async fn admit(self, stream: TcpStream, settings: Settings) -> Result<(), LinkError> {
-        let mut stream = settings.tls.accept(stream).await?;
         let answer = |theirs: &Hello| {
             theirs.terms.has_flag(Flag::Recovers).then(|| Hello::outsider(settings.own_id(), theirs.from))
         };
-        let (theirs, _) = handshake::accept(&mut stream, &settings.secrets, answer).await?;
+        let (theirs, stream, _) = admission::accept(stream, &settings, None, answer).await?;
         self.offer(&theirs, stream);
         Ok(())
     }

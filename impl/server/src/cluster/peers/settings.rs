@@ -108,6 +108,11 @@ impl Settings {
         Ok(address.to_string())
     }
 
+    /// Whether only the hosts in a certificate tell a server from a client of the same CA.
+    pub(crate) fn admits_by_host(&self) -> bool {
+        self.tls.is_required() && !self.tls.has_name() && self.secrets.is_empty()
+    }
+
     /// Fails if anybody on the network could pose as a server at this address.
     pub(crate) fn check_protected(&self, address: &Address) -> Result<(), PeerAddressError> {
         if address.is_loopback() || !self.secrets.is_empty() || self.tls.is_required() || self.is_insecure {

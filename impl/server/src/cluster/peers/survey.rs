@@ -5,7 +5,7 @@ use super::hello::{Hello, Lane, Place, Terms};
 use super::operator::Operators;
 use super::settings::{Member, Settings};
 use super::throttle::Throttle;
-use super::{dial, handshake, join};
+use super::{admission, dial, join};
 use crate::cluster::founding::{Answer, Vote};
 use crate::storage::CONFIGURED_ID_BYTES;
 use crate::storage::origin::Generation;
@@ -253,10 +253,8 @@ async fn keep_answering(mut listener: TcpListener, shared: Arc<Shared>) {
 }
 
 async fn answer(stream: TcpStream, shared: &Shared) -> Result<Hello, LinkError> {
-    let mut stream = shared.settings.tls.accept(stream).await?;
-    let (theirs, _) =
-        handshake::accept(&mut stream, &shared.settings.secrets, |theirs| Some(shared.hello(theirs.from)))
-            .await?;
+    let answer = |theirs: &Hello| Some(shared.hello(theirs.from));
+    let (theirs, stream, _) = admission::accept(stream, &shared.settings, None, answer).await?;
     shared.operators.offer(&theirs, stream);
     Ok(theirs)
 }

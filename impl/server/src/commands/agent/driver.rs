@@ -31,6 +31,7 @@ pub(super) struct Driver {
     /// Whether a part of the snapshot has changed that the agent does not hold.
     must_save: bool,
     service_tokens: Tokens,
+    pub(super) discards_check_output: bool,
     uplink: Arc<Uplink>,
     probes: mpsc::UnboundedSender<Probe>,
     commands: mpsc::UnboundedReceiver<Command>,
@@ -62,6 +63,7 @@ impl Driver {
             failure: String::new(),
             disk_failure: None,
             token: token.clone(),
+            has_service_tokens: !stored.tokens.is_empty(),
         });
         let channels = AgentChannels { requests, control, standing: standing.subscribe() };
 
@@ -70,6 +72,7 @@ impl Driver {
             disk: Disk::start(store),
             arriving: Vec::new(),
             must_save: false,
+            discards_check_output: false,
             service_tokens: Tokens::new(stored.tokens),
             uplink,
             probes,
@@ -192,7 +195,13 @@ impl Driver {
 
     fn handle_command(&mut self, command: Command) {
         match command {
-            Command::Call(connection, Message::CatalogCall(_, request), client) => {
+            Command::Call(connection, Message::CatalogCall(_, mut request), client) => {
+                if self.discards_check_output
+                    && let CatalogRequest::Probed(_, _, output) | CatalogRequest::Report { output, .. } =
+                        &mut *request
+                {
+                    *output = Default::default();
+                }
                 if let Some(client) = client {
                     self.clients.insert(connection, client);
                 }
@@ -299,6 +308,7 @@ impl Driver {
             failure: failure.to_owned(),
             disk_failure: self.disk.failure(),
             token: self.token.clone(),
+            has_service_tokens: !self.service_tokens.is_empty(),
         };
         if *self.standing.borrow() == new {
             return;

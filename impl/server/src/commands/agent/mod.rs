@@ -92,7 +92,8 @@ pub(crate) async fn run(given: HostFlags) -> Result<()> {
     let mut services = JoinSet::new();
     let (probe_sender, due_probes) = mpsc::unbounded_channel();
     let records = stored.registrations.records().to_vec();
-    let (driver, channels) = Driver::new(agent, store, stored, Arc::clone(&uplink), probe_sender);
+    let (mut driver, channels) = Driver::new(agent, store, stored, Arc::clone(&uplink), probe_sender);
+    driver.discards_check_output = flags.discards_check_output;
     let mut driver =
         tokio::spawn(driver.run(Duration::from_millis(config.tick_ms.into()), ExpiryFile::new(data_dir)));
     services.spawn(probes::run(due_probes, channels.requests.clone(), files.clone(), check_tls.clone()));
@@ -119,7 +120,7 @@ pub(crate) async fn run(given: HostFlags) -> Result<()> {
     for sockets in ports.dns {
         let (catalog, reads) = Handle::without_cluster();
         services.spawn(relay_reads(reads, Arc::clone(&uplink)));
-        // The servers apply the scope of the agent's token to these reads.
+        // The servers apply the access rules to these reads.
         services.spawn(dns::serve(sockets, datacenter.clone(), Access::Open, catalog, files.clone()));
     }
     let replies = Budget::default();

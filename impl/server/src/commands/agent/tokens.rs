@@ -42,6 +42,10 @@ impl Tokens {
         used
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.declared.is_empty() && self.registered.is_empty()
+    }
+
     pub(super) fn all(&self) -> ServiceTokens {
         let registered = self.registered.iter().map(|(service, (token, _))| (service.clone(), token.clone()));
         registered.chain(self.declared.iter().cloned()).collect()

@@ -1,14 +1,17 @@
 //! `--check`: what would keep a server with valid settings from starting, as far as files can tell.
 
 use super::startup;
+use crate::access::{Level, MetricsPort};
 use crate::cluster::peers;
 use crate::config::Config;
 use crate::storage::Storage;
 use crate::system::paths;
 use anyhow::{Context, Result, bail};
 use quorate_net::address::Address;
+use tracing::{info, warn};
 
 pub(crate) fn check(config: &Config) -> Result<()> {
+    log_refusals(config);
     check_ports(config)?;
     check_data_dir(config)?;
     config.peers.tls.check_own_name(&config.peers.advertised)?;
@@ -18,6 +21,22 @@ pub(crate) fn check(config: &Config) -> Result<()> {
         paths::require_writable_file(path).context("trace_events")?;
     }
     Ok(())
+}
+
+/// Names the callers that are refused although no setting says so.
+fn log_refusals(config: &Config) {
+    if config.peers.admits_by_host() {
+        info!(
+            "a peer needs a certificate for a member's host or its own address, and `recover` one for a member's host"
+        );
+    }
+    let Some(port) = config.security.metrics_port else { return };
+    if port.is_admin_open {
+        info!("{}", MetricsPort::ADMIN_REFUSAL);
+    }
+    if port.api < Level::Write {
+        warn!("anonymous writes will get this reply: {}", MetricsPort::API_REFUSAL);
+    }
 }
 
 fn check_data_dir(config: &Config) -> Result<()> {

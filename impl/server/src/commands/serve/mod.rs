@@ -13,7 +13,7 @@ pub(super) use check::check;
 pub(super) use startup::load;
 
 use super::recover::Responder;
-use crate::access::Access;
+use crate::access::{Access, MetricsPort};
 use crate::cluster::peers;
 use crate::config::Config;
 use crate::engine::recorder::Recorder;
@@ -182,10 +182,14 @@ fn spawn_front_ends(
     let monitoring = monitoring::routes(engine.clone(), clients, http_replies.clone(), security.credentials);
     let api = Arc::new(consul::Api::new(config.consul, member, engine.clone()));
     let shared_routes = monitoring.merge(consul::routes(Arc::clone(&api))).merge(console::routes(api, table));
-    for (listener, acceptor) in [(listeners.http, tls::Acceptor::Plain), (listeners.https, security.https)] {
+    let http = (listeners.http, tls::Acceptor::Plain, security.metrics_port);
+    for (listener, acceptor, metrics_port) in [http, (listeners.https, security.https, None)] {
         let Some(listener) = listener else { continue };
         let admin_routes = admin::routes(security.admin, listener.local_addr()?, engine.clone());
-        let routes = admin_routes.merge(shared_routes.clone());
+        let mut routes = admin_routes.merge(shared_routes.clone());
+        if let Some(port) = metrics_port {
+            routes = routes.layer(axum::middleware::from_fn_with_state(port, MetricsPort::guard));
+        }
         serve_http(listener, acceptor, routes);
     }
     Ok(())

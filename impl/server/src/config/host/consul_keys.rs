@@ -13,18 +13,23 @@ use std::collections::BTreeSet;
 /// In these lists, a name covers the keys below it, and one that ends in `_` covers all that begin with it.
 const APPLIED: &str = "datacenter node_name node_meta data_dir advertise_addr bind_addr client_addr addresses.http addresses.dns \
     ports.http ports.dns retry_join start_join leave_on_terminate acl.tokens.agent acl.tokens.default acl_agent_token acl_token \
-    acl.enabled acl.default_policy acl_default_policy enable_agent_tls_for_checks auto_encrypt.tls";
+    acl.enabled acl.default_policy acl_default_policy enable_agent_tls_for_checks auto_encrypt.tls acl.down_policy \
+    acl_down_policy discard_check_output";
 
 /// These apply too, also below `tls.defaults` and `tls.internal_rpc`.
 const TLS: &str = "verify_outgoing verify_server_hostname ca_file cert_file key_file";
 
 /// Gossip, logging, tuning, the settings of servers, and permissions for features whose definitions are refused.
-const HARMLESS: &str = "acl acl_ addresses advertise_addr_ advertise_reconnect_timeout auto_encrypt auto_reload_config autopilot \
-    bootstrap bootstrap_expect cache check_ config_entries connect default_query_time disable_ discard_check_output discovery_max_stale dns_config \
-    enable_ encrypt encrypt_ gossip_ http_config license_path limits log_ max_query_time node_id peering performance pid_file ports \
-    primary_ protocol raft_ reconnect_ rejoin_after_leave reporting retry_ rpc serf_ server_name server_rejoin_age_max session_ttl_min \
-    skip_leave_on_interrupt start_join_wan syslog_facility telemetry tls tls_ translate_wan_addrs ui ui_ unix_sockets \
-    use_streaming_backend verify_incoming verify_incoming_";
+const HARMLESS: &str = "acl.enable_token_ acl.policy_ttl acl.role_ttl acl.token_ttl acl_datacenter acl_ttl addresses \
+    advertise_addr_ advertise_reconnect_timeout auto_encrypt autopilot bootstrap bootstrap_expect cache config_entries connect \
+    default_query_time disable_ discovery_max_stale enable_ encrypt encrypt_ gossip_ license_path log_ max_query_time node_id \
+    peering performance pid_file ports primary_ protocol raft_ reconnect_ rejoin_after_leave reporting retry_ rpc serf_ \
+    server_rejoin_age_max skip_leave_on_interrupt start_join_wan syslog_facility telemetry translate_wan_addrs ui ui_ \
+    unix_sockets use_streaming_backend verify_incoming verify_incoming_";
+
+/// The other keys of these families may limit access or change answers, so each gets a warning.
+const LACKING: &str =
+    "acl acl_ auto_reload_config check_ dns_config http_config limits server_name session_ttl_min tls tls_";
 
 /// Keys that are refused unless they are off, each with the reason.
 const UNSUPPORTED: [(&str, &str); 10] = [
@@ -79,12 +84,16 @@ impl Keys {
         for item @ Item { location, key, .. } in &keys.0 {
             if let Some((_, reason)) = UNSUPPORTED.iter().find(|(names, _)| is_listed(key, names)) {
                 ensure!(is_off(item), "{location}: {key}: {reason}");
-            } else if !is_listed(key, APPLIED) && !is_listed(key, TLS) {
+            } else if is_listed(key, APPLIED) || is_listed(key, TLS) {
+                continue;
+            } else if is_listed(key, HARMLESS) {
+                ignored.insert(key.as_str());
+            } else {
                 ensure!(
-                    is_listed(key, HARMLESS),
+                    is_listed(key, LACKING),
                     "{location}: expected service, services, check, checks or a setting of Consul's agent, got {key:?}"
                 );
-                ignored.insert(key.as_str());
+                tracing::warn!("{location}: {key}: the agent lacks this setting, and runs without it");
             }
         }
 
@@ -149,6 +158,7 @@ impl Keys {
         self.fill(&mut flags.node_name, "node_name")?;
         self.fill(&mut flags.data_dir, "data_dir")?;
         flags.leave_on_terminate |= self.is_on("leave_on_terminate")?;
+        flags.discards_check_output = self.is_on("discard_check_output")?;
 
         for item in self.all("node_meta") {
             let name = item.key.trim_start_matches("node_meta.");
@@ -238,6 +248,17 @@ impl Keys {
             flags.key_file = self.get("key_file")?;
         }
         self.fill(&mut flags.ca_file, "ca_file")
+    }
+
+    /// Whether `down_policy` refuses every token while no server answers.
+    pub(super) fn denies_in_outage(&self) -> Result<bool> {
+        let Some(Item { location, key, value }) = self.find("acl.down_policy acl_down_policy") else {
+            return Ok(false);
+        };
+        if !matches!(value.as_str(), Some("deny" | "extend-cache" | "async-cache")) {
+            tracing::warn!("{location}: {key}: the agent lacks the policy {value}, and uses extend-cache");
+        }
+        Ok(value == "deny" && self.get("acl.enabled")? != Some(false))
     }
 
     pub(super) fn default_token(&self) -> Result<Option<Name>> {

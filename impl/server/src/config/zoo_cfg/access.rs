@@ -1,12 +1,11 @@
 //! Translates ZooKeeper's settings for authentication and access lists.
 
 use super::File;
-use crate::config::access::{DEFAULT_SECTION, read_users, sasl_users};
+use crate::config::access::sasl_users;
 use crate::config::opt_in::Feature;
 use crate::config::options::Options;
 use crate::system::text::Secret;
 use anyhow::{Context, Result, bail};
-use quorate_auth::jvm;
 use tracing::warn;
 
 pub(super) const JAAS_FILE: &str = "java.security.auth.login.config";
@@ -20,7 +19,7 @@ impl File {
     ) -> Result<()> {
         options.java.sign_of_sasl = self.sign_of_sasl();
         self.take_providers(options)?;
-        self.take_sasl_users(options, flags, jvm_flags)?;
+        self.take_jaas(options, jvm_flags)?;
         self.take_principal_rules(options, flags)?;
         options.require_auth = self.take_required_schemes()?;
         options.super_users = self.take_super_users()?;
@@ -73,30 +72,20 @@ impl File {
         Ok(())
     }
 
-    fn take_sasl_users(&mut self, options: &mut Options, flags: &Options, jvm_flags: &str) -> Result<()> {
-        let section = self.take("sasl.serverconfig")?.unwrap_or_else(|| DEFAULT_SECTION.to_owned());
-        let super_password = self.take("SASLAuthenticationProvider.superPassword")?;
+    fn take_jaas(&mut self, options: &mut Options, jvm_flags: &str) -> Result<()> {
+        options.java.jaas_section = self.take("sasl.serverconfig")?;
+        options.java.super_password = self.take("SASLAuthenticationProvider.superPassword")?.map(Secret);
+        options.java.jvm_flags = Secret(jvm_flags.to_owned());
 
         // Java does not look for this property in `zoo.cfg`.
         if !self.properties.get(JAAS_FILE).is_some_and(|property| property.is_jvm_flag()) {
             return Ok(());
         }
         let Some(location) = self.take::<String>(JAAS_FILE)? else { return Ok(()) };
-        if flags.jaas_file.is_some() {
-            return Ok(());
-        }
 
         // Java also takes a URL, and a second `=` that excludes its default files.
         let path = location.trim_start_matches('=').trim_start_matches("file:");
-        let users = &mut options.java.sasl_users;
-        *users = read_users(path.as_ref(), &section, &jvm::system_properties(jvm_flags))
-            .with_context(|| format!("the JVM flags: {JAAS_FILE}"))?;
-
-        if let Some(password) = super_password
-            && let Some(listed) = users.get_mut("super")
-        {
-            *listed = Secret(password);
-        }
+        options.java.jaas_file = Some(path.into());
         Ok(())
     }
 

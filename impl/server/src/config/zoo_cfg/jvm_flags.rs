@@ -29,7 +29,7 @@ pub(super) const VARIABLES: [&str; 2] = ["SERVER_JVMFLAGS", "JVMFLAGS"];
 pub(super) fn is_for_server(name: &str) -> bool {
     match name.strip_prefix("zookeeper.") {
         Some(key) => !begins_with_any(key, UNRELATED),
-        None => UNPREFIXED.contains(&name),
+        None => UNPREFIXED.contains(&name) || name.starts_with("znode.container."),
     }
 }
 

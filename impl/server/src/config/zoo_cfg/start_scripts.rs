@@ -1,6 +1,7 @@
 //! Collects the JVM flags that the start scripts of ZooKeeper, Kafka and their images would pass to the server.
 //!
 //! It follows plain assignments. A security setting that is mentioned anywhere else must also be in effect, or the start fails.
+//! Any other setting that is mentioned there is applied if it can only close a port, and is otherwise named in a warning.
 
 use super::access::JAAS_FILE;
 use super::shell::{Command, Script, UNKNOWN, Variables};
@@ -10,7 +11,7 @@ use crate::config::options::Options;
 use crate::system::text;
 use anyhow::{Context, Result, ensure};
 use quorate_auth::jvm;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// The variables that Java, Debian's service and Kafka's scripts read. Later ones take precedence, and ZooKeeper's own follow.
@@ -30,6 +31,8 @@ const OTHER_VARIABLES: [&str; 11] = [
 
 /// The files beside `zoo.cfg` that the scripts source, in their order.
 const SOURCED: [&str; 3] = ["environment", "zookeeper-env.sh", "java.env"];
+
+const DEBIAN: &str = "etc/zookeeper/conf";
 
 /// The scripts in `../bin`, into which many guides put the flags. Confluent's have no suffix.
 const LAUNCHERS: [&str; 6] = [
@@ -61,6 +64,10 @@ const CONFLUENT_VARIABLES: [(&str, &str); 12] = [
 const SECURITY_WORDS: [&str; 8] =
     ["auth", "sasl", "ssl", "secure", "acl", "super", "kerberos", "unification"];
 
+/// The defaults of these properties are their most open values, so applying one by mistake admits nobody.
+const NARROWING: [&str; 3] =
+    ["zookeeper.admin.enableServer", "zookeeper.admin.serverAddress", "zookeeper.admin.forceHttps"];
+
 const REMEDY: &str =
     "quorated does not run scripts. Put the flags into a plain assignment to SERVER_JVMFLAGS in java.env";
 
@@ -83,19 +90,16 @@ impl File {
     }
 
     fn follow_scripts(&self, environment: Variables, options: &Options) -> Result<String> {
-        let path = std::path::absolute(&self.path)?;
+        let path = absolute(&self.path)?;
         let dir = path.parent().unwrap_or(&path);
 
         let mut reader = Reader::new(environment, dir);
-        for file in sourced_files(dir, Path::new(&reader.variables["ZOOCFGDIR"])) {
+        for file in sourced_files(&path, dir, Path::new(&reader.variables["ZOOCFGDIR"])) {
             reader.read(&file, Reader::follow)?;
         }
-        // Confluent's archive has `etc/kafka` beside `bin`, and its packages use `/usr/bin`.
-        let folders: &[&str] =
-            if dir.ends_with("etc/kafka") { &["../bin", "../../bin", "../../usr/bin"] } else { &["../bin"] };
-        for folder in folders {
+        for folder in launcher_folders(&path, dir) {
             for name in LAUNCHERS {
-                reader.read(&dir.join(folder).join(name), |_, _| Ok(()))?;
+                reader.read(&folder.join(name), |_, _| Ok(()))?;
             }
         }
 
@@ -109,18 +113,56 @@ impl File {
 
         let flags = reader.flags()?;
         let in_effect = jvm::system_properties(&flags);
-        for (name, location) in &reader.mentions {
-            let is_replaced = match name.strip_prefix("zookeeper.") {
-                Some(key) => self.properties.contains_key(key),
-                None => options.jaas_file.is_some(),
+        let mut narrowing = String::new();
+        for (name, (value, location)) in &reader.mentions {
+            let is_replaced = match name.as_str() {
+                JAAS_FILE => options.jaas_file.is_some(),
+                _ => self.properties.contains_key(name.trim_start_matches("zookeeper.")),
             };
-            ensure!(
-                is_replaced || in_effect.contains_key(name.as_str()),
-                "{location} mentions {name}, which would not take effect: {REMEDY}"
-            );
+            if is_replaced || in_effect.contains_key(name.as_str()) {
+                continue;
+            }
+
+            let problem = format!("{location} mentions {name}, which would not take effect: {REMEDY}");
+            ensure!(!is_security(name), problem);
+            if NARROWING.contains(&name.as_str()) && !value.is_empty() {
+                tracing::info!("{location} mentions {name}={value}, which counts as a JVM flag");
+                narrowing += &format!(" -D{name}={value}");
+            } else {
+                tracing::warn!("{problem}");
+            }
         }
-        Ok(flags)
+        Ok(flags + &narrowing)
     }
+}
+
+/// Unlike the working directory, `$PWD` keeps the links through which the user has entered it.
+fn absolute(path: &Path) -> std::io::Result<PathBuf> {
+    let entered = Path::new(&std::env::var_os("PWD").unwrap_or_default()).join(path);
+    std::path::absolute(if is_same_file(&entered, path) { &entered } else { path })
+}
+
+fn is_same_file(one: &Path, other: &Path) -> bool {
+    one.canonicalize().is_ok_and(|one| other.canonicalize().is_ok_and(|other| one == other))
+}
+
+/// The directory below which `folder` holds this file, through whichever links either is reached.
+fn root_of(file: &Path, folder: &str) -> Option<PathBuf> {
+    let target = file.canonicalize().ok()?;
+    [file, &target].into_iter().find_map(|spelling| {
+        let installed = Path::new(folder).join(spelling.file_name()?);
+        spelling.ancestors().find(|root| is_same_file(&root.join(&installed), file)).map(Path::to_owned)
+    })
+}
+
+fn launcher_folders(file: &Path, dir: &Path) -> Vec<PathBuf> {
+    // These two differ if `dir` is a link.
+    let mut folders = vec![dir.join("../bin"), dir.with_file_name("bin")];
+    // Confluent's archive has `etc/kafka` beside `bin`, and its packages use `/usr/bin`.
+    for (conf, bin) in [(DEBIAN, "usr/share/zookeeper/bin"), ("etc/kafka", "bin"), ("etc/kafka", "usr/bin")] {
+        folders.extend(root_of(file, conf).map(|root| root.join(bin)));
+    }
+    folders
 }
 
 fn environment() -> Variables {
@@ -129,23 +171,24 @@ fn environment() -> Variables {
 }
 
 /// `configured` is `$ZOOCFGDIR`, which need not be the directory of `zoo.cfg`.
-fn sourced_files(dir: &Path, configured: &Path) -> Vec<PathBuf> {
-    let mut files = Vec::from(SOURCED.map(|name| dir.join(name)));
-    if dir.ends_with("etc/zookeeper/conf")
-        && let Some(etc) = dir.ancestors().nth(2)
-    {
-        files.insert(1, etc.join("default/zookeeper"));
+fn sourced_files(file: &Path, dir: &Path, configured: &Path) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    if let Some(root) = root_of(file, DEBIAN) {
+        files.extend(SOURCED.map(|name| root.join(DEBIAN).join(name)));
+        files.insert(1, root.join("etc/default/zookeeper"));
     }
-    if configured != dir {
-        files.extend(SOURCED.map(|name| configured.join(name)));
-    }
+    files.extend(SOURCED.map(|name| dir.join(name)));
+    files.extend(SOURCED.map(|name| configured.join(name)));
+
+    let mut seen = BTreeSet::new();
+    files.retain(|file| seen.insert(file.canonicalize().unwrap_or_else(|_| file.clone())));
     files
 }
 
 struct Reader {
     variables: Variables,
-    /// The security properties that were seen, each with its location.
-    mentions: BTreeMap<String, String>,
+    /// The server's properties that were seen, each with the literal start of its value, and its location.
+    mentions: BTreeMap<String, (String, String)>,
 }
 
 impl Reader {
@@ -187,9 +230,10 @@ impl Reader {
 
     fn note_mentions(&mut self, text: &str, location: &str) {
         for rest in text.split("-D").skip(1) {
-            let name = rest.split(|next: char| !next.is_ascii_alphanumeric() && next != '.').next();
-            if let Some(name) = name.filter(|name| is_security(name)) {
-                self.mentions.insert(name.to_owned(), location.to_owned());
+            let name = word(rest, "._");
+            if jvm_flags::is_for_server(name) || name == "java.net.preferIPv4Stack" {
+                let value = word(rest[name.len()..].trim_start_matches(['=', '"', '\'']), ".:-");
+                self.mentions.insert(name.to_owned(), (value.to_owned(), location.to_owned()));
             }
         }
     }
@@ -232,6 +276,11 @@ impl Reader {
         );
         Ok(format!("{others} {}", join(&self.variables, &jvm_flags::VARIABLES)))
     }
+}
+
+fn word<'t>(text: &'t str, punctuation: &str) -> &'t str {
+    let is_end = |next: char| !next.is_ascii_alphanumeric() && !punctuation.contains(next);
+    text.split(is_end).next().unwrap_or_default()
 }
 
 fn flag_variables() -> impl Iterator<Item = &'static str> {

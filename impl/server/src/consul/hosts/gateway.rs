@@ -5,7 +5,7 @@ use crate::access::{Access, Level, Rejection, Resource, Scope};
 use crate::consul::api::{Api, QUORUM_TIMEOUT};
 use crate::consul::call::Call;
 use crate::consul::reply::{Answer, Reply, ensure};
-use crate::consul::uplink::{BLOCKED, SCOPE_DIGEST, ServiceTokens};
+use crate::consul::uplink::{BLOCKED, DNS_TOKEN, SCOPE_DIGEST, ServiceTokens};
 use axum::body::HttpBody;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
@@ -53,7 +53,9 @@ pub(in crate::consul) async fn serve(State(api): State<Arc<Api>>, request: Reque
         CatalogRequest::Read { query, cached, .. } => {
             let deadline = Instant::now() + QUORUM_TIMEOUT;
             let limit = api.settings.access.explicit_dns_scope().filter(|_| api.settings.limits_agent_dns);
-            let scope = limit.unwrap_or_else(Scope::all).intersection(Arc::clone(&call.scope));
+            let token = head.headers.get(DNS_TOKEN).and_then(|token| token.to_str().ok());
+            let scope = api.settings.access.agent_dns_scope(&call.scope, token);
+            let scope = limit.unwrap_or_else(Scope::all).intersection(scope);
             encode(&api, scope.read_for_dns(&api.engine, query, cached, deadline).await)?
         }
         CatalogRequest::Execute(transaction, _) => sync_host(&api, &host_scope, transaction).await?,

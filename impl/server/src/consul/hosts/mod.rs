@@ -88,6 +88,10 @@ pub(crate) struct Reloadable {
     pub(crate) token: Option<Name>,
     /// The token of callers that send none.
     pub(crate) default_token: Option<Name>,
+    /// See [`Access::agent_dns_scope`].
+    pub(crate) dns_token: Option<Name>,
+    /// Whether Consul's `down_policy` is `deny`.
+    pub(crate) denies_in_outage: bool,
 }
 
 /// Reads it from the disk.
@@ -102,6 +106,8 @@ pub(crate) struct Standing {
     /// Why the data directory takes no writes.
     pub(crate) disk_failure: Option<String>,
     pub(crate) token: TokenStanding,
+    /// Whether a service is published with a token of its own.
+    pub(crate) has_service_tokens: bool,
 }
 
 /// What the servers have last said about the agent's own token.
@@ -152,6 +158,7 @@ pub(crate) struct HostApi {
     /// The records with which the agent has started.
     stored: Vec<Record>,
     default_token: watch::Sender<Option<Name>>,
+    denies_in_outage: watch::Sender<bool>,
     /// Signalled once a client has made the agent leave.
     pub(crate) stop: Notify,
     scopes: Scopes,
@@ -174,6 +181,7 @@ impl HostApi {
             load: load.into(),
             stored,
             default_token: watch::Sender::new(None),
+            denies_in_outage: watch::Sender::new(false),
             stop: Notify::new(),
             scopes: Scopes::default(),
         }
@@ -213,7 +221,8 @@ impl HostApi {
         self.agent.control.send(Control::Declare(operations, tokens, sender)).await?;
         outcome.await?.map_err(|refusal| files::explain(&refusal, &references))?;
 
-        self.uplink.set_token(new.token);
+        self.uplink.set_tokens(new.token, new.dns_token);
+        self.denies_in_outage.send_replace(new.denies_in_outage);
         self.default_token.send_replace(new.default_token);
         Ok(())
     }
@@ -238,7 +247,7 @@ impl HostApi {
         let _ = tokio::time::timeout(SYNC_TIMEOUT, synced).await;
     }
 
-    async fn scope_of(&self, token: Option<&str>) -> Result<Arc<Scope>, Denial> {
+    async fn scope_of(&self, token: Option<&str>, is_inherited: bool) -> Result<Arc<Scope>, Denial> {
         let access =
             self.uplink.token().map_or(Access::Open, |own| Access::Token(blake3::hash(own.as_bytes())));
         let fallback = access.scope_of(token);
@@ -247,14 +256,20 @@ impl HostApi {
             return fallback;
         }
 
-        // An agent without a token of its own cannot tell a wrong one.
-        let needs_server = token.is_some() && self.uplink.token().is_none() && !was_unscoped;
+        let extends_cache = !*self.denies_in_outage.borrow();
+        let may_presume = match token {
+            // An agent without a token of its own cannot tell a wrong one.
+            Some(_) => !is_inherited && self.uplink.token().is_some(),
+            // The servers would apply a caller's changes with the tokens of the services.
+            None => fallback.is_err() || !self.agent.standing.borrow().has_service_tokens,
+        };
+        let needs_server = !(was_unscoped || (may_presume && extends_cache));
         let unverified = if needs_server { Err(Denial::Unverified) } else { fallback.clone() };
-        self.scopes.resolve(&self.uplink, token, fallback, unverified).await
+        self.scopes.resolve(&self.uplink, token, fallback, unverified, extends_cache).await
     }
 
     async fn has_same_scope(&self, call: &Call) -> bool {
-        let scope = self.scope_of(call.token.as_deref()).await;
+        let scope = self.scope_of(call.token.as_deref(), call.inherits_token).await;
         scope.is_ok_and(|scope| scope.digest() == call.scope.digest())
     }
 
@@ -277,7 +292,7 @@ impl HostApi {
 
         let service = Input::body(&input::parse(&call.body)?).text("Name")?;
         let may_write = |scope: &Scope| scope.require(Resource::Service, &service, Level::Write).is_ok();
-        let own = self.scope_of(self.uplink.token().as_deref()).await;
+        let own = self.scope_of(self.uplink.token().as_deref(), false).await;
         // Without a server, the agent presumes that its own token has all rights.
         let is_covered = standing.token.was_accepted && own.is_ok_and(|own| may_write(&own));
 
@@ -313,7 +328,7 @@ impl HostApi {
             call.stop_blocking();
         }
 
-        call.scope = self.scope_of(call.token.as_deref()).await?;
+        call.scope = self.scope_of(call.token.as_deref(), call.inherits_token).await?;
         endpoints::dispatch(&self.api, call).await
     }
 
@@ -402,16 +417,26 @@ async fn serve(State(host): State<Arc<HostApi>>, request: Request) -> Result<Res
     let (head, mut body) = request.into_parts();
     let call = Call::parse(&head, &host.api.settings)?;
     let token = call.token.clone().or_else(|| host.default_token.borrow().clone());
-    let scope = call.or_public(host.scope_of(token.as_deref()).await)?;
+    let is_inherited = call.token.is_none();
+    let own = OWN.iter().find(|(method, path, _)| *method == call.method && *path == call.path);
+    let is_local = LOCAL.iter().any(|prefix| call.path.starts_with(prefix));
+
+    let scope = match host.scope_of(token.as_deref(), is_inherited).await {
+        // Clients retry after this status, but take 403 for a lasting refusal.
+        Err(Denial::Unverified) if own.is_none() && !is_local => {
+            return Err(Reply::text(500, "No server answers"));
+        }
+        scope => call.or_public(scope)?,
+    };
     // A browser is judged by the token that it has sent itself.
     let mut call = call.admit(&head, scope)?;
     call.token = token;
+    call.inherits_token = is_inherited;
     let _memory = super::read_body_in_time(&host.api, &mut body, &mut call).await?;
 
-    let own = OWN.iter().find(|(method, path, _)| *method == call.method && *path == call.path);
     let mut reply = if let Some(&(_, _, endpoint)) = own {
         host.serve_own(endpoint, &call).await?
-    } else if LOCAL.iter().any(|prefix| call.path.starts_with(prefix)) {
+    } else if is_local {
         Box::pin(host.serve_local(call)).await?
     } else {
         // A session needs its node and its checks in the catalog.

@@ -39,13 +39,15 @@ impl Scopes {
     }
 
     /// The scope that the servers give a token, or have last given it if none answers. `unscoped` applies if the
-    /// servers have no scopes, and `unverified` if no server has judged the token.
+    /// servers have no scopes, and `unverified` if no server has judged the token. Without `extends_cache`, an
+    /// expired scope does not count.
     pub(super) async fn resolve(
         &self,
         uplink: &Uplink,
         token: Option<&str>,
         unscoped: Result<Arc<Scope>, Denial>,
         unverified: Result<Arc<Scope>, Denial>,
+        extends_cache: bool,
     ) -> Result<Arc<Scope>, Denial> {
         let hash = blake3::hash(token.unwrap_or_default().as_bytes());
         let known = self.known().get(&hash).cloned();
@@ -55,11 +57,15 @@ impl Scopes {
             return Ok(Arc::clone(&known.scope));
         }
 
-        let limit = if unverified.is_ok() || known.is_some() { SHORT_TIMEOUT } else { LONG_TIMEOUT };
+        let limit = if unverified.is_ok() || (known.is_some() && extends_cache) {
+            SHORT_TIMEOUT
+        } else {
+            LONG_TIMEOUT
+        };
         let verdict = timeout(limit, ask(uplink, token)).await.ok().flatten();
 
         let mut known = self.known();
-        let last = known.remove(&hash);
+        let last = known.remove(&hash).filter(|_| extends_cache);
         let scope = match (verdict, last) {
             (Some(Verdict::Granted(scope)), _) | (None, Some(Known { scope, .. })) => scope,
             (Some(Verdict::Refused), _) if token.is_some() => return Err(Denial::WrongToken),

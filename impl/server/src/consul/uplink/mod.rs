@@ -24,6 +24,8 @@ pub(crate) const PATH: &str = "/agents/v1/call";
 pub(crate) const SCOPE_PATH: &str = "/agents/v1/scope";
 
 pub(crate) const TOKEN: HeaderName = HeaderName::from_static("x-consul-token");
+/// The token for a DNS read, if that is not the agent's own. Older servers ignore it.
+pub(crate) const DNS_TOKEN: HeaderName = HeaderName::from_static("x-quorate-dns-token");
 /// The headers of a [`Receipt`].
 pub(crate) const SCOPE_DIGEST: HeaderName = HeaderName::from_static("x-quorate-scope");
 pub(crate) const BLOCKED: HeaderName = HeaderName::from_static("x-quorate-blocked");
@@ -33,6 +35,7 @@ pub(crate) struct Uplink {
     servers: watch::Sender<Vec<Arc<Pool>>>,
     configured: usize,
     token: watch::Sender<Option<Name>>,
+    dns_token: watch::Sender<Option<Name>>,
     datacenter: String,
     route: watch::Sender<Route>,
 }
@@ -79,7 +82,7 @@ impl Uplink {
         let route = watch::Sender::new(Route::new(servers.len()));
         let configured = servers.len();
         let servers = watch::Sender::new(servers.into_iter().map(Pool::new).map(Arc::new).collect());
-        Uplink { servers, configured, token, datacenter, route }
+        Uplink { servers, configured, token, dns_token: watch::Sender::new(None), datacenter, route }
     }
 
     /// The agent's own token.
@@ -87,7 +90,8 @@ impl Uplink {
         self.token.borrow().clone()
     }
 
-    pub(crate) fn set_token(&self, token: Option<Name>) {
+    pub(crate) fn set_tokens(&self, token: Option<Name>, dns_token: Option<Name>) {
+        self.dns_token.send_replace(dns_token);
         self.token.send_replace(token);
     }
 
@@ -185,6 +189,9 @@ impl Uplink {
         let mut head = Request::put(format!("{PATH}?dc={}", self.datacenter));
         if let Some(token) = self.token() {
             head = head.header(TOKEN, token.as_str());
+        }
+        if let Some(token) = &*self.dns_token.borrow() {
+            head = head.header(DNS_TOKEN, token.as_str());
         }
         Ok(head.body(postcard::to_stdvec(request)?.into())?)
     }

@@ -1,6 +1,6 @@
 //! The certificates of one port. They are replaced when their files change, if the new ones are valid.
 
-use super::pinned::Pinned;
+use super::pem::log_leaves;
 use super::store::{Password, Source};
 use super::suites;
 use anyhow::Result;
@@ -89,16 +89,14 @@ impl Loaded {
                 .into());
         }
 
-        let mut verifier = match ca {
-            Some(ca) if options.is_certificate_optional => tls::optional_client_verifier(ca)?,
-            _ => tls::client_verifier(ca.as_ref())?,
-        };
-        if let Some(ca) = ca.as_ref().filter(|_| options.trusts_listed_clients) {
-            verifier = Arc::new(Pinned::new(ca, verifier)?);
-        }
-
+        let mut verifier = tls::client_verifier(None)?;
         let mut expiries = vec![("cert", expiry)];
         if let Some(ca) = ca {
+            log_leaves(ca)?;
+            let mut trusted = ca.authorities()?;
+            trusted.is_certificate_optional = options.is_certificate_optional;
+            trusted.trusts_listed_clients = options.trusts_listed_clients;
+            verifier = Arc::new(trusted);
             expiries.push(("ca", ca.expiry()?));
         }
 

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `pem.rs`, `store.rs` | reading certificates and keys |
 //! | `credentials.rs` | the certificates of one port, and their reloading |
-//! | `pinned.rs`, `suites.rs` | clients that are trusted one by one; the choice of cipher suites |
+//! | `suites.rs` | the choice of cipher suites |
 //! | `stream.rs` | a connection with or without TLS |
 //! | `handshake.rs`, `peers.rs` | accepting and opening connections; the policy between servers |
 
@@ -12,14 +12,13 @@ mod credentials;
 mod handshake;
 mod peers;
 mod pem;
-mod pinned;
 mod store;
 mod stream;
 mod suites;
 
 pub(crate) use credentials::{Credentials, Paths, PortOptions, Purpose, reloader};
 pub(crate) use handshake::{Acceptor, connect};
-pub(crate) use peers::{PeerMode, Peers};
-pub(crate) use pem::read_pem;
+pub(crate) use peers::{PeerMode, Peers, is_for_host};
+pub(crate) use pem::{log_leaves, read_pem};
 pub(crate) use store::Password;
 pub(crate) use stream::Stream;

@@ -7,7 +7,7 @@ use anyhow::bail;
 use quorate_net::address::Address;
 use rustls::CertificateError;
 use rustls::client::verify_server_name;
-use rustls::pki_types::ServerName;
+use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::ParsedCertificate;
 use serde::Deserialize;
 use std::io;
@@ -46,6 +46,14 @@ impl Peers {
     /// Whether every peer must show a certificate.
     pub(crate) fn is_required(&self) -> bool {
         matches!(self.acceptor, Acceptor::Tls(_))
+    }
+
+    pub(crate) fn has_name(&self) -> bool {
+        self.name.is_some()
+    }
+
+    pub(crate) fn is_own(&self, certificate: &CertificateDer) -> bool {
+        self.credentials().is_some_and(|credentials| credentials.certificate() == *certificate)
     }
 
     pub(crate) fn credentials(&self) -> Option<&Credentials> {
@@ -102,4 +110,11 @@ impl Peers {
         }
         Ok(stream)
     }
+}
+
+/// Whether a name or an IP address is among the certificate's subject alternative names.
+pub(crate) fn is_for_host(certificate: &CertificateDer, host: &str) -> bool {
+    let without_zone = host.split_once('%').map_or(host, |(ip, _zone)| ip);
+    let Ok(name) = ServerName::try_from(without_zone) else { return false };
+    ParsedCertificate::try_from(certificate).is_ok_and(|parsed| verify_server_name(&parsed, &name).is_ok())
 }

@@ -36,7 +36,9 @@ fn verdict<T>(result: Result<T, LinkError>) -> String {
 }
 
 async fn accept_on(mut stream: DuplexStream, terms: &Terms) -> String {
-    verdict(accept(&mut stream, &[secret()], |_| Some(Hello { from: 2, ..hello(terms.clone()) })).await)
+    verdict(
+        accept(&mut stream, &[secret()], |_| async { Some(Hello { from: 2, ..hello(terms.clone()) }) }).await,
+    )
 }
 
 /// The verdicts of the dialer and of the acceptor.
