@@ -1,16 +1,20 @@
 //! Rolling upgrades from the release that introduced the data directory, from the last one without sync marks, and from the
-//! releases that introduced the cluster formats 1, 2 and 3.
+//! releases that introduced the cluster formats 1, 2 and 3. With TLS, also from the last one
+//! that took any trusted certificate for a peer's.
 //!
 //! This is a program of its own, which only `cargo test --workspace --test first_release` builds. It builds those releases' `quorated`
 //! from the git history, unless `QUORATE_FIRST_RELEASE`, `QUORATE_UNMARKED_RELEASE` or `QUORATE_FORMAT_1_RELEASE` (likewise 2 and 3)
 //! gives a path. The argument `first`, `unmarked`, `format-1`, `format-2` or `format-3` selects one release.
+//! For the last one, they are `QUORATE_TLS_RELEASE` and `tls`.
 
+use quorate_server_fixtures::certificates::Certificates;
 use quorate_server_fixtures::client::{Client, set};
 use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_for, wait_until};
 use quorate_server_fixtures::ledger::{Ledger, audit};
 use quorate_server_fixtures::log::batches;
 use quorate_server_fixtures::operator::{assert_fails, files, member, quorated, run, seed};
 use quorate_server_fixtures::rest::Rest;
+use quorate_server_fixtures::tls_upgrade::{self, Setup};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -19,6 +23,7 @@ const UNMARKED: &str = "036c67290af3df9bdb13c1e0ccd42d2d3b6b9447";
 const FORMAT_1: &str = "473da84db6edfa741e9caec42743dc9e7849f40c";
 const FORMAT_2: &str = "3603b1d441574af90d9b87a0d31e8a888c119ccc";
 const FORMAT_3: &str = "566ad80f248fc8545e346b15aa75ee0926af4df4";
+const ANY_CERTIFICATE: &str = "173b268826e63dbb9e0758fa52526d0fdc5eb9fe";
 
 const REFUSED_BY_PEER: &str = "it runs a release that cannot read this cluster's log";
 
@@ -76,6 +81,26 @@ fn main() {
         roll_under_load(&old);
         old_directories_and_backups_open(&old);
         println!("A rolling upgrade from format 3 has kept its writes and sessions");
+    }
+
+    if is_selected("tls") {
+        every_tls_setup_keeps_its_quorum(&release("QUORATE_TLS_RELEASE", ANY_CERTIFICATE));
+    }
+}
+
+fn every_tls_setup_keeps_its_quorum(old: &Path) {
+    for setup in [
+        Setup::Authority(""),
+        Setup::Authority("peer_secret_file = 'secret'"),
+        Setup::Authority("peer_secret_file = 'secret'\npeer_tls = 'accept'"),
+        Setup::Authority("peer_secret_file = 'secret'\npeer_tls = 'dial'"),
+        Setup::SharedName,
+        Setup::SelfSignedStores,
+        Setup::UnmarkedAuthority,
+        Setup::Wildcards,
+    ] {
+        tls_upgrade::roll(&Certificates::new().expect("this test needs openssl"), setup, old);
+        println!("A rolling upgrade with TLS has kept its quorum: {setup:?}");
     }
 }
 
@@ -151,7 +176,7 @@ fn format_1_cannot_rejoin_after_a_rolling_upgrade(old: &Path) {
 
     // These writes cause many snapshots.
     for _ in 0..100 {
-        Rest::new(cluster[0].http_addr()).put("kv/filler", &"x".repeat(10_000));
+        Rest::new(cluster[0].http_addr()).put("kv/filler", "x".repeat(10_000));
     }
     cluster[0].stop();
     cluster[0].spawn_with(Command::new(old));

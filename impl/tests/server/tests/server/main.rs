@@ -1,6 +1,7 @@
 //! Tests of `quorated` as real processes on loopback. They reserve ports and observe processes in ways that only Linux has.
 #![cfg(target_os = "linux")]
 
+mod access;
 mod admin;
 mod backup;
 mod chaos;

@@ -14,7 +14,7 @@ pub(super) const JAAS_FLAG: &str = "-Djava.security.auth.login.config=jaas.conf"
 pub(super) const JAAS: &str = include_str!("jaas.conf");
 
 /// Servers that are not started, with these further lines in their files.
-pub(super) fn configure(count: u64, lines: &str) -> Cluster {
+pub(crate) fn configure(count: u64, lines: &str) -> Cluster {
     let mut servers: Vec<Server> = (1..=count).map(Server::new).collect();
     let mut members = String::new();
     for server in servers.iter().filter(|_| count > 1) {
@@ -40,19 +40,19 @@ pub(super) fn configure(count: u64, lines: &str) -> Cluster {
     Cluster { servers }
 }
 
-pub(super) fn append(server: &Server, lines: &str) {
+pub(crate) fn append(server: &Server, lines: &str) {
     let config = std::fs::read_to_string(server.dir().join("zoo.cfg")).unwrap();
     server.write("zoo.cfg", format!("{config}{lines}\n"));
 }
 
-pub(super) fn spawn(server: &mut Server, jvm_flags: &str) {
+pub(crate) fn spawn(server: &mut Server, jvm_flags: &str) {
     let mut command = Command::new(program());
     command.env("SERVER_JVMFLAGS", jvm_flags).env_remove("JVMFLAGS");
     server.spawn_with(command);
 }
 
 /// Starts the servers that are not running, and waits until all are ready.
-pub(super) fn start(cluster: &mut Cluster, jvm_flags: &str) {
+pub(crate) fn start(cluster: &mut Cluster, jvm_flags: &str) {
     for server in cluster.servers.iter_mut().filter(|server| !server.is_running()) {
         spawn(server, jvm_flags);
     }

@@ -2,7 +2,7 @@
 
 mod certificates;
 mod check;
-mod deployment;
+pub(crate) mod deployment;
 mod ipv6;
 mod keys;
 mod scripts;

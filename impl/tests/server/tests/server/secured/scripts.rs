@@ -1,11 +1,13 @@
 //! A server is never more open than ZooKeeper was with the same files and variables.
 
 use super::deployment::{JAAS_FLAG, SASL_PROVIDER, append, assert_refused, configure, start};
+use crate::access::caller::log_in;
 use quorate_server_fixtures::client::{Client, get};
 use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_until};
 use quorate_server_fixtures::operator::{assert_fails, quorated, run};
 use quorate_skip::require;
 use std::fs;
+use std::os::unix::fs::symlink;
 use std::process::Command;
 
 const REQUIRE: &str = "-Dzookeeper.sessionRequireClientSASLAuth=true";
@@ -217,4 +219,60 @@ fn an_edited_launcher_of_confluent_is_refused() {
         assert_refused(server, "", &format!("{launcher}:1 mentions"));
     }
     assert!(admits_strangers(&spawn_with_variable("ZOOKEEPER_CLIENT_PORT_ADDRESS", "127.0.0.1")[0]));
+}
+
+#[test]
+fn debians_files_apply_however_the_path_is_spelled() {
+    let server = &mut with_file("../../default/zookeeper", "JAVA_OPTS=REQUIRE")[0];
+    let root = server.dir().to_owned();
+    server.write(&format!("{CONF}/environment"), format!("ZOOCFGDIR={}/{CONF}\nJAVA_OPTS=", root.display()));
+    fs::rename(root.join(CONF), root.join("example")).unwrap();
+    symlink(root.join("example"), root.join(CONF)).unwrap();
+    symlink(root.join("example/zoo.cfg"), root.join("linked.cfg")).unwrap();
+    server.add_args(&["--jaas-file", root.join("jaas.conf").to_str().unwrap()]);
+
+    for (dir, path) in [
+        (CONF, "zoo.cfg"),
+        ("etc", "zookeeper/conf/zoo.cfg"),
+        ("etc", "../example/zoo.cfg"),
+        (".", "linked.cfg"),
+    ] {
+        let mut command = Command::new("env");
+        command.args(["-C", dir, &program()]);
+        server.args[1] = path.to_owned();
+        server.spawn_with(command);
+        assert!(!admits_strangers(server), "{path} in {dir}");
+        server.kill();
+    }
+
+    server.write("usr/share/zookeeper/bin/zkEnv.sh", "JVMFLAGS=-Dzookeeper.sslQuorum=true");
+    assert_refused(server, "", "zkEnv.sh:1 mentions");
+}
+
+#[test]
+fn a_flag_in_a_launcher_closes_the_admin_port_or_is_named() {
+    for is_enabled in [true, false] {
+        let flags = format!("JVMFLAGS=\"-Djute.maxbuffer=4096 -Dzookeeper.admin.enableServer={is_enabled}\"");
+        let server = &mut with_file("../bin/zkEnv.sh", &flags)[0];
+        server.write(&server.args[1], "dataDir=data\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=0");
+        assert_eq!(server.start().contains("zookeeper-admin"), is_enabled);
+        server.wait_for_log("zkEnv.sh:1 mentions jute.maxbuffer");
+    }
+}
+
+#[test]
+fn a_jaas_file_has_the_same_users_whichever_flag_names_it() {
+    let jaas =
+        r#"Server { M required user_other="a"; }; Ours { M required user_super="b" user_c="${word}"; };"#;
+    for (flags, jvm_flag) in [(&["--jaas-file=jaas.conf"][..], ""), (&[], JAAS_FLAG)] {
+        let mut cluster =
+            configure(1, "sasl.serverconfig=Ours\nSASLAuthenticationProvider.superPassword=new");
+        cluster[0].write("jaas.conf", jaas);
+        cluster[0].add_args(flags);
+        start(&mut cluster, &format!("-Dword=d {jvm_flag}"));
+
+        let logins = [["other", "a"], ["super", "b"], ["super", "new"], ["c", "d"]];
+        let logs_in = |login| log_in(&mut Client::connect(cluster[0].zk_addr()), login).is_some();
+        assert_eq!(logins.map(logs_in), [false, false, true, true], "{flags:?}");
+    }
 }

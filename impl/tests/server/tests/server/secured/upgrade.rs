@@ -4,6 +4,7 @@ use super::deployment::{append, configure, skips_acl, spawn, start};
 use quorate_server_fixtures::client::{Client, PERSISTENT, create, new_session};
 use quorate_server_fixtures::cluster::wait_until;
 use quorate_server_fixtures::operator::quorated;
+use quorate_server_fixtures::rest::Rest;
 use std::net::TcpListener;
 
 const SKIP_ACL: &str = "-Dzookeeper.skipACL=yes";
@@ -106,4 +107,40 @@ fn taken_monitoring_ports_stop_an_emptied_server_only_in_a_new_cluster() {
     server.wait_for_log("--opt-in admin-port");
     server.wait_for_log("--opt-in metrics-port");
     wait_until("the server to serve", || Client::try_connect(server.zk_addr(), &new_session()).is_ok());
+}
+
+#[test]
+fn the_metrics_port_of_an_old_cluster_is_limited_only_if_it_is_secured_and_no_flag_opens_it() {
+    let server = &mut configure(1, "")[0];
+    let address = server.http_addr();
+    append(
+        server,
+        &format!("metricsProvider.httpHost=127.0.0.1\nmetricsProvider.httpPort={}", address.port()),
+    );
+    server.start();
+    std::fs::remove_file(server.data_dir().join("strict.toml")).unwrap();
+
+    let secured = "--jaas-file jaas.conf --require-auth sasl";
+    for (flags, is_open) in
+        [("", true), (secured, false), (&format!("{secured} --http-addr {address}"), true)]
+    {
+        server.kill();
+        server.args = format!("--zoo-cfg zoo.cfg {flags}").split_whitespace().map(String::from).collect();
+        server.start();
+        server.wait_until_ready();
+        let _session = Client::connect(server.zk_addr());
+
+        quorated(server.dir(), &format!("status --addr {address}")).unwrap();
+        let backup = quorated(server.dir(), &format!("snapshot save {} --addr {address}", flags.len()));
+        let write = Rest::new(address).call("PUT", "kv/key", "");
+        let shows_sessions = server.get("/ui/state?view=sessions").unwrap().1.contains("ZooKeeper");
+        assert_eq!([backup.is_ok(), write.status == 200, shows_sessions], [is_open; 3], "{flags}");
+
+        server.kill();
+        server.write("stderr", "");
+        server.add_args(&["--check"]);
+        server.spawn();
+        assert!(server.wait_for_exit().success());
+        assert_eq!(server.log().contains("anonymous writes"), !is_open);
+    }
 }

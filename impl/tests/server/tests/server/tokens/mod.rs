@@ -2,7 +2,8 @@
 
 mod agents;
 mod cases;
-mod routes;
+mod consul_hcl;
+pub(crate) mod routes;
 
 use crate::hosts::{addresses, agent_of};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
@@ -15,17 +16,17 @@ const REGISTER: &str = "agent/service/register";
 const SECRET: &str = "s3cr3t-0123456789";
 
 /// The rules of the token `web`.
-const WEB: &str = "
+pub(crate) const WEB: &str = "
 key_prefix = { 'web/' = 'write', 'web/private/' = 'deny', 'shared/' = 'read' }
 service = { web = 'write' }
 node = { server-1 = 'read', host-1 = 'read' }
 session = { server-1 = 'write', host-1 = 'write' }";
 
-fn secret(name: &str) -> String {
+pub(crate) fn secret(name: &str) -> String {
     format!("{SECRET}-{name}")
 }
 
-fn token(name: &str, rules: &str) -> String {
+pub(crate) fn token(name: &str, rules: &str) -> String {
     format!("[tokens.{name}]\nsecret = '{}'\n{rules}\n", secret(name))
 }
 

@@ -27,12 +27,12 @@ agent_prefix.'' = 'write'
 operator = 'read'";
 
 #[derive(Debug)]
-struct Row {
-    method: &'static str,
-    route: &'static str,
+pub(crate) struct Row {
+    pub(crate) method: &'static str,
+    pub(crate) route: &'static str,
     rest: &'static str,
     status: u16,
-    kind: &'static str,
+    pub(crate) kind: &'static str,
     body: String,
 }
 
@@ -51,7 +51,7 @@ impl Row {
     }
 
     /// The log names an endpoint of Consul's API with its method, and any other route without.
-    fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         if self.route.starts_with("/v1/") {
             format!("{} {}", self.method, self.route)
         } else {
@@ -83,12 +83,12 @@ impl Row {
     }
 }
 
-fn rows() -> Vec<Row> {
+pub(crate) fn rows() -> Vec<Row> {
     let lines = include_str!("routes.txt").lines();
     lines.filter(|line| !line.is_empty() && !line.starts_with('#')).map(Row::parse).collect()
 }
 
-fn logged_routes(process: &Server) -> BTreeSet<String> {
+pub(crate) fn logged_routes(process: &Server) -> BTreeSet<String> {
     process.wait_for_log("/v1/{*path}");
 
     let mut routes = BTreeSet::new();

@@ -1,0 +1,13 @@
+//! Who may do what, on every port.
+
+pub(crate) mod caller;
+mod certificates;
+mod peer;
+mod table;
+
+use quorate_server_fixtures::certificates::Certificates;
+
+fn certificates() -> Option<Certificates> {
+    let certificates = Certificates::new();
+    quorate_skip::require(certificates.is_some(), "openssl").then_some(certificates?)
+}
