@@ -9,6 +9,7 @@ mod files;
 mod guards;
 mod loopback;
 mod network;
+mod oracle;
 mod programs;
 mod system;
 mod verdicts;
