@@ -9,7 +9,7 @@
 
 pub mod together;
 
-use quorate::registry::Registry;
+use quorate::registry::{Identity, Registry};
 use quorate_checks_quick as _;
 
 /// Adds all checks of the three protocols, of the node that joins them, and of the calibration models, in the order in which a newcomer should see them.
@@ -23,4 +23,19 @@ pub fn register(registry: &mut Registry) {
     quorate_checks_node::register_disk_faults(registry);
     quorate_model_checks::calibration::register(registry);
     quorate_model_checks::summarise(registry);
+    registry.defer(is_superseded);
+}
+
+/// Whether a check matters only for superseded code.
+///
+/// `balance/registered` and two small scopes of the front end also run shipped code: the health check and the lock client.
+/// They alone detect some of its mutants, so they keep their tier.
+fn is_superseded(check: &Identity) -> bool {
+    match (check.protocol.as_str(), check.model.as_str()) {
+        ("lock", "frontend") => !matches!(check.scope.as_str(), "recipe" | "share-moved"),
+        ("lock", "expiry" | "expiring") => true,
+        ("balance", "instances" | "held keys" | "store" | "queries" | "probing") => true,
+        ("balance", "fleets") => check.scope == "maintenance",
+        _ => false,
+    }
 }

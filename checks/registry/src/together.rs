@@ -1,4 +1,4 @@
-//! Checks of the lock service and the service registry running on Paxos, as they do in the server.
+//! Checks of the superseded lock front end and service registry, running on Paxos.
 //!
 //! Each protocol is searched on its own, against a minimal stand-in for the others. These random runs compose the real
 //! implementations, to check that each layer's guarantees suffice for the next.

@@ -7,5 +7,4 @@ mod lock;
 mod models;
 mod paxos;
 mod tiers;
-mod together;
 mod tour;

@@ -1,4 +1,4 @@
-//! Runs the quick checks that plain `cargo test` leaves out: those of the libraries, of superseded code, of the
+//! Runs the quick checks that plain `cargo test` leaves out: those of the libraries, of the
 //! calibration models and of third-party crates.
 
 use std::process::ExitCode;

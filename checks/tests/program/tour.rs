@@ -20,7 +20,7 @@ fn tour(arguments: &[&str]) -> String {
 
 fn overview(registry: &Registry) -> serde_json::Value {
     let folder = tempfile::tempdir().unwrap();
-    let site = Site { registry: registry, library: Library::new(folder.path()).into(), defects: None };
+    let site = Site { registry, library: Library::new(folder.path()).into(), defects: None };
     let request = HttpRequest {
         url: "/api/overview".to_owned(),
         host: "localhost:1".to_owned(),

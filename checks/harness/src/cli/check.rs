@@ -163,9 +163,9 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
     }
 
     let (mut selected, left_out): (Vec<&Check>, _) =
-        with_property.into_iter().partition(|check| args.includes(check.tier()));
+        with_property.into_iter().partition(|check| args.includes(tier_of(registry, check, args)));
     if selected.is_empty() {
-        let problem = match left_out.iter().all(|check| check.is_deep()) {
+        let problem = match left_out.iter().all(|check| tier_of(registry, check, args) == Tier::Deep) {
             true => "all selected checks are in the deep tier; run them with --deep",
             false if args.skip_quick => {
                 "none of the selected checks is in the full tier; run them without --skip-quick"
@@ -180,6 +180,15 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
         (protocols.iter().position(|known| known.name == heading), registry.standing(check))
     });
     Ok((selected, left_out))
+}
+
+/// The tier of a check that `args` select. A deferred check is deep only if they select whole protocols.
+fn tier_of(registry: &Registry, check: &Check, args: &CheckArgs) -> Tier {
+    let mut models = registry.model_names(check.identity());
+    let is_model_named = models.any(|model| args.protocols.iter().any(|name| name == model));
+    let is_named = is_model_named || args.scope.is_some() || args.property.is_some() || args.seeds.is_some();
+
+    if is_named { check.tier_when_named() } else { check.tier() }
 }
 
 /// Keeps the checks of the selected scope. If `--seeds` is given, keeps only the randomized checks.

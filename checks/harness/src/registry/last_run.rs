@@ -136,7 +136,7 @@ impl LastRun {
             defect,
             runs_code,
             also_in: check.also_in.map(str::to_owned),
-            tier: check.tier.name().to_owned(),
+            tier: check.tier().name().to_owned(),
             caveats: Vec::new(),
             properties: properties.collect(),
         }

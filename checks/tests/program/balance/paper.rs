@@ -1,7 +1,6 @@
 //! Statements from the literature on load balancing, tested on the production code. Where there are few
 //! enough inputs, a test tries all of them.
 
-mod blocking;
 mod consul;
 mod lifeguard;
 
@@ -9,10 +8,10 @@ use quorate_core::balance::{
     Candidate, Change, Config, Decay, Draw, Ejection, Host, HostId, Latency, Members, Panic, Policy, Refused,
     Ring, Schedule, SkipReason, Snapshot, decide,
 };
-use std::collections::BTreeSet;
 
 /// Each row has a source, a statement from it, and the name of the test for that statement.
-pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Envoy, Panic threshold",
         "If the percentage of available hosts falls below the threshold, Envoy disregards health status and balances among all.",
@@ -69,7 +68,6 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
          ln ln n / ln 2 if each goes to the less busy one of two.",
         "a_second_choice_greatly_lowers_the_maximum_load",
     ),
-    ("", "The table names each of its tests once.", "every_obligation_is_listed_once"),
 ];
 
 /// The state that a test gives a host.
@@ -308,12 +306,4 @@ fn a_second_choice_greatly_lowers_the_maximum_load() {
     let (random, two) = (busiest(Policy::Random), busiest(Policy::TwoChoices));
     println!("the busiest of 100,000 hosts has {random:?} requests, and {two:?} with a second choice");
     assert!(two <= Some(4) && random >= Some(6));
-}
-
-#[test]
-fn every_obligation_is_listed_once() {
-    let tested = [OBLIGATIONS, blocking::OBLIGATIONS, consul::OBLIGATIONS, lifeguard::OBLIGATIONS];
-    let all = || tested.into_iter().chain([blocking::ELSEWHERE, lifeguard::ELSEWHERE]).flatten();
-    let names: BTreeSet<&str> = all().map(|(.., name)| *name).collect();
-    assert_eq!(names.len(), all().count());
 }

@@ -1,7 +1,4 @@
-//! The tests of the lock service: lockstep, random runs, the papers' obligations, and a comparison with a
-//! real ZooKeeper.
+//! The tests of the lock service: lockstep, and the papers' obligations.
 
 mod lockstep;
 mod paper;
-mod simulation;
-mod zookeeper;

@@ -9,7 +9,8 @@ use quorate_core::lock::{
 use quorate_machine::{NodeId, Replicated};
 
 /// Each row has a section of a source, a statement from it, and the name of the test for that statement.
-pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "ATC'10 2.1",
         "Clients manipulate regular znodes by creating and deleting them explicitly.",
@@ -84,12 +85,12 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
         "the_auth_scheme_grants_access_to_the_callers_identities",
     ),
     ("Guide, multi", "Either all of the operations succeed or none of them.", "a_multi_is_atomic"),
-    ("", "The table names each of its tests once.", "every_obligation_is_listed_once"),
 ];
 
 /// Each row has a section of a source, a statement from it, and the reason why the statement has no test
 /// here.
-pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const ELSEWHERE: &[(&str, &str, &str)] = &[
     ("ATC'10 2.1", "Watches are one-time triggers.", "Watches belong to the servers, and not to the tree."),
     (
         "ATC'10 2.3",
@@ -103,17 +104,6 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
         "A server creates these nodes; the tree treats them like all others.",
     ),
 ];
-
-#[test]
-fn every_obligation_is_listed_once() {
-    let names: std::collections::BTreeSet<_> = OBLIGATIONS.iter().map(|(.., test)| test).collect();
-    assert_eq!(names.len(), OBLIGATIONS.len());
-    assert!(
-        ELSEWHERE
-            .iter()
-            .all(|(section, what, why)| !section.is_empty() && what.ends_with('.') && why.ends_with('.'))
-    );
-}
 
 /// A tree with one session.
 struct Log {

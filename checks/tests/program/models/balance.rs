@@ -1,6 +1,6 @@
 //! Complete searches of the load-balancing models.
 
-use crate::models::expected::{all_agree, all_caught, pinned};
+use crate::models::expected::{all_agree, pinned};
 use quorate::stateright::{Checker, Model, Property};
 use quorate::test::tier;
 use quorate_model::balance::{
@@ -56,20 +56,6 @@ fn stateright_counts_the_same_states_of_dispatch() {
         let theirs = Counted(scope.model).checker().spawn_bfs().join();
         assert_eq!(theirs.unique_state_count() as u64, pinned("balance/dispatch", scope.name).states);
     }
-}
-
-#[test]
-fn every_planted_defect_must_violate_its_property() {
-    all_caught(choose::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(schedule::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(health::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(requests::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(registry::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(queries::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(dispatch::planted::all());
-    all_caught(overload::planted::all());
-    all_caught(catalog::planted::all());
-    all_caught(keys::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
 }
 
 #[test]

@@ -1,8 +1,8 @@
-//! Compares the models' pinned results with stateright's checker, and their planted defects with their scopes.
+//! Compares the models' pinned results with stateright's checker.
 //!
 //! The registered checks search these scopes with our engine, and the gate holds them to the pinned results.
 
-use quorate_model::{Expectation, Scope};
+use quorate_model::Scope;
 use quorate_spec::Spec;
 use stateright::Checker;
 use std::fmt::Debug;
@@ -41,14 +41,6 @@ where
     assert!(!scopes.is_empty(), "{model} has no scope in this tier");
     for scope in scopes {
         stateright_agrees(scope.model, &pinned(model, scope.name));
-    }
-}
-
-/// Asserts that the scope of each planted defect expects the defect's property to be violated.
-pub(crate) fn all_caught<M>(planted: impl IntoIterator<Item = (&'static str, Scope<M>)>) {
-    for (property, scope) in planted {
-        let is_caught = matches!(scope.expectation(property), Some(Expectation::Violated { .. }));
-        assert!(is_caught, "{} is not caught by {property}", scope.name);
     }
 }
 

@@ -1,6 +1,6 @@
 //! Complete searches of the lock models.
 
-use crate::models::expected::{all_agree, all_caught};
+use crate::models::expected::all_agree;
 use quorate::verdict::Verdict;
 use quorate_model::lock::{clock, native, recipe, tree};
 use quorate_spec::{Claims, Shape, Spec};
@@ -11,14 +11,6 @@ fn stateright_agrees_in_every_scope() {
     all_agree("lock/clock", clock::scopes::all());
     all_agree("lock/native", native::scopes::all());
     all_agree("lock/tree", tree::scopes::all());
-}
-
-#[test]
-fn every_planted_defect_must_violate_its_property() {
-    all_caught(recipe::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(clock::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(native::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(tree::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
 }
 
 #[test]

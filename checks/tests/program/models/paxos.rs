@@ -7,7 +7,7 @@ mod naive;
 mod single_decree;
 mod voting;
 
-use crate::models::expected::{Found, all_agree, all_caught, pinned, stateright_agrees};
+use crate::models::expected::{Found, all_agree, pinned, stateright_agrees};
 use quorate::engine::{Options, Symmetry, search_symmetric};
 use quorate::test::tier;
 use quorate_spec::Spec;

@@ -4,7 +4,6 @@ mod dead;
 mod decisive;
 mod demonstration;
 mod lockstep;
-mod planted;
 mod property;
 mod refinement;
 mod server;

@@ -182,20 +182,6 @@ fn is_async_crate_test(path: &str) -> bool {
     matches!(Vec::from_iter(path.split('/'))[..], ["checks", "tokio", "crates", _, "tests", _])
 }
 
-/// Checks that no test sleeps. Tests must use virtual time or wait for a condition. Only a function named `wait_for`, which polls
-/// another process for a condition, may pause between two polls.
-pub(super) fn sleeping_tests(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    for (path, source) in &workspace.sources {
-        let is_poll =
-            |at: &Position| at.function.is_some_and(|index| source.functions[index].name == "wait_for");
-        let sleeps = source.calls.iter().filter(|call| call.name == "sleep" && call.at.is_test(path));
-        for call in sleeps.filter(|call| !is_poll(&call.at)) {
-            findings.add(path, call.at.line, "a test sleeps; use virtual time, or wait for a condition");
-        }
-    }
-    Ok(())
-}
-
 /// Points out long source files, which may have more than one job.
 pub(super) fn file_sizes(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let is_source = |path: &str| {

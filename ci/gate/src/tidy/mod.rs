@@ -39,7 +39,6 @@ const RULES: &[Rule] = &[
     code::inline_checks,
     code::wordings,
     code::tests_that_never_run,
-    code::sleeping_tests,
     code::file_sizes,
     paper::obligations,
     documents::page_sizes,

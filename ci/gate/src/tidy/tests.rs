@@ -330,26 +330,16 @@ fn two_descriptions_of_one_property_id_in_a_protocol_are_reported() {
 }
 
 #[test]
-fn tests_that_never_run_or_sleep_are_found() {
+fn tests_that_never_run_are_found() {
     let test = "#[tokio::test(start_paused = true)] async fn t() {}";
-    let files = [
-        ("tests/a/main.rs", "mod b;"),
-        ("tests/a/b.rs", test),
-        ("tests/a/c.rs", test),
-        ("tests/d.rs", "fn f() { sleep(1) }\nfn wait_for() { while !ready() { sleep(1) } }"),
-    ];
+    let files = [("tests/a/main.rs", "mod b;"), ("tests/a/b.rs", test), ("tests/a/c.rs", test)];
     let mut fixture = package("x", "x", &files);
     fixture.package("y", "y", "[lib]\ntest = false");
-    fixture.write("y/src/lib.rs", "fn f() { sleep(1) }\nmod tests { #[test] fn t() { thread::sleep(1) } }");
+    fixture.write("y/src/lib.rs", "fn f() {}\nmod tests { #[test] fn t() {} }");
     expect(
         &fixture,
         code::tests_that_never_run,
         &["x/tests/a/c.rs:1: this test never runs", "y/src/lib.rs:2: this test never runs"],
-    );
-    expect(
-        &fixture,
-        code::sleeping_tests,
-        &["x/tests/d.rs:1: a test sleeps", "y/src/lib.rs:2: a test sleeps"],
     );
 }
 

@@ -7,7 +7,8 @@ use quorate_core::balance::health::{
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 
 /// Each row has a source, a statement from it, and the name of the test for that statement.
-pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Consul, Health check configuration, success_before_passing",
         "The number of consecutive successful results required before the status becomes passing.",

@@ -11,7 +11,8 @@ use quorate_core::balance::{
 use quorate_machine::{Driver, NodeId, RequestId};
 
 /// Each row has a source, a statement from it, and the name of the test for that statement.
-pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Lifeguard, on SWIM",
         "A member that misses a probe is only suspected, and any answer from it refutes the suspicion.",
@@ -35,7 +36,8 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
 ];
 
 /// The statements that have no test here, each with the reason why.
-pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "Lifeguard, Local Health Aware Probe",
         "A detector lengthens its timeouts when indirect probes suggest that it is slow itself.",

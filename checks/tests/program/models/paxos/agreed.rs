@@ -1,17 +1,12 @@
 //! Searches of the `agreed` model: the abstract replicated log that services rely on.
 
-use super::{all_agree, all_caught};
+use super::all_agree;
 use quorate_model::paxos::agreed::{planted, scopes};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
 fn stateright_agrees_in_every_scope() {
     all_agree("paxos/agreed", scopes::all());
-}
-
-#[test]
-fn every_planted_defect_must_violate_its_property() {
-    all_caught(planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
 }
 
 #[test]

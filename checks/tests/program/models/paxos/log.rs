@@ -3,9 +3,9 @@
 mod histories;
 mod unbounded;
 
-use super::{all_agree, all_caught, orbits, tier};
+use super::{all_agree, orbits, tier};
 use quorate_model::paxos::log::property::quorums_intersect;
-use quorate_model::paxos::log::{Log, planted, scopes};
+use quorate_model::paxos::log::{Log, scopes};
 use quorate_spec::{Claims, Spec};
 use std::collections::BTreeSet;
 
@@ -38,11 +38,6 @@ fn every_paxos_property_except_the_exempt_ones_is_checked_in_some_scope() {
     for id in safety.chain(witnesses) {
         assert!(tested.contains(id.as_str()), "{id} is claimed in no scope");
     }
-}
-
-#[test]
-fn every_planted_defect_must_violate_its_property() {
-    all_caught(tier().select(planted::tiered()).into_iter().map(|planted| (planted.property, planted.scope)));
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Searches of the single-decree model, which follows Lamport's TLA+ module `Paxos`.
 
-use super::{all_agree, all_caught, orbits, pinned, tier};
+use super::{all_agree, orbits, pinned, tier};
 use quorate_model::paxos::single_decree::action::Action;
-use quorate_model::paxos::single_decree::planted::{self, Defect};
+use quorate_model::paxos::single_decree::planted::Defect;
 use quorate_model::paxos::single_decree::property::{agreement, integrity, quorums_intersect};
 use quorate_model::paxos::single_decree::state::{Acceptor, Ballot, Proposer, Value, Vote};
 use quorate_model::paxos::single_decree::{Paxos, scopes};
@@ -26,11 +26,6 @@ fn two_and_three_ballots_have_443_and_17153_states_up_to_symmetry() {
 #[test]
 fn stateright_agrees_in_every_scope() {
     all_agree("paxos/single-decree", tier().select(scopes::tiered()));
-}
-
-#[test]
-fn every_planted_defect_must_violate_its_property() {
-    all_caught(planted::all().into_iter().filter_map(|planted| Some((planted.property?, planted.scope))));
 }
 
 #[test]

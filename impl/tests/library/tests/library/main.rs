@@ -5,12 +5,8 @@
 
 mod allocations;
 mod balance;
-mod balance_properties;
 mod channel_properties;
 mod forwarder_properties;
 mod lock;
 mod lock_properties;
 mod paxos;
-
-/// The local type that lets `kinds!` implement a foreign trait for the core's types.
-struct Test;

@@ -12,7 +12,8 @@ mod phases;
 mod safety;
 
 /// Each row holds a section of the paper, a statement from that section, and the name of the statement's test.
-pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ("2.1", "Only a value that has been proposed may be chosen.", "only_a_proposed_value_is_chosen"),
     ("2.1", "Only a single value is chosen.", "only_a_single_value_is_chosen"),
     (
@@ -192,11 +193,4 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
         "If several servers think they are leaders, safety is preserved.",
         "two_concurrent_leaders_choose_only_one_value_per_slot",
     ),
-    ("", "The tables name each of their tests once.", "every_obligation_is_listed_once"),
 ];
-
-#[test]
-fn every_obligation_is_listed_once() {
-    let names: std::collections::BTreeSet<_> = OBLIGATIONS.iter().map(|(.., test)| test).collect();
-    assert_eq!(names.len(), OBLIGATIONS.len());
-}

@@ -2,6 +2,7 @@
 
 #![allow(deprecated, reason = "tests superseded code")]
 
+mod invariants;
 mod queries;
 mod reaping;
 mod registry;

@@ -2,7 +2,7 @@
 
 use quorate_core::lock::{
     Entry, Service, ServiceChunk, ServiceEvent, ServiceOutput, SessionId,
-    frontend::{Config, Disk, Frontend, FrontendMessage, FrontendRequest, Notice},
+    frontend::{Config, Disk, Frontend, FrontendMessage, Notice},
 };
 use quorate_core_tests::lock::judge::{Pair, chunks};
 use quorate_core_tests::lock::model::Model;
@@ -320,12 +320,6 @@ impl<'r> Cluster<'r> {
         self.record.log(format_args!("server {server} gets {message:?}"));
         let from = message.connection().expect("a client's message has a connection").client;
         self.drive(server, |driver, outputs| driver.message(from, message, outputs))
-    }
-
-    pub(crate) fn request(&mut self, server: usize, id: RequestId, request: FrontendRequest) -> Verdict {
-        self.record.saw(&request);
-        self.record.log(format_args!("server {server} gets {request:?}"));
-        self.drive(server, |driver, outputs| driver.request(id, request, outputs))
     }
 
     fn drive(

@@ -6,7 +6,8 @@ mod snapshots;
 mod testing;
 
 /// Each row holds a section of the paper, a requirement from that section, and the name of the requirement's test.
-pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "3",
         "A submitted value reaches the state machine of every replica, and its client receives the result.",
@@ -154,7 +155,8 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
 ];
 
 /// The paper's requirements that have no test here. Each row holds the section, the requirement, and the reason.
-pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "5.1",
         "A replica detects corrupted files by their checksums.",

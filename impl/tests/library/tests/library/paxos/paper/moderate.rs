@@ -7,7 +7,8 @@ mod replicas;
 mod synod;
 
 /// Each row holds a section of the paper, a requirement from that section, and the name of the requirement's test.
-pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.1 R1",
         "No two different commands are decided for one slot.",
@@ -176,7 +177,8 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
 ];
 
 /// The paper's requirements that have no test here. Each row holds the section, the requirement, and the reason.
-pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
+#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
+const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "2.1",
         "A command that changes the configuration takes effect WINDOW slots after it was decided.",

@@ -1,5 +1,7 @@
 //! The invariants of the front end and of session expiry detect a damaged state.
 
+#![allow(deprecated, reason = "tests superseded code")]
+
 use quorate_core::lock::frontend::{self, Frontend, FrontendMessage};
 use quorate_core::lock::{Expiry, ExpiryConfig, Service};
 use quorate_core::paxos::{forwarder::Forwarder, server};
