@@ -107,7 +107,11 @@ struct File {
 /// Reads the lines from one format of `llvm-cov`, and the branches from the other: JSON has no counts by line, and
 /// lcov has no columns. The instances of a generic function are added up.
 pub(super) fn parse(lcov: &str, json: &str) -> Result<Counts> {
-    let in_core = |path: &str| path.rsplit_once(CORE).map(|(_, file)| file.to_owned());
+    let in_core = |path: &str| {
+        let (_, file) = path.rsplit_once(CORE)?;
+        // The checks of superseded code are in the deep tier, which is not measured.
+        (!file.starts_with("legacy/")).then(|| file.to_owned())
+    };
     let (mut counts, mut file) = (Counts::default(), None);
     for record in lcov.lines() {
         if let Some(path) = record.strip_prefix("SF:") {

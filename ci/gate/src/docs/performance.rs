@@ -37,6 +37,24 @@ pub(crate) const HTTP: Page = Page {
     ],
 };
 
+/// The sections that show only the first table of their bench, with the beginnings of the rows that they keep.
+const EXCERPTS: &[(&str, &[&str])] = &[
+    ("data", &["small tree: writes/s, 3 ", "contended lock", "large tree", "writes/s of"]),
+    (
+        "engine",
+        &[
+            "2pc-8 | stateright |",
+            "2pc-8 | quorate |",
+            "paxos-3 | stateright |",
+            "paxos-3 | quorate |",
+            "2pc-9 |",
+        ],
+    ),
+    ("paxos", &["quorate | owned", "omnipaxos | owned", "raft-rs |"]),
+    ("lock", &["1000 |", "1000000 |"]),
+    ("balance", &["least requests |", "two choices |", "hash with", "`tower`", "publishing"]),
+];
+
 impl Page {
     fn path(&self) -> String {
         format!("docs/reference/{}.md", self.name)
@@ -71,10 +89,33 @@ fn run_benches(root: &Path, page: &Page, benches: &[(&str, &str)]) -> Result<()>
         // Drop the lines in which a bench prints the absolute paths of its plots.
         let lines: Vec<&str> =
             output.lines().filter(|line| !line.contains(&*root.to_string_lossy())).collect();
-        let tables = lines.join("\n").replace("\n\n\n", "\n");
-        parts.insert(name, format!("Output of `{command}`:\n\n{}", tables.trim()));
+        let tables = match EXCERPTS.iter().find(|(section, _)| section == name) {
+            Some((_, rows)) => excerpt(&lines, rows),
+            None => lines.join("\n").replace("\n\n\n", "\n"),
+        };
+        parts.insert(name, format!("From `{command}`:\n\n{}", tables.trim()));
     }
     Ok(fs::write(root.join(page.saved()), serde_json::to_string_pretty(&parts)?)?)
+}
+
+/// The header of the first table in `lines`, and its rows that begin with one of `wanted`. A row that begins with `…`
+/// belongs to the row above it.
+fn excerpt(lines: &[&str], wanted: &[&str]) -> String {
+    let is_row = |line: &&str| line.starts_with('|');
+    let mut table = lines.iter().copied().skip_while(|line| !is_row(line)).take_while(is_row);
+    let mut kept = Vec::from_iter(table.by_ref().take(2));
+
+    let mut is_wanted = false;
+    for row in table {
+        let cells = row.trim_start_matches(['|', ' ']);
+        if !cells.starts_with('…') {
+            is_wanted = wanted.iter().any(|beginning| cells.starts_with(beginning));
+        }
+        if is_wanted {
+            kept.push(row);
+        }
+    }
+    kept.join("\n")
 }
 
 /// The sentence that names the command, the processor and the compiler.
@@ -92,12 +133,18 @@ fn setup(job: &mut Job<'_>, flags: &str) -> Result<String> {
 
 #[cfg(all(test, unix))]
 mod tests {
-    use super::{HTTP, MAIN, Page, run_benches, write};
+    use super::{HTTP, MAIN, Page, excerpt, run_benches, write};
     use crate::fixture::{Fixture, assert_fails, repository};
 
     #[test]
     fn the_page_gets_the_figures_of_the_last_complete_run() {
         [MAIN, HTTP].iter().for_each(measure_twice);
+    }
+
+    #[test]
+    fn an_excerpt_has_the_wanted_rows_of_the_first_table() {
+        let lines = ["text", "| x |", "|---|", "| a |", "| … 1 |", "| b |", "| … 2 |", "", "| b |"];
+        assert_eq!(excerpt(&lines, &["b"]), "| x |\n|---|\n| b |\n| … 2 |");
     }
 
     fn measure_twice(target: &Page) {
