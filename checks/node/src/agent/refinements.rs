@@ -34,7 +34,7 @@ type Listed = (Tier, &'static str, fn() -> Refined);
 
 pub(super) const REFINED: &[Listed] = &[
     (Quick, "watchers", filtered),
-    (Full, "watchers", crowd),
+    (Quick, "watchers", crowd),
     (Full, "watchers", snapshot),
     (Full, "watchers", restart),
     (Full, "watchers", failover),

@@ -52,6 +52,7 @@ pub fn register_disk_faults(registry: &mut Registry) {
 #[inline]
 pub(crate) fn register_quick(registry: &mut Registry) {
     registry.add(search(scopes::quarantine()).in_tier(Tier::Quick));
+    registry.add(search(scopes::fork()).in_tier(Tier::Quick));
 }
 
 #[inline]

@@ -110,6 +110,16 @@ pub(super) fn two_histories() -> (Checked, DiskFaults) {
     (checked, DiskFaults::new().reverts(1))
 }
 
+/// Like [`two_histories`], but much smaller, because the write is complete before the scope begins.
+pub(super) fn fork() -> (Checked, DiskFaults) {
+    let prelude =
+        Prelude::new(audited(settings(3, 0), 0), Some(CANDIDATE)).client(&[Connect(LEADER), Write], &[]);
+    let scope = with_election(chain(scope("fork", prelude, FOLLOWER)));
+
+    let says = "a follower forgets a chosen entry, and elects a voter that has never seen it";
+    (checked(scope, says, &[one_history_is_served]), DiskFaults::new().truncations(1, 1))
+}
+
 /// Statements and votes from before the crash may arrive at any time after it.
 pub(super) fn sound_disks() -> (Checked, DiskFaults) {
     let mut nodes = audited(settings(2, 0), 1);
