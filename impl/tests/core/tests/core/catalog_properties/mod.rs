@@ -7,6 +7,7 @@
 //! | `probes` | thresholds, damping, back-off and late results | the history of results |
 //! | `members` | joining, server failure, and clusters with an older release | the disks, and the servers' checks |
 //! | `quota` | writes and deletes of keys near the quota | the lengths of their values |
+//! | `restarts` | stale reads at a restarted server without a quorum | what it showed before |
 //!
 //! `QUORATE_SEED` repeats a run, and `PROPTEST_CASES` sets the number of cases of each test.
 
@@ -17,4 +18,5 @@ mod model;
 mod probes;
 mod quota;
 mod requests;
+mod restarts;
 mod transactions;

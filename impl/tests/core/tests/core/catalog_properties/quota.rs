@@ -1,10 +1,10 @@
-//! Keys near the quota, against a map of their lengths.
+//! Keys near the quota, against a map of their lengths; and a host's inventory at the quota.
 
 use super::cluster::{Servers, settings};
-use quorate_core::catalog::{Condition, Entry, Operation, Record, Refusal};
+use quorate_core::catalog::{Condition, Entry, Inventory, Node, Operation, Query, Record, Refusal, Service};
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Request};
 use quorate_core_tests::runner::{Draw, check, ensure, same};
-use quorate_machine::NodeId;
+use quorate_machine::{NodeId, Replicated};
 use std::collections::BTreeMap;
 
 const QUOTA: u64 = 16_000;
@@ -93,4 +93,42 @@ fn keys_stay_within_the_quota_and_only_growth_near_it_is_refused() {
         servers.tick(1);
         same("a follower counts the same", stored_bytes(&servers, 2), stored_bytes(&servers, 0))
     });
+}
+
+fn send_inventory(servers: &mut Servers, node: &Node, service: &Service) {
+    let stamp = servers.newest().host_status(&node.name, &node.id).unwrap().stamp;
+    let inventory = Inventory::new(node.clone().into(), vec![service.clone().into()], 60_000);
+    let operations = vec![Operation::SyncHost(inventory.into(), stamp)];
+    servers.call(0, CatalogRequest::Execute(operations.into(), Consistency::Default));
+    servers.settle();
+}
+
+#[test]
+fn an_instance_whose_update_does_not_fit_stays_listed_unless_it_has_moved() {
+    type Change = fn(&mut Node, &mut Service);
+    let changes: [(&str, Change, bool); 5] = [
+        ("only metadata", |_, _| {}, true),
+        ("the host's address", |node, _| node.address = "10.0.0.9".into(), false),
+        ("the address", |_, service| service.address = "10.0.0.9".into(), false),
+        ("the port", |_, service| service.port += 1, false),
+        ("the name", |_, service| service.name = "api".into(), false),
+    ];
+
+    let listed = |servers: &Servers| servers.newest().query(&Query::Health("web".into())).instances;
+
+    for (what, change, stays) in changes {
+        let mut servers = servers_with_quota();
+        let mut node = Node::new("host", "10.0.0.2");
+        node.id = "id".into();
+        let mut service = Service::new("host", "web", "web");
+        send_inventory(&mut servers, &node, &service);
+        let before = listed(&servers);
+        assert_eq!(before.len(), 1);
+
+        node.meta = [("note".into(), "x".repeat(3 * QUOTA as usize).into())].into();
+        service.meta = node.meta.clone();
+        change(&mut node, &mut service);
+        send_inventory(&mut servers, &node, &service);
+        assert_eq!(listed(&servers), if stays { before } else { Vec::new() }, "{what} has changed");
+    }
 }

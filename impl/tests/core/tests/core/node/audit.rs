@@ -4,6 +4,7 @@ use crate::node::cluster::create;
 use crate::node::fleet::Fleet;
 use quorate_core::catalog::Query;
 use quorate_core::lock::Lifetime;
+use quorate_core::node::inspect::label;
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, FORMAT, Fault, Message, Request};
 use quorate_machine::NodeId;
 
@@ -156,5 +157,50 @@ fn a_restarted_node_takes_no_part_before_it_is_reviewed() {
         }
         fleet.run(30);
         assert_eq!(fleet.node(follower).is_ready(), format.is_some());
+    }
+}
+
+#[test]
+fn an_unchosen_command_reveals_forgotten_starts_before_any_election() {
+    for forgotten_starts in 0..3 {
+        let (mut fleet, leader, follower) = upgraded();
+        let copy = fleet.inner.disks[usize::from(follower)].clone();
+        for _ in 0..forgotten_starts {
+            upgrade(&mut fleet, follower);
+            connect(&mut fleet, [Some(FORMAT); 3]);
+            fleet.run(5);
+        }
+
+        // Only the leader votes for the follower's command.
+        let end = fleet.node(leader).replica().durable().end();
+        fleet.dial(follower, None);
+        fleet.deliver_until(|it| it.node(leader).replica().durable().end() > end);
+        fleet.inner.lose_all();
+
+        // The restarts erase all other evidence.
+        fleet.inner.disks[usize::from(follower)] = copy;
+        for node in 0..3 {
+            upgrade(&mut fleet, node);
+        }
+        connect(&mut fleet, [Some(FORMAT); 3]);
+        fleet.settle();
+
+        let expected = (forgotten_starts > 0).then_some(Fault::Forgotten(NodeId(leader)));
+        assert_eq!(fleet.node(follower).fault(), expected, "after {forgotten_starts} starts");
+    }
+}
+
+#[test]
+fn the_label_of_a_statement_says_whether_its_sender_has_lost_its_vote() {
+    let (mut fleet, leader, follower) = upgraded();
+    fleet.wipe(follower, false);
+    connect(&mut fleet, [Some(FORMAT); 3]);
+    fleet.settle();
+
+    for node in [leader, follower] {
+        let sent = fleet.inner.sent.iter().filter(|(from, ..)| from.0 == node);
+        let label =
+            sent.map(|(.., message)| label::message(message)).rfind(|it| it.contains("Statement")).unwrap();
+        assert_eq!(label.contains("no vote"), node == follower, "{label}");
     }
 }

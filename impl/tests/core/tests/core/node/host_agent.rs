@@ -1,11 +1,12 @@
 //! A host's agent with its default settings, before a catalog that stands for the servers. Times are in milliseconds.
 
 use quorate_core::catalog::{
-    Catalog, Check, Definition, Node, Operation, Query, Refusal, Service, Status, Target,
+    Catalog, Check, Definition, Node, Operation, Query, Record, Refusal, Service, Status, Target,
 };
 use quorate_core::node::timed::{Forwarding, Next, RequestKind};
 use quorate_core::node::{
-    CatalogReply, CatalogRequest, Consistency, HostAgent, HostConfig, HostEffect, Registrations, SyncStatus,
+    CatalogReply, CatalogRequest, Consistency, HostAgent, HostConfig, HostEffect, Probe, Registrations,
+    SyncStatus,
 };
 use quorate_machine::{Connection, NodeId, Replicated};
 
@@ -30,6 +31,7 @@ struct Site {
     /// The time at which each call is answered, its number, its server and its request.
     calls: Vec<(u64, u64, usize, CatalogRequest)>,
     inventories: u64,
+    probe: Option<Probe>,
     now: u64,
 }
 
@@ -65,6 +67,7 @@ impl Site {
             commit_ms: 0,
             calls: Vec::new(),
             inventories: 0,
+            probe: None,
             now: 0,
         };
         site.run(TICK_MS);
@@ -75,6 +78,24 @@ impl Site {
     fn report(&mut self, status: Status, output: &str) {
         let report = CatalogRequest::Report { check: "ttl".into(), status, output: output.into() };
         self.agent.call(Connection { client: NodeId(9), number: 0 }, report);
+    }
+
+    fn execute(&mut self, operation: Operation) {
+        let request = CatalogRequest::Execute(vec![operation].into(), Consistency::Default);
+        self.agent.call(Connection { client: NodeId(9), number: 0 }, request);
+        self.take_effects();
+    }
+
+    /// Gives the next probe this result, and returns the status that the check `probed` then has in the catalog.
+    fn answer_probe(&mut self, result: Status) -> Status {
+        self.run(2_000);
+        let probe = self.probe.take().expect("a probe is due");
+        self.agent.call(
+            Connection { client: NodeId(9), number: 0 },
+            CatalogRequest::Probed(probe, result, "".into()),
+        );
+        self.run(TICK_MS);
+        self.catalog.check("host", "probed").unwrap().status
     }
 
     fn check(&self) -> &Check {
@@ -108,9 +129,11 @@ impl Site {
                     }
                     self.calls.push((due, number, server, request));
                 }
+                HostEffect::Probe(probe) => self.probe = Some(probe),
                 _ => {}
             }
         }
+        assert_eq!(self.disk, self.agent.registrations(), "a change was not stored");
     }
 
     fn answer(&mut self, number: u64, server: Server, request: CatalogRequest) {
@@ -271,8 +294,7 @@ fn neither_a_reload_nor_a_restart_changes_the_catalog() {
     let added = Operation::put(Service::new("host", "db", "db"));
     let removed = Operation::Delete(Target::Service("host".into(), "db".into()), None);
     for operation in [added, removed] {
-        let request = CatalogRequest::Execute(vec![operation].into(), Consistency::Default);
-        site.agent.call(Connection { client: NodeId(9), number: 0 }, request);
+        site.execute(operation);
         site.run(TICK_MS);
         let listed = |site: &Site| {
             (site.check().clone(), site.catalog.query(&Query::Health("db".into())).instances.len())
@@ -309,4 +331,87 @@ fn each_attempt_of_a_query_has_the_rest_of_its_wait_and_outlasts_the_servers_jit
         assert!(query.deadline() > 600_000 + query.wait_ms() / 16);
     }
     assert_eq!(query.failed(false, 200_000), Next::Fail);
+}
+
+#[test]
+fn a_failing_query_tries_each_server_once() {
+    for (hung, expected) in [(0, [0, 1, 2]), (1, [1, 2, 0]), (2, [2, 0, 1])] {
+        let mut site = Site::new();
+        site.servers[..hung].fill(Server::Hung);
+        site.run(10_000);
+
+        let mut query = Forwarding::new(RequestKind::Read, 0, &site.agent.route(), 0);
+        let mut tried = vec![query.server()];
+        while query.failed(false, 0) == Next::Attempt {
+            tried.push(query.server());
+        }
+        assert_eq!(tried, expected);
+    }
+}
+
+#[test]
+fn an_instance_goes_with_its_file_unless_a_client_has_registered_it_since() {
+    for is_registered in [false, true] {
+        let mut site = Site::new();
+        if is_registered {
+            site.execute(Operation::put(Service::new("host", "web", "web")));
+        }
+
+        site.agent.declare(Vec::new()).unwrap();
+        site.run(TICK_MS);
+        assert_eq!(
+            site.catalog.query(&Query::Health("web".into())).instances.len(),
+            usize::from(is_registered)
+        );
+        assert_eq!(site.catalog.check("host", "ttl"), None);
+    }
+}
+
+/// The first copy overwrites the tags. A needless one would undo a change of the tags in the cluster, and
+/// count against the quota.
+#[test]
+fn an_inventory_lists_an_instance_twice_only_to_send_new_overridable_tags() {
+    let copies_in_flight = |site: &Site| {
+        let [(.., CatalogRequest::Execute(transaction, _))] = &site.calls[..] else {
+            panic!("{:?}", site.calls)
+        };
+        let [Operation::SyncHost(inventory, _)] = &transaction.operations[..] else {
+            panic!("{transaction:?}")
+        };
+        inventory.records.iter().filter(|record| matches!(record, Record::Service(_))).count()
+    };
+
+    for (tag_override, copies) in [(false, 1), (true, 2)] {
+        let mut site = Site::new();
+        let mut service = Service::new("host", "web", "web");
+        service.tags = vec!["new".into()];
+        service.tag_override = tag_override;
+        site.execute(Operation::put(service));
+        assert_eq!(copies_in_flight(&site), copies);
+
+        site.run(TICK_MS);
+        site.report(Status::Warning, "");
+        site.take_effects();
+        assert_eq!(copies_in_flight(&site), 1);
+    }
+}
+
+#[test]
+fn a_voided_result_does_not_return_with_a_failure_below_the_threshold() {
+    let mut definition = Definition::default();
+    definition.http = "http://localhost/health".into();
+    definition.interval_ms = 1_000;
+    definition.failures = 3;
+    let mut check = Check::new("host", "probed", "web", Status::Critical);
+    check.definition = definition.into();
+
+    let mut site = Site::new();
+    site.execute(Operation::Define(check.into()));
+    assert_eq!(site.answer_probe(Status::Passing), Status::Passing);
+    assert_eq!(site.answer_probe(Status::Critical), Status::Passing);
+
+    site.agent.tick(60_000);
+    site.agent.void_old_results();
+    assert_eq!(site.answer_probe(Status::Critical), Status::Critical);
+    assert_eq!(site.answer_probe(Status::Passing), Status::Passing);
 }

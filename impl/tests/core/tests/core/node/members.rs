@@ -241,6 +241,25 @@ fn a_server_that_was_removed_while_down_is_released_also_after_a_restart() {
 }
 
 #[test]
+fn a_removed_server_is_released_by_members_of_a_later_configuration() {
+    for settings in CATCH_UPS {
+        let mut fleet = Fleet::with(4, settings);
+        fleet.begin(0, &[Remove(id(3))]);
+        fleet.deliver_until(|it| it.node(3).progress().configuration == 1);
+        assert!(!fleet.node(3).is_released());
+
+        fleet.isolated = Some(3);
+        fleet.run(9);
+        fleet.change(0, &[Remove(id(2))]);
+        fleet.kill(2);
+
+        fleet.isolated = None;
+        fleet.run(9);
+        assert!(fleet.node(3).is_released());
+    }
+}
+
+#[test]
 fn a_stopping_server_does_not_lead_the_next_configuration() {
     let mut fleet = Fleet::new(3);
     fleet.inner.ask(1, Request::Stop);

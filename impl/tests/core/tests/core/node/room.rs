@@ -1,6 +1,6 @@
 //! Disks with little space.
 
-use crate::node::cluster::{create_with, data, delete};
+use crate::node::cluster::{create_with, data, delete, set};
 use crate::node::fleet::Fleet;
 use crate::node::policy::restart;
 use quorate_core::lock::{self, Lifetime};
@@ -78,4 +78,49 @@ fn a_new_connection_brings_a_report_before_the_next_tick() {
     fleet.inner.ask(1, Request::PeerFormat(NodeId(0), Some(FORMAT)));
     fleet.settle();
     assert_eq!(fleet.node(0).disk_space(NodeId(1)), Some(DiskSpace::new(0, SMALL)));
+}
+
+#[test]
+fn a_node_that_has_caught_up_needs_no_room_for_deleted_data() {
+    let mut fleet = fleet_with(&[LARGE; 3]);
+    let (client, _) = fleet.connect(0);
+    fleet.write_all(client, [create("/a"), create("/b"), create("/c")]);
+    fleet.write_all(client, [delete("/a"), delete("/b"), delete("/c")]);
+    fleet.run(6);
+
+    // The peers' logs still hold the data.
+    let follower = (fleet.node(0).leader().unwrap().0 + 1) % 3;
+    fleet.inner.ask(follower, Request::DiskSpace(DiskSpace::new(0, SMALL)));
+    assert!(!fleet.node(follower).is_disk_full(NodeId(follower)));
+}
+
+#[test]
+fn a_burst_during_a_snapshot_is_written_only_as_far_as_it_fits() {
+    let mut fleet = Fleet::new(3);
+    restart(&mut fleet, 2, |config| config.capture_chunks = 1);
+    let NodeId(leader) = fleet.node(0).leader().unwrap();
+    let (small, large) = ((leader + 1) % 3, (leader + 2) % 3);
+    let (client, _) = fleet.connect(leader);
+    fleet.inner.ask(small, Request::DiskSpace(DiskSpace::new(0, SMALL)));
+    let before = fleet.node(small).replica().durable().end().0;
+
+    // The first write starts a snapshot on the small disk, which syncs nothing meanwhile.
+    fleet.inner.sync_at_once = false;
+    for _ in 0..10 {
+        fleet.send(client, set("/", data(&[0; 9000])));
+        for node in [leader, large] {
+            fleet.settle();
+            let unsynced = fleet.inner.unsynced(node);
+            fleet.inner.sync(node, unsynced);
+        }
+        fleet.settle();
+    }
+    assert_eq!(fleet.replies(client).len(), 10);
+
+    // The snapshot needs room for one value, and each later entry for two.
+    let written = fleet.node(small).replica().durable().end().0 - before;
+    assert!((2..=4).contains(&written), "{written} entries were written");
+
+    fleet.run(20);
+    assert_eq!(fleet.applied(small), fleet.applied(leader));
 }
