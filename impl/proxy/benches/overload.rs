@@ -1,7 +1,8 @@
 //! The proxy's defaults beside HAProxy's `leastconn`, in scenarios whose limit is the capacity of the hosts.
 //!
-//! Both proxies get the same requests at the same time, and each has hosts of its own. With `--summary` every scenario
-//! runs, for up to a minute. Otherwise only the shortest one does. `QUORATE_SEED` selects other arrivals.
+//! Both proxies get the same requests at the same time, and each has hosts of its own. `--summary` runs the scenarios of
+//! overload, and `--recoveries` those of recovery, which need about 4,000 file descriptors. Each takes about a minute.
+//! Otherwise only the shortest one runs. `QUORATE_SEED` selects other arrivals.
 
 use quorate_traffic::{Host, Results, Scenario, offer, scenarios};
 use std::{
@@ -26,7 +27,7 @@ const CONCURRENT: usize = 2;
 /// The same checks, timeouts and retries as the proxy's defaults.
 const HAPROXY_SETTINGS: &str = "global
     nbthread 1
-    maxconn 400
+    maxconn 2000
     listen proxy
     mode http
     balance leastconn
@@ -38,22 +39,27 @@ const HAPROXY_SETTINGS: &str = "global
     retries 2
     option redispatch 1
     retry-on conn-failure empty-response response-timeout 502 503 504
-    http-request disable-l7-retry if METH_POST
-    option httpchk GET /health
+    http-request disable-l7-retry if METH_POST";
+
+const HAPROXY_CHECK: &str = "option httpchk GET /health
     default-server check inter 1000 fall 2 rise 2";
 
-/// Gives the command for a proxy, from a folder for its files, its address, and those of its hosts.
-type Contestant = fn(&Path, &str, &[String]) -> Command;
+/// Gives the command for a proxy, from a folder for its files, its address, those of its hosts, and whether it probes them.
+type Contestant = fn(&Path, &str, &[String], bool) -> Command;
 
-fn ours(_: &Path, address: &str, hosts: &[String]) -> Command {
+fn ours(_: &Path, address: &str, hosts: &[String], has_probes: bool) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_quorate-proxy"));
-    command.args(["--threads", "1", "--admin", "127.0.0.1:0", "--check-path", "/health"]);
+    command.args(["--threads", "1", "--admin", "127.0.0.1:0"]);
+    if has_probes {
+        command.args(["--check-path", "/health"]);
+    }
     command.args(["--listen", address, "--instances", &hosts.join(",")]);
     command
 }
 
-fn haproxy(folder: &Path, address: &str, hosts: &[String]) -> Command {
-    let mut config = format!("{HAPROXY_SETTINGS}\nbind {address}\n");
+fn haproxy(folder: &Path, address: &str, hosts: &[String], has_probes: bool) -> Command {
+    let check = if has_probes { HAPROXY_CHECK } else { "" };
+    let mut config = format!("{HAPROXY_SETTINGS}\n{check}\nbind {address}\n");
     for (number, host) in hosts.iter().enumerate() {
         config += &format!("server s{number} {host}\n");
     }
@@ -89,7 +95,18 @@ async fn wait_for(address: &str) {
     panic!("waited ten seconds for a proxy on {address}");
 }
 
-async fn listen(listener: TcpListener, host: Arc<Host>) {
+/// Closes the port and all connections while the host restarts.
+async fn listen(mut listener: TcpListener, host: Arc<Host>) {
+    let address = listener.local_addr().expect("the listener is bound");
+    for downtime in host.downtimes() {
+        let _ = tokio::time::timeout_at(downtime.start, accept(listener, Arc::clone(&host))).await;
+        tokio::time::sleep_until(downtime.end).await;
+        listener = TcpListener::bind(address).await.expect("the address is still free");
+    }
+    accept(listener, host).await;
+}
+
+async fn accept(listener: TcpListener, host: Arc<Host>) {
     let mut connections = JoinSet::new();
     loop {
         let (stream, _) = listener.accept().await.expect("a host can accept connections");
@@ -105,7 +122,7 @@ async fn serve(mut stream: TcpStream, host: Arc<Host>) -> io::Result<()> {
         while lines.next_line().await?.is_some_and(|header| !header.is_empty()) {}
 
         let path = request.split(' ').nth(1).unwrap_or_default();
-        let status = Arc::clone(&host).serve(path.to_owned()).await;
+        let status = host.serve(path).await?;
         writer.write_all(format!("HTTP/1.1 {status} Status\r\ncontent-length: 0\r\n\r\n").as_bytes()).await?;
     }
     Ok(())
@@ -141,7 +158,7 @@ impl Client {
 async fn run(scenario: &Scenario, contestant: Contestant, seed: u64) -> Results {
     let mut servers = JoinSet::new();
     let mut hosts = Vec::new();
-    for host in Host::all(scenario) {
+    for host in Host::all(scenario, seed) {
         let address = unused_address();
         servers.spawn(listen(TcpListener::bind(&address).await.expect("the address is free"), host));
         hosts.push(address);
@@ -151,7 +168,7 @@ async fn run(scenario: &Scenario, contestant: Contestant, seed: u64) -> Results 
     let addresses: Vec<_> = (0..scenario.balancers).map(|_| unused_address()).collect();
     let mut proxies = Vec::new();
     for address in &addresses {
-        let mut command = contestant(folder.path(), address, &hosts);
+        let mut command = contestant(folder.path(), address, &hosts, scenario.has_probes);
         proxies.push(Process(command.stderr(Stdio::null()).spawn().expect("the proxy starts")));
         wait_for(address).await;
     }
@@ -189,7 +206,11 @@ async fn main() {
     }
 
     let seed = std::env::var("QUORATE_SEED").map_or(0, |seed| seed.parse().expect("the seed is an integer"));
-    let scenarios = if has("--summary") { &scenarios::ALL[..] } else { &[scenarios::SLOW_GET] };
+    let scenarios = match (has("--summary"), has("--recoveries")) {
+        (_, true) => &scenarios::RECOVERIES[..],
+        (true, _) => &scenarios::ALL,
+        _ => &[scenarios::SLOW_GET],
+    };
     println!("| scenario | failed requests | with HAProxy | p99, ms | with HAProxy |\n|---|--:|--:|--:|--:|");
     for batch in scenarios.chunks(CONCURRENT) {
         let rows: Vec<_> = batch.iter().map(|scenario| tokio::spawn(compare(*scenario, seed))).collect();

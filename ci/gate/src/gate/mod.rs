@@ -81,6 +81,10 @@ const DEEP: Plan = &[&[&[
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),
     Step::new("traefik", server::traefik),
+    Step::shell(
+        "balancer",
+        "QUORATE_SCENARIOS=2000 cargo test --release --locked --test drawn -- --nocapture",
+    ),
     Step::shell("soak", "cargo test --workspace --locked --test soak"),
     Step::in_parts("fuzz", server::fuzzers, server::fuzz),
     Step::in_parts("claims", mutants::claims::models, mutants::claims::run_model),

@@ -1,13 +1,17 @@
 //! The balancer's defaults in each scenario, in simulated time.
 
 use quorate_tower::{Policy, core::Config};
-use quorate_traffic::{Scenario, Simulated, scenarios, simulate};
+use quorate_traffic::{Scenario, Simulated, least_connections, scenarios, simulate};
 
 const PEAK_EWMA: Policy = Policy::PeakEwma { decay_ms: 10_000 };
 
 /// A p99 varies with the arrivals, so the seed is fixed unless `QUORATE_SEED` gives another.
+fn seed() -> u64 {
+    std::env::var("QUORATE_SEED").map_or(0, |seed| seed.parse().unwrap())
+}
+
 fn under(policy: Policy, scenario: Scenario) -> Simulated {
-    let seed = std::env::var("QUORATE_SEED").map_or(0, |seed| seed.parse().unwrap());
+    let seed = seed();
     let run = simulate(&scenario, Config { policy, ..Config::without_panic() }, seed);
     let results = &run.results;
     println!(
@@ -81,17 +85,17 @@ fn a_host_returns_after_one_slow_request() {
 }
 
 #[test]
-fn the_default_halves_the_p99_of_least_requests_with_a_slow_host_and_matches_it_otherwise() {
+fn the_default_halves_the_p99_of_least_connections_with_a_slow_host_and_matches_it_otherwise() {
     use scenarios::{BAD_URL, SHARED_HOSTS, SINGLE_WORKERS, SLOW_HOST};
     for (scenario, factor) in [(SLOW_HOST, 0.5), (SINGLE_WORKERS, 1.1), (SHARED_HOSTS, 1.1), (BAD_URL, 1.1)] {
-        let plain = under(Policy::LeastRequests, scenario).results.p99_ms();
+        let plain = least_connections(&scenario, seed()).p99_ms();
         assert!(by_default(scenario).results.p99_ms() <= factor * plain, "{}", scenario.name);
     }
 }
 
 #[test]
 fn a_host_that_answers_500_costs_under_two_percent() {
-    for scenario in [scenarios::BROKEN_HOST, scenarios::FLAPPING_HOST] {
+    for scenario in [scenarios::BROKEN_HOST, scenarios::FLAPPING_HOST, scenarios::QUIET_BROKEN_HOST] {
         assert!(by_default(scenario).results.failed_percent() < 2.0, "{}", scenario.name);
     }
     assert!(under(Policy::RoundRobin, scenarios::BROKEN_HOST).results.failed_percent() < 2.0);
@@ -106,5 +110,28 @@ fn a_host_that_fails_some_requests_gets_under_half_its_share() {
 fn a_hung_host_costs_no_get() {
     for policy in [Policy::ADAPTIVE, Policy::RoundRobin] {
         assert_eq!(under(policy, scenarios::HUNG_HOST).results.failed, 0);
+    }
+}
+
+#[test]
+fn no_request_fails_once_hosts_have_recovered_or_their_checks_have_failed() {
+    use scenarios::{PARTLY_HUNG, RESTART, ROLLING_ERRORS, STAGGERED_RECOVERY};
+    for scenario in [RESTART, STAGGERED_RECOVERY, ROLLING_ERRORS, PARTLY_HUNG] {
+        assert_eq!(by_default(scenario).results.failed, 0, "{}", scenario.name);
+    }
+}
+
+#[test]
+fn long_polls_do_not_prolong_the_effect_of_a_slow_host() {
+    let plain = least_connections(&scenarios::LONG_POLLS, seed()).p99_ms();
+    assert!(by_default(scenarios::LONG_POLLS).results.p99_ms() <= 1.25 * plain, "{plain} ms");
+}
+
+#[test]
+fn quick_client_errors_attract_no_requests_and_eject_nobody() {
+    for scenario in [scenarios::REJECTING_CANARY, scenarios::REJECTING_HOST] {
+        let run = by_default(scenario);
+        assert!(!run.has_ejected);
+        assert!((0.1..5.0).contains(&run.results.failed_percent()), "{}", scenario.name);
     }
 }

@@ -1,0 +1,121 @@
+//! Finds scenarios in which the defaults do worse than plain least connections on the same arrivals.
+//!
+//! One run may be unlucky. A scenario that seems to violate a property is therefore repeated with other arrivals, and
+//! the results are pooled. Only a violation that outlasts [`CONFIRMATION`] is reported.
+
+use crate::{
+    clients::{Outcome, Results},
+    reference,
+    scenarios::Scenario,
+    simulation,
+};
+use std::fmt;
+
+/// The least numbers of runs and of requests behind a violation.
+const CONFIRMATION: (u64, usize) = (8, 30_000);
+
+/// The least number of requests behind a pass.
+const MIN_REQUESTS: usize = 500;
+
+/// A property that does not hold, with the figures.
+#[derive(Clone, Copy, Debug)]
+pub enum Violation {
+    /// Our percentage of failed requests is more than one point above the reference's, which comes second.
+    Failures(f64, f64),
+    /// From 30 s after the last fault, the reference does as well as without faults, and we do not. These are our
+    /// percentage of failures and our p99, with and without the faults.
+    Recovery([f64; 2], [f64; 2]),
+}
+
+impl fmt::Display for Violation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Violation::Failures(ours, theirs) => {
+                write!(f, "{ours:.1} % fail, against {theirs:.1} % with the reference")
+            }
+            Violation::Recovery([failed, p99], [usual, usual_p99]) => write!(
+                f,
+                "after the faults {failed:.1} % fail and the p99 is {p99} ms, against {usual:.1} % and {usual_p99} ms"
+            ),
+        }
+    }
+}
+
+/// The pooled runs of one balancer in one scenario.
+struct Pool {
+    scenario: Scenario,
+    run: fn(&Scenario, u64) -> Vec<Outcome>,
+    seed: u64,
+    runs: u64,
+    whole: Results,
+    /// The requests after the time for recovery.
+    late: Results,
+}
+
+impl Pool {
+    fn after(&mut self, runs: u64) -> &Pool {
+        while self.runs < runs {
+            self.runs += 1;
+            let outcomes =
+                (self.run)(&self.scenario, self.seed ^ self.runs.wrapping_mul(0x9E37_79B9_7F4A_7C15));
+            self.whole.add(&outcomes, 0);
+            self.late.add(&outcomes, self.scenario.counted_from_ms);
+        }
+        self
+    }
+
+    fn late_figures(&self) -> [f64; 2] {
+        [self.late.failed_percent(), self.late.p99_ms()]
+    }
+
+    /// With a `tolerance` of 1, failures may be one point higher, and the p99 a quarter.
+    fn has_recovered(&self, faultless: &Pool, tolerance: f64) -> bool {
+        self.late.failed_percent() <= faultless.late.failed_percent() + tolerance
+            && self.late.p99_ms() <= faultless.late.p99_ms() * (1.0 + tolerance / 4.0)
+    }
+}
+
+/// Checks both properties of [`Violation`].
+pub fn check(scenario: &Scenario, seed: u64) -> Result<(), Violation> {
+    let pools = |run| {
+        [*scenario, Scenario { faults: &[], ..*scenario }].map(|scenario| Pool {
+            scenario,
+            run,
+            seed,
+            runs: 0,
+            whole: Results::default(),
+            late: Results::default(),
+        })
+    };
+    let [mut ours, mut ours_faultless] = pools(simulation::outcomes);
+    let [mut theirs, mut theirs_faultless] = pools(reference::outcomes);
+
+    let mut runs = 1;
+    loop {
+        let ours = ours.after(runs);
+        let theirs = theirs.after(runs);
+        let verdict = if ours.whole.failed_percent() > theirs.whole.failed_percent() + 1.0 {
+            Err(Violation::Failures(ours.whole.failed_percent(), theirs.whole.failed_percent()))
+        } else if theirs.has_recovered(theirs_faultless.after(runs), 0.4)
+            && !ours.has_recovered(ours_faultless.after(runs), 1.0)
+        {
+            Err(Violation::Recovery(ours.late_figures(), ours_faultless.late_figures()))
+        } else {
+            Ok(())
+        };
+
+        let (min_runs, min_requests) = if verdict.is_ok() { (1, MIN_REQUESTS) } else { CONFIRMATION };
+        if runs >= min_runs && ours.whole.requests >= min_requests {
+            return verdict;
+        }
+        runs *= 2;
+    }
+}
+
+/// Removes faults and features from a scenario for as long as it still `fails`.
+pub fn shorten(mut scenario: Scenario, fails: impl Fn(&Scenario) -> bool) -> Scenario {
+    while let Some(simpler) = scenario.simpler().into_iter().find(&fails) {
+        scenario = simpler;
+    }
+    scenario
+}
