@@ -125,10 +125,11 @@ impl Backend {
         let instance = &host.name;
 
         let is_ejected = |host: &HostStatus| matches!(host.skipped, Some(SkipReason::Ejected { .. }));
-        match (before.is_some_and(is_ejected), is_ejected(host)) {
-            (false, true) => warn!(route, instance, cause = host.last_failure, "ejected"),
-            (true, false) if host.skipped.is_none() => info!(route, instance, "no longer ejected"),
-            _ => {}
+        // An ejection may begin and end between two calls.
+        if host.ejections > before.map_or(0, |before| before.ejections) {
+            warn!(route, instance, cause = host.last_failure, "ejected");
+        } else if before.is_some_and(is_ejected) && host.skipped.is_none() {
+            info!(route, instance, "no longer ejected");
         }
 
         let is_critical =

@@ -15,7 +15,7 @@ struct InstanceMetric {
     value: fn(&HostStatus) -> u64,
 }
 
-const INSTANCE_METRICS: [InstanceMetric; 4] = [
+const INSTANCE_METRICS: [InstanceMetric; 5] = [
     InstanceMetric {
         name: "instance_serving",
         help: "1 if the instance gets new requests.",
@@ -31,6 +31,11 @@ const INSTANCE_METRICS: [InstanceMetric; 4] = [
         name: "instance_failures_total",
         help: "Attempts that failed.",
         value: |host| host.failures,
+    },
+    InstanceMetric {
+        name: "instance_abandoned_total",
+        help: "Attempts whose clients gave up after a long wait.",
+        value: |host| host.abandoned,
     },
 ];
 

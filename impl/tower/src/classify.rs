@@ -71,8 +71,7 @@ pub trait Classify<Request, Response, Error> {
         }
     }
 
-    /// The hash key, such as a client or object id, for [`Policy::Hash`](crate::Policy::Hash). Under any policy,
-    /// the failures of a key that succeeds nowhere make no host an outlier.
+    /// The hash key, such as a client or object id, for [`Policy::Hash`](crate::Policy::Hash).
     fn key(&self, request: &Request) -> u64 {
         let _ = request;
         0
@@ -181,7 +180,8 @@ fn safety<B>(request: &http::Request<B>) -> Safety {
 
 fn failure<C, E: Error + 'static>(answer: Result<&http::Response<C>, &E>) -> Option<Failure> {
     match ending(answer) {
-        Ending::Answered | Ending::Throttled | Ending::InternalError | Ending::Abandoned => None,
+        Ending::InternalError | Ending::Abandoned => None,
+        ending if ending.is_answer() => None,
         ending if ending.is_unsent() => Some(Failure::Unreached),
         _ => Some(Failure::Broken),
     }

@@ -32,6 +32,12 @@ pub struct HostStatus {
     pub answers: u64,
     /// The attempts that failed.
     pub failures: u64,
+    /// How often the host was ejected.
+    pub ejections: u64,
+    /// The attempts whose clients gave up after an unusually long wait. They are not among the failures.
+    pub abandoned: u64,
+    /// Those of them since the host's latest answer.
+    pub abandoned_since_answer: u64,
     /// The host's share of the answers, from 0 to 1. An answer's weight halves in about three ticks.
     pub share: f64,
     /// The share of the host's attempts that failed, weighted likewise. It keeps its value while there are none.
@@ -141,6 +147,9 @@ impl<S> Hosts<S> {
                 in_flight: dispatcher.publisher().load(*id).map_or(0, |load| load.in_flight()),
                 answers: host.answers,
                 failures: host.failures,
+                ejections: host.ejections,
+                abandoned: host.abandoned,
+                abandoned_since_answer: host.abandoned_since_answer,
                 failure_share: host.failure_share,
                 // Without any answer, this avoids a division by zero.
                 share: host.recent_answers / recent_answers.max(f64::MIN_POSITIVE),

@@ -40,6 +40,8 @@ pub(crate) struct State<S> {
     pub(crate) is_discovered: bool,
     /// A moving average of the response times of all hosts.
     pub(crate) latency: Duration,
+    /// [`Entry::hung`] of the hosts that were hung at the last tick.
+    hung: Vec<Arc<Notify>>,
     /// Starts the active check of a host.
     pub(crate) spawn_probes: Option<Box<dyn Fn(HostId) -> Probes + Send>>,
 }
@@ -50,6 +52,9 @@ pub(crate) struct Entry<S> {
     pub(crate) settings: HostSettings,
     pub(crate) answers: u64,
     pub(crate) failures: u64,
+    pub(crate) ejections: u64,
+    pub(crate) abandoned: u64,
+    pub(crate) abandoned_since_answer: u64,
     /// The answers, of which each tick forgets a fifth.
     pub(crate) recent_answers: f64,
     /// Likewise the answers and failures together, and the share of the failures among them.
@@ -72,6 +77,9 @@ impl<S> Entry<S> {
             settings: HostSettings::default(),
             answers: 0,
             failures: 0,
+            ejections: 0,
+            abandoned: 0,
+            abandoned_since_answer: 0,
             recent_answers: 0.0,
             recent_attempts: 0.0,
             failure_share: 0.0,
@@ -140,6 +148,7 @@ impl<S> Shared<S> {
             hosts: BTreeMap::new(),
             is_discovered: false,
             latency: Duration::ZERO,
+            hung: Vec::new(),
             spawn_probes: None,
         };
 
@@ -193,9 +202,15 @@ impl<S> Shared<S> {
     where
         S: Service<R>,
     {
-        self.start_with(state, now, key, request, |dispatcher, pick, is_ready| {
+        let started = self.start_with(state, now, key, request, |dispatcher, pick, is_ready| {
             dispatcher.assign(pick, failed, is_ready)
-        })
+        })?;
+
+        // A request adds at most one retry to the budget, for which a read on a hung host may be waiting.
+        for hung in &state.hung {
+            hung.notify_one();
+        }
+        Ok(started)
     }
 
     /// Like [`Shared::start`], for a copy of an attempt on a hung host. `None` if the dispatcher allows none now.
@@ -265,9 +280,11 @@ impl<S> Shared<S> {
         let elapsed = lease.answered.unwrap_or(now) - lease.began;
 
         let State { dispatcher, hosts, latency, .. } = &mut *self.lock();
+        let may_eject = !ending.is_answer() && !is_ejected(dispatcher, lease);
         dispatcher.report_timed(&lease.assignment, ending, elapsed, self.clock_ms(now));
         // The host may have been removed during the attempt.
         let Some(host) = hosts.get_mut(&lease.assignment.host()) else { return };
+        host.ejections += u64::from(may_eject && is_ejected(dispatcher, lease));
 
         if ending == Ending::Answered {
             // An exponential moving average, in which the new sample weighs 1/16.
@@ -276,6 +293,7 @@ impl<S> Shared<S> {
 
         if ending.is_answer() {
             host.is_cutting = false;
+            host.abandoned_since_answer = 0;
             host.answers += 1;
             host.recent_answers += 1.0;
             host.update_failure_share(false);
@@ -284,12 +302,19 @@ impl<S> Shared<S> {
             host.failures += 1;
             host.update_failure_share(true);
             host.last_failure = cause.map(str::to_owned);
+        } else if ending == Ending::Abandoned {
+            host.abandoned += 1;
+            host.abandoned_since_answer += 1;
         }
     }
 
     pub(crate) fn is_cutting(&self, lease: &Lease) -> bool {
         self.lock().hosts.get(&lease.assignment.host()).is_some_and(|host| host.is_cutting)
     }
+}
+
+fn is_ejected(dispatcher: &mut Dispatcher, lease: &Lease) -> bool {
+    dispatcher.publisher().members().get(lease.assignment.host()).is_some_and(|member| member.ejected > 0)
 }
 
 /// [`Shared::report`] without the type of the hosts, for the body of a response.
@@ -320,6 +345,7 @@ impl<S> State<S> {
     /// Advances ejections and slow starts, and lets the recent answers decay.
     pub(crate) fn tick(&mut self) {
         self.dispatcher.publisher().tick();
+        self.hung.clear();
         for (id, host) in &mut self.hosts {
             host.recent_answers *= 0.8;
             host.recent_attempts *= 0.8;
@@ -327,6 +353,7 @@ impl<S> State<S> {
             // The budget may now allow a copy that it refused before.
             if self.dispatcher.is_hung(*id) {
                 host.hung.notify_waiters();
+                self.hung.push(Arc::clone(&host.hung));
             }
         }
     }

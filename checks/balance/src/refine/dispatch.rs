@@ -11,7 +11,7 @@ use quorate::{
     trace::Form,
 };
 use quorate_core::balance::{
-    Assignment, Condition, Config, Dispatcher, Ejection, Ending, Host, HostId, Policy, Retry, Safety,
+    Assignment, Condition, Config, Dispatcher, Ejection, Ending, Host, HostId, Retry, Safety,
     health::{self, Status},
     requests,
 };
@@ -34,7 +34,7 @@ use std::{
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
     for (tier, scope) in scopes::tiered() {
-        let refinement = Refinement::new(System(scope.model), RefinesDispatch(scope.model));
+        let refinement = refining(scope.model);
         let search = Search::new(PROTOCOL, "dispatcher", refinement, Form::serde().beside_specification())
             .scope(scope.name, scope.says)
             .bound("hosts", scope.model.focus.hosts() as u64)
@@ -43,19 +43,25 @@ pub(crate) fn register(registry: &mut Registry) {
     }
 }
 
+/// The refinement within the bounds of `model`.
+#[inline]
+pub(crate) fn refining(model: Dispatch) -> Refinement<RefinesDispatch> {
+    Refinement::new(System(model), RefinesDispatch(model))
+}
+
 /// The production code, within the bounds of a model.
 #[derive(Clone, Debug)]
-struct System(Dispatch);
+pub(crate) struct System(Dispatch);
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-struct Event {
+pub(crate) struct Event {
     input: Input,
     /// Selects the random number of a pick. There is one for each host.
     draw: usize,
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct Reached {
+pub(crate) struct Reached {
     observed: State,
     /// A digest of all fields of the code. Runs that agree in it and in `observed` reach the same state.
     #[serde(skip)]
@@ -88,8 +94,7 @@ struct Run {
 impl Run {
     /// The defaults of the tower layer, with a low count of failures, and low thresholds for the check.
     fn new(focus: Focus) -> Run {
-        // This policy leaves ties to the random number, so the search tries each.
-        let mut config = Config { policy: Policy::LeastRequests, ..Config::without_panic() };
+        let mut config = Config::without_panic();
         config.ejection =
             config.ejection.map(|ejection| Ejection { failures: focus.threshold().into(), ..ejection });
         let mut dispatcher = Dispatcher::new(config).expect("the configuration is valid");
@@ -257,7 +262,7 @@ impl Spec for System {
 
 /// The mapping from the dispatcher to its model.
 #[derive(Clone, Debug)]
-struct RefinesDispatch(Dispatch);
+pub(crate) struct RefinesDispatch(Dispatch);
 
 impl Mapping for RefinesDispatch {
     type Concrete = System;

@@ -11,8 +11,7 @@ use quorate::{
     trace::Form,
 };
 use quorate_core::balance::{
-    Assignment, Condition, Config, Dispatcher, Ending, Host, HostId, PickRequest, Policy, Retries, Retry,
-    Safety,
+    Assignment, Condition, Config, Dispatcher, Ending, Host, HostId, PickRequest, Retries, Retry, Safety,
     health::{self, Status},
     requests,
 };
@@ -25,13 +24,19 @@ use quorate_model::balance::overload::{
 use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use serde::Serialize;
 use stateright::Model;
-use std::hash::{Hash, Hasher};
+use std::{
+    hash::{Hash, Hasher},
+    time::Duration,
+};
+
+/// The hosts are equally fast.
+const LATENCY: Duration = Duration::from_millis(10);
 
 /// Registers the refinement in each scope of the model.
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
     for (tier, scope) in scopes::tiered() {
-        let refinement = Refinement::new(System(scope.model), RefinesOverload(scope.model));
+        let refinement = refining(scope.model);
         let search = Search::new(PROTOCOL, "dispatcher", refinement, Form::serde().beside_specification())
             .scope(scope.name, scope.says)
             .bound("hosts", scope.model.traffic.hosts() as u64)
@@ -40,12 +45,18 @@ pub(crate) fn register(registry: &mut Registry) {
     }
 }
 
+/// The refinement within the bounds of `model`.
+#[inline]
+pub(crate) fn refining(model: Overload) -> Refinement<RefinesOverload> {
+    Refinement::new(System(model), RefinesOverload(model))
+}
+
 /// The production code, within the bounds of a model.
 #[derive(Clone, Debug)]
-struct System(Overload);
+pub(crate) struct System(Overload);
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-struct Event {
+pub(crate) struct Event {
     input: Input,
     /// Selects the random number of a pick. There is one for each host.
     draw: usize,
@@ -53,7 +64,7 @@ struct Event {
 
 /// A random number affects only the hosts that are picked, so runs with the same actions reach the same state.
 #[derive(Clone, Debug, Serialize)]
-struct Reached {
+pub(crate) struct Reached {
     observed: State,
     #[serde(skip)]
     actions: Vec<Action>,
@@ -90,15 +101,18 @@ struct Run {
 impl Run {
     fn new(traffic: Traffic) -> Run {
         let retries = Retries { burst: Overload::BUDGET.into(), percent: 0 };
-        // The hosts are equally fast, so this is the default policy with every way to break a tie.
-        let config = Config { policy: Policy::LeastRequests, retries, ..Config::without_panic() };
+        let config = Config { retries, ..Config::without_panic() };
         let mut dispatcher = Dispatcher::new(config).expect("the configuration is valid");
         let hosts: Vec<_> =
             (0..traffic.hosts() as u64).map(|id| (Host::new(id, 1), Condition::Passing)).collect();
         dispatcher.set_hosts(&hosts);
 
         if traffic == Traffic::SlowReads {
-            dispatcher.set_check(Some(health::Config { failures: 1, ..health::Config::default() }));
+            dispatcher.set_check(Some(health::Config {
+                failures: 1,
+                successes: 1,
+                ..health::Config::default()
+            }));
             for (host, _) in hosts {
                 dispatcher.report_probe(host.id, Some(Status::Passing));
             }
@@ -117,8 +131,15 @@ impl Run {
             Input::Probe(host) => self.time_out(HostId(host as u64), pick(Request::Read)),
             Input::Finish => {
                 for (attempt, _) in self.running.drain(..) {
-                    self.dispatcher.report(&attempt, Ending::Answered);
+                    self.dispatcher.report_timed(&attempt, Ending::Answered, LATENCY, 0);
+                    if self.traffic == Traffic::SlowReads {
+                        self.dispatcher.report_probe(attempt.host(), Some(Status::Passing));
+                    }
                 }
+                Vec::new()
+            }
+            Input::Tick => {
+                self.dispatcher.publisher().tick();
                 Vec::new()
             }
             other => panic!("the mapping does not know {other:?}"),
@@ -143,7 +164,7 @@ impl Run {
                 }
             });
 
-            self.dispatcher.report(&attempt, ending);
+            self.dispatcher.report_timed(&attempt, ending, LATENCY, 0);
             if retry.after(attempt.host(), ending).is_err() {
                 break;
             }
@@ -181,7 +202,7 @@ impl Model for System {
     fn actions(&self, state: &Reached, events: &mut Vec<Event>) {
         for input in self.0.inputs(&state.observed) {
             // The bad URL always prefers the same host, which is the worst case.
-            let has_choice = !matches!(input, Input::Finish | Input::Send(Request::Bad));
+            let has_choice = !matches!(input, Input::Finish | Input::Tick | Input::Send(Request::Bad));
             let draws = if has_choice { self.0.traffic.hosts() } else { 1 };
             events.extend((0..draws).map(|draw| Event { input, draw }));
         }
@@ -202,6 +223,7 @@ impl Model for System {
             let is_healthy =
                 run.dispatcher.publisher().members().get(id).is_some_and(|member| member.is_healthy);
             host.is_hung = run.dispatcher.is_hung(id) || !is_healthy;
+            host.is_ejected = run.ejected() == Some(id.0 as usize);
         }
         Some(Reached {
             observed,
@@ -237,7 +259,7 @@ impl Spec for System {
 
 /// The mapping from the dispatcher to its model.
 #[derive(Clone, Debug)]
-struct RefinesOverload(Overload);
+pub(crate) struct RefinesOverload(Overload);
 
 impl Mapping for RefinesOverload {
     type Concrete = System;

@@ -20,6 +20,7 @@ pub fn describe(registry: &mut Registry) {
     registry.model_alias(PROTOCOL, "turns", "round-robin");
     registry.scope_alias(PROTOCOL, "told-twice", "notified-twice");
     registry.scope_alias(PROTOCOL, "told-late", "notified-late");
+    registry.scope_alias(PROTOCOL, "urls-ignored", "long-ejection");
 }
 
 /// Registers the searches of all load-balancing models.

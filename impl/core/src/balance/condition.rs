@@ -133,20 +133,12 @@ impl Conditions {
         }
     }
 
-    /// Records that a host has answered a request, which refutes the timeouts of its probes. Returns whether that
-    /// has changed its status.
+    /// Records that a host has answered a request. Returns whether that has made it [busy](Self::is_busy).
     pub(super) fn record_answer(&mut self, host: HostId) -> bool {
-        let Some((probed, check)) = self.probed.get_mut(&host).zip(self.check.as_ref()) else { return false };
-        if probed.is_sick {
-            return false;
-        }
-
+        let Some(probed) = self.probed.get_mut(&host).filter(|probed| !probed.is_sick) else { return false };
+        let was_given_up = probed.grace == 0 && probed.status() == Status::Critical;
         probed.grace = GRACE_PROBES;
-        let was_critical = probed.status() == Status::Critical;
-        if was_critical || probed.result.is_none() {
-            probed.machine = start(check, Status::Passing);
-        }
-        was_critical
+        was_given_up
     }
 
     /// Whether only timeouts fail the host's check, and it has answered a request shortly before them.

@@ -42,6 +42,9 @@ pub enum Ending {
     Cancelled,
     /// The host answered that it gets too many requests, as with status 429. That is a cost, but no failure.
     Throttled,
+    /// The host answered that the request is wrong, as with status 404. That is no failure, and a cost only if the
+    /// host does so more often than the others.
+    Rejected,
 }
 
 /// Unix's `ENFILE` and `EMFILE`, which have no [`io::ErrorKind`].
@@ -52,6 +55,7 @@ impl Ending {
     pub fn of_http_status(status: u16) -> Ending {
         match status {
             429 => Ending::Throttled,
+            400..500 => Ending::Rejected,
             500 => Ending::InternalError,
             502 | 503 => Ending::ServerError,
             504 => Ending::GatewayTimeout,
@@ -68,6 +72,8 @@ impl Ending {
             4 => Ending::Abandoned,
             // RESOURCE_EXHAUSTED.
             8 => Ending::Throttled,
+            // The codes that correspond to a 4xx status, and UNIMPLEMENTED.
+            3 | 5..=7 | 9..=12 | 16 => Ending::Rejected,
             // UNAVAILABLE.
             14 => Ending::ServerError,
             _ => Ending::Answered,
@@ -102,7 +108,7 @@ impl Ending {
 
     /// Whether the host gave a response that is no server error.
     pub fn is_answer(self) -> bool {
-        matches!(self, Ending::Answered | Ending::Throttled)
+        matches!(self, Ending::Answered | Ending::Throttled | Ending::Rejected)
     }
 
     /// Whether the host has failed, as opposed to the client, the balancer's process or nobody.

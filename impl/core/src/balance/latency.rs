@@ -4,7 +4,7 @@
 //! Source: Finagle, `PeakEwma`, which decays exponentially. Here the decay is interpolated linearly between
 //! half-lives. That needs no floating point, so every machine computes the same result.
 
-use super::message::Policy;
+use super::message::{Policy, Strategy};
 use serde::{Deserialize, Serialize};
 use std::hint::cold_path;
 use std::num::NonZeroU64;
@@ -36,8 +36,8 @@ impl Decay {
 
     /// The decay rate configured in a [`Policy::PeakEwma`]; `None` for any other policy.
     pub(super) fn of(policy: Policy) -> Option<Decay> {
-        let Policy::PeakEwma { decay_ms } = policy else { return None };
-        Decay::new(decay_ms).filter(|_| policy != Policy::ADAPTIVE)
+        let Strategy::PeakEwma { decay_ms } = Strategy::of(policy) else { return None };
+        Decay::new(decay_ms)
     }
 
     /// Packs the decay into a non-zero `u64`.

@@ -106,8 +106,8 @@ pub enum Policy {
 }
 
 impl Policy {
-    /// Like [`Policy::LeastRequests`], but a [`Dispatcher`](super::Dispatcher) multiplies the requests of a host
-    /// that is clearly slower than the others by the ratio of their latencies. Equally loaded hosts take turns.
+    /// Like [`Policy::LeastRequests`], but a [`Dispatcher`](super::Dispatcher) adds up to four requests to the
+    /// load of a host that is clearly slower than the others.
     ///
     /// This enum is exhaustive, so the policy is encoded as a reserved half-life of 49 days. Match it before
     /// [`Policy::PeakEwma`].
@@ -120,6 +120,38 @@ impl Policy {
     pub const OTHERS: usize = 8;
     /// The maximum number of points per host on the ring of [`Policy::Hash`].
     pub const MAX_POINTS: u32 = 4_096;
+}
+
+/// A [`Policy`] in which [`Policy::ADAPTIVE`] has a variant of its own.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Strategy {
+    Random,
+    RoundRobin,
+    SmoothRoundRobin,
+    LeastRequests,
+    Adaptive,
+    TwoChoices,
+    PeakEwma { decay_ms: u32 },
+    Hash { points: u32, bound: u32 },
+}
+
+impl Strategy {
+    pub(super) fn of(policy: Policy) -> Strategy {
+        match policy {
+            Policy::Random => Strategy::Random,
+            Policy::RoundRobin => Strategy::RoundRobin,
+            Policy::SmoothRoundRobin => Strategy::SmoothRoundRobin,
+            Policy::LeastRequests => Strategy::LeastRequests,
+            Policy::ADAPTIVE => Strategy::Adaptive,
+            Policy::TwoChoices => Strategy::TwoChoices,
+            Policy::PeakEwma { decay_ms } => Strategy::PeakEwma { decay_ms },
+            Policy::Hash { points, bound } => Strategy::Hash { points, bound },
+        }
+    }
+
+    pub(super) fn compares_loads(self) -> bool {
+        matches!(self, Self::LeastRequests | Self::Adaptive | Self::TwoChoices | Self::PeakEwma { .. })
+    }
 }
 
 /// What the balancer does in panic mode, when so many hosts are down that the rest cannot carry the load.
@@ -140,6 +172,7 @@ pub struct Ejection {
     pub failures: u32,
     /// The number of ticks for which a host stays ejected. A [`Publisher`](super::Publisher) multiplies it by the
     /// number of the host's ejections, up to 10, and forgets those once the host has been up for 10 times `ticks`.
+    /// [`Ejection::AUTOMATIC`] leaves the duration to the balancer.
     pub ticks: u32,
     /// The maximum share of hosts that may be ejected at a time, in percent, rounded down.
     pub percent: u32,
@@ -151,8 +184,28 @@ impl Ejection {
     /// compare hosts, and ejects after five failures.
     pub const OUTLIERS: u32 = u32::MAX - 1;
 
+    /// The value of [`Ejection::ticks`] that stands for 1 with [`Ejection::OUTLIERS`], and otherwise for 30. Under a
+    /// policy that compares loads, a [`Dispatcher`](super::Dispatcher) does not lengthen that one tick, because the
+    /// cost of a host's errors already keeps requests away.
+    pub const AUTOMATIC: u32 = u32::MAX - 1;
+
+    const TICKS: u32 = 30;
+
     /// The default number of consecutive failures, which is also the least that makes an outlier.
     pub(super) const FAILURES: u32 = 5;
+
+    pub(super) fn is_brief(self) -> bool {
+        self.failures == Ejection::OUTLIERS && self.ticks == Ejection::AUTOMATIC
+    }
+
+    /// The duration of a host's first ejection.
+    pub(super) fn first_ticks(self) -> u32 {
+        match self.ticks {
+            _ if self.is_brief() => 1,
+            Ejection::AUTOMATIC => Ejection::TICKS,
+            ticks => ticks,
+        }
+    }
 
     pub(super) fn threshold(self) -> u64 {
         u64::from(if self.failures == Ejection::OUTLIERS { Ejection::FAILURES } else { self.failures })
@@ -257,7 +310,7 @@ impl Default for Config {
             panic_threshold: 50,
             panic: Panic::Spread,
             slow_start: 0,
-            ejection: Some(Ejection { failures: Ejection::FAILURES, ticks: 30, percent: 50 }),
+            ejection: Some(Ejection { failures: Ejection::FAILURES, ticks: Ejection::TICKS, percent: 50 }),
             retries: Retries { burst: 10, percent: 20 },
             limit: 0,
             near: None,
@@ -270,11 +323,12 @@ impl Config {
     /// sum of the products must fit into 64 bits.
     pub const MAX_SLOW_START: u32 = 3_600;
 
-    /// The defaults of the tower layer and the proxy: [`Policy::ADAPTIVE`], [`Ejection::OUTLIERS`], and no panic
-    /// mode, so that a host whose check fails gets no requests.
+    /// The defaults of the tower layer and the proxy: [`Policy::ADAPTIVE`], [`Ejection::OUTLIERS`],
+    /// [`Ejection::AUTOMATIC`], and no panic mode, so that a host whose check fails gets no requests.
     pub fn without_panic() -> Config {
         let plain = Config { panic_threshold: 0, ..Config::default() };
-        let ejection = plain.ejection.map(|ejection| Ejection { failures: Ejection::OUTLIERS, ..ejection });
+        let ejection =
+            Some(Ejection { failures: Ejection::OUTLIERS, ticks: Ejection::AUTOMATIC, percent: 50 });
         Config { policy: Policy::ADAPTIVE, ejection, ..plain }
     }
 

@@ -77,7 +77,7 @@ impl Retry {
     /// If the client must get the result of this attempt. The request is then over.
     pub fn after(&mut self, host: HostId, ending: Ending) -> Result<(), Stop> {
         let failure = match ending {
-            Ending::Answered | Ending::Throttled | Ending::InternalError => return Err(Stop::Tries),
+            _ if ending.is_answer() || ending == Ending::InternalError => return Err(Stop::Tries),
             Ending::Abandoned | Ending::Cancelled => return Err(Stop::Unsafe),
             _ if ending.may_be_running() && self.safety != Safety::Read => return Err(Stop::Unsafe),
             _ if ending.is_unsent() => Failure::Unreached,

@@ -6,7 +6,7 @@
 
 use super::error::{Refused, SkipReason};
 use super::latency::Decay;
-use super::message::{HostId, Panic, Policy};
+use super::message::{HostId, Panic, Policy, Strategy};
 use super::reason::PickReason;
 use super::ring::Ring;
 use super::schedule::{Schedule, Shares, gcd};
@@ -231,15 +231,15 @@ fn prepare<L>(members: &Members, exact: usize, hosts: &mut [Candidate<L>]) -> Me
     let policy = members.config().policy;
     let count = hosts.len();
     let weights = || hosts.iter().map(|host| host.weight).collect::<Vec<u64>>();
-    match policy {
+    match members.strategy() {
         _ if count < 2 => Method::Only,
-        Policy::Random => Method::Chance(Shares::new(&weights())),
-        Policy::RoundRobin => rotation(members, hosts),
-        Policy::SmoothRoundRobin => Method::Turns(Schedule::new(&weights())),
-        Policy::LeastRequests | Policy::ADAPTIVE if count <= exact => compare(count, policy, hosts),
-        Policy::LeastRequests | Policy::ADAPTIVE => compare(Policy::SAMPLE, policy, hosts),
-        Policy::TwoChoices | Policy::PeakEwma { .. } => compare(2, policy, hosts),
-        Policy::Hash { points, bound } => {
+        Strategy::Random => Method::Chance(Shares::new(&weights())),
+        Strategy::RoundRobin => rotation(members, hosts),
+        Strategy::SmoothRoundRobin => Method::Turns(Schedule::new(&weights())),
+        Strategy::LeastRequests | Strategy::Adaptive if count <= exact => compare(count, policy, hosts),
+        Strategy::LeastRequests | Strategy::Adaptive => compare(Policy::SAMPLE, policy, hosts),
+        Strategy::TwoChoices | Strategy::PeakEwma { .. } => compare(2, policy, hosts),
+        Strategy::Hash { points, bound } => {
             Method::Ring(Ring::new(hosts.iter().map(|host| (host.id, host.weight)), points, bound))
         }
     }

@@ -3,7 +3,7 @@
 //! A host is *up* if it is healthy and not ejected. Its `ejected` is the number of ticks left of its ejection, and
 //! its `warmth` is its slow-start step, from 0 to `slow_start` inclusive.
 
-use super::message::{Config, HostId};
+use super::message::{Config, HostId, Strategy};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -58,6 +58,10 @@ impl Members {
     /// The configuration.
     pub fn config(&self) -> &Config {
         &self.config
+    }
+
+    pub(super) fn strategy(&self) -> Strategy {
+        Strategy::of(self.config.policy)
     }
 
     /// A host; `None` if it is not configured.

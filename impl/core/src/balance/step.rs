@@ -5,7 +5,7 @@
 //! many are ejected, or none is up.
 
 use super::error::Invalid;
-use super::message::{Change, Config, Host, HostId};
+use super::message::{Change, Config, Ejection, Host, HostId};
 use super::state::{Member, Members};
 
 impl Members {
@@ -51,8 +51,8 @@ impl Members {
     pub fn reload(&mut self, config: Config) -> Result<bool, Invalid> {
         config.validate()?;
         let before = std::mem::replace(&mut self.config, config);
-        let ejection_ticks = config.ejection.map_or(0, |ejection| ejection.ticks);
-        let shortens_ejections = before.ejection.is_some_and(|ejection| ejection_ticks < ejection.ticks);
+        let ejection_ticks = config.ejection.map_or(0, Ejection::first_ticks);
+        let shortens_ejections = before.ejection.is_some_and(|old| ejection_ticks < old.first_ticks());
 
         for member in self.hosts.values_mut() {
             if member.is_up() {
@@ -118,7 +118,7 @@ impl Members {
             let Some(member) = self.hosts.get_mut(host).filter(|member| member.is_up()) else { continue };
             let others_up = up - usize::from(member.takes_requests());
             if ejections_left > 0 && others_up > 0 && ejection.ticks > 0 {
-                member.ejected = ejection.ticks;
+                member.ejected = ejection.first_ticks();
                 member.warmth = 0;
                 ejections_left -= 1;
                 up = others_up;

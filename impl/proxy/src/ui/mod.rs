@@ -14,6 +14,8 @@ use std::sync::atomic::Ordering::Relaxed;
 
 const WARNING_FAILURE_SHARE: f64 = 0.05;
 const CRITICAL_FAILURE_SHARE: f64 = 0.9;
+/// A single client that leaves says little about its instance.
+const WARNING_ABANDONED: u64 = 3;
 const MAX_PATH_CHARS: usize = 200;
 
 const SCRIPT: File = File::script("/ui/proxy.js", include_str!("proxy.js"));
@@ -119,7 +121,7 @@ fn route_section(route: &Route) -> Section {
             if backend.instances().has_list { "This list may be stale" } else { "There is no list yet" };
         html += &format!("<p class='note warning'>{warning}: {}</p>\n", escape(error));
     }
-    html += &error_notes(&backend.errors);
+    html += &error_notes(&backend.errors, &hosts);
     if let Some(path) = hosts.iter().find_map(|host| bad_path(route, host)) {
         let path = escape(&format!("{path:.MAX_PATH_CHARS$}"));
         html += &format!(
@@ -163,6 +165,8 @@ fn state_in_use(route: &Route, host: &HostStatus) -> (Severity, String) {
         (Severity::Critical, failing())
     } else if host.failure_share >= WARNING_FAILURE_SHARE {
         (Severity::Warning, failing())
+    } else if host.abandoned_since_answer >= WARNING_ABANDONED {
+        (Severity::Warning, format!("the last {} clients gave up", host.abandoned_since_answer))
     } else if is_unproven(route, host) {
         (Severity::Untried, "no answer yet".to_owned())
     } else {
@@ -187,13 +191,14 @@ fn bad_path(route: &Route, host: &HostStatus) -> Option<String> {
     route.backend.errors.only_failing_path().filter(|_| fails_with_500 && works_otherwise)
 }
 
-fn error_notes(errors: &Errors) -> String {
+fn error_notes(errors: &Errors, hosts: &[HostStatus]) -> String {
     let class = if errors.has_recent() { "note warning" } else { "note" };
     let own = errors.own().map(|(status, count)| (format!("Answered by the proxy with {status}"), count));
     let broken = ("Responses that broke off".to_owned(), errors.broken());
+    let abandoned = ("Abandoned by their clients".to_owned(), hosts.iter().map(|host| host.abandoned).sum());
 
     let mut html = String::new();
-    for (label, count) in own.chain([broken]) {
+    for (label, count) in own.chain([broken, abandoned]) {
         if count > 0 {
             html += &format!("<p class='{class}'>{label}: {count}</p>\n");
         }

@@ -6,3 +6,4 @@ mod consul;
 mod defaults;
 mod servers;
 mod sick;
+mod threads;

@@ -102,6 +102,7 @@ async fn a_hanging_server_is_ejected_after_one_round_of_timeouts() {
     let addresses = [server(Router::new().fallback(any(|| async { "well" }))).await, server(hangs).await];
     let mut config = Config { tick: Duration::from_secs(60), ..Config::default() };
     config.balancer.policy = core::Policy::RoundRobin;
+    config.balancer.ejection.as_mut().expect("ejection is on by default").ticks = 30;
     (config.requests.try_ms, config.requests.total_ms) = (600_000, 0);
     let (balance, deadline) = (over(addresses, config), Duration::from_secs(600));
     // A POST is not retried, so its client sees the error.

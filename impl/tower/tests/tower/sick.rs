@@ -174,6 +174,11 @@ impl Fleet {
         self.hosts.status().into_iter().filter(|host| host.skipped.is_some()).map(|host| host.name).collect()
     }
 
+    /// The names of the hosts that were ever ejected, joined.
+    fn ejected(&self) -> String {
+        self.hosts.status().into_iter().filter(|host| host.ejections > 0).map(|host| host.name).collect()
+    }
+
     fn failures(&self) -> u64 {
         self.hosts.status().iter().map(|host| host.failures).sum()
     }
@@ -232,8 +237,8 @@ async fn a_host_that_cuts_every_body_is_ejected_and_one_that_cuts_one_is_not() {
 
     let fleet = Fleet::new();
     fleet.set(0, Mode::Cutting);
-    assert!(fleet.post("/", 1_500).await < 10);
-    assert_eq!(fleet.out(), "0");
+    assert!(fleet.post("/", 1_500).await < 30);
+    assert_eq!(fleet.ejected(), "0");
     assert_eq!(fleet.hosts.status()[0].last_failure.as_deref(), Some("the response broke off"));
 }
 
@@ -322,8 +327,8 @@ async fn after_a_url_that_fails_everywhere_only_a_broken_host_is_out() {
         let fleet = Fleet::new();
         assert_eq!(fleet.post("/bad", 13).await, 13);
         fleet.set(broken, Mode::Status(500));
-        assert!(fleet.post("/", 2_000).await < 20);
-        assert_eq!(fleet.out(), broken.to_string());
+        assert!(fleet.post("/", 2_000).await < 40);
+        assert_eq!(fleet.ejected(), broken.to_string());
     }
 
     let fleet = Fleet::with(|config| config.balancer.policy = Policy::RoundRobin);
@@ -335,8 +340,8 @@ async fn after_a_url_that_fails_everywhere_only_a_broken_host_is_out() {
 async fn errors_that_all_hosts_had_cost_none_of_them_its_share() {
     let fleet = Fleet::new();
     fleet.post("/bad", 60).await;
-    fleet.post("/", 30).await;
-    assert_eq!(fleet.received(), [30; 3]);
+    fleet.post("/", 900).await;
+    assert!(fleet.received().iter().all(|count| *count > 240), "{:?}", fleet.received());
 }
 
 #[tokio::test(start_paused = true)]
@@ -524,4 +529,33 @@ async fn a_request_behind_an_endless_body_ends_at_the_total_timeout() {
 
     drop(streaming);
     assert!(fleet.balance.oneshot(request("GET", "/")).await.is_ok());
+}
+
+#[tokio::test(start_paused = true)]
+async fn bad_urls_between_good_requests_cost_no_good_one_and_keep_no_host_out() {
+    for fleet in [Fleet::new(), Fleet::with(|config| config.balancer.policy = Policy::RoundRobin)] {
+        fleet.list(&[Condition::Passing; 2]);
+        for id in 0..6 {
+            assert_eq!(fleet.post("/", 1).await, 0);
+            assert_eq!(fleet.post(&format!("/bad?id={id}"), 1).await, 1);
+        }
+        pass(1_000).await;
+        assert_eq!(fleet.out(), "");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn reads_on_a_hung_host_use_the_retry_budget_as_it_returns() {
+    let fleet = Fleet::new();
+    fleet.list(&[Condition::Passing]);
+    fleet.check().await;
+    fleet.set(0, Mode::Hung);
+    let _waiting: JoinSet<_> = (0..200).map(|_| fleet.send(request("GET", "/"))).collect();
+    fleet.list(&[Condition::Passing; 2]);
+    pass(6_000).await;
+    assert_eq!(fleet.received(), [200, 10, 0]);
+
+    // Within a second, these earn ten times as many retries as the budget can hold.
+    fleet.post("/2", 500).await;
+    assert_eq!(fleet.received(), [200, 10 + 500 + 100, 0]);
 }

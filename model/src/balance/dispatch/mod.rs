@@ -9,7 +9,7 @@
 //! Any attempt may have any outcome. So the runs include hosts that answer errors and recover, requests that fail on
 //! every host, and clients that leave. Only a host's own failures count against it, and enough of them in a row eject
 //! it while another host answers. One host may be ejected at a time, so picks pass a second one over. An ejection ends
-//! if no host in use answers, or if a check recovers. An answer refutes the timeout of a probe.
+//! if no host in use answers, or if a check recovers. A host that answers is a reserve even if its probes time out.
 //!
 //! A read is retried after any failure, and is due for a copy if its host is hung. A write is retried only if no
 //! earlier attempt may be running. The model assumes that a host which closes a connection has stopped its request.
@@ -32,7 +32,7 @@
 //! | RB-S44 | a write that may be running is not sent again |
 //! | RB-S45 | an earlier ejection does not keep a failing host in use |
 //! | RB-S46 | a request is refused only if the check of every host fails |
-//! | RB-S53 | timeouts of probes keep no host out that answers a request |
+//! | RB-S53 | while no host passes, timeouts of probes keep none out that answers a request |
 
 pub mod action;
 pub mod planted;

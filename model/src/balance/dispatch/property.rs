@@ -33,7 +33,7 @@ pub(super) fn claims(focus: Focus, claims: &mut Claims<Dispatch>) {
         claims
             .always_step(
                 "RB-S53",
-                "timeouts of probes keep no host out that answers a request",
+                "while no host passes, timeouts of probes keep none out that answers a request",
                 slow_host_serves,
             )
             .when_step(|_, before, action, _| slow_host(before, action).is_some());
@@ -111,12 +111,13 @@ fn reserves_serve(_: &Dispatch, before: &State, action: &Action, _: &State) -> V
     }
 }
 
-/// The host that answers a request while nothing but a timeout fails its checks.
+/// The host that answers a request while nothing but a timeout fails its checks, and no other passes.
 fn slow_host(before: &State, action: &Action) -> Option<usize> {
     let (request, outcome) = ended(before, action)?;
     let host = before.hosts[request.host];
     let is_slow = host.probe == Some(Probe::Hung) && !host.is_sick && host.listing != Listing::Failing;
-    (is_slow && outcome == Outcome::Answered).then_some(request.host)
+    let is_needed = !before.hosts.iter().any(Host::is_passing);
+    (is_slow && is_needed && outcome == Outcome::Answered).then_some(request.host)
 }
 
 fn slow_host_serves(_: &Dispatch, before: &State, action: &Action, after: &State) -> Verdict {

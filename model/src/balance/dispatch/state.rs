@@ -47,7 +47,7 @@ pub struct Host {
     pub last_failure: Option<Outcome>,
     /// Whether there was no room for its ejection in this tick.
     pub is_passed_over: bool,
-    /// Whether it has answered a request since its latest probe timed out.
+    /// Always false. It remains for compatibility.
     pub is_only_slow: bool,
     /// Whether a probe has reported a failure, and none has passed since.
     pub is_sick: bool,
@@ -68,12 +68,12 @@ impl Host {
     }
 
     pub(super) fn has_failed_check(&self) -> bool {
-        self.listing == Listing::Failing || (self.has_failed_probe() && !self.is_only_slow)
+        self.listing == Listing::Failing || self.has_failed_probe()
     }
 
     pub(super) fn is_passing(&self) -> bool {
         match self.probe {
-            Some(probe) => (probe == Probe::Passing || self.is_only_slow) && self.listing != Listing::Failing,
+            Some(probe) => probe == Probe::Passing && self.listing != Listing::Failing,
             None => self.listing == Listing::Passing,
         }
     }

@@ -102,7 +102,6 @@ impl Dispatch {
     fn must_recall(&self, state: &State, request: &Request) -> bool {
         let is_sound = |host: &Host| host.is_answering() && !host.has_failed_probe();
         state.hosts[request.host].probe == Some(Probe::Hung)
-            && !state.hosts[request.host].is_only_slow
             && request.method == Method::Get
             && request.executions() + 1 < TRIES
             && self.untried(state, request).iter().any(|id| is_sound(&state.hosts[*id]))
@@ -131,7 +130,6 @@ impl Dispatch {
         let is_probed = matches!(host.probe, Some(Probe::Passing | Probe::Hung));
         if is_probed && !host.is_sick && !self.has(Defect::SlowIsDead) {
             host.grace = GRACE;
-            host.is_only_slow = host.probe == Some(Probe::Hung);
             self.derive_health(state);
         }
     }
@@ -174,7 +172,6 @@ impl Dispatch {
         }
 
         host.probe = Some(probe);
-        host.is_only_slow = false;
         match probe {
             Probe::Failing => *host = Host { is_sick: true, grace: 0, ..*host },
             Probe::Hung => host.grace = host.grace.saturating_sub(1),

@@ -10,10 +10,12 @@ use serde::Serialize;
 pub enum Input {
     /// A client sends a request.
     Send(Request),
-    /// The hosts, which are equally fast, answer all attempts in flight.
+    /// The hosts, which are equally fast, answer all attempts in flight, and then their probes.
     Finish,
     /// A probe of this busy host times out.
     Probe(usize),
+    /// The clock ticks.
+    Tick,
 }
 
 impl Input {
@@ -23,6 +25,7 @@ impl Input {
             Input::Send(_) => "Send",
             Input::Finish => "Finish",
             Input::Probe(_) => "Probe",
+            Input::Tick => "Tick",
         })
     }
 }
@@ -50,6 +53,7 @@ impl Action {
             Input::Send(request) => format!("a {request:?} request arrives"),
             Input::Finish => "the hosts finish their work".to_owned(),
             Input::Probe(host) => format!("a probe of host {host} times out"),
+            Input::Tick => "the clock ticks".to_owned(),
         }];
         parts.extend(self.attempts.iter().map(|host| format!("host {host} gets an attempt")));
         parts.extend(self.ejected.map(|host| format!("host {host} is ejected")));

@@ -6,8 +6,8 @@
 //! for the bad URL gets 500 on every host. No host has a fault, so every ejection is a mistake.
 //!
 //! An attempt may go to any host that is up. A host may be ejected after five *strikes* without an answer between
-//! them. A failure is a strike only if an attempt that began after the host's last strike has succeeded, and if its
-//! URL has not struck that host since the URL last succeeded.
+//! them. A failure is a strike only if an attempt that began after the host's last strike has succeeded. So bad
+//! requests among good ones can eject a host, and that mistake must be cheap: the next tick ends it.
 //!
 //! A read that was shed may be retried. One whose host lets a probe time out may get one copy. Both use the budget.
 //!
@@ -23,9 +23,10 @@
 //!
 //! | property | statement |
 //! |---|---|
-//! | RB-S47 | equal hosts are never ejected |
+//! | RB-S47 | equal hosts are ejected only after five bad requests with good ones between them |
 //! | RB-S48 | work is never multiplied beyond the budget |
 //! | RB-S49 | all capacity returns when an overload ends |
+//! | RB-S54 | an ejected outlier returns at the next tick |
 
 pub mod action;
 pub mod planted;
@@ -38,7 +39,7 @@ use action::{Action, Input};
 use planted::Defect;
 use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use scopes::Traffic;
-use state::{Host, State};
+use state::{Host, Request, State};
 use stateright::{Model, Property};
 
 /// A balancer with two or three equal hosts, and the bounds of a search.
@@ -69,6 +70,10 @@ impl Overload {
         }
 
         let mut inputs: Vec<_> = self.traffic.requests().iter().copied().map(Input::Send).collect();
+        if self.traffic == Traffic::Alternating {
+            inputs.retain(|input| (*input == Input::Send(Request::Bad)) != state.was_last_bad);
+            inputs.extend(state.ejected().map(|_| Input::Tick));
+        }
         if !state.running.is_empty() {
             inputs.push(Input::Finish);
         }
@@ -115,6 +120,7 @@ impl Spec for Overload {
     fn kinds(&self) -> Vec<Kind> {
         let kinds: &[_] = match self.traffic {
             Traffic::BadUrl => &["Send"],
+            Traffic::Alternating => &["Send", "Tick"],
             Traffic::ShedWrites | Traffic::ShedReads => &["Send", "Finish"],
             Traffic::SlowReads => &["Send", "Finish", "Probe"],
         };

@@ -1,7 +1,7 @@
 //! Planted defects.
 
 use super::Overload;
-use super::scopes::Traffic::{BadUrl, ShedReads, ShedWrites, SlowReads};
+use super::scopes::Traffic::{Alternating, BadUrl, ShedReads, ShedWrites, SlowReads};
 use crate::{Expectation, Scope};
 
 /// A planted defect.
@@ -10,17 +10,19 @@ use crate::{Expectation, Scope};
 pub enum Defect {
     /// Any five failures in a row eject a host.
     FailuresCounted,
-    /// A URL that succeeds nowhere strikes a host again and again.
+    /// It has no effect, since the balancer does not tell URLs apart. It remains for compatibility.
     UrlsIgnored,
     /// A read that was shed is retried without budget.
     FreeRetries,
     /// A read moves on whenever a probe of its host times out.
     FreeCopies,
+    /// An ejection outlasts a tick.
+    LongEjection,
 }
 
 /// Every planted variant, with the property that it must violate. A scope's name is the id of its defect.
 pub fn all() -> Vec<(&'static str, Scope<Overload>)> {
-    use Defect::{FailuresCounted, FreeCopies, FreeRetries, UrlsIgnored};
+    use Defect::{FailuresCounted, FreeCopies, FreeRetries, LongEjection};
     let defects = [
         (
             "failures-counted",
@@ -30,7 +32,7 @@ pub fn all() -> Vec<(&'static str, Scope<Overload>)> {
             5,
             "five requests for a bad URL eject a host",
         ),
-        ("urls-ignored", UrlsIgnored, BadUrl, "RB-S47", 9, "a bad URL among good ones ejects a host"),
+        ("long-ejection", LongEjection, Alternating, "RB-S54", 10, "a wrong ejection lasts"),
         ("shedding-ejects", FailuresCounted, ShedWrites, "RB-S49", 7, "an ejection outlasts a burst"),
         ("free-retries", FreeRetries, ShedReads, "RB-S48", 3, "retries double an overload"),
         ("free-copies", FreeCopies, SlowReads, "RB-S48", 3, "a slow read runs three times"),

@@ -17,6 +17,8 @@ pub enum Traffic {
     ShedReads,
     /// Three hosts on which GETs and probes wait for the worker.
     SlowReads,
+    /// Like [`Traffic::BadUrl`], but bad and good requests alternate, so that short runs reach an ejection.
+    Alternating,
 }
 
 impl Traffic {
@@ -27,7 +29,7 @@ impl Traffic {
 
     pub(super) fn requests(self) -> &'static [Request] {
         match self {
-            Traffic::BadUrl => &[Request::Quick, Request::Bad],
+            Traffic::BadUrl | Traffic::Alternating => &[Request::Quick, Request::Bad],
             Traffic::ShedWrites => &[Request::Write],
             Traffic::ShedReads | Traffic::SlowReads => &[Request::Read],
         }
@@ -38,6 +40,7 @@ impl Traffic {
 pub fn tiered() -> Vec<(Tier, Scope<Overload>)> {
     let scopes = [
         (Tier::Quick, "bad-url", Traffic::BadUrl, 5),
+        (Tier::Quick, "outlier", Traffic::Alternating, 13),
         (Tier::Quick, "shed-writes", Traffic::ShedWrites, 8),
         (Tier::Quick, "shed-reads", Traffic::ShedReads, 6),
         (Tier::Quick, "slow-reads", Traffic::SlowReads, 4),
@@ -50,6 +53,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Overload>)> {
     let scope = |(tier, name, traffic, longest)| {
         let says = match traffic {
             Traffic::BadUrl => "one URL fails on every host",
+            Traffic::Alternating => "bad requests among good ones eject a host, which returns",
             Traffic::ShedWrites => "busy hosts shed writes, and recover",
             Traffic::ShedReads => "busy hosts shed reads, which are retried",
             Traffic::SlowReads => "slow reads let probes time out",

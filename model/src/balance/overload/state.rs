@@ -28,7 +28,7 @@ pub struct Host {
     pub strikes: u8,
     /// Whether no attempt that began after its last strike has succeeded.
     pub is_in_burst: bool,
-    /// The URL of its last strike, unless that has succeeded since.
+    /// Always `None`. It remains for compatibility.
     pub failing_url: Option<Request>,
 }
 
@@ -56,11 +56,19 @@ pub struct State {
     pub repeats: u8,
     /// Whether a request has failed or a probe has timed out.
     pub has_failed: bool,
+    /// Whether the latest request was for the bad URL.
+    pub was_last_bad: bool,
+    /// The requests for the bad URL that did not directly follow another.
+    pub bad_bursts: u8,
     /// The number of steps so far.
     pub steps: u8,
 }
 
 impl State {
+    pub(super) fn ejected(&self) -> Option<usize> {
+        self.hosts.iter().position(|host| host.is_ejected)
+    }
+
     pub(super) fn is_busy(&self, host: usize) -> bool {
         self.running.iter().any(|attempt| attempt.host == host)
     }

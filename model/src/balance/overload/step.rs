@@ -7,7 +7,7 @@ use super::scopes::Traffic;
 use super::state::{Attempt, Host, Request, State};
 
 /// The strikes after which a host may be ejected.
-const STRIKES: u8 = 5;
+pub(super) const STRIKES: u8 = 5;
 
 impl Overload {
     /// The state after an action, even if the balancer may not choose it.
@@ -15,17 +15,24 @@ impl Overload {
         let mut state = state.clone();
         match action.input {
             Input::Send(request) => {
+                state.bad_bursts += u8::from(request == Request::Bad && !state.was_last_bad);
+                state.was_last_bad = request == Request::Bad;
                 for (number, host) in action.attempts.iter().enumerate() {
                     state.repeats += u8::from(number > 0);
                     self.attempt(&mut state, request, *host);
                 }
             }
             Input::Finish => {
-                for Attempt { request, host, .. } in std::mem::take(&mut state.running) {
-                    answer(&mut state, request, host);
+                for Attempt { host, .. } in std::mem::take(&mut state.running) {
+                    answer(&mut state, host);
                 }
             }
             Input::Probe(hung) => time_out(&mut state, hung, &action.attempts),
+            Input::Tick => {
+                for host in &mut state.hosts {
+                    host.is_ejected &= self.has(Defect::LongEjection);
+                }
+            }
         }
 
         if let Some(host) = action.ejected {
@@ -38,7 +45,7 @@ impl Overload {
     pub(super) fn reactions(&self, state: &State, input: Input) -> Vec<Action> {
         let choices = match input {
             Input::Send(request) => self.attempts(state, request),
-            Input::Finish => vec![Vec::new()],
+            Input::Finish | Input::Tick => vec![Vec::new()],
             Input::Probe(hung) => self.copies(state, hung),
         };
 
@@ -46,7 +53,9 @@ impl Overload {
         for attempts in choices {
             let action = Action::new(input, attempts, None);
             let after = self.apply(state, &action);
-            let outliers = action.attempts.iter().filter(|host| after.hosts[**host].strikes >= STRIKES);
+            let has_room = state.ejected().is_none();
+            let outliers =
+                action.attempts.iter().filter(|host| has_room && after.hosts[**host].strikes >= STRIKES);
             actions.extend(outliers.map(|host| Action { ejected: Some(*host), ..action.clone() }));
             actions.push(action);
         }
@@ -91,30 +100,27 @@ impl Overload {
 
     fn attempt(&self, state: &mut State, request: Request, host: usize) {
         match request {
-            Request::Quick => answer(state, request, host),
-            Request::Bad => self.fail(state, request, host),
-            _ if self.sheds(state, host) => self.fail(state, request, host),
+            Request::Quick => answer(state, host),
+            Request::Bad => self.fail(state, host),
+            _ if self.sheds(state, host) => self.fail(state, host),
             _ => state.running.push(Attempt { request, host, is_copied: false }),
         }
     }
 
-    fn fail(&self, state: &mut State, request: Request, host: usize) {
+    fn fail(&self, state: &mut State, host: usize) {
         state.has_failed = true;
         let host = &mut state.hosts[host];
-        let is_new_url = host.failing_url != Some(request) || self.has(Defect::UrlsIgnored);
-        if (is_new_url && !host.is_in_burst) || self.has(Defect::FailuresCounted) {
-            *host =
-                Host { strikes: host.strikes + 1, is_in_burst: true, failing_url: Some(request), ..*host };
+        if !host.is_in_burst || self.has(Defect::FailuresCounted) {
+            *host = Host { strikes: host.strikes + 1, is_in_burst: true, ..*host };
         }
     }
 }
 
 /// Every answer ends the bursts. An attempt that is older than a strike ends together with the work of the struck host.
-fn answer(state: &mut State, request: Request, host: usize) {
+fn answer(state: &mut State, host: usize) {
     state.hosts[host] = Host { is_ejected: state.hosts[host].is_ejected, ..Host::default() };
     for other in &mut state.hosts {
         other.is_in_burst = false;
-        other.failing_url.take_if(|url| *url == request);
     }
 }
 

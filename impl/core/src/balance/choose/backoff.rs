@@ -2,7 +2,7 @@
 //!
 //! A member's `ejected` is the number of ticks left of its ejection, or 0 if it is not ejected.
 
-use crate::balance::message::HostId;
+use crate::balance::message::{Ejection, HostId};
 use crate::balance::state::{Member, Members};
 use std::collections::BTreeMap;
 
@@ -43,7 +43,7 @@ impl Backoff {
         changed
     }
 
-    /// Forgets a host's latest ejection, which was cut short.
+    /// Forgets a host's latest ejection, so that the next one is no longer.
     pub(super) fn retract(&mut self, host: HostId) {
         if let Some(history) = self.0.get_mut(&host) {
             history.ejections = history.ejections.saturating_sub(1);
@@ -52,7 +52,7 @@ impl Backoff {
 
     /// Forgets the hosts that have been up for long enough.
     pub(super) fn tick(&mut self, members: &Members) {
-        let ticks = members.config().ejection.map_or(0, |ejection| ejection.ticks);
+        let ticks = members.config().ejection.map_or(0, Ejection::first_ticks);
         self.0.retain(|host, history| {
             if members.get(*host).is_some_and(Member::is_up) {
                 history.ticks_up += 1;

@@ -1,9 +1,7 @@
 //! The evidence that a host's failures are its own, and not those of the requests or of an overload.
 //!
-//! A *run* is the attempts that a host has failed since its last answer. A failure is a *strike* if it is new
-//! evidence: the host has answered no later attempt, and another host has answered one that began after the
-//! previous strike did. If the request's key has struck before, that answer must have had the same key. So a burst
-//! of fast errors is one strike, and so is a URL that always fails.
+//! A *run* is the attempts that a host has failed since its last answer. A failure is a *strike* if another host
+//! has answered an attempt that began after the previous strike did. So a burst of errors is one strike.
 
 use crate::balance::ending::Ending;
 use crate::balance::message::{Ejection, HostId};
@@ -13,17 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A run is unusual if the other hosts would have one of its length with at most this probability.
 const CHANCE: f64 = 1e-9;
 
-/// The most keys whose successes are remembered. With more in use, strikes have different keys anyway.
-const KEYS: u64 = 61;
-
 /// The evidence against the hosts. A dispatcher numbers its attempts in the order in which they begin.
 #[derive(Debug, Default)]
 pub(super) struct Blame {
     runs: BTreeMap<HostId, Run>,
-    /// The newest attempt that has succeeded on each host.
-    by_host: BTreeMap<HostId, u64>,
-    /// The key and the attempt of the newest success, by the key's remainder.
-    by_key: BTreeMap<u64, (u64, u64)>,
     /// The newest attempt that has succeeded on any host.
     newest_success: u64,
     /// The hosts for whose ejection there was no room in this tick.
@@ -34,8 +25,11 @@ pub(super) struct Blame {
 pub(super) struct Run {
     pub(super) last: Ending,
     length: u32,
-    /// The key of each strike.
-    strikes: Vec<u64>,
+    strikes: u32,
+    /// The key of the latest strike, if keys determine the host.
+    key: Option<u64>,
+    /// Whether a client has given up in the host's queue.
+    pub(super) is_backlogged: bool,
     /// The attempt after that of the latest strike.
     next_attempt: u64,
 }
@@ -51,7 +45,7 @@ impl Run {
     }
 
     pub(super) fn has_all_strikes(&self) -> bool {
-        self.strikes.len() >= Ejection::FAILURES as usize
+        self.strikes >= Ejection::FAILURES
     }
 }
 
@@ -60,36 +54,24 @@ impl Blame {
         self.runs.get(&host)
     }
 
-    /// Records that the attempt with this key and number has succeeded.
-    pub(super) fn succeed(&mut self, host: HostId, key: u64, number: u64) {
+    /// Records that the attempt with this number has succeeded.
+    pub(super) fn succeed(&mut self, number: u64) {
         self.newest_success = self.newest_success.max(number);
-        let known = self.by_key.entry(key % KEYS).or_default();
-        if known.1 < number {
-            *known = (key, number);
-        }
-
-        let newest = self.by_host.entry(host).or_default();
-        *newest = number.max(*newest);
     }
 
-    /// Extends a host's run by the attempt with this key and number.
-    pub(super) fn fail(&mut self, host: HostId, ending: Ending, key: u64, number: u64) {
-        let empty = Run { last: ending, length: 0, strikes: Vec::new(), next_attempt: 0 };
+    /// Extends a host's run by the attempt with this number. A `key` strikes only once in a row: no other host gets
+    /// its requests, so they may fail anywhere.
+    pub(super) fn fail(&mut self, host: HostId, last: Ending, key: Option<u64>, number: u64) -> &mut Run {
+        let empty = Run { last, length: 0, strikes: 0, key: None, is_backlogged: false, next_attempt: 0 };
         let run = self.runs.entry(host).or_insert(empty);
-        run.last = ending;
+        run.last = last;
         run.length = run.length.saturating_add(1);
 
         let is_separate = self.newest_success >= run.next_attempt;
-        let is_overtaken = self.by_host.get(&host).is_some_and(|newest| *newest > number);
-        let key_works = self
-            .by_key
-            .get(&(key % KEYS))
-            .is_some_and(|&(known, success)| known == key && success >= run.next_attempt);
-        let is_new = is_separate && (key_works || !run.strikes.contains(&key));
-        if is_new && !is_overtaken && !run.has_all_strikes() {
-            run.strikes.push(key);
-            run.next_attempt = number + 1;
+        if is_separate && (key.is_none() || key != run.key) && !run.has_all_strikes() {
+            *run = Run { strikes: run.strikes + 1, key, next_attempt: number + 1, ..*run };
         }
+        run
     }
 
     /// Ends a host's run.
@@ -101,7 +83,6 @@ impl Blame {
     /// Forgets the hosts that were removed.
     pub(super) fn retain(&mut self, members: &Members) {
         self.runs.retain(|host, _| members.get(*host).is_some());
-        self.by_host.retain(|host, _| members.get(*host).is_some());
         self.passed_over.retain(|host| members.get(*host).is_some());
     }
 

@@ -1,10 +1,10 @@
-//! Compares each host's recent errors and latency with those of the others. The difference is its [`Handicap`].
+//! Compares each host's recent errors and latency with those of the others. The difference is its *handicap*: a number
+//! of requests that is added to its load.
 //!
-//! Only what exceeds the noise of the samples counts, so equal hosts are picked by their loads alone. Samples fade
-//! with each tick. A host that gets no requests therefore loses its handicap, and is tried again.
+//! Only what exceeds the noise of the samples counts, so equal hosts are picked by their loads alone. No handicap
+//! depends on a load, so a host is tried again as soon as the others fall that far behind, or its samples have faded.
 
-use super::load::Handicap;
-use crate::balance::message::{HostId, Policy};
+use crate::balance::message::{HostId, Strategy};
 use crate::balance::state::Members;
 use std::collections::BTreeMap;
 
@@ -12,12 +12,16 @@ use std::collections::BTreeMap;
 const KEPT_BY_TICK: f64 = 7.0 / 8.0;
 const KEPT_BY_SAMPLE: f64 = 31.0 / 32.0;
 
-/// The recent errors that cost nothing, even if no other host has any.
+/// Errors last for at least about this much `traffic`. A quiet service does not need a broken host, and would
+/// otherwise forget its errors between two requests.
+const ERROR_MEMORY: f64 = 600.0;
+
+/// Up to this many recent errors cost nothing, even if no other host has any. Beyond it, each counts as a request.
 const FREE_ERRORS: f64 = 4.0;
 
-/// A host that alone fails everything counts as having this many requests, plus a multiple of the usual load.
-const ERROR_REQUESTS: f64 = 32.0;
-const ERROR_LOADS: f64 = 4.0;
+/// The bounds of the two parts of a handicap.
+const MAX_ERRORS: f64 = 256.0;
+const MAX_SLOWNESS: u64 = 4;
 
 /// Added to each latency, so that differences of a few milliseconds cost nothing.
 const LATENCY_FLOOR_US: f64 = 5_000.0;
@@ -41,14 +45,18 @@ impl Samples {
         self.squares += weight * other.squares;
     }
 
-    fn push(&mut self, value: f64) {
-        self.fade(KEPT_BY_SAMPLE);
+    fn push(&mut self, value: f64, kept: f64) {
+        self.fade(kept);
         self.merge(Samples { count: 1.0, sum: value, squares: value * value }, 1.0);
     }
 
-    /// 0 if nothing but rounding errors is left of the samples.
+    /// Whether nothing but rounding errors is left.
+    fn is_empty(self) -> bool {
+        self.count <= 1e-9
+    }
+
     fn mean(self) -> f64 {
-        if self.count > 1e-9 { self.sum / self.count } else { 0.0 }
+        if self.is_empty() { 0.0 } else { self.sum / self.count }
     }
 
     fn deviation(self) -> f64 {
@@ -74,31 +82,32 @@ pub(super) struct Costs {
     records: BTreeMap<HostId, Record>,
     /// The errors of the hosts whose latest attempt succeeded. So broken hosts do not excuse each other.
     usual_errors: Samples,
-    /// The requests in flight on a host when it answers.
-    usual_load: Samples,
+    /// The attempts that have ended in this tick, each multiplied by the load of its host.
+    pub(super) traffic: f64,
     /// The latencies of the median host at the last tick.
     usual_latencies: Option<Samples>,
 }
 
 impl Costs {
-    /// Records the result of an attempt on a host that has `load` requests in flight.
-    pub(super) fn record(&mut self, host: HostId, is_success: bool, load: u64) {
+    pub(super) fn record(&mut self, host: HostId, is_success: bool) {
         let record = self.records.entry(host).or_default();
         if record.has_succeeded {
             self.usual_errors.merge(record.errors, -1.0);
         }
 
-        record.errors.push(f64::from(!is_success));
+        if is_success {
+            record.errors.push(0.0, KEPT_BY_SAMPLE);
+            self.usual_errors.merge(record.errors, 1.0);
+        } else {
+            record.errors.push(1.0, 1.0 - 1.0 / MAX_ERRORS);
+        }
         record.has_succeeded = is_success;
         record.is_fresh = true;
-        if is_success {
-            self.usual_errors.merge(record.errors, 1.0);
-            self.usual_load.push(load as f64);
-        }
     }
 
     pub(super) fn record_latency(&mut self, host: HostId, us: u32) {
-        self.records.entry(host).or_default().latencies.push((f64::from(us) + LATENCY_FLOOR_US).log2());
+        let sample = (f64::from(us) + LATENCY_FLOOR_US).log2();
+        self.records.entry(host).or_default().latencies.push(sample, KEPT_BY_SAMPLE);
     }
 
     /// The share of errors on the hosts that work.
@@ -116,43 +125,25 @@ impl Costs {
         self.records.iter().map(|(host, record)| (*host, record.is_fresh))
     }
 
-    pub(super) fn handicap(&self, host: HostId, members: &Members) -> Handicap {
-        let Some(record) = self.records.get(&host) else { return Handicap::default() };
-        match members.config().policy {
-            Policy::ADAPTIVE => {
-                Handicap { requests: self.error_cost(record, members), slowness: self.slowness(record) }
-            }
-            Policy::LeastRequests | Policy::TwoChoices | Policy::PeakEwma { .. } => {
-                Handicap { requests: self.error_cost(record, members), slowness: 0 }
-            }
-            Policy::Random | Policy::RoundRobin | Policy::SmoothRoundRobin | Policy::Hash { .. } => {
-                Handicap::default()
-            }
-        }
+    pub(super) fn handicap(&self, host: HostId, strategy: Strategy) -> u64 {
+        let Some(record) = self.records.get(&host).filter(|_| strategy.compares_loads()) else { return 0 };
+        let slowness = if strategy == Strategy::Adaptive { self.slowness(record) } else { 0 };
+        self.excess_errors(record) + slowness
     }
 
-    fn error_cost(&self, Record { errors, .. }: &Record, members: &Members) -> u16 {
+    fn excess_errors(&self, Record { errors, .. }: &Record) -> u64 {
         let expected = errors.count * self.usual_share();
         let noise = 3.0 * (expected * (1.0 - self.usual_share())).sqrt();
-        let excess = errors.sum - expected - noise - FREE_ERRORS;
-        if excess <= 0.0 || self.fails_everywhere(members) {
-            return 0;
-        }
-        (excess / errors.count * (ERROR_REQUESTS + ERROR_LOADS * self.usual_load.mean())).ceil() as u16
+        let excess = errors.sum - expected - noise;
+        if excess > FREE_ERRORS && !self.usual_errors.is_empty() { excess as u64 } else { 0 }
     }
 
-    /// Whether every host that is up has failed its latest attempt.
-    fn fails_everywhere(&self, members: &Members) -> bool {
-        let mut in_use = members.iter().filter(|(_, member)| member.is_up() && member.takes_requests());
-        in_use.all(|(host, _)| self.records.get(&host).is_some_and(|record| !record.has_succeeded))
-    }
-
-    fn slowness(&self, Record { latencies, .. }: &Record) -> u16 {
+    fn slowness(&self, Record { latencies, .. }: &Record) -> u64 {
         // A single sample says more about its request than about the host.
         let Some(usual) = self.usual_latencies.filter(|_| latencies.count > 1.0) else { return 0 };
         let noise = (2.0 * usual.deviation() + 0.5) / (latencies.count - 1.0).sqrt();
         let ratio = (latencies.mean() - usual.mean() - noise).exp2();
-        (ratio as u16).saturating_sub(1)
+        (ratio as u64).saturating_sub(1).min(MAX_SLOWNESS)
     }
 
     /// Lets all samples fade, and finds the median host.
@@ -162,8 +153,9 @@ impl Costs {
         measured.sort_by(|left, right| left.mean().total_cmp(&right.mean()));
         self.usual_latencies = measured.get(measured.len().saturating_sub(1) / 2).copied();
 
+        let errors_kept = KEPT_BY_TICK.max(1.0 - std::mem::take(&mut self.traffic) / ERROR_MEMORY);
         for record in self.records.values_mut() {
-            record.errors.fade(KEPT_BY_TICK);
+            record.errors.fade(errors_kept);
             record.latencies.fade(KEPT_BY_TICK);
             record.is_fresh = false;
         }

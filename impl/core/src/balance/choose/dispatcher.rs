@@ -5,16 +5,16 @@
 //! *sound*.
 
 use super::blame::Run;
-use super::load::{Handicap, LiveSnapshot};
+use super::load::LiveSnapshot;
 use super::{InFlight, PickRequest, Picker, Publisher, Sound};
 use crate::balance::condition::{Condition, Conditions};
 use crate::balance::ending::Ending;
 use crate::balance::error::{Invalid, Refused};
 use crate::balance::health::{self, Status};
-use crate::balance::message::{Change, Config, Ejection, Host, HostId, Policy};
+use crate::balance::message::{Change, Config, Ejection, Host, HostId, Policy, Strategy};
 use crate::balance::retry::Retry;
 use crate::balance::state::Member;
-use crate::sync::{Arc, Ordering};
+use crate::sync::Arc;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -44,8 +44,7 @@ const ERROR_LATENCY_US: u32 = 1_000_000;
 /// * Under the policies that compare loads, a host that does worse than the others counts as more loaded.
 /// * A host is ejected as a [clear outlier](Ejection::OUTLIERS), or by a number of consecutive
 ///   [failures](Ending::is_host_failure), and only while another host answers. If none does, all ejections end.
-///   Give each request the [key](PickRequest::key) of its URL, so that one bad URL makes no outlier.
-/// * An answer to a request refutes the timeouts of probes, but no failure that a probe has reported.
+/// * While no host passes its check, one that answers requests is used even if its probes time out.
 /// * A host whose check recovers returns at once, even if it was ejected.
 /// * A retry prefers an untried host that is not suspect. If no untried host is eligible, it returns to one that
 ///   only dropped the connection, or goes to an ejected one. An answer from the latter ends its ejection.
@@ -228,19 +227,25 @@ impl Dispatcher {
     /// Records how an attempt ended. If the body of an answer breaks later, report that too.
     pub fn report(&mut self, attempt: &Assignment, ending: Ending) {
         let &Assignment { host, key, guard: InFlight(ref load), .. } = attempt;
-        load.last_used.store(self.attempts, Ordering::Relaxed);
         let is_evidence = ending.is_answer() || ending.is_host_failure() || ending == Ending::Abandoned;
         if !is_evidence || !self.is_current(attempt) {
             return;
         }
 
-        self.publisher.costs.record(host, ending == Ending::Answered, load.in_flight());
+        // A backlog already counts as load. Pushing the host's share onto the others too could drown them in turn.
+        let strategy = self.publisher.members().strategy();
+        let is_backlog = ending == Ending::Abandoned && strategy.compares_loads() && load.in_flight() > 1;
+        self.publisher.costs.traffic += load.in_flight() as f64;
+        if !is_backlog {
+            self.publisher.costs.record(host, ending == Ending::Answered);
+        }
         self.publisher.update_handicap(host);
         if ending.is_answer() {
             return self.accept_answer(attempt, ending);
         }
 
-        self.publisher.blame.fail(host, ending, key, attempt.number);
+        let key = matches!(strategy, Strategy::Hash { .. }).then_some(key);
+        self.publisher.blame.fail(host, ending, key, attempt.number).is_backlogged |= is_backlog;
         if ending.is_host_failure() && !(ending.is_error_response() && self.fails_everywhere()) {
             load.add_failure();
         }
@@ -258,7 +263,7 @@ impl Dispatcher {
         {
             attempt.took(us, now_ms);
             self.publisher.costs.record_latency(attempt.host, us);
-        } else if ending.is_host_failure() || ending == Ending::Throttled {
+        } else if ending.is_host_failure() || ending.is_answer() {
             // Failing fast must not make a host look fast.
             attempt.took(us.max(self.publisher.costs.usual_latency_us().unwrap_or(ERROR_LATENCY_US)), now_ms);
         }
@@ -282,8 +287,8 @@ impl Dispatcher {
     fn accept_answer(&mut self, attempt: &Assignment, ending: Ending) {
         attempt.guard.0.forgive();
         self.publisher.blame.forget(attempt.host);
-        if ending == Ending::Answered {
-            self.publisher.blame.succeed(attempt.host, attempt.key, attempt.number);
+        if ending != Ending::Throttled {
+            self.publisher.blame.succeed(attempt.number);
         }
 
         // A host of last resort may be ejected, and its answer shows that it has recovered.
@@ -316,7 +321,7 @@ impl Dispatcher {
     }
 
     fn is_outlier(&self, run: &Run) -> bool {
-        run.last == Ending::Unreached || (run.has_all_strikes() && self.is_unusual(run))
+        run.last == Ending::Unreached || (run.has_all_strikes() && !run.is_backlogged && self.is_unusual(run))
     }
 
     fn is_unusual(&self, run: &Run) -> bool {
@@ -379,11 +384,10 @@ impl Dispatcher {
     /// Whether the host's load alone does not say how good a pick it is.
     fn is_disfavoured(&self, host: HostId) -> bool {
         self.publisher.blame.passed_over.contains(&host)
-            || self.publisher.load(host).is_some_and(|load| load.handicap() != Handicap::default())
+            || self.publisher.load(host).is_some_and(|load| load.handicap() > 0)
     }
 
     fn assignment(&self, host: HostId, key: u64, guard: InFlight) -> Assignment {
-        guard.0.last_used.store(self.attempts, Ordering::Relaxed);
         Assignment { host, guard, number: self.attempts, key, is_last_resort: false }
     }
 
@@ -396,7 +400,6 @@ impl Dispatcher {
     /// Assigns the host that the policy picks, or another one if that is busy. The request adds to the retry budget.
     fn first_attempt(&mut self, request: PickRequest, is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
         let host = self.picker.peek(request)?;
-        let host = self.break_tie(host).unwrap_or(host);
         // `peek` compares only loads. `untried` repeats the pick with all costs.
         let picked = if self.is_disfavoured(host) { None } else { self.begin(host, request.key, is_ready) };
         let found = match picked {
@@ -408,27 +411,6 @@ impl Dispatcher {
             self.picker.budget.earn();
         }
         Ok(found)
-    }
-
-    /// Under [`Policy::ADAPTIVE`], an equally loaded host whose load has been unchanged for longer. Its requests are
-    /// the nearest to their end.
-    fn break_tie(&mut self, picked: HostId) -> Option<HostId> {
-        let snapshot = self.picker.snapshot();
-        if self.publisher.members().config().policy != Policy::ADAPTIVE
-            || snapshot.hosts.len() > Policy::EXACT
-        {
-            return None;
-        }
-
-        let picked = snapshot.explain(picked).ok()?;
-        let requests = picked.load.in_flight();
-        let equals = snapshot
-            .hosts
-            .iter()
-            .filter(|host| host.weight == picked.weight && host.load.cost(0) == requests);
-        let oldest =
-            equals.min_by_key(|host| (host.load.last_used.load(Ordering::Relaxed), host.id != picked.id))?;
-        Some(oldest.id)
     }
 
     /// Assigns a ready host that is not among the request's `failed` attempts, and prefers a sound one.
@@ -460,13 +442,18 @@ impl Dispatcher {
                 }
             };
 
+            // Costs alone decide when a failing host gets a first attempt, and with it the chance to recover.
+            let is_avoided = match failed {
+                [] => self.publisher.blame.passed_over.contains(&found.host),
+                _ => self.is_suspect(found.host),
+            };
             excluded.push(found.host);
             if !is_ready(found.host) {
                 // Exclude all unready hosts at once, because each pick scans the list.
                 let hosts = eligible(self.picker.snapshot()).map(|(host, _)| host);
                 excluded.extend(hosts.filter(|host| !is_ready(*host)));
                 may_wait = true;
-            } else if self.is_suspect(found.host) && suspects.len() < Policy::OTHERS {
+            } else if is_avoided && suspects.len() < Policy::OTHERS {
                 suspects.push(found);
             } else {
                 return Ok(found);

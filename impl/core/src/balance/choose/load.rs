@@ -32,22 +32,11 @@ pub struct Load<D = Sound> {
     limit: AtomicU64,
     /// The total number of requests in flight over all hosts.
     all: Arc<AtomicU64>,
-    /// The [`Handicap`] that a dispatcher has given this host, packed into a `u64`.
+    /// The requests that a dispatcher adds to this host's load, for its errors and its latency.
     handicap: AtomicU64,
-    /// The number of a dispatcher's attempts when one last began or ended on this host.
-    pub(super) last_used: AtomicU64,
     /// The longest run of failures that a success has ended since the publisher last looked for failing hosts.
     ended_run: AtomicU64,
     of: PhantomData<D>,
-}
-
-/// What a host's errors and latency add to its cost. The default adds nothing.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) struct Handicap {
-    /// The requests that the host seems to have beyond its own.
-    pub(super) requests: u16,
-    /// How many more times each request counts, including the new one.
-    pub(super) slowness: u16,
 }
 
 /// The latency that is assumed for a busy host which has never answered. No measured latency is higher.
@@ -70,7 +59,6 @@ impl<D: Discipline> Load<D> {
             in_flight: AtomicU64::new(if needs_total(config) { IN_TOTAL } else { 0 }),
             all,
             handicap: AtomicU64::new(0),
-            last_used: AtomicU64::new(0),
             ended_run: AtomicU64::new(0),
             of: PhantomData,
         }
@@ -125,28 +113,23 @@ impl<D: Discipline> Load<D> {
     /// does worse than the others.
     #[inline(always)]
     pub fn cost(&self, now_ms: u32) -> u64 {
-        let handicap = self.handicap();
-        let added = u64::from(handicap.requests);
+        let added = self.handicap();
         match self.decay() {
             Some(decay) => {
                 let timing = self.timing(now_ms, decay);
                 timing.cost + added * timing.latency
             }
-            None => {
-                let requests = self.in_flight();
-                requests + added + (requests + 1) * u64::from(handicap.slowness)
-            }
+            None => self.in_flight() + added,
         }
     }
 
     #[inline]
-    pub(super) fn handicap(&self) -> Handicap {
-        let word = self.handicap.load(Ordering::Relaxed);
-        Handicap { requests: word as u16, slowness: (word >> u16::BITS) as u16 }
+    pub(super) fn handicap(&self) -> u64 {
+        self.handicap.load(Ordering::Relaxed)
     }
 
-    pub(super) fn set_handicap(&self, Handicap { requests, slowness }: Handicap) {
-        self.handicap.store(u64::from(slowness) << u16::BITS | u64::from(requests), Ordering::Relaxed);
+    pub(super) fn set_handicap(&self, requests: u64) {
+        self.handicap.store(requests, Ordering::Relaxed);
     }
 
     /// Halves the estimate of [`Policy::PeakEwma`]. It stays above 0, which stands for no estimate.

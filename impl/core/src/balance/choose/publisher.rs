@@ -98,18 +98,13 @@ impl<D: Discipline> Publisher<D> {
 
     pub(super) fn update_handicap(&self, host: HostId) {
         if let Some(load) = self.loads.get(&host) {
-            load.set_handicap(self.costs.handicap(host, &self.members));
+            load.set_handicap(self.costs.handicap(host, self.members.strategy()));
         }
     }
 
-    /// Only a host's own result raises its cost of errors. Errors that all hosts had would otherwise begin to count
-    /// as soon as one of them recovers.
     fn update_handicaps(&self) {
         for (host, _) in self.costs.hosts() {
-            let Some(load) = self.loads.get(&host) else { continue };
-            let mut handicap = self.costs.handicap(host, &self.members);
-            handicap.requests = handicap.requests.min(load.handicap().requests);
-            load.set_handicap(handicap);
+            self.update_handicap(host);
         }
     }
 
@@ -199,10 +194,16 @@ impl<D: Discipline> Publisher<D> {
         if !self.eject(&[failing]) && self.members.ejected() > 0 {
             self.blame.passed_over.insert(failing);
         }
+
+        let is_brief = self.members.config().ejection.is_some_and(Ejection::is_brief);
+        if is_brief && self.members.strategy().compares_loads() {
+            self.backoff.retract(failing);
+        }
     }
 
-    /// Ends all ejections early.
+    /// Ends all ejections early, because no host answers. Errors then cost nothing either.
     pub(super) fn readmit_all(&mut self) {
+        self.update_handicaps();
         let ejected = self.members.iter().filter(|(_, member)| member.ejected > 0);
         let ejected: Vec<_> = ejected.map(|(host, _)| host).collect();
         for host in &ejected {

@@ -59,7 +59,9 @@ fn an_instance_that_cuts_every_body_is_ejected() {
         wire.message();
         wire.send("HTTP/1.1 200 OK\ncontent-length: 9\n\nhalf");
     });
-    let proxy = Process::proxy(&(route(&[&named("a"), &named("b"), &cutting]) + "policy = 'round-robin'"));
+    let proxy = Process::proxy(
+        &(route(&[&named("a"), &named("b"), &cutting]) + "policy = 'round-robin'\neject_s = 30"),
+    );
 
     wait_for(|| {
         Wire::open(&proxy.address, GET).message();
@@ -72,7 +74,7 @@ fn an_instance_that_cuts_every_body_is_ejected() {
 fn a_check_takes_out_two_instances_that_answer_500_and_brings_them_back() {
     let ([a, b, _c], route) = Instance::three();
     let proxy = Process::proxy(&(route + CHECK));
-    wait_for(|| proxy.outcomes(POST, 3) == ["a", "b", "c"]);
+    wait_for(|| proxy.outcomes(POST, 20) == ["a", "b", "c"]);
 
     a.set(Mode::Status(500));
     b.set(Mode::Status(500));
@@ -84,7 +86,7 @@ fn a_check_takes_out_two_instances_that_answer_500_and_brings_them_back() {
 
     a.set(Mode::Well);
     b.set(Mode::Well);
-    wait_for(|| proxy.outcomes(POST, 3) == ["a", "b", "c"]);
+    wait_for(|| proxy.outcomes(POST, 20) == ["a", "b", "c"]);
 }
 
 #[test]
@@ -112,14 +114,38 @@ fn clients_that_leave_together_eject_nobody() {
     drop(clients);
 
     wait_for(|| instances.iter().all(|instance| proxy.metric("instance_in_flight", &instance.address) == 0));
-    assert_eq!(proxy.outcomes(GET, 3), ["a", "b", "c"]);
+    assert_eq!(proxy.outcomes(GET, 60), ["a", "b", "c"]);
+}
+
+#[test]
+fn the_page_warns_of_an_instance_on_which_every_client_gives_up() {
+    let instance = Instance::start("a");
+    let proxy = Process::proxy(&route(&[&instance.address]));
+    let page = || get(&proxy.admin, "test", "/ui");
+    assert_eq!(proxy.get(), "a");
+
+    instance.set(Mode::Hung);
+    let clients = [(); 6].map(|()| Wire::open(&proxy.address, GET));
+    wait_for(|| instance.count("GET / ") == 7);
+    wait_past(1_200);
+    drop(clients);
+
+    wait_for(|| proxy.metric("instance_abandoned_total", &instance.address) == 6);
+    for text in ["1 route is degraded", "the last 6 clients gave up", "Abandoned by their clients: 6<"] {
+        assert!(page().contains(text), "expected {text:?} in {}", page());
+    }
+    assert!(proxy.is_serving(&instance.address));
+
+    instance.set(Mode::Well);
+    assert_eq!(proxy.get(), "a");
+    assert!(page().contains("No problems"));
 }
 
 /// The clients give up long before the attempts would time out.
 #[test]
 fn a_check_moves_the_gets_that_wait_on_a_hung_instance() {
     let ([a, _b, _c], route) = Instance::three();
-    let proxy = Process::proxy(&(route + "check_path = '/health'"));
+    let proxy = Process::proxy(&(route + "check_path = '/health'\npolicy = 'round-robin'"));
     wait_for(|| proxy.outcomes(POST, 3) == ["a", "b", "c"]);
 
     a.set(Mode::Hung);

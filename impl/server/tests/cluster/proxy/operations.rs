@@ -52,9 +52,9 @@ fn a_reload_keeps_requests_connections_and_ejections() {
     let ((old, accept), dead, a, b) = (scripted(), unused_address(), named("a"), named("b"));
     let proxy = Process::proxy(&(route(&[&old]) + "attempt_timeout_ms = 99000"));
     let (mut client, mut backend) = (Wire::open(&proxy.address, GET), accept());
-    proxy.reload(&(route(&[&a, &dead]) + "policy = 'round-robin'"), "reloaded");
+    proxy.reload(&(route(&[&a, &dead]) + "policy = 'round-robin'\neject_s = 30"), "reloaded");
     (0..10).for_each(|_| assert_eq!(proxy.get(), "a"));
-    proxy.reload(&route(&[&b, &dead]), "reloaded");
+    proxy.reload(&(route(&[&b, &dead]) + "eject_s = 30"), "reloaded");
     proxy.reload("nonsense", "keeping the old configuration");
     assert_eq!(proxy.metric("instance_serving", &dead), 0);
     wait_for(|| proxy.read("log").lines().any(|line| line.contains("WARN ejected") && line.contains(&dead)));

@@ -23,7 +23,7 @@ fn survives(rate: u32, victims: usize, signal: Signal, policy: &str) -> bool {
     let backends = [(); 3].map(|()| Process::nginx(""));
     let proxy = start_proxy(
         &(route(&backends.each_ref().map(|it| it.address.as_str()))
-            + &format!("attempt_timeout_ms = 5000\npolicy = '{policy}'")),
+            + &format!("attempt_timeout_ms = 5000\neject_s = 30\npolicy = '{policy}'")),
     );
     let (began, next) = (Instant::now(), AtomicU32::new(0));
     let client = || {

@@ -1,7 +1,7 @@
-//! The adaptive policy avoids a host that is slow or fails, and no other.
+//! The adaptive policy avoids a host that is slow or fails, and no other. By default, an ejection is brief.
 
 use proptest::collection::vec;
-use quorate_core::balance::{Change, Config, Dispatcher, Ending, Host};
+use quorate_core::balance::{Change, Config, Dispatcher, Ejection, Ending, Host, HostId, Policy};
 use quorate_core_tests::strategies::{check, one_of};
 use std::time::Duration;
 
@@ -19,8 +19,10 @@ fn share_of_first(hosts: u64, latencies_ms: &[u64], slowdown: u64, ending: Endin
 
     let mut picks = 0;
     for tick in 0..TICKS {
-        for (key, ms) in (0..).zip(latencies_ms.repeat(hosts as usize)) {
-            let attempt = dispatcher.assign(u64::into(key), &[], |_| true).unwrap();
+        for (turn, ms) in (0..hosts).cycle().zip(latencies_ms.repeat(hosts as usize)) {
+            // The low 32 bits select the host that wins a tie.
+            let random = ((2 * turn + 1) << 31) / hosts;
+            let attempt = dispatcher.assign(random.into(), &[], |_| true).unwrap();
             let is_first = attempt.host() == first;
             picks += u32::from(is_first);
 
@@ -51,9 +53,44 @@ fn a_much_slower_host_loses_most_of_its_share() {
 
 #[test]
 fn a_host_that_fails_at_once_loses_most_of_its_share() {
-    let endings = one_of(&[Ending::Throttled, Ending::ServerError, Ending::Unreached]);
+    let endings = one_of(&[Ending::Throttled, Ending::Rejected, Ending::ServerError, Ending::Unreached]);
     check(50, &[], (2..8u64, vec(20..40u64, 10..30), endings), |(hosts, latencies_ms, ending)| {
         let share = share_of_first(hosts, &latencies_ms, 0, ending);
         assert!(share < 0.25, "a share of {share}");
+    });
+}
+
+/// Lets host 0 fail while the others answer. Returns how many ticks each of its first three ejections lasts.
+fn ejection_ticks(config: Config, hosts: u64, ending: Ending) -> [usize; 3] {
+    let mut dispatcher = Dispatcher::new(config).unwrap();
+    dispatcher.publisher().publish(&[Change::Hosts((0..hosts).map(|id| Host::new(id, 1)).collect())]);
+
+    [(); 3].map(|()| {
+        for id in (0..hosts).cycle().take(5 * hosts as usize) {
+            if let Ok(attempt) = dispatcher.assign(id.into(), &[], |host| host == HostId(id)) {
+                dispatcher.report(&attempt, if id == 0 { ending } else { Ending::Answered });
+            }
+        }
+        // A tick changes something only while a host is ejected.
+        (0..1_000).take_while(|_| dispatcher.publisher().tick()).count()
+    })
+}
+
+#[test]
+fn an_outlier_returns_after_one_tick_by_default_and_explicit_settings_lengthen_its_ejections() {
+    let endings = one_of(&[Ending::InternalError, Ending::ServerError, Ending::Unreached, Ending::TimedOut]);
+    check(50, &[], (2..8u64, endings, 1..40u32), |(hosts, ending, ticks)| {
+        let default = Config::without_panic();
+        let automatic = default.ejection.unwrap();
+        let with = |ejection| Config { ejection: Some(ejection), ..default };
+
+        for (config, expected) in [
+            (default, [1, 1, 1]),
+            (Config { policy: Policy::RoundRobin, ..default }, [1, 2, 3]),
+            (with(Ejection { ticks, ..automatic }), [1, 2, 3].map(|count| count * ticks as usize)),
+            (with(Ejection { failures: 5, ..automatic }), [30, 60, 90]),
+        ] {
+            assert_eq!(ejection_ticks(config, hosts, ending), expected, "{config:?}");
+        }
     });
 }

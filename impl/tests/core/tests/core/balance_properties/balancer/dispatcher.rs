@@ -197,7 +197,9 @@ fn a_dispatcher_behaves_like_its_model() {
     ];
     let steps = vec((step, inputs::random(), mostly(&[0], &[1, 3, 6, 31])), 0..60);
     let hosts = vec((mostly(&[1, 3], &[0]), one_of(&[0, 7])), 0..6);
-    let config = prop_oneof![3 => inputs::config(), 1 => Just(Config::default())];
+    let adaptive =
+        inputs::config().prop_map(|config| Config { policy: Config::without_panic().policy, ..config });
+    let config = prop_oneof![2 => inputs::config(), 1 => adaptive, 1 => Just(Config::default())];
     check(500, &[SITUATIONS], (config, hosts, steps), |(config, hosts, steps)| {
         let mut dispatcher = Dispatcher::new(config).expect("a valid configuration is accepted");
         let hosts = (0..).zip(hosts).map(|(id, (weight, zone))| Host { id: HostId(id), weight, zone });
