@@ -34,6 +34,11 @@ fn a_small_volume_survives_a_burst_of_entries_during_its_snapshot() {
 }
 
 #[test]
+fn a_leader_on_a_small_volume_leaves_room_for_its_queued_commands() {
+    assert_passes(270_297_257);
+}
+
+#[test]
 fn a_holder_keeps_its_lock_when_the_links_of_the_leader_become_slow() {
     assert_passes(4_930_010);
 }

@@ -110,6 +110,12 @@ impl Node {
         }
     }
 
+    /// The total weight of the commands that this leader has admitted, but not yet written to its log.
+    pub(super) fn unproposed_weight(&self) -> u64 {
+        let held = self.term.iter().flat_map(|term| &term.pacing.held);
+        self.replica.queued_weight() + held.map(|proposal| proposal.command.weight()).sum::<u64>()
+    }
+
     fn slots_in_flight(&self) -> usize {
         self.replica.proposed().map_or(0, |(_, next)| next.since(self.replica.chosen()) as usize)
     }

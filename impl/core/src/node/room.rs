@@ -278,11 +278,12 @@ impl Node {
 
     /// The bytes to subtract from the measured free space when deciding whether a snapshot fits on the disk.
     /// They cover the entries that this measurement may have missed. They also cover the unexecuted entries,
-    /// because the checkpoint record that follows a snapshot stores a second copy of them.
+    /// because the checkpoint record that follows a snapshot stores a second copy of them. A command that
+    /// the leader has admitted but not yet proposed still needs room for both copies.
     fn claimed_bytes(&self) -> u64 {
         let slots = self.replica.durable().log.iter_from(self.state.applied().0);
         let unexecuted = slots.filter_map(|(_, held)| held).map(|(_, value)| value.weight());
-        unexecuted.chain(self.room.unmeasured).sum()
+        unexecuted.chain(self.room.unmeasured).sum::<u64>() + 2 * self.unproposed_weight()
     }
 
     /// Sets space aside for the snapshot that begins now.

@@ -82,6 +82,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
+    /// The total weight of the commands that are queued and not yet proposed.
+    pub(crate) fn queued_weight(&self) -> u64 {
+        self.leading().map_or(0, |leader| leader.weight)
+    }
+
     /// How many more slots may be proposed now. The window limits the number of unchosen slots, and also the
     /// number of slots that are not yet on the leader's disk.
     fn free_slots(&self) -> u64 {
