@@ -1,10 +1,7 @@
 //! The kinds of callers. Each shows all its credentials wherever a port can take them.
 
-use quorate_auth::digest_md5::Answer;
 use quorate_net::tls::{self, Pem};
 use quorate_server_fixtures::certificates::{Certificates, LEAF};
-use quorate_server_fixtures::client::Client;
-use quorate_wire::zookeeper::Operation;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::{TcpListener, TcpStream};
@@ -100,12 +97,4 @@ impl Caller {
         });
         address
     }
-}
-
-/// `None` if the server refuses the SASL user or the password.
-pub(crate) fn log_in(client: &mut Client, [user, password]: [&str; 2]) -> Option<()> {
-    let challenge = client.try_call(Operation::Sasl(Some(b""))).ok()?;
-    let answer = Answer::new(challenge.body.get(4..)?, user, password, [7; 16])?;
-    let verdict = client.try_call(Operation::Sasl(Some(answer.token.as_bytes()))).ok()?;
-    (verdict.error() == 0).then_some(())
 }

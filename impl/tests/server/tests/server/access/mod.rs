@@ -1,6 +1,6 @@
 //! Who may do what, on every port.
 
-pub(crate) mod caller;
+mod caller;
 mod certificates;
 mod peer;
 mod table;

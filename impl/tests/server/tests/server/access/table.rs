@@ -1,11 +1,11 @@
 //! Tries each family of requests on each listener, as each caller, in each secured configuration, with and without a
 //! quorum. The listeners and routes are those that the program itself names, so a new one fails until it has a row.
 
-use super::caller::{CALLERS, Caller, HOST, PEER_SECRET, issue_all, log_in};
+use super::caller::{CALLERS, Caller, HOST, PEER_SECRET, issue_all};
 use super::peer::Peer;
 use crate::consul::dns::{dig, has_dig};
 use crate::hosts::agent_of;
-use crate::secured::deployment::{append, configure, spawn, start};
+use crate::secured::deployment::{append, configure, log_in, spawn, start};
 use crate::tokens::routes::{Row, logged_routes, rows};
 use crate::tokens::{WEB, secret, token};
 use crate::zookeeper::installed::SUPER;

@@ -1,5 +1,6 @@
 //! Servers that start from a `zoo.cfg` and JVM flags.
 
+use quorate_auth::digest_md5::Answer;
 use quorate_server_fixtures::client::{Client, PERSISTENT, acl, create, four_letters, get};
 use quorate_server_fixtures::cluster::{Cluster, Server, program};
 use quorate_wire::zookeeper::Operation;
@@ -93,4 +94,12 @@ pub(super) fn assert_shows_no_secret(server: &Server) {
     for text in texts {
         assert!(!text.contains(SECRET) && !text.contains("PRIVATE KEY"), "a secret is in {text}");
     }
+}
+
+/// `None` if the server refuses the SASL user or the password.
+pub(crate) fn log_in(client: &mut Client, [user, password]: [&str; 2]) -> Option<()> {
+    let challenge = client.try_call(Operation::Sasl(Some(b""))).ok()?;
+    let answer = Answer::new(challenge.body.get(4..)?, user, password, [7; 16])?;
+    let verdict = client.try_call(Operation::Sasl(Some(answer.token.as_bytes()))).ok()?;
+    (verdict.error() == 0).then_some(())
 }

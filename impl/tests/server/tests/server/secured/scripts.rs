@@ -1,7 +1,6 @@
 //! A server is never more open than ZooKeeper was with the same files and variables.
 
-use super::deployment::{JAAS_FLAG, SASL_PROVIDER, append, assert_refused, configure, start};
-use crate::access::caller::log_in;
+use super::deployment::{JAAS_FLAG, SASL_PROVIDER, append, assert_refused, configure, log_in, start};
 use quorate_server_fixtures::client::{Client, get};
 use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_until};
 use quorate_server_fixtures::operator::{assert_fails, quorated, run};
