@@ -162,11 +162,11 @@ impl Conditions {
         self.probed.get(&host).is_some_and(|probed| matches!(probed.result, None | Some(Status::Critical)))
     }
 
-    /// Whether the host's check fails, and its latest probe timed out.
+    /// Whether the host's check fails, its latest probe timed out, and it has answered no request since.
     pub(super) fn is_hung(&self, host: HostId) -> bool {
-        self.probed
-            .get(&host)
-            .is_some_and(|probed| probed.status() == Status::Critical && probed.result.is_none())
+        self.probed.get(&host).is_some_and(|probed| {
+            probed.status() == Status::Critical && probed.result.is_none() && probed.grace < GRACE_PROBES
+        })
     }
 
     /// The health and the draining state of every host.

@@ -102,6 +102,7 @@ impl Dispatch {
     fn must_recall(&self, state: &State, request: &Request) -> bool {
         let is_sound = |host: &Host| host.is_answering() && !host.has_failed_probe();
         state.hosts[request.host].probe == Some(Probe::Hung)
+            && state.hosts[request.host].grace < GRACE
             && request.method == Method::Get
             && request.executions() + 1 < TRIES
             && self.untried(state, request).iter().any(|id| is_sound(&state.hosts[*id]))

@@ -156,7 +156,7 @@ impl Dispatcher {
         self.conditions.get(host)
     }
 
-    /// Whether the host's active check fails, and its latest probe timed out.
+    /// Whether the host's active check fails, its latest probe timed out, and it has answered no request since.
     pub fn is_hung(&self, host: HostId) -> bool {
         self.conditions.is_hung(host)
     }
