@@ -5,13 +5,15 @@
 
 use quorate_traffic::{
     Scenario,
-    finder::{check, shorten},
+    finder::{Violation, check, shorten},
 };
 use std::hash::{BuildHasher, RandomState};
 
-/// Above this load on the hosts without a fault, the manual allows violations in this share of the scenarios.
+/// The manual publishes two classes of violations, and these are the limits of their shares. In the first, the load on
+/// the hosts without a fault exceeds `OVERLOAD`. In the second, only the p99 recovers late.
 const OVERLOAD: f64 = 0.9;
-const MAX_VIOLATING_SHARE: f64 = 0.05;
+const MAX_OVERLOADED_SHARE: f64 = 0.025;
+const MAX_LATE_SHARE: f64 = 0.005;
 
 fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|value| value.parse().expect("expected an integer"))
@@ -34,24 +36,29 @@ fn seeds() -> Vec<u64> {
 fn the_defaults_fail_no_more_than_least_connections_and_recover_as_fast() {
     let seeds = seeds();
     println!("QUORATE_SEED={}", seeds[0]);
-    let (overloaded, others): (Vec<_>, Vec<_>) =
-        seeds.into_iter().partition(|seed| Scenario::draw(*seed).peak_load() > OVERLOAD);
+    let is_overloaded = |seed: &u64| Scenario::draw(*seed).peak_load() > OVERLOAD;
+    let mut overloaded = 0.0;
+    let mut late = 0.0;
 
-    let [among_others, among_overloaded] = [&others, &overloaded]
-        .map(|seeds| Vec::from_iter(seeds.iter().copied().filter(|seed| violates(*seed))));
-    println!("{} of {} scenarios with overload violate a property", among_overloaded.len(), overloaded.len());
-    println!("{} of {} others do", among_others.len(), others.len());
+    for &seed in &seeds {
+        let Err(violation) = check(&Scenario::draw(seed), seed) else { continue };
+        println!("seed {seed}: {violation}");
+        match violation {
+            _ if is_overloaded(&seed) => overloaded += 1.0,
+            Violation::Recovery([failed, _], [usual, _]) if failed <= usual + 1.0 => late += 1.0,
+            _ => fail(seed),
+        }
 
-    let allowed = (MAX_VIOLATING_SHARE * overloaded.len() as f64) as usize;
-    if let Some(&seed) = among_others.first().or(among_overloaded.get(allowed)) {
-        let short = shorten(Scenario::draw(seed), |scenario| check(scenario, seed).is_err());
-        panic!("QUORATE_SEED={seed} QUORATE_SCENARIOS=1: {} in {short:#?}", check(&short, seed).unwrap_err());
+        let count = seeds.len() as f64;
+        if overloaded > MAX_OVERLOADED_SHARE * count || late > MAX_LATE_SHARE * count {
+            fail(seed);
+        }
     }
+    let with_overload = seeds.into_iter().filter(is_overloaded).count();
+    println!("{overloaded} of {with_overload} scenarios with overload violate a property, and {late} others");
 }
 
-fn violates(seed: u64) -> bool {
-    let scenario = Scenario::draw(seed);
-    check(&scenario, seed)
-        .inspect_err(|violation| println!("seed {seed}: {violation} in {scenario:.2?}"))
-        .is_err()
+fn fail(seed: u64) -> ! {
+    let short = shorten(Scenario::draw(seed), |scenario| check(scenario, seed).is_err());
+    panic!("QUORATE_SEED={seed} QUORATE_SCENARIOS=1: {} in {short:#?}", check(&short, seed).unwrap_err());
 }
