@@ -75,6 +75,7 @@ pub struct Oracle<S: Specification> {
 impl<S: Specification> Oracle<S> {
     /// An oracle for `model`. Create it outside the closure that loom or proptest repeats.
     pub fn new(model: S) -> Self {
+        crate::guard::hush();
         let totals = Totals::new(crate::test::short_name::<S>(), model.kinds());
         Oracle { rules: Arc::new(Rules::new(model)), totals: Arc::new(Mutex::new(totals)) }
     }

@@ -8,7 +8,7 @@ use crate::registry::{
     Check, Conclusion, Expect, Identity, Judgement, LastRun, Outcome, Property, PropertyResult,
 };
 use crate::test::{folder, look, steps_of, test_name};
-use crate::trace::{Lane, Step, Trace};
+use crate::trace::{Lane, Step, Trace, show};
 use crate::validate::{Rejection, Taken, TraceBuilder};
 use crate::{caveats, stated};
 use quorate_spec::Kind;
@@ -65,13 +65,19 @@ impl Totals {
             Failure::Refused { reason, .. } | Failure::Other(reason) => return self.fail(reason),
         };
 
+        let state = steps.last().map(|step| show(&step.state.clone().into())).unwrap_or_default();
         let trace = self.to_trace(steps, &reason);
         let file = self.file();
         let page = match trace.save(&file) {
             Ok(()) => look(&trace, self.trace.insert(file)),
             Err(error) => format!("\n  the trace was not written: {error}"),
         };
-        format!("{}{}{page}", self.fail(reason), steps_of(&trace, DETAILED))
+        let steps = steps_of(&trace, DETAILED);
+        format!(
+            "{}\n  No allowed order of the steps gets further than this one:{steps}\n  the model's state: {}{page}",
+            self.fail(reason),
+            visible(&state)
+        )
     }
 
     fn file(&self) -> PathBuf {

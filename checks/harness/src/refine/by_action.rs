@@ -5,6 +5,7 @@ use crate::world::{Checkable, Ghost, Observation, Scope, World, WorldModel};
 use quorate_machine::{Machine, NodeId};
 use quorate_spec::{Claims, Spec};
 use serde::{Serialize, Serializer};
+use std::borrow::Cow;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
@@ -90,9 +91,12 @@ impl<S: Specification> Shadow<S> {
     fn advance(&mut self, action: impl FnOnce(&S) -> Option<S::Action>) {
         if let Some((model, state)) = &mut self.0
             && let Some(action) = action(model)
-            && let Some(next) = model.next_state(state, action)
         {
-            *state = next;
+            let mut walk = Walk::new(&**model, &[], Cow::Borrowed(&*state));
+            walk.take_unlocated(action);
+            if let Ok(next) = walk.finish() {
+                *state = next;
+            }
         }
     }
 }

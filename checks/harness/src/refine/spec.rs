@@ -60,7 +60,7 @@ fn specification_reason<R: Mapping>(
             }
 
             // An action that passes its guard was refused by a step claim, whose reason the mismatch has.
-            if model.next_state(&state, action.clone()).is_some() && model.is_guarded() {
+            if model.is_guarded() && model.next_state(&state, action.clone()).is_some() {
                 return None;
             }
             model.refusal(&state, action)

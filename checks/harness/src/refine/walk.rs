@@ -85,14 +85,20 @@ where
             return;
         }
 
-        let Some(next) = self.model.next_state(&self.state, action.clone()) else {
-            self.refused = Some((action, format!("its guard does not hold in {}", name::<S>())));
-            return;
-        };
+        let fails_guard = || format!("its guard does not hold in {}", name::<S>());
         if checks_offer && !self.is_offered(&action) {
-            self.refused = Some((action, format!("{} {NOT_OFFERED}", name::<S>())));
+            // A model may rely on `actions`, and panic on any other action.
+            let reason = match quietly(|| self.model.next_state(&self.state, action.clone())) {
+                Ok(None) => fails_guard(),
+                _ => format!("{} {NOT_OFFERED}", name::<S>()),
+            };
+            self.refused = Some((action, reason));
             return;
         }
+        let Some(next) = self.model.next_state(&self.state, action.clone()) else {
+            self.refused = Some((action, fails_guard()));
+            return;
+        };
         if let Some(broken) = broken_step_claim(self.model, self.claims, &self.state, &action, &next) {
             self.refused = Some((action, format!("the step breaks {broken}")));
             return;

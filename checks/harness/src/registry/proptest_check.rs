@@ -194,6 +194,8 @@ where
             let result = match tried {
                 Ok(Passed { steps, faults, triggers, lines: remarks }) => {
                     lines.extend(remarks);
+                    let counts = Vec::from_iter(triggers.iter().map(|(id, count)| format!("{id} ×{count}")));
+                    lines.push(format!("triggered: {}", counts.join(", ")));
                     let own = triggers.into_iter().find(|(id, _)| *id == listed.id);
                     let triggers = own.map_or(0, |(_, count)| count);
                     let conclusion = Conclusion::Sampled { seeds: choices.cases.into(), steps, faults };
@@ -262,6 +264,8 @@ where
         (result.property, result.text) = (claim.id, claim.text);
     }
     result.conclusion = Conclusion::Violated;
+    result.transitions = run.len() as u64;
+    result.triggers = 1;
     let about = CheckInfo {
         property: id.to_owned(),
         expect: result.expect.word().to_owned(),

@@ -123,8 +123,10 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
 
     /// The model's own words if it refuses the action, and otherwise `reason`.
     pub(super) fn explain(&self, state: &M::State, action: &M::Action, reason: String) -> String {
+        if reason.ends_with(NOT_OFFERED) {
+            return self.model.refusal(state, action).unwrap_or(reason);
+        }
         match self.model.next_state(state, action.clone()) {
-            Some(_) if reason.ends_with(NOT_OFFERED) => self.model.refusal(state, action).unwrap_or(reason),
             Some(_) => reason,
             None => self.model.refusal(state, action).unwrap_or_else(|| "its guard does not hold".to_owned()),
         }

@@ -26,7 +26,7 @@ fn check(registry: &Registry, arguments: &[&str]) -> (u8, String) {
 
 /// The expected beginning of a row in the summary table, up to the column `reached`.
 fn row(mark: char, model: &str, [hold, refuted, reached]: [&str; 3]) -> String {
-    format!("{mark} {model}  {:<15}{hold:>9}{refuted:>9}{reached:>9}", "model")
+    format!("{mark} {model}  {:<16}{hold:>9}{refuted:>9}{reached:>9}", "model")
 }
 
 #[test]
@@ -38,16 +38,20 @@ fn interleaved_checks_are_grouped_by_protocol_with_one_row_per_model() {
     assert_eq!(headers, ["hold", "refuted", "reached", "sampled", "states", "time"], "{text}");
     let expected = [
         "alpha: the first protocol".to_owned(),
-        row('✓', "a-one", ["21", "", "14"]),
-        row('✓', "a-two", ["14", "7", "14"]),
+        row('✓', "a-one", ["3", "", "1"]),
+        row('✓', "a-two", ["2", "1", "1"]),
         "beta: the second protocol".to_owned(),
-        row('✓', "b-one", ["21", "", "14"]),
+        row('✓', "b-one", ["3", "", "1"]),
     ];
     assert_eq!(table.len(), 1 + expected.len(), "{text}");
     for (line, beginning) in table[1..].iter().zip(&expected) {
         assert!(line.starts_with(beginning.as_str()), "expected {beginning:?}, got {line:?} in:\n{text}");
     }
-    assert!(text.contains("Ran 21 checks in ") && text.contains("105 properties"), "{text}");
+    assert!(text.contains("Ran 21 checks in ") && text.contains("105 results"), "{text}");
+    assert!(
+        text.contains("alpha  14 checks  3 properties hold in every state; 1 refuted as expected"),
+        "{text}"
+    );
 }
 
 #[test]

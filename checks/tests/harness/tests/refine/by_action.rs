@@ -68,7 +68,8 @@ impl Model for Rising {
         actions.extend((sum + 1..=sum + self.stride).map(reach));
     }
 
-    fn next_state(&self, _: &u32, (Action::Odd(sum) | Action::Even { sum }): Action) -> Option<u32> {
+    fn next_state(&self, last: &u32, (Action::Odd(sum) | Action::Even { sum }): Action) -> Option<u32> {
+        assert!(sum > *last && sum - last <= self.stride, "this model relies on `actions` as its guard");
         Some(sum)
     }
 }
