@@ -1,6 +1,6 @@
 //! Property tests of picks, health checks, retries and the catalog against their models, with settings that proptest draws.
 
-use super::{catalog, choose};
+use super::{catalog, choose, overload};
 use crate::{PROTOCOL, health, requests};
 use quorate::proptest::collection::vec;
 use quorate::proptest::prelude::{Strategy, any};
@@ -11,8 +11,12 @@ use quorate_core::balance::Retries;
 use quorate_core::balance::health::Config;
 use quorate_model::balance::catalog::Catalog;
 use quorate_model::balance::choose::{Choose, Panic, Policy};
+use quorate_model::balance::overload::{Overload, scopes::Traffic};
 
 const MAX_TRANSACTIONS: usize = 60;
+
+/// Each step of the dispatcher replays its run, so long runs are slow.
+const MAX_INPUTS: u8 = 30;
 
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
@@ -37,6 +41,11 @@ pub(crate) fn register(registry: &mut Registry) {
             .cases(300)
             .steps(80),
     );
+
+    let outliers = overload::refining(Overload::new(Traffic::Alternating, MAX_INPUTS, None));
+    let check = ProptestCheck::new(PROTOCOL, "dispatcher", outliers, Form::serde().beside_specification());
+    let says = "under the default policy, bad requests among good ones eject hosts, which return";
+    registry.add(check.kind("proptest").scope("balance-outliers", says).steps(MAX_INPUTS.into()).rare(&[]));
 
     let records = catalog::refining(Catalog::new(MAX_TRANSACTIONS as u64, false, None));
     let check = ProptestCheck::new(PROTOCOL, "records", records, Form::serde().beside_specification());
