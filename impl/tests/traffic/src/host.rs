@@ -1,6 +1,6 @@
 //! A host with a fixed number of workers. Times are milliseconds since the start of the scenario.
 
-use crate::scenarios::{Fault, Scenario, Symptom};
+use crate::scenarios::{Fault, NEVER_MS, Scenario, Symptom};
 use fastrand::Rng;
 use std::{
     cmp::Reverse,
@@ -13,9 +13,6 @@ use std::{
 use tokio::time::{Instant, sleep_until};
 
 pub(crate) const POLL_MS: u64 = 25_000;
-
-/// Later than the end of any scenario.
-pub(crate) const NEVER_MS: u64 = 100_000_000;
 
 /// What a request asks of its host.
 #[derive(Clone, Copy, PartialEq, Debug)]

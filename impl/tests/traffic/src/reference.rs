@@ -70,16 +70,15 @@ pub(crate) fn outcomes(scenario: &Scenario, seed: u64) -> Vec<Outcome> {
     let mut random = Rng::with_seed(!seed);
     for balancer in 0..scenario.balancers {
         for host in 0..scenario.hosts {
-            // The balancers do not take their turns in step.
-            let credit = random.i64(0..scenario.total_weight().into());
-            run.views[balancer].push(View {
-                weight: scenario.weight(host).into(),
-                credit,
-                ..View::default()
-            });
+            run.views[balancer].push(View { weight: scenario.weight(host).into(), ..View::default() });
             if scenario.has_probes {
                 run.schedule(random.u64(..PROBE_INTERVAL_MS), Event::Probe { balancer, host });
             }
+        }
+
+        // Each balancer starts at a random turn, so that its first requests favour no host.
+        for _ in 0..random.u32(..scenario.total_weight()) {
+            pick(&mut run.views[balancer], &[]);
         }
     }
 

@@ -1,6 +1,7 @@
 //! The scenarios.
 
-use crate::host::NEVER_MS;
+/// Later than the end of any scenario.
+pub(crate) const NEVER_MS: u64 = 100_000_000;
 
 /// The proxy's default check.
 pub(crate) const PROBE_INTERVAL_MS: u64 = 1_000;

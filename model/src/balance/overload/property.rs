@@ -4,7 +4,6 @@ use super::Overload;
 use super::action::{Action, Input};
 use super::scopes::Traffic;
 use super::state::State;
-use super::step::STRIKES;
 use quorate_spec::Claims;
 
 type Verdict = Result<(), String>;
@@ -39,7 +38,7 @@ fn outlier_returns(_: &Overload, _: &State, action: &Action, after: &State) -> V
 }
 
 fn ejection_needs_evidence(_: &Overload, state: &State) -> Verdict {
-    match state.ejected().filter(|_| state.bad_bursts < STRIKES) {
+    match state.ejected().filter(|_| state.bad_bursts < 5) {
         Some(id) => Err(format!("host {id} is ejected, although it is as good as the others")),
         None => Ok(()),
     }

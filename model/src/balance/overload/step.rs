@@ -7,7 +7,7 @@ use super::scopes::Traffic;
 use super::state::{Attempt, Host, Request, State};
 
 /// The strikes after which a host may be ejected.
-pub(super) const STRIKES: u8 = 5;
+const STRIKES: u8 = 5;
 
 impl Overload {
     /// The state after an action, even if the balancer may not choose it.
