@@ -85,12 +85,13 @@ fn a_host_returns_after_one_slow_request() {
 }
 
 #[test]
-fn the_default_halves_the_p99_of_least_connections_with_a_slow_host_and_matches_it_otherwise() {
+fn the_default_halves_the_p99_of_least_requests_with_a_slow_host_and_matches_it_otherwise() {
     use scenarios::{BAD_URL, SHARED_HOSTS, SINGLE_WORKERS, SLOW_HOST};
     for (scenario, factor) in [(SLOW_HOST, 0.5), (SINGLE_WORKERS, 1.1), (SHARED_HOSTS, 1.1), (BAD_URL, 1.1)] {
-        let plain = least_connections(&scenario, seed()).p99_ms();
+        let plain = under(Policy::LeastRequests, scenario).results.p99_ms();
         assert!(by_default(scenario).results.p99_ms() <= factor * plain, "{}", scenario.name);
     }
+    assert!(by_default(SLOW_HOST).results.p99_ms() <= 0.5 * least_connections(&SLOW_HOST, seed()).p99_ms());
 }
 
 #[test]
