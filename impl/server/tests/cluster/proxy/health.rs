@@ -74,7 +74,7 @@ fn an_instance_that_cuts_every_body_is_ejected() {
 fn a_check_takes_out_two_instances_that_answer_500_and_brings_them_back() {
     let ([a, b, _c], route) = Instance::three();
     let proxy = Process::proxy(&(route + CHECK));
-    wait_for(|| proxy.outcomes(POST, 20) == ["a", "b", "c"]);
+    wait_for(|| proxy.outcomes(POST, 3) == ["a", "b", "c"]);
 
     a.set(Mode::Status(500));
     b.set(Mode::Status(500));
@@ -86,7 +86,7 @@ fn a_check_takes_out_two_instances_that_answer_500_and_brings_them_back() {
 
     a.set(Mode::Well);
     b.set(Mode::Well);
-    wait_for(|| proxy.outcomes(POST, 20) == ["a", "b", "c"]);
+    wait_for(|| proxy.outcomes(POST, 3) == ["a", "b", "c"]);
 }
 
 #[test]
@@ -114,7 +114,7 @@ fn clients_that_leave_together_eject_nobody() {
     drop(clients);
 
     wait_for(|| instances.iter().all(|instance| proxy.metric("instance_in_flight", &instance.address) == 0));
-    assert_eq!(proxy.outcomes(GET, 60), ["a", "b", "c"]);
+    assert_eq!(proxy.outcomes(GET, 3), ["a", "b", "c"]);
 }
 
 #[test]
@@ -145,7 +145,7 @@ fn the_page_warns_of_an_instance_on_which_every_client_gives_up() {
 #[test]
 fn a_check_moves_the_gets_that_wait_on_a_hung_instance() {
     let ([a, _b, _c], route) = Instance::three();
-    let proxy = Process::proxy(&(route + "check_path = '/health'\npolicy = 'round-robin'"));
+    let proxy = Process::proxy(&(route + "check_path = '/health'"));
     wait_for(|| proxy.outcomes(POST, 3) == ["a", "b", "c"]);
 
     a.set(Mode::Hung);

@@ -35,7 +35,7 @@ fn no_call_or_stream_fails_during_a_rolling_restart() {
 
 #[test]
 fn a_server_that_answers_unavailable_is_ejected() {
-    run("unavailable", "eject_s = 30");
+    run("unavailable", "policy = 'round-robin'\neject_s = 30");
 }
 
 #[test]
