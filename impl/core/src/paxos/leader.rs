@@ -83,6 +83,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 
     /// The total weight of the commands that are queued and not yet proposed.
+    #[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
     pub(crate) fn queued_weight(&self) -> u64 {
         self.leading().map_or(0, |leader| leader.weight)
     }
