@@ -90,6 +90,13 @@ impl Scenario {
         self.phases[0].1 / self.full_rate() * f64::from(self.total_weight()) / f64::from(least)
     }
 
+    /// Whether a host hangs that has a higher weight than another.
+    pub fn has_heavy_hung_host(&self) -> bool {
+        self.faults
+            .iter()
+            .any(|fault| matches!(fault.symptom, Symptom::Hangs(_)) && self.weight(fault.host) > 1)
+    }
+
     /// The scenarios that lack one feature of this one, at the same load.
     pub(crate) fn simpler(self) -> Vec<Scenario> {
         let seconds = self.phases.iter().map(|(seconds, _)| seconds).sum();
