@@ -88,7 +88,8 @@ impl<'s> Plan<'s> {
             if let Some((rival, _)) = candidates().find(|(_, other)| data.differs_from(other)) {
                 bail!(
                     "servers {id} and {rival} have different histories, so nothing was changed. To keep that of one server, pass \
-                     --from ID. An interrupted recovery has printed the ID that finishes it"
+                     --from ID. A higher zxid need not mean newer data, because a restore raises it. \
+                     An interrupted recovery has printed the ID that finishes it"
                 );
             }
         }
