@@ -200,7 +200,10 @@ impl<R: Mapping> Refinement<R> {
             return Vec::new();
         }
         let adequacy = self.adequacy();
-        if adequacy.hits.is_empty() && adequacy.stutters == adequacy.steps {
+        let model = self.mapping.specification();
+        let has_actions =
+            || model.init_states().iter().any(|state| !crate::steps::offers(model, state).is_empty());
+        if adequacy.hits.is_empty() && adequacy.stutters == adequacy.steps && has_actions() {
             return vec![format!("{NEVER_PERFORMS}any action")];
         }
         adequacy.missed().into_iter().map(|kind| format!("{NEVER_PERFORMS}{kind}")).collect()
