@@ -8,7 +8,7 @@ use crate::scopes::{LEADER, settings, with_election, with_quiet_audit, with_tick
 use crate::start::Model;
 use crate::{BALLOT, PROTOCOL};
 use quorate::proptest::collection::vec;
-use quorate::proptest::prelude::Strategy;
+use quorate::proptest::prelude::{Strategy, any};
 use quorate::proptest::sample::select;
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::trace::Form;
@@ -28,7 +28,7 @@ fn contenders() -> impl Strategy<Value = Vec<Contender>> {
 }
 
 /// A client that keeps the lock has a short session, so that the others can get it.
-fn model(contenders: Vec<Contender>) -> Refining {
+fn model((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
     // The leader needs room for a command of every client.
     let mut nodes = settings(VOTERS, 0);
     for config in &mut nodes {
@@ -46,7 +46,9 @@ fn model(contenders: Vec<Contender>) -> Refining {
     }
 
     let scope = with_quiet_audit(prelude.scope("lock-clients")).connections(2);
-    let scope = with_election(with_ticks(scope, &[(LEADER, 12)]));
+    // Only the first leader's clock ticks, so sessions expire mostly in the cases without an election.
+    let scope = with_ticks(scope, &[(LEADER, 24)]);
+    let scope = if has_election { with_election(scope) } else { scope };
     let world = PROPERTIES.into_iter().fold(scope.world().forgetting(), Model::claim);
     refining(world, super::runs::layers())
 }
@@ -55,6 +57,6 @@ fn model(contenders: Vec<Contender>) -> Refining {
 pub(super) fn register(registry: &mut Registry) {
     let says = "4 to 6 clients of three voters take, give up or keep the lock, with cut connections, expiries and an election";
     let form = Form::serde().dotted(BALLOT).beside_specification();
-    let check = ProptestCheck::drawn(PROTOCOL, "locks", contenders(), model, form);
+    let check = ProptestCheck::drawn(PROTOCOL, "locks", (contenders(), any::<bool>()), model, form);
     registry.add(check.scope("lock-clients", says).cases(50).steps(400).rare(&["timer", "cut"]));
 }
