@@ -99,7 +99,8 @@ fn a_burst_during_a_snapshot_is_written_only_as_far_as_it_fits() {
     let mut fleet = Fleet::new(3);
     restart(&mut fleet, 2, |config| config.capture_chunks = 1);
     let NodeId(leader) = fleet.node(0).leader().unwrap();
-    let (small, large) = ((leader + 1) % 3, (leader + 2) % 3);
+    let small = (leader + 1) % 3;
+    let large = (leader + 2) % 3;
     let (client, _) = fleet.connect(leader);
     fleet.inner.ask(small, Request::DiskSpace(DiskSpace::new(0, SMALL)));
     let before = fleet.node(small).replica().durable().end().0;

@@ -1,4 +1,4 @@
-//! Who may do what, on every port.
+//! Access control on every port.
 
 mod caller;
 mod certificates;
