@@ -18,6 +18,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/core", "impl/flat impl/machine"),
     ("impl/internal/net", "impl/core"),
     ("impl/tower", "impl/core impl/flat impl/machine impl/internal/net"),
+    ("impl/runtime", "impl/core impl/flat impl/internal/ impl/machine impl/wire"),
     ("impl/internal/allocator", ""),
     ("impl/tests/skip", ""),
     ("impl/internal/memory", ""),
@@ -49,7 +50,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("checks/balance", PROTOCOL_CHECKS),
     (
         "checks/",
-        "checks/ impl/core impl/filter impl/flat impl/machine impl/tower impl/wire model \
+        "checks/ impl/core impl/filter impl/flat impl/machine impl/runtime impl/tower impl/wire model \
          impl/internal/allocator impl/internal/memory impl/internal/version impl/tests/skip",
     ),
     // The benches of the protocols build without the checker.

@@ -1,0 +1,1 @@
+//! Runs checked sans-IO machines on real sockets, files and clocks.
