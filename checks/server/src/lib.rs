@@ -12,6 +12,19 @@
 //! | `clients.rs` | requests and replies |
 //!
 //! To test this crate, run `cargo test --workspace --test server chaos::` in the repository.
+//!
+//! # Events
+//!
+//! | event | recorded when | what must hold |
+//! |---|---|---|
+//! | `Start` | the server has read its data directory | the server has every synced promise, and every synced vote that it still needs |
+//! | `Sync` | records have become durable | the model allows these promises and votes |
+//! | `Send` | a message is queued for a peer | the model allows the proposal, or the promise or vote is already synced |
+//! | `Receive` | a peer's message arrives | that peer has sent exactly this message |
+//! | `Execute` | an entry has been executed | the entry is chosen, and the model and all servers compute the same result |
+//! | `Install` | a peer's snapshot replaces the state | the snapshot covers only chosen slots |
+//! | `Connect`, `Request`, `Reply` | a ZooKeeper client connects, sends a request, or gets a reply | replies are in order, and match the model at their zxid |
+//! | `Notify` | any other message goes to a client | nothing |
 
 mod clients;
 mod event;

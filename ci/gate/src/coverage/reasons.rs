@@ -1,4 +1,7 @@
 //! The committed reasons for lines that no check or property test executes.
+//!
+//! Each row has a path under `impl/core/src`, a function, some text of the line, and the reason; `*` matches
+//! anything. Begin the reason with `gap:` if the line is reachable and still needs a scope or a test.
 
 use super::SourceLine;
 use anyhow::{Result, bail};

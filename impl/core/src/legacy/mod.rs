@@ -7,6 +7,71 @@
 //! | [`frontend`], and the items of [`expiry`] | `lock` | [`node`](crate::node) |
 //! | [`registry`], [`keys`], [`store`], [`reaping`] | `balance` | [`catalog`](crate::catalog) |
 //! | [`queries`], [`watch`], [`Reporter`] | `balance` | the agent of [`node`](crate::node) |
+//!
+//! # Limits of the lock front end
+//!
+//! **Your shell (the program around these modules) must connect `Expiry` to `Frontend`.** `Frontend` answers
+//! pings even without a quorum, so its clients do not learn that their sessions may expire. The shell must
+//! disconnect a client when `Expiry` outputs `Notice::Drop` for its session. The shell must also propose the
+//! removal of empty containers, expired TTL nodes and waiters whose deadline has passed.
+//!
+//! A session has only one write in flight, so each pipelined write costs a round of consensus. `Expiry` scans
+//! all sessions to find the expired ones. A connection can have at most 100,000 watches.
+//!
+//! Compared with ZooKeeper 3.8, `Frontend` has these gaps, none of which `quorated` has:
+//!
+//! * It lacks `checkWatches`, `removeWatches`, `multiRead`, `getEphemerals`, `getAllChildrenNumber`,
+//!   `whoAmI`, `sasl` and `reconfig`, and cannot create a container with the plain `create` opcode. Curator's
+//!   semaphore and `CuratorCache` therefore fail.
+//! * The handshake reply `Connected` always includes the read-only field, which some older clients refuse. To
+//!   omit the field, use `Handshake<Connected>`.
+//! * `/zookeeper` does not exist, `exists` needs no read permission, and an invalid identity such as
+//!   `world:bob` grants access to everyone.
+//! * A list of children larger than `answer_bytes` cannot be read. The Java client cannot read data of the
+//!   maximum size.
+//! * A connection with more than `Config::queue` queued requests is closed without replies. If a client
+//!   disconnects while its close request is queued, its ephemeral nodes stay until the session expires.
+//! * After a reconnection, a persistent watch on a missing node can get a false deletion event.
+//! * A TTL node's lifetime is measured from a timestamp of the server that received the request. A
+//!   reconnection cannot change the session timeout.
+//!
+//! # Limits of the registry
+//!
+//! The registry and the key store hold at most a million instances, keys and sessions each. Names, tags and
+//! keys are limited to 512 bytes, and values to 512 KiB. An instance has at most 64 tags, 64 metadata entries
+//! and 64 checks, and a session holds at most 1,000 keys. The registry and the key store differ from Consul
+//! in these ways:
+//!
+//! * There are no nodes, so an instance is identified by its service and id. Names are case-sensitive, tags
+//!   are a sorted set, and an instance has one weight.
+//! * Registering an instance again drops the checks that the new registration omits. After many instances
+//!   have been removed, the registration of a new instance can be mistaken for a delayed message and refused.
+//! * By default, an instance that often turns critical stays critical for a while (flap damping). Failing
+//!   instances are probed less often.
+//! * Sessions have no TTL or health checks, so your code must end each session. Keys have no flags,
+//!   transactions or recursive deletion. Deleting a missing key is an error.
+//! * A blocking query that times out returns no data. After a restore from a backup, the indexes are lower
+//!   than before. A `Watch` ignores results with these lower indexes until you reset it by sending it `()` as
+//!   a request.
+//! * Filters have no `Node` selectors, and refuse a regular expression with a large `{n}` count.
+//! * Blocking queries (`queries`) do not support `ReapingStore`, the store that removes an instance only if
+//!   it is still unhealthy.
+//!
+//! Use `watch::changes_by_name` to update a balancer's hosts. The older `watch::changes` gives a host a new
+//! id whenever a health check is added, so consistent hashing reassigns the host's keys.
+//!
+//! # What is checked
+//!
+//! | code | refines the model | largest bounds of that model |
+//! |---|---|---|
+//! | `frontend` | `recipe` | 3 clients, 2 servers |
+//! | `Expiry` | `clock` | 1 session, 2 servers, 2 leader terms |
+//! | `registry` | `registry` | 2 instances, 7 requests (6 for the code) |
+//! | `keys` | `keys` | 1 key, 3 sessions, 7 requests (6 for the code) |
+//! | `queries` | `watchers` | 2 replicas, 2 watchers, 5 entries |
+//!
+//! The searches replace Paxos with a simple sequencer, so only random runs exercise these modules on real
+//! Paxos.
 
 #![allow(deprecated, reason = "the superseded modules use each other")]
 
