@@ -1,16 +1,16 @@
 //! The public functions that start a search.
 
-use super::audit::Audit;
-use super::conclude::conclude;
+use super::erased::instance::search_erased;
 use super::erased::{Casts, Typed, Watch};
-use super::keep::{Encoded, Exact, Packed, Plain};
+use super::expand::representation::{Encoded, Exact, Packed, Plain};
+use super::hash_audit::Audit;
 use super::options::{Options, Store};
-use super::recast::Recast;
 use super::report::Report;
-use super::shared::search_erased;
+use super::report::convert::Recast;
+use super::search::conclude::conclude;
+use super::soundness::symmetry::{Quotient, Symmetry};
 use super::split::conclude_together;
 use super::subject::{ByProperties, BySpec, Subject};
-use super::symmetry::{Quotient, Symmetry};
 use crate::fingerprint::fingerprint;
 use quorate_spec::{Claim, Spec};
 use serde::{Serialize, de::DeserializeOwned};

@@ -7,7 +7,7 @@
 //! which must also occur in the enumeration; otherwise the result is `NotClosed`.
 
 use super::fingerprint;
-use super::sample::lock;
+use super::hash_audit::sample::lock;
 use crate::guard::caught;
 use crate::plural::plural;
 use crate::steps;

@@ -26,70 +26,49 @@
 //! [`Verdict::Vacuous`]: crate::verdict::Verdict::Vacuous
 //! [`Verdict::Unsound`]: crate::verdict::Verdict::Unsound
 
-mod audit;
-mod audited;
-mod boxed;
+// From the top down: `entry` makes a model `erased`, and starts a `search`. Its workers `expand` states into the `store`,
+// while `soundness` and `hash_audit` test its premises. `liveness` then examines the graph, and a `report` has the result.
+
 mod checkpoint;
-mod clock;
-mod conclude;
-mod control;
-mod coverage;
-mod deviations;
 mod entry;
 mod erased;
 mod expand;
-mod frontier;
 mod graph;
+mod hash_audit;
 mod inductive;
-mod interrupt;
-mod keep;
-mod label;
 mod liveness;
 mod options;
-mod path;
-mod purity;
-mod reach;
-mod rebuild;
-mod rebuilder;
-mod recast;
-mod recent;
-mod recording;
 mod report;
-mod sample;
 mod search;
-mod shared;
+mod soundness;
 mod split;
-mod stored;
+mod store;
 mod subject;
-mod symmetry;
-mod table;
-mod tally;
-mod worker;
 
 pub(crate) use crate::fingerprint::Fingerprinter;
 pub use crate::fingerprint::fingerprint;
 pub use crate::threads::ThreadBudget;
-pub use audit::Audit;
+pub use checkpoint::format::CheckpointError;
 pub use checkpoint::{Checkpoint, search_resumable};
-pub(crate) use clock::{full, resident_bytes, thread_nanoseconds};
-pub(crate) use conclude::MERGED;
-pub(crate) use deviations::deviation_limit;
 pub use entry::{
     search, search_encoded, search_model, search_packed, search_symmetric, search_typed,
     search_within_deviations,
 };
 pub(crate) use entry::{search_as, search_symmetric_as, search_with};
 pub(crate) use erased::Watch;
+pub(crate) use erased::deviations::deviation_limit;
+pub use expand::representation::Packed;
 pub use graph::{Edge, Graph, graph};
+pub use hash_audit::Audit;
 pub use inductive::{Induction, inductive};
-pub use interrupt::on_ctrl_c;
-pub use keep::Packed;
 pub(crate) use liveness::{Steps, assumptions, loop_of};
 pub use options::{Limits, Options, Stop, Store};
-pub use purity::Impurity;
 pub use report::{Ended, Finding, Report};
-pub use stored::CheckpointError;
-pub use symmetry::Symmetry;
+pub(crate) use search::conclude::MERGED;
+pub use search::interrupt::on_ctrl_c;
+pub(crate) use search::resources::{full, resident_bytes, thread_nanoseconds};
+pub use soundness::determinism::Impurity;
+pub use soundness::symmetry::Symmetry;
 
 #[doc(hidden)]
 pub use crate::renamed::engine::*;

@@ -1,7 +1,7 @@
 //! Runs two machine types in one world: servers and their clients.
 
-use super::diagram::{request_label, timer_label};
-use super::{Renaming, Role, Symmetric};
+use crate::world::report::diagram::{request_label, timer_label};
+use crate::world::{Renaming, Role, Symmetric};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -48,7 +48,7 @@ pub struct Members<S, C> {
 }
 
 impl<S, C> Members<S, C> {
-    /// The role of each node, for [`Scope::role`](super::Scope::role).
+    /// The role of each node, for [`Scope::role`](crate::world::Scope::role).
     pub fn role(&self, id: NodeId) -> Role {
         if id.0 < self.servers { Role::SERVER } else { Role::CLIENT }
     }

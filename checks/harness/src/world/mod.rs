@@ -26,95 +26,52 @@
 //! }));
 //! ```
 
-mod acting;
-mod bounds;
-mod budgets;
-mod calls;
+// The folders, from the bottom up: `cache`, `state`, `scope`, `caveats` and `reduction` are the parts of the `model`.
+// `step` gives the model its transitions. `report`, `extended`, `timed`, `claims` and `symmetry` build on those.
+
+mod cache;
+mod caveats;
 mod claims;
-mod clocks;
-mod codec;
-mod connections;
-mod diagram;
-mod disk_past;
-mod event;
-mod excluded;
 pub mod extended;
-mod fair;
-mod fifo;
-mod ghost;
-mod growth;
-mod idle;
-mod incarnation;
-mod initial;
-mod inputs;
-mod interner;
-mod liveness;
-mod local;
 mod member;
-mod memo;
-mod merge_threshold;
-mod merging;
 mod model;
-mod network;
-mod node;
-mod of;
-mod offers;
-mod orbits;
-mod order;
-mod out_of_scope;
-mod outcome;
-mod pace;
-mod possible;
-mod recorded_steps;
-mod reduce;
-mod reducing;
-mod remaining;
-mod renaming;
-mod repeats;
-mod role;
+mod reduction;
+mod report;
 mod scope;
-mod sent_requests;
 pub mod sequencer;
-mod shared;
-mod spec;
-mod stage;
 mod state;
 mod step;
-mod step_cache;
 mod symmetry;
 pub mod timed;
-mod timers;
-mod variants;
-mod wall_clock;
 
-pub use calls::Calls;
+pub use cache::shared::Shared;
+pub use claims::bounded_liveness::LivenessTimers;
+pub use claims::calls::Calls;
+pub use claims::step::Step;
 pub use claims::{Linearizable, suffix_lost};
-pub use codec::{Codec, Postcard};
-pub use connections::{Connections, Stream, Streams};
-pub use event::{Event, Observation};
 pub use extended::{Clock, DiskFaults, ExtendedEvent, ExtendedWorld, Rollback};
-pub use ghost::Ghost;
-#[doc(hidden)]
-pub use incarnation::starting_incarnation;
-pub use liveness::LivenessTimers;
 pub use member::{Member, Members};
 pub use model::WorldModel;
-pub use network::{Envelope, Links, Network, NetworkKind, Partition};
-pub use node::{Checkable, Node, Persistence};
-pub use remaining::{Crashes, MAX_PROPHECY_REPLICAS, MAX_TIMER_BUDGETS, RemainingBudgets};
-pub use renaming::{Renaming, Symmetric};
-pub use role::Role;
+pub use scope::role::Role;
 pub use scope::{BoundFn, CrashLoss, Dead, Disk, RequestsFn, RestartPolicy, Scope};
 pub use sequencer::Sequencer;
-pub use shared::Shared;
 pub use state::World;
-pub use step::Step;
+pub use state::connections::{Connections, Stream, Streams};
+pub use state::event::{Event, Observation};
+pub use state::ghost::Ghost;
+pub use state::network::{Envelope, Links, Network, NetworkKind, Partition};
+pub use state::node::codec::{Codec, Postcard};
+#[doc(hidden)]
+pub use state::node::incarnation::starting_incarnation;
+pub use state::node::{Checkable, Node, Persistence};
+pub use state::remaining_budgets::{Crashes, MAX_PROPHECY_REPLICAS, MAX_TIMER_BUDGETS, RemainingBudgets};
+pub use state::renaming::{Renaming, Symmetric};
 
-pub(crate) use clocks::Clocks;
-pub(crate) use memo::Memo;
-pub(crate) use of::UNNAMED;
-pub(crate) use shared::{digest, mix};
-pub(crate) use spec::NEVER_SENT;
+pub(crate) use cache::memo::Memo;
+pub(crate) use cache::shared::{digest, mix};
+pub(crate) use model::shorthand::UNNAMED;
+pub(crate) use report::spec::NEVER_SENT;
+pub(crate) use state::timer_order::Clocks;
 
 #[doc(hidden)]
 pub use crate::renamed::world::*;

@@ -4,9 +4,10 @@
 //! The *group* has all permutations of interchangeable nodes as its *members*. To *rename* a value is to apply one of
 //! them, `ids`, to every node id in it. A world's *class* is the set of its renamings.
 
+use super::reduction::orbits::Group;
 use super::{
     Checkable, Crashes, ExtendedWorld, Ghost, Network, RemainingBudgets, Renaming, Shared, Symmetric, World,
-    WorldModel, digest, mix, orbits::Group,
+    WorldModel, digest, mix,
 };
 use crate::engine::Symmetry;
 

@@ -14,7 +14,7 @@
 //! * An edge without a target is a step that a bound disables. It still enables its constraints.
 
 use super::constraints::Effect;
-use crate::engine::recording::{Edges, Graph};
+use crate::engine::store::edges::{Edges, Graph};
 use quorate_spec::Liveness;
 
 /// A liveness claim about a graph.

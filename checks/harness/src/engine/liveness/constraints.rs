@@ -1,6 +1,6 @@
 //! Splits fairness assumptions into constraints. A *fairness constraint* is one assumption for one owner: "node 2 keeps sending".
 
-use crate::engine::label::{Class, Label};
+use crate::engine::subject::step_label::{Class, Label};
 use hashbrown::HashMap;
 use quorate_spec::{Fairness, Kind};
 

@@ -9,10 +9,10 @@
 //!   although all of its states (weak) or some (strong) enable it.
 //! * A step's *effect* lists the constraints that it *serves* (they include its action) or postpones.
 //! * A step is *withheld* if only a bound of the model disables it.
-//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 
 use super::constraints::Constraints;
-use crate::engine::label::Label;
+use crate::engine::subject::step_label::Label;
 use crate::engine::subject::{BySpec, Subject};
 use crate::steps::{self, Attempt};
 use hashbrown::HashSet;

@@ -5,8 +5,8 @@
 //! * A step's *effect* lists the constraints that it *serves* (they include its action) or postpones.
 //! * A step is *withheld* if only a bound of the model disables it.
 //! * The *table* maps the fingerprint of each state found to a numeric *id*.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
-//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * A *lasso* is a counterexample: a run that ends in a fair loop.
 //! * A state is *pending* if a run can be in it while the claim applies and can still be violated.
 
@@ -14,10 +14,10 @@ use super::components::{Components, Query};
 use super::constraints::{Constraints, Effect};
 use super::lasso::{self, Lasso, Step};
 use super::run::loop_by;
-use crate::engine::keep::Keep;
-use crate::engine::recording::{Graph, Recording};
+use crate::engine::expand::representation::Keep;
+use crate::engine::store::edges::{Graph, Recording};
+use crate::engine::store::visited::Table;
 use crate::engine::subject::Subject;
-use crate::engine::table::Table;
 use crate::steps;
 use crate::verdict::{Run, Verdict};
 use quorate_spec::{Claim, Fairness, Kind, Liveness};

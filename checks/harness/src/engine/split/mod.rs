@@ -9,8 +9,8 @@
 //! * A *path* is the index of an initial state, followed by the index of each action taken.
 //! * The *table* maps the fingerprint of each state found to a numeric *id*.
 //! * A state's *link* packs its parent and the index of the action taken there into one number.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
-//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * To *decline* is to give up distributing the search, with a reason.
 //! * `merged` is the sum of the summaries, and `flaws` is the evidence of unsoundness that workers found.
 
@@ -18,14 +18,15 @@ mod replay;
 mod share;
 mod summary;
 
-use super::conclude::{conclude, report};
-use super::frontier::link;
-use super::keep::Keep;
+use super::expand::representation::Keep;
+use super::expand::retrace;
+use super::expand::retrace::ROOT;
 use super::options::{Options, Store};
-use super::path::{self, ROOT};
 use super::report::{Ended, Report};
+use super::search::conclude::{conclude, report};
+use super::store::frontier::link;
+use super::store::visited::{Ids, LinkRule, Table};
 use super::subject::Subject;
-use super::table::{Ids, LinkRule, Table};
 use crate::distributed::{Ending, label_counts, take_peers};
 use crate::guard::quietly;
 use crate::verdict::Run;
@@ -103,7 +104,7 @@ where
         (_, Some(End::Bounded(limit, frontier))) => Ended::Bounded { limit, frontier },
         (_, Some(End::Panicked(at, message))) => {
             let (_, run) = follow(&at.path)?;
-            let action = |number| quietly(|| path::action(model, run.last(), number)).ok()?;
+            let action = |number| quietly(|| retrace::action(model, run.last(), number)).ok()?;
             Ended::Panicked { message, during: at.action.and_then(action), run }
         }
         (_, None) => return None,
@@ -141,7 +142,7 @@ where
     let init = model.init_states().into_iter().nth(*first as usize)?;
     let mut run = Run::<M> { init, steps: Vec::new() };
     for number in actions {
-        let action = path::action(model, run.last(), *number)?;
+        let action = retrace::action(model, run.last(), *number)?;
         run.steps.push((action.clone(), model.next_state(run.last(), action)?));
     }
 

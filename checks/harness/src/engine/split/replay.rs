@@ -1,13 +1,13 @@
 //! Repeats steps that another process has taken.
 //!
 //! * A *path* is the index of an initial state, followed by the index of each action taken.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
 //! * While an `Expansion` guard lives, the model may answer steps from its caches.
 
-use crate::engine::keep::Keep;
-use crate::engine::purity::Examiner;
-use crate::engine::rebuild::Ancestors;
+use crate::engine::expand::representation::Keep;
 use crate::engine::search::Search;
+use crate::engine::soundness::determinism::Examiner;
+use crate::engine::store::unstored_states::Ancestors;
 use crate::engine::subject::Subject;
 use crate::expansion::Expansion;
 use crate::guard::quietly;

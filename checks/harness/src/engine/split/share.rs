@@ -6,8 +6,8 @@
 //! * A state's *link* packs its parent and the index of the action taken there into one number.
 //! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
 //! * A search is *void* if the model has found its own reduction unsound.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`keep.rs`).
-//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject.rs`).
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * While an `Expansion` guard lives, the model may answer steps from its caches.
 //! * `merged` is the sum of all processes' summaries of the finished levels.
 //! * *Evidence* is a state whose steps changed the model's own records, so the coordinator must repeat them.
@@ -16,18 +16,19 @@
 use super::replay::repeat;
 use super::summary::{End, Flaws, Location, Merged, Summary};
 use crate::distributed::{Next, SearchShare, decode, encode, take_evidence};
-use crate::engine::clock::thread_nanoseconds;
-use crate::engine::conclude::{MAX_SEARCHES, search_once};
-use crate::engine::control::Control;
+use crate::engine::expand::representation::Keep;
+use crate::engine::expand::tally::{Position, Tally};
 use crate::engine::expand::{Buffers, Notes, Rules, Visit};
-use crate::engine::frontier::{Queue, unlink};
-use crate::engine::keep::Keep;
+use crate::engine::hash_audit::sample;
 use crate::engine::options::{Options, Stop};
-use crate::engine::purity::{self, Examiner, Initial, Purity};
-use crate::engine::sample;
+use crate::engine::search::conclude::{MAX_SEARCHES, search_once};
+use crate::engine::search::control::Control;
+use crate::engine::search::resources::thread_nanoseconds;
 use crate::engine::search::{Progress, Search};
+use crate::engine::soundness::determinism;
+use crate::engine::soundness::determinism::{Examiner, Initial, Purity};
+use crate::engine::store::frontier::{Queue, unlink};
 use crate::engine::subject::Subject;
-use crate::engine::tally::{Position, Tally};
 use crate::expansion::Expansion;
 use crate::guard::{caught, quietly};
 use crate::plural::plural;
@@ -154,7 +155,7 @@ where
             let index = level.visited;
             let number = self.merged.total.examined + u64::from(index);
             // The determinism test samples the first states, and then one in 256.
-            let is_sampled = number < u64::from(purity::EARLY) || number % 256 == 255;
+            let is_sampled = number < u64::from(determinism::EARLY) || number % 256 == 255;
             let visit = Visit {
                 // A state's index in this process's part of the level stands in for its rank and its id.
                 at: Position { rank: index, action: None, id: index },
@@ -427,7 +428,7 @@ where
         // The first states are all tested for faulty hashes and nondeterminism, so the work is not
         // spread before that phase ends.
         let successors: u64 = total.coverage.counts().iter().map(|(_, count)| count).sum();
-        let is_sampling_all = successors < sample::EARLY.into() || total.examined < purity::EARLY.into();
+        let is_sampling_all = successors < sample::EARLY.into() || total.examined < determinism::EARLY.into();
         match end {
             Some(_) => Next::End,
             None if is_sampling_all => Next::Stay,

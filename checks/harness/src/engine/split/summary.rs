@@ -5,8 +5,8 @@
 //! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
 //! * A search is *void* if the model has found its own reduction unsound.
 
+use crate::engine::expand::tally::{Position, Tally};
 use crate::engine::search::Decision;
-use crate::engine::tally::{Position, Tally};
 use quorate_spec::Kind;
 use serde::{Deserialize, Serialize};
 

@@ -8,7 +8,8 @@
 
 use super::{ExtendedEvent, ExtendedWorld};
 use crate::guard::quietly;
-use crate::world::{Checkable, Event, Ghost, NetworkKind, World, pace::Pace};
+use crate::world::state::timer_pace::Pace;
+use crate::world::{Checkable, Event, Ghost, NetworkKind, World};
 use stateright::Model;
 use std::borrow::Cow;
 use std::collections::BTreeSet;

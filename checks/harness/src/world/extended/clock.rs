@@ -4,7 +4,8 @@
 //! is the number of ticks by which a clock may lead the slowest.
 
 use super::{Clock, ExtendedWorld};
-use crate::world::{Checkable, Ghost, World, interner::Part};
+use crate::world::cache::interner::Part;
+use crate::world::{Checkable, Ghost, World};
 use quorate_machine::{Machine, NodeId};
 use quorate_spec::Kind;
 use std::time::Duration;

@@ -3,8 +3,10 @@
 //! It sends under the node's id, and receives nothing. Only the messages of its start enter the world, and no ghost observes them.
 
 use super::{ExtendedEvent, ExtendedWorld, choices::enumerate};
-use crate::world::node::{Step, Transition, Writes};
-use crate::world::{Checkable, Ghost, Node, World, interner::Part, stage};
+use crate::world::cache::interner::Part;
+use crate::world::state::node::{Step, Transition, Writes};
+use crate::world::step::node_step;
+use crate::world::{Checkable, Ghost, Node, World};
 use quorate_machine::NodeId;
 use quorate_spec::Kind;
 
@@ -41,7 +43,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         clone.durable = interner.share(Part::Disk, disk);
         clone.unsynced.clear();
         clone.inputs.edit().choices = choices.to_vec();
-        stage::perform(self.scope(), interner, id, clone, &Step::Restart, Writes::ATOMIC, None)
+        node_step::perform(self.scope(), interner, id, clone, &Step::Restart, Writes::ATOMIC, None)
             .finish(original)
     }
 

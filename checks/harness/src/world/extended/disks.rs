@@ -4,8 +4,9 @@
 //! it *pending* in the node. The *plain* world, which it wraps, then takes a crash that installs the disk.
 
 use super::{DiskFaults, ExtendedEvent, ExtendedWorld, clones::CLONE};
-use crate::world::disk_past::{DiskCopy, Past};
-use crate::world::{Checkable, Event, Ghost, Node, Shared, World, interner::Part};
+use crate::world::cache::interner::Part;
+use crate::world::state::node::earlier_disks::{DiskCopy, Past};
+use crate::world::{Checkable, Event, Ghost, Node, Shared, World};
 use quorate_machine::NodeId;
 use quorate_spec::Kind;
 use serde::{Deserialize, Serialize};

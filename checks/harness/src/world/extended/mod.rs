@@ -36,12 +36,12 @@ mod disks;
 mod inherited;
 mod spec;
 
-pub use super::inputs::{Clock, DiskFaults};
+pub use super::state::node::inputs::{Clock, DiskFaults};
 pub use disks::Rollback;
 
-use super::{
-    Checkable, Event, Ghost, Node, Scope, Shared, World, WorldModel, inputs::Inputs, interner::Part,
-};
+use super::cache::interner::Part;
+use super::state::node::inputs::Inputs;
+use super::{Checkable, Event, Ghost, Node, Scope, Shared, World, WorldModel};
 use crate::{guard::quietly, stated};
 use clock_effect::ClockEffect;
 use quorate_machine::{Machine, NodeId};

@@ -5,7 +5,7 @@
 
 use super::{ExtendedEvent, ExtendedWorld, Rollback, clock::TICK, clones::CLONE, disks::COPY_DISK};
 use crate::plural::plural;
-use crate::world::diagram::{actor_id, diagram_message};
+use crate::world::report::diagram::{actor_id, diagram_message};
 use crate::world::{Checkable, Ghost, Observation, World};
 use quorate_machine::NodeId;
 use quorate_spec::{

@@ -2,7 +2,8 @@
 
 use super::{CrashLoss, Persistence, RestartPolicy, Scope};
 use crate::plural::plural;
-use crate::world::{NetworkKind, pace::Pace};
+use crate::world::NetworkKind;
+use crate::world::state::timer_pace::Pace;
 use quorate_machine::{Machine, NodeId};
 use std::fmt;
 

@@ -1,7 +1,7 @@
 //! Applies an event to a world without copying it. The node's step is the one that a search computes; budgets do not apply.
 
-use crate::world::acting::step_of;
-use crate::world::stage;
+use crate::world::step::node_input::step_of;
+use crate::world::step::node_step;
 use crate::world::{
     Checkable, Connections, Envelope, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
     Shared, World, WorldModel,
@@ -21,7 +21,10 @@ pub(super) struct Consequences<M: Machine> {
 pub(super) fn unstarted<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> World<M, G> {
     let scope = model.scope();
     World {
-        nodes: model.ids().map(|id| Shared::new(stage::unstarted(scope, id, &model.first_inputs))).collect(),
+        nodes: model
+            .ids()
+            .map(|id| Shared::new(node_step::unstarted(scope, id, &model.first_inputs)))
+            .collect(),
         network: Shared::new(Network::default()),
         split: Partition::NONE,
         down: Links::NONE,
@@ -44,7 +47,7 @@ pub(super) fn apply<M: Checkable, G: Ghost<M>>(
     };
 
     let node = world.nodes.remove(id.0.into()).into_value();
-    let stage = stage::perform(model.scope(), &model.interner, id, node, &step, model.writes(0), None);
+    let stage = node_step::perform(model.scope(), &model.interner, id, node, &step, model.writes(0), None);
     world.nodes.insert(id.0.into(), Shared::wrap(stage.node, false));
 
     let ghost = world.ghost.make_mut();

@@ -261,7 +261,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             ..CheckInfo::default()
         };
 
-        let actors = super::diagram::actors(world);
+        let actors = super::report::diagram::actors(world);
         Recording { frames, actors, claims: report.claims, failure: report.failures.pop() }.trace(about)
     }
 }

@@ -4,7 +4,7 @@ use super::clock::Clock;
 use super::in_place::{self, Sent};
 use super::plan::{Incident, Plan};
 use crate::random::Random;
-use crate::world::disk_past::{DiskPast, SharedDisk};
+use crate::world::state::node::earlier_disks::{DiskPast, SharedDisk};
 use crate::world::{Checkable, Event, Ghost, World, WorldModel};
 use quorate_machine::{Connection, Machine, NodeId, RequestId};
 use std::collections::{BTreeMap, BTreeSet};

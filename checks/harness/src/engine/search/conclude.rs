@@ -1,0 +1,435 @@
+//! Runs a search and builds its report.
+//!
+//! A search may reveal that the model's state-space reduction was unsound. The model then declares the result
+//! *void* (invalid), and the search restarts.
+//!
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
+//! * `purity` collects evidence that the model is nondeterministic (`soundness/determinism.rs`).
+//! * A claim's *triggers* count how often its premise held.
+//! * *Remarks* are the model's own account of a search. With `again` it asks for a restart.
+//! * `cycles` is the graph that was recorded for liveness claims, and a *lasso* is a counterexample in it.
+
+use super::control::Control;
+use super::resources;
+use super::{Decision, Progress, Search};
+use crate::engine::expand::representation::{Flaws, Keep};
+use crate::engine::expand::retrace::{Retraced, Retracer};
+use crate::engine::hash_audit::Audit;
+use crate::engine::liveness::{Cycles, Replayer, UNRECORDED};
+use crate::engine::options::Options;
+use crate::engine::report::{Ended, Finding, Report};
+use crate::engine::soundness::determinism::{Examiner, Impurity, Initial, Purity};
+use crate::engine::store::visited::Table;
+use crate::engine::subject::Subject;
+use crate::expansion::Expansion;
+use crate::guard::{culprit, quietly};
+use crate::verdict::{PANIC, Run, Verdict};
+use quorate_spec::{Claim, Shape, Truth};
+use stateright::Model;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// The maximum number of attempts at a search. A search restarts whenever the model reports that its reduction
+/// was unsound.
+pub(crate) const MAX_SEARCHES: usize = 20;
+
+/// How a world begins the name of its one reduction that adds runs. It preserves cycles.
+pub(crate) const MERGED: &str = "equal messages in flight merged";
+
+/// Searches from the initial states. Restarts the search whenever the model reports that its reduction was
+/// unsound.
+pub(crate) fn conclude<M, K, S>(model: &M, keep: &K, subject: S, options: &Options) -> Report<M>
+where
+    M: Model + Sync,
+    M::State: Clone + Send + Sync,
+    M::Action: Clone + Send + Sync,
+    K: Keep<M>,
+    S: Subject<M> + Send,
+{
+    let mut searches = 1;
+    let mut cpu_seconds = 0.0;
+    let mut wall_seconds = 0.0;
+    loop {
+        // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
+        // sample.
+        let claims = subject.claims(model);
+        let search = Search { model, keep, subject, claims, options, purity: Purity::new() };
+        let mut report = search_once(&search);
+
+        // The reported time covers all attempts.
+        cpu_seconds += report.cpu_seconds;
+        wall_seconds += report.wall_seconds;
+        report.cpu_seconds = cpu_seconds;
+        report.wall_seconds = wall_seconds;
+
+        if !report.remarks.again {
+            return report;
+        }
+        if searches == MAX_SEARCHES {
+            let unsettled = format!("the reduction was still unsound after {MAX_SEARCHES} searches");
+            report.remarks.failures.push(unsettled);
+            return report;
+        }
+        searches += 1;
+    }
+}
+
+/// Makes one attempt at a search, from the initial states.
+pub(crate) fn search_once<M, K, S>(search: &Search<'_, M, K, S>) -> Report<M>
+where
+    M: Model + Sync,
+    M::State: Clone + Send + Sync,
+    M::Action: Clone + Send + Sync,
+    K: Keep<M>,
+    S: Subject<M> + Send,
+{
+    let stopwatch = resources::Stopwatch::start();
+    // Preparation may run the code under test. While this guard lives, those steps fill the same
+    // caches as the steps of the search. An exact search uses no caches.
+    let expansion = (!search.keep.is_exact()).then(|| Expansion::of(&()));
+    search.subject.before(search.model);
+    let begun = search.begin();
+    drop(expansion);
+    let preparation = stopwatch.elapsed();
+
+    let mut progress = match begun {
+        Ok(progress) => progress,
+        Err(message) => {
+            let culprit = culprit(search.subject.runs_code(search.model));
+            panic!("{culprit} panicked while listing its initial states: {message}")
+        }
+    };
+
+    let mut report = continue_search(search, &mut progress, &mut |_| ());
+    report.cpu_seconds += preparation.cpu_seconds;
+    report.wall_seconds += preparation.wall_seconds;
+    report
+}
+
+/// Continues a search from `progress`, and builds its report.
+pub(crate) fn continue_search<M, K, S>(
+    search: &Search<'_, M, K, S>,
+    progress: &mut Progress<K::Queue>,
+    after_level: &mut dyn FnMut(&Progress<K::Queue>),
+) -> Report<M>
+where
+    M: Model + Sync,
+    M::State: Clone + Send + Sync,
+    M::Action: Clone + Send + Sync,
+    K: Keep<M>,
+    S: Subject<M> + Send,
+{
+    let control = Control::new(search.options, progress.total.found);
+    let cpu_start = resources::thread_nanoseconds();
+    let (ended, worker_seconds) = search.run(progress, &control, after_level);
+    control.finish();
+    report(search, progress, &control, ended, cpu_start, worker_seconds)
+}
+
+/// Builds the report of a search that has ended. `cpu_start` is the CPU time of this thread when the search began, and
+/// `worker_seconds` is the CPU time of all other threads.
+pub(crate) fn report<M, K, S>(
+    search: &Search<'_, M, K, S>,
+    progress: &mut Progress<K::Queue>,
+    control: &Control<'_>,
+    ended: Ended<M>,
+    cpu_start: Option<u64>,
+    worker_seconds: f64,
+) -> Report<M>
+where
+    M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
+    K: Keep<M>,
+    S: Subject<M> + Send,
+{
+    let unique_states = progress.total.found;
+    let mut ended = if unique_states == 0 { Ended::Empty } else { ended };
+    let depth = progress.levels.len() as u32;
+    let odds = if search.keep.is_exact() { 0.0 } else { collision_odds(unique_states) };
+    let table = progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
+    let is_void = search.subject.is_void(search.model);
+
+    if let (Some(cycles), Ended::Complete | Ended::Bounded { .. }) = (&mut progress.cycles, &ended) {
+        cycles.find_lassos();
+    }
+
+    // A void search, whose reduction proved unsound, has counterexamples that may not replay. They
+    // are left out.
+    let cycles = if is_void { None } else { progress.cycles.as_ref() };
+    let facts = Facts { ended: &ended, unique_states, depth, odds };
+    let replayer = Replayer { model: search.model, keep: search.keep, subject: search.subject, table };
+    let mut findings = Vec::new();
+    for (index, claim) in search.claims.iter().enumerate() {
+        let triggers = progress.total.triggers[index];
+        let verdict = match (progress.decisions[index], cycles) {
+            (Some(decision), _) if !is_void => search.decided(table, claim, decision),
+            _ if claim.liveness().is_none() => undecided(claim, triggers, &facts),
+            (_, Some(cycles)) => replayer.verdict(index, claim, cycles, undecided(claim, triggers, &facts)),
+            (_, None) => unrecorded(),
+        };
+        findings.push(Finding { claim: *claim, verdict, triggers });
+    }
+
+    // The number of states that cannot reach a terminal state, which only a complete search knows.
+    let endless = match &progress.reach {
+        Some(reach) if ended.is_complete() => reach.endless(unique_states, table.next_id()),
+        _ => None,
+    };
+    // The evidence of nondeterminism, and the number of states that were tested for it.
+    let (impure, looks) = if is_void { (Vec::new(), 0) } else { search.impurities(&progress.initial) };
+    // The evidence that a faulty `Hash` or canonical form identified states wrongly.
+    let Flaws { audit: sample, merged, pair, note } = search.keep.take_flaws();
+
+    let mut remarks = search.subject.after(search.model, ended.is_complete());
+    if let Some(note) = note {
+        remarks.lines.push(note.to_owned());
+    }
+    if let Some(cycles) = cycles {
+        remarks.lines.push(cycles.line());
+    }
+
+    // `after` has turned the model's reductions and caches off, so a replay yields the real runs.
+    if remarks.reductions.iter().any(|name| name.starts_with(MERGED)) && !remarks.again {
+        let is_finding = |claim: &Claim<M>, run: &Run<M>| match claim.shape() {
+            _ if claim.liveness().is_some() => replayer.is_lasso(claim, run),
+            Shape::AtEnd(_) if !replayer.is_end(run.last()) => false,
+            _ => shows(search.model, claim, run),
+        };
+        let is_confirmed = without_merging(search.model, &is_finding, &mut findings, &mut ended);
+        // Search again if a run was spurious and the model can make its reduction more precise.
+        remarks.again = !is_confirmed && search.subject.sharpen(search.model);
+    } else if !remarks.reductions.is_empty() && !remarks.again {
+        remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
+    } else if search.subject.runs_code(search.model) && !remarks.again && impure.is_empty() {
+        without_interning(search.model, &mut findings);
+    }
+
+    let thread_seconds = resources::thread_seconds_since(cpu_start);
+    let wall_seconds = control.seconds();
+    let mut report = Report {
+        findings,
+        unique_states,
+        transitions: progress.total.transitions,
+        outside: progress.total.outside,
+        depth,
+        levels: progress.levels.clone(),
+        coverage: progress.total.coverage.counts().to_vec(),
+        cpu_seconds: thread_seconds.map_or(wall_seconds, |seconds| seconds + worker_seconds),
+        wall_seconds,
+        store_bytes: table.bytes() + cycles.map_or(0, Cycles::bytes),
+        collision_odds: odds,
+        audit: None,
+        sample: Audit { of: search.subject.state_name(search.model), ..sample },
+        asymmetries: merged,
+        merged: pair,
+        impure,
+        looks,
+        endless,
+        remarks,
+        declared: search.subject.kinds(search.model).len(),
+        runs_code: search.subject.runs_code(search.model),
+        deviations: None,
+        ended,
+    };
+    report.mark_unsound();
+    report
+}
+
+/// The verdict of a liveness claim whose search does not preserve cycles.
+fn unrecorded<M: Model>() -> Verdict<M> {
+    Verdict::Bounded { limit: UNRECORDED.to_owned(), frontier: 0 }
+}
+
+/// Replays every reported run with the model's state-space reduction disabled, so that the report shows real
+/// runs. Returns an error message for each run that then fails to replay or loses its finding; either means
+/// that the reduction is unsound.
+fn without_reduction<M: Model>(model: &M, findings: &mut [Finding<M>], ended: &mut Ended<M>) -> Vec<String>
+where
+    M::State: Clone,
+    M::Action: Clone,
+{
+    let mut failures = Vec::new();
+    for finding in findings {
+        let claim = finding.claim;
+        if claim.liveness().is_some() {
+            // A reduction may hide cycles, so the graph's verdict does not count.
+            finding.verdict = unrecorded();
+        }
+
+        let (Verdict::Violated(run) | Verdict::Reached(run)) = &mut finding.verdict else { continue };
+        match replay(model, run) {
+            Some(replayed) if shows(model, &claim, &replayed) => *run = replayed,
+            _ => failures.push(format!("{}: its run is not possible without the reduction", claim.id())),
+        }
+    }
+
+    if let Ended::Panicked { run, .. } = ended {
+        match replay(model, run) {
+            Some(replayed) => *run = replayed,
+            None => failures.push("the run to the panic is not possible without the reduction".to_owned()),
+        }
+    }
+    failures
+}
+
+/// Replays every reported run with all copies of its messages. A finding that this does not confirm becomes bounded.
+/// Returns whether all are confirmed.
+fn without_merging<M: Model<State: Clone, Action: Clone>>(
+    model: &M,
+    is_finding: &impl Fn(&Claim<M>, &Run<M>) -> bool,
+    findings: &mut [Finding<M>],
+    ended: &mut Ended<M>,
+) -> bool {
+    const LIMIT: &str = "a run with merged messages that could not be confirmed";
+
+    let mut is_confirmed = true;
+    for Finding { claim, verdict, .. } in findings {
+        let (Verdict::Violated(run) | Verdict::Reached(run)) = verdict else { continue };
+        if let Ok(Some(real)) = quietly(|| replay(model, run).filter(|real| is_finding(claim, real))) {
+            *run = real;
+        } else {
+            *verdict = Verdict::Bounded { limit: LIMIT.to_owned(), frontier: 0 };
+            is_confirmed = false;
+        }
+    }
+
+    if let Ended::Panicked { run, during, .. } = ended {
+        // `during` is the action that panicked. It may panic again or succeed, but must not be disabled.
+        let can_continue = |real: &Run<M>| match during.clone() {
+            Some(action) => quietly(|| model.next_state(real.last(), action).is_some()) != Ok(false),
+            None => true,
+        };
+        if let Ok(Some(real)) = quietly(|| replay(model, run))
+            && can_continue(&real)
+        {
+            *run = real;
+        } else {
+            *ended = Ended::Bounded { limit: LIMIT.to_owned(), frontier: 0 };
+            is_confirmed = false;
+        }
+    }
+    is_confirmed
+}
+
+/// Replays every reported run now that the model's caches are empty. An interned node may differ from the real one in
+/// a field that `Eq` omits, and a trace shows that field.
+fn without_interning<M: Model<State: Clone, Action: Clone>>(model: &M, findings: &mut [Finding<M>]) {
+    for finding in findings {
+        if let Verdict::Violated(run) | Verdict::Reached(run) = &mut finding.verdict
+            && let Ok(Some(real)) = quietly(|| replay(model, run))
+        {
+            *run = real;
+        }
+    }
+}
+
+/// Takes the actions of `run` again; `None` if one of them is not possible.
+fn replay<M: Model>(model: &M, run: &Run<M>) -> Option<Run<M>>
+where
+    M::State: Clone,
+    M::Action: Clone,
+{
+    let mut replayed = Run { init: run.init.clone(), steps: Vec::with_capacity(run.len()) };
+    for action in run.actions() {
+        let next = model.next_state(replayed.last(), action.clone())?;
+        replayed.steps.push((action.clone(), next));
+    }
+    Some(replayed)
+}
+
+impl<M, K, S> Search<'_, M, K, S>
+where
+    M: Model,
+    M::State: Clone,
+    M::Action: Clone,
+    K: Keep<M>,
+    S: Subject<M>,
+{
+    /// The verdict for a claim that the search violated or reached, with the run that shows it. The run is
+    /// replayed first, and the replay must give the same result.
+    fn decided(&self, table: &Table, claim: &Claim<M>, decision: Decision) -> Verdict<M> {
+        let retracer = Retracer { model: self.model, keep: self.keep, table };
+        let Retraced { run, difference, is_complete } = retracer.run(decision.at.id, decision.at.action);
+        let confirms =
+            |run: &Run<M>| catch_unwind(AssertUnwindSafe(|| shows(self.model, claim, run))).unwrap_or(false);
+
+        let Some(run) = run.filter(|run| is_complete && confirms(run)) else {
+            let why = difference.unwrap_or_else(|| {
+                format!("claim {} gave a different result when its run was replayed", claim.id())
+            });
+            self.purity.note(why.clone());
+            return Verdict::Unsound { why };
+        };
+
+        if let Some(difference) = difference {
+            self.purity.note(difference);
+        }
+        match claim.shape() {
+            Shape::Sometimes(_) => Verdict::Reached(run),
+            _ => Verdict::Violated(run),
+        }
+    }
+
+    /// Re-examines the sampled states to detect nondeterminism. Returns the differences and the size of the
+    /// sample.
+    pub(crate) fn impurities(&self, initial: &Initial) -> (Vec<Impurity<M>>, u64) {
+        let Search { model, keep, subject, claims, .. } = self;
+        let examiner = Examiner { model: *model, keep: *keep, subject: *subject, claims };
+        let mut impurities = Vec::from_iter(initial.verify(*model, *keep));
+        let (differing, looks) = self.purity.examine_again(&examiner);
+        impurities.extend(differing);
+        (impurities, looks)
+    }
+}
+
+/// Whether the last state or step of `run` violates `claim` or, for a `sometimes` claim, satisfies it.
+fn shows<M: Model>(model: &M, claim: &Claim<M>, run: &Run<M>) -> bool
+where
+    M::State: Clone,
+{
+    match claim.shape() {
+        Shape::Always(_) => claim.at_state(model, run.last()) == Truth::Broken,
+        // For this shape the run is a witness, not a counterexample.
+        Shape::Sometimes(_) => claim.at_state(model, run.last()) == Truth::Holds,
+        Shape::AtEnd(_) => claim.at_end(model, run.last()) == Truth::Broken,
+        Shape::AlwaysStep(_) => {
+            let Some((action, after)) = run.steps.last() else { return false };
+            let before = run.states().nth(run.len() - 1);
+            before.is_some_and(|before| claim.over_step(model, before, action, after) == Truth::Broken)
+        }
+    }
+}
+
+/// An upper bound on the probability of a collision among `states` random 128-bit fingerprints.
+fn collision_odds(states: u64) -> f64 {
+    (states as f64).powi(2) / 2f64.powi(129)
+}
+
+/// The results of a search that all verdicts share.
+struct Facts<'a, M: Model> {
+    ended: &'a Ended<M>,
+    unique_states: u64,
+    depth: u32,
+    odds: f64,
+}
+
+/// The verdict of a claim for which the search found neither a counterexample nor a witness.
+fn undecided<M: Model>(claim: &Claim<M>, triggers: u64, facts: &Facts<'_, M>) -> Verdict<M> {
+    let is_sometimes = matches!(claim.shape(), Shape::Sometimes(_));
+    let bounded = |limit: &str, frontier| Verdict::Bounded { limit: limit.to_owned(), frontier };
+    match facts.ended {
+        // The 0 is the number of unexpanded states, which is reported only for a limit.
+        Ended::Panicked { .. } => bounded(PANIC, 0),
+        Ended::Stopped => bounded("stopped on purpose", 0),
+        Ended::Bounded { limit, frontier } if triggers > 0 || is_sometimes => bounded(limit, *frontier),
+        Ended::Empty | Ended::Complete if is_sometimes => Verdict::Unreached,
+        // The claim's premise never held, so nothing was checked.
+        _ if triggers == 0 => Verdict::Vacuous,
+        _ => Verdict::Complete {
+            unique_states: facts.unique_states,
+            depth: facts.depth,
+            collision_odds: facts.odds,
+        },
+    }
+}

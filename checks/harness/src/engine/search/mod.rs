@@ -1,0 +1,489 @@
+//! The search loop: level by level, with more threads for larger levels.
+//!
+//! * A *level* is the set of states at one distance from the initial states.
+//! * A *chunk* is the part of a level that a thread takes at a time.
+//! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * A state's *link* packs its parent and the index of the action taken there into one number.
+//! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
+//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
+//! * `control` enforces the limits, and tells all threads when to halt.
+//! * `purity` collects evidence that the model is nondeterministic (`soundness/determinism.rs`).
+//! * The *frontier* is what remains of the current level. `begun` is the next level as far as it has been
+//!   generated, until it becomes the frontier.
+//! * To *examine* a state is to evaluate its claims; to *expand* it is to generate its successors.
+//! * `reach` records steps for `at_end` claims, and `cycles` records the graph for liveness claims.
+
+pub(super) mod conclude;
+pub(super) mod control;
+pub(super) mod interrupt;
+pub(super) mod resources;
+pub(super) mod worker;
+
+use super::expand::representation::Keep;
+use super::expand::retrace;
+use super::expand::retrace::{ROOT, Retraced, Retracer};
+use super::expand::tally::{Position, Tally};
+use super::hash_audit::sample;
+use super::liveness::Cycles;
+use super::options::{Options, Stop};
+use super::report::Ended;
+use super::soundness::determinism::{Initial, Purity};
+use super::store::dead_ends::Reach;
+use super::store::frontier::{CHUNK, Chunk, Frontier, Queue, link};
+use super::store::unstored_states::Policy;
+use super::store::visited::{Ids, LinkRule, Seen, Table};
+use super::subject::Subject;
+use crate::guard::panic_message;
+use crate::threads::{ThreadBudget, Work, at_once};
+use crate::verdict::PANIC;
+use control::{Caught, Control};
+use quorate_spec::{Claim, Shape};
+use stateright::Model;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Mutex, RwLock};
+use worker::{Level, Replacement, Worker, WorkerContext};
+
+/// A level gets one thread per this many chunks.
+const CHUNKS_PER_THREAD: usize = 4;
+
+/// The point in the search at which a claim was first violated or, for a `sometimes` claim, reached.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Decision {
+    /// The breadth-first level, counted from 1.
+    pub(super) level: u32,
+    /// The state within the level, and for a step claim the action taken from that state.
+    pub(super) at: Position,
+}
+
+/// Everything needed to continue a search, either between two levels or after a halt within a level.
+pub(super) struct Progress<T> {
+    pub(super) table: RwLock<Table>,
+    /// The level that is being examined.
+    pub(super) frontier: Frontier<T>,
+    /// If the search was halted within a level: the chunks of the next level produced so far, and the rule that
+    /// was used to choose their parent links.
+    pub(super) begun: Option<(Vec<Chunk<T>>, LinkRule)>,
+    pub(super) total: Tally,
+    pub(super) decisions: Vec<Option<Decision>>,
+    /// The number of states in each level so far, including the current one.
+    pub(super) levels: Vec<u64>,
+    /// All recorded steps, if steps are recorded.
+    pub(super) reach: Option<Reach>,
+    /// The graph, if the model has liveness claims and the search preserves cycles.
+    pub(super) cycles: Option<Cycles>,
+    /// The initial states.
+    pub(super) initial: Initial,
+}
+
+impl<T: Queue> Progress<T> {
+    /// The result of the search if it is stopped now by `limit`.
+    fn cut<M: Model>(&self, limit: String) -> Ended<M> {
+        let produced = self.begun.as_ref().map_or(0, |(chunks, _)| chunks.iter().map(Chunk::len).sum());
+        Ended::Bounded { limit, frontier: (self.frontier.len() + produced) as u64 }
+    }
+}
+
+/// One search.
+pub(super) struct Search<'a, M: Model, K, S> {
+    pub(super) model: &'a M,
+    pub(super) keep: &'a K,
+    pub(super) subject: S,
+    pub(super) claims: Vec<Claim<M>>,
+    pub(super) options: &'a Options,
+    pub(super) purity: Purity<M>,
+}
+
+impl<M, K, S> Search<'_, M, K, S>
+where
+    M: Model + Sync,
+    M::State: Clone + Send + Sync,
+    M::Action: Clone + Send + Sync,
+    K: Keep<M>,
+    S: Subject<M> + Send,
+{
+    /// Lists the initial states.
+    ///
+    /// # Errors
+    /// The message, if the model panics while its initial states are listed or fingerprinted.
+    pub(super) fn begin(&self) -> Result<Progress<K::Queue>, String> {
+        let kinds = self.subject.kinds(self.model);
+        let mut table = Table::new();
+        let mut initial = Initial::default();
+        let chunks = catch_unwind(AssertUnwindSafe(|| self.insert_initial(&mut table, &mut initial)))
+            .map_err(|panic| panic_message(&*panic))?;
+
+        let frontier = Frontier::in_order(chunks);
+        let found = frontier.len() as u64;
+        let has_end_claims = self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AtEnd(_)));
+        let forms: Vec<_> = self.claims.iter().map(Claim::liveness).collect();
+        let cycles = Cycles::new(&forms, self.subject.fairness(self.model), &kinds, found);
+
+        Ok(Progress {
+            table: RwLock::new(table),
+            frontier,
+            begun: None,
+            total: Tally { found, ..Tally::new(self.claims.len(), &kinds) },
+            decisions: vec![None; self.claims.len()],
+            levels: vec![found],
+            reach: has_end_claims.then(Reach::default),
+            cycles: if self.keep.preserves_cycles(self.model) { cycles } else { None },
+            initial,
+        })
+    }
+
+    /// Enters the initial states into `table` and `initial`, and returns the distinct ones.
+    fn insert_initial(&self, table: &mut Table, initial: &mut Initial) -> Vec<Chunk<K::Queue>> {
+        let mut chunks = vec![Chunk::new()];
+        let mut ids = Ids::default();
+        for (number, state) in self.model.init_states().into_iter().enumerate() {
+            if !self.model.within_boundary(&state) {
+                continue;
+            }
+
+            let fingerprint = self.keep.fingerprint(self.model, &state);
+            // Two tests of the model: `initial` is compared with a second listing after the search, and a
+            // sample of states shows whether one fingerprint covers states that it should not.
+            initial.note(fingerprint);
+            if number < sample::EARLY as usize || sample::is_always_sampled(fingerprint) {
+                self.keep.compare_sampled(self.model, fingerprint, &state);
+            }
+
+            while !table.reserve(&mut ids, 1) {
+                assert!(!table.is_exhausted(), "more initial states than the table has ids");
+                table.grow();
+            }
+
+            // An initial state has no parent, so its link holds its index in the model's list.
+            let link = link(ROOT, number as u32);
+            if let Seen::New(id) = table.insert(fingerprint, link, &mut ids, LinkRule::First) {
+                if chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
+                    chunks.push(Chunk::new());
+                }
+                let chunk = chunks.last_mut().expect("expected the chunk that was just pushed");
+                chunk.push(self.keep.keep(state), id);
+            }
+        }
+        chunks
+    }
+
+    /// Examines level after level until none is left or a limit stops the search. Returns how the search ended, and the
+    /// CPU seconds of the threads that it started. `after_level` is called between two levels.
+    pub(super) fn run(
+        &self,
+        progress: &mut Progress<K::Queue>,
+        control: &Control<'_>,
+        after_level: &mut dyn FnMut(&Progress<K::Queue>),
+    ) -> (Ended<M>, f64) {
+        let threads = self.options.threads.max(1);
+        let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
+        let mut workers: Vec<Worker<M, K::Queue>> =
+            (0..threads).map(|number| Worker::new(number, threads, tally.clone())).collect();
+        let mut seconds = 0.0;
+        // Decides for each level whether its states are stored, or dropped and later rebuilt by replaying the
+        // actions that led to them (`store/unstored_states.rs`).
+        let mut policy = Policy::default();
+
+        loop {
+            // A resumed search may have used up its frontier while the next level still waits in `begun`.
+            if progress.frontier.len() == 0 && progress.begun.is_none() {
+                return (Ended::Complete, seconds);
+            }
+
+            let depth = progress.levels.len() as u32;
+            let expand = self.options.limits.depth.is_none_or(|max| depth <= max);
+            let size = progress.frontier.len();
+            let transitions_before = progress.total.transitions;
+            policy.begin(size, || self.keep.can_rebuild(self.model) && control.is_memory_scarce());
+            for worker in workers.iter_mut() {
+                worker.notes.policy = policy;
+            }
+
+            seconds += self.run_level(progress, control, &mut workers, expand);
+            // If replaying took too many steps, the policy goes back to storing states.
+            let rebuild_steps =
+                workers.iter_mut().map(|worker| std::mem::take(&mut worker.rebuilder.steps)).sum();
+            policy.end(size, progress.total.transitions - transitions_before, rebuild_steps);
+
+            if let Some(ended) = self.end_level(progress, control, expand) {
+                return (ended, seconds);
+            }
+            after_level(progress);
+        }
+    }
+
+    /// Examines a level, and generates the next one. Returns the CPU seconds of the threads that it started.
+    fn run_level(
+        &self,
+        progress: &mut Progress<K::Queue>,
+        control: &Control<'_>,
+        workers: &mut [Worker<M, K::Queue>],
+        expand: bool,
+    ) -> f64 {
+        let size = progress.frontier.len();
+        // For the progress line: the current depth, and the number of states left to examine.
+        control.level.store(progress.levels.len() as u32, Relaxed);
+        control.open.store(size as u64, Relaxed);
+
+        let useful_threads = workers.len().min(size.div_ceil(CHUNK * CHUNKS_PER_THREAD)).max(1);
+        // Searches that run side by side share a budget of threads, so fewer may be granted.
+        let loan = ThreadBudget::lend(self.options.crew.as_deref(), useful_threads - 1);
+        let mut thread_count = 1 + loan.threads;
+
+        // A level that was halted continues under the rule with which it began.
+        let (mut produced, link_rule) = match progress.begun.take() {
+            Some(begun) => begun,
+            None => (Vec::new(), self.choose_link_rule(progress, thread_count)),
+        };
+        if link_rule == LinkRule::First {
+            thread_count = 1;
+        } else {
+            // Discard unused reserved ids. A new state with such a low id would be mistaken for a state of an
+            // earlier level.
+            for worker in workers.iter_mut() {
+                worker.ids.discard();
+            }
+        }
+
+        let chunks = std::mem::take(&mut progress.frontier.chunks);
+        let level = Level::new(chunks, thread_count, link_rule, expand);
+        let seconds = self.work(progress, control, &mut workers[..thread_count], &level);
+
+        let table =
+            progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
+        let mut replaced = Vec::new();
+        for worker in &mut workers[..thread_count] {
+            // Collect the thread's counts, its records, its new states, and any states that a halt left
+            // unexamined.
+            worker.hand_over(&mut progress.total);
+            if let Some(reach) = &mut progress.reach {
+                reach.absorb(&mut worker.notes.steps, table);
+            }
+            if let Some(cycles) = &mut progress.cycles {
+                cycles.absorb(&mut worker.notes.graph, table);
+            }
+
+            produced.append(&mut worker.produced);
+            replaced.append(&mut worker.replaced);
+            progress.frontier.chunks.append(&mut worker.left);
+        }
+
+        progress.frontier.chunks.extend(level.rest());
+        self.replace_representatives(&mut produced, replaced, table);
+        progress.begun = Some((produced, link_rule));
+        seconds
+    }
+
+    /// Chooses which parent link to keep when a state is reached more than once. A single thread processes a
+    /// level in order, so it keeps the first link, which is also the smallest. Several threads must compare
+    /// links to find the smallest.
+    fn choose_link_rule(&self, progress: &mut Progress<K::Queue>, thread_count: usize) -> LinkRule {
+        if thread_count == 1 {
+            let empty = Frontier { chunks: Vec::new(), order: Vec::new(), in_order: true };
+            let frontier = std::mem::replace(&mut progress.frontier, empty);
+            progress.frontier = frontier.sorted();
+            return LinkRule::First;
+        }
+
+        LinkRule::Least {
+            fresh: progress.table.get_mut().expect("expected an unpoisoned table lock").next_id(),
+        }
+    }
+
+    /// Runs each worker on a thread until the level is done. Returns the CPU seconds of the threads that it started.
+    fn work(
+        &self,
+        progress: &Progress<K::Queue>,
+        control: &Control<'_>,
+        workers: &mut [Worker<M, K::Queue>],
+        level: &Level<K::Queue>,
+    ) -> f64 {
+        let growing = Mutex::new(());
+        let context = WorkerContext {
+            model: self.model,
+            keep: self.keep,
+            subject: self.subject,
+            claims: &self.claims,
+            has_step_claims: self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_))),
+            has_end_claims: self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AtEnd(_))),
+            records_steps: progress.reach.as_ref().is_some_and(Reach::is_open),
+            records_graph: progress.cycles.is_some(),
+            purity: &self.purity,
+            stop: self.options.stop,
+            table: &progress.table,
+            growing: &growing,
+            control,
+        };
+
+        let context = &context;
+        let [first, others @ ..] = workers else { return 0.0 };
+        let nanoseconds = AtomicU64::new(0);
+        let spent = &nanoseconds;
+        let others = others.iter_mut().map(|worker| -> Work<'_> {
+            Box::new(move || {
+                worker.work(context, level);
+                spent.fetch_add(resources::thread_nanoseconds().unwrap_or(0), Relaxed);
+            })
+        });
+
+        // The calling thread is a worker too, so that each share of the work stays on the same OS thread in
+        // every level.
+        at_once(Some(Box::new(|| first.work(context, level))), others.collect());
+        nanoseconds.into_inner() as f64 / 1e9
+    }
+
+    /// With symmetry reduction, one fingerprint stands for several states. Replaces each stored state by the
+    /// one that its final (smallest) parent link leads to.
+    fn replace_representatives(
+        &self,
+        produced: &mut [Chunk<K::Queue>],
+        replaced: Vec<Replacement<M::State>>,
+        table: &Table,
+    ) {
+        if replaced.is_empty() {
+            return;
+        }
+
+        let mut winners = hashbrown::HashMap::new();
+        for Replacement { id, link, state } in replaced {
+            // A state may have several candidates. Only the one whose link is still in the table counts.
+            if table.link(id) == link {
+                winners.insert(id, state);
+            }
+        }
+
+        // A queue has no random access, so each is rotated once.
+        for chunk in produced {
+            for id in &chunk.ids {
+                let mut kept = chunk.kept.pop().expect("expected a state for each id");
+                if let Some(state) = winners.remove(id) {
+                    kept = self.keep.keep(state);
+                }
+                chunk.kept.push(kept);
+            }
+        }
+    }
+
+    /// Records the claims that the finished level violated or reached. Returns the result if the search ends
+    /// here; otherwise prepares the next level.
+    fn end_level(
+        &self,
+        progress: &mut Progress<K::Queue>,
+        control: &Control<'_>,
+        expand: bool,
+    ) -> Option<Ended<M>> {
+        if let Some(caught) = control.take_panic() {
+            return Some(self.end_with_panic(progress, caught));
+        }
+
+        let level = progress.levels.len() as u32;
+        let violated = self.decide(level, &mut progress.total, &mut progress.decisions);
+        // There is a reason only if the search was halted, as by a limit or an interrupt.
+        if let Some(reason) = control.reason() {
+            return Some(progress.cut(reason));
+        }
+        if !expand {
+            // At the depth limit, states are examined and removed from the frontier without being expanded.
+            let frontier = progress.levels.last().copied().unwrap_or(0);
+            return Some(Ended::Bounded { limit: format!("depth {}", level - 1), frontier });
+        }
+
+        let table =
+            progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
+        advance_frontier(&mut progress.frontier, &mut progress.begun, table);
+        if progress.frontier.len() > 0 {
+            progress.levels.push(progress.frontier.len() as u64);
+        }
+        // A lasso is a counterexample to a liveness claim. Looking for one early pays only if it can stop the
+        // search.
+        if self.options.stop != Stop::Exhausted
+            && let Some(cycles) = &mut progress.cycles
+        {
+            cycles.find_lassos_if_due(progress.total.found);
+        }
+
+        let has_lasso = |claim| progress.cycles.as_ref().is_some_and(|cycles| cycles.is_violated(claim));
+        let is_decided = |claim: usize| progress.decisions[claim].is_some() || has_lasso(claim);
+        let should_stop = match self.options.stop {
+            Stop::Exhausted => false,
+            Stop::FirstViolation => violated || (0..self.claims.len()).any(has_lasso),
+            Stop::AllDecided => (0..self.claims.len()).all(is_decided),
+        };
+
+        // After a violation the rest of the level is examined but not expanded, so its successors are not in
+        // the frontier.
+        let is_partial = control.only_examine.load(Relaxed);
+        let has_work_left = is_partial || progress.frontier.len() > 0;
+        (should_stop && has_work_left).then_some(Ended::Stopped)
+    }
+
+    /// The result of a search in which the model panicked, with the run that leads to the panic.
+    fn end_with_panic(&self, progress: &mut Progress<K::Queue>, caught: Caught) -> Ended<M> {
+        let Caught { id, action, message, .. } = caught;
+        let table =
+            progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
+        advance_frontier(&mut progress.frontier, &mut progress.begun, table);
+
+        // Replay the links to the state `id`, with no further action. `difference` says where the replay
+        // departed from the search.
+        let retracer = Retracer { model: self.model, keep: self.keep, table };
+        let Retraced { run, difference, .. } = retracer.run(id, None);
+        if let Some(difference) = difference {
+            self.purity.note(difference);
+        }
+        // The run to the panic cannot be replayed if the model is nondeterministic.
+        let Some(run) = run else { return progress.cut(format!("{PANIC}: {message}")) };
+
+        // Guard this call, because listing the actions may be what caused the panic.
+        let find_action = AssertUnwindSafe(|| retrace::action(self.model, run.last(), action?));
+        let during = catch_unwind(find_action).unwrap_or(None);
+        Ended::Panicked { message, run, during }
+    }
+
+    /// Updates `decisions` with the claims that this level violated or reached. Returns whether any claim has
+    /// been violated so far.
+    pub(super) fn decide(&self, level: u32, total: &mut Tally, decisions: &mut [Option<Decision>]) -> bool {
+        // For each claim: the first state or step of this level that decides it.
+        let positions: Vec<Option<Position>> = total.positions.iter_mut().map(Option::take).collect();
+
+        // A search that stops at the first violation must report a shortest counterexample. If a state of this
+        // level violates a claim, ignore violations by steps: the rest of the level was not expanded, so they
+        // may not be the first.
+        let is_broken_invariant = |(claim, position): (&Claim<M>, &Option<Position>)| {
+            position.is_some() && matches!(claim.shape(), Shape::Always(_))
+        };
+        let ignores_steps = self.options.stop == Stop::FirstViolation
+            && self.claims.iter().zip(&positions).any(is_broken_invariant);
+
+        for ((claim, position), decision) in self.claims.iter().zip(positions).zip(&mut *decisions) {
+            let Some(at) = position else { continue };
+            if ignores_steps && matches!(claim.shape(), Shape::AlwaysStep(_) | Shape::AtEnd(_)) {
+                continue;
+            }
+
+            let found = Decision { level, at };
+            if decision.is_none_or(|known| found < known) {
+                *decision = Some(found);
+            }
+        }
+
+        let violated = |(claim, decision): (&Claim<M>, &Option<Decision>)| {
+            decision.is_some() && !matches!(claim.shape(), Shape::Sometimes(_))
+        };
+        self.claims.iter().zip(&*decisions).any(violated)
+    }
+}
+
+/// Makes the newly generated level the current frontier.
+fn advance_frontier<T: Queue>(
+    frontier: &mut Frontier<T>,
+    begun: &mut Option<(Vec<Chunk<T>>, LinkRule)>,
+    table: &Table,
+) {
+    let Some((produced, link_rule)) = begun.take() else { return };
+    *frontier = match link_rule {
+        LinkRule::First => Frontier::in_order(produced),
+        LinkRule::Least { fresh } => Frontier::ranked(produced, table, &frontier.order, fresh),
+    };
+}

@@ -1,0 +1,111 @@
+//! The state of the dead-message reduction during a search: its method, its statistics, and any assumptions
+//! that failed.
+
+use super::local::{Checked, MissingStep, Reduction, Refuted};
+use crate::world::Checkable;
+use crate::world::state::node::{Step, Transition};
+use quorate_machine::Machine;
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
+
+/// The first this many hits in the step cache are all recomputed, to test that the machine is deterministic.
+/// Later hits are sampled.
+const EARLY_HITS: u64 = 10_000;
+
+/// The same for a replayed machine, whose steps are slow, and check all earlier steps themselves.
+const EARLY_REPLAYED_HITS: u64 = 100;
+
+/// How messages are dropped in the search that is running.
+pub(crate) enum Reducer<M: Machine> {
+    /// By the local graph of the machine.
+    Graph(Reduction<M>),
+    /// By the scope's `dead` predicate.
+    Stated(Checked<M>),
+}
+
+impl<M: Checkable> Reducer<M> {
+    /// Whether the reduction was refuted, so that the search must restart.
+    pub(crate) fn is_void(&self) -> bool {
+        match self {
+            Reducer::Graph(graph) => graph.is_void(),
+            Reducer::Stated(checked) => checked.is_refuted(),
+        }
+    }
+
+    /// Whether the reduction was refuted and the search has collected enough further refutations, so that it
+    /// should stop.
+    pub(crate) fn is_over(&self) -> bool {
+        match self {
+            Reducer::Graph(graph) => graph.is_over(),
+            Reducer::Stated(checked) => checked.is_over(),
+        }
+    }
+}
+
+/// The state of the reduction in the running search.
+pub(crate) struct Reducing<M: Machine> {
+    now: RwLock<Option<Arc<Reducer<M>>>>,
+    /// The message variants for which earlier searches refuted the scope's `dead` predicate.
+    pub(crate) refuted: Mutex<Vec<Refuted<M>>>,
+    /// Steps that earlier searches found missing from their local graphs.
+    pub(crate) learned: Mutex<Vec<MissingStep<M>>>,
+    /// The number of hits in the step cache, up to [`EARLY_HITS`].
+    pub(crate) cache_hits: AtomicU64,
+    pub(crate) dropped: AtomicU64,
+    /// The number of dropped messages that were checked against claims and bounds.
+    pub(crate) tried: AtomicU64,
+    pub(crate) failures: Mutex<BTreeSet<String>>,
+}
+
+impl<M: Machine> Default for Reducing<M> {
+    fn default() -> Self {
+        Reducing {
+            now: RwLock::default(),
+            refuted: Mutex::default(),
+            learned: Mutex::default(),
+            cache_hits: AtomicU64::new(0),
+            dropped: AtomicU64::new(0),
+            tried: AtomicU64::new(0),
+            failures: Mutex::default(),
+        }
+    }
+}
+
+impl<M: Checkable> Reducing<M> {
+    /// The dead-message reducer of the running search; `None` if the search drops no messages.
+    pub(crate) fn current(&self) -> Option<Arc<Reducer<M>>> {
+        self.now.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn set(&self, reduction: Option<Reducer<M>>) {
+        *self.now.write().unwrap_or_else(PoisonError::into_inner) = reduction.map(Arc::new);
+    }
+
+    pub(crate) fn fail(&self, failure: String) {
+        self.failures.lock().unwrap_or_else(PoisonError::into_inner).insert(failure);
+    }
+
+    /// Whether to recompute this cached step as a check. True for the first cache hits, and one in 1,000 after that.
+    #[inline]
+    pub(crate) fn is_sampled(&self, key: u128) -> bool {
+        let early = if M::IS_REPLAYED { EARLY_REPLAYED_HITS } else { EARLY_HITS };
+        // The load spares all later hits a contended write.
+        let is_early = self.cache_hits.load(Relaxed) < early && self.cache_hits.fetch_add(1, Relaxed) < early;
+        is_early || ((key >> 64) as u64).is_multiple_of(1_000)
+    }
+
+    /// Records a failure if a cached step differs from its recomputation.
+    pub(crate) fn compare(&self, one: &Transition<M>, other: &Transition<M>, step: &Step<M>) {
+        if one.node != other.node || one.seen != other.seen || one.unsynced_at != other.unsynced_at {
+            self.fail_determinism(step);
+        }
+    }
+
+    /// Records that `step` gave two different results.
+    pub(crate) fn fail_determinism(&self, step: &Step<M>) {
+        self.fail(format!(
+            "the machine is not a function of its state and input: {step:?} led to two different results"
+        ));
+    }
+}

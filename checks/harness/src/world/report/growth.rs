@@ -1,0 +1,65 @@
+//! Diagnoses the usual cause of an unbounded state space: on a monotone network, a message has a new effect
+//! on every delivery.
+
+use crate::world::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest};
+use quorate_spec::short;
+use stateright::Model;
+use std::collections::{HashSet, VecDeque};
+
+/// The diagnosis tests the messages of only this many states, taken in breadth-first order.
+const STATES: usize = 5_000;
+
+/// A message is reported if this many consecutive deliveries of it each lead to a new state.
+const REPEATS: usize = 16;
+
+impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// Looks for a message that changes the state on every redelivery. Returns a text that explains the problem
+    /// and how to fix it.
+    pub(crate) fn repeated_message(&self) -> Option<String> {
+        if self.scope().network != NetworkKind::Monotone {
+            return None;
+        }
+
+        let mut open = VecDeque::from(self.init_states());
+        let mut seen = HashSet::new();
+        let mut events = Vec::new();
+        while let Some(world) = open.pop_front() {
+            self.push_events(&world, &mut events);
+            for event in events.drain(..) {
+                if let Event::Deliver(sent) = &event
+                    && !self.scope().is_on_stream(&sent.message)
+                    && self.always_has_effect(&world, &event)
+                {
+                    let to = self.scope().name_of(sent.to);
+                    let message = short(&sent.message);
+                    return Some(format!(
+                        "the state space may be infinite: {message} has a new effect each time {to} receives it. \
+                         Let the machine ignore a repeated message, or bound the copies with `.lossy(lost, repeated)`"
+                    ));
+                }
+
+                if let Some(next) = self.after(&world, &event, None)
+                    && seen.len() < STATES
+                    && seen.insert(digest(&next))
+                {
+                    open.push_back(next);
+                }
+            }
+        }
+        None
+    }
+
+    /// Whether [`REPEATS`] deliveries in a row each lead to a new state.
+    fn always_has_effect(&self, world: &World<M, G>, delivery: &Event<M>) -> bool {
+        let mut seen = HashSet::from([digest(world)]);
+        let mut current = world.clone();
+        for _ in 0..REPEATS {
+            let Some(next) = self.after(&current, delivery, None) else { return false };
+            if !seen.insert(digest(&next)) {
+                return false;
+            }
+            current = next;
+        }
+        true
+    }
+}

@@ -1,0 +1,309 @@
+//! Implements `Spec` for a world: its kinds of events, its claims, and its diagrams.
+//!
+//! A search may drop *dead* messages, which can have no more effect, and *merge* many copies of a message into one entry.
+//! It is *void* if either turns out to be unsound; `remarks.again` then asks for another search. The *monotone* network is
+//! the default one, which keeps every message and need never deliver it. The *script* is the scope's list of requests.
+
+use super::diagram;
+use crate::world::scope::{CrashLoss, RestartPolicy};
+use crate::world::state::timer_pace::Pace;
+use crate::world::{Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel};
+use crate::{plural::plural, stated};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
+
+/// Work in flight finishes before new work begins. Faults end before timers fire, or retries could pile up without end.
+const DEFAULT_ORDER: &[Kind] = &[
+    Kind("sync"),
+    Kind("deliver"),
+    Kind("close"),
+    Kind("request"),
+    Kind("restart"),
+    Kind("heal"),
+    Kind("timer"),
+];
+
+impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
+    fn runs_code(&self) -> bool {
+        true
+    }
+
+    /// The kinds of event that the scope's budgets allow. A check fails if one of them never
+    /// occurs.
+    fn kinds(&self) -> Vec<Kind> {
+        let scope = self.scope();
+        let (drops, duplicates) = match scope.network {
+            NetworkKind::Monotone => (0, 0),
+            NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
+        };
+
+        // A message that a partition or a failed link blocks may be lost, even without a budget for losses.
+        let can_disconnect = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
+        let can_crash = scope.crashes > 0 || self.first_inputs.disk_faults().has_rollbacks();
+        // A crash breaks FIFO links, which then lose messages.
+        let can_break = scope.is_fifo() && can_crash && scope.replicas > 1;
+
+        // `crash_loss` is what a crash may destroy, `crash_within` lets it interrupt a step, and `comeback` says when the
+        // node restarts. A first start that is shown as a step is a restart too.
+        let possible = [
+            (scope.replicas > 1, "deliver"),
+            (duplicates > 0, "duplicate"),
+            (drops > 0 || can_disconnect || can_break, "drop"),
+            (scope.partitions > 0 && scope.network != NetworkKind::Monotone, "partition"),
+            (scope.links > 0, "link-down"),
+            (can_disconnect, "heal"),
+            (scope.timer_budgets().iter().any(|budget| *budget > 0), "timer"),
+            (!scope.requests.is_empty() || scope.clients.is_some(), "request"),
+            (scope.persistence == Persistence::Asynchronous, "sync"),
+            (scope.crashes > 0 && scope.crash_loss() != CrashLoss::Disk, "crash"),
+            (scope.crashes > 0 && scope.crash_loss() != CrashLoss::Memory, "wipe"),
+            (scope.crashes > 0 && scope.crash_within, "crash-during"),
+            ((can_crash && scope.comeback == RestartPolicy::Later) || self.shows_start(), "restart"),
+            (scope.has_connections() && scope.cuts > 0, "cut"),
+            (scope.has_connections() && (scope.cuts > 0 || can_crash), "close"),
+        ];
+        possible_kinds(&possible)
+    }
+
+    fn kind(&self, event: &Self::Action) -> Kind {
+        Kind(match event {
+            Event::Deliver(_) => "deliver",
+            Event::Duplicate(_) => "duplicate",
+            Event::Drop(_) => "drop",
+            Event::Partition(_) => "partition",
+            Event::LinkDown { .. } => "link-down",
+            Event::Heal => "heal",
+            Event::Timer { .. } => "timer",
+            Event::Request { .. } => "request",
+            Event::Sync { .. } => "sync",
+            Event::Crash { .. } => "crash",
+            Event::Wipe { .. } => "wipe",
+            Event::CrashDuring { .. } => "crash-during",
+            Event::Restart { .. } => "restart",
+            Event::Cut { .. } => "cut",
+            Event::Close { .. } => "close",
+        })
+    }
+
+    fn again(&self, world: &Self::State, event: &Self::Action) -> Counterpart<Self::Action> {
+        self.event_again(world, event)
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        for add in &self.claims {
+            (add.0)(claims);
+        }
+    }
+
+    fn bounds(&self) -> String {
+        format!("{}: {}", self.scope().name, self.scope())
+    }
+
+    fn forget(&self) {
+        WorldModel::forget(self);
+    }
+
+    fn before_search(&self) {
+        self.reset_coverage();
+        self.begin_merging();
+        self.repeats.begin();
+        self.begin_reduction();
+    }
+
+    /// Tests the machine for determinism by repeating steps. Ends the dead-message reduction and the merging, and reports
+    /// them together with what the scope left unchecked.
+    fn after_search(&self, complete: bool) -> Remarks {
+        let advice = self.repeat_steps(complete && !self.is_void());
+        let mut remarks = self.end_reduction();
+        self.merging.end(&mut remarks);
+        remarks.lines.extend(advice);
+        self.report_scope_limits(&mut remarks);
+
+        if self.scope().network == NetworkKind::Monotone
+            && self.scope().replicas > 1
+            && stated::has_liveness(self)
+        {
+            let advice =
+                "the default network may never deliver a message: liveness needs `.lossy` or `.fifo`";
+            remarks.lines.push(advice.to_owned());
+        }
+
+        // Report unsent requests only after a complete search: a longer search might still send them.
+        if complete && !remarks.again {
+            self.report_unsent_requests(&mut remarks);
+        }
+        remarks
+    }
+
+    /// A likely reason why the state space is infinite, if one is known.
+    fn growth(&self) -> Option<String> {
+        let endless = || {
+            "the state space may be infinite: a timer fires without limit, so no counter in a machine, a message or \
+             the ghost may grow with each retry, and retries must not pile up on a connection"
+                .to_owned()
+        };
+        self.repeated_message().or_else(|| self.scope().has_endless_timers().then(endless))
+    }
+
+    fn before_runs(&self) {
+        self.reset_coverage();
+    }
+
+    fn after_runs(&self) -> Remarks {
+        let mut remarks = Remarks::default();
+        self.report_scope_limits(&mut remarks);
+        self.report_unsent_requests(&mut remarks);
+        remarks
+    }
+
+    fn is_void(&self) -> bool {
+        self.reducing.current().is_some_and(|reduction| reduction.is_void()) || self.merging.is_void()
+    }
+
+    fn sharpen(&self) -> bool {
+        self.merging.sharpen()
+    }
+
+    /// Whether a run is never forced to take this event. That includes optional timers.
+    fn is_fault(&self, event: &Self::Action) -> bool {
+        match event {
+            Event::Crash { .. }
+            | Event::CrashDuring { .. }
+            | Event::Wipe { .. }
+            | Event::Cut { .. }
+            | Event::LinkDown { .. }
+            | Event::Partition(_)
+            | Event::Duplicate(_)
+            | Event::Drop(_) => true,
+            Event::Timer { node, kind } => self.scope().pace_at(*node, *kind) == Some(Pace::Optional),
+            Event::Deliver(_)
+            | Event::Heal
+            | Event::Request { .. }
+            | Event::Sync { .. }
+            | Event::Restart { .. }
+            | Event::Close { .. } => false,
+        }
+    }
+
+    fn default_order(&self) -> Vec<Kind> {
+        DEFAULT_ORDER.to_vec()
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        self.assumptions()
+    }
+
+    fn owner(&self, event: &Self::Action) -> Option<u64> {
+        self.owner_of(event)
+    }
+
+    fn withheld(&self, world: &Self::State) -> Vec<Self::Action> {
+        self.withheld_events(world)
+    }
+
+    fn deferred(&self, world: &Self::State) -> Vec<Self::Action> {
+        self.deferred_events(world)
+    }
+
+    fn postponed(&self, world: &Self::State, event: &Self::Action) -> Vec<Self::Action> {
+        let mut events = self.reset_timers(world, event);
+        self.push_postponed_deliveries(world, event, &mut events);
+        events
+    }
+
+    fn waits(&self, world: &Self::State) -> Vec<String> {
+        let mut waits = Vec::new();
+        for id in self.ids() {
+            waits.push(self.describe_wait(world, id));
+        }
+        waits
+    }
+
+    /// Compares the shared parts by address, since a step keeps the allocation of each part that it
+    /// does not touch.
+    fn is_stutter(&self, before: &Self::State, after: &Self::State) -> bool {
+        let same_connections = || match (&before.connections, &after.connections) {
+            (Some(old), Some(new)) => old.same(new),
+            (None, None) => true,
+            _ => false,
+        };
+
+        before.left == after.left
+            && before.split == after.split
+            && before.down == after.down
+            && before.network.same(&after.network)
+            && before.ghost.same(&after.ghost)
+            && before.clocks == after.clocks
+            && same_connections()
+            && before.nodes.iter().zip(&after.nodes).all(|(old, new)| old.same(new))
+    }
+
+    fn is_same(&self, one: &Self::State, other: &Self::State) -> bool {
+        one == other
+    }
+
+    fn actors(&self, _init: &Self::State) -> Vec<Actor> {
+        diagram::actors(self)
+    }
+
+    fn picture(&self, before: &Self::State, event: &Self::Action, after: &Self::State) -> Diagram {
+        diagram::diagram(self, before, event, after)
+    }
+}
+
+impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// Forgets which requests were sent, and which steps the custom bound excluded.
+    fn reset_coverage(&self) {
+        self.sent_requests.reset();
+        self.sent_variants.reset();
+        self.excluded.reset();
+    }
+
+    /// Adds what the scope does not model, and what its custom bound excluded.
+    fn report_scope_limits(&self, remarks: &mut Remarks) {
+        remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
+        remarks.lines.extend(self.unsearched_starts().map(str::to_owned));
+        if let Some((description, _)) = self.scope().bound
+            && let Some(line) = self.excluded.line(description)
+        {
+            remarks.lines.push(line);
+        }
+        remarks.failures.extend(self.out_of_scope.failures(self.scope()));
+    }
+
+    /// Adds a note for request variants that were never sent, and a failure for an unsent request
+    /// of the script.
+    fn report_unsent_requests(&self, remarks: &mut Remarks) {
+        if let Some(line) = self.sent_variants.line::<M::Request>() {
+            remarks.lines.push(line);
+        }
+        if let Some(failure) = self.unsent_request() {
+            remarks.failures.push(failure);
+        }
+    }
+
+    /// A failure message if a scripted request was never sent in this search or these random runs. It names the
+    /// first such request, and counts the requests after it.
+    fn unsent_request(&self) -> Option<String> {
+        let scope = self.scope();
+        let index = self.sent_requests.count();
+        let request = short(scope.requests.get(index)?);
+
+        let within = match scope.bound {
+            Some((description, _)) => format!(" within the bound `{description}`"),
+            None => String::new(),
+        };
+        let others = match scope.requests.len() - index - 1 {
+            0 => String::new(),
+            others => format!(", nor the {} after it", plural(others, "request")),
+        };
+        Some(format!("request {index} of the script, {request}, {NEVER_SENT}{within}{others}"))
+    }
+}
+
+/// A part of the failure for a scripted request that no run sends.
+pub(crate) const NEVER_SENT: &str = "is never sent";
+
+/// The kinds of event whose flag in `kinds` is set.
+fn possible_kinds(kinds: &[(bool, &'static str)]) -> Vec<Kind> {
+    kinds.iter().filter(|(is_possible, _)| *is_possible).map(|(_, kind)| Kind(kind)).collect()
+}

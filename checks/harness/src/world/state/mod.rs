@@ -1,0 +1,171 @@
+//! The state of a world.
+
+pub(super) mod connections;
+pub(super) mod event;
+pub(super) mod ghost;
+pub(super) mod link_order;
+pub(super) mod network;
+pub(super) mod node;
+pub(super) mod remaining_budgets;
+pub(super) mod renaming;
+pub(super) mod timer_order;
+pub(super) mod timer_pace;
+
+use super::{Clocks, Connections, Links, Network, Node, Partition, RemainingBudgets, Shared};
+use quorate_machine::{Driver, Machine, NodeId};
+use serde::Serialize;
+
+/// The state of a world: replicas, messages in flight, remaining budgets, and the ghost history.
+///
+/// [`World::of`] begins the scope of a search, and each claim then reads the `World` of one reachable state:
+///
+/// ```
+/// use quorate::prelude::*;
+///
+/// /// Node 0 sends the number 7 to node 1.
+/// #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+/// struct Peer { id: NodeId, received: Option<u8> }
+///
+/// impl Machine for Peer {
+///     type Message = u8;
+///     type Config = ();
+///     type Write = ();
+///     type Durable = ();
+///     type Request = ();
+///     type Response = ();
+///     type Notice = ();
+///     type TimerKind = ();
+///
+///     fn recover((): &(), id: NodeId, (): &()) -> Self { Peer { id, received: None } }
+///     fn persist((): &mut (), (): &()) {}
+///
+///     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+///         match input {
+///             Input::Start if self.id == NodeId(0) => effects.send(NodeId(1), 7),
+///             Input::Message { message, .. } => self.received = Some(message),
+///             _ => {}
+///         }
+///     }
+/// }
+///
+/// /// The number that node 1 has received, if any.
+/// fn received(world: &World<Peer>) -> Option<u8> {
+///     world.machine(NodeId(1))?.received
+/// }
+///
+/// // Two nodes, on a network that may lose one message and duplicates none.
+/// quorate::test::complete(World::of::<Peer>(2).lossy(1, 0).claim(|claims| {
+///     claims.always("intact", "only 7 arrives", |_, world| matches!(received(world), None | Some(7)));
+///     claims.sometimes("arrives", "the number arrives", |_, world| received(world).is_some());
+/// }));
+/// ```
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+#[serde(bound = "M: Serialize, G: Serialize")]
+pub struct World<M: Machine, G = ()> {
+    pub(crate) nodes: Vec<Shared<Node<M>>>,
+    pub(crate) network: Shared<Network<M>>,
+    #[serde(skip_serializing_if = "Partition::is_none")]
+    pub(crate) split: Partition,
+    #[serde(skip_serializing_if = "Links::is_none")]
+    pub(crate) down: Links,
+    /// The client-server connections; `None` if the scope does not use connections.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) connections: Option<Shared<Connections<M>>>,
+    /// The ordering constraints between timers; `None` if the scope does not order timers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) clocks: Option<Shared<Clocks<M::TimerKind>>>,
+    pub(crate) left: RemainingBudgets,
+    pub(crate) ghost: Shared<G>,
+}
+
+impl<M: Machine, G> World<M, G> {
+    /// The replicas, by id.
+    #[inline]
+    pub fn nodes(&self) -> &[Shared<Node<M>>] {
+        &self.nodes
+    }
+
+    /// One replica.
+    ///
+    /// # Panics
+    /// If the world has no such replica.
+    #[inline]
+    pub fn node(&self, id: NodeId) -> &Shared<Node<M>> {
+        let node = self.nodes.get(usize::from(id.0));
+        node.unwrap_or_else(|| panic!("the scope has no node {}: ids are below {}", id.0, self.nodes.len()))
+    }
+
+    /// The machine of one replica; `None` while it is down.
+    ///
+    /// # Panics
+    /// If the world has no such replica.
+    #[inline]
+    pub fn machine(&self, id: NodeId) -> Option<&M> {
+        self.node(id).driver().map(Driver::machine)
+    }
+
+    /// The messages in flight. Claims, bounds and clients must not call this while a search drops dead
+    /// messages, or the search fails. To use it there, set `reduced: false` in the scope
+    /// ([`Scope::reduced`](super::Scope::reduced)).
+    pub fn network(&self) -> &Network<M> {
+        self.network.mark_read()
+    }
+
+    /// The connections between clients and servers; `None` if the scope does not use connections.
+    #[inline]
+    pub fn connections(&self) -> Option<&Connections<M>> {
+        self.connections.as_deref()
+    }
+
+    /// The current partition of the network.
+    pub fn split(&self) -> Partition {
+        self.split
+    }
+
+    /// The one-way links that have failed.
+    pub fn down(&self) -> Links {
+        self.down
+    }
+
+    /// Whether a partition or a failed link currently blocks messages from `from` to `to`.
+    #[inline]
+    pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
+        self.split.parts(from, to) || self.down.is_down(from, to)
+    }
+
+    /// Whether the network is partitioned, or a link has failed.
+    #[inline]
+    pub(super) fn has_network_fault(&self) -> bool {
+        !self.split.is_none() || !self.down.is_none()
+    }
+
+    /// Whether some node has yet to start for the first time. Nothing else happens until then.
+    #[inline]
+    pub(crate) fn is_starting(&self) -> bool {
+        self.nodes.iter().any(|node| node.is_unstarted)
+    }
+
+    /// Whether the node `id` exists and is up.
+    #[inline]
+    pub(super) fn is_up(&self, id: NodeId) -> bool {
+        self.nodes.get(usize::from(id.0)).is_some_and(|node| node.driver().is_some())
+    }
+
+    /// Whether this timer is blocked by a shorter timer that was set earlier and must fire first.
+    #[inline]
+    pub(super) fn is_timer_blocked(&self, id: NodeId, kind: M::TimerKind) -> bool {
+        self.clocks.as_ref().is_some_and(|clocks| clocks.is_blocked(id, kind))
+    }
+
+    /// The remaining budgets.
+    #[inline]
+    pub fn left(&self) -> &RemainingBudgets {
+        &self.left
+    }
+
+    /// The ghost history.
+    #[inline]
+    pub fn ghost(&self) -> &Shared<G> {
+        &self.ghost
+    }
+}

@@ -1,0 +1,318 @@
+//! The network: messages in flight, partitions and failed links.
+
+use super::link_order::Order;
+use crate::world::{Renaming, Shared, Symmetric};
+use quorate_machine::{Machine, NodeId};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+/// A message in flight.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Envelope<T> {
+    /// The receiver. This field comes first, so that messages sort by receiver.
+    pub to: NodeId,
+    /// The sender.
+    pub from: NodeId,
+    /// The message.
+    pub message: T,
+}
+
+impl<T: Clone> Envelope<T> {
+    /// This message, with the node ids permuted by `ids`.
+    pub(crate) fn renamed<M: Symmetric<Message = T>>(&self, ids: &Renaming) -> Self {
+        let mut message = self.message.clone();
+        M::rename_message(&mut message, ids);
+        Envelope { to: ids.of(self.to), from: ids.of(self.from), message }
+    }
+}
+
+/// The delivery guarantees of the network. Both kinds may reorder messages arbitrarily, unless the scope has FIFO
+/// links ([`Scope::fifo`](crate::world::Scope::fifo)).
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub enum NetworkKind {
+    /// A sent message stays in the network forever, and may be delivered at any time, any number of times, or
+    /// never. This covers unbounded reordering, duplication and delay, and covers loss as "never delivered".
+    /// It cannot express permanent loss, which liveness needs.
+    Monotone,
+    /// A message is delivered once, unless it is lost or duplicated, each within a budget.
+    Lossy {
+        /// The number of messages that may be lost.
+        drops: u8,
+        /// The number of deliveries that may leave a copy in the network.
+        duplicates: u8,
+    },
+}
+
+/// A partition of the network into two sides. No message crosses it until it heals; a message in flight
+/// across it waits or is lost. Replicas with an id of 64 or more are on the side of replica 0.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Partition(u64);
+
+impl Partition {
+    /// No partition.
+    pub const NONE: Partition = Partition(0);
+
+    /// Every way to split a network of `replicas` nodes in two.
+    pub fn all(replicas: u16) -> impl Iterator<Item = Partition> {
+        // The bit of replica 0 is always clear, so that each partition has one representation.
+        let others = u32::from(replicas.clamp(1, 64)) - 1;
+        (1..1u64 << others).map(|side| Partition(side << 1))
+    }
+
+    /// Whether this is a valid partition of a network of `replicas` nodes.
+    pub(crate) fn is_of(self, replicas: u16) -> bool {
+        let keeps_replica_0 = self.0 & 1 == 0;
+        let unknown_replicas = self.0.checked_shr(replicas.into()).unwrap_or(0);
+        !self.is_none() && keeps_replica_0 && unknown_replicas == 0
+    }
+
+    /// Whether the network is not partitioned.
+    #[inline]
+    pub fn is_none(&self) -> bool {
+        *self == Partition::NONE
+    }
+
+    /// Whether the two nodes are on different sides.
+    #[inline]
+    pub fn parts(self, one: NodeId, other: NodeId) -> bool {
+        let side = |id: NodeId| self.0.checked_shr(id.0.into()).unwrap_or(0) & 1;
+        side(one) != side(other)
+    }
+
+    /// This partition, with the node ids permuted by `ids`.
+    pub(crate) fn renamed(self, ids: &Renaming) -> Partition {
+        // The bit of replica 0 must stay clear, so sides are relative to the node that gets the id 0.
+        let first = ids.pairs().find(|(_, new)| new.0 == 0).map_or(NodeId(0), |(old, _)| old);
+
+        // A partition is the bit set of the nodes that are cut off from node 0.
+        let mut other_side = 0;
+        for (old, new) in ids.pairs() {
+            if self.parts(first, old) {
+                other_side |= 1_u64.checked_shl(new.0.into()).unwrap_or(0);
+            }
+        }
+        Partition(other_side)
+    }
+}
+
+/// The set of failed one-way links. A failed link blocks messages from one replica to another, but not the
+/// reverse direction. So connectivity can be partial: a replica may receive but not send, or two replicas may
+/// reach a third but not each other. Covers the replicas `0..`[`Links::REPLICAS`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Links(u64);
+
+impl Links {
+    /// Every link works.
+    pub const NONE: Links = Links(0);
+
+    /// The maximum number of replicas in a scope with link failures.
+    pub const REPLICAS: u16 = 8;
+
+    /// Every link of a network of `replicas` nodes.
+    pub fn all(replicas: u16) -> impl Iterator<Item = (NodeId, NodeId)> {
+        let ids = move || (0..replicas).map(NodeId);
+        ids().flat_map(move |from| ids().map(move |to| (from, to))).filter(|(from, to)| from != to)
+    }
+
+    /// Whether every link works.
+    #[inline]
+    pub fn is_none(&self) -> bool {
+        *self == Links::NONE
+    }
+
+    /// Whether the link from `from` to `to` has failed.
+    #[inline]
+    pub fn is_down(self, from: NodeId, to: NodeId) -> bool {
+        self.0 & Links::bit(from, to) != 0
+    }
+
+    /// Returns this set with the link from `from` to `to` added.
+    #[must_use]
+    pub fn with(self, from: NodeId, to: NodeId) -> Links {
+        Links(self.0 | Links::bit(from, to))
+    }
+
+    /// These failed links, with the node ids permuted by `ids`.
+    pub(crate) fn renamed(self, ids: &Renaming) -> Links {
+        let mut renamed = Links::NONE;
+        for (from, to) in Links::all(Links::REPLICAS) {
+            if self.is_down(from, to) {
+                renamed = renamed.with(ids.of(from), ids.of(to));
+            }
+        }
+        renamed
+    }
+
+    /// The bit of a link; 0 if one of its ends is beyond [`Links::REPLICAS`].
+    #[inline]
+    fn bit(from: NodeId, to: NodeId) -> u64 {
+        let is_known = from.0.max(to.0) < Links::REPLICAS;
+        if is_known { 1 << (from.0 * Links::REPLICAS + to.0) } else { 0 }
+    }
+}
+
+/// The messages in flight, sorted: a set on a monotone network, a multiset on a lossy one.
+#[derive(Clone, PartialEq, Eq, Hash, Serialize)]
+#[serde(bound = "", transparent)]
+pub struct Network<M: Machine> {
+    messages: Vec<Shared<Envelope<M::Message>>>,
+    /// The order of the same messages on FIFO links.
+    #[serde(skip)]
+    pub(crate) order: Order<Shared<Envelope<M::Message>>>,
+    #[serde(skip)]
+    read: ReadFlag,
+}
+
+/// Whether a claim, a bound or a client has read the messages. Ignored by `Eq` and `Hash`.
+#[derive(Default)]
+struct ReadFlag {
+    own: AtomicBool,
+    /// The flag of the whole search, once messages have been merged. Clones keep it.
+    merged: Option<Arc<AtomicBool>>,
+}
+
+impl Clone for ReadFlag {
+    fn clone(&self) -> Self {
+        ReadFlag { own: AtomicBool::new(false), merged: self.merged.clone() }
+    }
+}
+
+impl PartialEq for ReadFlag {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for ReadFlag {}
+
+impl Hash for ReadFlag {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl<M: Machine> fmt::Debug for Network<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Network").field("messages", &self.messages).finish()
+    }
+}
+
+impl<M: Machine> Default for Network<M> {
+    fn default() -> Self {
+        Network { messages: Vec::new(), order: Order::default(), read: ReadFlag::default() }
+    }
+}
+
+impl<M: Machine> Network<M> {
+    /// Records that user code reads the network.
+    pub(crate) fn mark_read(&self) -> &Self {
+        self.read.own.store(true, Relaxed);
+        if let Some(merged) = &self.read.merged {
+            merged.store(true, Relaxed);
+        }
+        self
+    }
+
+    /// Whether user code has read the network.
+    #[inline]
+    pub(crate) fn was_read(&self) -> bool {
+        self.read.own.load(Relaxed)
+    }
+
+    /// The messages, in canonical order.
+    #[inline]
+    pub fn messages(&self) -> &[Shared<Envelope<M::Message>>] {
+        &self.messages
+    }
+
+    /// The number of messages in flight.
+    pub fn len(&self) -> usize {
+        self.messages.len()
+    }
+
+    /// Whether no message is in flight.
+    pub fn is_empty(&self) -> bool {
+        self.messages.is_empty()
+    }
+
+    /// Whether this message is in flight.
+    pub fn contains(&self, envelope: &Shared<Envelope<M::Message>>) -> bool {
+        // Messages are interned in a search, so an address usually decides.
+        self.has_allocation(envelope) || self.position(envelope).is_ok()
+    }
+
+    /// Like [`Network::contains`], but compares only addresses.
+    #[inline]
+    pub(crate) fn has_allocation(&self, envelope: &Shared<Envelope<M::Message>>) -> bool {
+        self.messages.iter().any(|sent| sent.same(envelope))
+    }
+
+    /// Where this message is, or where it belongs. Different messages may tie in a hand-written `Ord`, so their digests
+    /// break the tie.
+    fn position(&self, envelope: &Shared<Envelope<M::Message>>) -> Result<usize, usize> {
+        self.messages.binary_search_by(|sent| match sent.cmp(envelope) {
+            order if order.is_eq() && sent != envelope => sent.digest().cmp(&envelope.digest()),
+            order => order,
+        })
+    }
+
+    pub(crate) fn copies(&self, envelope: &Shared<Envelope<M::Message>>) -> usize {
+        self.messages.iter().filter(|sent| *sent == envelope).count()
+    }
+
+    /// The greatest number of copies of one message.
+    pub(crate) fn most_copies(&self) -> usize {
+        self.messages.chunk_by(Shared::eq).map(<[_]>::len).max().unwrap_or(0)
+    }
+
+    /// Adds a message. On a monotone network, adding a duplicate has no effect.
+    pub(crate) fn add(&mut self, envelope: Shared<Envelope<M::Message>>, kind: NetworkKind) {
+        match self.position(&envelope) {
+            Ok(_) if kind == NetworkKind::Monotone => {}
+            Ok(index) | Err(index) => self.messages.insert(index, envelope),
+        }
+    }
+
+    /// Removes one copy of a message, if it is in flight.
+    pub(crate) fn remove(&mut self, envelope: &Shared<Envelope<M::Message>>) {
+        if let Ok(index) = self.position(envelope) {
+            self.messages.remove(index);
+        }
+    }
+
+    /// The network without one copy of a message; `None` if the message is not in flight.
+    pub(crate) fn without(&self, envelope: &Shared<Envelope<M::Message>>) -> Option<Network<M>> {
+        let index = self.position(envelope).ok()?;
+        let mut messages = self.messages.clone();
+        messages.remove(index);
+        Some(Network { messages, order: self.order.clone(), read: self.read.clone() })
+    }
+
+    /// Merges the copies of each message beyond the first `threshold`. Reading the network then sets `was_read`.
+    pub(crate) fn merge_copies(&mut self, threshold: usize, was_read: &Arc<AtomicBool>) {
+        if self.most_copies() > threshold {
+            self.read.merged = Some(Arc::clone(was_read));
+        }
+
+        if self.order.is_empty() {
+            for index in (threshold + 1..self.messages.len()).rev() {
+                if self.messages[index] == self.messages[index - threshold - 1] {
+                    self.messages.remove(index);
+                }
+            }
+        }
+        for absorbed in &self.order.merge_copies(threshold) {
+            if let Ok(index) = self.position(absorbed) {
+                self.messages.remove(index);
+            }
+        }
+    }
+
+    /// Keeps the messages for which `keep` holds.
+    pub(crate) fn retain(&mut self, keep: impl FnMut(&Shared<Envelope<M::Message>>) -> bool) {
+        self.messages.retain(keep);
+    }
+}

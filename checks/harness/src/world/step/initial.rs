@@ -1,0 +1,278 @@
+//! The initial states of a world, and the first start of its nodes.
+//!
+//! The nodes start before anything else happens, in any order. Runs begin after that. They also begin before it if a start
+//! matters as a step: a crash can interrupt it, a step claim is about it, or it performs an action of a specification.
+//!
+//! * A node is *acting* if its first start does more than set timers, and *silent* otherwise. Only the order of the
+//!   acting nodes can matter.
+//! * The starts are *shown* if runs also begin before them. Each is then a `Restart` event of an *unstarted* node.
+//! * In an *after-start* scope, the starts only prepare the initial state, and no node counts as acting.
+//! * In an *extended* world, a machine may ask for choices, which the search answers in every way.
+
+use super::node_step;
+use crate::guard::quietly;
+use crate::world::model::recorded_steps::Recorded;
+use crate::world::state::node;
+use crate::world::state::node::{Step, Transition};
+use crate::world::{
+    Checkable, Clocks, Connections, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
+    Shared, World, WorldModel, digest,
+};
+use quorate_machine::NodeId;
+use quorate_spec::Truth;
+use std::sync::{Arc, OnceLock};
+
+/// Up to this many acting nodes start in every order. More of them start in each rotation of their ids.
+const MAX_PERMUTED: usize = 5;
+
+/// A predicate on a first start: the world before it, its event, and the world after it.
+pub(crate) type OfStart<'a, M, G> = &'a dyn Fn(&World<M, G>, &Event<M>, &World<M, G>) -> bool;
+
+impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// The worlds in which runs begin: one for each distinct order of starts and each initial budget, followed by the
+    /// unstarted worlds if the starts are shown. There are several budgets only if crashes are assigned in advance.
+    pub(crate) fn initial_worlds(&self) -> Vec<World<M, G>> {
+        // Only a step can carry choices, so the runs of an extended world all begin before the starts.
+        if self.first_inputs.is_extended() && !self.acting().is_empty() {
+            return self.unstarted_worlds();
+        }
+
+        let budgets = RemainingBudgets::of(self.scope());
+        let mut worlds = Vec::new();
+        for order in self.distinct_orders() {
+            for left in &budgets {
+                worlds.push(self.started(*left, order));
+            }
+        }
+
+        if self.shows_start() {
+            worlds.append(&mut self.unstarted_worlds());
+        }
+        worlds
+    }
+
+    /// The worlds in which the acting nodes have yet to start; none if no node acts.
+    pub(crate) fn unstarted_worlds(&self) -> Vec<World<M, G>> {
+        let mut worlds = Vec::new();
+        if !self.acting().is_empty() {
+            let silent = others(self.scope().replicas, self.acting());
+            for left in RemainingBudgets::of(self.scope()) {
+                worlds.push(self.started(left, &silent));
+            }
+        }
+        worlds
+    }
+
+    /// Makes the first starts steps of the runs.
+    pub(crate) fn show_start(&mut self) {
+        self.first_start.is_shown = OnceLock::from(true);
+    }
+
+    /// Whether runs also begin before the first starts. The answer is computed once.
+    pub(crate) fn shows_start(&self) -> bool {
+        // A step claim is about a start that breaks it or meets its trigger. Holding without a trigger does not count.
+        let is_claimed = |before: &World<M, G>, event: &Event<M>, after: &World<M, G>| {
+            self.own_claims().iter().any(|claim| match claim.over_step(self, before, event, after) {
+                Truth::Broken => true,
+                truth => truth == Truth::Holds && claim.has_step_trigger(),
+            })
+        };
+        let matters = || {
+            let scope = self.scope();
+            if self.first_inputs.is_extended() {
+                return !self.acting().is_empty();
+            }
+
+            let can_be_interrupted = scope.crash_within && scope.crashes > 0 && !self.acting().is_empty();
+            can_be_interrupted || self.any_start(&is_claimed)
+        };
+
+        // A panic occurs again in the check, which reports it.
+        *self.first_start.is_shown.get_or_init(|| quietly(matters).unwrap_or(true))
+    }
+
+    /// Whether `predicate` holds of the first start of some acting node, in some order.
+    pub(crate) fn any_start(&self, predicate: OfStart<'_, M, G>) -> bool {
+        for unstarted in &self.unstarted_worlds() {
+            for order in orders(self.acting()) {
+                let mut world = unstarted.clone();
+                for node in order {
+                    let event = Event::Restart { node };
+                    let Some(next) = self.outcome(&world, &event) else { break };
+                    if predicate(&world, &event, &next) {
+                        return true;
+                    }
+                    world = next;
+                }
+            }
+        }
+        false
+    }
+
+    /// The line of a result that says which starts were left out, if any were.
+    pub(crate) fn unsearched_starts(&self) -> Option<&'static str> {
+        if self.scope().is_after_start() {
+            return Some("scope limit: the first start only prepares the initial state, and is not searched");
+        }
+        (self.acting().len() > MAX_PERMUTED)
+            .then_some("scope limit: the nodes start in some orders, not in all")
+    }
+
+    /// The acting nodes, in the order of their ids. They are found once, by a trial start of every node.
+    fn acting(&self) -> &[NodeId] {
+        self.first_start.acting.get_or_init(|| {
+            let mut acting = Vec::new();
+            if self.scope().is_after_start() {
+                return acting;
+            }
+
+            for id in self.ids() {
+                let booted = self.boot(id, node::Writes::ATOMIC);
+                // Every start is observed as `Restarted`. Any further observation, or a choice, makes the node acting.
+                if !matches!(booted.seen[..], [Observation::Restarted]) || !booted.asked.is_empty() {
+                    acting.push(id);
+                }
+            }
+            acting
+        })
+    }
+
+    /// The orders in which all nodes start, without those that lead only to the same worlds as earlier orders.
+    fn distinct_orders(&self) -> &[Vec<NodeId>] {
+        self.first_start.orders.get_or_init(|| {
+            let mut orders = whole_orders(self.scope().replicas, self.acting());
+            if orders.len() > 1 {
+                let mut results = Vec::new();
+                orders.retain(|order| {
+                    let known = results.len();
+                    for left in RemainingBudgets::of(self.scope()) {
+                        let world = self.started(left, order);
+                        if !results.contains(&world) {
+                            results.push(world);
+                        }
+                    }
+                    results.len() > known
+                });
+            }
+            orders
+        })
+    }
+
+    /// Starts a node for the first time, and records the step for the test of determinism. `writes` says when its writes
+    /// become durable.
+    fn boot(&self, id: NodeId, writes: node::Writes) -> Arc<Transition<M>> {
+        let blank = node_step::blank(self.scope(), id, &self.first_inputs);
+        let node = Shared::new(blank.clone());
+        let stage = node_step::perform(self.scope(), &self.interner, id, blank, &Step::Restart, writes, None);
+        let booted = Arc::new(stage.finish(&node));
+
+        self.repeats.record(digest(&(id, writes)), &|| {
+            let result = Some(Arc::clone(&booted));
+            Recorded { id, node: node.clone(), step: Step::Restart, writes, crash_point: None, result }
+        });
+        booted
+    }
+
+    /// The world in which the nodes of `order` have started, and nothing else has happened. `left` holds its budgets.
+    fn started(&self, left: RemainingBudgets, order: &[NodeId]) -> World<M, G> {
+        let scope = self.scope();
+        let mut ghost = self.first_ghost();
+        let mut network = Network::default();
+        let mut clocks = Clocks::default();
+        let mut connections = Connections::default();
+        let mut started = vec![None; scope.replicas.into()];
+
+        for &id in order {
+            let writes =
+                if scope.is_after_start() { node::Writes::ATOMIC } else { self.writes(left.crashes.of(id)) };
+            let booted = self.boot(id, writes);
+            assert!(
+                booted.asked.is_empty(),
+                "{}: `.after_start()` allows no choice at the first start",
+                scope.name
+            );
+            // Records effects that the scope does not model. The 0 is the number of requests sent so far.
+            self.out_of_scope.note(scope, id, &booted, 0);
+            for seen in &booted.seen {
+                ghost.observe(id, seen);
+            }
+
+            for sent in &booted.sends {
+                match scope.streams {
+                    Some(streams) if scope.is_on_stream(&sent.message) => {
+                        // The receiver counts as up, since all nodes start together.
+                        connections.send(sent, true, streams);
+                    }
+                    _ => network.add(sent.clone(), scope.network),
+                }
+            }
+
+            if scope.is_fifo() {
+                network.enqueue(scope, id, &booted);
+            }
+
+            // `clocks` tracks which timers are blocked: they wait for shorter ones, as `scope.outlasts` declares.
+            // The nodes start together, so an initial timer can be blocked only by other timers of the same node.
+            let is_running = |owner: NodeId, kind| {
+                owner != id || booted.node.driver().is_some_and(|driver| driver.armed().contains(&kind))
+            };
+            clocks = clocks.after(id, &booted.set, id.0..id.0 + 1, &is_running, &scope.outlasts);
+            started[usize::from(id.0)] = Some(booted.node.clone());
+        }
+
+        let mut nodes = Vec::new();
+        for (id, node) in self.ids().zip(started) {
+            nodes.push(
+                node.unwrap_or_else(|| Shared::new(node_step::unstarted(scope, id, &self.first_inputs))),
+            );
+        }
+
+        World {
+            nodes,
+            network: Shared::new(network),
+            split: Partition::NONE,
+            down: Links::NONE,
+            connections: scope.has_connections().then(|| Shared::new(connections)),
+            clocks: (!scope.outlasts.is_empty()).then(|| Shared::new(clocks)),
+            left,
+            ghost: Shared::new(ghost),
+        }
+    }
+}
+
+/// The nodes that are not among `acting`.
+fn others(replicas: u16, acting: &[NodeId]) -> Vec<NodeId> {
+    (0..replicas).map(NodeId).filter(|id| !acting.contains(id)).collect()
+}
+
+/// The orders in which `nodes` start, beginning with the given one: all permutations, or only the rotations if there
+/// are more than `MAX_PERMUTED` nodes.
+fn orders(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
+    if nodes.is_empty() {
+        return vec![Vec::new()];
+    }
+
+    let mut all = Vec::new();
+    for (index, first) in nodes.iter().enumerate() {
+        let rest = [&nodes[index + 1..], &nodes[..index]].concat();
+        let tails = if nodes.len() > MAX_PERMUTED { vec![rest] } else { orders(&rest) };
+        for mut order in tails {
+            order.insert(0, *first);
+            all.push(order);
+        }
+    }
+    all
+}
+
+/// The orders of all nodes in which only the `acting` ones change places.
+fn whole_orders(replicas: u16, acting: &[NodeId]) -> Vec<Vec<NodeId>> {
+    let mut all = Vec::new();
+    for order in orders(acting) {
+        let mut whole: Vec<NodeId> = (0..replicas).map(NodeId).collect();
+        for (place, id) in acting.iter().zip(order) {
+            whole[usize::from(place.0)] = id;
+        }
+        all.push(whole);
+    }
+    all
+}
