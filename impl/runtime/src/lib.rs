@@ -1,1 +1,4 @@
 //! Runs checked sans-IO machines on real sockets, files and clocks.
+
+#[cfg(unix)]
+pub mod lock;

@@ -3,7 +3,7 @@
 //!
 //! To test this crate, run `cargo test --workspace --test server` in the repository.
 
-#[cfg(feature = "probe")]
+#[cfg(feature = "tls")]
 pub mod address;
 pub mod client;
 #[cfg(feature = "metrics")]

@@ -18,9 +18,11 @@ use rustls::pki_types::ServerName;
 use rustls::server::{WebPkiClientVerifier, danger::ClientCertVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, ServerConfig, SupportedProtocolVersion};
-use std::{io, sync::Arc};
+use std::{io, sync::Arc, time::Duration};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
+
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A certificate chain with its private key.
 pub type Identity = Arc<SingleCertAndKey>;
@@ -111,4 +113,20 @@ pub async fn connect(
 
     // The box keeps the large state of the handshake out of the caller's future.
     Box::pin(TlsConnector::from(config).connect(name, stream)).await
+}
+
+/// Awaits a handshake within its timeout, and explains a failure.
+pub async fn finish_handshake<T>(handshake: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    let error = match tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake).await {
+        Ok(Ok(stream)) => return Ok(stream),
+        Ok(Err(error)) => error,
+        Err(_elapsed) => io::ErrorKind::TimedOut.into(),
+    };
+
+    let reason = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(rustls::Error::InvalidMessage(_)) => format!("{error} (does the other side use TLS?)"),
+        Some(inner) => explain(inner),
+        None => error.to_string(),
+    };
+    Err(io::Error::new(error.kind(), format!("the TLS handshake failed: {reason}")))
 }

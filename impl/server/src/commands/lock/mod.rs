@@ -1,32 +1,25 @@
 //! `quorated lock`: runs a command while it holds a lock.
 //!
-//! The core's `LockClient` decides who holds the lock, and its `LockLease` for how long.
+//! [`quorate_runtime::lock`] takes the lock, and says how long it may be relied on.
 //!
 //! | file | what it holds |
 //! |---|---|
 //! | `arguments.rs` | the command line |
-//! | `session.rs` | the core's `LockSession`, with its connections and its clock |
-//! | `connection.rs`, `codec.rs`, `login.rs` | one connection, its frames, and its credentials |
 //! | `job.rs`, `signals.rs` | the command's processes, and the signals that are passed on to them |
 //! | `terminal.rs` | lending the terminal to the command |
 
 mod arguments;
-mod codec;
-mod connection;
 mod job;
-mod login;
-mod session;
 mod signals;
 mod terminal;
 
 pub(crate) use arguments::Arguments;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use job::Job;
-use quorate_core::lock::Zxid;
-use quorate_core::node::LeaseState;
+use quorate_core::lock::Error::QuotaExceeded;
+use quorate_runtime::lock::{Error, Guard, LeaseState};
 use rustix::process::Signal;
-use session::Session;
 use signals::Signals;
 use std::fmt::Display;
 use std::io::{self, Write};
@@ -34,6 +27,7 @@ use std::ops::ControlFlow;
 use std::os::unix::process::ExitStatusExt;
 use std::time::{Duration, Instant};
 use terminal::Terminal;
+use tokio::time::sleep;
 
 // The exit codes. Those from 124 on have the meanings that `timeout` gives them.
 const LOST: i32 = 123;
@@ -43,12 +37,15 @@ const NOT_EXECUTABLE: i32 = 126;
 const NOT_FOUND: i32 = 127;
 const SIGNALLED: i32 = 128;
 
-/// No signal reports the exit of the command's children.
-const SURVIVOR_POLL: Duration = Duration::from_millis(10);
+/// No signal reports the exit of the command's children, or the end of a lease that is running out.
+const SHORT_POLL: Duration = Duration::from_millis(10);
+
+/// No signal reports that the terminal has changed hands.
+const TERMINAL_POLL: Duration = Duration::from_millis(100);
 
 /// Returns the exit code.
 pub(crate) async fn run(arguments: &Arguments) -> i32 {
-    let code = run_in_session(arguments).await.unwrap_or_else(|error| fail(FAILED, format!("{error:#}")));
+    let code = run_with_lock(arguments).await.unwrap_or_else(|error| fail(FAILED, format!("{error:#}")));
     if code == SIGNALLED + Signal::INT.as_raw() {
         terminal::exit_as_interrupted();
     }
@@ -61,69 +58,57 @@ fn fail(code: i32, message: impl Display) -> i32 {
     code
 }
 
-async fn run_in_session(arguments: &Arguments) -> Result<i32> {
+async fn run_with_lock(arguments: &Arguments) -> Result<i32> {
     let mut signals = Signals::register()?;
-    let mut session = Session::open(arguments)?;
+    let client = arguments.client()?;
+    let wait = arguments.wait_ms.map(Duration::from_millis);
+    let started = Instant::now();
 
-    let result = match acquire(arguments, &mut session, &mut signals).await {
-        Ok(ControlFlow::Continue(token)) => execute(arguments, token, &mut session, &mut signals).await,
-        Ok(ControlFlow::Break(code)) => Ok(code),
-        Err(error) => Err(error),
+    let interruption = async {
+        loop {
+            let signal = signals.next().await;
+            if signal != Signal::CHILD {
+                return signal;
+            }
+        }
+    };
+    let guard = match client.lock_unless(&arguments.path, wait, interruption).await {
+        Ok(ControlFlow::Continue(guard)) => guard,
+        Ok(ControlFlow::Break(signal)) => return Ok(SIGNALLED + signal.as_raw()),
+        Err(error) => return Ok(report(arguments, &error, started.elapsed())),
     };
 
-    session.close().await;
+    let result = execute(arguments, &guard, &mut signals).await;
+    guard.release().await;
     result
 }
 
-/// Waits for the lock and for a lease on it. Continues with the fencing token, or breaks with an exit code.
-async fn acquire(
-    arguments: &Arguments,
-    session: &mut Session,
-    signals: &mut Signals,
-) -> Result<ControlFlow<i32, Zxid>> {
+/// Says why the lock was not acquired. Returns the exit code.
+fn report(arguments: &Arguments, error: &Error, elapsed: Duration) -> i32 {
     let path = &arguments.path;
+    let elapsed_ms = elapsed.as_millis();
+    let timed_out =
+        |cause| fail(TIMED_OUT, format!("timed out after {elapsed_ms} ms, waiting for {path}: {cause}"));
+    let failed = |hint| fail(FAILED, format!("cannot lock {path}: {error}{hint}"));
 
-    loop {
-        tokio::select! {
-            () = session.step() => {}
-            signal = signals.next() => if signal != Signal::CHILD {
-                return Ok(ControlFlow::Break(SIGNALLED + signal.as_raw()));
-            }
+    match error {
+        Error::Busy if arguments.quiet => TIMED_OUT,
+        Error::Busy => timed_out("another client holds it"),
+        Error::TimedOut(cause) => timed_out(cause),
+        Error::AuthenticationRequired => {
+            failed(": pass --user and --password-file with its --auth-scheme, or --cert-file")
         }
-
-        match (session.token(), session.lease()) {
-            (Some(token), LeaseState::Valid) => return Ok(ControlFlow::Continue(token)),
-            (Some(_), LeaseState::Revoked) => {
-                bail!("cannot lock {path}: another client has deleted this one's node")
-            }
-            _ => session.keep_trying().with_context(|| format!("cannot lock {path}"))?,
+        Error::Refused(QuotaExceeded) => {
+            failed("; `quorated status` shows whether the cluster has reached its quota")
         }
-
-        let elapsed_ms = session.elapsed_ms();
-        let is_overdue = match arguments.wait_ms {
-            None => false,
-            Some(0) => session.is_queued() || elapsed_ms >= arguments.session_timeout_ms.into(),
-            Some(limit_ms) => elapsed_ms >= limit_ms,
-        };
-        if is_overdue && arguments.quiet && session.is_connected() && session.is_queued() {
-            return Ok(ControlFlow::Break(TIMED_OUT));
-        }
-        if is_overdue {
-            let message = format!("timed out after {elapsed_ms} ms, waiting for {path}: {}", session.delay());
-            return Ok(ControlFlow::Break(fail(TIMED_OUT, message)));
-        }
+        _ => failed(""),
     }
 }
 
 /// Runs the command until it exits, or the lease ends. Returns the exit code.
-async fn execute(
-    arguments: &Arguments,
-    token: Zxid,
-    session: &mut Session,
-    signals: &mut Signals,
-) -> Result<i32> {
+async fn execute(arguments: &Arguments, guard: &Guard, signals: &mut Signals) -> Result<i32> {
     let mut job = Job::new().context("cannot start /bin/sh, which guards the command")?;
-    let mut child = match job.spawn(arguments.command(token)) {
+    let mut child = match job.spawn(arguments.command(guard.token())) {
         Ok(child) => child,
         Err(error) => {
             let code = if error.kind() == io::ErrorKind::NotFound { NOT_FOUND } else { NOT_EXECUTABLE };
@@ -139,7 +124,7 @@ async fn execute(
     // Nothing is printed while the command runs: a full pipe would block this loop.
     let mut loss = None;
     let status = loop {
-        let lease = session.lease();
+        let lease = guard.lease();
         if lease != LeaseState::Valid && loss.is_none() {
             job.deliver(Signal::TERM);
             loss = Some(match lease {
@@ -148,7 +133,6 @@ async fn execute(
             });
         }
 
-        // A command that was told to stop gets no more time from a late renewal.
         if loss.is_some() && lease != LeaseState::Ending {
             job.signal(Signal::KILL);
         }
@@ -160,7 +144,8 @@ async fn execute(
         }
 
         tokio::select! {
-            () = session.step() => {}
+            () = guard.lost(), if loss.is_none() => {}
+            () = sleep(if loss.is_none() { TERMINAL_POLL } else { SHORT_POLL }) => {}
             signal = signals.next() => handle_signal(signal, &job, terminal.as_ref()),
         }
     };
@@ -169,7 +154,7 @@ async fn execute(
         terminal.close(&job, status.signal() == Some(Signal::INT.as_raw()));
     }
     if loss.is_none() {
-        wait_for_survivors(arguments, &mut job, session, signals).await;
+        wait_for_survivors(arguments, &mut job, guard, signals).await;
     }
     drop(job);
 
@@ -182,17 +167,12 @@ async fn execute(
 }
 
 /// Lets the command's children finish, such as a `tee` that writes its log, while the lease is valid.
-async fn wait_for_survivors(
-    arguments: &Arguments,
-    job: &mut Job,
-    session: &mut Session,
-    signals: &mut Signals,
-) {
+async fn wait_for_survivors(arguments: &Arguments, job: &mut Job, guard: &Guard, signals: &mut Signals) {
     let deadline = Instant::now() + Duration::from_millis(arguments.grace_ms.into());
 
-    while job.has_survivors() && Instant::now() < deadline && session.lease() == LeaseState::Valid {
+    while job.has_survivors() && Instant::now() < deadline && guard.lease() == LeaseState::Valid {
         tokio::select! {
-            () = session.step_within(SURVIVOR_POLL) => {}
+            () = sleep(SHORT_POLL) => {}
             signal = signals.next() => handle_signal(signal, job, None),
         }
     }

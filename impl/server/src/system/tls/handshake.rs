@@ -2,16 +2,15 @@
 
 use super::credentials::Credentials;
 use super::stream::Stream;
+use quorate_net::tls::finish_handshake;
 use rustls::ClientConfig;
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 
 /// The first byte of a TLS connection. No connection of a peer or a ZooKeeper client without TLS begins with it.
 const HANDSHAKE_RECORD: u8 = 0x16;
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The connections that a port takes.
 #[derive(Clone, Debug, Default)]
@@ -65,20 +64,4 @@ pub(crate) async fn connect(config: Arc<ClientConfig>, host: &str, stream: TcpSt
 
 pub(super) fn refusal(reason: impl ToString) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, reason.to_string())
-}
-
-/// Awaits a handshake within its timeout, and explains a failure.
-async fn finish_handshake<T>(handshake: impl Future<Output = io::Result<T>>) -> io::Result<T> {
-    let error = match tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake).await {
-        Ok(Ok(stream)) => return Ok(stream),
-        Ok(Err(error)) => error,
-        Err(_elapsed) => io::ErrorKind::TimedOut.into(),
-    };
-
-    let reason = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
-        Some(rustls::Error::InvalidMessage(_)) => format!("{error} (does the other side use TLS?)"),
-        Some(inner) => quorate_net::tls::explain(inner),
-        None => error.to_string(),
-    };
-    Err(io::Error::new(error.kind(), format!("the TLS handshake failed: {reason}")))
 }

@@ -1,6 +1,7 @@
 //! `quorated lock`: its credentials, and its treatment of the command.
 
 mod flock;
+mod library;
 
 use quorate_server_fixtures::client::{Client, PERSISTENT, children, create, delete};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};

@@ -73,8 +73,8 @@ public class Recipes {
     }
 
     static class Mutex extends InterProcessMutex {
-        Mutex(CuratorFramework client) {
-            super(client, "/mutex");
+        Mutex(String path, CuratorFramework client) {
+            super(client, path);
         }
 
         String node() {
@@ -90,7 +90,7 @@ public class Recipes {
         List<Future<?>> workers = new ArrayList<>();
         for (CuratorFramework client : CLIENTS) {
             workers.add(THREADS.submit(() -> {
-                for (Mutex mutex = new Mutex(client); !stop.get(); mutex.release()) {
+                for (Mutex mutex = new Mutex("/mutex", client); !stop.get(); mutex.release()) {
                     mutex.acquire();
                     check(!isHeld.getAndSet(true), "two holders");
                     long own = client.checkExists().forPath(mutex.node()).getCzxid();
@@ -194,10 +194,12 @@ public class Recipes {
 
     /** Takes and releases one lock, as the test says. */
     static void shared(String hosts) throws Exception {
-        InterProcessMutex mutex = new InterProcessMutex(connect(hosts, 0), "/shared");
+        CuratorFramework client = connect(hosts, 0);
+        Mutex mutex = new Mutex("/shared", client);
         for (String line; (line = INPUT.readLine()) != null; ) {
             if (line.equals("release")) mutex.release();
-            else System.out.println(mutex.acquire(line.equals("try") ? 0 : DEADLINE_S, TimeUnit.SECONDS) ? "holds" : "busy");
+            else if (!mutex.acquire(line.equals("try") ? 0 : DEADLINE_S, TimeUnit.SECONDS)) System.out.println("busy");
+            else System.out.println(client.checkExists().forPath(mutex.node()).getCzxid());
         }
     }
 

@@ -258,13 +258,16 @@ def recipes():
 
 
 def shared():
-    """Takes and releases one lock, as the test says."""
-    lock = connect(0).Lock("/shared")
+    """Takes and releases one lock, as the test says. Prints the token of each grant."""
+    client = connect(0)
+    lock = client.Lock("/shared")
     for line in sys.stdin:
         if line == "release\n":
             lock.release()
+        elif lock.acquire(blocking=line == "acquire\n"):
+            print(client.retry(client.exists, f"/shared/{lock.node}").czxid, flush=True)
         else:
-            print("holds" if lock.acquire(blocking=line == "acquire\n") else "busy", flush=True)
+            print("busy", flush=True)
 
 
 try:

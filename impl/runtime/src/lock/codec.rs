@@ -1,4 +1,4 @@
-//! The client's side of ZooKeeper's frames, for the requests that `quorated lock` makes.
+//! The client's side of ZooKeeper's frames, for the requests that the lock client makes.
 
 use super::login::{AUTH_REQUIRED, Denial};
 use anyhow::{Context, Result, bail, ensure};

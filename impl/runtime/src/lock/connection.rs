@@ -2,7 +2,6 @@
 
 use super::codec::Codec;
 use super::login::{Denial, Login, Scheme};
-use crate::system::tls::{self, Stream};
 use anyhow::{Result, anyhow, ensure};
 use bytes::BytesMut;
 use quorate_auth::digest_md5::Answer;
@@ -10,12 +9,13 @@ use quorate_core::lock::{Error, SessionId};
 use quorate_core::node::{ClientRequest, ConnectRequest, ConnectResponse, Message};
 use quorate_machine::Connection;
 use quorate_net::address::Address;
+use quorate_net::tls;
 use quorate_wire::zookeeper::{Connect, Connected, Header, Operation, Reply, Response, frame, open};
 use rustls::ClientConfig;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -32,6 +32,13 @@ const DENIAL_PAUSE: Duration = Duration::from_millis(100);
 #[derive(Debug, thiserror::Error)]
 #[error("got a frame of {0} bytes; is that a ZooKeeper port, and does it need TLS?")]
 struct Oversized(usize);
+
+/// A connection with or without TLS.
+type Stream = Box<dyn Duplex>;
+
+trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
 
 pub(super) enum Incoming {
     /// The session's password, which the server has chosen.
@@ -113,8 +120,10 @@ impl Dial {
         stream.set_nodelay(true)?;
 
         Ok(match &self.tls {
-            Some(config) => tls::connect(config.clone(), host, stream).await?,
-            None => Stream::Plain(stream),
+            Some(config) => {
+                Box::new(tls::finish_handshake(tls::connect(config.clone(), host, stream)).await?)
+            }
+            None => Box::new(stream),
         })
     }
 
@@ -132,7 +141,7 @@ impl Dial {
             password: self.password.clone(),
             read_only: false,
         };
-        stream.write_all(&frame(&connect)).await?;
+        write_frame(&mut stream, &frame(&connect)).await?;
 
         let mut buffer = BytesMut::new();
         let (connected, _) = open::<Connected>(&read_frame(&mut stream, &mut buffer).await?)?;
@@ -151,7 +160,7 @@ impl Dial {
         let mut codec = Codec::default();
         loop {
             tokio::select! {
-                Some((xid, request)) = calls.recv() => stream.write_all(&codec.encode(xid, &request)?).await?,
+                Some((xid, request)) = calls.recv() => write_frame(&mut stream, &codec.encode(xid, &request)?).await?,
                 frame = read_frame(&mut stream, &mut buffer) => {
                     let message = codec.decode(self.on, &frame?)?;
                     incoming.send(Incoming::Message(message)).await?;
@@ -166,7 +175,7 @@ async fn authenticate(login: &Login, stream: &mut Stream, buffer: &mut BytesMut)
     let Login { scheme, user, password } = login;
     match scheme {
         Scheme::Digest => {
-            let credentials = format!("{user}:{}", password.0);
+            let credentials = format!("{user}:{password}");
             let operation = Operation::Auth { scheme: "digest", credentials: Some(credentials.as_bytes()) };
             send_credentials(operation, stream, buffer).await?;
         }
@@ -175,7 +184,7 @@ async fn authenticate(login: &Login, stream: &mut Stream, buffer: &mut BytesMut)
             getrandom::fill(&mut nonce).map_err(|error| anyhow!("cannot draw a nonce: {error}"))?;
 
             let challenge = send_credentials(Operation::Sasl(Some(&[])), stream, buffer).await?;
-            let answer = Answer::new(&challenge, user, &password.0, nonce).ok_or(Denial::Unconfirmed)?;
+            let answer = Answer::new(&challenge, user, password, nonce).ok_or(Denial::Unconfirmed)?;
             let proof =
                 send_credentials(Operation::Sasl(Some(answer.token.as_bytes())), stream, buffer).await?;
             ensure!(proof == answer.confirmation.as_bytes(), Denial::Unconfirmed);
@@ -191,7 +200,7 @@ async fn send_credentials(
     buffer: &mut BytesMut,
 ) -> Result<Vec<u8>> {
     let code = operation.opcode();
-    stream.write_all(&frame(&(Header { xid: AUTH_XID, code }, operation))).await?;
+    write_frame(stream, &frame(&(Header { xid: AUTH_XID, code }, operation))).await?;
 
     let reply = read_frame(stream, buffer).await?;
     let (Reply { error, .. }, rest) = open(&reply)?;
@@ -206,6 +215,11 @@ async fn send_credentials(
     })
 }
 
+async fn write_frame(stream: &mut Stream, frame: &[u8]) -> io::Result<()> {
+    stream.write_all(frame).await?;
+    stream.flush().await
+}
+
 /// Reads a frame without its length. If this is cancelled, `buffer` keeps what was read.
 async fn read_frame(stream: &mut Stream, buffer: &mut BytesMut) -> Result<BytesMut> {
     loop {
@@ -218,9 +232,11 @@ async fn read_frame(stream: &mut Stream, buffer: &mut BytesMut) -> Result<BytesM
         }
 
         buffer.reserve(4096);
-        ensure!(
-            stream.read_buf(buffer).await? > 0,
-            "the server closed the connection; it may have no quorum, or need TLS"
-        );
+        let count = match stream.read_buf(buffer).await {
+            // A server may close a TLS connection without `close_notify`.
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => 0,
+            result => result?,
+        };
+        ensure!(count > 0, "the server closed the connection; it may have no quorum, or need TLS");
     }
 }

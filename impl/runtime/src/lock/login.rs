@@ -1,15 +1,13 @@
-//! The credentials of `quorated lock`, and the servers' refusals of them.
+//! The credentials of the lock client, and the servers' refusals of them.
 
-use crate::system::text::Secret;
+use std::fmt;
 
 /// ZooKeeper's error for a client that lacks a required identity.
 pub(super) const AUTH_REQUIRED: i32 = -124;
 
-#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+#[derive(Clone, Copy)]
 pub(super) enum Scheme {
-    /// SASL with DIGEST-MD5
     Sasl,
-    /// The scheme `digest`, which sends the password in plain text
     Digest,
 }
 
@@ -17,15 +15,20 @@ pub(super) enum Scheme {
 pub(super) struct Login {
     pub(super) scheme: Scheme,
     pub(super) user: String,
-    pub(super) password: Secret,
+    pub(super) password: String,
+}
+
+/// Omits the password.
+impl fmt::Debug for Login {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Login").field("user", &self.user).finish_non_exhaustive()
+    }
 }
 
 /// A refusal that another attempt would only repeat.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 pub(super) enum Denial {
-    #[error(
-        "the server requires authentication: pass --user and --password-file with its --auth-scheme, or --cert-file"
-    )]
+    #[error("the server requires authentication")]
     Required,
     #[error("the server refuses the user, the password or the scheme (error {0}); its log has the reason")]
     Refused(i32),
