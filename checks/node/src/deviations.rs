@@ -51,6 +51,7 @@ fn workload(name: &'static str, voters: u16) -> Bounds {
     with_election(scope(name, nodes, &scripts))
 }
 
+/// Five voters are the fewest that tolerate two crashes.
 fn five_servers() -> Checked {
     checked(
         with_crashes(workload("five-servers", 5), 2).lossy(0, 0),
@@ -59,6 +60,7 @@ fn five_servers() -> Checked {
     )
 }
 
+/// Three deviations combine faults that the complete searches have one at a time.
 fn several_faults() -> Checked {
     checked(
         with_crashes(workload("several-faults", 3), 3).lossy(2, 1),

@@ -196,7 +196,8 @@ pub(crate) fn checked(scope: Bounds, says: &'static str, properties: &[Property]
     Checked { says, model }
 }
 
-/// A window of three commands, and a batch of two. At a tick the follower forwards its commands again.
+/// A window of three commands, and a batch of two. At a tick the follower forwards its commands again. Four
+/// writes are the fewest that overflow the window.
 pub fn pipeline(name: &'static str, ticks: u8) -> Checked {
     let mut nodes = settings(3, 0);
     nodes.iter_mut().for_each(|config| (config.window, config.retry_ticks, config.log.batch) = (3, 1, 2));
@@ -208,7 +209,8 @@ pub fn pipeline(name: &'static str, ticks: u8) -> Checked {
     )
 }
 
-/// The new leader may find the second write without the first.
+/// The new leader may find the second write without the first. Two writes are the fewest that leave such a
+/// hole.
 pub fn failover() -> Checked {
     failover_of("failover", without_confirmations(settings(3, 0)))
 }
@@ -226,7 +228,8 @@ fn failover_of(name: &'static str, nodes: Vec<Config>) -> Checked {
     )
 }
 
-/// The old connection may still write while the new one is opened.
+/// The old connection may still write while the new one is opened. Three voters put both connections on
+/// followers.
 pub fn moved() -> Checked {
     checked(
         scope("moved", settings(3, 0), &[at(CANDIDATE, &[Write]), resuming(&[Connect(FOLLOWER), Read])]),
@@ -245,7 +248,7 @@ fn moved_multi() -> Checked {
     )
 }
 
-/// The session has only read what its new server may lack.
+/// The session has only read what its new server may lack. An observer is the cheapest server that can lag.
 pub fn reread() -> Checked {
     let scripts = [at(LEADER, &[Write]), at(LEADER, &[Read]), resuming(&[Connect(FOLLOWER), Read])];
     checked(
@@ -255,7 +258,7 @@ pub fn reread() -> Checked {
     )
 }
 
-/// A heartbeat from before the sync may be in flight.
+/// A heartbeat from before the sync may be in flight. One tick sends it, and one write makes it stale.
 pub fn synced(name: &'static str, voters: u16, observers: u16) -> Checked {
     let scripts = [at(LEADER, &[Write]), at(FOLLOWER, &[Sync, Read])];
     checked(
@@ -265,7 +268,8 @@ pub fn synced(name: &'static str, voters: u16, observers: u16) -> Checked {
     )
 }
 
-/// The first leader never hears from its successor.
+/// The first leader never hears from its successor. That takes three voters, and one write makes its state
+/// stale.
 pub fn deposed() -> Checked {
     let writer = Script { before: &[Connect(CANDIDATE), Write], within: &[Write], ..Script::default() };
     let scripts = [writer, at(LEADER, &[Sync, Read])];
@@ -276,7 +280,7 @@ pub fn deposed() -> Checked {
     )
 }
 
-/// Every message arrives once, in any order.
+/// Every message arrives once, in any order. Without losses, each request must be answered in the end.
 pub fn answers() -> Checked {
     checked(
         chain(scope("answers", settings(3, 0), &[at(FOLLOWER, &[Write, Sync, Read, Sync, Close])]))
@@ -302,7 +306,7 @@ fn observed(name: &'static str, scripts: &[Script], leader_ticks: u8) -> Bounds 
     with_ticks(scope(name, settings(1, 1), scripts), &[(LEADER, leader_ticks), (FOLLOWER, leader_ticks - 2)])
 }
 
-/// The lease from the handshake, and one renewal.
+/// The lease from the handshake, and one renewal. Six ticks outlast the timeout.
 pub fn silent() -> Checked {
     checked(
         with_bounded_drift(observed("silent", &[at(FOLLOWER, &[])], 6)),
@@ -320,7 +324,8 @@ pub fn paused() -> Checked {
     )
 }
 
-/// Renewals of the lease, which may be late or out of order.
+/// Renewals of the lease, which may be late or out of order. The leader's ticks must outlast a renewed
+/// timeout.
 pub fn drift(name: &'static str, pings: &[Action], leader_ticks: u8) -> Checked {
     drift_of(name, settings(1, 1), pings, leader_ticks)
 }
@@ -334,7 +339,8 @@ fn drift_of(name: &'static str, nodes: Vec<Config>, pings: &[Action], leader_tic
     )
 }
 
-/// The first lease counts from the proposal of the handshake, whose answer may be late.
+/// The first lease counts from the proposal of the handshake, whose answer may be late. Six ticks outlast the
+/// timeout.
 pub fn handshake() -> Checked {
     checked(
         with_bounded_drift(observed("handshake", &[at(LEADER, &[]), resuming(&[Connect(FOLLOWER)])], 6)),
@@ -353,7 +359,8 @@ pub fn last_moment() -> Checked {
     )
 }
 
-/// The first leader may renew the lease only while the follower has promised nothing higher.
+/// The first leader may renew the lease only while the follower has promised nothing higher. The successor
+/// needs five ticks to expire the session.
 pub fn isolated(name: &'static str, pings: &[Action], leader_ticks: u8) -> Checked {
     let scope =
         with_election(chain(scope(name, without_confirmations(settings(3, 0)), &[at(LEADER, pings)])));
@@ -364,7 +371,7 @@ pub fn isolated(name: &'static str, pings: &[Action], leader_ticks: u8) -> Check
     )
 }
 
-/// Replies leave ahead of the barriers of Paxos.
+/// Replies leave ahead of the barriers of Paxos. One write and one crash show a reply that left too early.
 pub fn crash() -> Checked {
     crash_in(scope("crash", unaudited(settings(3, 0)), &[at(FOLLOWER, &[Write, Read])]))
 }
@@ -382,7 +389,7 @@ fn crash_in(scope: Bounds) -> Checked {
     )
 }
 
-/// Votes and a promise arrive between the chunks of a snapshot.
+/// Votes and a promise arrive between the chunks of a snapshot. One write and one election supply them.
 pub fn deletion() -> Checked {
     deletion_in("deletion", unaudited(settings(3, 0)), |scope| scope)
 }
@@ -402,7 +409,8 @@ fn deletion_in(name: &'static str, nodes: Vec<Config>, network: fn(Bounds) -> Bo
     )
 }
 
-/// The snapshot may contain the client's write, and the change that it watches.
+/// The snapshot may contain the client's write, and the change that it watches. One heartbeat tells the
+/// observer that it lags.
 pub fn install() -> Checked {
     let mut nodes = snapshotting(settings(1, 1), LEADER);
     for config in &mut nodes {
@@ -418,7 +426,8 @@ pub fn install() -> Checked {
     )
 }
 
-/// The leader's snapshot is only in memory, so its disk has the whole log.
+/// The leader's snapshot is only in memory, so its disk has the whole log. One write causes a compaction, and
+/// one crash loses it.
 fn compaction(name: &'static str, mut nodes: Vec<Config>, network: fn(Bounds) -> Bounds) -> Checked {
     for config in &mut nodes {
         config.log.heartbeats = true;
@@ -434,7 +443,7 @@ fn compaction(name: &'static str, mut nodes: Vec<Config>, network: fn(Bounds) ->
     )
 }
 
-/// One entry removes one ephemeral node.
+/// One entry removes one ephemeral node. So two nodes let the election fall within the close.
 pub fn sweep() -> Checked {
     let script =
         Script { before: &[Connect(FOLLOWER), Create, Create], within: &[Close], ..Script::default() };

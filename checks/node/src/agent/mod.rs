@@ -136,7 +136,7 @@ fn define(url: Option<&str>) -> CatalogRequest {
     execute(Operation::Define(check.into()))
 }
 
-/// The heartbeat of the first read may be in flight when the second arrives.
+/// The heartbeat of the first read may be in flight when the second arrives. One write makes it stale.
 fn reads() -> Checked {
     let calls = vec![
         (LEADER, put(0)),
@@ -150,7 +150,8 @@ fn reads() -> Checked {
     )
 }
 
-/// The first leader never hears from its successor.
+/// The first leader never hears from its successor. That takes three voters, and one write makes its state
+/// stale.
 fn deposed() -> Checked {
     let mut prelude = Prelude::joined(settings(3, 0));
     prelude.call(LEADER, put(0));
@@ -162,6 +163,7 @@ fn deposed() -> Checked {
     )
 }
 
+/// One write must wake both kinds of query. One heartbeat starts the observer's catch-up.
 fn blocking() -> Checked {
     let mut nodes = snapshotting(settings(1, 1), LEADER);
     for config in &mut nodes {
@@ -179,6 +181,7 @@ fn blocking() -> Checked {
     )
 }
 
+/// With two writes, the follower can advance and still lag behind the client's index.
 fn moved() -> Checked {
     let prelude = Prelude::joined(settings(2, 0));
     let second = prelude.0.machine(LEADER.0).node().zxid().0 + 2;
@@ -190,7 +193,7 @@ fn moved() -> Checked {
     )
 }
 
-/// The owner of the check may propose the expiry before it learns of the report.
+/// The owner of the check may propose the expiry before it learns of the report. Three ticks outlast the TTL.
 fn ttl() -> Checked {
     let mut prelude = Prelude::joined(settings(1, 1));
     prelude.call(LEADER, define(None));
@@ -250,7 +253,8 @@ fn late_probe() -> Checked {
     )
 }
 
-/// Server 2 has a snapshot of the unused catalog.
+/// Server 2 has a snapshot of the unused catalog. Three voters let a majority support the catalog while one
+/// does not.
 fn upgrade() -> Checked {
     let mut prelude = Prelude(start::elected(snapshotting(settings(3, 0), CANDIDATE)));
     prelude.start_agent(FOLLOWER);

@@ -205,6 +205,7 @@ fn with_restart(mut scope: Bounds, calls: &[Call]) -> Bounds {
     })
 }
 
+/// Two writes are needed: one that the filter hides, and one that changes the result.
 fn filtered() -> Refined {
     let rules = Rules::Ttl { ttl: 1, deregister: 0 };
     let calls =
@@ -216,7 +217,8 @@ fn filtered() -> Refined {
     (checked(scope, says, &[reply, blocking]), vec![watchers(&["Install"])])
 }
 
-/// The oldest query is the one that gives up.
+/// The oldest query is the one that gives up. The others let a write wake some queries and leave some
+/// waiting.
 fn crowd() -> Refined {
     let prelude = Prelude::pair();
     let topics =
@@ -230,6 +232,7 @@ fn crowd() -> Refined {
     (checked(scope, says, &[reply, blocking]), vec![watchers(&["Install"])])
 }
 
+/// One cut makes the observer miss entries. The queries already wait, so their order adds no states.
 fn snapshot() -> Refined {
     let prelude = Prelude::new(snapshotting(settings(1, 1), LEADER)).populated().watched(FOLLOWER);
     let prelude = prelude.after_ticks(&[FOLLOWER], 1).calls(LEADER, &[Call::Destroy(0)]);
@@ -241,7 +244,8 @@ fn snapshot() -> Refined {
     (checked(scope, says, &[reply, awaited]), layers)
 }
 
-/// The follower's disk records only every second entry as chosen.
+/// The follower's disk records only every second entry as chosen. So one write and one restart can set its
+/// state back.
 fn restart() -> Refined {
     let mut nodes = settings(2, 0);
     nodes[1].log.chosen_every = 2;
@@ -253,6 +257,7 @@ fn restart() -> Refined {
     (checked(scope, says, &[reply, recent, remembered]), vec![watchers(&["Install"])])
 }
 
+/// Three voters are the fewest that elect without the old leader. One write must still wake the query.
 fn failover() -> Refined {
     let prelude = Prelude::new(settings(3, 0)).blocks(FOLLOWER, Topic::Key(0), Stale).calls(FOLLOWER, &[PUT]);
 
@@ -261,6 +266,7 @@ fn failover() -> Refined {
     (checked(scope, says, &[reply]), vec![watchers(&["Install", "Leave"])])
 }
 
+/// Three heartbeats are already lost, so one tick ends the observer's readiness.
 fn interrupted() -> Refined {
     let prelude = Prelude::pair();
     let queries = [Consistent, Consistency::Default, Stale].map(|mode| prelude.block(Topic::Key(0), mode));
@@ -274,6 +280,7 @@ fn interrupted() -> Refined {
     )
 }
 
+/// One entry removes all that the observer owns. The queries already wait, so their order adds no states.
 fn removal() -> Refined {
     let prelude = Prelude::pair().populated().watched(LEADER).after_ticks(&[FOLLOWER], 1);
     let prelude = prelude.client(Action::Change(LEADER, Change::Remove(FOLLOWER)));
@@ -300,6 +307,7 @@ fn alone(scope: Bounds, says: &'static str) -> Checked {
     Checked { says, model: scope.world().claim(pace).claim(stored) }
 }
 
+/// Two is the least threshold that needs a count, and four results cross it in both directions.
 fn thresholds() -> Refined {
     let scope = probing("agent-thresholds", Rules::Thresholds { successes: 2, warnings: 1, failures: 2 });
     let says = "a check with thresholds of two gets four results, in any order";
@@ -307,12 +315,14 @@ fn thresholds() -> Refined {
     (alone(scope, says), vec![health(&absent)])
 }
 
+/// One failure starts the damping, and the remaining ticks outlast its period.
 fn damping() -> Refined {
     let scope = probing("agent-damping", Rules::Damped { flaps: 1, period: 2 });
     let says = "a check with flap damping gets four results, in any order";
     (alone(scope, says), vec![health(&["Register", "Remove", "Restart", "Reap", "Replace"])])
 }
 
+/// One probe of the old definition is in flight, and two ticks let the new definition send its own.
 fn redefined() -> Refined {
     let prelude = Prelude::pair().after(FOLLOWER, &[register(0, PLAIN)]).after_ticks(&[FOLLOWER], 1);
     let calls = [register(0, Rules::BackingOff), Call::Probed(0, Critical), Call::Probed(1, Passing)];
@@ -322,6 +332,7 @@ fn redefined() -> Refined {
     (checked(scope, says, &[pace, stored]), vec![health(&["Restart", "Calm", "Reap"])])
 }
 
+/// One probe precedes the restart, and one tick allows another after it.
 fn restarted_monitor() -> Refined {
     let prelude = Prelude::pair().after(FOLLOWER, &[register(0, PLAIN)]).after_ticks(&[FOLLOWER], 1);
     let scope = prelude.calls(FOLLOWER, &[Call::Probed(0, Critical)]).scope("agent-monitor-restart");
@@ -331,6 +342,7 @@ fn restarted_monitor() -> Refined {
     (checked(scope, says, &[pace, stored]), vec![health(&["Calm", "Reap"])])
 }
 
+/// Two checks tell their timers apart. Four ticks outlast a TTL and the wait for the removal.
 fn reaping() -> Refined {
     let checks = [
         register(0, Rules::Ttl { ttl: 1, deregister: 1 }),
@@ -358,6 +370,7 @@ fn unequal() -> Refined {
     (checked(scope, says, &[awaited]), vec![clock(&["TakeOver", "StepDown", "Hear"])])
 }
 
+/// The silence has almost run out when the scope begins, so three ticks reach both deadlines.
 fn silence() -> Refined {
     let prelude = Prelude::pair().after_ticks(&[LEADER], 6).after_lost_heartbeats(2);
     let scope = with_heartbeats(prelude.scope("agent-silence")).links(1);
@@ -367,7 +380,7 @@ fn silence() -> Refined {
     (checked(scope, says, &[awaited]), vec![clock(&["TakeOver", "StepDown"])])
 }
 
-/// The first leader does not reach the follower, but does reach its own successor.
+/// The first leader does not reach the follower, but does reach its own successor. That takes three voters.
 fn late_expiry() -> Refined {
     let prelude = Prelude::new(settings(3, 0)).after_ticks(&[LEADER, CANDIDATE], 6);
     let mut scope =
@@ -378,7 +391,8 @@ fn late_expiry() -> Refined {
     (checked(scope, says, &[awaited]), vec![clock(&["Hear"])])
 }
 
-/// The follower's next tick finds it without a quorum, so it joins the catalog again.
+/// The follower's next tick finds it without a quorum, so it joins the catalog again. A second tick lets it
+/// recover.
 pub(super) fn outage() -> Checked {
     let prelude = Prelude::new(snapshotting(settings(1, 1), LEADER))
         .after(FOLLOWER, &[register(0, Rules::Ttl { ttl: 4, deregister: 0 })])
@@ -391,18 +405,21 @@ pub(super) fn outage() -> Checked {
     checked(with_ticks(scope, &[(FOLLOWER, 2)]), says, &[reply, awaited])
 }
 
+/// Two failures cover each direction of the only link, and both.
 pub(super) fn one_way() -> Checked {
     let scope = with_heartbeats(Prelude::complete(1, 1).populated().scope("agent-one-way")).links(2);
     let says = "links of an observer with checks and a lock fail, each in one direction";
     checked(with_ticks(scope, &[(FOLLOWER, 1)]), says, &[deaths_show, recovery, sessions_last])
 }
 
+/// Three voters can elect another leader, and two failures can cut all links to or from one of them.
 pub(super) fn one_way_voters() -> Checked {
     let scope = with_heartbeats(Prelude::complete(3, 0).populated().scope("agent-one-way-voters")).links(2);
     let says = "any two links between three voters fail, each in one direction, and a follower has checks and a lock";
     checked(with_commit(scope), says, &[deaths_show, recovery, sessions_last])
 }
 
+/// Three voters keep a quorum through one partition. The report is due at the leader's next tick.
 pub(super) fn isolated() -> Checked {
     let scope =
         Prelude::complete(3, 0).after_ticks(&[LEADER, CANDIDATE], 6).scope("agent-isolated").partitions(1);

@@ -62,7 +62,7 @@ pub(super) fn repeated_start() -> (Checked, DiskFaults) {
     (checked, DiskFaults::new().truncations(1, 3))
 }
 
-/// The follower's tick puts the cluster's format on its disk.
+/// The follower's tick puts the cluster's format on its disk. One write gives it something to forget.
 pub(super) fn quarantine() -> (Checked, DiskFaults) {
     let prelude = Prelude::new(audited(settings(3, 0), 1), None)
         .client(&[Connect(LEADER)], &[Write])
@@ -84,7 +84,8 @@ fn chained(name: &'static str, peer_wait_ticks: u32) -> Bounds {
     with_election(chain(scope(name, prelude, FOLLOWER))).timer_of(role(CANDIDATE), resend, 1)
 }
 
-/// The follower may forget its vote for the write, or its promise to the candidate.
+/// The follower may forget its vote for the write, or its promise to the candidate. With three voters, one
+/// such disk breaks the overlap of the quorums.
 pub(super) fn forgotten_vote() -> (Checked, DiskFaults) {
     let says = "a client writes, the leader changes, and the only voter in both quorums restarts from an earlier disk";
     let checked = checked(chained("forgotten-vote", 1), says, &[no_write_is_lost, reaches_quarantine]);
@@ -120,7 +121,8 @@ pub(super) fn fork() -> (Checked, DiskFaults) {
     (checked(scope, says, &[one_history_is_served]), DiskFaults::new().truncations(1, 1))
 }
 
-/// Statements and votes from before the crash may arrive at any time after it.
+/// Statements and votes from before the crash may arrive at any time after it. Two voters suffice: one to
+/// crash, and one to accuse it.
 pub(super) fn sound_disks() -> (Checked, DiskFaults) {
     let mut nodes = audited(settings(2, 0), 1);
     nodes[usize::from(FOLLOWER.0)].retry_ticks = 1;
@@ -132,7 +134,8 @@ pub(super) fn sound_disks() -> (Checked, DiskFaults) {
     (checked(scope, says, &[no_false_accusation]), DiskFaults::new())
 }
 
-/// The servers have every mechanism of Paxos, because a new disk must be refused its old vote.
+/// The servers have every mechanism of Paxos, because a new disk must be refused its old vote. Three voters
+/// keep a quorum that can readmit it.
 pub(super) fn emptied_voter() -> (Checked, DiskFaults) {
     let mut nodes = audited(settings(3, 0), 1);
     for config in &mut nodes {
@@ -162,6 +165,7 @@ fn cloned(name: &'static str, says: &'static str, reaches_originals: bool) -> (C
     (checked(scope, says, &[no_false_accusation]), DiskFaults::new().clones(1))
 }
 
+/// Two voters suffice: one to be cloned, and one to hear both copies.
 pub(super) fn clone() -> (Checked, DiskFaults) {
     cloned("clone", "a client writes, and a copy of either server's disk starts at another address", true)
 }

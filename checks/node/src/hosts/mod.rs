@@ -41,6 +41,7 @@ struct Sequences {
 }
 
 const SCOPES: [Sequences; 3] = [
+    // Four events hold a fault and its repair, each followed by a wait.
     Sequences {
         name: "hosts-server-loss",
         says: "the leader or a follower stops, is cut off, returns or is removed, while a host's application is healthy",
@@ -59,6 +60,7 @@ const SCOPES: [Sequences; 3] = [
         length: 4,
         claims: &[survives, idle_is_silent],
     },
+    // Five events hold a death, its detection, a restart, an old inventory and a last wait.
     Sequences {
         name: "hosts-host-loss",
         says: "an instance fails, its host dies and restarts, the leader stops, and an old inventory arrives",
@@ -67,6 +69,7 @@ const SCOPES: [Sequences; 3] = [
         length: 5,
         claims: &[stays_dead, death_shows],
     },
+    // Five events hold a fault, its detection, the instance's death, the repair and a last wait.
     Sequences {
         name: "hosts-own-server",
         says: "an instance is registered at a server, which stops or is cut off, and returns",
@@ -78,6 +81,7 @@ const SCOPES: [Sequences; 3] = [
 ];
 
 const QUICK: [Sequences; 2] = [
+    // Four events hold a death, a change while the agent is down, a restart and a wait.
     Sequences {
         name: "hosts-files",
         says: "a host dies and restarts, its definition file is deleted, and its instance is removed from the catalog",
@@ -86,6 +90,7 @@ const QUICK: [Sequences; 2] = [
         length: 4,
         claims: &[stays_dead, catalog_follows],
     },
+    // Four events hold the growth, a result, the leader's failure and a wait.
     Sequences {
         name: "hosts-quota",
         says: "a host outgrows the quota, its instance fails, and the leader hangs; the next leader has a higher quota",
@@ -96,6 +101,7 @@ const QUICK: [Sequences; 2] = [
     },
 ];
 
+/// Four events suffice to take each kind of the model's actions.
 const REFINED: Sequences = Sequences {
     name: "hosts-refined",
     says: "as hosts-host-loss, with the agent's disk and the catalog compared with the model after each event",

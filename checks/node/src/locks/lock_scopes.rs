@@ -82,6 +82,7 @@ fn observed() -> Prelude {
     Prelude::with_folder(settings(1, 1))
 }
 
+/// Two clients are the fewest that contend. Without a fault, the search can afford their handshakes too.
 fn handover() -> Refined {
     let prelude = observed().locker(&[LEADER], Release, Handshake).locker(&[FOLLOWER], Release, Handshake);
     let checked = checked(
@@ -92,7 +93,8 @@ fn handover() -> Refined {
     (checked, layer(&["LK-S7", "LK-R1"], &["Create", "Release"]))
 }
 
-/// The observer's clock stands still, so its client goes on believing that it holds the lock.
+/// The observer's clock stands still, so its client goes on believing that it holds the lock. The scope
+/// begins one tick before the expiry.
 fn expiry() -> Refined {
     let prelude = observed().short_lived().locker(&[FOLLOWER], Keep, List).locker(&[LEADER], Keep, List);
     let checked = checked(
@@ -117,7 +119,8 @@ fn revoked() -> Refined {
     (checked, layer(&["two-believers"], &["Write", "Expire", "Learn"]))
 }
 
-/// The last client may be woken while the first still holds the lock.
+/// The last client may be woken while the first still holds the lock. That takes three clients, but no second
+/// server.
 fn herd() -> Refined {
     let prelude = Prelude::with_folder(settings(1, 0))
         .locker(&[LEADER], Release, List)
@@ -132,7 +135,7 @@ fn herd() -> Refined {
     (checked, layer(&["LK-S7", "LK-S14", "LK-R1"], &["Release", "Withdraw"]))
 }
 
-/// The queue may be empty in between.
+/// The queue may be empty in between. A second turn shows whether tokens still grow after that.
 fn again() -> Refined {
     let prelude = observed().locker(&[LEADER], Repeat, Create).locker(&[FOLLOWER], Repeat, Create);
     let checked = checked(
@@ -143,6 +146,7 @@ fn again() -> Refined {
     (checked, layer(&["LK-S7", "LK-R1"], &["Create", "Release"]))
 }
 
+/// A waiter needs one holder before it. The scope begins one tick before the expiry.
 fn expired_waiter() -> Refined {
     let prelude = observed().locker(&[LEADER], Release, List).short_lived().locker(
         &[FOLLOWER, LEADER],
@@ -158,6 +162,7 @@ fn expired_waiter() -> Refined {
     (checked, layer(&["LK-S7", "LK-S12", "LK-R2", "LK-R3"], &["Create", "Release", "Expire", "Learn"]))
 }
 
+/// One cut can lose the reply to a create, and a second server gives the client another view of the queue.
 fn cut() -> Refined {
     let prelude =
         observed().locker(&[LEADER, FOLLOWER], Release, Create).locker(&[FOLLOWER, LEADER], Release, Create);
@@ -208,6 +213,7 @@ fn install(name: &'static str, in_flight: InFlight) -> Refined {
     (checked, layer(&["LK-S7", "LK-R1"], taken))
 }
 
+/// Three voters are the fewest that elect without the old leader. One election leaves a write in doubt.
 fn failover() -> Refined {
     let prelude = Prelude::with_folder(without_confirmations(settings(3, 0)))
         .locker(&[FOLLOWER], Release, List)
@@ -223,6 +229,7 @@ fn failover() -> Refined {
     (checked, layer(&["LK-S7", "LK-R1"], &["Create", "Release"]))
 }
 
+/// A swap is the smallest change after which no old voter remains.
 fn members() -> Refined {
     let prelude = observed().locker(&[LEADER], Release, List).locker(&[FOLLOWER], Release, Create);
     let mut scope = prelude.client(&[], &[Change(LEADER, Swap(LEADER, FOLLOWER))]).scope("lock-members");

@@ -54,6 +54,7 @@ fn race() -> Checked {
     }
 }
 
+/// One tick proposes the removals, and one election among three voters can lose them.
 fn failover() -> Checked {
     let scope = with_election(chain(prelude(3).scope("reap-failover")));
 

@@ -69,6 +69,8 @@ fn with_writer(observers: u16) -> Prelude {
     Prelude::new(settings(1, observers)).client(&at(LEADER, &[Create(Parent, Persistent)]), &LIFE.map(Tree))
 }
 
+/// A watch is local to its server, so one server suffices. Two clients let one keep a watch that the other
+/// removes.
 fn one_time() -> Checked {
     let first =
         [Get(Child, Data), Watch(Child, Exists), Watch(Child, Children), Remove(Child, WatchKind::Data)];
@@ -84,6 +86,7 @@ fn one_time() -> Checked {
     )
 }
 
+/// Overlaps concern one connection, so one watcher suffices. Its observer may lag behind any write.
 fn persistent() -> Checked {
     let script = [
         Add(Child, Below),
@@ -118,6 +121,7 @@ fn expiry() -> Checked {
     )
 }
 
+/// Two children take two entries to remove, so the watches can be restored in between.
 fn closed() -> Checked {
     let prelude = Prelude::new(settings(1, 1)).client(&at(LEADER, &FAMILY), &[Close]);
     let script = at(FOLLOWER, &[Rearm(Parent, prelude.zxid())]);
@@ -128,7 +132,8 @@ fn closed() -> Checked {
     }
 }
 
-/// The client has seen the creation of the parent, or that of the child.
+/// The client has seen the creation of the parent, or that of the child. One observer gives it a server to
+/// move to.
 fn moved() -> Checked {
     let prelude = Prelude::new(settings(1, 1)).client(&at(LEADER, &[Create(Parent, Persistent)]), &[]);
     let before_child = prelude.zxid();
@@ -150,7 +155,8 @@ fn moved() -> Checked {
     )
 }
 
-/// Several entries may be chosen at once, with reads waiting between them.
+/// Several entries may be chosen at once, with reads waiting between them. That takes a second voter, and
+/// three writes.
 fn own_writes() -> Checked {
     let mut nodes = settings(2, 0);
     for config in &mut nodes {
@@ -174,6 +180,7 @@ fn own_writes() -> Checked {
     )
 }
 
+/// One cut makes the observer miss the deletion, and one heartbeat starts its catch-up.
 fn install() -> Checked {
     let prelude = Prelude::new(snapshotting(settings(1, 1), LEADER))
         .client(&at(LEADER, &FAMILY), &[Tree(Delete(Child))])
@@ -189,6 +196,7 @@ fn install() -> Checked {
     )
 }
 
+/// Two nodes take two entries to remove, so the one election can fall in between.
 fn failover() -> Checked {
     let prelude = Prelude::new(without_confirmations(settings(3, 0)))
         .client(&at(FOLLOWER, &FAMILY), &[Close])
@@ -201,6 +209,7 @@ fn failover() -> Checked {
     )
 }
 
+/// As [`failover`], with the smallest change of members that replaces the leader.
 fn members() -> Checked {
     let prelude = Prelude::new(settings(1, 1))
         .client(&at(LEADER, &FAMILY), &[Close])

@@ -55,7 +55,8 @@ pub(crate) fn with_commits(times: u8, scope: Bounds) -> Bounds {
     scope.timer_of(role(LEADER), Member::Server(Timer::Log(TimerKind::Heartbeat)), times)
 }
 
-/// The observer has missed the entry that opened a session.
+/// The observer has missed the entry that opened a session. One heartbeat lets it catch up, and one cut can
+/// prevent that.
 fn promote() -> Checked {
     let prelude = Prelude::new(settings(2, 1), Some(CANDIDATE)).client(&[Connect(LEADER)], &[]);
     checked(
@@ -65,6 +66,7 @@ fn promote() -> Checked {
     )
 }
 
+/// Two servers are the fewest for a join, which is already two changes.
 fn join() -> Checked {
     let mut nodes = vec![settings(1, 0)[0]; 2];
     nodes[1].has_joined = true;
@@ -76,7 +78,7 @@ fn join() -> Checked {
     )
 }
 
-/// The write may be chosen together with the stop entry.
+/// The write may be chosen together with the stop entry. Two voters are the fewest that leave a successor.
 fn demote() -> Checked {
     let prelude = Prelude::new(settings(2, 0), None).client(&[Connect(LEADER)], &[Write]);
     checked(
@@ -86,7 +88,7 @@ fn demote() -> Checked {
     )
 }
 
-/// Both followers get new replica ids.
+/// Both followers get new replica ids. That takes three voters, and one write can fall behind the stop entry.
 fn remove_leader() -> Checked {
     let prelude = Prelude::new(settings(3, 0), None).client(&[Connect(FOLLOWER)], &[Write]);
     checked(
@@ -106,6 +108,7 @@ fn remove_observer() -> Checked {
     )
 }
 
+/// Three voters are the fewest of which a removal makes a lagging one necessary for the quorum.
 fn lagging() -> Checked {
     let prelude = Prelude::new(settings(3, 0), Some(CANDIDATE)).client(&[Connect(LEADER)], &[]);
     checked(
@@ -115,12 +118,14 @@ fn lagging() -> Checked {
     )
 }
 
-/// The candidate may find the stop entry, or choose another entry in its slot.
+/// The candidate may find the stop entry, or choose another entry in its slot. That takes three voters, and
+/// no write.
 fn failover() -> Checked {
     let scope = Prelude::new(settings(3, 0), None).stopping(Remove(CANDIDATE)).scope("stop-failover");
     checked(with_election(chain(scope)), "a voter campaigns at any moment of its own removal", &[established])
 }
 
+/// Two changes are the fewest that conflict, and each needs a server to propose it.
 fn rivals() -> Checked {
     let prelude = Prelude::new(settings(1, 1), None).requesting(FOLLOWER, Swap(LEADER, FOLLOWER));
     checked(
@@ -130,7 +135,7 @@ fn rivals() -> Checked {
     )
 }
 
-/// The two configurations share no voter.
+/// The two configurations share no voter. Two servers are the fewest for that.
 fn swap() -> Checked {
     let prelude = Prelude::new(settings(1, 1), None)
         .client(&[Connect(FOLLOWER)], &[Write])
@@ -144,7 +149,8 @@ fn swap() -> Checked {
     )
 }
 
-/// The stop entry may be executed between the chunks of a snapshot.
+/// The stop entry may be executed between the chunks of a snapshot. One election lets a crashed leader
+/// return.
 fn crash() -> Checked {
     let prelude =
         Prelude::new(snapshotting(settings(1, 1), FOLLOWER), None).client(&[Connect(LEADER)], &[Write]);
@@ -191,6 +197,7 @@ fn with_wipe(mut scope: Bounds) -> Bounds {
     scope.fifo(0).crashes(1)
 }
 
+/// Three voters keep a quorum without the lost disk. One heartbeat lets its server catch up.
 fn wiped() -> Checked {
     checked(
         with_election(with_commits(1, with_wipe(named(settings(2, 1)).scope("wiped")))),
@@ -221,6 +228,7 @@ fn missed(name: &'static str, nodes: Vec<Config>) -> Bounds {
     scope
 }
 
+/// Two missed changes make the catch-up pass through a configuration that has already ended.
 fn missed_by_log() -> Checked {
     checked(
         missed("missed-log", settings(3, 0)),
@@ -229,6 +237,7 @@ fn missed_by_log() -> Checked {
     )
 }
 
+/// As [`missed_by_log`], but a snapshot can skip that configuration.
 fn missed_by_snapshot() -> Checked {
     checked(
         missed("missed-snapshot", snapshotting(settings(3, 0), LEADER)),

@@ -49,7 +49,7 @@ fn writes_and_syncs(absent: &[&'static str]) -> Layer {
     layer(&["PX-S14", "PX-S17"]).waive(absent, ELSEWHERE)
 }
 
-/// Each run numbers its heartbeats from 0.
+/// Each run numbers its heartbeats from 0. So one restart makes old confirmations look like new ones.
 fn old_confirmation() -> (Checked, Layer) {
     let mut prelude = Prelude::new(settings(1, 1), None);
     let delayed = prelude.delay(FOLLOWER, |cluster| {
@@ -66,7 +66,7 @@ fn old_confirmation() -> (Checked, Layer) {
     (checked, writes_and_syncs(&["Lose", "Install", "Evict", "Restart"]))
 }
 
-/// Each run numbers its commands from 0.
+/// Each run numbers its commands from 0. So one restart makes an old write look like a new one.
 fn old_command() -> (Checked, Layer) {
     let mut prelude = Prelude::new(settings(1, 1), None).session(LONG, &[Connect(FOLLOWER)], &[]);
     let write = prelude.message_for(Write);
@@ -83,6 +83,7 @@ fn old_command() -> (Checked, Layer) {
     (checked, layer(&["PX-S14", "PX-S25"]).waive(&absent, ELSEWHERE))
 }
 
+/// One crash hits either end of a forwarded request. The second client gives the sync a write to miss.
 fn crash() -> (Checked, Layer) {
     let scope = scope("sync-crash", with_clients(Prelude::new(settings(1, 1), None)));
 
@@ -94,6 +95,7 @@ fn crash() -> (Checked, Layer) {
     (checked, writes_and_syncs(&["Install", "Evict"]))
 }
 
+/// One cut makes the observer miss entries, and one heartbeat starts its catch-up.
 fn install() -> (Checked, Layer) {
     let prelude = with_clients(Prelude::new(snapshotting(settings(1, 1), LEADER), None));
 
@@ -105,6 +107,7 @@ fn install() -> (Checked, Layer) {
     (checked, writes_and_syncs(&["Evict", "Restart"]))
 }
 
+/// Three voters are the fewest that elect without the old leader, which then lacks the successor's write.
 fn failover() -> (Checked, Layer) {
     let prelude = Prelude::new(settings(3, 0), None).session(SHORT, &[Connect(CANDIDATE)], &[Write]).session(
         LONG,
@@ -120,6 +123,7 @@ fn failover() -> (Checked, Layer) {
     (checked, writes_and_syncs(&["Lose", "Install", "Evict", "Restart"]))
 }
 
+/// A swap is the smallest change after which no old voter can confirm a sync.
 fn swap() -> (Checked, Layer) {
     let prelude = with_clients(Prelude::new(settings(1, 1), None)).requesting(LEADER, Swap(LEADER, FOLLOWER));
 

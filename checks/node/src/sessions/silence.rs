@@ -50,7 +50,8 @@ fn query() -> (Checked, Layer) {
     )
 }
 
-/// The observer asks at its next tick, and its lease ends at the one after.
+/// The observer asks at its next tick, and its lease ends at the one after. Seven ticks of the leader outlast
+/// the timeout.
 fn ping() -> (Checked, Layer) {
     let prelude = Prelude::new(without_retries(1, 1), None)
         .session(LONG, &[Connect(FOLLOWER)], &[Ping])
@@ -81,7 +82,8 @@ fn resume() -> (Checked, Layer) {
     )
 }
 
-/// The first leader must not trust its own deadline without a quorum.
+/// The first leader must not trust its own deadline without a quorum. Its successor needs seven ticks to
+/// expire the session.
 fn deposed() -> (Checked, Layer) {
     let prelude = Prelude::new(without_confirmations(without_retries(3, 0)), None)
         .session(LONG, &[Connect(LEADER)], &[])

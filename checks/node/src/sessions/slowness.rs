@@ -13,7 +13,7 @@ use quorate_spec::Tier::{Full, Quick};
 
 pub(crate) const TIERED: &[Tiered] = &[(Full, slow_commit), (Full, entries), (Quick, chunks)];
 
-/// A commit that spans three ticks is slow.
+/// A commit that spans three ticks is slow. One write makes that commit, and three more overflow a batch.
 fn slow_commit() -> Checked {
     let mut nodes = without_retries(2, 0);
     for config in &mut nodes {
@@ -39,6 +39,7 @@ fn repeating(name: &'static str, nodes: Vec<Config>, timer: TimerKind) -> Bounds
     with_ticks(scope.timer_of(role(LEADER), Member::Server(Timer::Log(timer)), 2), &[(LEADER, 1)])
 }
 
+/// With two voters, the write depends on the one link that loses messages.
 fn entries() -> Checked {
     Checked {
         says: "a leader repeats a proposal that is late or lost, and sends a marker behind it",
@@ -46,6 +47,7 @@ fn entries() -> Checked {
     }
 }
 
+/// With an observer, the leader commits alone, and takes its snapshot before the entry has arrived.
 fn chunks() -> Checked {
     let nodes = snapshotting(without_retries(1, 1), LEADER);
     Checked {

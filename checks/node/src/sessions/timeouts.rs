@@ -59,7 +59,8 @@ fn nearly_expired(voters: u16, observers: u16) -> Prelude {
         .ticking(LEADER, SHORT)
 }
 
-/// The handshakes are already reported, so only the read can extend a session.
+/// The handshakes are already reported, so only the read can extend a session. Five ticks outlast both
+/// timeouts.
 fn reader() -> (Checked, Layer) {
     let prelude = Prelude::new(settings(1, 1), None)
         .session(SHORT, &[Connect(FOLLOWER)], &[Read])
@@ -75,6 +76,7 @@ fn reader() -> (Checked, Layer) {
     )
 }
 
+/// The first leader needs one tick to propose the expiry. Its successor starts over, and needs seven.
 fn failover() -> (Checked, Layer) {
     let scope = with_election(chain(scope("expiry-failover", nearly_expired(3, 0))));
 
@@ -86,7 +88,8 @@ fn failover() -> (Checked, Layer) {
     )
 }
 
-/// The third term may recover an expiry of the first from a slot behind the beginning of the second.
+/// The third term may recover an expiry of the first from a slot behind the beginning of the second. That
+/// takes two elections and two sessions.
 fn comeback() -> (Checked, Layer) {
     let mut nodes = settings(3, 0);
     for config in &mut nodes {
@@ -123,6 +126,7 @@ fn resume() -> (Checked, Layer) {
     )
 }
 
+/// One tick proposes an expiry before the crash, and seven outlast the longer timeout after it.
 fn restart() -> (Checked, Layer) {
     let prelude = Prelude::new(snapshotting(settings(1, 1), LEADER), None)
         .session(SHORT, &[Connect(LEADER), Create, Create], &[])
@@ -141,6 +145,7 @@ fn restart() -> (Checked, Layer) {
     )
 }
 
+/// The ticks are those of [`failover`], but a swap changes the leader with only two servers.
 fn swap() -> (Checked, Layer) {
     let prelude = nearly_expired(1, 1).requesting(LEADER, Swap(LEADER, FOLLOWER));
 
@@ -152,6 +157,7 @@ fn swap() -> (Checked, Layer) {
     )
 }
 
+/// Three expiries are the fewest that overflow the window and the queue. A second voter keeps them pending.
 fn backlog() -> (Checked, Layer) {
     let mut nodes = settings(2, 0);
     for config in &mut nodes {
