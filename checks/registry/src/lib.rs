@@ -27,14 +27,10 @@ pub fn register(registry: &mut Registry) {
 }
 
 /// Whether a check matters only for superseded code.
-///
-/// `balance/registered` and two small scopes of the front end also run shipped code: the health check and the lock client.
-/// They alone detect some of its mutants, so they keep their tier.
 fn is_superseded(check: &Identity) -> bool {
     match (check.protocol.as_str(), check.model.as_str()) {
-        ("lock", "frontend") => !matches!(check.scope.as_str(), "recipe" | "share-moved"),
-        ("lock", "expiry" | "expiring") => true,
-        ("balance", "instances" | "held keys" | "store" | "queries" | "probing") => true,
+        ("lock", "frontend" | "expiry" | "expiring") => true,
+        ("balance", "instances" | "held keys" | "store" | "queries" | "probing" | "registered") => true,
         ("balance", "fleets") => check.scope == "maintenance",
         _ => false,
     }

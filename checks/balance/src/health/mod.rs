@@ -5,12 +5,14 @@
 //! | `machine.rs` | the check and its instance |
 //! | `history.rs` | the history of a run, and what the registry has |
 //! | `property.rs` | the claims on timers, in addition to those of the specification |
+//! | `effects.rs` | the claims on restarted timers and repeated notices |
 //! | `refine.rs` | the mapping to the model `health` |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs` | the status of the instance, for the explorer |
 
 pub mod diagram;
+mod effects;
 pub mod history;
 pub mod machine;
 pub mod planted;
@@ -54,6 +56,7 @@ pub(crate) fn register_shipped(registry: &mut Registry) {
             .in_tier(tier);
         registry.add(reports.waive("deliver", "an instance with a TTL check is not probed"));
     }
+    registry.add(repetitions());
     registry.add(random(RANDOM).in_tier(Tier::Full));
     for (defect, name, says, (property, steps)) in planted::ALL {
         let (scope, expect) = (scopes::planted(name, defect), Expect::Violated { steps: Some(steps) });
@@ -85,6 +88,19 @@ pub fn random(plan: Plan) -> Check {
     .triggered(&["refines", "goes-on", "removal"]);
     let says = "many probes, registrations and restarts";
     sampling.scope("wild", says).into()
+}
+
+/// Three requests let an instance register, fail and recover.
+#[inline]
+fn repetitions() -> Search<WorldModel<Party, History>> {
+    let mut scope = Scope { name: "repetitions", ..scopes::reports() };
+    scope.clients = scope.clients.map(|(_, ask)| (3, ask));
+    let bounds = scope.to_string();
+
+    Search::new(PROTOCOL, "health-check", WorldModel::new(scope).claim(effects::claims), Form::serde())
+        .scope("repetitions", "a TTL check gets any report or status, in each of its states")
+        .bound("scope", bounds)
+        .waive("deliver", "an instance with a TTL check is not probed")
 }
 
 /// A search that checks only the claims about timers, without refinement of the specification.

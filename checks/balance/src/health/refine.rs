@@ -76,7 +76,7 @@ impl Refines for RefinesCheck {
                 let is_its_own = result.is_none() || *result == past.answer;
                 let probe = if is_its_own { past.probes.0 } else { 0 };
                 // A world does not record when a timer was set, so assume that the latest TTL deadline fired.
-                // `health/registered.rs` checks that assumption.
+                // `effects.rs` checks that assumption.
                 let deadline = result.is_none().then_some(past.results.len() as u8);
                 let probe = if self.0.reports { deadline } else { Some(probe) };
                 Action::Count { probe, result: result.map_or(model::Status::Critical, status) }

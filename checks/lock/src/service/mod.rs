@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `fencing.rs` | writes that a native lock guards |
 //! | `sessions.rs` | a session with several locks and nodes |
+//! | `moved.rs` | a session with several connections |
 //! | `delay.rs` | lock-delays across leader changes |
 //! | `access.rs` | access lists |
 //! | `limits.rs` | size limits |
@@ -17,6 +18,7 @@ mod delay;
 mod entries;
 mod fencing;
 mod limits;
+mod moved;
 mod pages;
 mod rollback;
 mod sessions;
@@ -49,6 +51,7 @@ pub(crate) fn register(registry: &mut Registry) {
             "two sessions take two locks, and send guarded writes with every token",
         ),
         ("two-locks", two_locks(), "two sessions take two locks and create ephemeral nodes, and may end"),
+        ("late-writes", moved::moved(), "a session moves, and writes arrive from each of its connections"),
         ("lock-delay", delay(), "a holder expires, and leaders with different clocks take over"),
         ("access-lists", access(), "three callers read and write a node whose access list changes"),
         ("limits", limits(), "sessions, nodes, data, paths and locks reach their limits"),
