@@ -9,67 +9,6 @@ use quorate_core::balance::{
     Ring, Schedule, SkipReason, Snapshot, decide,
 };
 
-/// Each row has a source, a statement from it, and the name of the test for that statement.
-#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
-const OBLIGATIONS: &[(&str, &str, &str)] = &[
-    (
-        "Envoy, Panic threshold",
-        "If the percentage of available hosts falls below the threshold, Envoy disregards health status and balances among all.",
-        "panic_mode_begins_below_the_threshold_and_uses_all_hosts",
-    ),
-    (
-        "Envoy, Panic threshold",
-        "It is possible to set the panic threshold to 0, which disables panic mode.",
-        "a_threshold_of_zero_disables_panic_mode",
-    ),
-    (
-        "Envoy, Outlier detection",
-        "The number of ejected hosts is limited by max_ejection_percent.",
-        "ejections_stay_within_the_limit_whichever_hosts_fail",
-    ),
-    (
-        "Envoy, Outlier detection",
-        "An ejected host is brought back into service after its ejection time.",
-        "an_ejected_host_returns_after_its_ejection_time",
-    ),
-    (
-        "Envoy, Slow start mode",
-        "Traffic to a host that has become healthy is increased progressively.",
-        "slow_start_raises_a_recovered_hosts_weight_in_steps",
-    ),
-    (
-        "nginx, 52327e0627f4",
-        "For weights 5, 1, 1 it produces a a b a c a a.",
-        "smooth_round_robin_matches_nginx",
-    ),
-    (
-        "nginx, 52327e0627f4",
-        "The distribution over a cycle is exactly that of the weights.",
-        "smooth_round_robin_matches_the_weights_exactly_over_a_long_cycle",
-    ),
-    (
-        "Mirrokni et al., 1",
-        "No server has more than its share of the load, times 1 + epsilon, rounded up.",
-        "consistent_hashing_keeps_every_host_within_its_load_bound",
-    ),
-    (
-        "Mirrokni et al., 1",
-        "Few clients move when a server is removed.",
-        "only_the_keys_of_a_removed_host_move",
-    ),
-    (
-        "Finagle, PeakEwma",
-        "It reacts quickly to a latency spike, and cautiously to a recovery.",
-        "a_latency_spike_raises_the_estimate_at_once_and_then_decays",
-    ),
-    (
-        "Mitzenmacher, The Power of Two Choices, 1",
-        "With n hosts and n requests, the busiest host has about ln n / ln ln n if each is placed at random, and \
-         ln ln n / ln 2 if each goes to the less busy one of two.",
-        "a_second_choice_greatly_lowers_the_maximum_load",
-    ),
-];
-
 /// The state that a test gives a host.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum State {
@@ -119,6 +58,9 @@ fn snapshot(members: &Members) -> Snapshot {
     Snapshot::of(members, |_| ())
 }
 
+/// Envoy, Panic threshold: If the percentage of available hosts falls below the threshold, Envoy disregards
+/// health status and balances among all.
+///
 /// Tries all 5,461 combinations of up to 6 hosts, with 5 thresholds and both panic policies.
 #[test]
 fn panic_mode_begins_below_the_threshold_and_uses_all_hosts() {
@@ -147,6 +89,7 @@ fn panic_mode_begins_below_the_threshold_and_uses_all_hosts() {
     }
 }
 
+/// Envoy, Panic threshold: It is possible to set the panic threshold to 0, which disables panic mode.
 #[test]
 fn a_threshold_of_zero_disables_panic_mode() {
     let config = Config { panic_threshold: 0, ..Config::default() };
@@ -155,6 +98,8 @@ fn a_threshold_of_zero_disables_panic_mode() {
     assert_eq!(shown.explain(HostId(0)), Err(SkipReason::Unhealthy));
 }
 
+/// Envoy, Outlier detection: The number of ejected hosts is limited by max_ejection_percent.
+///
 /// Tries every subset of failing hosts, in every combination of states of up to 6 hosts.
 #[test]
 fn ejections_stay_within_the_limit_whichever_hosts_fail() {
@@ -178,6 +123,7 @@ fn ejections_stay_within_the_limit_whichever_hosts_fail() {
     }
 }
 
+/// Envoy, Outlier detection: An ejected host is brought back into service after its ejection time.
 #[test]
 fn an_ejected_host_returns_after_its_ejection_time() {
     let ejection = Some(Ejection { failures: 1, ticks: 3, percent: 50 });
@@ -191,6 +137,7 @@ fn an_ejected_host_returns_after_its_ejection_time() {
     assert!(snapshot(&members).explain(HostId(0)).is_ok());
 }
 
+/// Envoy, Slow start mode: Traffic to a host that has become healthy is increased progressively.
 #[test]
 fn slow_start_raises_a_recovered_hosts_weight_in_steps() {
     let mut members = Members::new(Config { slow_start: 3, ..Config::default() });
@@ -209,6 +156,7 @@ fn slow_start_raises_a_recovered_hosts_weight_in_steps() {
     }
 }
 
+/// nginx, 52327e0627f4: For weights 5, 1, 1 it produces a a b a c a a.
 #[test]
 fn smooth_round_robin_matches_nginx() {
     let turns = Schedule::new(&[5, 1, 1]);
@@ -216,6 +164,8 @@ fn smooth_round_robin_matches_nginx() {
     assert_eq!(cycle, [0, 0, 1, 0, 2, 0, 0]);
 }
 
+/// nginx, 52327e0627f4: The distribution over a cycle is exactly that of the weights.
+///
 /// If a cycle of smooth round robin is too long to store as a list, the balancer computes it by strides
 /// instead.
 #[test]
@@ -241,6 +191,8 @@ fn smooth_round_robin_matches_the_weights_exactly_over_a_long_cycle() {
     }
 }
 
+/// Mirrokni et al., 1: No server has more than its share of the load, times 1 + epsilon, rounded up.
+///
 /// The requests never end, and use only three keys, so they all prefer the same few hosts.
 #[test]
 fn consistent_hashing_keeps_every_host_within_its_load_bound() {
@@ -258,6 +210,7 @@ fn consistent_hashing_keeps_every_host_within_its_load_bound() {
     }
 }
 
+/// Mirrokni et al., 1: Few clients move when a server is removed.
 #[test]
 fn only_the_keys_of_a_removed_host_move() {
     let ring = |hosts: &[u64]| Ring::new(hosts.iter().map(|id| (HostId(*id), 1)), 64, 100_000);
@@ -272,6 +225,7 @@ fn only_the_keys_of_a_removed_host_move() {
     assert!((1_000..5_000).contains(&moved), "{moved} keys of 10,000 moved");
 }
 
+/// Finagle, PeakEwma: It reacts quickly to a latency spike, and cautiously to a recovery.
 #[test]
 fn a_latency_spike_raises_the_estimate_at_once_and_then_decays() {
     let decay = Decay::new(10).expect("expected a positive decay time");
@@ -284,6 +238,9 @@ fn a_latency_spike_raises_the_estimate_at_once_and_then_decays() {
     assert_eq!(Latency::from_word(slow.to_word()), slow);
 }
 
+/// Mitzenmacher, The Power of Two Choices, 1: With n hosts and n requests, the busiest host has about ln n /
+/// ln ln n if each is placed at random, and ln ln n / ln 2 if each goes to the less busy one of two.
+///
 /// Theory predicts a maximum load of ln n / ln ln n = 4.7 for random picks, and ln ln n / ln 2 = 3.5 for two
 /// choices, each up to a constant. Here n = 100,000 requests that never end.
 #[test]

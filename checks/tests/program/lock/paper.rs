@@ -1,109 +1,23 @@
 //! ZooKeeper's promises, sentence by sentence, on the production tree. The sentences are those of Hunt et al., *ZooKeeper:
 //! Wait-free coordination for Internet-scale systems* (ATC'10), and of ZooKeeper's programmer's guide, as far as they concern
 //! nodes, sessions and access lists.
+//!
+//! # Statements without a test here
+//!
+//! * ATC'10 2.1: Watches are one-time triggers.
+//!   Watches belong to the servers, and not to the tree.
+//! * ATC'10 2.3: All requests of a client are executed in the order in which they were sent.
+//!   The order of a client's requests is kept by its server.
+//! * ATC'10 2.3: All writes are linearizable.
+//!   The log provides this: see the checks of Paxos.
+//! * Guide, data model: The token zookeeper is reserved.
+//!   A server creates these nodes; the tree treats them like all others.
 
 use quorate_core::lock::{
     Acl, Answer, Caller, Change, Command, Create, Error, Grant, Holder, Lifetime, Operation, Operations,
     Outcome, Output, Permissions, Query, ReadRequest, SessionId, Tree,
 };
 use quorate_machine::{NodeId, Replicated};
-
-/// Each row has a section of a source, a statement from it, and the name of the test for that statement.
-#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
-const OBLIGATIONS: &[(&str, &str, &str)] = &[
-    (
-        "ATC'10 2.1",
-        "Clients manipulate regular znodes by creating and deleting them explicitly.",
-        "a_node_stays_until_it_is_deleted",
-    ),
-    (
-        "ATC'10 2.1",
-        "Clients create ephemeral znodes, and they either delete them explicitly, or let the system remove them when the \
-         session that creates them terminates.",
-        "an_ephemeral_node_is_deleted_explicitly_or_with_its_session",
-    ),
-    (
-        "ATC'10 2.1",
-        "The sequence value of a new znode is never smaller than that of any other sequential znode ever created under the \
-         same parent.",
-        "a_sequence_number_is_never_reused",
-    ),
-    (
-        "ATC'10 2.1",
-        "All znodes, except for ephemeral znodes, can have children.",
-        "an_ephemeral_node_has_no_children",
-    ),
-    (
-        "ATC'10 2.1",
-        "Sessions enable a client to move transparently from one server to another.",
-        "a_session_moves_to_a_connection_that_has_its_password",
-    ),
-    (
-        "ATC'10 2.2",
-        "create stores the data and returns the name of the new znode.",
-        "create_returns_the_name_and_stores_the_data",
-    ),
-    (
-        "ATC'10 2.2",
-        "delete deletes the znode if it is at the expected version.",
-        "an_update_needs_the_expected_version",
-    ),
-    ("ATC'10 2.2", "getChildren returns the set of names of the children.", "children_are_listed_by_name"),
-    (
-        "Guide, data model",
-        "Paths are absolute; names hold no control characters and are neither . nor ..",
-        "a_path_that_is_not_valid_is_refused",
-    ),
-    (
-        "Guide, containers",
-        "When the last child of a container is deleted, the container becomes a candidate to be deleted by the server.",
-        "a_container_is_reaped_after_its_last_child_is_deleted",
-    ),
-    (
-        "Guide, TTL nodes",
-        "If the znode is not modified within the TTL and has no children it becomes a candidate to be deleted.",
-        "a_ttl_node_is_reaped_when_its_ttl_has_passed",
-    ),
-    (
-        "Guide, sessions",
-        "When a session expires the cluster deletes all ephemeral nodes owned by that session.",
-        "expiry_deletes_the_sessions_ephemeral_nodes",
-    ),
-    (
-        "Guide, sessions",
-        "Expiry is managed by the cluster: a session that the cluster still hears from does not expire.",
-        "an_outdated_session_expiry_command_has_no_effect",
-    ),
-    (
-        "Guide, access control",
-        "An ACL pertains only to a specific znode. It does not apply to children.",
-        "access_lists_are_not_inherited",
-    ),
-    (
-        "Guide, access control",
-        "The auth scheme represents any authenticated user.",
-        "the_auth_scheme_grants_access_to_the_callers_identities",
-    ),
-    ("Guide, multi", "Either all of the operations succeed or none of them.", "a_multi_is_atomic"),
-];
-
-/// Each row has a section of a source, a statement from it, and the reason why the statement has no test
-/// here.
-#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
-const ELSEWHERE: &[(&str, &str, &str)] = &[
-    ("ATC'10 2.1", "Watches are one-time triggers.", "Watches belong to the servers, and not to the tree."),
-    (
-        "ATC'10 2.3",
-        "All requests of a client are executed in the order in which they were sent.",
-        "The order of a client's requests is kept by its server.",
-    ),
-    ("ATC'10 2.3", "All writes are linearizable.", "The log provides this: see the checks of Paxos."),
-    (
-        "Guide, data model",
-        "The token zookeeper is reserved.",
-        "A server creates these nodes; the tree treats them like all others.",
-    ),
-];
 
 /// A tree with one session.
 struct Log {
@@ -169,6 +83,7 @@ fn refused(error: Error) -> Output {
     Output::Refused(error)
 }
 
+/// ATC'10 2.1: Clients manipulate regular znodes by creating and deleting them explicitly.
 #[test]
 fn a_node_stays_until_it_is_deleted() {
     let mut log = Log::new();
@@ -182,6 +97,8 @@ fn a_node_stays_until_it_is_deleted() {
     assert!(log.tree.node("/a").is_none());
 }
 
+/// ATC'10 2.1: Clients create ephemeral znodes, and they either delete them explicitly, or let the system
+/// remove them when the session that creates them terminates.
 #[test]
 fn an_ephemeral_node_is_deleted_explicitly_or_with_its_session() {
     let mut log = Log::new();
@@ -193,6 +110,8 @@ fn an_ephemeral_node_is_deleted_explicitly_or_with_its_session() {
     assert_eq!(log.changes, [Change::Deleted("/b".to_owned()), Change::Children("/".to_owned())]);
 }
 
+/// ATC'10 2.1: The sequence value of a new znode is never smaller than that of any other sequential znode
+/// ever created under the same parent.
 #[test]
 fn a_sequence_number_is_never_reused() {
     let mut log = Log::new();
@@ -206,6 +125,7 @@ fn a_sequence_number_is_never_reused() {
     assert_eq!([next(), next()], ["/n-0000000000", "/n-0000000001"]);
 }
 
+/// ATC'10 2.1: All znodes, except for ephemeral znodes, can have children.
 #[test]
 fn an_ephemeral_node_has_no_children() {
     let mut log = Log::new();
@@ -213,6 +133,7 @@ fn an_ephemeral_node_has_no_children() {
     assert_eq!(log.create("/a/b", Lifetime::Persistent), refused(Error::NoChildrenForEphemerals));
 }
 
+/// ATC'10 2.1: Sessions enable a client to move transparently from one server to another.
 #[test]
 fn a_session_moves_to_a_connection_that_has_its_password() {
     let mut log = Log::new();
@@ -223,6 +144,7 @@ fn a_session_moves_to_a_connection_that_has_its_password() {
     assert_eq!(log.create("/a", Lifetime::Persistent), refused(Error::SessionMoved));
 }
 
+/// ATC'10 2.2: create stores the data and returns the name of the new znode.
 #[test]
 fn create_returns_the_name_and_stores_the_data() {
     let mut log = Log::new();
@@ -233,6 +155,7 @@ fn create_returns_the_name_and_stores_the_data() {
     assert_eq!(log.ask(Query::Data("/a".to_owned())), Answer::Data(vec![1, 2].into(), stat));
 }
 
+/// ATC'10 2.2: delete deletes the znode if it is at the expected version.
 #[test]
 fn an_update_needs_the_expected_version() {
     let mut log = Log::new();
@@ -243,6 +166,7 @@ fn an_update_needs_the_expected_version() {
     assert_eq!(log.write(delete("/a", None)), Output::One(Outcome::Deleted));
 }
 
+/// ATC'10 2.2: getChildren returns the set of names of the children.
 #[test]
 fn children_are_listed_by_name() {
     let mut log = Log::new();
@@ -255,6 +179,7 @@ fn children_are_listed_by_name() {
     assert_eq!((names, stat.children), (vec!["b".to_owned(), "c".to_owned()], 2));
 }
 
+/// Guide, data model: Paths are absolute; names hold no control characters and are neither . nor ..
 #[test]
 fn a_path_that_is_not_valid_is_refused() {
     let mut log = Log::new();
@@ -270,6 +195,8 @@ fn a_path_that_is_not_valid_is_refused() {
     assert!(matches!(log.create("/a.b", Lifetime::Persistent), Output::One(_)));
 }
 
+/// Guide, containers: When the last child of a container is deleted, the container becomes a candidate to be
+/// deleted by the server.
 #[test]
 fn a_container_is_reaped_after_its_last_child_is_deleted() {
     let mut log = Log::new();
@@ -283,6 +210,8 @@ fn a_container_is_reaped_after_its_last_child_is_deleted() {
     assert_eq!(log.apply(reap()), Output::Done);
 }
 
+/// Guide, TTL nodes: If the znode is not modified within the TTL and has no children it becomes a candidate
+/// to be deleted.
 #[test]
 fn a_ttl_node_is_reaped_when_its_ttl_has_passed() {
     let mut log = Log::new();
@@ -292,6 +221,7 @@ fn a_ttl_node_is_reaped_when_its_ttl_has_passed() {
     assert_eq!(log.apply(Command::Reap { path: "/t".to_owned(), at_ms: 10 }), Output::Done);
 }
 
+/// Guide, sessions: When a session expires the cluster deletes all ephemeral nodes owned by that session.
 #[test]
 fn expiry_deletes_the_sessions_ephemeral_nodes() {
     let mut log = Log::new();
@@ -305,6 +235,8 @@ fn expiry_deletes_the_sessions_ephemeral_nodes() {
     assert_eq!(log.create("/a", Lifetime::Persistent), refused(Error::SessionExpired));
 }
 
+/// Guide, sessions: Expiry is managed by the cluster: a session that the cluster still hears from does not
+/// expire.
 #[test]
 fn an_outdated_session_expiry_command_has_no_effect() {
     let mut log = Log::new();
@@ -322,6 +254,7 @@ fn an_outdated_session_expiry_command_has_no_effect() {
     assert!(log.tree.node("/a").is_some());
 }
 
+/// Guide, access control: An ACL pertains only to a specific znode. It does not apply to children.
 #[test]
 fn access_lists_are_not_inherited() {
     let mut log = Log::new();
@@ -337,6 +270,7 @@ fn access_lists_are_not_inherited() {
     );
 }
 
+/// Guide, access control: The auth scheme represents any authenticated user.
 #[test]
 fn the_auth_scheme_grants_access_to_the_callers_identities() {
     let mut log = Log::new();
@@ -347,6 +281,7 @@ fn the_auth_scheme_grants_access_to_the_callers_identities() {
     assert!(matches!(log.write_as(&["me:digest"], set("/a", None)), Output::One(_)));
 }
 
+/// Guide, multi: Either all of the operations succeed or none of them.
 #[test]
 fn a_multi_is_atomic() {
     let mut log = Log::new();

@@ -6,7 +6,6 @@ mod cycles;
 mod documents;
 mod imports;
 mod packages;
-mod paper;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -40,7 +39,6 @@ const RULES: &[Rule] = &[
     code::wordings,
     code::tests_that_never_run,
     code::file_sizes,
-    paper::obligations,
     documents::page_sizes,
     documents::links,
     documents::dependency_table,

@@ -34,8 +34,6 @@ pub(super) struct Position {
 pub(super) struct Attribute {
     /// The attribute's contents without spaces, such as `tokio::test(start_paused=true)`.
     pub text: String,
-    /// The name of the first function after the attribute.
-    pub function: String,
     pub line: usize,
 }
 
@@ -87,7 +85,7 @@ pub(super) fn is_test_file(path: &str) -> bool {
 }
 
 /// The value of a string literal.
-pub(super) fn string(expression: &Expr) -> Option<String> {
+fn string(expression: &Expr) -> Option<String> {
     let Expr::Lit(syn::ExprLit { lit: Lit::Str(literal), .. }) = expression else { return None };
     Some(literal.value())
 }
@@ -119,7 +117,7 @@ impl Source {
                         .find(|token| !is_punct(token, '!'))
                         .is_some_and(|token| is_punct(token, '#'));
                     if follows_hash && group.delimiter() == Delimiter::Bracket {
-                        self.attribute(group, &tokens[index..]);
+                        self.attribute(group);
                     }
                     self.scan(group.stream());
                 }
@@ -128,13 +126,11 @@ impl Source {
         }
     }
 
-    fn attribute(&mut self, group: &proc_macro2::Group, following: &[TokenTree]) {
+    fn attribute(&mut self, group: &proc_macro2::Group) {
         let is = |token: &TokenTree, word| matches!(token, TokenTree::Ident(name) if name == word);
         if !group.stream().into_iter().next().is_some_and(|first| is(&first, "doc")) {
-            let function = following.iter().skip_while(|token| !is(token, "fn")).nth(1);
             self.attributes.push(Attribute {
                 text: group.stream().to_string().replace([' ', '\n'], ""),
-                function: function.map(ToString::to_string).unwrap_or_default(),
                 line: group.span().start().line,
             });
         }

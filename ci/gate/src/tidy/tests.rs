@@ -1,6 +1,6 @@
 //! Plants a violation of each rule in a small workspace, beside code that the rule must allow.
 
-use super::{RULES, Rule, code, documents, findings, imports, packages, paper, units};
+use super::{RULES, Rule, code, documents, findings, imports, packages, units};
 use crate::fixture::{Fixture, repository};
 use std::process::Command;
 
@@ -358,25 +358,6 @@ fn long_files_and_pages_get_advice_and_fail_nothing() {
     let advice = findings(&fixture.root, &[code::file_sizes, documents::page_sizes]).unwrap().advice;
     let files: Vec<_> = advice.iter().filter_map(|line| line.split(' ').nth(1)).collect();
     assert_eq!(files, ["x/src/b.ts", "x/tests/d.rs", "docs/b.md"]);
-}
-
-#[test]
-fn mismatches_between_a_papers_table_of_statements_and_its_tests_are_reported() {
-    let paper = "mod own; mod part;\nconst OBLIGATIONS: T = &[(\"1\", \"a\"),\n(\"2\", \"a\"),\n(\"3\", \"c\")];\n\
-                 const ELSEWHERE: T = &[(\"4\", \"It needs a disk.\"),\n(\"5\", \"later\")];";
-    let files = [
-        ("tests/lock/main.rs", "mod paper;"),
-        ("tests/lock/paper.rs", paper),
-        ("tests/lock/paper/part.rs", "#[test] fn a() {}\n#[test] fn b() {}"),
-        ("tests/lock/paper/own.rs", "const OBLIGATIONS: T = [(\"1\", \"c\")]; #[test] fn c() {}"),
-    ];
-    let expected = [
-        "x/tests/lock/paper.rs:3: a is not a test of this paper, or is listed twice",
-        "x/tests/lock/paper.rs:4: c is not a test",
-        "x/tests/lock/paper.rs:6: expected a sentence",
-        "x/tests/lock/paper/part.rs:2: OBLIGATIONS does not list the test b",
-    ];
-    expect(&package("x", "x", &files), paper::obligations, &expected);
 }
 
 #[test]

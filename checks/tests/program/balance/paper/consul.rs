@@ -6,41 +6,6 @@ use quorate_core::balance::health::{
 };
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 
-/// Each row has a source, a statement from it, and the name of the test for that statement.
-#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
-const OBLIGATIONS: &[(&str, &str, &str)] = &[
-    (
-        "Consul, Health check configuration, success_before_passing",
-        "The number of consecutive successful results required before the status becomes passing.",
-        "a_critical_instance_passes_exactly_at_the_success_threshold",
-    ),
-    (
-        "Consul, Health check configuration, failures_before_critical",
-        "The number of consecutive unsuccessful results required before the status becomes critical.",
-        "a_passing_instance_becomes_critical_exactly_at_the_failure_threshold",
-    ),
-    (
-        "Consul, Health check configuration, failures_before_warning",
-        "The number of consecutive unsuccessful results required before the status becomes warning.",
-        "a_passing_instance_becomes_warning_exactly_at_the_warning_threshold",
-    ),
-    (
-        "Consul, Define health checks, TTL check",
-        "If the status is not updated within the time, the check is set to critical.",
-        "an_expired_ttl_makes_the_check_critical_at_once",
-    ),
-    (
-        "Consul, Define health checks, initial status",
-        "A registered check is critical at first, so that no instance is used before it is known to be healthy.",
-        "an_instance_is_critical_until_its_first_passing_result",
-    ),
-    (
-        "Consul, Health check configuration, deregister_critical_service_after",
-        "A service is deregistered if its check is critical for longer than this.",
-        "only_an_instance_that_stays_critical_is_removed",
-    ),
-];
-
 use Status::{Critical, Passing, Warning};
 
 /// Every sequence of passing and failing results, up to this length.
@@ -127,6 +92,8 @@ fn as_consul(config: &Config, before: Status, results: &[Status]) -> Status {
     }
 }
 
+/// Consul, Health check configuration, success_before_passing: The number of consecutive successful results
+/// required before the status becomes passing.
 #[test]
 fn a_critical_instance_passes_exactly_at_the_success_threshold() {
     thresholds().for_each(|config| {
@@ -134,6 +101,8 @@ fn a_critical_instance_passes_exactly_at_the_success_threshold() {
     });
 }
 
+/// Consul, Health check configuration, failures_before_critical: The number of consecutive unsuccessful
+/// results required before the status becomes critical.
 #[test]
 fn a_passing_instance_becomes_critical_exactly_at_the_failure_threshold() {
     thresholds().for_each(|config| {
@@ -141,6 +110,8 @@ fn a_passing_instance_becomes_critical_exactly_at_the_failure_threshold() {
     });
 }
 
+/// Consul, Health check configuration, failures_before_warning: The number of consecutive unsuccessful
+/// results required before the status becomes warning.
 #[test]
 fn a_passing_instance_becomes_warning_exactly_at_the_warning_threshold() {
     for config in thresholds().filter(|config| config.failures == 3) {
@@ -155,6 +126,8 @@ fn a_passing_instance_becomes_warning_exactly_at_the_warning_threshold() {
     }
 }
 
+/// Consul, Define health checks, TTL check: If the status is not updated within the time, the check is set to
+/// critical.
 #[test]
 fn an_expired_ttl_makes_the_check_critical_at_once() {
     for config in thresholds().map(|config| Config { source: Source::Reports, ..config }) {
@@ -166,6 +139,8 @@ fn an_expired_ttl_makes_the_check_critical_at_once() {
     }
 }
 
+/// Consul, Define health checks, initial status: A registered check is critical at first, so that no instance
+/// is used before it is known to be healthy.
 #[test]
 fn an_instance_is_critical_until_its_first_passing_result() {
     for config in thresholds() {
@@ -176,6 +151,9 @@ fn an_instance_is_critical_until_its_first_passing_result() {
     }
 }
 
+/// Consul, Health check configuration, deregister_critical_service_after: A service is deregistered if its
+/// check is critical for longer than this.
+///
 /// The removal timer starts when an instance becomes critical, and is cancelled when it recovers.
 #[test]
 fn only_an_instance_that_stays_critical_is_removed() {

@@ -3,57 +3,24 @@
 //! Lifeguard extends SWIM, in which members probe each other and gossip. Here one server probes an instance, so none of the three
 //! extensions is implemented. The problem applies all the same: a slow detector accuses healthy members. These tests show what limits
 //! the damage here.
+//!
+//! # Statements without a test here
+//!
+//! * Lifeguard, Local Health Aware Probe: A detector lengthens its timeouts when indirect probes suggest that
+//!   it is slow itself.
+//!   Not done: there are no indirect probes, and the timeout is fixed.
+//! * Lifeguard, Local Health Aware Suspicion: The timeout of a suspicion shrinks with each independent
+//!   confirmation.
+//!   An instance has one prober for each check, so no other prober can confirm.
+//! * Lifeguard, Buddy System: A probe tells a suspected member of the suspicion, so that it can refute it
+//!   sooner.
+//!   An instance need not know of a suspicion: any good answer refutes it.
 
 use quorate_core::balance::{
     self, Change, Host, HostId,
     health::{Config, Health, HealthRequest, INSTANCE, Incarnation, Probe, ProbeMessage, Status, Timer},
 };
 use quorate_machine::{Driver, NodeId, RequestId};
-
-/// Each row has a source, a statement from it, and the name of the test for that statement.
-#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
-const OBLIGATIONS: &[(&str, &str, &str)] = &[
-    (
-        "Lifeguard, on SWIM",
-        "A member that misses a probe is only suspected, and any answer from it refutes the suspicion.",
-        "an_answered_probe_clears_the_suspicion_from_a_missed_one",
-    ),
-    (
-        "Lifeguard, motivation",
-        "Slow processing makes healthy members flap between failed and healthy.",
-        "flap_damping_keeps_a_flapping_instance_critical",
-    ),
-    (
-        "Lifeguard, Local Health Aware Probe",
-        "Failed probes lengthen the interval up to a limit, and successful ones shorten it.",
-        "missed_probes_lengthen_the_interval_up_to_a_limit",
-    ),
-    (
-        "Lifeguard, motivation",
-        "A detector that finds many members failed may itself be at fault.",
-        "requests_continue_when_every_host_is_marked_unhealthy",
-    ),
-];
-
-/// The statements that have no test here, each with the reason why.
-#[expect(dead_code, reason = "`quorate-ci tidy` checks this table")]
-const ELSEWHERE: &[(&str, &str, &str)] = &[
-    (
-        "Lifeguard, Local Health Aware Probe",
-        "A detector lengthens its timeouts when indirect probes suggest that it is slow itself.",
-        "Not done: there are no indirect probes, and the timeout is fixed.",
-    ),
-    (
-        "Lifeguard, Local Health Aware Suspicion",
-        "The timeout of a suspicion shrinks with each independent confirmation.",
-        "An instance has one prober for each check, so no other prober can confirm.",
-    ),
-    (
-        "Lifeguard, Buddy System",
-        "A probe tells a suspected member of the suspicion, so that it can refute it sooner.",
-        "An instance need not know of a suspicion: any good answer refutes it.",
-    ),
-];
 
 /// Runs the health check of a passing instance for one probe per element of `answers`, and returns its state.
 /// Each element says whether that probe is answered in time.
@@ -73,6 +40,8 @@ fn after(config: &Config, answers: &[bool]) -> Health {
     check.machine().clone()
 }
 
+/// Lifeguard, on SWIM: A member that misses a probe is only suspected, and any answer from it refutes the
+/// suspicion.
 #[test]
 fn an_answered_probe_clears_the_suspicion_from_a_missed_one() {
     let config = Config::default();
@@ -80,6 +49,7 @@ fn an_answered_probe_clears_the_suspicion_from_a_missed_one() {
     assert_eq!(after(&config, &[false, false]).status(), Some(Status::Critical));
 }
 
+/// Lifeguard, motivation: Slow processing makes healthy members flap between failed and healthy.
 #[test]
 fn flap_damping_keeps_a_flapping_instance_critical() {
     let (config, flap) = (Config::default(), [false, false, true, true]);
@@ -87,6 +57,8 @@ fn flap_damping_keeps_a_flapping_instance_critical() {
     assert_eq!(after(&config, &flap.repeat(3)).status(), Some(Status::Critical));
 }
 
+/// Lifeguard, Local Health Aware Probe: Failed probes lengthen the interval up to a limit, and successful
+/// ones shorten it.
 #[test]
 fn missed_probes_lengthen_the_interval_up_to_a_limit() {
     let interval = |answers: &[bool]| after(&Config::default(), answers).delay_ms(Timer::Next, 0);
@@ -95,6 +67,7 @@ fn missed_probes_lengthen_the_interval_up_to_a_limit() {
     assert_eq!(interval(&[false, false, false, false, true]), usual);
 }
 
+/// Lifeguard, motivation: A detector that finds many members failed may itself be at fault.
 #[test]
 fn requests_continue_when_every_host_is_marked_unhealthy() {
     let (mut publisher, mut picker) =

@@ -8,6 +8,7 @@ fn is_accept(message: &Message<u32>) -> bool {
     matches!(message, Message::Accept { .. })
 }
 
+/// §2.3: A learner must find out that a proposal has been accepted by a majority of acceptors.
 #[test]
 fn a_leader_learns_a_value_only_once_a_majority_has_accepted_it() {
     let mut cluster = Cluster::new(Config::bare(5, 8));
@@ -23,6 +24,7 @@ fn a_leader_learns_a_value_only_once_a_majority_has_accepted_it() {
     assert_eq!(cluster.history.learned[0], commands([1]));
 }
 
+/// §2.3: The distinguished learner informs the other learners.
 #[test]
 fn the_leader_informs_the_other_learners() {
     let mut cluster = Cluster::new(with_commits());
@@ -33,6 +35,7 @@ fn the_leader_informs_the_other_learners() {
     assert_eq!(cluster.history.learned[2], commands([1]), "replica 2 never received the proposal");
 }
 
+/// §2.3: If a learner needs to know whether a value has been chosen, it can have a proposer issue a proposal.
 #[test]
 fn a_new_proposal_discovers_a_chosen_value_that_no_learner_knows() {
     let mut cluster = Cluster::new(bare());
@@ -49,6 +52,7 @@ fn a_new_proposal_discovers_a_chosen_value_that_no_learner_knows() {
     assert_eq!(cluster.history.learned[2], commands([9]));
 }
 
+/// §2.5: An acceptor records its intended response in stable storage before actually sending the response.
 #[test]
 fn every_response_is_on_disk_before_it_is_sent() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
@@ -72,6 +76,8 @@ fn every_response_is_on_disk_before_it_is_sent() {
     assert_eq!(*rejected, Message::Reject { promised: ballot(3, 0) });
 }
 
+/// §2.5: A proposer remembers in stable storage the highest number it has tried, and begins phase 1 with a
+/// higher one.
 #[test]
 fn a_restarted_proposer_begins_with_a_higher_number() {
     let mut cluster = Cluster::new(bare());
@@ -88,6 +94,7 @@ fn a_restarted_proposer_begins_with_a_higher_number() {
     assert!(cluster.replica(1).promised().round > used.round);
 }
 
+/// §3: A server executes phase 1 for infinitely many instances with one message.
 #[test]
 fn one_prepare_covers_every_unchosen_slot() {
     let mut cluster = Cluster::new(bare());
@@ -107,6 +114,7 @@ fn one_prepare_covers_every_unchosen_slot() {
     assert_eq!(cluster.history.learned[1], commands(0..8), "the prepare covers later slots too");
 }
 
+/// §3: An acceptor responds with more than a simple OK only if it has already received a phase 2 message.
 #[test]
 fn a_promise_reports_only_what_was_accepted() {
     let mut cluster = Cluster::new(bare());
@@ -125,6 +133,7 @@ fn a_promise_reports_only_what_was_accepted() {
     assert_eq!(*promise, Message::Promise { ballot: ballot(3, 2), chosen, first, accepted, more: false });
 }
 
+/// §3: The leader fills the gap by proposing no-op commands.
 #[test]
 fn gaps_are_filled_with_noops() {
     let mut cluster = Cluster::new(bare());
@@ -144,6 +153,7 @@ fn gaps_are_filled_with_noops() {
     );
 }
 
+/// §3: A command can be proposed before the leader learns that an earlier one has been chosen.
 #[test]
 fn commands_are_proposed_before_earlier_ones_are_chosen() {
     let mut cluster = Cluster::new(bare());
@@ -153,6 +163,7 @@ fn commands_are_proposed_before_earlier_ones_are_chosen() {
     assert_eq!(cluster.replica(0).chosen(), Slot(0));
 }
 
+/// §3: A leader can propose up to α commands beyond the last chosen one.
 #[test]
 fn a_leader_proposes_at_most_one_window_beyond_the_chosen_slots() {
     let mut cluster = Cluster::new(Config::bare(3, 3));
@@ -163,6 +174,7 @@ fn a_leader_proposes_at_most_one_window_beyond_the_chosen_slots() {
     assert_eq!(cluster.replica(0).proposed(), Some((Slot(0), Slot(3))));
 }
 
+/// §3: A command is executed only when all commands with lower numbers are chosen.
 #[test]
 fn commands_are_announced_in_order_without_gaps() {
     let mut cluster = Cluster::new(bare());
@@ -175,6 +187,7 @@ fn commands_are_announced_in_order_without_gaps() {
     assert_eq!(cluster.history.learned[0], commands(0..3));
 }
 
+/// §3: The cost of executing a command is the cost of phase 2 only.
 #[test]
 fn a_stable_leader_needs_phase_two_only() {
     let mut cluster = Cluster::new(bare());

@@ -28,6 +28,8 @@ fn promise(ballot: Ballot, accepted: Vec<Option<(Ballot, u32)>>) -> Option<Messa
     Some(Message::Promise { ballot, chosen: Slot(0), first: Slot(0), accepted, more: false })
 }
 
+/// §2.2 proposer 1: A proposer chooses a new number n and sends a request to each member of some set of
+/// acceptors.
 #[test]
 fn a_campaign_sends_a_new_ballot_to_every_acceptor() {
     let mut cluster = Cluster::new(bare());
@@ -39,6 +41,7 @@ fn a_campaign_sends_a_new_ballot_to_every_acceptor() {
     assert_eq!(cluster.replica(0).promised(), ballot(2, 0), "the proposer promises its own number too");
 }
 
+/// §2.2 1(a): An acceptor responds with a promise never again to accept a proposal numbered less than n.
 #[test]
 fn a_promise_forbids_lower_accepts() {
     let mut cluster = Cluster::new(bare());
@@ -47,6 +50,7 @@ fn a_promise_forbids_lower_accepts() {
     assert_eq!(cluster.disks[2].entry(Slot(0)), None);
 }
 
+/// §2.2 1(b): An acceptor responds with the highest-numbered proposal below n that it has accepted, if any.
 #[test]
 fn a_promise_reports_the_highest_accepted_proposal_and_that_proposals_ballot() {
     let mut cluster = Cluster::new(bare());
@@ -61,6 +65,7 @@ fn a_promise_reports_the_highest_accepted_proposal_and_that_proposals_ballot() {
     );
 }
 
+/// §2.2 proposer 2: If a proposer receives responses from a majority, it can issue a proposal.
 #[test]
 fn nothing_is_proposed_before_a_majority_has_promised() {
     let mut cluster = Cluster::new(Config::bare(5, 8));
@@ -90,6 +95,7 @@ fn adopt(at_one: Ballot, at_two: Ballot) -> Vec<Value<u32>> {
     issued.expect("expected the leader to propose a reported value")
 }
 
+/// §2.2 proposer 2: The proposer issues the value of the highest-numbered proposal among the responses.
 #[test]
 fn the_reported_value_with_the_highest_ballot_is_proposed() {
     assert_eq!(adopt(ballot(1, 0), ballot(2, 1)), commands([20]));
@@ -101,6 +107,7 @@ fn the_reported_value_with_the_highest_ballot_is_proposed() {
     );
 }
 
+/// §2.2 proposer 2: The proposer may select any value if the responders reported no proposals.
 #[test]
 fn the_clients_value_is_proposed_if_no_promise_reports_a_value() {
     let mut cluster = Cluster::new(bare());
@@ -111,6 +118,7 @@ fn the_clients_value_is_proposed_if_no_promise_reports_a_value() {
     assert_eq!(cluster.history.learned[1], commands([42]));
 }
 
+/// §2.2: A proposal need not go to the same acceptors that responded to the prepare requests.
 #[test]
 fn an_acceptor_that_missed_phase_one_may_accept_in_phase_two() {
     let mut cluster = Cluster::new(bare());
@@ -122,6 +130,8 @@ fn an_acceptor_that_missed_phase_one_may_accept_in_phase_two() {
     assert_eq!(cluster.replica(2).promised(), ballot(1, 0), "an accepted proposal raises the promise");
 }
 
+/// §2.2 P1a: An acceptor can accept a proposal numbered n iff it has not responded to a prepare request
+/// having a number greater than n.
 #[test]
 fn a_proposal_at_the_promised_ballot_is_accepted_and_a_lower_one_is_not() {
     let mut cluster = Cluster::new(bare());
@@ -137,6 +147,7 @@ fn a_proposal_at_the_promised_ballot_is_accepted_and_a_lower_one_is_not() {
     );
 }
 
+/// §2.2: An acceptor need not respond to a prepare request if it has responded to a higher-numbered one.
 #[test]
 fn a_lower_prepare_gets_no_promise() {
     let mut cluster = Cluster::new(bare());
@@ -145,6 +156,8 @@ fn a_lower_prepare_gets_no_promise() {
     assert_eq!(cluster.replica(2).promised(), ballot(5, 1));
 }
 
+/// §2.2: An acceptor needs to remember only the highest-numbered proposal that it has accepted and the
+/// highest number to which it has responded.
 #[test]
 fn a_vote_at_a_higher_ballot_replaces_the_earlier_vote() {
     let mut cluster = Cluster::new(bare());
@@ -154,6 +167,7 @@ fn a_vote_at_a_higher_ballot_replaces_the_earlier_vote() {
     assert_eq!(cluster.disks[2].end(), Slot(1));
 }
 
+/// §2.2: An acceptor must remember its promise and its accepted proposal even if it fails and then restarts.
 #[test]
 fn an_acceptors_promise_and_vote_survive_a_restart() {
     let mut cluster = Cluster::new(bare());
@@ -166,6 +180,7 @@ fn an_acceptors_promise_and_vote_survive_a_restart() {
     assert_eq!(answer(&mut cluster, prepare(ballot(6, 0))), reported, "the vote is remembered");
 }
 
+/// §2.2: A proposer can always abandon a proposal, if it never issues another with the same number.
 #[test]
 fn an_abandoned_ballot_is_never_used_again() {
     let mut cluster = Cluster::new(bare());
@@ -183,6 +198,8 @@ fn an_abandoned_ballot_is_never_used_again() {
     assert!(numbers.is_sorted_by(|earlier, later| earlier < later), "{numbers:?}");
 }
 
+/// §2.2: An acceptor that ignores a request because of a higher number should inform the proposer, who should
+/// then abandon its proposal.
 #[test]
 fn a_rejected_proposer_abandons_its_proposal() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });

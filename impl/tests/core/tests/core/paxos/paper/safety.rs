@@ -5,6 +5,7 @@ use quorate_core_tests::paxos::cluster::{Cluster, ballot, bare, command, command
 use quorate_core_tests::paxos::history::{History, in_every_execution};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// §2.1: Only a value that has been proposed may be chosen.
 #[test]
 fn only_a_proposed_value_is_chosen() {
     in_every_execution(|history| {
@@ -16,6 +17,7 @@ fn only_a_proposed_value_is_chosen() {
     });
 }
 
+/// §2.1: Only a single value is chosen.
 #[test]
 fn only_a_single_value_is_chosen() {
     in_every_execution(|history| {
@@ -29,6 +31,7 @@ fn only_a_single_value_is_chosen() {
     });
 }
 
+/// §2.1: A process never learns that a value has been chosen unless it actually has been.
 #[test]
 fn only_chosen_values_are_learned() {
     in_every_execution(|history| {
@@ -42,6 +45,7 @@ fn only_chosen_values_are_learned() {
     });
 }
 
+/// §2.2 P1: An acceptor must accept the first proposal that it receives.
 #[test]
 fn the_first_proposal_is_accepted() {
     let mut cluster = Cluster::new(bare());
@@ -52,6 +56,7 @@ fn the_first_proposal_is_accepted() {
     assert_eq!(cluster.disks[1].entry(Slot(0)), Some(entry(ballot(1, 0), command(7))));
 }
 
+/// §2.2: Different proposals have different numbers.
 #[test]
 fn different_proposals_have_different_numbers() {
     in_every_execution(|history| {
@@ -72,11 +77,15 @@ fn agree_above_the_chosen(history: &History, others: &BTreeSet<(Slot, Ballot, Va
     }
 }
 
+/// §2.2 P2: If a proposal with value v is chosen, then every higher-numbered proposal that is chosen has
+/// value v.
 #[test]
 fn once_a_value_is_chosen_higher_ballots_choose_only_that_value() {
     in_every_execution(|history| agree_above_the_chosen(history, &history.chosen()));
 }
 
+/// §2.2 P2a: If a proposal with value v is chosen, then every higher-numbered proposal that is accepted has
+/// value v.
 #[test]
 fn once_a_value_is_chosen_higher_ballots_accept_only_that_value() {
     in_every_execution(|history| {
@@ -85,11 +94,16 @@ fn once_a_value_is_chosen_higher_ballots_accept_only_that_value() {
     });
 }
 
+/// §2.2 P2b: If a proposal with value v is chosen, then every higher-numbered proposal that is issued has
+/// value v.
 #[test]
 fn once_a_value_is_chosen_higher_ballots_propose_only_that_value() {
     in_every_execution(|history| agree_above_the_chosen(history, &history.issued()));
 }
 
+/// §2.2 P2c: If a proposal with value v and number n is issued, there is a majority S such that either no
+/// acceptor in S accepted a proposal numbered less than n, or v is the value of the highest-numbered of
+/// those.
 #[test]
 fn a_proposal_has_the_value_of_the_highest_vote_in_a_majority_that_promised() {
     const MAJORITIES: [[u16; 2]; 3] = [[0, 1], [0, 2], [1, 2]];
@@ -114,6 +128,7 @@ fn a_proposal_has_the_value_of_the_highest_vote_in_a_majority_that_promised() {
     });
 }
 
+/// §2.2: An acceptor can ignore any request without compromising safety.
 #[test]
 fn replicas_agree_although_acceptors_ignore_requests() {
     let mut cluster = Cluster::new(with_commits());
@@ -130,6 +145,7 @@ fn replicas_agree_although_acceptors_ignore_requests() {
     assert_eq!(cluster.history.learned[2], commands(0..6), "all commands in the agreed order");
 }
 
+/// §2.5: Different proposers choose their numbers from disjoint sets of numbers.
 #[test]
 fn two_proposers_never_share_a_number() {
     in_every_execution(|history| {
@@ -142,6 +158,8 @@ fn two_proposers_never_share_a_number() {
     });
 }
 
+/// §2.4: Two proposers can each keep issuing proposals with increasing numbers, none of which are ever
+/// chosen.
 #[test]
 fn duelling_proposers_may_choose_nothing() {
     let mut cluster = Cluster::new(bare());
@@ -161,6 +179,7 @@ fn duelling_proposers_may_choose_nothing() {
     assert!(cluster.replica(1).promised().round >= 6);
 }
 
+/// §2.4: With a majority and a number greater than any already used, the distinguished proposer succeeds.
 #[test]
 fn one_proposer_with_a_majority_succeeds() {
     let mut cluster = Cluster::new(bare());
@@ -171,6 +190,7 @@ fn one_proposer_with_a_majority_succeeds() {
     assert_eq!(cluster.history.learned[1], commands([5]));
 }
 
+/// §3: If several servers think they are leaders, safety is preserved.
 #[test]
 fn two_concurrent_leaders_choose_only_one_value_per_slot() {
     let mut cluster = Cluster::new(with_commits());

@@ -1,6 +1,6 @@
 //! Tests of servers against the statements of *Paxos Made Live* and *Paxos Made Moderately Complex*.
 //!
-//! The module `paxos::paper` of the test program `core` explains the tables. `runs.rs` has the random executions.
+//! The module `paxos::paper` of the test program `core` explains the method. `runs.rs` has the random executions.
 
 mod live;
 mod moderate;

@@ -19,6 +19,8 @@ fn is_accept((.., message): &Envelope) -> bool {
     matches!(message, Message::Accept { .. })
 }
 
+/// *Live* §3: A submitted value reaches the state machine of every replica, and its client receives the
+/// result.
 #[test]
 fn a_submitted_value_reaches_every_state_machine_and_is_answered() {
     let mut cluster = Ledgers::new(small());
@@ -32,6 +34,8 @@ fn a_submitted_value_reaches_every_state_machine_and_is_answered() {
     }
 }
 
+/// *Live* §4.1: A replica sends a promise or an acknowledgement only after the corresponding write is on
+/// disk.
 #[test]
 fn nothing_is_promised_or_acknowledged_before_it_is_on_disk() {
     let mut cluster = Ledgers::new(small());
@@ -62,6 +66,8 @@ fn nothing_is_promised_or_acknowledged_before_it_is_on_disk() {
     assert_eq!(cluster.reply(asked), Some(&done(0)));
 }
 
+/// *Live* §4.1: A coordinator that was replaced without noticing cannot have a value chosen, and steps down
+/// when it is rejected.
 #[test]
 fn a_replaced_coordinator_chooses_nothing_and_steps_down() {
     let mut config = small();
@@ -76,6 +82,7 @@ fn a_replaced_coordinator_chooses_nothing_and_steps_down() {
     assert_eq!(cluster.answer(1, add(1, 0, 7)), done(0), "the old coordinator's value was not executed");
 }
 
+/// *Live* §4.1: A new coordinator proposes again every value that may have been chosen under the old one.
 #[test]
 fn a_new_coordinator_keeps_the_values_that_the_old_one_acknowledged() {
     let mut cluster = Ledgers::new(small());
@@ -89,6 +96,7 @@ fn a_new_coordinator_keeps_the_values_that_the_old_one_acknowledged() {
     assert_eq!(cluster.answer(2, add(1, 0, 7)), done(5));
 }
 
+/// *Live* §4.2: Any replica may become the coordinator at any time.
 #[test]
 fn any_replica_may_become_the_master() {
     let mut cluster = Ledgers::new(small());
@@ -98,6 +106,7 @@ fn any_replica_may_become_the_master() {
     }
 }
 
+/// *Live* §4.2: Phase 1 is not repeated as long as the coordinator stays the same.
 #[test]
 fn a_stable_master_does_not_repeat_phase_one() {
     let mut cluster = Ledgers::new(small());
@@ -108,6 +117,7 @@ fn a_stable_master_does_not_repeat_phase_one() {
     assert_eq!(asked, 2, "one prepare to each of the others");
 }
 
+/// *Live* §4.2: A value costs each replica one write, and all of them write at the same time.
 #[test]
 fn a_value_costs_each_replica_one_write_and_replicas_write_in_parallel() {
     let mut cluster = Ledgers::new(small());
@@ -128,6 +138,7 @@ fn a_value_costs_each_replica_one_write_and_replicas_write_in_parallel() {
     assert_eq!(written.len() + (0..3).map(|node| cluster.driver(node).unsynced()).sum::<usize>(), 3);
 }
 
+/// *Live* §4.2: Values that several clients submit at the same time are batched.
 #[test]
 fn values_of_several_clients_are_batched() {
     let mut config = small();
@@ -149,6 +160,7 @@ fn values_of_several_clients_are_batched() {
     assert_eq!(sizes, [1, 2]);
 }
 
+/// *Live* §4.2: After a crash a replica rebuilds its state by replaying its log.
 #[test]
 fn a_crashed_replica_replays_its_log() {
     let mut config = small();
@@ -162,6 +174,7 @@ fn a_crashed_replica_replays_its_log() {
     assert_eq!(*cluster.machine(0).state(), before, "the log is replayed without any message");
 }
 
+/// *Live* §4.2: A replica that missed values gets them from the log of another.
 #[test]
 fn a_lagging_replica_catches_up_by_log() {
     let mut cluster =
@@ -176,6 +189,7 @@ fn a_lagging_replica_catches_up_by_log() {
     assert!(!cluster.sent.iter().any(|(.., message)| matches!(message, Message::Snapshot { .. })));
 }
 
+/// *Live* §5.2: A replica that wrongly believes that it is the master returns no stale read.
 #[test]
 fn a_master_that_was_replaced_answers_no_read() {
     let mut cluster = Ledgers::new(small());
@@ -201,6 +215,7 @@ fn a_master_that_was_replaced_answers_no_read() {
     assert_eq!(cluster.answer(1, read()), Response::Answer { answer: 5, index: Slot(1) });
 }
 
+/// *Live* §5.2: A read needs no slot in the log.
 #[test]
 fn a_read_at_the_master_writes_nothing() {
     let mut cluster = Ledgers::new(small());
@@ -211,6 +226,7 @@ fn a_read_at_the_master_writes_nothing() {
     assert_eq!(cluster.written.len(), written);
 }
 
+/// *Live* §5.2: A replica that returns from a partition does not depose the master with a higher ballot.
 #[test]
 fn a_replica_back_from_a_partition_does_not_depose_the_master() {
     let mut config = small();
@@ -231,6 +247,8 @@ fn a_replica_back_from_a_partition_does_not_depose_the_master() {
     assert_eq!(cluster.machine(2).replica().promised(), epoch, "server 2 follows the master");
 }
 
+/// *Live* §5.3: A request that was received in one epoch is not answered in another, even by the same
+/// replica.
 #[test]
 fn a_pending_request_fails_when_its_masters_epoch_ends() {
     let mut cluster = Ledgers::new(small());
@@ -247,6 +265,7 @@ fn a_pending_request_fails_when_its_masters_epoch_ends() {
     assert_eq!(cluster.reply(asked), Some(&not_leader(1)), "server 0 is master again, but in another epoch");
 }
 
+/// *Live* §5.3: A replica that becomes master again does so in another epoch.
 #[test]
 fn a_reelected_master_has_a_higher_epoch() {
     let mut cluster = Ledgers::new(small());
@@ -260,6 +279,7 @@ fn a_reelected_master_has_a_higher_epoch() {
     assert!(epochs.is_sorted_by(|earlier, later| earlier < later), "{epochs:?}");
 }
 
+/// *Live* §7: A master under overload does not lose its mastership.
 #[test]
 fn an_overloaded_master_refuses_requests_and_stays_master() {
     let mut config = small();
@@ -278,6 +298,8 @@ fn an_overloaded_master_refuses_requests_and_stays_master() {
     assert_eq!((cluster.unanswered(), cluster.machine(0).state().sum()), (0, 4));
 }
 
+/// *Live* §7: A request whose outcome is unknown after a master change can be retried without being executed
+/// twice.
 #[test]
 fn a_request_retried_after_a_master_change_executes_once() {
     let mut cluster = Ledgers::new(small());

@@ -64,6 +64,7 @@ fn state_of(disk: &Disk) -> (Slot, Ledger) {
     )
 }
 
+/// *Live* §5.5: The log is truncated only below a snapshot that is complete and on disk.
 #[test]
 fn the_log_is_truncated_only_below_a_complete_snapshot() {
     let watch = |run: &Run| {
@@ -82,6 +83,7 @@ fn the_log_is_truncated_only_below_a_complete_snapshot() {
     assert!(cut.get() > 20, "expected more than 20 truncated logs, got {}", cut.get());
 }
 
+/// *Live* §5.5: A snapshot records its position in the log, and is the state at exactly that position.
 #[test]
 fn a_snapshot_is_the_state_at_its_log_position() {
     let mut cluster = capturing();
@@ -93,6 +95,8 @@ fn a_snapshot_is_the_state_at_its_log_position() {
     assert_eq!(cluster.machine(0).applied(), Slot(13));
 }
 
+/// *Live* §5.5: Snapshot and log agree at every moment: a crash between any two writes leaves a state that
+/// can be rebuilt.
 #[test]
 fn a_crash_between_any_two_writes_of_a_snapshot_loses_nothing() {
     for kept in 0..=4 {
@@ -115,6 +119,7 @@ fn a_crash_between_any_two_writes_of_a_snapshot_loses_nothing() {
     }
 }
 
+/// *Live* §5.5: The log keeps growing while a snapshot is taken.
 #[test]
 fn commands_are_executed_while_a_snapshot_is_taken() {
     let mut cluster = capturing();
@@ -127,6 +132,7 @@ fn commands_are_executed_while_a_snapshot_is_taken() {
     assert_eq!(cluster.machine(0).capturing(), None);
 }
 
+/// *Live* §5.5: A snapshot that fails truncates nothing.
 #[test]
 fn a_failed_snapshot_truncates_nothing() {
     let mut cluster = capturing();
@@ -140,6 +146,7 @@ fn a_failed_snapshot_truncates_nothing() {
     assert_eq!((cluster.disks[0].log.offset(), state_of(&cluster.disks[0]).0), (8, Slot(8)));
 }
 
+/// *Live* §5.5: Each replica takes snapshots on its own.
 #[test]
 fn a_replica_takes_a_snapshot_without_the_others() {
     let mut cluster = capturing();
@@ -152,6 +159,7 @@ fn a_replica_takes_a_snapshot_without_the_others() {
     assert_eq!(cluster.machine(1).state().entries, [1; 10]);
 }
 
+/// *Live* §5.5: A replica that lacks truncated slots gets a snapshot from another, and the rest of the log.
 #[test]
 fn a_lagging_replica_gets_a_snapshot_and_the_rest_of_the_log() {
     let mut cluster = installing();
@@ -165,6 +173,8 @@ fn a_lagging_replica_gets_a_snapshot_and_the_rest_of_the_log() {
     );
 }
 
+/// *Live* §5.5: The sender of a snapshot may take a newer one, and truncate its log further, during the
+/// transfer.
 #[test]
 fn a_snapshot_transfer_finishes_although_its_sender_takes_a_newer_snapshot() {
     let mut cluster = installing();
@@ -178,6 +188,7 @@ fn a_snapshot_transfer_finishes_although_its_sender_takes_a_newer_snapshot() {
     assert_eq!((cluster.disks[2].snapshot_upto(), cluster.machine(2).applied()), (Slot(16), Slot(17)));
 }
 
+/// *Live* §5.5: If the sender of a snapshot fails, another replica sends the rest.
 #[test]
 fn another_replica_sends_the_rest_of_a_snapshot() {
     let mut cluster = installing();
@@ -195,6 +206,7 @@ fn another_replica_sends_the_rest_of_a_snapshot() {
     assert_eq!(cluster.written.iter().filter(begun).count(), 1, "the first chunk was received only once");
 }
 
+/// *Live* §5.5: A snapshot holds all state that responses to clients depend on.
 #[test]
 fn a_snapshot_holds_the_cached_replies() {
     let mut cluster = installing();
@@ -206,6 +218,7 @@ fn a_snapshot_holds_the_cached_replies() {
     assert_eq!(known, CommandStatus::Executed(&7), "the snapshot has the answer to its last command");
 }
 
+/// *Live* §7: A large file is written in small pieces, so that it does not delay the writes of the log.
 #[test]
 fn snapshot_chunks_and_votes_are_interleaved_on_disk() {
     let mut cluster = capturing();

@@ -8,6 +8,8 @@ use quorate_core::paxos::server::{Command, Server};
 use quorate_core::paxos::{Ballot, Slot, Value, Write};
 use quorate_machine::{Driver, NodeId};
 
+/// *Live* §6.2: A replica that detects an impossible state stops.
+///
 /// A vote also raises the promise. So a disk with a vote above its promised ballot is corrupt, and the
 /// replica must panic.
 #[test]
@@ -21,6 +23,9 @@ fn a_replica_in_an_impossible_state_is_stopped() {
     Driver::<Server<Ledger>>::start_checked(&small(), NodeId(0), &disk, &mut Vec::new());
 }
 
+/// *Live* §6.3: Under random failures, in safety mode, the replicas stay consistent, whether or not they make
+/// progress.
+///
 /// The test cluster already compares the servers' states after every step. This test also checks the final
 /// state against the responses that the clients got.
 #[test]
@@ -31,6 +36,8 @@ fn random_failures_leave_the_replicas_consistent() {
     });
 }
 
+/// *Live* §6.3: When the failures end, in liveness mode, the system makes progress again within a bounded
+/// time.
 #[test]
 fn when_the_failures_end_every_client_is_answered() {
     let slowest = std::cell::Cell::new(0);
@@ -43,6 +50,7 @@ fn when_the_failures_end_every_client_is_answered() {
     assert!(slowest.get() <= 8, "expected recovery within 8 rounds, took {}", slowest.get());
 }
 
+/// *Live* §6.3: A failing run can be repeated from the seed of its random numbers.
 #[test]
 fn the_same_seed_makes_the_same_execution() {
     let execution = |seed| {

@@ -25,6 +25,8 @@ fn report(cluster: &mut Cluster, round: u64) -> Option<Message<u32>> {
     cluster.network.pop_front().map(|(.., message)| message)
 }
 
+/// *Moderately Complex* §4.1: An acceptor keeps, and reports, one accepted proposal for each slot: the
+/// newest.
 #[test]
 fn an_acceptor_keeps_one_vote_for_each_slot() {
     let mut cluster = Cluster::new(bare());
@@ -38,6 +40,7 @@ fn an_acceptor_keeps_one_vote_for_each_slot() {
     assert_eq!(report(&mut cluster, 20), Some(promise));
 }
 
+/// *Moderately Complex* §4.1: A scout asks only for slots that its replica does not know to be decided.
 #[test]
 fn a_scout_asks_for_undecided_slots_only() {
     let mut cluster = Cluster::new(quorate_core_tests::paxos::cluster::with_commits());
@@ -57,6 +60,8 @@ fn a_scout_asks_for_undecided_slots_only() {
     assert_eq!(reported.sum::<usize>(), 0);
 }
 
+/// *Moderately Complex* §4.2: A process garbage-collects only slots that it has performed and can restore
+/// from its disk.
 #[test]
 fn only_executed_slots_in_a_durable_snapshot_are_garbage_collected() {
     let watch = |run: &Run| {
@@ -79,6 +84,7 @@ fn only_executed_slots_in_a_durable_snapshot_are_garbage_collected() {
     in_every_step(watch, |_| {});
 }
 
+/// *Moderately Complex* §4.2: An acceptor does not report garbage-collected slots as empty.
 #[test]
 fn a_garbage_collected_slot_is_not_reported_as_empty() {
     let mut cluster = Ledgers::new(Config { compact_every: 8, ..small() });
@@ -102,6 +108,7 @@ fn a_garbage_collected_slot_is_not_reported_as_empty() {
     assert_eq!(cluster.answer(2, add(0, 8, 1)), done(8), "the first eight commands were kept");
 }
 
+/// *Moderately Complex* §4.3: An acceptor that recovers from its disk has its ballot and its votes.
 #[test]
 fn an_acceptor_recovers_its_ballot_and_its_votes() {
     let mut cluster = Cluster::new(bare());
@@ -114,6 +121,7 @@ fn an_acceptor_recovers_its_ballot_and_its_votes() {
     assert_eq!(cluster.disks[2].entry(Slot(0)), Some(entry(ballot(3, 0), command(7))));
 }
 
+/// *Moderately Complex* §4.4: The vote of a leader's colocated acceptor counts, and needs no network message.
 #[test]
 fn a_leaders_own_vote_counts_without_a_network_message() {
     let mut cluster = Cluster::new(bare());
@@ -129,6 +137,8 @@ fn a_leaders_own_vote_counts_without_a_network_message() {
     assert!(cluster.sent.iter().all(|(from, to, _)| from != to));
 }
 
+/// *Moderately Complex* §4.4: A replica redirects clients to the active leader, instead of sending proposals
+/// to all leaders.
 #[test]
 fn a_replica_redirects_clients_to_the_active_leader() {
     let mut cluster = Ledgers::new(small());
@@ -139,6 +149,8 @@ fn a_replica_redirects_clients_to_the_active_leader() {
     }
 }
 
+/// *Moderately Complex* §4.5: A read-only command takes no slot, and is performed after the leader has heard
+/// from a majority.
 #[test]
 fn a_read_uses_no_slot_and_is_confirmed_by_a_majority() {
     let mut cluster = Ledgers::new(small());
@@ -151,6 +163,8 @@ fn a_read_uses_no_slot_and_is_confirmed_by_a_majority() {
     assert_eq!(cluster.machine(0).replica().proposed(), Some((Slot(0), Slot(1))));
 }
 
+/// *Moderately Complex* §4.5: A read-only command waits for every slot that may have been decided before the
+/// command arrived.
 #[test]
 fn a_read_waits_for_slots_that_may_have_been_decided() {
     let mut cluster = Ledgers::new(small());

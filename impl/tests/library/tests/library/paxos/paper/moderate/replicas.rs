@@ -10,6 +10,7 @@ use quorate_core_tests::paxos::history::in_every_execution;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// *Moderately Complex* §2.1 R1: No two different commands are decided for one slot.
 #[test]
 fn no_two_commands_are_decided_for_one_slot() {
     in_every_execution(|history| {
@@ -22,6 +23,7 @@ fn no_two_commands_are_decided_for_one_slot() {
     });
 }
 
+/// *Moderately Complex* §2.1 R2: Everything up to slot_out is decided.
 #[test]
 fn everything_before_slot_out_is_decided() {
     in_every_execution(|history| {
@@ -34,6 +36,9 @@ fn everything_before_slot_out_is_decided() {
     });
 }
 
+/// *Moderately Complex* §2.1 R3: A replica's state results from applying the decisions up to slot_out, in
+/// order, to the initial state.
+///
 /// Collects the chosen values from the disks after every step, before the logs are truncated. At the end,
 /// applying those values in order must give each server's state.
 #[test]
@@ -79,6 +84,7 @@ fn the_state_equals_the_result_of_applying_the_decisions_in_order() {
     });
 }
 
+/// *Moderately Complex* §2.1 R4: slot_out never decreases.
 #[test]
 fn the_applied_index_slot_out_never_decreases() {
     let reached = RefCell::new((0, [Slot(0); 3]));
@@ -97,6 +103,7 @@ fn the_applied_index_slot_out_never_decreases() {
     in_every_step(watch, |_| {});
 }
 
+/// *Moderately Complex* §2.1 R5: Nothing is proposed for a slot that is WINDOW or more beyond slot_out.
 #[test]
 fn nothing_is_proposed_beyond_the_window() {
     let window = 3;
@@ -136,6 +143,8 @@ fn decided_twice() -> Ledgers {
     cluster
 }
 
+/// *Moderately Complex* §2.1 perform: A command that is decided in several slots is performed in the first of
+/// them.
 #[test]
 fn a_command_decided_in_two_slots_is_performed_in_the_first() {
     let cluster = decided_twice();
@@ -144,6 +153,7 @@ fn a_command_decided_in_two_slots_is_performed_in_the_first() {
     }
 }
 
+/// *Moderately Complex* §2.1 perform: The other slots are skipped, and the slots after them are performed.
 #[test]
 fn a_slot_with_a_duplicate_command_is_skipped() {
     let mut cluster = decided_twice();
@@ -152,6 +162,7 @@ fn a_slot_with_a_duplicate_command_is_skipped() {
     assert_eq!(cluster.machine(1).applied(), Slot(3));
 }
 
+/// *Moderately Complex* §2.1: Commands are distinguished by client and number, not by their operation.
 #[test]
 fn two_commands_with_the_same_operation_are_both_performed() {
     let mut cluster = Ledgers::new(small());
@@ -161,6 +172,7 @@ fn two_commands_with_the_same_operation_are_both_performed() {
     assert_eq!(asked, [0, 5, 10].map(done));
 }
 
+/// *Moderately Complex* §2.1: A client that retries at any replica gets the same result.
 #[test]
 fn a_retry_gets_the_same_result() {
     in_every_run(|run| {
@@ -178,6 +190,7 @@ fn a_retry_gets_the_same_result() {
     );
 }
 
+/// *Moderately Complex* §2.1: A command whose slot was decided for another command is proposed again.
 #[test]
 fn a_command_that_lost_its_slot_is_proposed_for_another_slot() {
     let mut cluster = Ledgers::new(small());

@@ -24,6 +24,7 @@ fn in_every_record(claim: impl Fn(u64, &Durable<u32>, &Write<u32>, &Durable<u32>
     });
 }
 
+/// *Moderately Complex* §2.2 A1: An acceptor adopts strictly increasing ballots only.
 #[test]
 fn an_acceptor_adopts_increasing_ballots_only() {
     in_every_record(|seed, before, write, _| {
@@ -33,6 +34,7 @@ fn an_acceptor_adopts_increasing_ballots_only() {
     });
 }
 
+/// *Moderately Complex* §2.2 A2: An acceptor accepts at the ballot that it has adopted, and at no other.
 #[test]
 fn an_acceptor_accepts_only_at_its_promised_ballot() {
     in_every_record(|seed, _, write, after| {
@@ -42,6 +44,8 @@ fn an_acceptor_accepts_only_at_its_promised_ballot() {
     });
 }
 
+/// *Moderately Complex* §2.2 A3: An acceptor keeps each vote until a later vote replaces it or it is
+/// garbage-collected.
 #[test]
 fn an_acceptor_forgets_no_vote() {
     in_every_record(|seed, before, write, after| {
@@ -76,21 +80,27 @@ fn accepted(history: &History) -> BTreeSet<(Slot, Ballot, Value<u32>)> {
     history.accepted().into_iter().map(|(slot, ballot, _, value)| (slot, ballot, value)).collect()
 }
 
+/// *Moderately Complex* §2.2 A4: Two acceptors that accepted at one ballot for one slot accepted the same
+/// command.
 #[test]
 fn all_acceptors_accept_the_same_command_for_a_ballot_and_slot() {
     in_every_execution(|history| is_one_command(history.seed, accepted(history).into_iter()));
 }
 
+/// *Moderately Complex* §2.2 A5: Once a majority accepted a command, an acceptor at a higher ballot accepts
+/// no other.
 #[test]
 fn higher_ballots_accept_only_the_chosen_value() {
     in_every_execution(|history| follows_the_majority(history, &accepted(history)));
 }
 
+/// *Moderately Complex* §2.3 C1: For one ballot and slot one command at most is proposed.
 #[test]
 fn one_command_at_most_is_proposed_for_a_ballot_and_slot() {
     in_every_execution(|history| is_one_command(history.seed, history.issued().into_iter()));
 }
 
+/// *Moderately Complex* §2.3 C2: Once a majority accepted a command, no other is proposed at a higher ballot.
 #[test]
 fn higher_ballots_propose_only_the_chosen_value() {
     in_every_execution(|history| follows_the_majority(history, &history.issued()));
@@ -101,6 +111,7 @@ fn accept(ballot: Ballot, first: u64, value: u32) -> Message<u32> {
     Message::Accept { ballot, floor: Slot(0), first: Slot(first), values, chosen: Slot(0) }
 }
 
+/// *Moderately Complex* §2.2: An acceptor answers a request at a lower ballot with its own ballot.
 #[test]
 fn an_acceptor_rejects_a_lower_ballot_and_reports_its_promised_ballot() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
@@ -114,6 +125,7 @@ fn an_acceptor_rejects_a_lower_ballot_and_reports_its_promised_ballot() {
     }
 }
 
+/// *Moderately Complex* §2.3: A commander informs every replica of the decision once a majority has accepted.
 #[test]
 fn a_commander_waits_for_a_majority_and_informs_every_replica() {
     let mut cluster = Cluster::new(Config { commit_messages: true, ..Config::bare(5, 8) });
@@ -125,6 +137,8 @@ fn a_commander_waits_for_a_majority_and_informs_every_replica() {
     assert_eq!(cluster.history.learned, vec![commands([1]); 5]);
 }
 
+/// *Moderately Complex* §2.3: A commander that hears of a higher ballot gives up, and its leader turns
+/// passive.
 #[test]
 fn a_leader_steps_down_on_seeing_a_higher_ballot_in_phase_two() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
@@ -156,12 +170,15 @@ fn gathered(at_three: [(Ballot, u32); 2], at_four: [(Ballot, u32); 2]) -> Vec<Va
     proposed.flatten().collect()
 }
 
+/// *Moderately Complex* §2.4: A scout gathers what a majority of acceptors has accepted.
 #[test]
 fn a_scout_gathers_what_a_majority_accepted() {
     let one = ballot(1, 0);
     assert_eq!(gathered([(one, 10), (one, 11)], [(one, 10), (one, 11)]), commands([10, 11]));
 }
 
+/// *Moderately Complex* §2.4 pmax: For each slot, the command with the highest ballot in the gathered reports
+/// is proposed.
 #[test]
 fn the_highest_ballot_is_selected_separately_for_each_slot() {
     let (low, middle, high) = (ballot(1, 0), ballot(2, 1), ballot(3, 0));
@@ -169,6 +186,7 @@ fn the_highest_ballot_is_selected_separately_for_each_slot() {
     assert_eq!(gathered([(low, 10), (low, 11)], [(middle, 20), (high, 21)]), commands([20, 21]));
 }
 
+/// *Moderately Complex* §2.4: A scout that hears of a higher ballot gives up.
 #[test]
 fn a_candidate_gives_up_on_seeing_a_higher_ballot_in_phase_one() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
@@ -180,6 +198,7 @@ fn a_candidate_gives_up_on_seeing_a_higher_ballot_in_phase_one() {
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
 }
 
+/// *Moderately Complex* §2.4: A passive leader proposes nothing.
 #[test]
 fn a_passive_leader_proposes_nothing() {
     let mut cluster = Cluster::new(bare());
@@ -193,6 +212,7 @@ fn a_passive_leader_proposes_nothing() {
     assert!(!cluster.sent.iter().any(is_proposal), "a refused command is not proposed later");
 }
 
+/// *Moderately Complex* §2.4: An active leader proposes as soon as it is asked.
 #[test]
 fn an_active_leader_proposes_at_once() {
     let mut cluster = Cluster::new(bare());
@@ -202,6 +222,7 @@ fn an_active_leader_proposes_at_once() {
     assert_eq!(cluster.network, [proposed(1), proposed(2)]);
 }
 
+/// *Moderately Complex* §2.4: A preempted leader chooses its next ballot above the one that preempted it.
 #[test]
 fn a_preempted_leader_campaigns_with_a_ballot_above_the_preempting_one() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
@@ -213,6 +234,8 @@ fn a_preempted_leader_campaigns_with_a_ballot_above_the_preempting_one() {
     assert_eq!(cluster.replica(0).promised(), ballot(8, 0));
 }
 
+/// *Moderately Complex* §2.4: An active leader gives each request its own slot, and never proposes two
+/// commands for one slot.
 #[test]
 fn a_leader_gives_each_request_a_slot_of_its_own() {
     let mut cluster = Cluster::new(with_commits());
@@ -223,6 +246,8 @@ fn a_leader_gives_each_request_a_slot_of_its_own() {
     assert_eq!(cluster.history.learned[1], commands([5; 8]), "equal commands are different requests");
 }
 
+/// *Moderately Complex* §3: A preempted leader does not compete at once, but waits as long as the other
+/// leader is alive.
 #[test]
 fn a_preempted_leader_waits_for_its_election_timeout_before_campaigning() {
     let mut cluster = Cluster::new(Config { rejects: true, heartbeats: true, ..bare() });
