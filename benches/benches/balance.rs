@@ -7,7 +7,6 @@
 //! `-- --scenarios` prints the simulation on the same page.
 //! Otherwise criterion runs the benches, and `-- --test` runs each once.
 
-mod misses;
 mod queueing;
 mod threads;
 
@@ -153,7 +152,6 @@ fn summary() {
         request_cost(PICKS)
     );
     threads::summary();
-    misses::summary();
     queueing::summary(&POLICIES);
     queueing::shares();
 }
@@ -194,9 +192,6 @@ Each of these measures one protocol beside its peers, within a minute once it is
 ";
 
 fn main() {
-    if misses::run_if_asked() {
-        return;
-    }
     if std::env::args().any(|argument| argument == "--scenarios") {
         return queueing::overload();
     }

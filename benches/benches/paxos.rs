@@ -12,16 +12,13 @@
 //! reference-counted. raft-rs only takes owned bytes.
 //!
 //! `cargo bench --bench paxos -- --brief` prints the throughput and latency of the three libraries.
-//! `-- --summary [FILE]` prints all medians with ratios, and writes them as
-//! JSON. `--rates [FILE]` only measures the decided entries per second. Without these options criterion measures the
-//! rates, and `-- --test` runs everything once.
+//! `-- --summary [FILE]`, or `-- --rates [FILE]`, prints all medians with ratios, and writes them as JSON.
+//! Without these options criterion measures the rates, and `-- --test` runs everything once.
 
-mod figures;
 mod peers;
 mod report;
 
 use criterion::{BatchSize, BenchmarkGroup, BenchmarkId, Criterion, Throughput, measurement::WallTime};
-use figures::Effort;
 use peers::{omni::Omni, raft::Raft};
 use quorate_benches::applied::{Applied, Weighing};
 use quorate_benches::clock::{median, timed};
@@ -150,19 +147,10 @@ fn brief() {
     }
 }
 
-/// Measures only the decided entries per second, without the other figures, which take minutes.
-fn rates_alone(path: Option<&String>) {
-    let rates = rates();
-    print!("{}", report::rates(&rates));
-    write(path, &serde_json::json!({ "rates": rates }));
-}
-
 fn summary(path: Option<&String>) {
     let rates = rates();
     print!("{}", report::rates(&rates));
-    let figures = figures::measure(&Effort::FULL);
-    print!("{}", report::figures(&figures));
-    write(path, &serde_json::json!({ "rates": rates, "figures": figures }));
+    write(path, &serde_json::json!({ "rates": rates }));
 }
 
 fn write(path: Option<&String>, results: &serde_json::Value) {
@@ -212,11 +200,8 @@ fn main() {
     if after("--brief").is_some() {
         return brief();
     }
-    if let Some(path) = after("--summary") {
+    if let Some(path) = after("--summary").or(after("--rates")) {
         return summary(path);
-    }
-    if let Some(path) = after("--rates") {
-        return rates_alone(path);
     }
     overview::run(env!("CARGO_TARGET_TMPDIR"), "paxos", |criterion| {
         decisions(criterion);
@@ -229,7 +214,4 @@ fn main() {
         bench::<Applied<Weighing<Vec<u8>>>>(&mut group, "quorate-applied-owned", &owned());
         bench::<Raft>(&mut group, "raft-rs-owned", &owned());
     });
-    if arguments.iter().any(|argument| argument == "--test") {
-        assert!(!report::figures(&figures::measure(&Effort::SMOKE)).is_empty());
-    }
 }

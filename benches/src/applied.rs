@@ -80,8 +80,6 @@ pub struct Host<A: Replicated> {
     inboxes: [Vec<Envelope<A>>; 3],
     /// The current server's writes that are not durable yet.
     unsynced: usize,
-    /// The number of messages between different servers.
-    pub messages: u64,
     done: usize,
     idle: Vec<u32>,
     /// The clients answered since this list was last emptied, with their outputs.
@@ -90,7 +88,6 @@ pub struct Host<A: Replicated> {
 
 impl<A: Replicated> Shell<Server<A>> for Host<A> {
     fn send(&mut self, to: NodeId, message: <Server<A> as Machine>::Message) {
-        self.messages += 1;
         self.inboxes[usize::from(to.0)].push((self.node, message));
     }
 
@@ -158,7 +155,6 @@ impl<A: Replicated> Trio for Applied<A> {
             node: NodeId(0),
             inboxes: Default::default(),
             unsynced: 0,
-            messages: 0,
             done: 0,
             idle: (0..clients).collect(),
             answered: Vec::new(),

@@ -24,8 +24,6 @@ struct Host<C: Payload> {
     /// The current replica's writes that are not durable yet.
     unsynced: usize,
     decided: usize,
-    /// The number of messages passed.
-    messages: u64,
 }
 
 impl<C: Payload> Shell<Replica<C>> for Host<C> {
@@ -55,47 +53,6 @@ impl<C: Payload> Shell<Replica<C>> for Host<C> {
 }
 
 impl<C: Payload, const COMMITS: bool> Ours<C, COMMITS> {
-    /// Starts three replicas and elects the first. `checks` enables the quorum check: the leader steps down
-    /// when its followers do not respond.
-    pub fn led(window: usize, checks: bool) -> Self {
-        let window = u32::try_from(window).expect("expected the window to fit in a u32");
-        let config = Config {
-            window,
-            queue: window,
-            batch: window.min(256),
-            commit_messages: COMMITS,
-            pre_vote: false,
-            quorum_check: checks,
-            ..Config::new(3)
-        };
-        let start = |node| Driver::start(&config, NodeId(node), &Durable::default(), &mut Vec::new());
-        let host =
-            Host { node: NodeId(0), inboxes: Default::default(), unsynced: 0, decided: 0, messages: 0 };
-        let drivers = (0..3).map(start).collect();
-        let mut trio = Ours { drivers, host, requests: 0, reading: Vec::new() };
-        trio.drivers[0].timer(TimerKind::Election, &mut trio.host);
-        (0..4).for_each(|_| trio.exchange());
-        trio
-    }
-
-    /// Runs one election period without requests, and returns the number of messages. The leader sends
-    /// `heartbeats` heartbeats, each of which is answered, and the election timer fires if it is armed.
-    ///
-    /// # Panics
-    /// If the first replica does not lead.
-    pub fn idle_period(&mut self, heartbeats: usize) -> u64 {
-        let before = self.host.messages;
-        for _ in 0..heartbeats {
-            assert!(self.drivers[0].armed().contains(&TimerKind::Heartbeat), "replica 0 is not the leader");
-            self.drivers[0].timer(TimerKind::Heartbeat, &mut self.host);
-            (0..2).for_each(|_| self.exchange());
-        }
-        if self.drivers[0].armed().contains(&TimerKind::Election) {
-            self.drivers[0].timer(TimerKind::Election, &mut self.host);
-        }
-        self.host.messages - before
-    }
-
     /// Makes the replica's pending writes durable with one sync, and repeats until that causes no further
     /// writes.
     fn sync(&mut self, node: usize) {
@@ -110,7 +67,23 @@ impl<C: Payload, const COMMITS: bool> Trio for Ours<C, COMMITS> {
     type Command = C;
 
     fn start(window: usize) -> Self {
-        Ours::led(window, true)
+        let window = u32::try_from(window).expect("expected the window to fit in a u32");
+        let config = Config {
+            window,
+            queue: window,
+            batch: window.min(256),
+            commit_messages: COMMITS,
+            pre_vote: false,
+            quorum_check: true,
+            ..Config::new(3)
+        };
+        let start = |node| Driver::start(&config, NodeId(node), &Durable::default(), &mut Vec::new());
+        let host = Host { node: NodeId(0), inboxes: Default::default(), unsynced: 0, decided: 0 };
+        let drivers = (0..3).map(start).collect();
+        let mut trio = Ours { drivers, host, requests: 0, reading: Vec::new() };
+        trio.drivers[0].timer(TimerKind::Election, &mut trio.host);
+        (0..4).for_each(|_| trio.exchange());
+        trio
     }
 
     fn submit(&mut self, command: C) {
@@ -124,7 +97,6 @@ impl<C: Payload, const COMMITS: bool> Trio for Ours<C, COMMITS> {
             self.host.node = NodeId(node as u16);
             let reading = std::mem::take(&mut self.reading);
             let mut reading = std::mem::replace(&mut self.host.inboxes[node], reading);
-            self.host.messages += reading.len() as u64;
             for (from, message) in reading.drain(..) {
                 self.drivers[node].message(from, message, &mut self.host);
             }

@@ -1,7 +1,6 @@
 //! The text form of the measurements, with an explanation for readers who do not know the setup.
 
 use crate::WINDOWS;
-use crate::figures::Figure;
 
 /// The rate at which a replicated log decides commands.
 #[derive(serde::Serialize)]
@@ -66,14 +65,4 @@ pub(crate) fn rates(rates: &[Rate]) -> String {
         }
     }
     format!("{PREAMBLE}{log}{server}")
-}
-
-/// The individual measurements, as a table.
-pub(crate) fn figures(figures: &[Figure]) -> String {
-    let mut out =
-        String::from("\n| quorate's three servers together, which share each payload | |\n|---|--:|\n");
-    for Figure { what, value, unit } in figures {
-        out += &format!("| {what} | {value} {unit} |\n");
-    }
-    out
 }
