@@ -195,7 +195,10 @@ fn the_parts_of_the_step_test_run_every_test_once_at_the_full_tier() {
     let test = r#"#[test] fn t() { assert_eq!(std::env::var("QUORATE_TIER").unwrap(), "full") }"#;
     let mut fixture = Fixture::new();
     fixture.package("a", "a", "").package("b", "b", "[lib]\ntest = false");
+    fixture.package("c", "c", "[lib]\ntest = false");
     fixture.manifest("default-members = ['a']");
+    // The step `check` covers these two.
+    fixture.write("b/tests/other-quick.rs", test).write("c/tests/quick.rs", test);
     fixture.write("a/src/lib.rs", test).write("a/tests/t.rs", test).write("b/tests/t.rs", test);
     fixture.write("b/src/lib.rs", "//! ```\n//! std::fs::write(\"ran\", \"yes\").unwrap();\n//! ```");
 
@@ -220,6 +223,6 @@ paxos  consensus
 lock  locks
   tree · random · long (deep): many runs
 ";
-    assert_eq!(tiers::parts_of_list(list).unwrap(), ["lock/deep/long", "paxos/deep/large", "paxos/full"]);
+    assert_eq!(tiers::parts_of_list(list).unwrap(), ["full", "lock/deep/long", "paxos/deep/large"]);
     assert_fails(tiers::parts_of_list(&list.replace("(quick)", "[quick]")), "expected a check");
 }

@@ -13,7 +13,11 @@ const RESULTS: &str = "target/quorate/deep";
 /// The part of `test` that runs the doc tests of all packages.
 const DOC_TESTS: &str = "doc";
 
-/// `PROTOCOL/full` for the full tier of each protocol, and `PROTOCOL/deep/SCOPE` for each scope of the deep tier.
+/// The test programs that only run registered checks. The step `check` runs those.
+const CHECK_RUNNERS: [&str; 2] = ["quick", "other-quick"];
+
+/// `full` for the full tier, and `PROTOCOL/deep/SCOPE` for each scope of the deep tier. The full tier is not split by
+/// protocol, because the name of a protocol also selects some checks of the node.
 pub(super) fn check_parts(job: &mut Job<'_>) -> Result<Vec<String>> {
     job.run(&format!("mkdir -p {RESULTS} && {QUORATE} list > {RESULTS}/list.txt"))?;
     parts_of_list(&std::fs::read_to_string(job.root.join(RESULTS).join("list.txt"))?)
@@ -24,7 +28,7 @@ pub(super) fn parts_of_list(list: &str) -> Result<Vec<String>> {
     for check in listing::checks(list)? {
         parts.insert(match check.tier {
             "deep" => format!("{}/deep/{}", check.protocol, check.scope),
-            _ => format!("{}/full", check.protocol),
+            _ => "full".to_owned(),
         });
     }
     Ok(Vec::from_iter(parts))
@@ -33,7 +37,7 @@ pub(super) fn parts_of_list(list: &str) -> Result<Vec<String>> {
 pub(super) fn check(job: &mut Job<'_>, part: &str) -> Result<()> {
     let selection = match part.split_once("/deep/") {
         Some((protocol, scope)) => format!("{protocol} --deep --scope {}", quote(scope)?),
-        None => part.trim_end_matches("/full").to_owned(),
+        None => String::new(),
     };
     let json = format!("{RESULTS}/{}.json", part.replace('/', "-"));
     job.run(&format!("{QUORATE} check {selection} --json {}", quote(&json)?))?;
@@ -45,7 +49,8 @@ pub(super) fn check(job: &mut Job<'_>, part: &str) -> Result<()> {
 pub(super) fn test_parts(job: &mut Job<'_>) -> Result<Vec<String>> {
     let mut parts = Vec::new();
     for package in tree::metadata(job.root)?.workspace_packages() {
-        if package.targets.iter().any(|target| target.test) {
+        if package.targets.iter().any(|target| target.test && !CHECK_RUNNERS.contains(&target.name.as_str()))
+        {
             parts.push(package.name.to_string());
         }
     }
@@ -58,9 +63,11 @@ pub(super) fn test_parts(job: &mut Job<'_>) -> Result<Vec<String>> {
 /// `-p` would rebuild dependencies with other features, and `--lib` and `--doc` override `test = false` and `doctest = false`.
 /// So cargo gets the whole workspace, and a runner that passes over the test programs of the other parts.
 pub(super) fn test(job: &mut Job<'_>, part: &str) -> Result<()> {
+    let runs_checks =
+        CHECK_RUNNERS.map(|name| format!("$0 == */deps/{}-*", name.replace('-', "_"))).join(" || ");
     let (targets, is_other_part) = match part {
         DOC_TESTS => ("", "$0 == */debug/deps/*".to_owned()),
-        package => ("--tests", format!("$CARGO_PKG_NAME != {package}")),
+        package => ("--tests", format!("$CARGO_PKG_NAME != {package} || {runs_checks}")),
     };
     let runner = ["bash", "-c", &format!(r#"[[ {is_other_part} ]] || exec "$0" "$@""#)];
     let config = quote(format!(r#"target."cfg(all())".runner = {runner:?}"#))?;
