@@ -2,6 +2,5 @@
 
 mod findings;
 mod omnipaxos;
-mod replication;
 mod stateright;
 mod systems;

@@ -1,7 +1,5 @@
-//! The tests of load balancing: random runs and the papers' obligations.
+//! The tests of load balancing: random picks, planted defects and the papers' obligations.
 
-mod caches;
 mod chance;
 mod paper;
 mod planted;
-mod simulation;

@@ -67,13 +67,6 @@ impl Generator<'_, '_> {
         self.draw.weighted(&makers)(self)
     }
 
-    /// An entry that a leader proposes on its own.
-    pub fn leader_entry(&mut self) -> Entry {
-        let makers: [(usize, Maker<Self>); 5] =
-            [(3, Self::elapsed), (2, Self::reap), (2, Self::expire), (1, Self::lead), (2, Self::limit)];
-        self.draw.weighted(&makers)(self)
-    }
-
     pub fn timeout_ms(&mut self) -> u32 {
         self.draw.pick(&[1_000, 999, 1_001, 250, 1, 0, 1_777, 3_100, u32::MAX])
     }

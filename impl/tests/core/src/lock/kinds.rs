@@ -3,16 +3,11 @@
 //! Each list expands to an exhaustive `match`. So a new variant does not compile until it is listed here, and then fails the tests until
 //! a generator produces it.
 
-#![allow(deprecated, reason = "tests superseded code")]
-
 use crate::runner::Kinds;
 use quorate_core::lock::{
-    Answer, Change, Chunk, Command, Entry, Error, Event as ExpiryEvent, ExpiryMessage, ExpiryRequest, Holder,
-    Lifetime, LockReply, LockRequest, Notice as ExpiryNotice, Operation, Operations, Outcome, Output, Query,
-    ServiceChunk, ServiceEvent, ServiceOutput, SessionStatus,
+    Answer, Change, Chunk, Command, Entry, Error, Holder, Lifetime, LockReply, LockRequest, Operation,
+    Operations, Outcome, Output, Query, ServiceChunk, ServiceEvent, ServiceOutput,
     client::{Lock, Notice, Request, Response, Timer},
-    frontend::{Body, ClientRequest, ConnectResponse, Event, FrontendRequest},
-    watches::Interest,
 };
 
 /// Marks the implementations of [`Kinds`] in this file.
@@ -53,19 +48,6 @@ kinds! {
     ServiceChunk: Tree Locks;
     Chunk: Head Sessions Nodes;
 
-    ExpiryRequest: Life Log;
-    ExpiryEvent: Opened Wrote Ended Alone Led;
-    ExpiryMessage: Life Counted;
-    ExpiryNotice: Expire Drop Counted;
-    SessionStatus: Lives Over;
-
-    FrontendRequest: Propose Time;
-    ClientRequest: Write Read Lock Guarded Sync Ping Identify Arm Rearm Disarm Close;
-    Interest: Data Birth Children Lasting Below;
-    ConnectResponse: Open Over;
-    Body: Said Answer Done NoWatch;
-    Event: Changed Settled;
-
     Lock: Queue Share;
     Request: Acquire Release Connect Read Write Guarded Sync;
     Response: Noted Answer Unknown Suspended NotHeld;
@@ -93,24 +75,6 @@ pub const SERVICE: &[&[&str]] = &[
     Change::ALL,
     ServiceChunk::ALL,
     Chunk::ALL,
-];
-
-/// What the test of the session timers must reach.
-pub const EXPIRY: &[&[&str]] =
-    &[ExpiryRequest::ALL, ExpiryEvent::ALL, ExpiryMessage::ALL, ExpiryNotice::ALL, SessionStatus::ALL];
-
-/// What the test of the front end must reach.
-pub const FRONTEND: &[&[&str]] = &[
-    FrontendRequest::ALL,
-    ClientRequest::ALL,
-    Interest::ALL,
-    ConnectResponse::ALL,
-    Body::ALL,
-    Event::ALL,
-    Change::ALL,
-    Answer::ALL,
-    ServiceOutput::ALL,
-    LockReply::ALL,
 ];
 
 /// What the test of the clients must reach.

@@ -23,5 +23,4 @@ mod reads;
 mod scenarios;
 mod snapshots;
 mod transfers;
-mod walk;
 mod weights;

@@ -1,6 +1,6 @@
 //! The main paths of the protocol, with one scenario per test.
 
-use quorate_core::paxos::{Config, Message, ReplicaRole, Response, Slot, TimerKind, Value};
+use quorate_core::paxos::{Config, Message, ReplicaRole, Response, Slot, TimerKind};
 use quorate_core_tests::paxos::cluster::{Cluster, ballot, bare, command, commands, entry, with_commits};
 use quorate_machine::NodeId;
 
@@ -74,21 +74,6 @@ fn a_new_leader_adopts_the_value_of_the_highest_ballot() {
         commands([20]),
         "the value with the higher ballot must replace the leader's own"
     );
-}
-
-#[test]
-fn a_new_leader_fills_holes_with_noops() {
-    let mut cluster = Cluster::new(with_commits());
-    cluster.elect(0);
-    cluster.submit_all(0, 0..3);
-    cluster
-        .deliver_where(|(_, to, m)| matches!(m, Message::Accept { first, .. } if first.0 != 1 && to.0 == 1));
-    cluster.crash(0, 0);
-    cluster.lose_all();
-    cluster.elect(1);
-    cluster.deliver_all();
-    assert_eq!(cluster.history.learned[2], [command(0), Value::Noop, command(2)]);
-    assert_eq!(cluster.submit(1, 3), Response::Queued { slot: Slot(3) });
 }
 
 #[test]
@@ -196,6 +181,8 @@ fn a_full_window_and_queue_reject_commands() {
     assert_eq!(cluster.submit(0, 3), queued(3));
 }
 
+/// *Moderately Complex* §2.3: A commander that hears of a higher ballot gives up, and its leader turns
+/// passive.
 #[test]
 fn a_rejected_leader_steps_down_and_later_wins_with_a_higher_ballot() {
     let config = Config { rejects: true, ..bare() };

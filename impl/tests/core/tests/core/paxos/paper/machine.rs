@@ -188,6 +188,8 @@ fn commands_are_announced_in_order_without_gaps() {
 }
 
 /// §3: The cost of executing a command is the cost of phase 2 only.
+///
+/// *Live* §4.2: Phase 1 is not repeated as long as the coordinator stays the same.
 #[test]
 fn a_stable_leader_needs_phase_two_only() {
     let mut cluster = Cluster::new(bare());

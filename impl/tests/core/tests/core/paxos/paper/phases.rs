@@ -168,6 +168,8 @@ fn a_vote_at_a_higher_ballot_replaces_the_earlier_vote() {
 }
 
 /// §2.2: An acceptor must remember its promise and its accepted proposal even if it fails and then restarts.
+///
+/// *Moderately Complex* §4.3: An acceptor that recovers from its disk has its ballot and its votes.
 #[test]
 fn an_acceptors_promise_and_vote_survive_a_restart() {
     let mut cluster = Cluster::new(bare());
@@ -200,6 +202,8 @@ fn an_abandoned_ballot_is_never_used_again() {
 
 /// §2.2: An acceptor that ignores a request because of a higher number should inform the proposer, who should
 /// then abandon its proposal.
+///
+/// *Moderately Complex* §2.4: A scout that hears of a higher ballot gives up.
 #[test]
 fn a_rejected_proposer_abandons_its_proposal() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });

@@ -18,6 +18,8 @@ fn only_a_proposed_value_is_chosen() {
 }
 
 /// §2.1: Only a single value is chosen.
+///
+/// *Moderately Complex* §2.1 R1: No two different commands are decided for one slot.
 #[test]
 fn only_a_single_value_is_chosen() {
     in_every_execution(|history| {
@@ -57,6 +59,8 @@ fn the_first_proposal_is_accepted() {
 }
 
 /// §2.2: Different proposals have different numbers.
+///
+/// *Moderately Complex* §2.3 C1: For one ballot and slot one command at most is proposed.
 #[test]
 fn different_proposals_have_different_numbers() {
     in_every_execution(|history| {
@@ -86,6 +90,9 @@ fn once_a_value_is_chosen_higher_ballots_choose_only_that_value() {
 
 /// §2.2 P2a: If a proposal with value v is chosen, then every higher-numbered proposal that is accepted has
 /// value v.
+///
+/// *Moderately Complex* §2.2 A5: Once a majority accepted a command, an acceptor at a higher ballot accepts
+/// no other.
 #[test]
 fn once_a_value_is_chosen_higher_ballots_accept_only_that_value() {
     in_every_execution(|history| {
@@ -96,6 +103,8 @@ fn once_a_value_is_chosen_higher_ballots_accept_only_that_value() {
 
 /// §2.2 P2b: If a proposal with value v is chosen, then every higher-numbered proposal that is issued has
 /// value v.
+///
+/// *Moderately Complex* §2.3 C2: Once a majority accepted a command, no other is proposed at a higher ballot.
 #[test]
 fn once_a_value_is_chosen_higher_ballots_propose_only_that_value() {
     in_every_execution(|history| agree_above_the_chosen(history, &history.issued()));

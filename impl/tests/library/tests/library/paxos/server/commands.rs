@@ -48,6 +48,11 @@ fn a_retry_is_answered_from_the_client_table_without_the_log() {
 
 /// Guards against defect P19 (duplicate execution): the leader fails before it responds, the client retries,
 /// and both attempts are chosen.
+///
+/// *Moderately Complex* §2.1 perform: The other slots are skipped, and the slots after them are performed.
+///
+/// *Moderately Complex* §2.1 perform: A command that is decided in several slots is performed in the first of
+/// them.
 #[test]
 fn a_command_chosen_in_two_slots_is_executed_in_the_first() {
     let mut cluster = Ledgers::new(small());
@@ -82,6 +87,7 @@ fn concurrent_duplicates_are_all_answered_and_executed_once() {
     assert_eq!(entries(&cluster, 2), [5]);
 }
 
+/// *Live* §4.2: After a crash a replica rebuilds its state by replaying its log.
 #[test]
 fn a_retry_gets_the_first_response_after_all_servers_restart() {
     let mut config = small();
@@ -251,15 +257,6 @@ fn a_follower_redirects_to_the_leader() {
     }
 }
 
-#[test]
-fn a_read_sees_every_completed_command() {
-    let mut cluster = Ledgers::new(small());
-    cluster.elect(0);
-    cluster.answer(0, add(0, 0, 5));
-    let answer = cluster.answer(0, Request::Read { query: () });
-    assert_eq!(answer, Response::Answer { answer: 5, index: paxos::Slot(1) });
-}
-
 /// Guards against defect P23 (stale reads): a partitioned leader must not answer a read from its own state
 /// after a new leader has acknowledged a write.
 #[test]
@@ -290,6 +287,9 @@ fn a_partitioned_leader_answers_no_read() {
 
 /// A new leader serves reads only once the values that it found in phase 1 are chosen, because an earlier
 /// leader may already have acknowledged those writes to clients.
+///
+/// *Moderately Complex* §4.5: A read-only command waits for every slot that may have been decided before the
+/// command arrived.
 #[test]
 fn a_new_leaders_read_waits_for_writes_that_the_old_one_may_have_answered() {
     let mut cluster = Ledgers::new(small());

@@ -27,6 +27,9 @@ fn chunks_written(cluster: &Ledgers, node: u16) -> Vec<(u64, u32)> {
     cluster.written.iter().filter_map(chunk).collect()
 }
 
+/// *Live* §5.5: A snapshot records its position in the log, and is the state at exactly that position.
+///
+/// *Live* §5.5: The log keeps growing while a snapshot is taken.
 #[test]
 fn a_snapshot_is_captured_chunk_by_chunk_while_commands_continue() {
     let mut cluster = Ledgers::new(compacting());
@@ -162,6 +165,7 @@ fn with_an_absent_server() -> Ledgers {
     cluster
 }
 
+/// *Live* §5.5: A replica that lacks truncated slots gets a snapshot from another, and the rest of the log.
 #[test]
 fn a_lagging_server_installs_a_snapshot_and_answers_retries_from_its_client_table() {
     let mut cluster = with_an_absent_server();

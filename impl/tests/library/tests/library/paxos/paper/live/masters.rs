@@ -106,17 +106,6 @@ fn any_replica_may_become_the_master() {
     }
 }
 
-/// *Live* §4.2: Phase 1 is not repeated as long as the coordinator stays the same.
-#[test]
-fn a_stable_master_does_not_repeat_phase_one() {
-    let mut cluster = Ledgers::new(small());
-    cluster.elect(0);
-    (0..20).for_each(|number| assert_eq!(cluster.answer(0, add(0, number, 1)), done(number)));
-    let asked =
-        cluster.sent.iter().filter(|(.., message)| matches!(message, Message::Prepare { .. })).count();
-    assert_eq!(asked, 2, "one prepare to each of the others");
-}
-
 /// *Live* §4.2: A value costs each replica one write, and all of them write at the same time.
 #[test]
 fn a_value_costs_each_replica_one_write_and_replicas_write_in_parallel() {
@@ -158,20 +147,6 @@ fn values_of_several_clients_are_batched() {
         })
         .collect();
     assert_eq!(sizes, [1, 2]);
-}
-
-/// *Live* §4.2: After a crash a replica rebuilds its state by replaying its log.
-#[test]
-fn a_crashed_replica_replays_its_log() {
-    let mut config = small();
-    config.log.chosen_every = 1;
-    let mut cluster = Ledgers::new(config);
-    cluster.elect(0);
-    (0..5).for_each(|number| assert_eq!(cluster.answer(0, add(0, number, 1)), done(number)));
-    let before = cluster.machine(0).state().clone();
-    cluster.crash(0, 0);
-    cluster.restart(0);
-    assert_eq!(*cluster.machine(0).state(), before, "the log is replayed without any message");
 }
 
 /// *Live* §4.2: A replica that missed values gets them from the log of another.

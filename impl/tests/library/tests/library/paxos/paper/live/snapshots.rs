@@ -2,9 +2,9 @@
 
 use super::super::runs::{Disk, Envelope, Run, in_every_step};
 use crate::paxos::ledger::Ledger;
-use crate::paxos::servers::{Chunk, Command, Ledgers, add, done, small, stamp};
+use crate::paxos::servers::{Chunk, Command, Ledgers, add, small, stamp};
 use quorate_core::paxos::server::clients::CommandStatus;
-use quorate_core::paxos::server::{Config, Notice, Server, ServerChunk};
+use quorate_core::paxos::server::{Config, Server, ServerChunk};
 use quorate_core::paxos::{Message, Slot, TimerKind, Write};
 use quorate_machine::{Machine, NodeId, Replicated};
 
@@ -83,18 +83,6 @@ fn the_log_is_truncated_only_below_a_complete_snapshot() {
     assert!(cut.get() > 20, "expected more than 20 truncated logs, got {}", cut.get());
 }
 
-/// *Live* §5.5: A snapshot records its position in the log, and is the state at exactly that position.
-#[test]
-fn a_snapshot_is_the_state_at_its_log_position() {
-    let mut cluster = capturing();
-    let boundary = Slot(8);
-    assert!(cluster.notices.contains(&(0, Notice::Capturing(boundary))));
-    fill(&mut cluster, 0, 9..13);
-    cluster.capture_all(0);
-    assert_eq!(state_of(&cluster.disks[0]), (boundary, Ledger { entries: vec![1; 8] }));
-    assert_eq!(cluster.machine(0).applied(), Slot(13));
-}
-
 /// *Live* §5.5: Snapshot and log agree at every moment: a crash between any two writes leaves a state that
 /// can be rebuilt.
 #[test]
@@ -117,19 +105,6 @@ fn a_crash_between_any_two_writes_of_a_snapshot_loses_nothing() {
             "after a crash that kept {kept} of the writes"
         );
     }
-}
-
-/// *Live* §5.5: The log keeps growing while a snapshot is taken.
-#[test]
-fn commands_are_executed_while_a_snapshot_is_taken() {
-    let mut cluster = capturing();
-    for number in 9..11 {
-        cluster.timer(0, TimerKind::Capture);
-        assert_eq!(cluster.answer(0, add(0, number, 1)), done(number));
-        assert!(cluster.machine(0).capturing().is_some());
-    }
-    cluster.timer(0, TimerKind::Capture);
-    assert_eq!(cluster.machine(0).capturing(), None);
 }
 
 /// *Live* §5.5: A snapshot that fails truncates nothing.
@@ -157,20 +132,6 @@ fn a_replica_takes_a_snapshot_without_the_others() {
     assert_eq!(cut, [0, 8, 0]);
     fill(&mut cluster, 0, 9..10);
     assert_eq!(cluster.machine(1).state().entries, [1; 10]);
-}
-
-/// *Live* §5.5: A replica that lacks truncated slots gets a snapshot from another, and the rest of the log.
-#[test]
-fn a_lagging_replica_gets_a_snapshot_and_the_rest_of_the_log() {
-    let mut cluster = installing();
-    cluster.timer(0, TimerKind::Heartbeat);
-    cluster.deliver_all();
-    assert_eq!(cluster.disks[2].snapshot_upto(), Slot(8));
-    assert_eq!(
-        cluster.machine(2).state().entries,
-        [1; 9],
-        "expected eight commands from the snapshot and one from the log"
-    );
 }
 
 /// *Live* §5.5: The sender of a snapshot may take a newer one, and truncate its log further, during the

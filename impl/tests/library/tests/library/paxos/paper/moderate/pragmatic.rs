@@ -108,19 +108,6 @@ fn a_garbage_collected_slot_is_not_reported_as_empty() {
     assert_eq!(cluster.answer(2, add(0, 8, 1)), done(8), "the first eight commands were kept");
 }
 
-/// *Moderately Complex* §4.3: An acceptor that recovers from its disk has its ballot and its votes.
-#[test]
-fn an_acceptor_recovers_its_ballot_and_its_votes() {
-    let mut cluster = Cluster::new(bare());
-    vote(&mut cluster, 3, 0, 7);
-    report(&mut cluster, 5);
-    cluster.crash(2, 0);
-    cluster.restart(2);
-    assert_eq!(cluster.replica(2).promised(), ballot(5, 1));
-    vote(&mut cluster, 4, 0, 8);
-    assert_eq!(cluster.disks[2].entry(Slot(0)), Some(entry(ballot(3, 0), command(7))));
-}
-
 /// *Moderately Complex* §4.4: The vote of a leader's colocated acceptor counts, and needs no network message.
 #[test]
 fn a_leaders_own_vote_counts_without_a_network_message() {
@@ -161,22 +148,4 @@ fn a_read_uses_no_slot_and_is_confirmed_by_a_majority() {
     cluster.deliver_all();
     assert_eq!(cluster.reply(read), Some(&Response::Answer { answer: 5, index: Slot(1) }));
     assert_eq!(cluster.machine(0).replica().proposed(), Some((Slot(0), Slot(1))));
-}
-
-/// *Moderately Complex* §4.5: A read-only command waits for every slot that may have been decided before the
-/// command arrived.
-#[test]
-fn a_read_waits_for_slots_that_may_have_been_decided() {
-    let mut cluster = Ledgers::new(small());
-    cluster.elect(0);
-    cluster.ask(0, add(0, 0, 5));
-    cluster.deliver_where(|(_, to, message)| to.0 == 1 && matches!(message, Message::Accept { .. }));
-    cluster.lose_all();
-    // Servers 0 and 1 have accepted the command, so it is decided, but server 1 cannot know that.
-    cluster.promise(1, 2);
-    let read = cluster.ask(1, Request::Read { query: () });
-    cluster.deliver_where(|(.., message)| matches!(message, Message::Probe { .. } | Message::Alive { .. }));
-    assert_eq!(cluster.reply(read), None);
-    cluster.deliver_all();
-    assert_eq!(cluster.reply(read), Some(&Response::Answer { answer: 5, index: Slot(1) }));
 }

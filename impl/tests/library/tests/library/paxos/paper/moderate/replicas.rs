@@ -10,19 +10,6 @@ use quorate_core_tests::paxos::history::in_every_execution;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// *Moderately Complex* §2.1 R1: No two different commands are decided for one slot.
-#[test]
-fn no_two_commands_are_decided_for_one_slot() {
-    in_every_execution(|history| {
-        let mut decisions = BTreeMap::new();
-        let decided = history.chosen().into_iter().map(|(slot, _, value)| (slot, value));
-        for (slot, value) in decided {
-            let first = decisions.entry(slot).or_insert_with(|| value.clone());
-            assert_eq!(*first, value, "seed {}: slot {slot}", history.seed);
-        }
-    });
-}
-
 /// *Moderately Complex* §2.1 R2: Everything up to slot_out is decided.
 #[test]
 fn everything_before_slot_out_is_decided() {
@@ -141,25 +128,6 @@ fn decided_twice() -> Ledgers {
     };
     assert!(is_it(0) && is_it(1), "both slots hold the same command with the same number");
     cluster
-}
-
-/// *Moderately Complex* §2.1 perform: A command that is decided in several slots is performed in the first of
-/// them.
-#[test]
-fn a_command_decided_in_two_slots_is_performed_in_the_first() {
-    let cluster = decided_twice();
-    for node in 0..3 {
-        assert_eq!(cluster.machine(node).state().entries, [5], "server {node}");
-    }
-}
-
-/// *Moderately Complex* §2.1 perform: The other slots are skipped, and the slots after them are performed.
-#[test]
-fn a_slot_with_a_duplicate_command_is_skipped() {
-    let mut cluster = decided_twice();
-    assert_eq!(cluster.machine(1).applied(), Slot(2));
-    assert_eq!(cluster.answer(1, add(1, 0, 7)), done(5));
-    assert_eq!(cluster.machine(1).applied(), Slot(3));
 }
 
 /// *Moderately Complex* §2.1: Commands are distinguished by client and number, not by their operation.

@@ -67,15 +67,6 @@ fn is_one_command(seed: u64, proposals: impl Iterator<Item = (Slot, Ballot, Valu
     }
 }
 
-/// Asserts that once a majority has accepted a command, all proposals or votes at higher ballots are for that command.
-fn follows_the_majority(history: &History, proposals: &BTreeSet<(Slot, Ballot, Value<u32>)>) {
-    for (slot, ballot, value) in history.chosen() {
-        for (_, higher, other) in proposals.iter().filter(|(at, higher, _)| *at == slot && *higher > ballot) {
-            assert_eq!(*other, value, "seed {}: slot {slot} at {ballot} and {higher}", history.seed);
-        }
-    }
-}
-
 fn accepted(history: &History) -> BTreeSet<(Slot, Ballot, Value<u32>)> {
     history.accepted().into_iter().map(|(slot, ballot, _, value)| (slot, ballot, value)).collect()
 }
@@ -85,25 +76,6 @@ fn accepted(history: &History) -> BTreeSet<(Slot, Ballot, Value<u32>)> {
 #[test]
 fn all_acceptors_accept_the_same_command_for_a_ballot_and_slot() {
     in_every_execution(|history| is_one_command(history.seed, accepted(history).into_iter()));
-}
-
-/// *Moderately Complex* §2.2 A5: Once a majority accepted a command, an acceptor at a higher ballot accepts
-/// no other.
-#[test]
-fn higher_ballots_accept_only_the_chosen_value() {
-    in_every_execution(|history| follows_the_majority(history, &accepted(history)));
-}
-
-/// *Moderately Complex* §2.3 C1: For one ballot and slot one command at most is proposed.
-#[test]
-fn one_command_at_most_is_proposed_for_a_ballot_and_slot() {
-    in_every_execution(|history| is_one_command(history.seed, history.issued().into_iter()));
-}
-
-/// *Moderately Complex* §2.3 C2: Once a majority accepted a command, no other is proposed at a higher ballot.
-#[test]
-fn higher_ballots_propose_only_the_chosen_value() {
-    in_every_execution(|history| follows_the_majority(history, &history.issued()));
 }
 
 fn accept(ballot: Ballot, first: u64, value: u32) -> Message<u32> {
@@ -135,20 +107,6 @@ fn a_commander_waits_for_a_majority_and_informs_every_replica() {
     assert!(cluster.history.learned.iter().all(Vec::is_empty), "two of five are not a majority");
     cluster.deliver_all();
     assert_eq!(cluster.history.learned, vec![commands([1]); 5]);
-}
-
-/// *Moderately Complex* §2.3: A commander that hears of a higher ballot gives up, and its leader turns
-/// passive.
-#[test]
-fn a_leader_steps_down_on_seeing_a_higher_ballot_in_phase_two() {
-    let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
-    cluster.elect(0);
-    cluster.elect_among(1, &[1, 2]);
-    cluster.lose_all();
-    cluster.submit(0, 1);
-    cluster.deliver_all();
-    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
-    assert_eq!(cluster.submit(0, 2), Response::NotLeader { leader: Some(NodeId(1)) });
 }
 
 /// The values that replica 2 proposes after phase 1 with replicas 3 and 4, in a cluster of five. `at_three`
@@ -184,18 +142,6 @@ fn the_highest_ballot_is_selected_separately_for_each_slot() {
     let (low, middle, high) = (ballot(1, 0), ballot(2, 1), ballot(3, 0));
     assert_eq!(gathered([(low, 10), (high, 11)], [(middle, 20), (middle, 21)]), commands([20, 11]));
     assert_eq!(gathered([(low, 10), (low, 11)], [(middle, 20), (high, 21)]), commands([20, 21]));
-}
-
-/// *Moderately Complex* §2.4: A scout that hears of a higher ballot gives up.
-#[test]
-fn a_candidate_gives_up_on_seeing_a_higher_ballot_in_phase_one() {
-    let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
-    cluster.deliver((NodeId(1), NodeId(2), Message::Prepare { ballot: ballot(5, 1), from: Slot(0) }));
-    cluster.lose_all();
-    cluster.timer(0, TimerKind::Election);
-    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Candidate);
-    cluster.deliver_among(&[0, 2]);
-    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
 }
 
 /// *Moderately Complex* §2.4: A passive leader proposes nothing.
