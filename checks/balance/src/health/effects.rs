@@ -3,10 +3,10 @@
 //! Each claim gives one request to a copy of the check, in every reachable state, and examines the effects.
 
 use super::history::History;
-use super::machine::{CHECK, Party};
+use super::machine::{CHECK, Party, Timer::Check};
 use quorate::world::{World, WorldModel};
-use quorate_core::balance::health::{Health, HealthRequest, Notice, Status, Timer};
-use quorate_machine::{Effect, Effects, Input, Machine, RequestId};
+use quorate_core::balance::health::{HealthRequest, Notice, Status, Timer};
+use quorate_machine::{Output, RequestId};
 use quorate_spec::Claims;
 
 type Model = WorldModel<Party, History>;
@@ -25,19 +25,19 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
         .when(|_, world| world.ghost().status == Some(Status::Critical));
 }
 
-fn effects_of(world: &State, request: HealthRequest) -> Vec<Effect<Health>> {
-    let mut effects = Effects::default();
-    if let Some(health) = world.machine(CHECK).and_then(Party::health) {
-        health.clone().handle(Input::Request { id: RequestId(0), request }, &mut effects);
+fn effects_of(world: &State, request: HealthRequest) -> Vec<Output<Party>> {
+    let mut outputs = Vec::new();
+    if let Some(driver) = world.node(CHECK).driver() {
+        driver.clone().request(RequestId(0), request, &mut outputs);
     }
-    effects.drain().collect()
+    outputs
 }
 
 /// RB-S14 for timers. Compare consul#4742.
 fn restarts_deadline(_: &Model, world: &State) -> Result<(), String> {
     for status in STATUSES {
         let effects = effects_of(world, HealthRequest::Report(world.ghost().told, status));
-        if !effects.contains(&Effect::SetTimer(Timer::Deadline)) {
+        if !effects.contains(&Output::SetTimer(Check(Timer::Deadline))) {
             return Err(format!("a report of {status:?} would leave the old deadline running"));
         }
     }
@@ -48,7 +48,7 @@ fn restarts_deadline(_: &Model, world: &State) -> Result<(), String> {
 fn repeats(_: &Model, world: &State) -> Result<(), String> {
     let Some(own) = world.ghost().status else { return Ok(()) };
     let incarnation = world.ghost().told;
-    let notice = Effect::Publish(Notice::Became { incarnation, status: own });
+    let notice = Output::Publish(Notice::Became { incarnation, status: own });
 
     for status in STATUSES {
         let effects = effects_of(world, HealthRequest::Registered { incarnation, status, probe: 0 });
@@ -62,7 +62,7 @@ fn repeats(_: &Model, world: &State) -> Result<(), String> {
 /// RB-L4 depends on this if failures are more frequent than the removal timer.
 fn keeps_removal_timer(_: &Model, world: &State) -> Result<(), String> {
     let effects = effects_of(world, HealthRequest::Report(world.ghost().told, Status::Critical));
-    if effects.contains(&Effect::SetTimer(Timer::Reap)) {
+    if effects.contains(&Output::SetTimer(Check(Timer::Reap))) {
         return Err("the instance is critical, and a failure would restart its removal timer".to_owned());
     }
     Ok(())
