@@ -13,6 +13,7 @@ use quorate_machine::NodeId;
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, atomic::AtomicUsize as Counter};
+use std::task::{Context, Poll, Wake, Waker};
 
 /// Runs `scenario` in every interleaving with at most `preemptions` pre-emptions. Returns the number of
 /// interleavings.
@@ -121,6 +122,52 @@ fn closing_wakes_every_thread_that_waits_for_a_permit() {
         assert_eq!(window.try_acquire().map(drop), Err(SubmitError::Closed));
     });
     assert!(count >= 20, "exhaustive at 3 threads: {count} interleavings");
+}
+
+/// Polls like an executor: again only after a wake-up, so that a lost one is a deadlock.
+fn block_on<T>(mut poll: impl FnMut(&mut Context<'_>) -> Poll<T>) -> T {
+    struct Signal(loom::sync::Notify);
+
+    impl Wake for Signal {
+        fn wake(self: Arc<Self>) {
+            self.0.notify();
+        }
+    }
+
+    let signal = Arc::new(Signal(loom::sync::Notify::new()));
+    let waker = Waker::from(Arc::clone(&signal));
+    loop {
+        match poll(&mut Context::from_waker(&waker)) {
+            Poll::Ready(value) => return value,
+            Poll::Pending => signal.0.wait(),
+        }
+    }
+}
+
+/// The calls of `quorate-runtime`. The first request is answered, and the node stops before it answers the second.
+#[test]
+fn tasks_are_woken_by_a_request_a_response_a_close_and_a_stop() {
+    let count = interleavings(Some(3), || {
+        let (mut receiver, handle) = open::<Status, u16, u16, Sound>(numbered(0), 1);
+        let client = thread::spawn(move || {
+            for (request, outcome) in [(1, Outcome::Answered(10)), (2, Outcome::Closed)] {
+                let mut ticket = handle.try_submit(request).expect("expected a free permit");
+                if outcome == Outcome::Closed {
+                    handle.close();
+                }
+                assert_eq!(block_on(|context| ticket.poll_wait(context)), outcome);
+            }
+        });
+
+        while let Some(requests) = block_on(|context| receiver.poll_take(context)) {
+            if let (id, 1) = requests[0] {
+                receiver.settle(id, 10);
+            }
+        }
+        drop(receiver);
+        client.join().expect("expected the client to end");
+    });
+    assert!(count >= 100, "2 threads, 3 pre-emptions: {count} interleavings");
 }
 
 /// Two clients share a single in-flight permit. Each must get the slot of its own command, and then read a

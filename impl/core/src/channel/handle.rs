@@ -6,19 +6,39 @@ use super::{Discipline, Outcome, Sound, SubmitError, UNPOISONED, lock};
 use crate::sync::{Arc, Condvar, Mutex};
 use quorate_machine::RequestId;
 use std::collections::{BTreeMap, VecDeque};
+use std::task::{Context, Poll, Waker};
 
 /// The one-shot cell through which a [`Ticket`] receives the outcome of its request.
 #[derive(Debug)]
 struct ReplySlot<R> {
-    outcome: Mutex<Option<Outcome<R>>>,
+    reply: Mutex<Reply<R>>,
     ready: Condvar,
+}
+
+#[derive(Debug)]
+struct Reply<R> {
+    outcome: Option<Outcome<R>>,
+    /// The task that waits in [`Ticket::poll_wait`].
+    waker: Option<Waker>,
+}
+
+/// Call this without a lock, because a waker may run any code.
+fn wake(waker: Option<Waker>) {
+    if let Some(waker) = waker {
+        waker.wake();
+    }
 }
 
 impl<R> ReplySlot<R> {
     fn settle(&self, outcome: Outcome<R>, wakes: bool) {
-        *lock(&self.outcome) = Some(outcome);
+        let mut reply = lock(&self.reply);
+        reply.outcome = Some(outcome);
+        let waker = reply.waker.take();
+        drop(reply);
+
         if wakes {
             self.ready.notify_one();
+            wake(waker);
         }
     }
 }
@@ -32,6 +52,8 @@ struct Queue<Q, R> {
     submitted: VecDeque<(RequestId, Q)>,
     /// The reply slot of each unanswered request.
     waiting: BTreeMap<RequestId, Arc<ReplySlot<R>>>,
+    /// The task that waits in [`Receiver::poll_take`].
+    waker: Option<Waker>,
 }
 
 #[derive(Debug)]
@@ -76,7 +98,8 @@ pub type Endpoints<S, Q, R, D> = (Receiver<S, Q, R, D>, Handle<S, Q, R, D>);
 /// ticket frees its permit, although the machine may still be working on the request.
 pub fn open<S: Status, Q, R, D: Discipline>(status: S, window: usize) -> Endpoints<S, Q, R, D> {
     let (publisher, reader) = board(status);
-    let queue = Queue { open: true, next: 0, submitted: VecDeque::new(), waiting: BTreeMap::new() };
+    let queue =
+        Queue { open: true, next: 0, submitted: VecDeque::new(), waiting: BTreeMap::new(), waker: None };
     let shared =
         Arc::new(Shared { window: Window::new(window), queue: Mutex::new(queue), work: Condvar::new() });
     (Receiver { publisher, shared: Arc::clone(&shared) }, Handle { reader, shared })
@@ -112,13 +135,19 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
 
     /// Rejects all further requests. Clients can still wait for the responses to earlier requests.
     pub fn close(&self) {
-        lock(&self.shared.queue).open = false;
+        let mut queue = lock(&self.shared.queue);
+        queue.open = false;
+        let waker = queue.waker.take();
+        drop(queue);
+
+        wake(waker);
         self.shared.work.notify_all();
         self.shared.window.close();
     }
 
     fn enqueue(&self, permit: Permit<D>, request: Q) -> Result<Ticket<Q, R, D>, SubmitError> {
-        let slot = Arc::new(ReplySlot { outcome: Mutex::new(None), ready: Condvar::new() });
+        let reply = Mutex::new(Reply { outcome: None, waker: None });
+        let slot = Arc::new(ReplySlot { reply, ready: Condvar::new() });
         let mut queue = lock(&self.shared.queue);
         if !queue.open {
             return Err(SubmitError::Closed);
@@ -128,7 +157,10 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
         queue.submitted.push_back((id, request));
         queue.waiting.insert(id, Arc::clone(&slot));
         self.shared.work.notify_one();
+        let waker = queue.waker.take();
         drop(queue);
+
+        wake(waker);
         Ok(Ticket { id, shared: Arc::clone(&self.shared), slot, is_finished: false, _permit: permit })
     }
 }
@@ -136,16 +168,27 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
 impl<Q, R, D: Discipline> Ticket<Q, R, D> {
     /// Blocks until the request has an outcome.
     pub fn wait(mut self) -> Outcome<R> {
-        let mut outcome = lock(&self.slot.outcome);
+        let mut reply = lock(&self.slot.reply);
         let result = loop {
-            match outcome.take() {
+            match reply.outcome.take() {
                 Some(result) => break result,
-                None => outcome = self.slot.ready.wait(outcome).expect(UNPOISONED),
+                None => reply = self.slot.ready.wait(reply).expect(UNPOISONED),
             }
         };
-        drop(outcome);
+        drop(reply);
         self.is_finished = true;
         result
+    }
+
+    /// Like [`Ticket::wait`], for a task. The outcome is returned only once.
+    pub fn poll_wait(&mut self, context: &mut Context<'_>) -> Poll<Outcome<R>> {
+        let mut reply = lock(&self.slot.reply);
+        let Some(outcome) = reply.outcome.take() else {
+            reply.waker = Some(context.waker().clone());
+            return Poll::Pending;
+        };
+        self.is_finished = true;
+        Poll::Ready(outcome)
     }
 
     /// Returns the outcome without blocking.
@@ -153,7 +196,7 @@ impl<Q, R, D: Discipline> Ticket<Q, R, D> {
     /// # Errors
     /// The ticket itself, if there is no outcome yet.
     pub fn try_wait(mut self) -> Result<Outcome<R>, Self> {
-        let result = lock(&self.slot.outcome).take();
+        let result = lock(&self.slot.reply).outcome.take();
         self.is_finished = result.is_some();
         result.ok_or(self)
     }
@@ -196,6 +239,19 @@ impl<S: Status, Q, R, D: Discipline> Receiver<S, Q, R, D> {
             queue = self.shared.work.wait(queue).expect(UNPOISONED);
         }
         Some(std::mem::take(&mut queue.submitted))
+    }
+
+    /// Like [`Receiver::take_some`], for a task.
+    pub fn poll_take(&mut self, context: &mut Context<'_>) -> Poll<Option<VecDeque<(RequestId, Q)>>> {
+        let mut queue = lock(&self.shared.queue);
+        if !queue.submitted.is_empty() {
+            return Poll::Ready(Some(std::mem::take(&mut queue.submitted)));
+        }
+        if !queue.open {
+            return Poll::Ready(None);
+        }
+        queue.waker = Some(context.waker().clone());
+        Poll::Pending
     }
 
     /// Responds to request `id`, and wakes only the thread that waits for it. Does nothing if the ticket was dropped.

@@ -46,6 +46,8 @@
 //! | [`Ticket::wait`] | until its response arrives or the receiver is dropped; no other submitter is woken |
 //! | [`Receiver::take_some`] | until a request arrives, or until [`Handle::close`] |
 //!
+//! Async code uses [`Ticket::poll_wait`] and [`Receiver::poll_take`], which never block.
+//!
 //! Dropping a ticket cancels its request. If the request is still queued, the machine never sees it, so a client
 //! that repeatedly submits and cancels cannot fill the queue. If the receiver has taken the request, the machine
 //! completes it, and the response is discarded.

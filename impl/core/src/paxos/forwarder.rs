@@ -199,6 +199,12 @@ impl<A: Replicated> Forwarder<A> {
         self.pending.len()
     }
 
+    /// Passes [`Request::Stop`] to the server, so that a leader hands over. A machine that embeds the forwarder
+    /// calls this before a shutdown.
+    pub fn stop(&mut self, effects: &mut Effects<Self>) {
+        self.drive(Input::Request { id: IGNORED, request: Request::Stop }, effects);
+    }
+
     /// Handles the retry timer. A retry forgets what was sent, so that `forward_next` sends it again.
     fn retry_timeout(&mut self) {
         self.sent.is_timer_armed = false;

@@ -90,7 +90,7 @@
 //! This code never blocks and does no I/O. A *machine* takes one input and returns ordered *effects*: messages, writes,
 //! replies, notices, timers and *barriers*. A barrier delays the later messages, replies and notices of the same call
 //! until every write so far is on disk; it delays nothing else. The *shell* around the machine performs the effects.
-//! In this crate's `lib.rs`, the function `work` is a minimal shell; the crate has no production shell. The machine
+//! The package quorate-runtime is such a shell. The machine
 //! here is a `Server`, which embeds a `Replica`.
 //!
 //! Each function below is in the file that was named last. Files are in this folder or its subfolders, except that
