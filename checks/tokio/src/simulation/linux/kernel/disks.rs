@@ -245,8 +245,12 @@ impl Node {
 /// The bytes of the changed file with this `index`, if only a part of the changed range has reached the disk.
 fn tear(synced: &[u8], current: Vec<u8>, kept: Bytes, index: usize) -> Vec<u8> {
     let differs = |offset: &usize| synced.get(*offset) != current.get(*offset);
-    let start = (0..current.len()).find(differs).unwrap_or(0);
-    let end = (0..current.len()).rfind(differs).map_or(0, |last| last + 1);
+    // Comparing blocks first is much faster in a build without optimisation.
+    let blocks = (0..current.len()).step_by(64).map(|start| start..current.len().min(start + 64));
+    let mut changed =
+        blocks.filter(|block| synced.get(block.clone()) != current.get(block.clone())).flatten();
+    let start = changed.clone().find(differs).unwrap_or(0);
+    let end = changed.rfind(differs).map_or(0, |last| last + 1);
 
     let written = match kept {
         Bytes::Lost => return synced.to_vec(),
