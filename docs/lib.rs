@@ -70,6 +70,10 @@ struct Locks;
 #[doc = include_str!("libraries/paxos.md")]
 struct Paxos;
 
+#[cfg(doctest)]
+#[doc = include_str!("libraries/runtime.md")]
+struct Runtime;
+
 #[cfg(test)]
 mod tests {
     use std::{fs, path::Path};

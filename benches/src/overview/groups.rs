@@ -9,7 +9,7 @@ pub(super) struct Group {
     pub(super) meaning: &'static str,
 }
 
-pub(super) const GROUPS: [Group; 14] = [
+pub(super) const GROUPS: [Group; 15] = [
     Group {
         name: "paxos/shipped",
         unit: Some("commands"),
@@ -34,6 +34,11 @@ pub(super) const GROUPS: [Group; 14] = [
         name: "node/throughput",
         unit: Some("operations"),
         meaning: "The same operation for 64 clients at once.",
+    },
+    Group {
+        name: "runtime/commands",
+        unit: Some("commands"),
+        meaning: "Three replicas on loopback sockets, with real syncs. Each client has one command in flight.",
     },
     Group {
         name: "engine/2pc-7",

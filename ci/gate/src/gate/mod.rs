@@ -86,6 +86,7 @@ const DEEP: Plan = &[&[&[
         "QUORATE_SCENARIOS=2000 cargo test --release --locked --test drawn -- --nocapture",
     ),
     Step::shell("soak", "cargo test --workspace --locked --test soak"),
+    Step::shell("runtime-soak", "cargo test --workspace --locked --test runtime-soak"),
     Step::in_parts("fuzz", server::fuzzers, server::fuzz),
     Step::in_parts("claims", mutants::claims::models, mutants::claims::run_model),
     Step::in_parts("mutants", mutants::programs, mutants::run_program)

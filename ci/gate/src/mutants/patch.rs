@@ -102,7 +102,9 @@ fn parse(root: &Path, id: &str, text: &str) -> Result<Mutant> {
         let diff = format!("--- a/{}\n", section.strip_suffix('\n').unwrap_or(section));
         let patch = Patch::from_str(&diff)?;
         let file = section.lines().next().unwrap_or_default();
-        ensure!(file.starts_with("impl/core/src/"), "{file} is not in impl/core/src");
+        // No search runs the runtime, so only a test can detect a mutant of it.
+        let is_in_runtime = file.starts_with("impl/runtime/src/") && mutant.breaks.is_empty();
+        ensure!(is_in_runtime || file.starts_with("impl/core/src/"), "{file} is not in impl/core/src");
         let before = fs::read_to_string(root.join(file)).with_context(|| format!("cannot read {file}"))?;
         let Ok(after) = diffy::apply(&before, &patch) else { bail!("the patch no longer applies to {file}") };
         ensure!(before != after, "the patch does not change {file}");

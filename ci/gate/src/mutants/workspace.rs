@@ -19,12 +19,12 @@ const DIRECTORY: &str = "target/quorate/mutants";
 
 /// The directories that are copied rather than linked. `checks/tests/loom` is copied because it includes the core's
 /// files by a relative path.
-const COPIED: [&str; 2] = ["impl/core", "checks/tests/loom"];
+const COPIED: [&str; 3] = ["impl/core", "impl/runtime", "checks/tests/loom"];
 
 /// The packages that are compiled again when a patch changes. With incremental builds in small units, only the functions that
 /// the patch affects are optimised again.
-const REBUILT: [&str; 4] =
-    ["quorate-core", "quorate-core-loom", "quorate-mutants", "quorate-mutants-threads"];
+const REBUILT: [&str; 5] =
+    ["quorate-core", "quorate-core-loom", "quorate-mutants", "quorate-mutants-threads", "quorate-runtime"];
 
 /// The line of JSON that a search program prints.
 #[derive(Deserialize, Debug)]
@@ -153,6 +153,10 @@ impl<'a> Workspace<'a> {
             let is_copied = COPIED.iter().any(|directory| Path::new(&path).starts_with(directory));
             let contains_copy = COPIED.iter().any(|directory| Path::new(directory).starts_with(&path));
             if source.is_dir() && (is_copied || contains_copy) {
+                // An older mirror may have a link here, through which a patch would reach the real source.
+                if copy.is_symlink() {
+                    fs::remove_file(&copy)?;
+                }
                 self.mirror(&format!("{path}/"), patched)?;
             } else if is_copied {
                 let bytes = patched

@@ -73,6 +73,8 @@ const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     ("checks/tests/loom", "model"),
     ("ci/gate", "impl/tests/skip"),
     ("checks/tokio", "impl/tower"),
+    ("impl/runtime", "impl/tests/fixtures"),
+    ("impl/runtime", "impl/tests/skip"),
     ("impl/proxy", "impl/tests/traffic"),
 ];
 

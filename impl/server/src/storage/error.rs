@@ -1,5 +1,6 @@
 //! The reasons why storage refuses a directory or fails.
 
+use quorate_log::ReadError;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -64,6 +65,16 @@ pub(super) enum Problem {
     Poisoned,
     #[error("internal error: the node wrote {0}")]
     Misuse(&'static str),
+}
+
+impl From<ReadError> for Problem {
+    fn from(error: ReadError) -> Problem {
+        match error {
+            ReadError::Io(error) => Problem::Io("read", error),
+            ReadError::Damaged { offset, what } => Problem::Damaged { offset, what },
+            ReadError::UnknownRecord { offset } => Problem::UnknownRecord { offset },
+        }
+    }
 }
 
 impl Problem {

@@ -19,27 +19,20 @@
 //! | 84 | 8 | for a segment, the snapshot to load before that; else 0 |
 //! | 92 | 4 | the checksum of the bytes from offset 16 |
 //!
-//! | offset | bytes | batch |
-//! |--:|--:|---|
-//! | 0 | 8 | its number |
-//! | 8 | 8 | the length of its records |
-//! | 16 | 4 | the checksum of its records |
-//! | 20 | 8 | the checksum of the bytes before, XOR the file's salt |
-//! | 28 | | records, each a length (LEB128) and one value in postcard's encoding |
-//!
-//! The salt is random and never leaves the file, so neither a client's data nor a stale block of another file passes for a batch header.
-//! The last batch of a segment may be followed by a [`mark`], and by zeros.
+//! [`quorate_log`] gives the bytes of a batch. The last batch of a segment may be followed by a [`mark`], and by zeros.
 
 use super::error::Problem;
+use quorate_log::field;
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
+use std::fmt;
 use std::ops::Range;
-use std::{fmt, mem};
+
+pub(super) use quorate_log::{BATCH_HEADER, BatchBuffer, mark};
 
 const MAGIC: [u8; 8] = *b"quorated";
 pub(super) const VERSION: u32 = 1;
 pub(super) const FILE_HEADER: usize = 96;
-pub(super) const BATCH_HEADER: usize = 28;
 
 /// The leading bytes of a cluster id that always come from the configuration. The others may be drawn at
 /// random, or come from a restore or an import.
@@ -203,13 +196,6 @@ fn check_header_part(bytes: &[u8], part: Range<usize>) -> Result<(), Problem> {
     }
 }
 
-/// The bytes from `offset` on, which must exist.
-fn field<const N: usize>(bytes: &[u8], offset: usize) -> [u8; N] {
-    let mut field = [0; N];
-    field.copy_from_slice(&bytes[offset..offset + N]);
-    field
-}
-
 /// The first record of the manifest.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Manifest {
@@ -226,109 +212,4 @@ pub(super) struct Manifest {
 pub(super) enum Supplement {
     /// The directory was created for a running cluster, by the server with this id.
     Joined(u64),
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(super) struct BatchHeader {
-    pub(super) number: u64,
-    pub(super) length: u64,
-    pub(super) checksum: u32,
-}
-
-impl BatchHeader {
-    fn encode(&self, salt: u64, bytes: &mut [u8]) {
-        bytes[..8].copy_from_slice(&self.number.to_le_bytes());
-        bytes[8..16].copy_from_slice(&self.length.to_le_bytes());
-        bytes[16..20].copy_from_slice(&self.checksum.to_le_bytes());
-        let check = u64::from(crc32fast::hash(&bytes[..20])) ^ salt;
-        bytes[20..BATCH_HEADER].copy_from_slice(&check.to_le_bytes());
-    }
-
-    /// The header that these [`BATCH_HEADER`] bytes hold, if it is sound.
-    pub(super) fn decode(salt: u64, bytes: &[u8]) -> Option<BatchHeader> {
-        // Half of the salt is stored unchanged, so a search rarely computes a checksum.
-        let check = u32::try_from(u64::from_le_bytes(field(bytes, 20)) ^ salt).ok()?;
-        if check != crc32fast::hash(&bytes[..20]) {
-            return None;
-        }
-
-        Some(BatchHeader {
-            number: u64::from_le_bytes(field(bytes, 0)),
-            length: u64::from_le_bytes(field(bytes, 8)),
-            checksum: u32::from_le_bytes(field(bytes, 16)),
-        })
-    }
-}
-
-/// The evidence that the batch before `next_batch` was synced: a header of `next_batch` with an impossible length.
-///
-/// The real batch overwrites it, and is the same evidence. A release that writes no marks takes one for a torn batch, so it
-/// also refuses damage before it.
-pub(super) fn mark(salt: u64, next_batch: u64) -> [u8; BATCH_HEADER] {
-    let mut bytes = [0; BATCH_HEADER];
-    BatchHeader { number: next_batch, length: u64::MAX, checksum: 0 }.encode(salt, &mut bytes);
-    bytes
-}
-
-/// A batch that is being encoded.
-pub(super) struct BatchBuffer {
-    /// Room for the header, and the records.
-    bytes: Vec<u8>,
-}
-
-impl Default for BatchBuffer {
-    fn default() -> BatchBuffer {
-        BatchBuffer { bytes: vec![0; BATCH_HEADER] }
-    }
-}
-
-impl BatchBuffer {
-    /// The capacity that is always kept from one batch to the next.
-    const KEPT: usize = 1 << 20;
-
-    pub(super) fn of(record: &impl Serialize) -> BatchBuffer {
-        let mut batch = BatchBuffer::default();
-        batch.push(record);
-        batch
-    }
-
-    pub(super) fn len(&self) -> usize {
-        self.bytes.len()
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.bytes.len() == BATCH_HEADER
-    }
-
-    /// Appends a record with its length in front.
-    pub(super) fn push(&mut self, record: &impl Serialize) {
-        let start = self.bytes.len();
-        self.encode(record);
-
-        // The size of the length is not known in advance, so it is appended and then rotated to the front.
-        let length = self.bytes.len() - start;
-        self.encode(&(length as u64));
-        let prefix = self.bytes.len() - start - length;
-        self.bytes[start..].rotate_right(prefix);
-    }
-
-    fn encode(&mut self, value: &impl Serialize) {
-        let bytes = postcard::to_extend(value, mem::take(&mut self.bytes));
-        self.bytes = bytes.expect("a record encodes into a growing buffer");
-    }
-
-    /// The bytes of the whole batch.
-    pub(super) fn finish(&mut self, salt: u64, number: u64) -> &[u8] {
-        let (header, records) = self.bytes.split_at_mut(BATCH_HEADER);
-        let length = records.len() as u64;
-        let checksum = crc32fast::hash(records);
-        BatchHeader { number, length, checksum }.encode(salt, header);
-        &self.bytes
-    }
-
-    pub(super) fn clear(&mut self) {
-        // Large batches come in series, so the buffer shrinks only after a much smaller one.
-        self.bytes.shrink_to(Self::KEPT.max(self.bytes.len().saturating_mul(16)));
-        self.bytes.truncate(BATCH_HEADER);
-    }
 }

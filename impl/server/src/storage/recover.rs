@@ -8,7 +8,7 @@ use super::format::{
     ASIDE_PREFIX, BATCH_HEADER, CONFIGURED_ID_BYTES, CUT_PREFIX, FILE_HEADER, Header, Kind, Manifest, Name,
     Owner, Supplement,
 };
-use super::reader::{Batch, End, Reader, decode};
+use super::reader::{Batch, End, ReadError, Reader, decode};
 use quorate_core::node::{Durable, Node, Write};
 use quorate_core::paxos;
 use quorate_machine::Machine;
@@ -175,7 +175,7 @@ fn read_manifest(mut reader: Reader<impl Read + Seek>) -> Result<(Identity, Mani
                 (None, _) => manifest = Some(decode(offset, record)?),
                 (_, None) => supplement = Some(decode(offset, record)?),
                 // A later release may add records, which this one must not ignore.
-                _ => return Err(Problem::UnknownRecord { offset }),
+                _ => return Err(ReadError::UnknownRecord { offset }),
             }
             Ok(())
         })?;
@@ -274,8 +274,8 @@ fn replay(
     Ok((durable, tail))
 }
 
-fn misplaced(offset: u64) -> Problem {
-    Problem::damaged(offset, "a record of this kind is not allowed at this position")
+fn misplaced(offset: u64) -> ReadError {
+    ReadError::damaged(offset, "a record of this kind is not allowed at this position")
 }
 
 /// Folds the chunks of a snapshot, which must be complete and in order.
@@ -334,7 +334,7 @@ fn read_segment(
 }
 
 /// Folds a record of a segment. A checkpoint stands directly behind the chunks of its snapshot, and nothing else does.
-fn fold(offset: u64, write: &Write, durable: &mut Durable) -> Result<(), Problem> {
+fn fold(offset: u64, write: &Write, durable: &mut Durable) -> Result<(), ReadError> {
     let snapshot = durable.log().partial.as_ref().map(|partial| partial.upto);
     let is_in_place = match write {
         Write::Checkpoint(checkpoint) => snapshot == Some(checkpoint.upto()),

@@ -12,10 +12,10 @@ pub use trust::TrustStore;
 pub use unverified::skip_verification;
 
 use der::{Decode, asn1::AnyRef};
-use rustls::client::Resumption;
+use rustls::client::{Resumption, verify_server_name};
 use rustls::crypto::CryptoProvider;
-use rustls::pki_types::ServerName;
-use rustls::server::{WebPkiClientVerifier, danger::ClientCertVerifier};
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier, danger::ClientCertVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, ServerConfig, SupportedProtocolVersion};
 use std::{io, sync::Arc, time::Duration};
@@ -49,6 +49,13 @@ pub fn identity(cert: &Pem, key: &Pem) -> Result<Identity, PemError> {
         return Err(key.error(format_args!("this is not the key of the first certificate in {cert_path}")));
     }
     Ok(Arc::new(CertifiedKey::new(chain, signer).into()))
+}
+
+/// Whether a name or an IP address is among the certificate's subject alternative names.
+pub fn is_for_host(certificate: &CertificateDer, host: &str) -> bool {
+    let without_zone = host.split_once('%').map_or(host, |(ip, _zone)| ip);
+    let Ok(name) = ServerName::try_from(without_zone) else { return false };
+    ParsedCertificate::try_from(certificate).is_ok_and(|parsed| verify_server_name(&parsed, &name).is_ok())
 }
 
 /// The system's authorities, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.

@@ -18,7 +18,8 @@ mod suites;
 
 pub(crate) use credentials::{Credentials, Paths, PortOptions, Purpose, reloader};
 pub(crate) use handshake::{Acceptor, connect};
-pub(crate) use peers::{PeerMode, Peers, is_for_host};
+pub(crate) use peers::{PeerMode, Peers};
 pub(crate) use pem::{log_leaves, read_pem};
+pub(crate) use quorate_net::tls::is_for_host;
 pub(crate) use store::Password;
 pub(crate) use stream::Stream;

@@ -111,10 +111,3 @@ impl Peers {
         Ok(stream)
     }
 }
-
-/// Whether a name or an IP address is among the certificate's subject alternative names.
-pub(crate) fn is_for_host(certificate: &CertificateDer, host: &str) -> bool {
-    let without_zone = host.split_once('%').map_or(host, |(ip, _zone)| ip);
-    let Ok(name) = ServerName::try_from(without_zone) else { return false };
-    ParsedCertificate::try_from(certificate).is_ok_and(|parsed| verify_server_name(&parsed, &name).is_ok())
-}

@@ -1,0 +1,164 @@
+//! Runs the runtime unchanged under kills, power cuts and resets. Every restart must succeed, every client must finish,
+//! and the history of the calls must be linearizable.
+//!
+//! A client is a task in the process of its node, as in a real program. After a crash, it repeats its unanswered call.
+
+use quorate::linear::{History, Linearizability, Sequential, check};
+use quorate_runtime::machine::{Effects, Input, Machine, NodeId, Replicated};
+use quorate_runtime::{Config, Error, ErrorKind, Node, Replica};
+use quorate_tokio::{Setup, Simulation, address, folder, reached};
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::time::Duration;
+
+quorate_tokio::intercept_io!();
+
+// The counter derives `serde::Serialize`.
+include!("../../../impl/runtime/snippets/counter.rs");
+include!("../../../impl/runtime/snippets/sum.rs");
+
+const RESTARTED: &str = "a restart after a reply";
+
+/// An operation adds a number and returns the sum. Adding 0 is a read.
+struct Adder;
+
+impl Sequential for Adder {
+    type State = u64;
+    type Operation = u64;
+    type Response = u64;
+    type Key = ();
+
+    fn init(&self) -> u64 {
+        0
+    }
+
+    fn step(&self, sum: &u64, added: &u64, reply: Option<&u64>) -> impl IntoIterator<Item = u64> {
+        reply.is_none_or(|reply| *reply == sum + added).then_some(sum + added)
+    }
+}
+
+/// The state of the clients, which survives crashes.
+#[derive(Default)]
+struct Clients {
+    history: RefCell<History<u64, u64>>,
+    answered: [Cell<usize>; 3],
+    is_finished: [Cell<bool>; 3],
+}
+
+impl Clients {
+    fn add(sim: &mut Setup, count: usize) -> Rc<Clients> {
+        let clients = Rc::new(Clients::default());
+        let watched = Rc::clone(&clients);
+        sim.client("observer", async move {
+            while !watched.is_finished[..count].iter().all(Cell::get) {
+                tokio::time::sleep(Duration::from_millis(200)).await;
+            }
+        });
+        clients
+    }
+
+    /// Continues a client's script, in which `w` is a write and `r` a read. Each incarnation ends with a read.
+    async fn run(&self, id: usize, script: &str, call: impl AsyncFn(u64) -> Result<u64, Error>) {
+        self.is_finished[id].set(false);
+        if self.answered[id].get() > 0 {
+            reached(RESTARTED);
+        }
+
+        while !self.is_finished[id].get() {
+            let step = script.chars().nth(self.answered[id].get());
+            // Each write has a bit of its own, so that a sum shows which writes it includes.
+            let number = self.history.borrow().len() as u64;
+            let added = if step == Some('w') { 1 << (number % 48) } else { 0 };
+
+            let operation = self.history.borrow_mut().invoke(number, added);
+            match call(added).await {
+                Ok(sum) => self.history.borrow_mut().complete(operation, sum).unwrap(),
+                Err(error) if error.kind() == ErrorKind::OutcomeUnknown => continue,
+                Err(error) => panic!("{error}"),
+            }
+            self.assert_linearizable();
+            self.answered[id].update(|count| count + 1);
+            self.is_finished[id].set(step.is_none());
+        }
+    }
+
+    fn assert_linearizable(&self) {
+        let history = self.history.borrow();
+        let conclusion = check(&Adder, &history, 100_000);
+        assert!(
+            matches!(conclusion, Linearizability::Linearizable { .. }),
+            "the history is not linearizable: {history:?}"
+        );
+    }
+}
+
+fn config(host: &str) -> Config {
+    Config::new("check", folder(host).join("data")).checkpoint_bytes(0)
+}
+
+/// Reads the generation in the header of the log, which each start and each checkpoint raises.
+fn generation(host: &str) -> u8 {
+    std::fs::read(folder(host).join("data/log")).unwrap()[24]
+}
+
+/// The full tier tries every single deviation, and adds random runs with up to nine.
+fn check_with_crashes(simulation: Simulation) {
+    let mut simulation = simulation.kills(2).power_cuts(2).max_delay(Duration::from_secs(2));
+    if std::env::var("QUORATE_TIER").is_ok_and(|tier| tier != "quick") {
+        simulation = simulation.deviations(1).random_runs(0..50).sometimes(RESTARTED);
+    }
+    simulation.sometimes("a checkpoint").check();
+}
+
+#[test]
+fn one_node_keeps_what_it_has_acknowledged() {
+    let simulation = Simulation::new(|sim| {
+        let clients = Clients::add(sim, 2);
+        sim.host("node", move || {
+            let clients = Rc::clone(&clients);
+            async move {
+                let node = Node::<Sum>::builder(()).start(config("node")).await.unwrap();
+                let first = generation("node");
+                let call = async |added| node.call(added).await;
+                tokio::join!(clients.run(0, "wwwwww", call), clients.run(1, "rwrwww", call));
+                if generation("node") > first {
+                    reached("a checkpoint");
+                }
+                node.stop().await.unwrap();
+            }
+        });
+    });
+    check_with_crashes(simulation.deviations(1).sometimes(RESTARTED));
+}
+
+const HOSTS: [&str; 3] = ["a", "b", "c"];
+
+async fn replica(id: usize, clients: Rc<Clients>) {
+    let host = HOSTS[id];
+    let config = config(host).members(id as u16, HOSTS.map(|host| format!("{}:7000", address(host))));
+    let builder = Replica::<Counter>::builder().paxos(|paxos| {
+        paxos.compact_every = 6;
+        paxos.log.retain = 0;
+    });
+    let counter = builder.start(config.insecure_plaintext()).await.unwrap();
+
+    let first = generation(host);
+    let call = async |added| if added == 0 { counter.query(()).await } else { counter.execute(added).await };
+    clients.run(id, ["ww", "rw", "wr"][id], call).await;
+    if generation(host) > first {
+        reached("a checkpoint");
+    }
+    counter.stopped().await.unwrap();
+}
+
+#[test]
+fn three_replicas_are_linearizable() {
+    let simulation = Simulation::new(|sim| {
+        let clients = Clients::add(sim, 3);
+        for (id, host) in HOSTS.into_iter().enumerate() {
+            let clients = Rc::clone(&clients);
+            sim.host(host, move || replica(id, Rc::clone(&clients)));
+        }
+    });
+    check_with_crashes(simulation.resets(2).partitions(1).deviations(0).random_runs(0..3));
+}

@@ -1,0 +1,57 @@
+//! The errors of nodes and replicas.
+
+use std::fmt::Display;
+use std::path::Path;
+
+/// Why a node did not start, has stopped, or did not answer a call.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct Error {
+    kind: ErrorKind,
+    message: String,
+}
+
+/// The class of an [`Error`].
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub enum ErrorKind {
+    /// A setting or a command is invalid.
+    Invalid,
+    /// Another node is using the directory.
+    Locked,
+    /// The directory belongs to another node, cluster or version, or has other settings.
+    Mismatch,
+    /// The directory has lost data that was synced.
+    Damaged,
+    /// The disk has failed, or the node cannot listen on its address.
+    Io,
+    /// The machine or a callback has panicked.
+    Panicked,
+    /// The call had no effect, because the node has stopped or has too many calls in flight.
+    Unavailable,
+    /// The call timed out, or was interrupted. It may have taken effect, and may still do so later.
+    OutcomeUnknown,
+}
+
+impl Error {
+    pub(crate) fn new(kind: ErrorKind, message: impl Display) -> Error {
+        Error { kind, message: message.to_string() }
+    }
+
+    pub(crate) fn invalid(message: impl Display) -> Error {
+        Error::new(ErrorKind::Invalid, message)
+    }
+
+    pub(crate) fn in_file(kind: ErrorKind, path: &Path, message: impl Display) -> Error {
+        Error::new(kind, format_args!("{}: {message}", path.display()))
+    }
+
+    pub(crate) fn outcome_unknown(reason: impl Display) -> Error {
+        Error::new(ErrorKind::OutcomeUnknown, format_args!("the outcome is unknown: {reason}"))
+    }
+
+    /// The class of this error.
+    pub fn kind(&self) -> ErrorKind {
+        self.kind
+    }
+}

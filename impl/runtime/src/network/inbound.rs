@@ -1,0 +1,90 @@
+//! Accepts the connections of peers, and reads their messages.
+
+use super::endpoint::{Endpoint, Stream, send};
+use super::frame::Frames;
+use super::{KEEPALIVE, SILENCE_LIMIT};
+use quorate_machine::{NodeId, Plain};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::TcpListener;
+use tokio::sync::mpsc::Sender;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+const MAX_HANDSHAKES: usize = 256;
+
+/// The pause after a failure to accept, such as a lack of file descriptors.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
+
+/// A sender, and the messages that one read has completed.
+pub(super) type Delivery<T> = (NodeId, Vec<T>);
+
+pub(super) async fn serve<T: Plain>(
+    listener: TcpListener,
+    endpoint: Arc<Endpoint>,
+    inbox: Sender<Delivery<T>>,
+) {
+    let mut handshakes = JoinSet::new();
+    let mut readers = JoinSet::new();
+    let mut newest = BTreeMap::new();
+
+    loop {
+        tokio::select! {
+            biased;
+            Some(_) = readers.join_next() => {}
+            Some(handshake) = handshakes.join_next() => {
+                // A refused dialer is told the reason, and logs it.
+                let Ok(Ok(Ok((peer, stream)))) = handshake else { continue };
+                let reader = readers.spawn(receive(peer, stream, endpoint.max_message_bytes, inbox.clone()));
+                if let Some(older) = newest.insert(peer, reader) {
+                    older.abort();
+                }
+            }
+            accepted = listener.accept(), if handshakes.len() < MAX_HANDSHAKES => match accepted {
+                Ok((socket, _)) => {
+                    let endpoint = Arc::clone(&endpoint);
+                    handshakes.spawn(async move { timeout(SILENCE_LIMIT, endpoint.accept(socket)).await });
+                }
+                Err(error) => {
+                    tracing::warn!("cannot accept a peer's connection: {error}");
+                    sleep(ACCEPT_BACKOFF).await;
+                }
+            },
+        }
+    }
+}
+
+async fn receive<T: Plain>(peer: NodeId, stream: Stream, limit: u32, inbox: Sender<Delivery<T>>) {
+    let (mut reader, mut writer) = tokio::io::split(stream);
+    let keepalives = async {
+        loop {
+            sleep(KEEPALIVE).await;
+            send(&mut writer, &[0]).await?;
+        }
+    };
+    let messages = async {
+        let mut frames = Frames::new(limit);
+        loop {
+            let mut messages = vec![frames.read(&mut reader).await?];
+            while let Some(message) = frames.buffered()? {
+                messages.push(message);
+            }
+            if inbox.send((peer, messages)).await.is_err() {
+                return Ok(());
+            }
+        }
+    };
+
+    let result: io::Result<()> = tokio::select! {
+        biased;
+        result = keepalives => result,
+        result = messages => result,
+    };
+    if let Err(error) = result
+        && error.kind() == io::ErrorKind::InvalidData
+    {
+        tracing::error!("closing the connection from node {peer}: {error}");
+    }
+}

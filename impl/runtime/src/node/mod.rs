@@ -1,0 +1,233 @@
+//! Runs any machine: the handle that users hold, and its builder.
+
+mod shell;
+mod task;
+mod timers;
+
+use crate::config::Config;
+use crate::error::{Error, ErrorKind};
+use crate::network::{Endpoint, Link, Network};
+use crate::storage::Storage;
+use quorate_core::channel::{self, Outcome};
+use quorate_machine::{Machine, NodeId};
+use shell::{Durations, NoStatus, OnNotice, SystemShell};
+use std::fmt;
+use std::future::poll_fn;
+use std::ops::RangeInclusive;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use task::{EndGuard, Shared, Task};
+use timers::Timers;
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+
+/// The most calls in flight at one node. Further ones wait.
+const WINDOW: usize = 1024;
+
+/// A handle to a running [`Machine`]. It is cheap to clone, and the node stops when the last clone is dropped.
+///
+/// ```
+/// use quorate_runtime::{Config, Error, Node, machine::Machine};
+///
+/// async fn ask<M: Machine + Send + 'static>(settings: M::Config, request: M::Request) -> Result<(), Error> {
+///     let node = Node::<M>::builder(settings).start(Config::new("example", "data")).await?;
+///     println!("{:?}", node.call(request).await?);
+///     node.stop().await
+/// }
+/// ```
+#[must_use = "the node stops when its last handle is dropped"]
+pub struct Node<M: Machine> {
+    inner: Arc<Inner<M>>,
+}
+
+struct Inner<M: Machine> {
+    id: NodeId,
+    channel: channel::Handle<NoStatus, M::Request, M::Response>,
+    shared: Arc<Shared>,
+    links: Vec<Arc<Link>>,
+    timeout: Duration,
+    runtime: tokio::runtime::Handle,
+}
+
+impl<M: Machine> Drop for Inner<M> {
+    fn drop(&mut self) {
+        self.channel.close();
+    }
+}
+
+impl<M: Machine> Clone for Node<M> {
+    fn clone(&self) -> Self {
+        Node { inner: Arc::clone(&self.inner) }
+    }
+}
+
+impl<M: Machine> fmt::Debug for Node<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Node").field("id", &self.inner.id).finish_non_exhaustive()
+    }
+}
+
+impl<M: Machine> Node<M> {
+    /// Begins a node whose machine has these settings.
+    pub fn builder(settings: M::Config) -> NodeBuilder<M> {
+        NodeBuilder {
+            settings,
+            initial: M::Durable::default(),
+            durations: None,
+            on_notice: Box::new(|_| Ok(())),
+        }
+    }
+
+    /// Passes a request to the machine, and waits for its reply. If the future is dropped, the outcome is unknown.
+    ///
+    /// # Errors
+    /// [`ErrorKind::OutcomeUnknown`] if the call times out or the node stops meanwhile, and
+    /// [`ErrorKind::Unavailable`] if the machine never got the request.
+    pub async fn call(&self, request: M::Request) -> Result<M::Response, Error> {
+        let Inner { channel, shared, .. } = &*self.inner;
+        let unavailable = |reason| Error::new(ErrorKind::Unavailable, reason);
+        let mut is_submitted = false;
+
+        let call = async {
+            // The permit outlives the ticket, so the channel is never full.
+            let _permit = shared.window.acquire().await.map_err(|_| unavailable(self.stop_reason()))?;
+            let mut ticket = channel.try_submit(request).map_err(|_| unavailable(self.stop_reason()))?;
+            is_submitted = true;
+            match poll_fn(|context| ticket.poll_wait(context)).await {
+                Outcome::Answered(response) => Ok(response),
+                Outcome::Closed => Err(Error::outcome_unknown(self.stop_reason())),
+            }
+        };
+
+        match timeout(self.inner.timeout, call).await {
+            Ok(result) => result,
+            Err(_) if is_submitted => Err(Error::outcome_unknown(self.timeout_reason())),
+            Err(_) => {
+                Err(unavailable(format!("the call timed out behind {WINDOW} others, and was not submitted")))
+            }
+        }
+    }
+
+    /// Like [`Node::call`], for a thread. The node's tokio runtime must keep running on another thread.
+    ///
+    /// # Panics
+    /// In async code.
+    pub fn blocking_call(&self, request: M::Request) -> Result<M::Response, Error> {
+        self.block_on(self.call(request))
+    }
+
+    pub(crate) fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
+        self.inner.runtime.block_on(future)
+    }
+
+    /// Rejects new calls, syncs the pending writes, and releases the directory and the port.
+    ///
+    /// # Errors
+    /// As for [`Node::stopped`].
+    pub async fn stop(&self) -> Result<(), Error> {
+        self.inner.channel.close();
+        self.stopped().await
+    }
+
+    /// Waits until the node has stopped.
+    ///
+    /// # Errors
+    /// The failure that has stopped it, such as a failed sync or a panic of the machine.
+    pub async fn stopped(&self) -> Result<(), Error> {
+        let _closed = self.inner.shared.running.acquire().await;
+        let result = self.inner.shared.result.get().cloned();
+        result.unwrap_or_else(|| {
+            Err(Error::new(ErrorKind::Unavailable, "the node's tokio runtime has shut down"))
+        })
+    }
+
+    fn stop_reason(&self) -> String {
+        match self.inner.shared.result.get() {
+            Some(Err(error)) => format!("the node has stopped: {error}"),
+            _ => "the node has stopped".to_owned(),
+        }
+    }
+
+    fn timeout_reason(&self) -> String {
+        let mut reasons = vec![format!("the call timed out after {:?}", self.inner.timeout)];
+        reasons.extend(self.inner.links.iter().filter_map(|link| link.problem()));
+        reasons.join("; ")
+    }
+}
+
+/// The settings of a [`Node`] that depend on its machine.
+#[must_use]
+pub struct NodeBuilder<M: Machine> {
+    settings: M::Config,
+    initial: M::Durable,
+    durations: Option<Durations<M::TimerKind>>,
+    on_notice: OnNotice<M::Notice>,
+}
+
+impl<M: Machine + Send + 'static> NodeBuilder<M> {
+    /// Gives the durations of the machine's timers. Each time that one is armed, its duration is drawn from the range.
+    pub fn timers(
+        mut self,
+        durations: impl FnMut(M::TimerKind) -> RangeInclusive<Duration> + Send + 'static,
+    ) -> Self {
+        self.durations = Some(Box::new(durations));
+        self
+    }
+
+    /// The state of a new directory, instead of the default.
+    pub fn initial(mut self, durable: M::Durable) -> Self {
+        self.initial = durable;
+        self
+    }
+
+    /// Receives the machine's notices in order. The node waits for the callback, so it must not block.
+    pub fn on_notice(self, mut callback: impl FnMut(M::Notice) + Send + 'static) -> Self {
+        self.try_on_notice(move |notice| {
+            callback(notice);
+            Ok(())
+        })
+    }
+
+    pub(crate) fn try_on_notice(
+        mut self,
+        callback: impl FnMut(M::Notice) -> Result<(), Error> + Send + 'static,
+    ) -> Self {
+        self.on_notice = Box::new(callback);
+        self
+    }
+
+    /// Recovers the machine from its directory, and runs it on the current tokio runtime. Does not wait for peers.
+    ///
+    /// # Errors
+    /// If a setting is invalid, the port is taken, or the directory is refused. A refused directory stays as it was.
+    pub async fn start(self, config: Config) -> Result<Node<M>, Error> {
+        let NodeBuilder { settings, initial, durations, on_notice } = self;
+        let endpoint = Endpoint::new(&config)?;
+        let (storage, durable) = Storage::open(&config, initial).await?;
+        let network = Network::start(endpoint).await?;
+        let links = network.links();
+
+        let (calls, channel) = channel::open(NoStatus, WINDOW);
+        let shell = SystemShell {
+            storage,
+            network,
+            calls,
+            timers: Timers::new(),
+            durations,
+            on_notice,
+            failure: None,
+        };
+        let task = Task::<M>::start(settings, config.id, durable, shell).await?;
+
+        let shared = Arc::new(Shared {
+            window: Semaphore::new(WINDOW),
+            running: Semaphore::new(0),
+            result: OnceLock::new(),
+        });
+        let runtime = tokio::runtime::Handle::current();
+        runtime.spawn(task.run(EndGuard(Arc::clone(&shared))));
+
+        let inner = Inner { id: config.id, channel, shared, links, timeout: config.timeout, runtime };
+        Ok(Node { inner: Arc::new(inner) })
+    }
+}

@@ -1,0 +1,75 @@
+//! A locked directory. Every function blocks.
+
+use crate::error::{Error, ErrorKind};
+use std::fs::{self, DirBuilder, File, TryLockError};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{self, Path, PathBuf};
+
+pub(super) struct Directory {
+    pub(super) path: PathBuf,
+    /// The lock is on the directory itself, so there is no lock file that could be deleted.
+    handle: File,
+}
+
+impl Drop for Directory {
+    fn drop(&mut self) {
+        // Closing is not enough while a forked child has a copy of the descriptor.
+        let _ = self.handle.unlock();
+    }
+}
+
+impl Directory {
+    pub(super) fn lock(path: &Path) -> Result<Directory, Error> {
+        let failed =
+            |error| Error::in_file(ErrorKind::Io, path, format_args!("cannot open the directory: {error}"));
+        // The program may change its working directory later.
+        let path = path::absolute(path).map_err(failed)?;
+        DirBuilder::new().recursive(true).mode(0o700).create(&path).map_err(failed)?;
+
+        let handle = File::open(&path).map_err(failed)?;
+        match handle.try_lock() {
+            Ok(()) => Ok(Directory { path, handle }),
+            Err(TryLockError::WouldBlock) => {
+                Err(Error::in_file(ErrorKind::Locked, &path, "another node has locked the directory"))
+            }
+            Err(TryLockError::Error(error)) => Err(failed(error)),
+        }
+    }
+
+    /// Makes the path to the directory durable, whoever has created it.
+    pub(super) fn sync_ancestors(&self) -> Result<(), Error> {
+        use io::ErrorKind::{InvalidInput, PermissionDenied, ReadOnlyFilesystem};
+
+        for ancestor in self.path.ancestors().skip(1) {
+            match File::open(ancestor).and_then(|handle| handle.sync_all()) {
+                // This program cannot have created anything there.
+                Err(error)
+                    if matches!(error.kind(), InvalidInput | PermissionDenied | ReadOnlyFilesystem) =>
+                {
+                    break;
+                }
+                result => result.map_err(self.failed("sync a parent", ""))?,
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn failed(&self, action: &'static str, name: &'static str) -> impl Fn(io::Error) -> Error {
+        move |error| {
+            Error::in_file(ErrorKind::Io, &self.path.join(name), format_args!("cannot {action}: {error}"))
+        }
+    }
+
+    pub(super) fn create(&self, name: &'static str) -> Result<File, Error> {
+        let file =
+            File::options().write(true).create(true).truncate(true).mode(0o600).open(self.path.join(name));
+        file.map_err(self.failed("create", name))
+    }
+
+    /// Renames a file, and makes the new name durable.
+    pub(super) fn rename(&self, from: &'static str, to: &str) -> Result<(), Error> {
+        fs::rename(self.path.join(from), self.path.join(to)).map_err(self.failed("rename", from))?;
+        self.handle.sync_all().map_err(self.failed("sync", ""))
+    }
+}

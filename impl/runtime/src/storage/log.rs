@@ -1,0 +1,125 @@
+//! Writes one generation of the log. Every function blocks.
+
+use super::directory::Directory;
+use super::format::{HEADER, Header, LOG, NEW_LOG, NEW_SEAL, SEAL};
+use crate::error::Error;
+use crate::identity::Identity;
+use quorate_log::{BATCH_HEADER, BatchBuffer, mark};
+use quorate_machine::Plain;
+use std::any::type_name;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::os::unix::fs::{FileExt, MetadataExt};
+use std::sync::Arc;
+
+/// The most zeros that are written ahead of the log. A sync of written space is faster, as it updates no metadata.
+const PREALLOCATE: u64 = 256 << 10;
+
+/// A batch of this size gains less from preallocation than the zeros cost.
+const LARGE_BATCH: usize = 32 << 10;
+
+pub(super) struct Log {
+    pub(super) directory: Arc<Directory>,
+    pub(super) header: Header,
+    pub(super) checkpoint_end: u64,
+    /// The end of the last batch.
+    pub(super) end: u64,
+    allocated: u64,
+    next_batch: u64,
+    file: File,
+    name: &'static str,
+}
+
+impl Log {
+    /// Writes a checkpoint to a temporary file.
+    pub(super) fn create(
+        directory: Arc<Directory>,
+        header: Header,
+        identity: &Identity,
+        durable: &impl Plain,
+    ) -> Result<Log, Error> {
+        // The checkpoint is about to become the only copy of the state.
+        checked_size(durable)?;
+        let mut checkpoint = BatchBuffer::of(identity);
+        checkpoint.push(durable);
+
+        let file = directory.create(NEW_LOG)?;
+        let end = (HEADER + checkpoint.len()) as u64;
+        let log = Log {
+            directory,
+            header,
+            checkpoint_end: end,
+            end,
+            allocated: end,
+            next_batch: 2,
+            file,
+            name: NEW_LOG,
+        };
+        log.write_at(0, &header.encode())?;
+        log.write_at(HEADER as u64, checkpoint.finish(header.salt, 1))?;
+        Ok(log)
+    }
+
+    /// Replaces the previous generation by this one.
+    pub(super) fn publish(&mut self) -> Result<(), Error> {
+        self.sync()?;
+        self.directory.rename(NEW_LOG, LOG)?;
+        self.name = LOG;
+        self.seal()
+    }
+
+    /// One group commit.
+    pub(super) fn commit(&mut self, mut batch: BatchBuffer) -> Result<(), Error> {
+        self.write_at(self.end, batch.finish(self.header.salt, self.next_batch))?;
+        self.end += batch.len() as u64;
+        self.next_batch += 1;
+
+        if self.end + BATCH_HEADER as u64 > self.allocated && batch.len() < LARGE_BATCH {
+            let zeros = self.end.min(PREALLOCATE);
+            self.write_at(self.end, &vec![0; zeros as usize])?;
+            self.allocated = self.end + zeros;
+        }
+
+        self.sync()?;
+        self.write_at(self.end, &mark(self.header.salt, self.next_batch))
+    }
+
+    /// Records that every batch so far is durable.
+    pub(super) fn seal(&mut self) -> Result<(), Error> {
+        self.check_named().map_err(self.directory.failed("find", LOG))?;
+
+        let mut file = self.directory.create(NEW_SEAL)?;
+        let seal = Header { sealed: self.next_batch, ..self.header };
+        file.write_all(&seal.encode()).map_err(self.directory.failed("write", NEW_SEAL))?;
+        file.sync_data().map_err(self.directory.failed("sync", NEW_SEAL))?;
+        self.directory.rename(NEW_SEAL, SEAL)
+    }
+
+    /// A deleted file would still take writes.
+    fn check_named(&self) -> io::Result<()> {
+        if fs::metadata(self.directory.path.join(LOG))?.ino() != self.file.metadata()?.ino() {
+            return Err(io::Error::other("the file was replaced while the node was running"));
+        }
+        Ok(())
+    }
+
+    pub(super) fn sync(&self) -> Result<(), Error> {
+        self.file.sync_data().map_err(self.directory.failed("sync", self.name))
+    }
+
+    fn write_at(&self, offset: u64, bytes: &[u8]) -> Result<(), Error> {
+        self.file.write_all_at(bytes, offset).map_err(self.directory.failed("write", self.name))
+    }
+}
+
+/// The encoded size of a value. Fails unless the encoding can be decoded again.
+pub(crate) fn checked_size<T: Plain>(value: &T) -> Result<usize, Error> {
+    match postcard::to_stdvec(value) {
+        Ok(bytes) if quorate_wire::decode::<T>(&bytes).is_some() => Ok(bytes.len()),
+        _ => Err(Error::invalid(format_args!(
+            "a value of {} cannot be stored: postcard does not support serde's `flatten`, `tag`, `untagged` \
+             and `skip_serializing_if`",
+            type_name::<T>()
+        ))),
+    }
+}

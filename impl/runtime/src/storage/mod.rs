@@ -1,0 +1,218 @@
+//! A node's directory: group commits, checkpoints and seals, each in a blocking job.
+//!
+//! One job at a time owns the log, and the writes that arrive meanwhile form the next batch. A job that fails does not
+//! return the log, so a failed sync is never repeated: the repetition could report a false success.
+//!
+//! A second job writes a checkpoint to a new log, while commits continue on the old one. The writes since the checkpoint
+//! are then appended to the new log, and a rename replaces the old.
+
+mod directory;
+mod format;
+mod log;
+mod recover;
+
+pub(crate) use log::checked_size;
+
+use crate::config::Config;
+use crate::error::{Error, ErrorKind};
+use crate::identity::Identity;
+use directory::Directory;
+use format::Header;
+use log::Log;
+use quorate_log::BatchBuffer;
+use quorate_machine::Machine;
+use std::mem;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+use tokio::task::{JoinError, JoinHandle, spawn_blocking};
+use tokio::time::{Sleep, sleep};
+
+/// The time from a commit to the seal that covers it.
+const SEAL_DELAY: Duration = Duration::from_secs(1);
+
+/// The node takes no input while this much waits for the disk.
+const MAX_BATCH_BYTES: usize = 16 << 20;
+
+type Job<T> = Option<JoinHandle<Result<T, Error>>>;
+
+pub(crate) struct Storage<M: Machine> {
+    identity: Identity,
+    checkpoint_bytes: u64,
+    /// `None` while `job` has it, and after a failure.
+    log: Option<Log>,
+    /// Returns the log, and the number of writes that it has made durable.
+    job: Job<(Log, usize)>,
+    batch: BatchBuffer,
+    batched_writes: usize,
+    /// The fold of all writes, except while `checkpoint` has it.
+    durable: M::Durable,
+    checkpoint: Job<(Log, M::Durable)>,
+    /// The writes since `checkpoint` began.
+    backlog: Vec<M::Write>,
+    /// `None` if every commit is sealed.
+    seal_timer: Option<Pin<Box<Sleep>>>,
+}
+
+impl<M: Machine> Storage<M> {
+    /// Locks and recovers the directory, and returns its state. A new one begins with `initial`.
+    pub(crate) async fn open(config: &Config, initial: M::Durable) -> Result<(Self, M::Durable), Error> {
+        let path = config.directory.clone();
+        let identity = config.identity()?;
+        let opening = spawn_blocking(move || {
+            let directory = Arc::new(Directory::lock(&path)?);
+            let (header, durable) = match recover::read::<M>(&directory, &identity)? {
+                Some((header, durable)) => (header.successor(), durable),
+                None => {
+                    directory.sync_ancestors()?;
+                    (Header::first(), initial)
+                }
+            };
+
+            // Each start writes a checkpoint. That drops a torn tail, and stores the current version. It also makes durable
+            // what was read: after a failed sync, Linux keeps pages readable that it will never write.
+            let mut log = Log::create(directory, header, &identity, &durable)?;
+            log.publish()?;
+            Ok((log, identity, durable))
+        });
+
+        let (log, identity, durable) = opening.await.map_err(interrupted)??;
+        let storage = Storage {
+            identity,
+            checkpoint_bytes: config.checkpoint_bytes,
+            log: Some(log),
+            job: None,
+            batch: BatchBuffer::default(),
+            batched_writes: 0,
+            durable: durable.clone(),
+            checkpoint: None,
+            backlog: Vec::new(),
+            seal_timer: None,
+        };
+        Ok((storage, durable))
+    }
+
+    pub(crate) fn push(&mut self, write: M::Write) {
+        self.batch.push(&write);
+        self.batched_writes += 1;
+        if self.checkpoint.is_some() {
+            self.backlog.push(write);
+        } else {
+            M::persist(&mut self.durable, &write);
+        }
+    }
+
+    pub(crate) fn is_full(&self) -> bool {
+        self.batch.len() >= MAX_BATCH_BYTES
+    }
+
+    /// Starts the next job if none runs. When a job ends, returns the number of writes that it has made durable.
+    pub(crate) fn poll_synced(&mut self, context: &mut Context<'_>) -> Poll<Result<usize, Error>> {
+        if let Some(log) = self.log.take() {
+            self.dispatch(log, context)?;
+        }
+        let (log, writes) = ready!(poll_job(&mut self.job, context))?;
+        self.log = Some(log);
+        Poll::Ready(Ok(writes))
+    }
+
+    fn dispatch(&mut self, log: Log, context: &mut Context<'_>) -> Result<(), Error> {
+        if let Poll::Ready((new_log, durable)) = poll_job(&mut self.checkpoint, context)? {
+            self.durable = durable;
+            self.replace(log, new_log);
+            return Ok(());
+        }
+        if self.seal_timer.take_if(|timer| timer.as_mut().poll(context).is_ready()).is_some() {
+            self.start(log, 0, Log::seal);
+            return Ok(());
+        }
+
+        let growth = log.end - log.checkpoint_end;
+        let threshold = self.checkpoint_bytes.max(log.checkpoint_end);
+        // Commits wait for a checkpoint that falls this far behind, so that the backlog is bounded.
+        let is_overdue = self.checkpoint.is_some() && growth / 2 >= threshold;
+        if self.batch.is_empty() || is_overdue {
+            self.log = Some(log);
+            return Ok(());
+        }
+
+        if self.checkpoint.is_none() && growth >= threshold {
+            self.begin_checkpoint(&log);
+        }
+        self.seal_timer.get_or_insert_with(|| Box::pin(sleep(SEAL_DELAY)));
+        let batch = mem::take(&mut self.batch);
+        let writes = mem::take(&mut self.batched_writes);
+        self.start(log, writes, |log| log.commit(batch));
+        Ok(())
+    }
+
+    fn begin_checkpoint(&mut self, log: &Log) {
+        let directory = Arc::clone(&log.directory);
+        let header = log.header.successor();
+        let identity = self.identity.clone();
+        let durable = mem::take(&mut self.durable);
+
+        self.checkpoint = Some(spawn_blocking(move || {
+            let log = Log::create(directory, header, &identity, &durable)?;
+            // This leaves little for the later syncs, which commits wait for.
+            log.sync()?;
+            Ok((log, durable))
+        }));
+    }
+
+    /// Continues on the log of a finished checkpoint.
+    fn replace(&mut self, old_log: Log, new_log: Log) {
+        let mut batch = BatchBuffer::default();
+        for write in mem::take(&mut self.backlog) {
+            batch.push(&write);
+            M::persist(&mut self.durable, &write);
+        }
+
+        // The backlog includes the writes that wait for a commit.
+        self.batch.clear();
+        let writes = mem::take(&mut self.batched_writes);
+        self.seal_timer = None;
+        self.start(new_log, writes, |log| {
+            drop(old_log);
+            log.commit(batch)?;
+            log.publish()
+        });
+    }
+
+    fn start(
+        &mut self,
+        mut log: Log,
+        writes: usize,
+        work: impl FnOnce(&mut Log) -> Result<(), Error> + Send + 'static,
+    ) {
+        self.job = Some(spawn_blocking(move || work(&mut log).map(|()| (log, writes))));
+    }
+
+    /// Waits for the running jobs, seals the log unless it has failed, and unlocks the directory.
+    pub(crate) async fn close(self) -> Result<(), Error> {
+        if let Some(checkpoint) = self.checkpoint {
+            // The old log is complete without it.
+            let _ = checkpoint.await;
+        }
+        let log = match self.job {
+            Some(job) => Some(job.await.map_err(interrupted)??.0),
+            None => self.log,
+        };
+        let Some(mut log) = log else { return Ok(()) };
+        spawn_blocking(move || log.seal()).await.map_err(interrupted)?
+    }
+}
+
+/// Takes the result of a job that has ended. Without a job, it is pending.
+fn poll_job<T>(job: &mut Job<T>, context: &mut Context<'_>) -> Poll<Result<T, Error>> {
+    let Some(running) = job else { return Poll::Pending };
+    let result = ready!(Pin::new(running).poll(context));
+    *job = None;
+    Poll::Ready(result.map_err(interrupted)?)
+}
+
+fn interrupted(error: JoinError) -> Error {
+    let kind = if error.is_panic() { ErrorKind::Panicked } else { ErrorKind::Unavailable };
+    Error::new(kind, format_args!("a disk job did not finish: {error}"))
+}
