@@ -162,3 +162,29 @@ fn three_replicas_are_linearizable() {
     });
     check_with_crashes(simulation.resets(2).partitions(1).deviations(0).random_runs(0..3));
 }
+
+/// In virtual time, only a timer takes any time.
+#[test]
+fn a_leader_that_stops_hands_over_without_an_election_timeout() {
+    let simulation = Simulation::new(|sim| {
+        sim.client("all", async {
+            let mut replicas = Vec::new();
+            for id in 0..3 {
+                let members = ["127.0.0.1:7000", "127.0.0.1:7001", "127.0.0.1:7002"];
+                let config = Config::new("check", folder("all").join(id.to_string())).members(id, members);
+                replicas.push(Replica::<Counter>::start(config).await.unwrap());
+            }
+            replicas[0].execute(1).await.unwrap();
+            tokio::time::sleep(Duration::from_secs(2)).await;
+            let leader = replicas.remove(replicas[0].status().await.unwrap().leader.unwrap().into());
+
+            let started = tokio::time::Instant::now();
+            let (in_flight, stopped) = tokio::join!(leader.execute(2), leader.stop());
+            stopped.unwrap();
+            assert_eq!(in_flight.unwrap(), 3);
+            assert_eq!(replicas[0].execute(4).await.unwrap(), 7);
+            assert!(started.elapsed() < Duration::from_millis(400), "it took {:?}", started.elapsed());
+        });
+    });
+    simulation.deviations(0).check();
+}

@@ -27,6 +27,8 @@ pub struct Config {
     pub(crate) allows_plaintext: bool,
     pub(crate) timeout: Duration,
     pub(crate) checkpoint_bytes: u64,
+    /// Whether a checkpoint is decoded once, before it becomes the only copy of the state.
+    pub(crate) verifies_checkpoints: bool,
     pub(crate) max_message_bytes: u32,
     cluster: String,
     versions: RangeInclusive<u32>,
@@ -54,6 +56,7 @@ impl Config {
             allows_plaintext: false,
             timeout: Duration::from_secs(10),
             checkpoint_bytes: 8 << 20,
+            verifies_checkpoints: true,
             max_message_bytes: 64 << 20,
             cluster: cluster.into(),
             versions: 1..=1,

@@ -203,8 +203,8 @@ fn disk_and_memory_level_off() {
         while cluster.acknowledged.values().sum::<u64>() < 500_000 * (half as u64 + 1) {
             cluster.advance(5_000);
             for (id, directory) in cluster.directories.iter().enumerate() {
-                let files = fs::read_dir(directory).unwrap().filter_map(|file| file.ok()?.metadata().ok());
-                disk[half] = disk[half].max(files.map(|file| file.len() / 1000).sum());
+                disk[half] = disk[half].max(fs::metadata(directory.path().join("log")).unwrap().len() / 1000);
+                assert!(fs::read_dir(directory).unwrap().count() <= 4, "old files pile up");
                 let resident =
                     Command::new("ps").args(["-o", "rss=", "-p", &cluster.pid(id)]).output().unwrap();
                 memory[half] =

@@ -32,13 +32,10 @@ impl<M: Machine> Shell<M> for SystemShell<M> {
 
     fn write(&mut self, write: M::Write) {
         // A type that cannot be decoded would otherwise show only at the next start.
-        if cfg!(debug_assertions)
-            && let Err(error) = checked_size(&write)
-        {
-            self.failure = Some(error);
-            return;
+        match checked_size(&write) {
+            Ok(_) => self.storage.push(write),
+            Err(error) => self.failure = Some(error),
         }
-        self.storage.push(write);
     }
 
     fn reply(&mut self, id: RequestId, response: M::Response) {

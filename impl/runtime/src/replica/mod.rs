@@ -185,13 +185,15 @@ impl<A: Replicated> ReplicaBuilder<A> {
         }
 
         let paxos = paxos_settings(&config, adjustments)?;
-        let config = config
+        let mut config = config
             .fixed("paxos.log.replicas", paxos.log.replicas)
             .fixed("paxos.log.quorums.prepare", paxos.log.quorums.prepare)
             .fixed("paxos.log.quorums.accept", paxos.log.quorums.accept)
             .fixed("paxos.clients.residents", paxos.clients.residents)
             .fixed("paxos.clients.sessions", paxos.clients.sessions)
             .fixed("paxos.clients.pipeline", paxos.clients.pipeline);
+        // Each of the user's values in a checkpoint was verified as part of a write.
+        config.verifies_checkpoints = false;
 
         let directory = config.directory.clone();
         let builder = Node::<Service<A>>::builder(paxos)

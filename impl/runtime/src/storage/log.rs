@@ -38,8 +38,6 @@ impl Log {
         identity: &Identity,
         durable: &impl Plain,
     ) -> Result<Log, Error> {
-        // The checkpoint is about to become the only copy of the state.
-        checked_size(durable)?;
         let mut checkpoint = BatchBuffer::of(identity);
         checkpoint.push(durable);
 

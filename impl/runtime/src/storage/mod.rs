@@ -40,6 +40,7 @@ type Job<T> = Option<JoinHandle<Result<T, Error>>>;
 pub(crate) struct Storage<M: Machine> {
     identity: Identity,
     checkpoint_bytes: u64,
+    verifies_checkpoints: bool,
     /// `None` while `job` has it, and after a failure.
     log: Option<Log>,
     /// Returns the log, and the number of writes that it has made durable.
@@ -60,6 +61,7 @@ impl<M: Machine> Storage<M> {
     pub(crate) async fn open(config: &Config, initial: M::Durable) -> Result<(Self, M::Durable), Error> {
         let path = config.directory.clone();
         let identity = config.identity()?;
+        let verifies_checkpoints = config.verifies_checkpoints;
         let opening = spawn_blocking(move || {
             let directory = Arc::new(Directory::lock(&path)?);
             let (header, durable) = match recover::read::<M>(&directory, &identity)? {
@@ -69,6 +71,9 @@ impl<M: Machine> Storage<M> {
                     (Header::first(), initial)
                 }
             };
+            if verifies_checkpoints {
+                checked_size(&durable)?;
+            }
 
             // Each start writes a checkpoint. That drops a torn tail, and stores the current version. It also makes durable
             // what was read: after a failed sync, Linux keeps pages readable that it will never write.
@@ -81,6 +86,7 @@ impl<M: Machine> Storage<M> {
         let storage = Storage {
             identity,
             checkpoint_bytes: config.checkpoint_bytes,
+            verifies_checkpoints,
             log: Some(log),
             job: None,
             batch: BatchBuffer::default(),
@@ -152,8 +158,12 @@ impl<M: Machine> Storage<M> {
         let header = log.header.successor();
         let identity = self.identity.clone();
         let durable = mem::take(&mut self.durable);
+        let verifies = self.verifies_checkpoints;
 
         self.checkpoint = Some(spawn_blocking(move || {
+            if verifies {
+                checked_size(&durable)?;
+            }
             let log = Log::create(directory, header, &identity, &durable)?;
             // This leaves little for the later syncs, which commits wait for.
             log.sync()?;

@@ -165,3 +165,51 @@ async fn a_panic_stops_the_node_and_releases_its_directory() {
     assert_fails(node.stopped().await, Panicked, "planted");
     start().await.unwrap().stop().await.unwrap();
 }
+
+/// Stores its last request.
+struct Register;
+
+/// With `None`, postcard writes bytes that it cannot read.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, serde::Serialize, serde::Deserialize)]
+struct Sparse {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<u8>,
+}
+
+impl Machine for Register {
+    type Config = ();
+    type Message = ();
+    type Write = Sparse;
+    type Durable = Sparse;
+    type Request = Sparse;
+    type Response = ();
+    type Notice = ();
+    type TimerKind = ();
+
+    fn recover((): &(), _: NodeId, _: &Sparse) -> Register {
+        Register
+    }
+
+    fn persist(durable: &mut Sparse, write: &Sparse) {
+        durable.clone_from(write);
+    }
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        if let Input::Request { request, .. } = input {
+            effects.persist(request);
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_value_that_could_not_be_read_back_never_reaches_the_disk() {
+    let directory = tempdir().unwrap();
+    let start = |value| {
+        Node::<Register>::builder(()).initial(Sparse { value }).start(Config::new("test", directory.path()))
+    };
+    assert_fails(start(None).await, Invalid, "Sparse cannot be stored");
+
+    let node = start(Some(1)).await.unwrap();
+    assert_fails(node.call(Sparse::default()).await, OutcomeUnknown, "Sparse cannot be stored");
+    start(None).await.unwrap().stop().await.unwrap();
+}
