@@ -1,6 +1,7 @@
 //! The encoding of a machine's messages, and the format of its write-ahead log.
 //!
-//! Servers and the harness use the same code, so the recovery that is checked is the one that runs.
+//! **These records alone are not a safe log on a real disk**, because a torn write and damage look alike. The crate
+//! `quorate-runtime` has a log that tells them apart.
 //!
 //! ```
 //! use quorate_wire::{Records, append, decode, encode};
@@ -11,17 +12,23 @@
 //! assert_eq!(decode(&bytes), Some(("prepare".to_string(), 7_u64)));
 //! assert_eq!(decode::<(String, u64)>(&bytes[1..]), None);
 //!
-//! // A log, whose last record was torn by a crash.
+//! // A log. Never truncate one at a bad record: acknowledged writes may follow it.
+//! fn recover(log: &[u8]) -> Result<Vec<String>, String> {
+//!     let mut records = Records::new(log);
+//!     let writes = records.by_ref().collect();
+//!     if records.whole() < log.len() {
+//!         return Err(format!("torn or damaged at offset {}", records.whole()));
+//!     }
+//!     Ok(writes)
+//! }
+//!
 //! let mut log = Vec::new();
 //! append(&"promised 7".to_string(), &mut log);
-//! let whole = log.len();
 //! append(&"accepted 7".to_string(), &mut log);
-//! log.truncate(log.len() - 1);
+//! assert_eq!(recover(&log).unwrap(), ["promised 7", "accepted 7"]);
 //!
-//! let mut records = Records::<String>::new(&log);
-//! assert_eq!(records.next().as_deref(), Some("promised 7"));
-//! assert_eq!(records.next(), None);
-//! assert_eq!(records.whole(), whole); // Truncate the file to this length before you append to it.
+//! log[10] ^= 1;
+//! assert_eq!(recover(&log).unwrap_err(), "torn or damaged at offset 0");
 //! ```
 //!
 //! # Format
