@@ -54,6 +54,7 @@ impl Part {
 }
 
 /// The fingerprint of a value.
+#[inline]
 pub fn fingerprint<T: Hash + ?Sized>(value: &T) -> u128 {
     let mut hasher = Fingerprinter::new();
     value.hash(&mut hasher);
@@ -71,6 +72,7 @@ pub(crate) fn scatter(packed: u128) -> u128 {
 }
 
 /// A hasher with a 128-bit state and a 128-bit result.
+#[derive(Clone)]
 pub(crate) struct Fingerprinter {
     left: u64,
     right: u64,

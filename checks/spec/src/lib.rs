@@ -225,6 +225,23 @@ pub trait Spec: Model + Sized {
         false
     }
 
+    /// Called between the levels of a search that has taken this many steps. Returns whether the model has prepared a
+    /// reduction that omits steps, with which the search should start again.
+    #[doc(hidden)]
+    fn try_reduction(&self, _transitions: u64) -> bool {
+        false
+    }
+
+    /// An action that such a reduction omits, and that `state` needs before it can take `next`, or else before it is an end.
+    #[doc(hidden)]
+    fn omitted(&self, _state: &Self::State, _next: Option<&Self::Action>) -> Option<Self::Action> {
+        None
+    }
+
+    /// Lists the fingerprints of the successors of `state`, as far as they are known without building them.
+    #[doc(hidden)]
+    fn preview(&self, _state: &Self::State, _actions: &[Self::Action], _previews: &mut Previews) {}
+
     /// Whether the action is a fault, such as a crash. Faults are optional, so a state in which only faults are
     /// enabled is terminal, and `at_end` claims are evaluated there.
     fn is_fault(&self, _action: &Self::Action) -> bool {
@@ -340,6 +357,17 @@ pub trait Spec: Model + Sized {
     {
         Diagram { kind: self.kind(action).to_string(), label: format!("{action:?}"), ..Diagram::default() }
     }
+}
+
+/// The result of [`Spec::preview`].
+#[doc(hidden)]
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Previews {
+    /// One entry for each action, or none at all.
+    pub fingerprints: Vec<Option<u128>>,
+    /// Whatever the model keeps for one thread of one search.
+    pub scratch: Option<Box<dyn std::any::Any + Send>>,
 }
 
 #[doc(hidden)]

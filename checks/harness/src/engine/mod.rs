@@ -66,6 +66,7 @@ pub use options::{Limits, Options, Stop, Store};
 pub use report::{Ended, Finding, Report};
 pub(crate) use search::conclude::MERGED;
 pub use search::interrupt::on_ctrl_c;
+pub(crate) use search::omitted_steps::OMITTED;
 pub(crate) use search::resources::{full, resident_bytes, thread_nanoseconds};
 pub use soundness::determinism::Impurity;
 pub use soundness::symmetry::Symmetry;

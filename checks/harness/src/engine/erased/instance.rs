@@ -188,6 +188,14 @@ impl<'m> Subject<Erased<'m>> for ByObject {
         model.0.sharpen()
     }
 
+    fn try_reduction(self, model: &Erased<'m>, transitions: u64) -> bool {
+        model.0.try_reduction(transitions)
+    }
+
+    fn omitted(self, model: &Erased<'m>, state: &State, next: Option<&Action>) -> Option<Action> {
+        model.0.omitted(state, next)
+    }
+
     fn is_fault(self, model: &Erased<'m>, action: &Action) -> bool {
         model.0.is_fault(action)
     }

@@ -109,6 +109,8 @@ pub(super) trait Object: Sync {
     fn after(&self, complete: bool) -> Remarks;
     fn is_void(&self) -> bool;
     fn sharpen(&self) -> bool;
+    fn try_reduction(&self, transitions: u64) -> bool;
+    fn omitted(&self, state: &State, next: Option<&Action>) -> Option<Action>;
 
     fn is_fault(&self, action: &Action) -> bool;
     fn is_stutter(&self, before: &State, after: &State) -> bool;
@@ -340,6 +342,14 @@ where
 
     fn sharpen(&self) -> bool {
         self.subject.sharpen(self.model)
+    }
+
+    fn try_reduction(&self, transitions: u64) -> bool {
+        self.subject.try_reduction(self.model, transitions)
+    }
+
+    fn omitted(&self, state: &State, next: Option<&Action>) -> Option<Action> {
+        self.subject.omitted(self.model, state.typed(), next.map(Action::typed)).map(Action::new)
     }
 
     fn is_fault(&self, action: &Action) -> bool {

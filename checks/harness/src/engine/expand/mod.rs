@@ -24,10 +24,10 @@ use super::store::edges::Recording;
 use super::store::frontier::link;
 use super::store::recent::Recent;
 use super::store::unstored_states::{Ancestors, Policy};
-use super::store::visited::Seen;
+use super::store::visited::{LinkRule, Seen, Table};
 use super::subject::Subject;
 use crate::steps::Same;
-use quorate_spec::{Claim, Shape};
+use quorate_spec::{Claim, Previews, Shape};
 use stateright::Model;
 use std::any::Any;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -38,6 +38,8 @@ pub(super) struct Visit<'a> {
     pub(super) at: Position,
     /// The number that this state's successors record as their parent.
     pub(super) from: u32,
+    /// The states found so far, if a step to one of them needs only the fingerprint of its successor.
+    pub(super) known: Option<(&'a Table, LinkRule)>,
     /// Whether the model has a step claim. If so, each action is cloned so that the claim can be evaluated.
     pub(super) has_step_claims: bool,
     /// Whether the model has an `at_end` claim. If so, successors are compared with the state to find self-loops.
@@ -73,6 +75,9 @@ pub(super) struct Notes {
     /// The number of successors left in the initial phase, in which every state is compared by `Eq`. Later
     /// states are only sampled.
     early: u32,
+    previews: Previews,
+    /// Whether a successor that was built did not have the fingerprint of its preview.
+    pub(super) has_wrong_preview: bool,
 }
 
 impl Notes {
@@ -86,6 +91,8 @@ impl Notes {
             batch: Vec::new(),
             current_action: None,
             early: sample::EARLY,
+            previews: Previews::default(),
+            has_wrong_preview: false,
         }
     }
 
@@ -93,6 +100,20 @@ impl Notes {
     #[inline]
     pub(super) fn is_sampled(&self, fingerprint: u128) -> bool {
         self.early > 0 || sample::is_always_sampled(fingerprint)
+    }
+
+    /// Records a step whose successor is known by its preview. Returns false if the successor must be built.
+    #[inline]
+    fn revisit(&mut self, visit: &Visit<'_>, action: u32, fingerprint: u128) -> bool {
+        let Some((table, link_rule)) = visit.known else { return false };
+        let link = link(visit.from, action);
+        let is_known = !self.is_sampled(fingerprint)
+            && (self.recent.contains(fingerprint, link) || table.revisit(fingerprint, link, link_rule));
+
+        if is_known && visit.records_steps {
+            self.steps.step(visit.at.id, fingerprint);
+        }
+        is_known
     }
 
     /// Records a step, and adds its successor to the batch unless the successor is in the recent-state cache.
@@ -259,17 +280,33 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
 
         actions.clear();
         model.actions(state, actions);
+        notes.previews.fingerprints.clear();
+        if let Some((table, _)) = visit.known {
+            subject.preview(model, state, actions, &mut notes.previews);
+            // Prefetch the bucket of every fingerprint first, so that the memory accesses overlap.
+            let fingerprints = notes.previews.fingerprints.iter().flatten();
+            std::hint::black_box(fingerprints.fold(0, |sum, fingerprint| sum ^ table.touch(*fingerprint)));
+        }
+
         for (number, action) in (0..).zip(actions.drain(..)) {
             notes.current_action = Some(number);
-            let tally = &mut notes.tally;
 
             // `next_state` consumes the action, so whatever depends on the action is computed first.
-            let kind = tally.coverage.index(subject.kind(model, &action));
+            let kind = notes.tally.coverage.index(subject.kind(model, &action));
             let action_copy = visit.has_step_claims.then(|| action.clone());
             // The model is asked only while the answer can still change `is_terminal`.
             let is_fault = is_terminal && subject.is_fault(model, &action);
             let label = visit.records_graph.then(|| self.label(state, &action, kind, &mut notes.graph));
 
+            let preview = notes.previews.fingerprints.get(number as usize).copied().flatten();
+            if preview.is_some_and(|fingerprint| notes.revisit(visit, number, fingerprint)) {
+                is_terminal &= is_fault;
+                notes.tally.transitions += 1;
+                notes.tally.coverage.count(kind);
+                continue;
+            }
+
+            let tally = &mut notes.tally;
             let Some(next) = model.next_state(state, action) else { continue };
             let is_stutter = subject.is_stutter(model, state, &next);
             if is_terminal && !is_fault && !is_stutter {
@@ -300,6 +337,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
 
             tally.coverage.count(kind);
             let fingerprint = identify(notes, &next);
+            notes.has_wrong_preview |= preview.is_some_and(|preview| preview != fingerprint);
             if let Some(label) = label {
                 notes.graph.step(label, fingerprint);
             }

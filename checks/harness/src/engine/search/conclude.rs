@@ -13,21 +13,24 @@
 //! * `cycles` is the graph that was recorded for liveness claims, and a *lasso* is a counterexample in it.
 
 use super::control::Control;
+use super::omitted_steps::{OMITTED, restore};
+use super::replay::{shows, unrecorded, without_interning, without_merging, without_reduction};
 use super::resources;
 use super::{Decision, Progress, Search};
 use crate::engine::expand::representation::{Flaws, Keep};
 use crate::engine::expand::retrace::{Retraced, Retracer};
 use crate::engine::hash_audit::Audit;
-use crate::engine::liveness::{Cycles, Replayer, UNRECORDED};
+use crate::engine::liveness::{Cycles, Replayer};
 use crate::engine::options::Options;
 use crate::engine::report::{Ended, Finding, Report};
 use crate::engine::soundness::determinism::{Examiner, Impurity, Initial, Purity};
 use crate::engine::store::visited::Table;
 use crate::engine::subject::Subject;
 use crate::expansion::Expansion;
-use crate::guard::{culprit, quietly};
+use crate::guard::culprit;
+use crate::unreduced::Unreduced;
 use crate::verdict::{PANIC, Run, Verdict};
-use quorate_spec::{Claim, Shape, Truth};
+use quorate_spec::{Claim, Remarks, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -48,32 +51,42 @@ where
     K: Keep<M>,
     S: Subject<M> + Send,
 {
-    let mut searches = 1;
+    // The reported time covers all attempts.
     let mut cpu_seconds = 0.0;
     let mut wall_seconds = 0.0;
-    loop {
-        // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
-        // sample.
-        let claims = subject.claims(model);
-        let search = Search { model, keep, subject, claims, options, purity: Purity::new() };
-        let mut report = search_once(&search);
+    let mut settle = |options: &Options| {
+        let mut searches = 1;
+        loop {
+            // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
+            // sample.
+            let claims = subject.claims(model);
+            let mut report =
+                search_once(&Search { model, keep, subject, claims, options, purity: Purity::new() });
+            cpu_seconds += report.cpu_seconds;
+            wall_seconds += report.wall_seconds;
 
-        // The reported time covers all attempts.
-        cpu_seconds += report.cpu_seconds;
-        wall_seconds += report.wall_seconds;
-        report.cpu_seconds = cpu_seconds;
-        report.wall_seconds = wall_seconds;
+            if !report.remarks.again {
+                return report;
+            }
+            if searches == MAX_SEARCHES {
+                let unsettled = format!("the reduction was still unsound after {MAX_SEARCHES} searches");
+                report.remarks.failures.push(unsettled);
+                return report;
+            }
+            searches += 1;
+        }
+    };
 
-        if !report.remarks.again {
-            return report;
-        }
-        if searches == MAX_SEARCHES {
-            let unsettled = format!("the reduction was still unsound after {MAX_SEARCHES} searches");
-            report.remarks.failures.push(unsettled);
-            return report;
-        }
-        searches += 1;
+    let mut report = settle(options);
+    if names(&report.remarks, OMITTED) {
+        let _unreduced = Unreduced::request();
+        report = restore(model, subject, options, report, &mut settle);
     }
+    Report { cpu_seconds, wall_seconds, ..report }
+}
+
+fn names(remarks: &Remarks, reduction: &str) -> bool {
+    remarks.reductions.iter().any(|name| name.starts_with(reduction))
 }
 
 /// Makes one attempt at a search, from the initial states.
@@ -190,7 +203,7 @@ where
     }
 
     // `after` has turned the model's reductions and caches off, so a replay yields the real runs.
-    if remarks.reductions.iter().any(|name| name.starts_with(MERGED)) && !remarks.again {
+    if names(&remarks, MERGED) && !remarks.again {
         let is_finding = |claim: &Claim<M>, run: &Run<M>| match claim.shape() {
             _ if claim.liveness().is_some() => replayer.is_lasso(claim, run),
             Shape::AtEnd(_) if !replayer.is_end(run.last()) => false,
@@ -199,6 +212,8 @@ where
         let is_confirmed = without_merging(search.model, &is_finding, &mut findings, &mut ended);
         // Search again if a run was spurious and the model can make its reduction more precise.
         remarks.again = !is_confirmed && search.subject.sharpen(search.model);
+    } else if names(&remarks, OMITTED) {
+        // These runs lack steps, which `conclude` restores.
     } else if !remarks.reductions.is_empty() && !remarks.again {
         remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
     } else if search.subject.runs_code(search.model) && !remarks.again && impure.is_empty() {
@@ -234,108 +249,6 @@ where
     };
     report.mark_unsound();
     report
-}
-
-/// The verdict of a liveness claim whose search does not preserve cycles.
-fn unrecorded<M: Model>() -> Verdict<M> {
-    Verdict::Bounded { limit: UNRECORDED.to_owned(), frontier: 0 }
-}
-
-/// Replays every reported run with the model's state-space reduction disabled, so that the report shows real
-/// runs. Returns an error message for each run that then fails to replay or loses its finding; either means
-/// that the reduction is unsound.
-fn without_reduction<M: Model>(model: &M, findings: &mut [Finding<M>], ended: &mut Ended<M>) -> Vec<String>
-where
-    M::State: Clone,
-    M::Action: Clone,
-{
-    let mut failures = Vec::new();
-    for finding in findings {
-        let claim = finding.claim;
-        if claim.liveness().is_some() {
-            // A reduction may hide cycles, so the graph's verdict does not count.
-            finding.verdict = unrecorded();
-        }
-
-        let (Verdict::Violated(run) | Verdict::Reached(run)) = &mut finding.verdict else { continue };
-        match replay(model, run) {
-            Some(replayed) if shows(model, &claim, &replayed) => *run = replayed,
-            _ => failures.push(format!("{}: its run is not possible without the reduction", claim.id())),
-        }
-    }
-
-    if let Ended::Panicked { run, .. } = ended {
-        match replay(model, run) {
-            Some(replayed) => *run = replayed,
-            None => failures.push("the run to the panic is not possible without the reduction".to_owned()),
-        }
-    }
-    failures
-}
-
-/// Replays every reported run with all copies of its messages. A finding that this does not confirm becomes bounded.
-/// Returns whether all are confirmed.
-fn without_merging<M: Model<State: Clone, Action: Clone>>(
-    model: &M,
-    is_finding: &impl Fn(&Claim<M>, &Run<M>) -> bool,
-    findings: &mut [Finding<M>],
-    ended: &mut Ended<M>,
-) -> bool {
-    const LIMIT: &str = "a run with merged messages that could not be confirmed";
-
-    let mut is_confirmed = true;
-    for Finding { claim, verdict, .. } in findings {
-        let (Verdict::Violated(run) | Verdict::Reached(run)) = verdict else { continue };
-        if let Ok(Some(real)) = quietly(|| replay(model, run).filter(|real| is_finding(claim, real))) {
-            *run = real;
-        } else {
-            *verdict = Verdict::Bounded { limit: LIMIT.to_owned(), frontier: 0 };
-            is_confirmed = false;
-        }
-    }
-
-    if let Ended::Panicked { run, during, .. } = ended {
-        // `during` is the action that panicked. It may panic again or succeed, but must not be disabled.
-        let can_continue = |real: &Run<M>| match during.clone() {
-            Some(action) => quietly(|| model.next_state(real.last(), action).is_some()) != Ok(false),
-            None => true,
-        };
-        if let Ok(Some(real)) = quietly(|| replay(model, run))
-            && can_continue(&real)
-        {
-            *run = real;
-        } else {
-            *ended = Ended::Bounded { limit: LIMIT.to_owned(), frontier: 0 };
-            is_confirmed = false;
-        }
-    }
-    is_confirmed
-}
-
-/// Replays every reported run now that the model's caches are empty. An interned node may differ from the real one in
-/// a field that `Eq` omits, and a trace shows that field.
-fn without_interning<M: Model<State: Clone, Action: Clone>>(model: &M, findings: &mut [Finding<M>]) {
-    for finding in findings {
-        if let Verdict::Violated(run) | Verdict::Reached(run) = &mut finding.verdict
-            && let Ok(Some(real)) = quietly(|| replay(model, run))
-        {
-            *run = real;
-        }
-    }
-}
-
-/// Takes the actions of `run` again; `None` if one of them is not possible.
-fn replay<M: Model>(model: &M, run: &Run<M>) -> Option<Run<M>>
-where
-    M::State: Clone,
-    M::Action: Clone,
-{
-    let mut replayed = Run { init: run.init.clone(), steps: Vec::with_capacity(run.len()) };
-    for action in run.actions() {
-        let next = model.next_state(replayed.last(), action.clone())?;
-        replayed.steps.push((action.clone(), next));
-    }
-    Some(replayed)
 }
 
 impl<M, K, S> Search<'_, M, K, S>
@@ -380,24 +293,6 @@ where
         let (differing, looks) = self.purity.examine_again(&examiner);
         impurities.extend(differing);
         (impurities, looks)
-    }
-}
-
-/// Whether the last state or step of `run` violates `claim` or, for a `sometimes` claim, satisfies it.
-fn shows<M: Model>(model: &M, claim: &Claim<M>, run: &Run<M>) -> bool
-where
-    M::State: Clone,
-{
-    match claim.shape() {
-        Shape::Always(_) => claim.at_state(model, run.last()) == Truth::Broken,
-        // For this shape the run is a witness, not a counterexample.
-        Shape::Sometimes(_) => claim.at_state(model, run.last()) == Truth::Holds,
-        Shape::AtEnd(_) => claim.at_end(model, run.last()) == Truth::Broken,
-        Shape::AlwaysStep(_) => {
-            let Some((action, after)) = run.steps.last() else { return false };
-            let before = run.states().nth(run.len() - 1);
-            before.is_some_and(|before| claim.over_step(model, before, action, after) == Truth::Broken)
-        }
     }
 }
 

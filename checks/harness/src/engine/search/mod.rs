@@ -17,6 +17,8 @@
 pub(super) mod conclude;
 pub(super) mod control;
 pub(super) mod interrupt;
+pub(super) mod omitted_steps;
+mod replay;
 pub(super) mod resources;
 pub(super) mod worker;
 
@@ -34,6 +36,7 @@ use super::store::frontier::{CHUNK, Chunk, Frontier, Queue, link};
 use super::store::unstored_states::Policy;
 use super::store::visited::{Ids, LinkRule, Seen, Table};
 use super::subject::Subject;
+use crate::expansion::Expansion;
 use crate::guard::panic_message;
 use crate::threads::{ThreadBudget, Work, at_once};
 use crate::verdict::PANIC;
@@ -209,8 +212,17 @@ where
             if let Some(ended) = self.end_level(progress, control, expand) {
                 return (ended, seconds);
             }
+            if progress.frontier.len() > 0 && self.starts_again_reduced(progress.total.transitions) {
+                return (Ended::Stopped, seconds);
+            }
             after_level(progress);
         }
+    }
+
+    /// Lets the model prepare a reduction that omits steps. A limit on the depth counts every step, so it excludes that.
+    fn starts_again_reduced(&self, transitions: u64) -> bool {
+        let _expansion = (!self.keep.is_exact()).then(|| Expansion::of(&()));
+        self.options.limits.depth.is_none() && self.subject.try_reduction(self.model, transitions)
     }
 
     /// Examines a level, and generates the next one. Returns the CPU seconds of the threads that it started.

@@ -189,6 +189,9 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 break;
             }
         }
+        if std::mem::take(&mut self.notes.has_wrong_preview) {
+            context.purity.note("a successor did not have the fingerprint of its cached parts".to_owned());
+        }
         self.report(context.control);
     }
 
@@ -290,8 +293,13 @@ impl<M: Model, T: Queue> Worker<M, T> {
         }
 
         let rules = Rules { model: context.model, subject: context.subject, claims: context.claims };
+        let needs_successors = context.has_step_claims
+            || context.records_graph
+            || context.keep.is_exact()
+            || context.keep.is_quotient();
         let visit = Visit {
             at,
+            known: table.as_deref().filter(|_| !needs_successors).map(|table| (table, level.link_rule)),
             // With several threads, ids depend on timing. So links hold ranks until the level is complete.
             from: if level.link_rule == LinkRule::First { at.id } else { at.rank },
             has_step_claims: context.has_step_claims,

@@ -160,6 +160,7 @@ where
                 // A state's index in this process's part of the level stands in for its rank and its id.
                 at: Position { rank: index, action: None, id: index },
                 from: index,
+                known: None,
                 has_step_claims,
                 has_end_claims,
                 records_steps: false,

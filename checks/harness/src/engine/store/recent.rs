@@ -52,6 +52,13 @@ impl Recent {
         is_hit
     }
 
+    /// Whether [`Recent::check_and_insert`] would hit.
+    #[inline]
+    pub(crate) fn contains(&self, fingerprint: u128, link: u64) -> bool {
+        let index = fingerprint as usize & (self.fingerprints.len() - 1);
+        self.fingerprints[index] == fingerprint && (!self.compare || self.links[index] <= link)
+    }
+
     /// Prepares the cache for a new level. The cache grows with the search, so that small searches stay cheap.
     /// The cached parent links are cleared, because they are stale unless the previous level also compared
     /// links.

@@ -247,6 +247,23 @@ impl Table {
         }
     }
 
+    /// Like [`Table::insert`] for a state that is known. Returns false for any other, and does not insert it.
+    #[inline]
+    pub(crate) fn revisit(&self, fingerprint: u128, link: u64, link_rule: LinkRule) -> bool {
+        let mut index = self.home(fingerprint);
+        loop {
+            let (found, filled) = self.bucket(index).scan(fingerprint as u64, (fingerprint >> 64) as u64);
+            if found != EMPTY {
+                self.seen_again(found - BASE, link, link_rule);
+                return true;
+            }
+            if filled < SLOTS {
+                return false;
+            }
+            index = self.next_bucket(index);
+        }
+    }
+
     /// The id of the state with this fingerprint, if it was inserted.
     pub(crate) fn find(&self, fingerprint: u128) -> Option<u32> {
         let low = fingerprint as u64;

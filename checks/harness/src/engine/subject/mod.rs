@@ -3,7 +3,7 @@
 pub(super) mod step_label;
 
 use crate::stated;
-use quorate_spec::{Claim, Fairness, Kind, Remarks, Spec};
+use quorate_spec::{Claim, Fairness, Kind, Previews, Remarks, Spec};
 use stateright::Model;
 use step_label::{Class, Label};
 
@@ -45,6 +45,19 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
     fn sharpen(self, _model: &M) -> bool {
         false
     }
+
+    /// Whether the search should start again, with a reduction that omits steps.
+    fn try_reduction(self, _model: &M, _transitions: u64) -> bool {
+        false
+    }
+
+    /// An omitted action that must precede `next`, or else the end of the run.
+    fn omitted(self, _model: &M, _state: &M::State, _next: Option<&M::Action>) -> Option<M::Action> {
+        None
+    }
+
+    /// Lists the fingerprints of successors that the model need not build.
+    fn preview(self, _model: &M, _state: &M::State, _actions: &[M::Action], _previews: &mut Previews) {}
 
     /// Whether the action is a fault. A run is never forced to take a fault.
     fn is_fault(self, _model: &M, _action: &M::Action) -> bool {
@@ -119,6 +132,19 @@ impl<M: Spec> Subject<M> for BySpec {
 
     fn sharpen(self, model: &M) -> bool {
         model.sharpen()
+    }
+
+    fn try_reduction(self, model: &M, transitions: u64) -> bool {
+        model.try_reduction(transitions)
+    }
+
+    fn omitted(self, model: &M, state: &M::State, next: Option<&M::Action>) -> Option<M::Action> {
+        model.omitted(state, next)
+    }
+
+    #[inline]
+    fn preview(self, model: &M, state: &M::State, actions: &[M::Action], previews: &mut Previews) {
+        model.preview(state, actions, previews);
     }
 
     #[inline]

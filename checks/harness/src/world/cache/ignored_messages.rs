@@ -4,46 +4,60 @@
 //! receiver's state answer that without a lookup in the step cache.
 
 use std::hash::{Hash, Hasher};
-use std::sync::{PoisonError, RwLock};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 /// The answers for 64 messages with consecutive serial numbers.
+#[derive(Default)]
 struct Block {
     context: u64,
     /// The serial number of the first message, divided by 64.
     number: u64,
-    /// One bit for each message whose delivery was tried.
-    known: u64,
+    /// One bit for each message whose delivery had an effect.
+    effective: AtomicU64,
     /// One bit for each message whose delivery had no effect.
-    idle: u64,
+    idle: AtomicU64,
+    rest: IdleMessages,
 }
 
 /// Whether each delivery that was tried in one node state had no effect. A clone is empty, and `Eq` and `Hash` ignore
 /// the contents. A *context* stands for all that a delivery depends on besides the node and the message.
+///
+/// It is a list that only grows, so that readers need no lock.
 #[derive(Default)]
-pub(crate) struct IdleMessages(RwLock<Vec<Block>>);
+pub(crate) struct IdleMessages(OnceLock<Box<Block>>);
 
 impl IdleMessages {
     /// Whether the message with this serial number is ignored; `None` if its delivery was not tried.
+    #[inline]
     pub(crate) fn get(&self, context: u64, serial: u64) -> Option<bool> {
-        let blocks = self.0.read().unwrap_or_else(PoisonError::into_inner);
-        let block = blocks.iter().find(|block| block.number == serial / 64 && block.context == context)?;
+        let mut blocks = std::iter::successors(self.0.get(), |block| block.rest.0.get());
+        let block = blocks.find(|block| block.number == serial / 64 && block.context == context)?;
         let bit = 1 << (serial % 64);
-        (block.known & bit != 0).then_some(block.idle & bit != 0)
+        let is_idle = block.idle.load(Relaxed) & bit != 0;
+        (is_idle || block.effective.load(Relaxed) & bit != 0).then_some(is_idle)
     }
 
     /// Records whether the delivery of the message with this serial number had no effect.
     pub(crate) fn set(&self, context: u64, serial: u64, is_idle: bool) {
-        let mut blocks = self.0.write().unwrap_or_else(PoisonError::into_inner);
         let number = serial / 64;
-        let known = 1 << (serial % 64);
-        let idle = u64::from(is_idle) << (serial % 64);
+        let empty = || Box::new(Block { context, number, ..Block::default() });
+        let mut block = self.0.get_or_init(empty);
+        while block.number != number || block.context != context {
+            block = block.rest.0.get_or_init(empty);
+        }
 
-        match blocks.iter_mut().find(|block| block.number == number && block.context == context) {
-            Some(block) => {
-                block.known |= known;
-                block.idle |= idle;
-            }
-            None => blocks.push(Block { context, number, known, idle }),
+        let bits = if is_idle { &block.idle } else { &block.effective };
+        bits.fetch_or(1 << (serial % 64), Relaxed);
+    }
+}
+
+/// Frees the blocks in a loop, since recursion could overflow the stack.
+impl Drop for IdleMessages {
+    fn drop(&mut self) {
+        let mut next = self.0.take();
+        while let Some(mut block) = next {
+            next = block.rest.0.take();
         }
     }
 }

@@ -26,9 +26,7 @@ pub(crate) enum Part {
 #[derive(Clone, Copy)]
 pub(crate) enum Operation {
     Observe,
-    Remove,
-    Send,
-    DropDead,
+    Change,
     Read,
     SendOnConnections,
 }
@@ -52,7 +50,7 @@ impl Operation {
     fn result(self) -> Part {
         match self {
             Operation::Observe => Part::Ghost,
-            Operation::Remove | Operation::Send | Operation::DropDead => Part::Network,
+            Operation::Change => Part::Network,
             Operation::Read | Operation::SendOnConnections => Part::Connections,
         }
     }

@@ -212,6 +212,16 @@ impl<T> Shared<T> {
         self.0.serial >= DENSE
     }
 
+    /// Like `==`, but lets cached digests tell most values apart.
+    #[inline]
+    pub(crate) fn equals(&self, other: &Self) -> bool
+    where
+        T: PartialEq,
+    {
+        let may_be_equal = || self.0.digest == other.0.digest || self.0.digest == 0 || other.0.digest == 0;
+        self.same(other) || (may_be_equal() && **self == **other)
+    }
+
     /// Whether both point to the same allocation. If they do not, they may still be equal.
     #[inline]
     pub fn same(&self, other: &Self) -> bool {

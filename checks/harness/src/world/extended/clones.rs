@@ -5,6 +5,7 @@
 use super::{ExtendedEvent, ExtendedWorld, choices::enumerate};
 use crate::world::cache::interner::Part;
 use crate::world::state::node::{Step, Transition, Writes};
+use crate::world::step::network_change::Change;
 use crate::world::step::node_step;
 use crate::world::{Checkable, Ghost, Node, World};
 use quorate_machine::NodeId;
@@ -69,7 +70,11 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         );
 
         let mut next = self.with_past(world, id, &|past| past.clones += 1);
-        self.plain.send_on_network(&mut next, &start, None, &mut Vec::new());
+        let mut change = Change::new(&world.network, None, Some(&start));
+        self.plain.note_sends(&mut change);
+        if let Some(network) = self.plain.changed_network(world, &change) {
+            next.network = network;
+        }
         self.within_bound(next, CLONE)
     }
 }

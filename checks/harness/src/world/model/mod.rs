@@ -27,7 +27,7 @@ use stateright::Model;
 use std::{
     fmt,
     panic::AssertUnwindSafe,
-    sync::{Arc, OnceLock},
+    sync::{Arc, OnceLock, atomic::Ordering::Relaxed},
 };
 
 /// A function that adds claims. It is pure, so a panic leaves nothing half changed.
@@ -271,12 +271,16 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
     fn actions(&self, world: &Self::State, events: &mut Vec<Self::Action>) {
         let reduction = self.reduction();
         // A search whose reduction is refuted gets no more events, so that it ends and restarts.
-        if reduction.as_ref().is_some_and(|reduction| reduction.is_over()) {
+        if reduction
+            .as_ref()
+            .is_some_and(|reduction| reduction.is_over() || self.reducing.was_read.load(Relaxed))
+        {
             return;
         }
 
         self.push_events(world, events);
         if reduction.is_some() {
+            self.note_listing();
             self.note_network_reads(world);
         }
     }

@@ -7,3 +7,4 @@ pub(super) mod local;
 pub(super) mod merge_threshold;
 pub(super) mod orbits;
 pub(super) mod reducer;
+pub(super) mod trial;

@@ -1,17 +1,18 @@
 //! The state of the dead-message reduction during a search: its method, its statistics, and any assumptions
 //! that failed.
 
-use super::local::{Checked, MissingStep, Reduction, Refuted};
-use crate::world::Checkable;
+use super::local::{Checked, FIRST_DEPTH, MissingStep, Reduction, Refuted};
+use super::trial::Trial;
 use crate::world::state::node::{Step, Transition};
+use crate::world::{Checkable, Event};
 use quorate_machine::Machine;
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 /// The first this many hits in the step cache are all recomputed, to test that the machine is deterministic.
 /// Later hits are sampled.
-const EARLY_HITS: u64 = 10_000;
+const EARLY_HITS: u64 = 2_000;
 
 /// The same for a replayed machine, whose steps are slow, and check all earlier steps themselves.
 const EARLY_REPLAYED_HITS: u64 = 100;
@@ -25,6 +26,16 @@ pub(crate) enum Reducer<M: Machine> {
 }
 
 impl<M: Checkable> Reducer<M> {
+    /// Whether there is a local graph to which `step`, the replica's part of `event`, is no news. The graph does not store
+    /// deliveries without effect, and a truncated one promises nothing.
+    #[inline]
+    pub(crate) fn knows(&self, event: &Event<M>, step: &Transition<M>) -> bool {
+        let Reducer::Graph(graph) = self else { return false };
+        step.graph.load(Relaxed) == graph.serial
+            || (step.idle && matches!(event, Event::Deliver(_)))
+            || !graph.is_whole()
+    }
+
     /// Whether the reduction was refuted, so that the search must restart.
     pub(crate) fn is_void(&self) -> bool {
         match self {
@@ -50,9 +61,13 @@ pub(crate) struct Reducing<M: Machine> {
     pub(crate) refuted: Mutex<Vec<Refuted<M>>>,
     /// Steps that earlier searches found missing from their local graphs.
     pub(crate) learned: Mutex<Vec<MissingStep<M>>>,
+    /// The depth of the next local graph.
+    pub(crate) depth: AtomicUsize,
     /// The number of hits in the step cache, up to [`EARLY_HITS`].
     pub(crate) cache_hits: AtomicU64,
-    pub(crate) dropped: AtomicU64,
+    trial: Mutex<Trial<M>>,
+    /// On a lossy or FIFO network: whether user code has read something that dead messages affect.
+    pub(crate) was_read: Arc<AtomicBool>,
     /// The number of dropped messages that were checked against claims and bounds.
     pub(crate) tried: AtomicU64,
     pub(crate) failures: Mutex<BTreeSet<String>>,
@@ -64,8 +79,10 @@ impl<M: Machine> Default for Reducing<M> {
             now: RwLock::default(),
             refuted: Mutex::default(),
             learned: Mutex::default(),
+            depth: FIRST_DEPTH.into(),
             cache_hits: AtomicU64::new(0),
-            dropped: AtomicU64::new(0),
+            trial: Mutex::default(),
+            was_read: Arc::default(),
             tried: AtomicU64::new(0),
             failures: Mutex::default(),
         }
@@ -76,6 +93,29 @@ impl<M: Checkable> Reducing<M> {
     /// The dead-message reducer of the running search; `None` if the search drops no messages.
     pub(crate) fn current(&self) -> Option<Arc<Reducer<M>>> {
         self.now.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn trial(&self) -> MutexGuard<'_, Trial<M>> {
+        self.trial.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Keeps what the next graph needs of the steps that `graph` lacked. A shallow graph is made deeper instead, because
+    /// a learned step weakens the reduction. Only requests must be learned even then.
+    pub(crate) fn learn_from(&self, graph: &Reduction<M>) {
+        let mut missing = graph.missing_steps();
+        if graph.is_shallow && !missing.is_empty() {
+            self.depth.store(self.depth.load(Relaxed).saturating_mul(2), Relaxed);
+            missing.retain(|missing| matches!(missing.step, Step::Request { .. }));
+        }
+        self.learned.lock().unwrap_or_else(PoisonError::into_inner).append(&mut missing);
+    }
+
+    /// Whether the running search must start again: with a reduction, with a corrected one, or without one.
+    pub(crate) fn is_void(&self) -> bool {
+        match self.current() {
+            Some(reducer) => reducer.is_void() || self.was_read.load(Relaxed),
+            None => self.trial().graph.is_some(),
+        }
     }
 
     pub(crate) fn set(&self, reduction: Option<Reducer<M>>) {
@@ -92,7 +132,12 @@ impl<M: Checkable> Reducing<M> {
         let early = if M::IS_REPLAYED { EARLY_REPLAYED_HITS } else { EARLY_HITS };
         // The load spares all later hits a contended write.
         let is_early = self.cache_hits.load(Relaxed) < early && self.cache_hits.fetch_add(1, Relaxed) < early;
-        is_early || ((key >> 64) as u64).is_multiple_of(1_000)
+        is_early || self.is_always_sampled(key)
+    }
+
+    #[inline]
+    pub(crate) fn is_always_sampled(&self, key: u128) -> bool {
+        ((key >> 64) as u64).is_multiple_of(1_000)
     }
 
     /// Records a failure if a cached step differs from its recomputation.

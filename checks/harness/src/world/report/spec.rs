@@ -9,7 +9,7 @@ use crate::world::scope::{CrashLoss, RestartPolicy};
 use crate::world::state::timer_pace::Pace;
 use crate::world::{Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel};
 use crate::{plural::plural, stated};
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Previews, Remarks, Spec, short};
 
 /// Work in flight finishes before new work begins. Faults end before timers fire, or retries could pile up without end.
 const DEFAULT_ORDER: &[Kind] = &[
@@ -105,14 +105,13 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     fn before_search(&self) {
         self.reset_coverage();
         self.begin_merging();
-        self.repeats.begin();
         self.begin_reduction();
     }
 
     /// Tests the machine for determinism by repeating steps. Ends the dead-message reduction and the merging, and reports
     /// them together with what the scope left unchecked.
     fn after_search(&self, complete: bool) -> Remarks {
-        let advice = self.repeat_steps(complete && !self.is_void());
+        let advice = if self.is_void() { None } else { self.repeat_steps(complete) };
         let mut remarks = self.end_reduction();
         self.merging.end(&mut remarks);
         remarks.lines.extend(advice);
@@ -156,11 +155,23 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn is_void(&self) -> bool {
-        self.reducing.current().is_some_and(|reduction| reduction.is_void()) || self.merging.is_void()
+        self.reducing.is_void() || self.merging.is_void()
     }
 
     fn sharpen(&self) -> bool {
         self.merging.sharpen()
+    }
+
+    fn try_reduction(&self, transitions: u64) -> bool {
+        self.attempt_reduction(transitions)
+    }
+
+    fn omitted(&self, world: &Self::State, next: Option<&Self::Action>) -> Option<Self::Action> {
+        self.omitted_event(world, next)
+    }
+
+    fn preview(&self, world: &Self::State, events: &[Self::Action], previews: &mut Previews) {
+        self.preview_events(world, events, previews);
     }
 
     /// Whether a run is never forced to take this event. That includes optional timers.

@@ -10,7 +10,7 @@ use crate::world::state::link_order::Order;
 use crate::world::state::network::Envelope;
 use crate::world::state::node::Transition;
 use crate::world::{Checkable, Network, Observation, Renaming, Scope, Shared, Symmetric};
-use quorate_machine::{Machine, NodeId};
+use quorate_machine::Machine;
 
 type Sent<M> = Shared<Envelope<<M as Machine>::Message>>;
 
@@ -18,7 +18,7 @@ impl<M: Checkable> Network<M> {
     /// Whether no older message on a FIFO link keeps `sent` waiting.
     #[inline]
     pub(crate) fn is_next(&self, sent: &Sent<M>) -> bool {
-        self.order.is_empty() || self.oldest_of_stream(sent).is_none_or(|(_, oldest)| oldest == sent)
+        self.order.is_empty() || self.oldest_of_stream(sent).is_none_or(|(_, oldest)| oldest.equals(sent))
     }
 
     /// The oldest message that has the link and the byte stream of `sent`, with its index on that link.
@@ -29,9 +29,10 @@ impl<M: Checkable> Network<M> {
         queue.find(|(_, queued)| M::byte_stream(&queued.message) == stream)
     }
 
-    /// Queues the messages that node `id` sends in `step`, which the network already contains. Breaks the node's
-    /// connections if it crashes.
-    pub(crate) fn enqueue<G>(&mut self, scope: &Scope<M, G>, id: NodeId, step: &Transition<M>) {
+    /// Queues the messages that `step` sends, except the `dead` ones. The network already contains them. Breaks the
+    /// node's connections if it crashes.
+    pub(crate) fn enqueue<G>(&mut self, scope: &Scope<M, G>, step: &Transition<M>, dead: &[&Sent<M>]) {
+        let id = step.id;
         // `sends` has one envelope for each `Sent` observation, in the same order.
         let mut sends = step.sends.iter();
         for seen in &step.seen {
@@ -43,6 +44,7 @@ impl<M: Checkable> Network<M> {
                 Observation::Sent { to, message } => {
                     if let Some(sent) = sends.next()
                         && !scope.is_on_stream(message)
+                        && !dead.contains(&sent)
                     {
                         self.order.send((id, *to), sent.clone());
                     }
@@ -52,20 +54,15 @@ impl<M: Checkable> Network<M> {
         }
     }
 
-    /// The network after `sent` arrives on its link; `None` if it is not the oldest message there. `is_up` says
-    /// whether the receiver is up. A duplicate leaves the message in the network.
-    pub(crate) fn after_arrival(&self, sent: &Sent<M>, is_up: bool, is_duplicate: bool) -> Option<Self> {
+    /// Takes `sent`, which is next, from its link. `is_received` says whether the receiver is up.
+    pub(crate) fn dequeue(&mut self, sent: &Sent<M>, is_received: bool) {
         let ends = (sent.from, sent.to);
-        let (index, _) = self.oldest_of_stream(sent).filter(|(_, oldest)| *oldest == sent)?;
-
-        let mut next = if is_duplicate { self.clone() } else { self.without(sent)? };
-        if !is_duplicate {
-            next.order.take(ends, index);
+        if let Some((index, _)) = self.oldest_of_stream(sent) {
+            self.order.take(ends, index);
         }
-        if is_up {
-            next.order.reconnect(ends);
+        if is_received {
+            self.order.reconnect(ends);
         }
-        Some(next)
     }
 
     /// The network after the link of `sent` loses it; see [`Order::lose`]. `None` if it is not the oldest message.
@@ -76,7 +73,7 @@ impl<M: Checkable> Network<M> {
         let mut next = self.clone();
         let lost = next.order.lose(ends, index, is_blocked, cuts)?;
         for envelope in &lost {
-            next = next.without(envelope)?;
+            next.remove(envelope);
         }
         Some(next)
     }

@@ -187,6 +187,9 @@ pub struct Scope<M: Machine, G = ()> {
     /// since it removes only stuttering steps. Claims, bounds and [`Scope::clients`] must then not depend on
     /// dead messages. A search tests that requirement on a sample, and reports violations.
     ///
+    /// On a lossy or FIFO network, a search drops dead messages once it has become large. It keeps them if a claim is
+    /// about steps or liveness, or if user code reads the network or a budget for losses.
+    ///
     /// The reduction is off with [`Scope::streams`], because a dead message on a connection still blocks
     /// those behind it. It is also off with [`Scope::outlasts`](Scope#method.outlasts), because a message's
     /// only effect may be to reset a timer.
@@ -255,10 +258,18 @@ impl<M: Machine, G: Default> Scope<M, G> {
 }
 
 impl<M: Machine, G> Scope<M, G> {
-    /// Whether a search drops dead messages.
+    /// Whether every search drops dead messages.
     pub(super) fn is_reduced(&self) -> bool {
-        let is_simple = !self.has_connections() && !self.resets_matter();
-        self.reduced && self.network == NetworkKind::Monotone && is_simple
+        self.network == NetworkKind::Monotone && self.allows_reduction()
+    }
+
+    /// Whether a large search may drop dead messages although their deliveries are steps.
+    pub(super) fn may_omit_deliveries(&self) -> bool {
+        self.network != NetworkKind::Monotone && !M::IS_REPLAYED && self.allows_reduction()
+    }
+
+    fn allows_reduction(&self) -> bool {
+        self.reduced && !self.has_connections() && !self.resets_matter()
     }
 
     /// Whether replicas crash but no crash can lose a write. A missing barrier then has no effect.

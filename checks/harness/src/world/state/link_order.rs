@@ -15,9 +15,12 @@
 //! entries form a *pile*, whose messages arrive in any order. A crash of the sender ends a pile; the last entry before
 //! the crash is marked `precedes_crash`.
 
+use crate::fingerprint::fingerprint;
 use crate::world::cache::shared::Remainder;
+use quorate_flat::Map;
 use quorate_machine::NodeId;
-use std::collections::{BTreeMap, VecDeque};
+use std::hash::Hash;
+use std::ops::Range;
 
 /// The sender and the receiver of a link.
 pub(crate) type Ends = (NodeId, NodeId);
@@ -34,6 +37,7 @@ enum Gap {
 /// A message in flight on a link.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Queued<T> {
+    ends: Ends,
     message: T,
     /// Whether it is the last message before a crash of the sender.
     precedes_crash: bool,
@@ -42,71 +46,107 @@ struct Queued<T> {
     is_merged: bool,
 }
 
-/// The link from one node to another.
-#[derive(Clone, PartialEq, Eq, Hash)]
-struct Link<T> {
-    /// The messages in flight, oldest first.
-    queue: VecDeque<Queued<T>>,
-    gap: Option<Gap>,
-}
-
-impl<T> Link<T> {
-    /// Removes a message. Its predecessor takes over its crash mark.
-    fn remove(&mut self, index: usize) -> Option<T> {
-        let removed = self.queue.remove(index)?;
-        if index > 0 {
-            self.queue[index - 1].precedes_crash |= removed.precedes_crash;
-        }
-        Some(removed.message)
+impl<T> Queued<T> {
+    fn new(ends: Ends, message: T) -> Self {
+        Queued { ends, message, precedes_crash: false, is_merged: false }
     }
 
-    /// The number of messages up to the sender's first crash; `None` if it has not crashed since it sent them.
-    fn until_crash(&self) -> Option<usize> {
-        self.queue.iter().position(|queued| queued.precedes_crash).map(|index| index + 1)
+    /// Its term in [`Order::sum`], at this index of its link. An unmarked head has none, since the other terms imply it.
+    #[inline]
+    fn term(&self, index: usize) -> u128
+    where
+        T: Hash,
+    {
+        let place = (index as u64) << 2 | u64::from(self.precedes_crash) << 1 | u64::from(self.is_merged);
+        if place == 0 { 0 } else { fingerprint(&(place, &self.message)) }
     }
 }
 
-/// The links of a network with messages of type `T`. It is empty unless the scope has FIFO links. A link without
-/// messages and without a gap has no entry, so that equal networks have one representation.
+/// The links of a network with messages of type `T`. It is empty unless the scope has FIFO links.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(crate) struct Order<T>(BTreeMap<Ends, Link<T>>);
+pub(crate) struct Order<T> {
+    /// The messages by link, and on each link from the oldest on. One list makes a copy cheap.
+    queued: Vec<Queued<T>>,
+    gaps: Map<Ends, Gap>,
+}
 
 impl<T> Default for Order<T> {
     fn default() -> Self {
-        Order(BTreeMap::new())
+        Order { queued: Vec::new(), gaps: Map::new() }
     }
 }
 
 impl<T> Order<T> {
     #[inline]
     pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.queued.is_empty() && self.gaps.is_empty()
+    }
+
+    /// The positions of a link's messages in `queued`.
+    #[inline]
+    fn range(&self, ends: Ends) -> Range<usize> {
+        let start = self.queued.partition_point(|queued| queued.ends < ends);
+        start..start + self.queued[start..].iter().take_while(|queued| queued.ends == ends).count()
+    }
+
+    #[inline]
+    fn link(&self, ends: Ends) -> &[Queued<T>] {
+        &self.queued[self.range(ends)]
     }
 
     /// The messages of a link, oldest first.
     pub(crate) fn messages(&self, ends: Ends) -> impl Iterator<Item = &T> {
-        self.0.get(&ends).into_iter().flat_map(|link| &link.queue).map(|queued| &queued.message)
+        self.link(ends).iter().map(|queued| &queued.message)
+    }
+
+    /// The number of a link's messages up to the sender's first crash; `None` if it has not crashed since it sent them.
+    fn until_crash(&self, ends: Ends) -> Option<usize> {
+        self.link(ends).iter().position(|queued| queued.precedes_crash).map(|index| index + 1)
+    }
+
+    /// Whether a copy of `message` is the last one before a crash of its sender.
+    #[inline]
+    pub(crate) fn marks_crash(&self, message: &T) -> bool
+    where
+        T: PartialEq,
+    {
+        self.queued.iter().any(|queued| queued.precedes_crash && queued.message == *message)
+    }
+
+    #[inline]
+    pub(crate) fn has_gap(&self, ends: Ends) -> bool {
+        self.gaps.contains_key(&ends)
     }
 
     /// Whether a link can lose its oldest message without using the budget.
+    #[inline]
     pub(crate) fn is_broken(&self, ends: Ends) -> bool {
-        self.0.get(&ends).is_some_and(|link| link.gap.is_some() || link.until_crash().is_some())
+        self.has_gap(ends) || self.queued.iter().any(|queued| queued.precedes_crash && queued.ends == ends)
     }
 
     pub(crate) fn send(&mut self, ends: Ends, message: T) {
-        self.link(ends).queue.push_back(Queued { message, precedes_crash: false, is_merged: false });
+        self.queued.reserve_exact(1);
+        self.queued.insert(self.range(ends).end, Queued::new(ends, message));
     }
 
-    /// Removes the message at this index of a link.
-    pub(crate) fn take(&mut self, ends: Ends, index: usize) {
-        self.link(ends).remove(index);
-        self.remove_empty_links();
+    /// Removes the message at this index of a link. Its predecessor takes over its crash mark.
+    pub(crate) fn take(&mut self, ends: Ends, index: usize) -> Option<T> {
+        let position = self.range(ends).nth(index)?;
+        let removed = self.queued.remove(position);
+        if index > 0 {
+            self.queued[position - 1].precedes_crash |= removed.precedes_crash;
+        }
+        Some(removed.message)
+    }
+
+    /// Keeps the messages for which `keep` holds. The others must mark no crash.
+    pub(crate) fn retain(&mut self, keep: impl Fn(&T) -> bool) {
+        self.queued.retain(|queued| keep(&queued.message));
     }
 
     /// Ends the gap of a link, because a message has reached its receiver.
     pub(crate) fn reconnect(&mut self, ends: Ends) {
-        self.link(ends).gap = None;
-        self.remove_empty_links();
+        self.gaps.remove(&ends);
     }
 
     /// Loses the message at `index` of a link, and returns every message that is lost with it; `None` if it cannot be
@@ -118,39 +158,33 @@ impl<T> Order<T> {
         is_blocked: bool,
         cuts: &mut u8,
     ) -> Option<Vec<T>> {
-        let link = self.0.get_mut(&ends).filter(|link| !link.queue.is_empty())?;
-
         // The loss is free on a blocked link, and within a gap that has already begun.
         let mut count = 1;
-        if !is_blocked && link.gap.is_none() {
+        if !is_blocked && !self.has_gap(ends) {
             if *cuts > 0 {
                 *cuts -= 1;
-                link.gap = Some(Gap::Cut);
+                self.gaps.insert(ends, Gap::Cut);
             } else {
                 // Without a cut, only the whole suffix before a crash of the sender can be lost.
-                count = link.until_crash().filter(|_| index == 0)?;
+                count = self.until_crash(ends).filter(|_| index == 0)?;
             }
         }
 
         // A gap that extends to the sender's crash is a lost suffix, so it was no cut after all.
-        if link.gap == Some(Gap::Cut) && index == 0 && link.until_crash() == Some(count) {
+        if self.gaps.get(&ends) == Some(&Gap::Cut) && index == 0 && self.until_crash(ends) == Some(count) {
             *cuts += 1;
-            link.gap = None;
+            self.reconnect(ends);
         }
-
-        let lost = (0..count).filter_map(|_| link.remove(index)).collect();
-        self.remove_empty_links();
-        Some(lost)
+        (0..count).map(|_| self.take(ends, index)).collect()
     }
 
     /// Breaks the connections of the node `id`, one of `nodes` nodes.
     pub(crate) fn crash(&mut self, id: NodeId, nodes: u16) {
         for peer in (0..nodes).map(NodeId).filter(|peer| *peer != id) {
-            self.0.insert((peer, id), Link { queue: VecDeque::new(), gap: Some(Gap::Crash) });
-            if let Some(outgoing) = self.0.get_mut(&(id, peer))
-                && let Some(newest) = outgoing.queue.back_mut()
-            {
-                newest.precedes_crash = true;
+            self.queued.drain(self.range((peer, id)));
+            self.gaps.insert((peer, id), Gap::Crash);
+            if let Some(newest) = self.range((id, peer)).next_back() {
+                self.queued[newest].precedes_crash = true;
             }
         }
     }
@@ -161,24 +195,22 @@ impl<T> Order<T> {
         T: PartialEq,
     {
         let mut absorbed = Vec::new();
-        for Link { queue, .. } in self.0.values_mut() {
-            // The queue is rebuilt from its oldest entry on. The pile at its end absorbs any message that it already has.
-            for mut queued in std::mem::take(queue) {
-                let mut pile =
-                    queue.iter().rev().take_while(|older| older.is_merged && !older.precedes_crash);
-                if pile.any(|older| older.message == queued.message)
-                    && let Some(newest) = queue.back_mut()
-                {
-                    // The mark of a crash must outlive the absorbed entry.
-                    newest.precedes_crash = queued.precedes_crash;
-                    absorbed.push(queued.message);
-                    continue;
-                }
-
-                queued.is_merged |=
-                    queue.iter().filter(|older| older.message == queued.message).count() >= threshold;
-                queue.push_back(queued);
+        // Each link is rebuilt from its oldest entry on. The pile at its end absorbs any message that it already has.
+        for mut queued in std::mem::take(&mut self.queued) {
+            let link = self.link(queued.ends);
+            let copies = link.iter().filter(|older| older.message == queued.message).count();
+            let mut pile = link.iter().rev().take_while(|older| older.is_merged && !older.precedes_crash);
+            if pile.any(|older| older.message == queued.message)
+                && let Some(newest) = self.queued.last_mut()
+            {
+                // The mark of a crash must outlive the absorbed entry.
+                newest.precedes_crash = queued.precedes_crash;
+                absorbed.push(queued.message);
+                continue;
             }
+
+            queued.is_merged |= copies >= threshold;
+            self.queued.push(queued);
         }
         absorbed
     }
@@ -188,16 +220,13 @@ impl<T> Order<T> {
     where
         T: PartialEq,
     {
-        let link = self.0.get(&ends)?;
-        let before_crash = link.queue.iter().take(link.until_crash().unwrap_or(usize::MAX));
+        let before_crash = self.link(ends).iter().take(self.until_crash(ends).unwrap_or(usize::MAX));
         before_crash.take_while(|queued| queued.is_merged).position(|queued| queued.message == *message)
     }
 
     /// Whether nothing separates the head of a link from the messages that are sent next.
     pub(crate) fn is_one_pile(&self, ends: Ends) -> bool {
-        self.0
-            .get(&ends)
-            .is_none_or(|link| link.queue.iter().all(|queued| queued.is_merged && !queued.precedes_crash))
+        self.link(ends).iter().all(|queued| queued.is_merged && !queued.precedes_crash)
     }
 
     /// Takes one copy of `message` out of the pile at the head of a link, and makes it the oldest message.
@@ -207,37 +236,63 @@ impl<T> Order<T> {
         T: Clone + PartialEq,
     {
         let Some(index) = self.merged_position(ends, message) else { return };
-        let queue = &mut self.link(ends).queue;
-        queue.push_front(Queued {
-            message: queue[index].message.clone(),
-            precedes_crash: false,
-            is_merged: false,
-        });
+        let copy = Queued::new(ends, self.link(ends)[index].message.clone());
+        self.queued.insert(self.range(ends).start, copy);
 
-        // The push has shifted the merged entry to `index + 1`. If it goes, its predecessor takes over its crash mark.
-        if remainder == Remainder::Nothing
-            && let Some(merged) = queue.remove(index + 1)
-        {
-            queue[index].precedes_crash = merged.precedes_crash;
+        // The insertion has shifted the merged entry.
+        if remainder == Remainder::Nothing {
+            self.take(ends, index + 1);
         }
     }
 
     /// This order, with every node id and every message replaced.
     pub(crate) fn mapped(&self, map_id: impl Fn(NodeId) -> NodeId, map_message: impl Fn(&T) -> T) -> Self {
-        let mut links = BTreeMap::new();
-        for ((from, to), link) in &self.0 {
-            let queue =
-                link.queue.iter().map(|queued| Queued { message: map_message(&queued.message), ..*queued });
-            links.insert((map_id(*from), map_id(*to)), Link { queue: queue.collect(), gap: link.gap });
+        let map_ends = |(from, to): Ends| (map_id(from), map_id(to));
+        let mut mapped = Order::default();
+        for queued in &self.queued {
+            let ends = map_ends(queued.ends);
+            let entry = Queued { ends, message: map_message(&queued.message), ..*queued };
+            mapped.queued.insert(mapped.range(ends).end, entry);
         }
-        Order(links)
+        for (ends, gap) in self.gaps.iter() {
+            mapped.gaps.insert(map_ends(*ends), *gap);
+        }
+        mapped
+    }
+}
+
+impl<T: Hash> Order<T> {
+    /// The order's part in the digest of a network. It is a sum, so that a step changes only a few terms.
+    pub(crate) fn sum(&self) -> u128 {
+        let links = self.queued.chunk_by(|one, other| one.ends == other.ends);
+        let terms = links.flat_map(|link| link.iter().enumerate()).map(|(index, queued)| queued.term(index));
+        // Every term hashes a `u64` first, so that none equals the digest of a message, which begins with node ids.
+        terms.chain(self.gaps.iter().map(|gap| fingerprint(&(u64::MAX, gap)))).fold(0, u128::wrapping_add)
     }
 
-    fn link(&mut self, ends: Ends) -> &mut Link<T> {
-        self.0.entry(ends).or_insert_with(|| Link { queue: VecDeque::new(), gap: None })
+    /// What the sum gains if the link `taken` loses its head, and the links to `to` keep only what `keep` accepts.
+    pub(crate) fn gain_by_removal(&self, to: NodeId, taken: Option<Ends>, keep: impl Fn(&T) -> bool) -> u128 {
+        let mut gain = 0_u128;
+        for link in
+            self.queued.chunk_by(|one, other| one.ends == other.ends).filter(|link| link[0].ends.1 == to)
+        {
+            let mut kept = 0;
+            for (index, queued) in link.iter().enumerate() {
+                if (index == 0 && taken == Some(queued.ends)) || !keep(&queued.message) {
+                    gain = gain.wrapping_sub(queued.term(index));
+                    continue;
+                }
+                if kept < index {
+                    gain = gain.wrapping_sub(queued.term(index)).wrapping_add(queued.term(kept));
+                }
+                kept += 1;
+            }
+        }
+        gain
     }
 
-    fn remove_empty_links(&mut self) {
-        self.0.retain(|_, link| link.gap.is_some() || !link.queue.is_empty());
+    /// What the sum gains if `message` is sent after `earlier` other new messages of its link.
+    pub(crate) fn gain_by_send(&self, ends: Ends, earlier: usize, message: &T) -> u128 {
+        Queued::new(ends, message).term(self.range(ends).len() + earlier)
     }
 }

@@ -14,6 +14,7 @@ pub(super) mod timer_pace;
 use super::{Clocks, Connections, Links, Network, Node, Partition, RemainingBudgets, Shared};
 use quorate_machine::{Driver, Machine, NodeId};
 use serde::Serialize;
+use std::hash::{Hash, Hasher};
 
 /// The state of a world: replicas, messages in flight, remaining budgets, and the ghost history.
 ///
@@ -59,7 +60,7 @@ use serde::Serialize;
 ///     claims.sometimes("arrives", "the number arrives", |_, world| received(world).is_some());
 /// }));
 /// ```
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[serde(bound = "M: Serialize, G: Serialize")]
 pub struct World<M: Machine, G = ()> {
     pub(crate) nodes: Vec<Shared<Node<M>>>,
@@ -76,6 +77,24 @@ pub struct World<M: Machine, G = ()> {
     pub(crate) clocks: Option<Shared<Clocks<M::TimerKind>>>,
     pub(crate) left: RemainingBudgets,
     pub(crate) ghost: Shared<G>,
+}
+
+/// `step/preview.rs` hashes a successor in the same order.
+impl<M: Machine + Hash, G: Hash> Hash for World<M, G> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.hash_surroundings(&self.left, hasher);
+        Shared::hash_slice(&self.nodes, hasher);
+        self.ghost.hash(hasher);
+        self.network.hash(hasher);
+    }
+}
+
+impl<M: Machine + Hash, G> World<M, G> {
+    /// Hashes the parts that most steps leave unchanged, with `left` as the budgets.
+    pub(crate) fn hash_surroundings(&self, left: &RemainingBudgets, hasher: &mut impl Hasher) {
+        let World { nodes, split, down, connections, clocks, network: _, ghost: _, left: _ } = self;
+        (split, down, left, connections, clocks, nodes.len()).hash(hasher);
+    }
 }
 
 impl<M: Machine, G> World<M, G> {
@@ -104,9 +123,8 @@ impl<M: Machine, G> World<M, G> {
         self.node(id).driver().map(Driver::machine)
     }
 
-    /// The messages in flight. Claims, bounds and clients must not call this while a search drops dead
-    /// messages, or the search fails. To use it there, set `reduced: false` in the scope
-    /// ([`Scope::reduced`](super::Scope::reduced)).
+    /// The messages in flight. If claims, bounds or clients call this, a search on a lossy or FIFO network keeps its dead
+    /// messages. One on the default network fails, unless [`Scope::reduced`](super::Scope::reduced) is off.
     pub fn network(&self) -> &Network<M> {
         self.network.mark_read()
     }
@@ -157,9 +175,10 @@ impl<M: Machine, G> World<M, G> {
         self.clocks.as_ref().is_some_and(|clocks| clocks.is_blocked(id, kind))
     }
 
-    /// The remaining budgets.
+    /// The remaining budgets. In a scope with a budget for losses, a search that reads them keeps its dead messages.
     #[inline]
     pub fn left(&self) -> &RemainingBudgets {
+        self.network.mark_budgets_read();
         &self.left
     }
 

@@ -157,7 +157,7 @@ impl Links {
 }
 
 /// The messages in flight, sorted: a set on a monotone network, a multiset on a lossy one.
-#[derive(Clone, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize)]
 #[serde(bound = "", transparent)]
 pub struct Network<M: Machine> {
     messages: Vec<Shared<Envelope<M::Message>>>,
@@ -172,13 +172,15 @@ pub struct Network<M: Machine> {
 #[derive(Default)]
 struct ReadFlag {
     own: AtomicBool,
-    /// The flag of the whole search, once messages have been merged. Clones keep it.
-    merged: Option<Arc<AtomicBool>>,
+    /// The flag of the whole search, if its reduction depends on that. Clones keep it.
+    search: Option<Arc<AtomicBool>>,
+    /// Whether reading the world's budgets counts too.
+    covers_budgets: bool,
 }
 
 impl Clone for ReadFlag {
     fn clone(&self) -> Self {
-        ReadFlag { own: AtomicBool::new(false), merged: self.merged.clone() }
+        ReadFlag { own: AtomicBool::new(false), search: self.search.clone(), ..*self }
     }
 }
 
@@ -190,8 +192,10 @@ impl PartialEq for ReadFlag {
 
 impl Eq for ReadFlag {}
 
-impl Hash for ReadFlag {
-    fn hash<H: Hasher>(&self, _: &mut H) {}
+impl<M: Machine> Hash for Network<M> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        hasher.write_u128(self.sum());
+    }
 }
 
 impl<M: Machine> fmt::Debug for Network<M> {
@@ -210,10 +214,29 @@ impl<M: Machine> Network<M> {
     /// Records that user code reads the network.
     pub(crate) fn mark_read(&self) -> &Self {
         self.read.own.store(true, Relaxed);
-        if let Some(merged) = &self.read.merged {
-            merged.store(true, Relaxed);
+        if let Some(flag) = self.read.search.as_ref().filter(|flag| !flag.load(Relaxed)) {
+            flag.store(true, Relaxed);
         }
         self
+    }
+
+    #[inline]
+    pub(crate) fn mark_budgets_read(&self) {
+        if self.read.covers_budgets {
+            self.mark_read();
+        }
+    }
+
+    /// Makes this network and its successors set `was_read` when user code reads them.
+    pub(crate) fn report_reads(&mut self, was_read: &Arc<AtomicBool>, covers_budgets: bool) {
+        self.read.search = Some(Arc::clone(was_read));
+        self.read.covers_budgets = covers_budgets;
+    }
+
+    /// All that the network's digest depends on. It is a sum, so that a step changes only a few terms.
+    pub(crate) fn sum(&self) -> u128 {
+        let order = if self.order.is_empty() { 0 } else { self.order.sum() };
+        self.messages.iter().map(Shared::digest).fold(order, u128::wrapping_add)
     }
 
     /// Whether user code has read the network.
@@ -240,14 +263,14 @@ impl<M: Machine> Network<M> {
 
     /// Whether this message is in flight.
     pub fn contains(&self, envelope: &Shared<Envelope<M::Message>>) -> bool {
-        // Messages are interned in a search, so an address usually decides.
-        self.has_allocation(envelope) || self.position(envelope).is_ok()
+        self.index_of(envelope).is_some()
     }
 
-    /// Like [`Network::contains`], but compares only addresses.
+    /// The index of a copy of this message.
     #[inline]
-    pub(crate) fn has_allocation(&self, envelope: &Shared<Envelope<M::Message>>) -> bool {
-        self.messages.iter().any(|sent| sent.same(envelope))
+    pub(crate) fn index_of(&self, envelope: &Shared<Envelope<M::Message>>) -> Option<usize> {
+        // Messages are interned in a search, so an address usually decides.
+        self.messages.iter().position(|sent| sent.same(envelope)).or_else(|| self.position(envelope).ok())
     }
 
     /// Where this message is, or where it belongs. Different messages may tie in a hand-written `Ord`, so their digests
@@ -283,18 +306,25 @@ impl<M: Machine> Network<M> {
         }
     }
 
-    /// The network without one copy of a message; `None` if the message is not in flight.
-    pub(crate) fn without(&self, envelope: &Shared<Envelope<M::Message>>) -> Option<Network<M>> {
-        let index = self.position(envelope).ok()?;
-        let mut messages = self.messages.clone();
-        messages.remove(index);
-        Some(Network { messages, order: self.order.clone(), read: self.read.clone() })
+    /// A copy with room for `capacity` messages, and with those that `keep` accepts. The order is copied whole.
+    pub(crate) fn filtered(
+        &self,
+        capacity: usize,
+        keep: impl Fn(usize, &Shared<Envelope<M::Message>>) -> bool,
+    ) -> Self {
+        let mut messages = Vec::with_capacity(capacity);
+        for (index, sent) in self.messages.iter().enumerate() {
+            if keep(index, sent) {
+                messages.push(sent.clone());
+            }
+        }
+        Network { messages, order: self.order.clone(), read: self.read.clone() }
     }
 
     /// Merges the copies of each message beyond the first `threshold`. Reading the network then sets `was_read`.
     pub(crate) fn merge_copies(&mut self, threshold: usize, was_read: &Arc<AtomicBool>) {
         if self.most_copies() > threshold {
-            self.read.merged = Some(Arc::clone(was_read));
+            self.report_reads(was_read, false);
         }
 
         if self.order.is_empty() {

@@ -23,7 +23,35 @@ fn delivery_key(node: u128, envelope: u128, writes: Writes) -> u128 {
     mix(node, envelope ^ u128::from(writes.now == Persistence::Atomic))
 }
 
+#[inline]
+fn key_of<M: Checkable>(
+    id: NodeId,
+    node: &Shared<Node<M>>,
+    step: &Step<M>,
+    writes: Writes,
+    crash_point: Option<CrashPoint>,
+) -> u128 {
+    match (step, crash_point) {
+        (Step::Message(envelope), None) => delivery_key(node.digest(), envelope.digest(), writes),
+        _ => digest(&(id, node, step, writes, crash_point)),
+    }
+}
+
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// The key of the replica's step in `event`; `None` if no replica handles the event.
+    #[inline]
+    pub(crate) fn step_key(&self, world: &World<M, G>, event: &Event<M>) -> Option<u128> {
+        let id = event.node()?;
+        let node = world.nodes.get(usize::from(id.0))?;
+        let writes = self.writes(world.left.crashes.of(id));
+        if let Event::Deliver(envelope) = event {
+            return Some(delivery_key(node.digest(), envelope.digest(), writes));
+        }
+
+        let (_, step, crash_point) = step_of(self.scope(), world, event)?;
+        Some(key_of(id, node, &step, writes, crash_point))
+    }
+
     /// The result of the replica's step in `event`; `None` if no replica handles the event.
     pub(crate) fn transition(&self, world: &World<M, G>, event: &Event<M>) -> Option<Arc<Transition<M>>> {
         let (id, step, crash_point) = step_of(self.scope(), world, event)?;
@@ -57,16 +85,20 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         let Some(steps) = &self.steps else { return Arc::new(compute()) };
 
-        let key = match (step, crash_point) {
-            (Step::Message(envelope), None) => delivery_key(node.digest(), envelope.digest(), writes),
-            _ => digest(&(id, node, step, writes, crash_point)),
-        };
+        let key = key_of(id, node, step, writes, crash_point);
         let Some(transition) = steps.get(key) else {
             let transition = steps.keep(key, compute());
             self.repeats.record(key, &|| {
                 let result = Some(Arc::clone(&transition));
                 Recorded { id, node: node.clone(), step: step.clone(), writes, crash_point, result }
             });
+            if let Step::Request { id, request } = step
+                && self.scope().clients.is_some()
+                && self.scope().may_omit_deliveries()
+                && self.interner.is_active()
+            {
+                self.reducing.trial().requests.entry(digest(step)).or_insert_with(|| (*id, request.clone()));
+            }
             return transition;
         };
 

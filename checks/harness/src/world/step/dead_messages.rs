@@ -10,18 +10,19 @@
 //!   *learned* the step. It also restarts if the `dead` predicate is *refuted*: a dropped message has an effect.
 
 use super::node_input::step_of;
+use crate::engine::OMITTED;
+use crate::guard::quietly;
 use crate::plural::plural;
 use crate::unreduced::Unreduced;
-use crate::world::cache::interner::Operation;
-use crate::world::reduction::local::{Budgets, Builder, Checked, MessageStatus, MissingStep, Reduction};
+use crate::world::reduction::local::{Budgets, Builder, Checked, MissingStep, Reduction};
 use crate::world::reduction::reducer::Reducer;
+use crate::world::reduction::trial::Trial;
 use crate::world::state::node::{Step, Transition};
 use crate::world::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel};
 use quorate_machine::{NodeId, RequestId};
 use quorate_spec::{Claim, Claims, Remarks, Spec};
 use stateright::Model;
 use std::cell::Cell;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -37,8 +38,19 @@ thread_local! {
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Sets up the reduction for a new search, which usually means building the local graph.
     pub(crate) fn begin_reduction(&self) {
-        // Cached steps are marked as known to the previous graph, so the cache is emptied.
+        // A search that starts again with a graph keeps the steps that it has cached, and any failures.
+        let graph = self.reducing.trial().graph.take();
+        self.reducing.tried.store(0, Relaxed);
+        self.reducing.was_read.store(false, Relaxed);
+        if let Some(graph) = graph {
+            return self.reducing.set(Some(Reducer::Graph(graph)));
+        }
+        if Unreduced::is_requested() {
+            self.reducing.trial().give_up();
+        }
+
         self.forget();
+        self.repeats.begin();
         self.reducing.set(None);
         self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner).clear();
         self.reducing.cache_hits.store(0, Relaxed);
@@ -55,40 +67,31 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
         drop(refuted);
 
-        self.reducing.dropped.store(0, Relaxed);
-        self.reducing.tried.store(0, Relaxed);
         self.reducing.set(match self.scope().dead {
             Some(dead) => Some(Reducer::Stated(Checked::new(dead, kept))),
-            None => self.local_graph().map(Reducer::Graph),
+            None => self.local_graph(self.max_local_steps).map(Reducer::Graph),
         });
     }
 
     /// Turns the reduction off, and returns its statistics and failures as remarks. After missing steps or a refuted
     /// predicate, the remarks ask for another search (`again`), and the causes are saved for it.
     pub(crate) fn end_reduction(&self) -> Remarks {
-        let mut remarks = Remarks::default();
-        let dropped = self.reducing.dropped.load(Relaxed);
-        let tried = self.reducing.tried.load(Relaxed);
-        let describe = |by: String| {
-            format!(
-                "dead messages dropped {}, {by}; {} checked against claims and bounds",
-                plural(dropped, "time"),
-                plural(tried, "drop")
-            )
-        };
+        let mut remarks = Remarks { again: self.reducing.is_void(), ..Remarks::default() };
+        let is_monotone = self.scope().network == NetworkKind::Monotone;
+        let name = if is_monotone { "dead messages dropped" } else { OMITTED };
+        let tried = plural(self.reducing.tried.load(Relaxed), "drop");
+        let describe = |by: String| format!("{name} {by}; {tried} checked against claims and bounds");
 
         match self.reducing.current().as_deref() {
             Some(Reducer::Graph(graph)) => {
-                let mut missing_steps = graph.missing_steps();
-                remarks.again = !missing_steps.is_empty();
                 remarks.reductions.push(describe(graph.describe()));
-
-                let mut learned = self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner);
-                learned.append(&mut missing_steps);
+                self.reducing.learn_from(graph);
+                if remarks.again && !is_monotone {
+                    self.repair_reduction();
+                }
             }
             Some(Reducer::Stated(checked)) => {
                 let (states, pairs) = checked.tried();
-                remarks.again = checked.is_refuted();
                 let mut refuted = self.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
                 for (_, example) in &*refuted {
                     remarks.lines.push(format!(
@@ -111,12 +114,18 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let failures = self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner);
         remarks.failures.extend(failures.iter().cloned());
         drop(failures);
-        self.forget();
+
+        if !remarks.again {
+            *self.reducing.trial() = Trial::default();
+        }
+        if self.reducing.trial().graph.is_none() {
+            self.forget();
+        }
         remarks
     }
 
     /// Builds the local graph; `None` if the scope's budgets do not fit into a label, or it has no initial state.
-    pub(crate) fn local_graph(&self) -> Option<Reduction<M>> {
+    pub(crate) fn local_graph(&self, max_steps: usize) -> Option<Reduction<M>> {
         let scope = self.scope();
         let learned = self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let requests = self.requests(&learned);
@@ -134,7 +143,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         // gets no edge. If a run does take it, the search panics too, and reports that.
         let perform = |id, node: &_, step: &_, crashes, crash_point| {
             let transition = || self.local_transition(id, node, step, self.writes(crashes), crash_point);
-            catch_unwind(AssertUnwindSafe(transition)).ok()
+            quietly(transition).ok()
         };
         // Prunes a step that breaks the scope's custom bound even as the only step of a run.
         let within = |id, transition: &_| self.is_within_alone(first, id, transition);
@@ -147,12 +156,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         builder.crash_takes = scope.crash_loss();
         // Foretold crashes are assigned to replicas in advance. Otherwise all replicas draw on one budget.
         builder.shares_crashes = !scope.foretold;
-        builder.max_steps = self.max_local_steps;
+        builder.max_steps = max_steps;
+        builder.max_depth = self.reducing.depth.load(Relaxed);
 
         // The graph grows from the initial nodes and messages. A message to a node outside the scope never arrives.
         for world in &worlds {
             for (id, node) in self.ids().zip(world.nodes()) {
-                builder.root(id, node, world.left());
+                builder.root(id, node, &world.left);
             }
             for sent in world.network.messages() {
                 if sent.to.0 < scope.replicas {
@@ -180,6 +190,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             requests.push((RequestId(requests.len() as u64), request.clone()));
         }
 
+        let scripted = requests.len() as u64;
+        requests.extend(self.reducing.trial().requests.values().filter(|(id, _)| id.0 >= scripted).cloned());
         for missing in learned {
             if let Step::Request { id, request } = &missing.step
                 && !requests.contains(&(*id, request.clone()))
@@ -215,7 +227,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             within(&world)
         };
         // No run may reach this artificial world, so the bound may panic on it. Keeping the step is always safe.
-        catch_unwind(AssertUnwindSafe(evaluate_bound)).unwrap_or(true)
+        quietly(evaluate_bound).unwrap_or(true)
     }
 
     /// Checks a step of the search against the reduction. If the step is missing from the local graph, the
@@ -252,9 +264,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         let node = world.node(id);
         let crashes = world.left.crashes.of(id);
-        // `known` marks the steps that the graph has. A local state is closed if all its successors are known.
+        // A local state is closed if all its successors are known.
         // Nothing is dropped in any other, so a missing step is harmless there.
-        if taken.known.load(Relaxed) || !reduction.is_closed(id, node, crashes) {
+        if reducer.knows(event, taken) || !reduction.is_closed(id, node, crashes) {
             return;
         }
 
@@ -263,119 +275,72 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// Whether delivering the message can still have an effect in this world (alive) or not (dead).
-    pub(crate) fn status(
+    /// Notes messages in `next` that the local graph did not predict. The search is then invalid, and must restart.
+    pub(crate) fn note_unforeseen(
         &self,
         reducer: &Reducer<M>,
-        world: &World<M, G>,
-        envelope: &Shared<Envelope<M::Message>>,
-    ) -> MessageStatus {
-        let Some(node) = world.nodes.get(usize::from(envelope.to.0)) else { return MessageStatus::Alive };
-        if node.is_unstarted {
-            return MessageStatus::Alive;
-        }
-
-        let crashes = world.left.crashes.of(envelope.to);
-        match reducer {
-            Reducer::Graph(reduction) => reduction.status(node, crashes, envelope),
-            Reducer::Stated(checked) if checked.is_dead(node, crashes, envelope) => MessageStatus::Dead,
-            Reducer::Stated(_) => MessageStatus::Alive,
+        next: &World<M, G>,
+        messages: &[&Shared<Envelope<M::Message>>],
+    ) {
+        let Reducer::Graph(graph) = reducer else { return };
+        for &sent in messages {
+            let id = sent.to;
+            let step = Step::Message(sent.clone());
+            let crashes = next.left.crashes.of(id);
+            graph.note_missing(MissingStep {
+                id,
+                node: next.node(id).clone(),
+                crashes,
+                step,
+                crash_point: None,
+            });
         }
     }
 
-    /// Drops from `next` the messages that have become dead since `world`. If the local graph did not predict a
-    /// message, the search is invalid and must restart. The dead messages are appended to `dropped`.
-    pub(crate) fn drop_dead(
-        &self,
-        reducer: &Reducer<M>,
-        world: &World<M, G>,
-        next: &mut World<M, G>,
-        dropped: &mut Vec<Shared<Envelope<M::Message>>>,
-    ) {
-        let crashed = world.left.crashes != next.left.crashes;
-        let has_changed = |to: NodeId| -> bool {
-            let to = usize::from(to.0);
-            crashed || to >= next.nodes.len() || !world.nodes[to].same(&next.nodes[to])
-        };
-
-        let first_dead = dropped.len();
-        // The resulting network is cached under the identities of this network and of the dead messages.
-        let mut key = Operation::DropDead.on(&next.network);
-        for sent in next.network.messages() {
-            // A message that was alive stays alive until its receiver changes.
-            let was_in_flight = || world.network.same(&next.network) || world.network.contains(sent);
-            if !has_changed(sent.to) && was_in_flight() {
-                continue;
-            }
-
-            match self.status(reducer, next, sent) {
-                MessageStatus::Dead => {
-                    key = key.and(sent.serial());
-                    dropped.push(sent.clone());
-                }
-                MessageStatus::Alive => {}
-                MessageStatus::Unforeseen => {
-                    let id = sent.to;
-                    let step = Step::Message(sent.clone());
-                    let node = next.node(id).clone();
-                    let crashes = next.left.crashes.of(id);
-                    if let Reducer::Graph(graph) = reducer {
-                        graph.note_missing(MissingStep { id, node, crashes, step, crash_point: None });
-                    }
-                }
-            }
+    /// Notes that events are being listed. A claim that does so depends on dead messages if their deliveries are events.
+    pub(crate) fn note_listing(&self) {
+        if TRYING.get() && self.scope().network != NetworkKind::Monotone {
+            self.reducing.was_read.store(true, Relaxed);
         }
-
-        let dead = &dropped[first_dead..];
-        if dead.is_empty() {
-            return;
-        }
-
-        next.network = self.interner.result(key).unwrap_or_else(|| {
-            let mut network = Network::clone(&next.network);
-            network.retain(|envelope| !dead.iter().any(|dead| dead.same(envelope)));
-            self.interner.computed(key, network)
-        });
     }
 
     /// Checks that claims, bounds and clients do not depend on dropped messages, by restoring a sample of
     /// them.
-    pub(crate) fn check_drops(
+    pub(crate) fn check_drop(
         &self,
         world: &World<M, G>,
         event: &Event<M>,
         next: &World<M, G>,
-        dropped: &[Shared<Envelope<M::Message>>],
+        envelope: &Shared<Envelope<M::Message>>,
     ) {
+        let hash =
+            envelope.digest() ^ next.ghost.digest() ^ next.network.digest() ^ next.node(envelope.to).digest();
+        let is_sampled = self.reducing.tried.load(Relaxed) < EARLY_DROPS || hash.is_multiple_of(256);
         // A claim may itself compute successors. Skip those, because they are not steps of the search.
-        if dropped.is_empty() || TRYING.get() {
+        if !is_sampled || TRYING.get() {
             return;
         }
 
-        for envelope in dropped {
-            let number = self.reducing.dropped.fetch_add(1, Relaxed);
-            let hash = (envelope.digest() ^ next.ghost.digest()) as u64 ^ number;
-            let is_sampled = number < EARLY_DROPS || hash.is_multiple_of(256);
-            if !is_sampled {
-                continue;
-            }
+        self.reducing.tried.fetch_add(1, Relaxed);
+        let mut network = Network::clone(&next.network);
+        network.add(envelope.clone(), self.scope().network);
+        if self.scope().is_fifo() {
+            network.order.send((envelope.from, envelope.to), envelope.clone());
+        }
 
-            self.reducing.tried.fetch_add(1, Relaxed);
-            let mut network = Network::clone(&next.network);
-            network.add(envelope.clone(), NetworkKind::Monotone);
+        let restored = World { network: Shared::new(network), ..next.clone() };
+        TRYING.set(true);
+        let differs = quietly(|| self.differs(world, event, next, &restored));
+        TRYING.set(false);
 
-            let restored = World { network: Shared::new(network), ..next.clone() };
-            TRYING.set(true);
-            let differs = catch_unwind(AssertUnwindSafe(|| self.differs(world, event, next, &restored)));
-            TRYING.set(false);
-
-            // Ignore a panicking claim here: it also panics in the search, which reports it.
-            if let Ok(Some(reader)) = differs {
-                self.reducing.fail(format!(
-                    "{reader} depends on a dead message, {envelope:?}: search the scope \
-                     with `reduced: false`"
-                ));
-            }
+        // Ignore a panicking claim here: it also panics in the search, which reports it.
+        let Ok(Some(reader)) = differs else { return };
+        if self.scope().network == NetworkKind::Monotone {
+            self.reducing.fail(format!(
+                "{reader} depends on a dead message, {envelope:?}: search the scope with `reduced: false`"
+            ));
+        } else {
+            self.reducing.was_read.store(true, Relaxed);
         }
     }
 

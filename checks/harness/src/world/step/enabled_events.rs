@@ -162,7 +162,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut last = None;
         for envelope in world.network.messages() {
             // Copies of a message are adjacent, and have the same events.
-            if last == Some(envelope) {
+            if last.is_some_and(|last| envelope.equals(last)) {
                 continue;
             }
             last = Some(envelope);

@@ -90,6 +90,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// If `event` takes a merged message: the network in which that copy is an ordinary message.
+    #[inline]
     pub(crate) fn singled_out(&self, world: &World<M, G>, event: &Event<M>) -> Option<Network<M>> {
         let (Event::Deliver(sent) | Event::Duplicate(sent) | Event::Drop(sent)) = event else { return None };
         let remainder = self.remainder(sent)?;

@@ -178,6 +178,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let scope = self.scope();
         let mut ghost = self.first_ghost();
         let mut network = Network::default();
+        if scope.may_omit_deliveries() {
+            network.report_reads(&self.reducing.was_read, left.drops > 0);
+        }
         let mut clocks = Clocks::default();
         let mut connections = Connections::default();
         let mut started = vec![None; scope.replicas.into()];
@@ -208,7 +211,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
 
             if scope.is_fifo() {
-                network.enqueue(scope, id, &booted);
+                network.enqueue(scope, &booted, &[]);
             }
 
             // `clocks` tracks which timers are blocked: they wait for shorter ones, as `scope.outlasts` declares.

@@ -431,7 +431,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             outputs,
             idle: is_same && is_silent,
             // Set once the dead-message reduction has explored this step.
-            known: AtomicBool::new(false),
+            graph: u64::MAX.into(),
             out_of_scope: AtomicBool::new(out_of_scope || is_early),
             is_early,
             first_ghost: Default::default(),

@@ -17,16 +17,19 @@ use quorate_machine::{Machine, NodeId};
 /// The budgets that are left after an event.
 pub(crate) struct Spent<M: Machine> {
     pub(crate) left: RemainingBudgets,
-    /// The network, if the event consumed a datagram.
+    /// The network, if a FIFO link had a fault, or a copy of a merged message was split off.
     pub(crate) network: Option<Shared<Network<M>>>,
+    /// The index of a datagram that has yet to be removed from the network.
+    pub(crate) taken: Option<usize>,
     /// The connections, if one changed.
     pub(crate) connections: Option<Shared<Connections<M>>>,
 }
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Consumes the budget and the message that `event` needs; `None` if they are not available.
+    #[inline]
     pub(crate) fn spend(&self, world: &World<M, G>, event: &Event<M>) -> Option<Spent<M>> {
-        let mut spent = Spent { left: world.left, network: None, connections: None };
+        let mut spent = Spent { left: world.left, network: None, taken: None, connections: None };
         let left = &mut spent.left;
         let share_network = |network| self.interner.share(Part::Network, network);
         let share_connections = |connections| self.interner.share(Part::Connections, connections);
@@ -42,7 +45,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
                 left.duplicates = left.duplicates.checked_sub(1)?;
                 if self.scope().is_fifo() {
-                    let network = network.after_arrival(envelope, world.is_up(envelope.to), true)?;
+                    let mut network = network.is_next(envelope).then(|| network.clone())?;
+                    if world.is_up(envelope.to) {
+                        network.order.reconnect((envelope.from, envelope.to));
+                    }
                     spent.network = Some(share_network(network));
                 }
             }
@@ -57,7 +63,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 if !world.is_cut(envelope.from, envelope.to) {
                     left.drops = left.drops.checked_sub(1)?;
                 }
-                spent.network = Some(share_network(network.without(envelope)?));
+                spent.taken = Some(network.index_of(envelope)?);
             }
             Event::Timer { node, kind } if self.scope().is_endless(*node, *kind) => {}
             Event::Timer { node, kind } => {
@@ -92,11 +98,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             Event::Sync { .. } | Event::Restart { .. } | Event::Heal => {}
         }
+
+        if spent.taken.is_some() {
+            spent.network = singled_out.map(share_network).or(spent.network);
+        }
         Some(spent)
     }
 
     /// Removes a delivered message from the network: either a datagram, or the oldest message of a connection.
     /// On a monotone network, datagrams are never removed.
+    #[inline]
     fn take_message(
         &self,
         world: &World<M, G>,
@@ -116,15 +127,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 return None;
             }
         } else {
-            let is_up = world.is_up(envelope.to);
-            let key = Operation::Remove.on(&world.network).and(envelope.serial()).and(is_up);
-            spent.network = Some(match self.interner.result(key) {
-                Some(known) => known,
-                None if self.scope().is_fifo() => {
-                    self.interner.computed(key, network.after_arrival(envelope, is_up, false)?)
-                }
-                None => self.interner.computed(key, network.without(envelope)?),
-            });
+            spent.taken = Some(network.index_of(envelope).filter(|_| network.is_next(envelope))?);
         }
         Some(())
     }

@@ -7,15 +7,16 @@
 //!   identifies. It also caches operations on parts, under a key of such numbers.
 //! * A *stutter* is a step that changes nothing. It is recognised by its unchanged allocations.
 
+use super::network_change::Change;
 use super::preconditions::Spent;
 use crate::world::cache::interner::Operation;
-use crate::world::reduction::local::MessageStatus;
 use crate::world::reduction::reducer::Reducer;
 use crate::world::state::node::Transition;
 use crate::world::{
-    Checkable, Connections, Envelope, Event, Ghost, Links, Network, NetworkKind, Observation, Partition,
-    Shared, World, WorldModel,
+    Checkable, Connections, Event, Ghost, Links, Network, NetworkKind, Node, Observation, Partition, Shared,
+    World, WorldModel,
 };
+use quorate_machine::NodeId;
 use quorate_spec::Spec;
 use std::sync::Arc;
 
@@ -32,8 +33,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         reduction: Option<Arc<Reducer<M>>>,
     ) -> Option<World<M, G>> {
         let (spent, step) = self.prepare(world, event)?;
-        let mut next = world.clone();
-        let mut dropped = self.apply(world, &mut next, event, spent, step.as_deref(), reduction.as_deref());
+        let step = step.as_deref();
+        let mut change = self.change(world, &spent, step);
+        if let Some(reduction) = &reduction {
+            self.note_dead(reduction, world, spent.left.crashes, &mut change);
+        }
+        let next = self.apply(world, event, &spent, step, &change);
+        for envelope in change.dropped() {
+            self.check_drop(world, event, &next, envelope);
+        }
 
         // The bound does not apply to the first starts of the nodes.
         if self.scope().bound.is_some_and(|(_, within)| !within(&next)) && !world.is_starting() {
@@ -41,33 +49,55 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return None;
         }
 
-        // These notes let the result name requests that no run sends, and effects that the scope does not model.
-        if next.left.next_request != world.left.next_request {
-            self.sent_requests.note(next.left.next_request);
+        self.note_coverage(world, event, step, next.left.next_request);
+        if let Some(reduction) = &reduction {
+            self.note_network_reads(world);
+            if let Some(step) = step {
+                self.check_step(reduction, world, event, &next, step);
+            }
+            self.note_unforeseen(reduction, &next, &change.unforeseen);
+        }
+        Some(next)
+    }
+
+    /// Lets the result name requests that no run sends, and effects that the scope does not model. `requests` is the number
+    /// of requests sent after `event`.
+    #[inline]
+    pub(crate) fn note_coverage(
+        &self,
+        world: &World<M, G>,
+        event: &Event<M>,
+        step: Option<&Transition<M>>,
+        requests: u16,
+    ) {
+        if requests != world.left.next_request {
+            self.sent_requests.note(requests);
             if let Event::Request { request, .. } = event.uninterrupted() {
                 self.sent_variants.note(request);
             }
         }
 
-        if let Some(step) = &step {
-            self.out_of_scope.note(self.scope(), step.id, step, next.left.next_request);
+        if let Some(step) = step.filter(|step| step.has_news()) {
+            self.out_of_scope.note(self.scope(), step.id, step, requests);
         }
+    }
 
-        if let Some(reduction) = &reduction {
-            self.note_network_reads(world);
-            if let Some(step) = &step {
-                self.check_step(reduction, world, event, &next, step);
-            }
-            self.drop_dead(reduction, world, &mut next, &mut dropped);
-            self.check_drops(world, event, &next, &dropped);
-        }
-        Some(next)
+    #[inline]
+    fn change<'a>(
+        &self,
+        world: &'a World<M, G>,
+        spent: &'a Spent<M>,
+        step: Option<&'a Transition<M>>,
+    ) -> Change<'a, M> {
+        let mut change = Change::new(spent.network.as_ref().unwrap_or(&world.network), spent.taken, step);
+        self.note_sends(&mut change);
+        change
     }
 
     /// Records a failure if a claim, a bound or a client has read the network. Reading it is unsound while the
     /// reduction drops messages from it.
     pub(crate) fn note_network_reads(&self, world: &World<M, G>) {
-        if world.network.was_read() {
+        if world.network.was_read() && self.scope().network == NetworkKind::Monotone {
             let problem =
                 "a claim, a bound or a client reads the network, from which dead messages are dropped";
             self.reducing.fail(format!("{problem}: search the scope with `reduced: false`"));
@@ -77,9 +107,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// The world after `event`, ignoring the custom bound; `None` if it is not enabled, or changes nothing.
     pub(crate) fn outcome(&self, world: &World<M, G>, event: &Event<M>) -> Option<World<M, G>> {
         let (spent, step) = self.prepare(world, event)?;
-        let mut next = world.clone();
-        self.apply(world, &mut next, event, spent, step.as_deref(), None);
-        Some(next)
+        let change = self.change(world, &spent, step.as_deref());
+        Some(self.apply(world, event, &spent, step.as_deref(), &change))
     }
 
     /// `None` if `event` is not enabled, or changes nothing.
@@ -93,34 +122,43 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let step = self.transition(world, event);
 
         // An event that has no effect and consumes nothing is not a step.
-        let is_free = || spent.network.is_none() && spent.connections.is_none() && spent.left == world.left;
+        let keeps_network = spent.network.is_none() && spent.taken.is_none();
+        let is_free = || keeps_network && spent.connections.is_none() && spent.left == world.left;
         if step.as_ref().is_some_and(|step| step.idle && is_free()) {
             return None;
         }
         Some((spent, step))
     }
 
-    /// Turns `next`, a copy of `world`, into the world after `event` has `spent` its budget and message, and caused `step`.
-    /// With a reduction, messages that are already dead when they are sent are returned instead of entering the network.
+    /// The world after `event` has `spent` its budget and message, and caused `step` and `change`.
     fn apply(
         &self,
         world: &World<M, G>,
-        next: &mut World<M, G>,
         event: &Event<M>,
-        spent: Spent<M>,
+        spent: &Spent<M>,
         step: Option<&Transition<M>>,
-        reduction: Option<&Reducer<M>>,
-    ) -> Vec<Shared<Envelope<M::Message>>> {
-        let Spent { left, network, connections } = spent;
-        let mut uses_network = network.is_some();
-        let mut uses_connections = connections.is_some();
-        next.left = left;
-        if let Some(network) = network {
-            next.network = network;
-        }
-        if uses_connections {
-            next.connections = connections;
-        }
+        change: &Change<'_, M>,
+    ) -> World<M, G> {
+        let network = self.changed_network(world, change).or_else(|| spent.network.clone());
+        let uses_network = network.is_some();
+        let mut uses_connections = spent.connections.is_some();
+
+        // An equal node keeps its allocation, so that a stutter can be detected by pointer comparison.
+        let node_after = |(id, node): (NodeId, &Shared<Node<M>>)| match step {
+            Some(step) if step.id == id && (self.steps.is_none() || !node.equals(&step.node)) => {
+                step.node.clone()
+            }
+            _ => node.clone(),
+        };
+        let mut next = World {
+            nodes: self.ids().zip(&world.nodes).map(node_after).collect(),
+            network: network.unwrap_or_else(|| world.network.clone()),
+            connections: spent.connections.clone().or_else(|| world.connections.clone()),
+            clocks: world.clocks.clone(),
+            left: spent.left,
+            ghost: step.map_or_else(|| world.ghost.clone(), |step| self.ghost_after(&world.ghost, step)),
+            ..*world
+        };
 
         match event {
             Event::Partition(split) => next.split = *split,
@@ -132,32 +170,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             _ => {}
         }
 
-        let mut dropped = Vec::new();
         if let Some(step) = step {
-            let id = step.id;
-            next.ghost = self.ghost_after(&world.ghost, step);
-
-            // Keep the same allocation for an equal node, so that a stutter can be detected by pointer
-            // comparison.
-            let node = &mut next.nodes[usize::from(id.0)];
-            let is_equal = match &self.steps {
-                // Digests distinguish most nodes without a full comparison.
-                Some(_) => node.digest() == step.node.digest() && *node == step.node,
-                None => node.same(&step.node),
-            };
-            if !is_equal {
-                *node = step.node.clone();
-            }
-
-            if self.send_on_network(next, step, reduction, &mut dropped) {
-                uses_network = true;
-            }
             if step.uses_connections {
-                self.send_on_connections(next, step);
+                self.send_on_connections(&mut next, step);
                 uses_connections = true;
             }
 
-            self.order_timers(world, next, step);
+            self.order_timers(world, &mut next, step);
         }
 
         // A step that receives or sends is no stutter, even if interning leads back to the same allocation.
@@ -171,7 +190,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         {
             *after = Shared::new(Connections::clone(before));
         }
-        dropped
+        next
     }
 
     /// Updates `next.clocks`, which tracks the timers that wait for shorter ones.
@@ -187,77 +206,6 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let clocks = clocks.after(id, &step.set, blockers, &is_running, &self.scope().outlasts);
         self.out_of_scope.note_clocks(self.scope(), &clocks, &next.left);
         next.clocks = Some(Shared::wrap(clocks, self.steps.is_some()));
-    }
-
-    /// Adds the messages of `step` that travel on no connection to the network. Returns whether the network was used.
-    pub(crate) fn send_on_network(
-        &self,
-        next: &mut World<M, G>,
-        step: &Transition<M>,
-        reduction: Option<&Reducer<M>>,
-        dropped: &mut Vec<Shared<Envelope<M::Message>>>,
-    ) -> bool {
-        let scope = self.scope();
-        let is_monotone = scope.network == NetworkKind::Monotone;
-        if step.sends.is_empty() && !scope.is_fifo() {
-            return false;
-        }
-
-        let mut key = Operation::Send.on(&next.network);
-        let mut added = Vec::new();
-
-        for sent in &step.sends {
-            if (step.uses_connections && scope.is_on_stream(&sent.message))
-                || (is_monotone && next.network.has_allocation(sent))
-            {
-                continue;
-            }
-
-            if reduction.is_some_and(|reduction| self.status(reduction, next, sent) == MessageStatus::Dead) {
-                if !next.network.contains(sent) {
-                    dropped.push(sent.clone());
-                }
-            } else {
-                key = key.and(sent.serial());
-                added.push(sent);
-            }
-        }
-
-        if added.is_empty() && !scope.is_fifo() {
-            return false;
-        }
-
-        // The cache key must cover everything on which the new network depends.
-        if scope.is_fifo() {
-            key = key.and(step.outputs.serial());
-        }
-        // Copies of a message beyond the threshold become one entry, so that retries cannot pile up forever.
-        let threshold = self.merging.threshold();
-        if let Some(threshold) = threshold {
-            key = key.and(threshold as u64);
-        }
-
-        let network: Shared<Network<M>> = self.interner.result(key).unwrap_or_else(|| {
-            let mut network = Network::clone(&next.network);
-            for sent in added {
-                network.add(sent.clone(), scope.network);
-            }
-
-            if scope.is_fifo() {
-                network.enqueue(scope, step.id, step);
-            }
-            if let Some(threshold) = threshold {
-                network.merge_copies(threshold, &self.merging.was_read);
-            }
-            self.interner.computed(key, network)
-        });
-
-        // A monotone network may already have had equal messages in other allocations.
-        if is_monotone && network.len() == next.network.len() {
-            return false;
-        }
-        next.network = network;
-        true
     }
 
     /// Enqueues the messages that `step` sends on connections, and cuts the node's connections if it crashes.
@@ -295,17 +243,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return ghost.clone();
         }
 
-        // Two caches are tried: the step's own slot for one ghost, and then the interner.
-        let is_cached = self.interner.is_active();
-        if let Some((before, after)) = step.first_ghost.get()
-            && is_cached
-            && *before == ghost.serial()
-        {
-            return Shared::from_any(Arc::clone(after));
-        }
-
-        let key = Operation::Observe.on(ghost).and(step.outputs.serial());
-        let after = self.interner.result(key).unwrap_or_else(|| {
+        let after = self.cached_ghost(ghost, step).unwrap_or_else(|| {
+            let key = Operation::Observe.on(ghost).and(step.outputs.serial());
             let mut next = G::clone(ghost);
             if let Some([before, after]) = &step.rollback {
                 next.observe_rollback(step.id, before, after);
@@ -321,9 +260,19 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
         });
 
-        if is_cached && step.first_ghost.get().is_none() {
+        if self.interner.is_active() && step.first_ghost.get().is_none() {
             step.first_ghost.set((ghost.serial(), after.to_any())).ok();
         }
         after
+    }
+
+    /// Tries two caches: the step's own slot for one ghost, and then the interner.
+    pub(crate) fn cached_ghost(&self, ghost: &Shared<G>, step: &Transition<M>) -> Option<Shared<G>> {
+        match step.first_ghost.get() {
+            Some((before, after)) if *before == ghost.serial() && self.interner.is_active() => {
+                Some(Shared::from_any(Arc::clone(after)))
+            }
+            _ => self.interner.result(Operation::Observe.on(ghost).and(step.outputs.serial())),
+        }
     }
 }

@@ -45,6 +45,10 @@ fn initial(case: &Case) -> HashSet<State> {
 
 /// Searches this many `levels`, or else as many as fit.
 pub(super) fn expected(case: &Case, levels: Option<u32>) -> Expected {
+    expected_within(case, levels, MAX_STATES)
+}
+
+pub(super) fn expected_within(case: &Case, levels: Option<u32>, max_states: usize) -> Expected {
     let mut found = Expected { initial: initial(case), ..Expected::default() };
     let mut known = found.initial.clone();
     let mut level = Vec::from_iter(known.clone());
@@ -62,7 +66,7 @@ pub(super) fn expected(case: &Case, levels: Option<u32>) -> Expected {
                 found.shortest.entry("state").or_insert(depth);
             }
         }
-        if level.is_empty() || levels.map_or(started > MAX_STATES, |levels| found.levels == levels) {
+        if level.is_empty() || levels.map_or(started > max_states, |levels| found.levels == levels) {
             return Expected { depth: (!level.is_empty()).then_some(found.levels), ..found };
         }
 

@@ -46,10 +46,12 @@ impl Findings {
     pub(super) fn length(&self, id: &str) -> Option<usize> {
         self.runs.get(id).map(|run| run.steps.len())
     }
+}
 
-    fn add_run<W: Subject>(&mut self, id: &'static str, run: &Run<W>) {
+impl Counterexample {
+    pub(super) fn of<W: Subject>(run: &Run<W>) -> Self {
         let steps = run.steps.iter().map(|(event, world)| (W::label(event), view(world))).collect();
-        self.runs.insert(id, Counterexample { init: view(&run.init), steps });
+        Counterexample { init: view(&run.init), steps }
     }
 }
 
@@ -58,7 +60,7 @@ fn examine<W: Subject>(model: &W, method: Method) -> Findings {
     match method {
         Method::RandomRuns { steps } => {
             for (claim, _, run) in random_runs(model, &Plan { seeds: 0..4, steps }).broken() {
-                findings.add_run(claim.id(), run);
+                findings.runs.insert(claim.id(), Counterexample::of(run));
             }
         }
         Method::Search { depth, .. } | Method::Deviations { depth, .. } => {
@@ -80,7 +82,7 @@ fn examine<W: Subject>(model: &W, method: Method) -> Findings {
                 };
                 findings.verdicts.insert(finding.claim.id(), verdict);
                 if let Some(run) = finding.verdict.run() {
-                    findings.add_run(finding.claim.id(), run);
+                    findings.runs.insert(finding.claim.id(), Counterexample::of(run));
                 }
             }
         }

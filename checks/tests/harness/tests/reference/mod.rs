@@ -9,6 +9,7 @@ mod fairness;
 mod findings;
 mod network;
 mod rare;
+mod reduction;
 mod simulator;
 mod subject;
 
@@ -234,51 +235,64 @@ fn random_runs_find_nothing_new(case: &Case, expected: &Expected) -> TestCaseRes
     Ok(())
 }
 
-/// Tests this many machines, and returns the verdict of the invariant for each.
-fn verdicts(seed: u64, machines: u32) -> Vec<&'static str> {
-    let config = Config {
-        cases: machines,
-        rng_seed: RngSeed::Fixed(seed),
-        failure_persistence: None,
-        ..Config::default()
-    };
-    let mut runner = TestRunner::new(config);
-    let verdicts = RefCell::new(Vec::new());
-    let result = runner.run(&(cases(), 0..16_u8), |(case, law)| {
-        let slow = &expected(&case, None);
-        let quick =
-            case.may_lose_suffix().then(|| expected(&with(&case, Flag::QuickLosses), Some(slow.levels)));
-        let reference = Reference { slow, quick: quick.as_ref().unwrap_or(slow) };
-
-        verdicts.borrow_mut().push(agrees(&case, reference)?);
-        deviations::agrees(&case, law % 3)?;
-        match law {
-            0..11 => a_larger_scope_keeps_violations(&case, slow, law),
-            11 => an_unrelated_part_changes_nothing(&case, reference, Flag::Bystander),
-            12 => an_unrelated_part_changes_nothing(&case, reference, Flag::Heartbeat),
-            _ => random_runs_find_nothing_new(&case, reference.quick),
-        }
-    });
-    if let Err(TestError::Fail(reason, input)) = &result {
-        panic!("{reason}\n{input:?}\n{runner}");
-    }
-    result.unwrap();
-    verdicts.into_inner()
-}
-
-#[test]
-fn drawn_machines_agree_with_the_reference_and_obey_the_laws() {
+/// Tests `quick` drawn inputs, or 20,000 in the full tier. Returns the result of each.
+fn draw<S: Strategy, T: Send>(
+    quick: u32,
+    inputs: fn() -> S,
+    test: fn(S::Value) -> Result<T, TestCaseError>,
+) -> Vec<T> {
     let seed: u64 = match std::env::var("QUORATE_SEED") {
         Ok(seed) => seed.parse().expect("expected QUORATE_SEED to be a number"),
         Err(_) => RandomState::new().hash_one(0),
     };
     println!("QUORATE_SEED={seed}");
 
-    let batches: &[u32] = if quorate::test::tier() == Tier::Quick { &[600] } else { &[2_500; 8] };
-    let verdicts: Vec<_> = std::thread::scope(|scope| {
-        let spawn = |(batch, &machines)| scope.spawn(move || verdicts(seed.wrapping_add(batch), machines));
-        let threads: Vec<_> = (0..).zip(batches).map(spawn).collect();
+    let run = |batch: u64, cases: u32| {
+        let rng_seed = RngSeed::Fixed(seed.wrapping_add(batch));
+        let config = Config {
+            cases,
+            rng_seed,
+            max_global_rejects: 10 * cases,
+            failure_persistence: None,
+            ..Config::default()
+        };
+        let mut runner = TestRunner::new(config);
+        let results = RefCell::new(Vec::new());
+        let outcome =
+            runner.run(&inputs(), |input| test(input).map(|result| results.borrow_mut().push(result)));
+        if let Err(TestError::Fail(reason, input)) = &outcome {
+            panic!("{reason}\n{input:?}\n{runner}");
+        }
+        outcome.unwrap();
+        results.into_inner()
+    };
+
+    let batches: &[u32] = if quorate::test::tier() == Tier::Quick { &[quick] } else { &[2_500; 8] };
+    std::thread::scope(|scope| {
+        let threads: Vec<_> =
+            (0..).zip(batches).map(|(batch, &cases)| scope.spawn(move || run(batch, cases))).collect();
         threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
+    })
+}
+
+#[test]
+fn drawn_machines_agree_with_the_reference_and_obey_the_laws() {
+    let inputs = || (cases(), 0..16_u8);
+    let verdicts = draw(600, inputs, |(case, law)| {
+        let slow = &expected(&case, None);
+        let quick =
+            case.may_lose_suffix().then(|| expected(&with(&case, Flag::QuickLosses), Some(slow.levels)));
+        let reference = Reference { slow, quick: quick.as_ref().unwrap_or(slow) };
+
+        let verdict = agrees(&case, reference)?;
+        deviations::agrees(&case, law % 3)?;
+        match law {
+            0..11 => a_larger_scope_keeps_violations(&case, slow, law),
+            11 => an_unrelated_part_changes_nothing(&case, reference, Flag::Bystander),
+            12 => an_unrelated_part_changes_nothing(&case, reference, Flag::Heartbeat),
+            _ => random_runs_find_nothing_new(&case, reference.quick),
+        }?;
+        Ok(verdict)
     });
     let machines = verdicts.len();
 

@@ -234,17 +234,25 @@ fn claims_of<W: Subject>(case: &Case) -> fn(&mut Claims<W>) {
     if case.has(Flag::Liveness) { all_claims } else { safety_claims }
 }
 
-fn safety_claims<W: Subject>(claims: &mut Claims<W>) {
+pub(super) fn state_claims<W: Subject>(claims: &mut Claims<W>) {
     claims.always("state", "the forbidden phase is not reached", |model, world| {
         model.setup().case.is_safe(&view(world))
     });
-    claims.every_step("step", "notice 1 is never published", |step| {
-        !step.seen().contains(&Observation::Published(1))
-    });
     claims.at_end("end", "a notice was published", |_, world| world.ghost().notice.is_some());
+}
+
+pub(super) fn record_states<W: Subject>(claims: &mut Claims<W>) {
     claims.always("visited", "records the state", |model, world| {
         model.setup().visited.lock().unwrap().insert(view(world));
         true
+    });
+}
+
+fn safety_claims<W: Subject>(claims: &mut Claims<W>) {
+    state_claims(claims);
+    record_states(claims);
+    claims.every_step("step", "notice 1 is never published", |step| {
+        !step.seen().contains(&Observation::Published(1))
     });
 }
 
@@ -274,7 +282,7 @@ fn role(setup: &Setup, id: NodeId) -> Role {
     }
 }
 
-fn scope(case: &Case) -> Scope<Tabled, History> {
+pub(super) fn scope(case: &Case) -> Scope<Tabled, History> {
     let budgets = case.budgets;
     let setup = Setup { case: Arc::new(case.clone()), visited: Arc::default() };
     let mut scope = Scope::<Tabled, History>::new("drawn", case.nodes() as u16, setup)

@@ -27,7 +27,7 @@ fn verdicts<M: Checkable, G: Ghost<M>>(
 /// Asserts that the reduction dropped messages and added no states.
 fn drops<M: Checkable, G: Ghost<M>>(reduced: &Report<WorldModel<M, G>>, whole: &Report<WorldModel<M, G>>) {
     let [line] = reduced.remarks.reductions.as_slice() else { panic!("{:?}", reduced.remarks) };
-    assert!(!line.contains("dropped 0 times"), "{line}");
+    assert!(!line.contains("; 0 drops"), "{line}");
     assert!(reduced.unique_states <= whole.unique_states, "{line}");
     assert!(whole.remarks.reductions.is_empty(), "{:?}", whole.remarks);
 }

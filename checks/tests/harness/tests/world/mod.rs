@@ -14,6 +14,7 @@ mod letters;
 mod links;
 mod lockstep;
 mod misuse;
+mod omitted;
 mod out_of_scope;
 mod reduction;
 mod replies;

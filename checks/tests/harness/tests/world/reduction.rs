@@ -132,7 +132,7 @@ fn a_wrong_dead_message_predicate_makes_the_search_restart_without_dropping_mess
     assert_eq!(steps(&stated), steps(&whole), "the reduction hides nothing");
     let reported = stated.remarks.lines.iter().any(|line| line.contains("declared dead but has an effect"));
     assert!(reported, "expected a remark that the predicate was refuted: {:?}", stated.remarks);
-    assert!(stated.remarks.reductions[0].contains("dropped 0 times"), "{:?}", stated.remarks);
+    assert!(stated.remarks.reductions[0].contains("; 0 drops"), "{:?}", stated.remarks);
     // Without a `dead` predicate, the harness derives the dead messages from the machine's behaviour.
     let derived = check(scope(Habit::Forgets));
     assert_eq!(steps(&derived), steps(&whole));

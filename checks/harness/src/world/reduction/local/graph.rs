@@ -7,14 +7,21 @@
 //! A *label* counts the timer firings, crashes and requests that must precede a state or a message. A step is pruned if
 //! its label exceeds the scope's budgets, unless it is *forced*: a search has met it. A state or message is *dirty*
 //! until its new labels have been *propagated* along its edges. An *idle* step has no effect.
+//!
+//! Labels cannot rule out that a message causes its own cause. A node that sends "the highest number heard, plus one"
+//! therefore has an endless graph, although its runs are short. So steps beyond a *depth*, the length of the chain of
+//! steps that leads to them, are *deferred*. If they would multiply the graph, it stays *shallow*: a search that takes
+//! one of them finds it missing, and starts again with a deeper graph.
 
 use super::Reduction;
 use super::label::{Budgets, Used};
 use super::parts::{MissingStep, is_idle};
 use super::transitions::{Dirty, Edge, Local, LocalGraph};
+use crate::world::cache::shared::next_serial;
 use crate::world::scope::CrashLoss;
 use crate::world::state::node::{CrashPoint, Step, Transition};
 use crate::world::{Checkable, Envelope, Node, Shared};
+use hashbrown::HashMap;
 use quorate_flat::Map;
 use quorate_machine::{Driver, Machine, NodeId, RequestId};
 use std::sync::Arc;
@@ -22,6 +29,12 @@ use std::sync::atomic::Ordering::Relaxed;
 
 /// The number of local steps after which the graph is truncated. No message is dropped in a truncated graph.
 pub(crate) const MAX_STEPS: usize = 2_000_000;
+
+/// The depth of the first graph of a scope.
+pub(crate) const FIRST_DEPTH: usize = 16;
+
+/// Deferred steps are included if they enlarge the graph by at most this factor.
+const MAX_GROWTH: usize = 3;
 
 /// Performs a step on a node with the given number of crashes left; `None` if it panicked.
 pub(crate) type Perform<'a, M> =
@@ -62,11 +75,18 @@ pub(crate) struct Builder<'a, M: Machine> {
     pub(crate) shares_crashes: bool,
     /// The number of local steps after which the graph is truncated.
     pub(crate) max_steps: usize,
+    pub(crate) max_depth: usize,
+    deferred: Vec<(u32, Step<M>, StepOptions)>,
+    /// The steps that were explored after the shallow graph was complete.
+    deep_steps: Option<Vec<Arc<Transition<M>>>>,
+    /// The depth of each node and message, by digest.
+    depths: HashMap<u128, usize>,
     graph: LocalGraph,
     /// The local states and each replica's incoming messages, stored at the indices that `graph` uses for them.
     nodes: Vec<Shared<Node<M>>>,
     inboxes: Vec<Vec<Shared<Envelope<M::Message>>>>,
     steps: usize,
+    serial: u64,
 }
 
 impl<'a, M: Checkable> Builder<'a, M> {
@@ -92,10 +112,15 @@ impl<'a, M: Checkable> Builder<'a, M> {
             crash_takes: CrashLoss::Memory,
             shares_crashes: false,
             max_steps: MAX_STEPS,
+            max_depth: FIRST_DEPTH,
+            deferred: Vec::new(),
+            deep_steps: None,
+            depths: HashMap::new(),
             graph: LocalGraph::new(budgets, replicas),
             nodes: Vec::new(),
             inboxes,
             steps: 0,
+            serial: next_serial(),
         }
     }
 
@@ -133,7 +158,29 @@ impl<'a, M: Checkable> Builder<'a, M> {
 
     /// Explores until the graph reaches a fixed point or its step limit.
     pub(crate) fn close(mut self) -> Reduction<M> {
-        while self.steps < self.max_steps {
+        let shallow = self.explore(self.max_steps);
+        if !shallow.is_shallow || !shallow.is_whole() {
+            return shallow;
+        }
+
+        let max_steps = self.max_steps.min(self.steps * MAX_GROWTH);
+        self.deep_steps = Some(Vec::new());
+        for (state, step, options) in std::mem::take(&mut self.deferred) {
+            self.explore_step(state, &step, options);
+        }
+        let deep = self.explore(max_steps);
+        if deep.is_whole() {
+            return deep;
+        }
+
+        for transition in self.deep_steps.into_iter().flatten() {
+            transition.graph.store(u64::MAX, Relaxed);
+        }
+        shallow
+    }
+
+    fn explore(&mut self, max_steps: usize) -> Reduction<M> {
+        while self.steps < max_steps {
             match self.graph.next_dirty() {
                 Some(Dirty::State(state)) => self.visit(state),
                 Some(Dirty::Message(to, number)) => self.deliver_everywhere(to, number),
@@ -144,6 +191,8 @@ impl<'a, M: Checkable> Builder<'a, M> {
         Reduction {
             graph: self.graph.finish(),
             steps: self.steps,
+            serial: self.serial,
+            is_shallow: !self.deferred.is_empty(),
             missing_steps: Default::default(),
             since_missing: Default::default(),
         }
@@ -270,6 +319,22 @@ impl<'a, M: Checkable> Builder<'a, M> {
         }
     }
 
+    /// Records the depths of a step's results, unless one of them is new and too deep.
+    fn admit_depth(&mut self, node: &Shared<Node<M>>, step: &Step<M>, transition: &Transition<M>) -> bool {
+        let depth_of = |digest| self.depths.get(&digest).copied().unwrap_or(0);
+        let message_depth = if let Step::Message(envelope) = step { depth_of(envelope.digest()) } else { 0 };
+        let depth = 1 + depth_of(node.digest()).max(message_depth);
+
+        let mut results = transition.sends.iter().map(Shared::digest).chain([transition.node.digest()]);
+        if depth > self.max_depth {
+            return results.all(|digest| self.depths.contains_key(&digest));
+        }
+        for digest in results {
+            self.depths.entry(digest).and_modify(|known| *known = depth.min(*known)).or_insert(depth);
+        }
+        true
+    }
+
     /// Performs one step from a local state, including every crash between its outputs, and records the
     /// edges.
     fn explore_step(&mut self, state: u32, step: &Step<M>, options: StepOptions) {
@@ -292,8 +357,17 @@ impl<'a, M: Checkable> Builder<'a, M> {
             return;
         };
 
-        // A search checks this flag to confirm that its step is in the graph.
-        transition.known.store(true, Relaxed);
+        if let Some(deep_steps) = &mut self.deep_steps {
+            deep_steps.push(Arc::clone(&transition));
+        } else if !is_forced && !transition.idle && !self.admit_depth(&node, step, &transition) {
+            if let Some(number) = message {
+                self.graph.mark_effective(state, number);
+            }
+            return self.deferred.push((state, step.clone(), options));
+        }
+
+        // A search checks this number to confirm that its step is in the graph.
+        transition.graph.store(self.serial, Relaxed);
         if transition.idle && !is_forced {
             return;
         }

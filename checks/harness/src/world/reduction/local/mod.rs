@@ -33,7 +33,7 @@ mod tests;
 mod transitions;
 
 pub(crate) use checked::{Checked, Refuted};
-pub(crate) use graph::{Builder, MAX_STEPS};
+pub(crate) use graph::{Builder, FIRST_DEPTH, MAX_STEPS};
 pub(crate) use label::Budgets;
 pub(crate) use parts::MissingStep;
 
@@ -48,6 +48,14 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 /// Identifies a local state: the replica, the digest of its node, and its remaining crashes.
 type StateKey = (u16, u128, u8);
 
+/// A digest as a key. Without the alignment of a `u128`, more entries fit into a processor's cache.
+type Compact = [u8; 16];
+
+#[inline]
+fn compact((id, node, crashes): StateKey) -> Compact {
+    (node ^ (u128::from(id) << 8 | u128::from(crashes))).to_le_bytes()
+}
+
 /// Once a step is missing from the local graph, the search must restart. It first continues for this many
 /// steps, to collect other missing steps too.
 const STEPS_AFTER_MISSING: u64 = 5_000;
@@ -57,20 +65,24 @@ const STEPS_AFTER_MISSING: u64 = 5_000;
 pub(crate) struct Reduction<M: Machine> {
     graph: Closed,
     steps: usize,
+    /// Marks the cached steps that the graph has.
+    pub(crate) serial: u64,
+    /// Whether steps were left out because of their depth.
+    pub(crate) is_shallow: bool,
     missing_steps: Mutex<Vec<MissingStep<M>>>,
     since_missing: AtomicU64,
 }
 
 /// A finished local graph, in which a search can query whether a message is dead.
 struct Closed {
-    states: HashMap<StateKey, u32, FixedState>,
-    messages: HashMap<u128, u32, FixedState>,
-    /// For each local state, one bit for each message to its replica: is the message alive there?
-    alive: Vec<Box<[u64]>>,
-    /// For each local state: whether some successors are unknown, because the graph was truncated.
-    open: Vec<bool>,
-    /// For each local state, one bit for each message: whether the message was test-delivered there.
-    tried: Vec<Box<[u64]>>,
+    /// For each local state, the index of its first word.
+    states: HashMap<Compact, u32, FixedState>,
+    messages: HashMap<Compact, u32, FixedState>,
+    /// For each local state, two bits for each message to its replica: whether it is alive there, and whether it was
+    /// test-delivered there.
+    words: Vec<[u64; 2]>,
+    /// If so, every state is *open*: some of its successors are unknown.
+    is_truncated: bool,
 }
 
 /// The status of a message in a local state, according to the graph.
@@ -96,6 +108,11 @@ impl<M: Checkable> Reduction<M> {
         let state = (envelope.to.0, node.digest(), crashes);
         let is_down = node.driver().is_none();
         self.graph.status(state, envelope.digest(), is_down)
+    }
+
+    /// Whether the graph was not truncated.
+    pub(crate) fn is_whole(&self) -> bool {
+        !self.graph.is_truncated
     }
 
     /// Whether all successors of this local state are known.
@@ -138,31 +155,38 @@ impl<M: Checkable> Reduction<M> {
 }
 
 impl Closed {
-    /// The index of a local state, if all its successors are known.
+    /// The first word of a local state, if all its successors are known.
+    #[inline]
     fn closed(&self, state: StateKey) -> Option<usize> {
-        let index = *self.states.get(&state)? as usize;
-        if self.open[index] { None } else { Some(index) }
+        if self.is_truncated { None } else { self.states.get(&compact(state)).map(|index| *index as usize) }
     }
 
     /// The status of the message with this digest in a local state. `is_down` says whether the replica is
     /// down there.
+    #[inline]
     fn status(&self, state: StateKey, message: u128, is_down: bool) -> MessageStatus {
         // Where the successors are unknown, keeping the message is the safe answer.
         let Some(index) = self.closed(state) else { return MessageStatus::Alive };
-        match self.messages.get(&message) {
-            Some(&message) if bits::contains(&self.alive[index], message) => MessageStatus::Alive,
+        let Some(&number) = self.messages.get(&message.to_le_bytes()) else {
+            return MessageStatus::Unforeseen;
+        };
+        let [is_alive, is_tried] =
+            self.words[index + number as usize / 64].map(|word| word >> (number % 64) & 1 == 1);
+        if is_alive {
+            MessageStatus::Alive
+        } else if is_down || is_tried {
             // "Not alive" means dead only if the delivery was tried here, or is impossible.
-            Some(&message) if is_down || bits::contains(&self.tried[index], message) => MessageStatus::Dead,
-            _ => MessageStatus::Unforeseen,
+            MessageStatus::Dead
+        } else {
+            MessageStatus::Unforeseen
         }
     }
 
     /// The size of the graph, worded to follow "dead messages dropped". A state is open if
     /// truncation has left its successors unknown.
     fn describe(&self, steps: usize) -> String {
-        let open = self.open.iter().filter(|open| **open).count();
-        let cut = if open > 0 {
-            format!(" ({open} of them open, where no message is dropped)")
+        let cut = if self.is_truncated {
+            format!(" ({} of them open, where no message is dropped)", self.states.len())
         } else {
             String::new()
         };

@@ -1,9 +1,9 @@
 //! Steps that are missing from a local graph, and the test for deliveries that have no effect.
 
+use crate::guard::quietly;
 use crate::world::state::node::{CrashPoint, Step};
 use crate::world::{Checkable, Envelope, Node, Shared};
 use quorate_machine::{Driver, Machine, NodeId, Output};
-use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// A local step that a search took but that is missing from the graph.
 #[derive(Clone, PartialEq)]
@@ -26,10 +26,10 @@ pub(super) fn is_idle<M: Checkable>(
     let Some(driver) = node.driver() else { return true };
     let mut copy = scratch.take().unwrap_or_else(|| driver.clone());
     let mut out: Vec<Output<M>> = Vec::new();
-    let handled = catch_unwind(AssertUnwindSafe(|| {
+    let handled = quietly(|| {
         copy.message(envelope.from, envelope.message.clone(), &mut out);
         copy == *driver
-    }));
+    });
 
     // A world has no real clock, so setting or cancelling a timer matters only if it changes the driver's set
     // of armed timers.

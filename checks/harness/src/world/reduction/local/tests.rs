@@ -84,11 +84,15 @@ fn a_truncated_local_graph_drops_no_message() {
     assert_eq!(all.open, 0);
 
     // The complete local graph gives the range of step limits to try.
-    let uncut = receivers(true, usize::MAX).local_graph().expect("expected the scope to have a local graph");
+    let uncut = receivers(true, usize::MAX)
+        .local_graph(usize::MAX)
+        .expect("expected the scope to have a local graph");
     let mut dead = 0;
     let mut cuts = 0;
     for max_steps in (0..uncut.steps).step_by(3).chain([usize::MAX]) {
-        let cut = receivers(true, max_steps).local_graph().expect("expected the scope to have a local graph");
+        let cut = receivers(true, max_steps)
+            .local_graph(max_steps)
+            .expect("expected the scope to have a local graph");
         // A local state is open if truncation has left its successors unknown.
         let is_open = cut.describe().contains("of them open, where no message is dropped");
         assert!(is_open || cut.steps == uncut.steps, "{max_steps} steps: {}", cut.describe());
@@ -118,8 +122,10 @@ fn a_truncated_local_graph_drops_no_message() {
 fn a_search_with_a_truncated_graph_matches_the_unreduced_search() {
     let whole = search(&receivers(false, 0), &Options::single());
     assert_eq!(steps(&whole), Some(7), "expected a 7-step run that counts messages again after a crash");
-    let uncut =
-        receivers(true, usize::MAX).local_graph().expect("expected the scope to have a local graph").steps;
+    let uncut = receivers(true, usize::MAX)
+        .local_graph(usize::MAX)
+        .expect("expected the scope to have a local graph")
+        .steps;
     // The last limits exceed the size of the graph, so the complete graph is covered too.
     for max_steps in (0..uncut + 9).step_by(5) {
         let report = search(&receivers(true, max_steps), &Options::single());

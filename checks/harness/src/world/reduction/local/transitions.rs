@@ -10,7 +10,7 @@
 
 use super::alive::{Acting, alive};
 use super::label::{Budgets, Dated, Label, Used};
-use super::{Closed, StateKey, bits};
+use super::{Closed, StateKey, bits, compact};
 use foldhash::fast::FixedState;
 use quorate_machine::NodeId;
 use std::collections::{HashMap, VecDeque};
@@ -257,35 +257,46 @@ impl LocalGraph {
     }
 
     /// Computes in which local states each message is alive.
-    pub(super) fn finish(self) -> Closed {
+    pub(super) fn finish(&self) -> Closed {
         // If the graph was truncated, treat the successors of every state as unknown: unexplored states may
         // send messages that were never test-delivered.
         let is_truncated = !self.dirty_states.is_empty() || !self.dirty_messages.is_empty();
-        let open = vec![is_truncated; self.states.len()];
+        let alive = if is_truncated { Vec::new() } else { alive(self.acting()) };
 
-        // All bit sets of one replica get the same number of words.
-        let widths: Vec<usize> = self.inboxes.iter().map(|inbox| inbox.len().div_ceil(64)).collect();
-        let padded = |mut bits: Vec<u64>, id: NodeId| -> Box<[u64]> {
-            bits.resize(widths[usize::from(id.0)], 0);
-            bits.into()
-        };
+        let mut words = Vec::new();
+        let mut starts = vec![0; self.states.len()];
+        for ((local, alive), start) in self.states.iter().zip(alive).zip(&mut starts) {
+            *start = words.len() as u32;
+            let tried = local.tried.iter().copied().chain(std::iter::repeat(0));
+            words.extend(alive.into_iter().zip(tried).map(<[u64; 2]>::from));
+        }
 
+        Closed {
+            states: self.index.iter().map(|(key, state)| (compact(*key), starts[*state as usize])).collect(),
+            messages: self
+                .message_index
+                .iter()
+                .map(|(digest, number)| (digest.to_le_bytes(), *number))
+                .collect(),
+            words,
+            is_truncated,
+        }
+    }
+
+    fn acting(&self) -> Acting {
         let mut acts = Vec::new();
         let mut successors = Vec::new();
-        let mut tried = Vec::new();
-        for local in self.states {
-            let bits =
-                if is_truncated { vec![u64::MAX; widths[usize::from(local.id.0)]] } else { local.acts };
-            acts.push(padded(bits, local.id));
-            tried.push(padded(local.tried, local.id));
+        for local in &self.states {
+            // All bit sets of one replica get the same number of words.
+            let mut bits = local.acts.clone();
+            bits.resize(self.inboxes[usize::from(local.id.0)].len().div_ceil(64), 0);
+            acts.push(bits.into());
 
             let mut next: Vec<u32> = local.edges.iter().map(|(edge, _)| edge.to).collect();
             next.sort_unstable();
             next.dedup();
             successors.push(next);
         }
-
-        let alive = alive(Acting { acts, successors });
-        Closed { states: self.index, messages: self.message_index, alive, open, tried }
+        Acting { acts, successors }
     }
 }

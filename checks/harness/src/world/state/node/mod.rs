@@ -18,7 +18,10 @@ use std::{
     collections::VecDeque,
     fmt::Debug,
     hash::Hash,
-    sync::{OnceLock, atomic::AtomicBool},
+    sync::{
+        OnceLock,
+        atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
+    },
 };
 
 /// A [`Machine`] that a world can store and compare.
@@ -197,8 +200,8 @@ pub(crate) struct Transition<M: Machine> {
     pub(crate) outputs: Shared<Outputs<M>>,
     /// Whether the replica is unchanged and there is no observation, not even a reply.
     pub(crate) idle: bool,
-    /// Whether the local graph of the running search contains this step.
-    pub(crate) known: AtomicBool,
+    /// The serial number of the latest local graph that contains this step.
+    pub(crate) graph: AtomicU64,
     /// Whether the step has an out-of-scope effect that is not recorded yet, such as a message to a missing
     /// node or a timer without a budget.
     pub(crate) out_of_scope: AtomicBool,
@@ -208,6 +211,14 @@ pub(crate) struct Transition<M: Machine> {
     /// The serial number of the first ghost that observed this step, and the result. A node's state often determines the
     /// history, so this saves a lookup.
     pub(crate) first_ghost: std::panic::AssertUnwindSafe<OnceLock<(u64, Value)>>,
+}
+
+impl<M: Machine> Transition<M> {
+    /// Whether the step may have an out-of-scope effect that is not recorded yet.
+    #[inline]
+    pub(crate) fn has_news(&self) -> bool {
+        M::IS_REPLAYED || self.replies || self.out_of_scope.load(Relaxed)
+    }
 }
 
 impl<M: Machine> std::ops::Deref for Transition<M> {

@@ -1,0 +1,69 @@
+//! The dead-message reduction on lossy and FIFO networks, where the delivery of a dead message is a step.
+//!
+//! Such a step changes only the network, and at most uses up a budget for losses. So a search that omits it reaches the
+//! same nodes and histories, and the same ends. That is enough unless a claim is about steps or cycles, or user code
+//! reads the network or those budgets. A message that marks a crash on a FIFO link is kept.
+
+use crate::stated;
+use crate::world::reduction::local::Reduction;
+use crate::world::{Checkable, Event, Ghost, World, WorldModel};
+use quorate_spec::Shape;
+use std::sync::atomic::Ordering::Relaxed;
+
+impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// Tries to build the local graph, if a search of this size can afford it. Returns whether to start again with it.
+    pub(crate) fn attempt_reduction(&self, transitions: u64) -> bool {
+        if !self.scope().may_omit_deliveries() || self.steps.is_none() || self.reducing.current().is_some() {
+            return false;
+        }
+        let Some(max_steps) = self.reducing.trial().attempt(transitions, self.max_local_steps) else {
+            return false;
+        };
+
+        let has_step_claims =
+            self.own_claims().iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_)));
+        let is_excluded =
+            has_step_claims || stated::has_liveness(self) || self.reducing.was_read.load(Relaxed);
+        !is_excluded && self.prepare_graph(max_steps)
+    }
+
+    fn prepare_graph(&self, max_steps: usize) -> bool {
+        let graph = self.local_graph(max_steps).filter(Reduction::is_whole);
+        let is_ready = graph.is_some();
+        self.reducing.trial().graph = graph;
+        is_ready
+    }
+
+    /// Prepares the search that follows a void one, in which user code read the network or steps were missing.
+    pub(crate) fn repair_reduction(&self) {
+        if self.reducing.was_read.load(Relaxed) {
+            return self.reducing.trial().give_up();
+        }
+
+        let max_steps = self.reducing.trial().repair();
+        if let Some(max_steps) = max_steps {
+            self.prepare_graph(max_steps);
+        }
+    }
+
+    /// An event that the unreduced `world` needs before it can take `next`, or else before it is an end.
+    pub(crate) fn omitted_event(&self, world: &World<M, G>, next: Option<&Event<M>>) -> Option<Event<M>> {
+        let Some(next) = next else {
+            let mut events = Vec::new();
+            self.push_deliveries(world, &mut events);
+            return events
+                .into_iter()
+                .find(|event| matches!(event, Event::Deliver(sent) if self.idle_delivery(world, sent)));
+        };
+
+        let (Event::Deliver(sent) | Event::Duplicate(sent) | Event::Drop(sent)) = next.uninterrupted() else {
+            return None;
+        };
+        let ends = (sent.from, sent.to);
+        let head = world.network.order.messages(ends).next().filter(|head| *head != sent)?.clone();
+
+        // A delivery would end the gap in which `next` loses its message.
+        let is_lost = world.is_cut(sent.from, sent.to) || world.network.order.has_gap(ends);
+        Some(if is_lost { Event::Drop(head) } else { Event::Deliver(head) })
+    }
+}

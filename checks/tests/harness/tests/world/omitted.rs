@@ -1,0 +1,104 @@
+//! When a search with default settings drops dead messages, and how deep its local graph goes.
+
+use quorate::engine::{Limits, Options, Report, search};
+use quorate::prelude::*;
+use quorate::world::Scope;
+
+/// Node 0 sends the numbers up to `count`, and node 1 ignores those below it. From there, each node answers a new highest
+/// number with the next one, up to `last`.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Rally {
+    id: NodeId,
+    count: u8,
+    last: u8,
+    highest: u8,
+}
+
+impl Machine for Rally {
+    type Config = (u8, u8);
+    type Message = u8;
+    type Write = ();
+    type Durable = ();
+    type Request = ();
+    type Response = ();
+    type Notice = ();
+    type TimerKind = ();
+
+    fn recover(&(count, last): &(u8, u8), id: NodeId, (): &()) -> Self {
+        Rally { id, count, last, highest: 0 }
+    }
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        match input {
+            Input::Start if self.id == NodeId(0) => effects.set_timer(()),
+            Input::Timer(()) => (0..=self.count).for_each(|number| effects.send(NodeId(1), number)),
+            Input::Message { from, message } if message >= self.count && message > self.highest => {
+                self.highest = message;
+                if message < self.last {
+                    effects.send(from, message + 1);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn persist((): &mut (), (): &()) {}
+}
+
+fn rally(count: u8, last: u8) -> Scope<Rally> {
+    Scope::new("rally", 2, (count, last)).timer((), 1)
+}
+
+fn finishes(claims: &mut Claims<WorldModel<Rally>>) {
+    claims.sometimes("last", "the last number arrives", |model, world| {
+        model.ids().filter_map(|id| world.machine(id)).any(|node| node.highest == node.last)
+    });
+}
+
+fn length(report: &Report<WorldModel<Rally>>) -> Option<usize> {
+    report.findings[0].verdict.run().map(|run| run.len())
+}
+
+#[test]
+fn only_a_large_search_starts_again_without_dead_messages() {
+    let small = search(&rally(4, 4).lossy(0, 0).claim(finishes), &Options::single());
+    assert!(small.remarks.reductions.is_empty());
+    assert_eq!(small.unique_states, 1 + 32);
+
+    let large = rally(18, 18).lossy(0, 0).claim(finishes);
+    for threads in [1, 2] {
+        let report = search(&large, &Options { threads, ..Options::default() });
+        assert!(report.is_green() && report.summary().contains("dead messages omitted"), "{report:?}");
+        assert_eq!((report.unique_states, length(&report)), (3, Some(2)));
+    }
+}
+
+#[test]
+fn previews_count_every_state_and_step_on_any_number_of_threads() {
+    let model = Scope { reduced: false, ..rally(13, 13).lossy(0, 0) }.claim(finishes);
+    for threads in [1, 2] {
+        let report = search(&model, &Options { threads, ..Options::default() });
+        assert!(report.is_green(), "{:?}", report.failures());
+        assert_eq!((report.unique_states, report.transitions), (1 + (1 << 14), 1 + (14 << 13)));
+    }
+}
+
+#[test]
+fn a_counterexample_has_its_dead_deliveries_even_if_the_search_for_a_shorter_one_is_cut() {
+    let model = rally(18, 18).lossy(0, 0).claim(|claims| {
+        claims.at_end("never", "no run ends", |_, _| false);
+    });
+    let limits = Limits { states: Some(20_000), ..Limits::default() };
+    let report = search(&model, &Options { limits, ..Options::single() });
+
+    assert_eq!(length(&report), Some(20));
+    assert!(report.findings[0].verdict.run().unwrap().last().network().is_empty());
+    assert_eq!(report.remarks.lines, ["never: its run may not be the shortest"]);
+}
+
+#[test]
+fn a_shallow_graph_is_deepened_until_it_has_every_step() {
+    let report = search(&rally(1, 70).claim(finishes), &Options::single());
+    assert!(report.is_green(), "{report:?}");
+    assert_eq!((report.unique_states, length(&report)), (72, Some(71)));
+}
