@@ -1,21 +1,20 @@
 //! Compares the engine with stateright's breadth-first search: the same model, the same claims, one thread each.
 //!
-//! For CPU seconds, memory and two threads, see the program `engine_peers`.
+//! For node code, CPU seconds, memory and two threads, see the program `engine_peers`.
 
 mod validation;
 
 use criterion::{BenchmarkGroup, Criterion, Throughput, measurement::WallTime};
-use quorate::engine::{Options, search, search_encoded, search_packed, search_typed};
+use quorate::engine::{Options, search};
 use quorate_benches::overview;
 use quorate_model_checks::calibration::paxos_register::PaxosRegister;
-use quorate_model_checks::calibration::two_phase_commit::{TwoPhaseCommit, packed::PackedTwoPhaseCommit};
+use quorate_model_checks::calibration::two_phase_commit::TwoPhaseCommit;
 use quorate_spec::Spec;
-use serde::{Serialize, de::DeserializeOwned};
 use stateright::Checker;
 use std::hash::Hash;
 use std::hint::black_box;
 
-/// Benchmarks three searches of `model`: our type-erased engine, our monomorphised engine, and stateright.
+/// Benchmarks our search of `model`, and stateright's.
 fn with_stateright<M>(group: &mut BenchmarkGroup<'_, WallTime>, model: &M)
 where
     M: Spec + Clone + Send + Sync + 'static,
@@ -25,24 +24,9 @@ where
     group.bench_function("quorate", |bencher| {
         bencher.iter(|| black_box(search(model, &Options::single()).unique_states));
     });
-    group.bench_function("quorate-typed", |bencher| {
-        bencher.iter(|| black_box(search_typed(model, &Options::single()).unique_states));
-    });
     group.bench_function("stateright", |bencher| {
         bencher
             .iter(|| black_box(model.clone().checker().threads(1).spawn_bfs().join().unique_state_count()));
-    });
-}
-
-/// Benchmarks our search with the states of the frontier serialised to bytes.
-fn encoded<M>(group: &mut BenchmarkGroup<'_, WallTime>, model: &M)
-where
-    M: Spec + Sync,
-    M::State: Clone + Eq + Hash + Send + Sync + Serialize + DeserializeOwned,
-    M::Action: Clone + Send + Sync,
-{
-    group.bench_function("quorate-encoded", |bencher| {
-        bencher.iter(|| black_box(search_encoded(model, &Options::single()).unique_states));
     });
 }
 
@@ -51,15 +35,6 @@ fn two_phase_commit(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("engine/2pc-7");
     group.sample_size(10).throughput(Throughput::Elements(296_448));
     with_stateright(&mut group, &rich);
-    encoded(&mut group, &rich);
-    group.finish();
-    let packed = PackedTwoPhaseCommit(rich);
-    let mut group = criterion.benchmark_group("engine/2pc-7-u64");
-    group.sample_size(10).throughput(Throughput::Elements(296_448));
-    with_stateright(&mut group, &packed);
-    group.bench_function("quorate-exact", |bencher| {
-        bencher.iter(|| black_box(search_packed(&packed, &Options::single()).unique_states));
-    });
     group.finish();
 }
 
@@ -68,7 +43,6 @@ fn paxos_register(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("engine/paxos-3");
     group.sample_size(10).throughput(Throughput::Elements(1_194_428));
     with_stateright(&mut group, &model);
-    encoded(&mut group, &model);
     group.finish();
 }
 

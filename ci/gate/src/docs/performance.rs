@@ -40,16 +40,6 @@ pub(crate) const HTTP: Page = Page {
 /// The sections that show only the first table of their bench, with the beginnings of the rows that they keep.
 const EXCERPTS: &[(&str, &[&str])] = &[
     ("data", &["small tree: writes/s, 3 ", "contended lock", "large tree", "writes/s of"]),
-    (
-        "engine",
-        &[
-            "2pc-8 | stateright |",
-            "2pc-8 | quorate |",
-            "paxos-3 | stateright |",
-            "paxos-3 | quorate |",
-            "2pc-9 |",
-        ],
-    ),
     ("paxos", &["quorate | owned", "omnipaxos | owned", "raft-rs |"]),
     ("lock", &["1000 |", "1000000 |"]),
     ("balance", &["least requests |", "two choices |", "hash with", "`tower`", "publishing"]),

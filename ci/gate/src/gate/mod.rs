@@ -108,7 +108,8 @@ const BUILD: Step = Step::shell("build", "cargo test --workspace --locked --no-r
 const BENCH_SMOKE: Step = Step::shell(
     "bench-smoke",
     "cargo test --workspace --locked --bench '*' && cargo test --locked -p quorate-benches --doc \
-     && cargo run --locked --bin engine_peers -- measure 2pc-8-u64 quorate-liveness 1",
+     && cargo run --locked --bin engine_peers -- measure 2pc-8-u64 quorate-liveness 1 \
+     && cargo run --locked --bin engine_peers -- measure abd-3-2-fifo quorate 1",
 );
 
 const PACKAGE: Step = Step::new("package", install::package);

@@ -1,36 +1,37 @@
 //! Compares the engine with stateright's breadth-first search in one run: CPU seconds, peak memory, two threads.
 //!
 //! Every measurement is a separate process, so that none benefits from memory or caches used by another. Each
-//! is repeated five times, with the engines interleaved, and the median is reported. Both engines search the
-//! same model for the same claims. `cargo run --release --bin engine_peers [PATH.json]`
+//! is repeated three times, with the engines interleaved, and the median is reported. Both engines search the
+//! same node code or model for the same claims. `cargo run --release --bin engine_peers [PATH.json]`
 //! prints a table, and writes JSON. With the argument `liveness`, it compares liveness with safety instead.
 
 mod measure;
+mod race;
 mod settling;
 mod table;
 
-use measure::{Engine, Sample, Subject};
+use measure::Sample;
 use std::process::{Command, ExitCode};
 
 /// The number of repetitions of each measurement; the median is reported.
-const ROUNDS: usize = 5;
+const ROUNDS: usize = 3;
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     match arguments.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
         ["measure", subject, engine, threads] => {
-            let (Some(subject), Some(engine), Ok(threads)) =
-                (Subject::named(subject), Engine::named(engine), threads.parse())
+            let Some(sample) =
+                threads.parse().ok().and_then(|threads| measure::measure(subject, engine, threads))
             else {
                 eprintln!("unknown subject, engine or number of threads");
                 return ExitCode::FAILURE;
             };
-            println!("{}", measure::measure(subject, engine, threads).to_line());
+            println!("{}", sample.to_line());
             ExitCode::SUCCESS
         }
-        [] => compare(table::PLAN, None),
+        [] => compare(table::RACE, None),
         ["liveness"] => compare(table::LIVENESS, None),
-        [path] if !path.starts_with('-') => compare(table::PLAN, Some(path)),
+        [path] if !path.starts_with('-') => compare(table::RACE, Some(path)),
         _ => {
             eprintln!("usage: engine_peers [PATH.json | liveness]");
             ExitCode::FAILURE
@@ -40,17 +41,19 @@ fn main() -> ExitCode {
 
 /// Runs all measurements, prints the table, and writes the JSON file.
 fn compare(plan: table::Plan, path: Option<&str>) -> ExitCode {
-    let rows: Vec<table::Row> = plan
-        .iter()
-        .map(|(subject, engines)| {
-            eprintln!("measuring {} ...", subject.name());
-            let samples = rounds(*subject, engines);
-            table::Row::new(*subject, engines, &samples)
-        })
-        .collect();
-    print!("{}", table::text(&rows));
+    println!("{}", plan.header);
+    let mut all = Vec::new();
+    for subject in plan.subjects {
+        let medians = rounds(subject, plan.engines);
+        println!("| {subject} | {} |", (plan.cells)(&medians));
+        all.extend(
+            plan.engines.iter().zip(medians).map(|(engine, median)| table::json(subject, *engine, median)),
+        );
+    }
+
+    let json = serde_json::json!({ "rounds": ROUNDS, "medians": all });
     if let Some(path) = path
-        && let Err(error) = std::fs::write(path, table::json(&rows))
+        && let Err(error) = std::fs::write(path, format!("{json:#}\n"))
     {
         eprintln!("{path}: {error}");
         return ExitCode::FAILURE;
@@ -58,23 +61,23 @@ fn compare(plan: table::Plan, path: Option<&str>) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Measures each engine repeatedly. The runs are interleaved, so that noise on the machine affects all
+/// Measures each engine repeatedly, and returns the medians. The runs are interleaved, so that noise on the machine affects all
 /// engines alike.
-fn rounds(subject: Subject, engines: &[(Engine, usize)]) -> Vec<Vec<Sample>> {
+fn rounds(subject: &str, engines: &[(&str, usize)]) -> Vec<Sample> {
     let mut samples = vec![Vec::new(); engines.len()];
     for _ in 0..ROUNDS {
         for ((engine, threads), list) in engines.iter().zip(&mut samples) {
-            list.push(apart(subject, *engine, *threads));
+            list.push(apart(subject, engine, *threads));
         }
     }
-    samples
+    samples.iter().map(|list| table::median(list)).collect()
 }
 
 /// Makes one measurement in a separate process.
-fn apart(subject: Subject, engine: Engine, threads: usize) -> Sample {
+fn apart(subject: &str, engine: &str, threads: usize) -> Sample {
     let program = std::env::current_exe().expect("expected a running program to have a path");
     let output = Command::new(program)
-        .args(["measure", subject.name(), engine.name(), &threads.to_string()])
+        .args(["measure", subject, engine, &threads.to_string()])
         .output()
         .expect("expected this program to start a copy of itself");
     let line = String::from_utf8_lossy(&output.stdout);

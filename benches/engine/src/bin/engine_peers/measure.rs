@@ -1,106 +1,14 @@
 //! One measurement in this process: one model, searched by one engine.
 
+use crate::race::protocols::{Abd, Commit, Paxos, Protocol, Size};
+use crate::race::{self, Net};
 use crate::settling::Settling;
-use quorate::engine::{
-    Options, Store, Symmetry, search, search_encoded, search_packed, search_symmetric, search_typed,
-};
+use quorate::engine::{Options, search};
 use quorate_model_checks::calibration::paxos_register::PaxosRegister;
-use quorate_model_checks::calibration::two_phase_commit::{
-    TwoPhaseCommit, canonical, packed::PackedTwoPhaseCommit, swaps,
-};
-use serde::{Serialize, de::DeserializeOwned};
+use quorate_model_checks::calibration::two_phase_commit::{TwoPhaseCommit, packed::PackedTwoPhaseCommit};
 use stateright::Checker;
 use std::hash::Hash;
 use std::time::Instant;
-
-/// The model to search.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Subject {
-    /// Two-phase commit with 8 managers, with states as structs.
-    Rich8,
-    /// Two-phase commit with 8 managers, with each state packed into a `u64`.
-    Packed8,
-    /// Two-phase commit with 9 managers, with states as structs.
-    Rich9,
-    /// Two-phase commit with 9 managers, with each state packed into a `u64`.
-    Packed9,
-    /// The Paxos register with 3 clients.
-    Register3,
-}
-
-impl Subject {
-    const ALL: [Subject; 5] =
-        [Subject::Rich8, Subject::Packed8, Subject::Rich9, Subject::Packed9, Subject::Register3];
-
-    /// The subject's name on the command line.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Subject::Rich8 => "2pc-8",
-            Subject::Packed8 => "2pc-8-u64",
-            Subject::Rich9 => "2pc-9",
-            Subject::Packed9 => "2pc-9-u64",
-            Subject::Register3 => "paxos-3",
-        }
-    }
-
-    /// The subject with this name.
-    pub(crate) fn named(name: &str) -> Option<Self> {
-        Subject::ALL.into_iter().find(|subject| subject.name() == name)
-    }
-}
-
-/// The engine that runs the search.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Engine {
-    /// Quorate's default engine: it stores fingerprints, and is type-erased.
-    Quorate,
-    /// Quorate's fingerprint search, monomorphised for the model's types.
-    Typed,
-    /// Quorate's search, with the states of the frontier serialised to bytes.
-    Encoded,
-    /// Quorate's search, storing each state's packed bytes instead of a fingerprint. Only for packable
-    /// states.
-    Exact,
-    /// Quorate's audit mode, which compares whole states instead of fingerprints.
-    Audit,
-    /// Quorate's search with symmetry reduction, including all soundness checks of the canonical form.
-    Orbits,
-    /// Quorate's default engine, with a liveness claim in place of the invariants.
-    Liveness,
-    /// stateright's `spawn_bfs`.
-    Stateright,
-}
-
-impl Engine {
-    /// The engine's name on the command line.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Engine::Quorate => "quorate",
-            Engine::Typed => "quorate-typed",
-            Engine::Encoded => "quorate-encoded",
-            Engine::Exact => "quorate-exact",
-            Engine::Audit => "quorate-audit",
-            Engine::Orbits => "quorate-orbits",
-            Engine::Liveness => "quorate-liveness",
-            Engine::Stateright => "stateright",
-        }
-    }
-
-    /// The engine with this name.
-    pub(crate) fn named(name: &str) -> Option<Self> {
-        let all = [
-            Engine::Quorate,
-            Engine::Typed,
-            Engine::Encoded,
-            Engine::Exact,
-            Engine::Audit,
-            Engine::Orbits,
-            Engine::Liveness,
-            Engine::Stateright,
-        ];
-        all.into_iter().find(|engine| engine.name() == name)
-    }
-}
 
 /// The result of one measurement.
 #[derive(Clone, Copy, Debug)]
@@ -130,65 +38,64 @@ impl Sample {
     }
 }
 
-/// Searches `subject` with `engine` in this process, and returns the time and memory used.
-pub(crate) fn measure(subject: Subject, engine: Engine, threads: usize) -> Sample {
-    let packed = |managers| PackedTwoPhaseCommit(TwoPhaseCommit::new(managers));
-    match (subject, engine) {
-        (Subject::Rich8, Engine::Orbits) => orbits(&TwoPhaseCommit::new(8), threads),
-        (Subject::Rich8, _) => rich(TwoPhaseCommit::new(8), engine, threads),
-        (Subject::Rich9, _) => rich(TwoPhaseCommit::new(9), engine, threads),
-        (Subject::Register3, _) => rich(PaxosRegister { clients: 3 }, engine, threads),
-        (Subject::Packed8, Engine::Exact) => exact(&packed(8), threads),
-        (Subject::Packed9, Engine::Exact) => exact(&packed(9), threads),
-        (Subject::Packed8, _) => by_hash(packed(8), engine, threads),
-        (Subject::Packed9, _) => by_hash(packed(9), engine, threads),
+/// Searches `subject` with `engine` in this process; `None` if a name is unknown.
+///
+/// Node code is named `PROTOCOL-NODES-ACTIVE-NETWORK`. The models are `2pc-MANAGERS`, the same packed into a `-u64`, and
+/// `paxos-CLIENTS`.
+pub(crate) fn measure(subject: &str, engine: &str, threads: usize) -> Option<Sample> {
+    let commit = |managers: &str| managers.parse().ok().map(TwoPhaseCommit::new);
+    match subject.split('-').collect::<Vec<_>>()[..] {
+        ["2pc", managers] => of_model(commit(managers)?, engine, threads),
+        ["2pc", managers, "u64"] => of_model(PackedTwoPhaseCommit(commit(managers)?), engine, threads),
+        ["paxos", clients] => of_model(PaxosRegister { clients: clients.parse().ok()? }, engine, threads),
+        [protocol, nodes, active, network] => {
+            let size = Size { nodes: nodes.parse().ok()?, active: active.parse().ok()? };
+            match protocol {
+                "paxos" => of_nodes::<Paxos>(size, network, engine, threads),
+                "2pc" => of_nodes::<Commit>(size, network, engine, threads),
+                "abd" => of_nodes::<Abd>(size, network, engine, threads),
+                _ => None,
+            }
+        }
+        _ => None,
     }
 }
 
-fn by_hash<M>(model: M, engine: Engine, threads: usize) -> Sample
+fn of_nodes<P: Protocol>(size: Size, network: &str, engine: &str, threads: usize) -> Option<Sample> {
+    let net = match network {
+        "repeating" => Net::Repeating,
+        "once" => Net::Once,
+        "fifo" => Net::Fifo,
+        _ => return None,
+    };
+    match engine {
+        "stateright" => Some(sample(|| race::theirs::<P>(size, net, threads))),
+        "quorate" | "quorate-unreduced" => {
+            Some(sample(|| race::ours::<P>(size, net, threads, engine == "quorate")))
+        }
+        _ => None,
+    }
+}
+
+fn of_model<M>(model: M, engine: &str, threads: usize) -> Option<Sample>
 where
     M: quorate_spec::Spec + Send + Sync + 'static,
     M::State: Clone + Eq + Hash + Send + Sync + 'static,
     M::Action: Clone + PartialEq + Send + Sync,
 {
-    sample(|| match engine {
-        Engine::Stateright => model.checker().threads(threads).spawn_bfs().join().unique_state_count() as u64,
-        Engine::Audit => ours(threads, |options| {
-            search(&model, &Options { store: Store::Audit, ..options.clone() }).unique_states
-        }),
-        Engine::Liveness => ours(threads, |options| {
+    let options = &Options { threads, ..Options::default() };
+    Some(match engine {
+        "stateright" => {
+            sample(|| model.checker().threads(threads).spawn_bfs().join().unique_state_count() as u64)
+        }
+        "quorate" => sample(|| search(&model, options).unique_states),
+        "quorate-liveness" => sample(|| {
             let report = search(&Settling::new(model), options);
             assert!(report.findings[0].verdict.is_green(), "expected the liveness claim to be decided");
             report.unique_states
         }),
-        Engine::Typed => ours(threads, |options| search_typed(&model, options).unique_states),
-        _ => ours(threads, |options| search(&model, options).unique_states),
+        _ => return None,
     })
-}
-
-fn rich<M>(model: M, engine: Engine, threads: usize) -> Sample
-where
-    M: quorate_spec::Spec + Send + Sync + 'static,
-    M::State: Clone + Eq + Hash + Send + Sync + Serialize + DeserializeOwned + 'static,
-    M::Action: Clone + PartialEq + Send + Sync,
-{
-    match engine {
-        Engine::Encoded => sample(|| ours(threads, |options| search_encoded(&model, options).unique_states)),
-        _ => by_hash(model, engine, threads),
-    }
-}
-
-fn exact(model: &PackedTwoPhaseCommit, threads: usize) -> Sample {
-    sample(|| ours(threads, |options| search_packed(model, options).unique_states))
-}
-
-fn orbits(model: &TwoPhaseCommit, threads: usize) -> Sample {
-    let symmetry = Symmetry { canonical, images: swaps };
-    sample(|| ours(threads, |options| search_symmetric(model, &symmetry, options).unique_states))
-}
-
-fn ours(threads: usize, search: impl FnOnce(&Options) -> u64) -> u64 {
-    search(&Options { threads, ..Options::default() })
 }
 
 fn sample(search: impl FnOnce() -> u64) -> Sample {
