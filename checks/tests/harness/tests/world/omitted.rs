@@ -5,7 +5,7 @@ use quorate::prelude::*;
 use quorate::world::Scope;
 
 /// Node 0 sends the numbers up to `count`, and node 1 ignores those below it. From there, each node answers a new highest
-/// number with the next one, up to `last`.
+/// number with the next one, up to `last`. Beyond 60, the number 0 is a shortcut to the end.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Rally {
     id: NodeId,
@@ -38,6 +38,7 @@ impl Machine for Rally {
                     effects.send(from, message + 1);
                 }
             }
+            Input::Message { message: 0, .. } if self.highest > 60 => self.highest = self.last,
             _ => {}
         }
     }
@@ -100,5 +101,5 @@ fn a_counterexample_has_its_dead_deliveries_even_if_the_search_for_a_shorter_one
 fn a_shallow_graph_is_deepened_until_it_has_every_step() {
     let report = search(&rally(1, 70).claim(finishes), &Options::single());
     assert!(report.is_green(), "{report:?}");
-    assert_eq!((report.unique_states, length(&report)), (72, Some(71)));
+    assert_eq!(length(&report), Some(63), "the number 0 looks dead in a shallow graph");
 }
