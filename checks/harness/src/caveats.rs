@@ -14,13 +14,15 @@ pub(crate) const NOTE: &str = "note: ";
 
 /// The caveats among the lines of a result.
 pub(crate) fn among(lines: &[String]) -> impl Iterator<Item = &str> {
-    lines.iter().map(String::as_str).filter(|line| {
-        line.starts_with("not evaluated: ")
-            || line.starts_with(ALSO_ASSUMES)
-            || line.starts_with(NOT_TRIED)
-            || line.starts_with(NOTE)
-            || line.contains(" need not be triggered: ")
-    })
+    lines.iter().map(String::as_str).filter(|line| is_caveat(line))
+}
+
+pub(crate) fn is_caveat(line: &str) -> bool {
+    line.starts_with("not evaluated: ")
+        || line.starts_with(ALSO_ASSUMES)
+        || line.starts_with(NOT_TRIED)
+        || line.starts_with(NOTE)
+        || line.contains(" need not be triggered: ")
 }
 
 /// Prints the caveats among `lines` with the name of the running test, even if that test passes.

@@ -5,11 +5,24 @@
 
 use std::any::Any;
 use std::cell::Cell;
-use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
+use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, set_hook, take_hook};
 use std::sync::Once;
 
 thread_local! {
     static QUIET: Cell<bool> = const { Cell::new(false) };
+    static PLACE: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// Remembers where this thread panics. Only a hook is told that, so each of ours calls this.
+pub(crate) fn note_place(panic: &PanicHookInfo<'_>) {
+    let place = panic.location().map(|at| crate::source::place(at.file(), at.line()));
+    // The panic may come from the destructor of another thread-local value.
+    let _ = PLACE.try_with(|last| last.set(place));
+}
+
+/// The file and line of this thread's last panic.
+pub(crate) fn take_place() -> Option<String> {
+    PLACE.take()
 }
 
 /// Whether this thread is inside [`quietly`], so that the panic hook should print nothing.
@@ -43,6 +56,7 @@ pub(crate) fn hush() {
     ONCE.call_once(|| {
         let usual = take_hook();
         set_hook(Box::new(move |panic| {
+            note_place(panic);
             if !is_quiet() {
                 usual(panic);
             }

@@ -97,6 +97,8 @@ pub mod foreign;
 mod guard;
 pub mod linear;
 pub mod lockstep;
+#[doc(hidden)]
+pub mod logs;
 pub mod oracle;
 mod plural;
 pub mod prelude;

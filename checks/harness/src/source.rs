@@ -1,6 +1,6 @@
 //! Reads the Rust files that claims and traces point to.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 /// Finds a path that the compiler has recorded. Such paths are relative to the root of the workspace.
 pub(crate) fn locate(path: &Path) -> Option<PathBuf> {
@@ -8,7 +8,46 @@ pub(crate) fn locate(path: &Path) -> Option<PathBuf> {
     here.ancestors().map(|root| root.join(path)).find(|path| path.exists())
 }
 
-/// Whether `place` is within the workspace. A trace may come from anywhere, so it may name no other file.
-pub(crate) fn is_in_workspace(place: &str) -> bool {
-    Path::new(place).components().all(|part| matches!(part, Component::Normal(_)))
+/// Splits `FILE.rs:LINE`.
+pub(crate) fn split(place: &str) -> Option<(&str, usize)> {
+    let (file, line) = place.rsplit_once(':').filter(|(file, _)| file.ends_with(".rs"))?;
+    Some((file, line.parse().ok()?))
+}
+
+/// Reads a file of the current workspace. A trace may come from anywhere, so neither `..` nor a link leads outside.
+pub(crate) fn read(file: &str) -> Option<String> {
+    let here = std::env::current_dir().ok()?.canonicalize().ok()?;
+    let root = here.ancestors().find(|folder| folder.join("Cargo.lock").exists())?;
+    let path = root.join(file).canonicalize().ok().filter(|path| path.starts_with(root))?;
+    std::fs::read_to_string(path).ok()
+}
+
+/// `FILE:LINE`, in a form that is the same on every machine.
+pub(crate) fn place(file: &str, line: u32) -> String {
+    format!("{}:{line}", inside(file))
+}
+
+/// Shortens an absolute source path so that it starts at the package's folder. The result is the same whether
+/// the package comes from a registry, a git checkout or a local patch.
+fn inside(file: &str) -> String {
+    let file = file.replace('\\', "/");
+    let is_absolute = file.starts_with('/') || file.get(1..3) == Some(":/");
+    let package = file.rfind("/src/").filter(|_| is_absolute).map(|at| &file[..at]);
+    let from = package.and_then(|package| package.rfind('/')).map_or(0, |at| at + 1);
+    file[from..].to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn paths_are_relative_to_the_package() {
+        for origin in ["/cargo/registry/src/index-1/", "/cargo/git/checkouts/", "/", "c:\\patched\\"] {
+            let file = format!("{origin}raft-0.7.0/src/log/unstable.rs");
+            assert_eq!(inside(&file), "raft-0.7.0/src/log/unstable.rs", "{file}");
+        }
+        assert_eq!(inside("checks/foreign/src/raft/run.rs"), "checks/foreign/src/raft/run.rs");
+        assert_eq!(inside("/build.rs"), "/build.rs");
+    }
 }

@@ -17,16 +17,19 @@
 //! A failed search or check prints a command such as `QUORATE_EXPLORE=1 cargo test --workspace --test lock -- --exact mutex`.
 //! With that variable, the test serves the explorer with its model instead of panicking, so that you can take other steps
 //! from any state of the run. The value 1 means port 7777, or a free one if that is taken. Any larger value is the port.
+//! A check that passes is served too. `QUORATE_EXPLORE_SKIP=N` lets the first N checks of a test pass without that.
 
 mod explore;
 mod regression;
 mod runner;
 mod summary;
 mod timed;
+mod written;
 
-pub use regression::{replay, replay_by_place, replay_by_text};
+pub use regression::{replay, replay_by_place, replay_by_text, replay_in};
 pub use runner::{main, main_except};
 pub use timed::timed_runs;
+pub(crate) use written::Written;
 
 use crate::caveats;
 use crate::engine::{Ended, Limits, Options, Report, Stop, search_with};
@@ -37,10 +40,11 @@ use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Conclusion, Context, Judgement, Lent, Outcome, PropertyResult, Registry, TEST};
 use crate::stated::titled;
-use crate::trace::{CheckInfo, Form, Trace, ending, live_command, loop_heading, step_changes};
+use crate::trace::{CheckInfo, Form, LOGS, Trace, ending, loop_heading, step_changes};
 use crate::validate::{Validation, Validator};
 use crate::verdict::{Run, Verdict};
 use crate::world::WorldModel;
+use explore::Turn;
 use quorate_spec::{Spec, Tier};
 use std::fmt::{Debug, Write};
 use std::hash::Hash;
@@ -139,18 +143,33 @@ where
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
     hush();
+    let _silence = crate::logs::silence();
+    let turn = Turn::next();
+    let name = short_name::<M>();
+    let lend = |runs: &[&Run<M>], borrower: &mut dyn FnMut(&Lent)| {
+        Lent::during((&model, form), [&name, &test_name().unwrap_or_default()], runs, borrower);
+    };
+    if let Some(replay) = regression::wanted(&turn) {
+        lend(&[], &mut |lent| replay.run(&lent.check()));
+    }
+
     let report = search_until_violated(&model, limits, deviations);
     let failures = failures(&report);
     let verdict = if failures.is_empty() { "" } else { "FAILED" };
-    let bounds = [verdict.to_owned(), short_name::<M>(), model.bounds(), report.summary()];
+    let bounds = [verdict.to_owned(), name.clone(), model.bounds(), report.summary()];
     let bounds = bounds.iter().filter(|part| !part.is_empty()).map(|part| visible(part));
     eprintln!("quorate: {}", bounds.collect::<Vec<_>>().join(": "));
-    report.remarks.lines.iter().for_each(|line| eprintln!("  {}", visible(line)));
+    for line in report.remarks.lines.iter().filter(|line| !failures.is_empty() || !caveats::is_caveat(line)) {
+        eprintln!("  {}", visible(line));
+    }
     if failures.is_empty() {
         caveats::show(&report.remarks.lines);
+        if turn.serves_pass() {
+            lend(&[], &mut |lent| turn.serve_pass(Some(lent.check()), None));
+        }
         return report;
     }
-    let mut message = format!("{}:", std::any::type_name::<M>());
+    let mut message = format!("{name}:");
     for failure in &failures {
         let _ = write!(message, "\n  {}", visible(failure));
     }
@@ -162,24 +181,23 @@ where
     let assumptions = failed_assumptions(&report);
 
     let (findings, runs): (Vec<_>, Vec<_>) = bad_runs(&report).into_iter().unzip();
-    let name = short_name::<M>();
-    Lent::during((&model, form), [&name, &test_name().unwrap_or_default()], &runs, &mut |lent| {
+    lend(&runs, &mut |lent| {
         let growth = if report.is_too_large() { lent.growth(&|| model.growth()) } else { None };
         for line in growth.iter().flat_map(|why| why.lines()) {
             let _ = write!(message, "\n  {}", visible(line));
         }
         message.push_str(&assumptions);
-        add_traces(&mut message, lent, &name, &findings);
+        add_traces(&mut message, lent, &turn, &name, &findings);
     });
     panic!("{message}");
 }
 
 /// Saves the trace of each finding, adds its steps to `message`, and offers the explorer.
-fn add_traces(message: &mut String, lent: &Lent, model: &str, findings: &[Finding]) {
+fn add_traces(message: &mut String, lent: &Lent, turn: &Turn, model: &str, findings: &[Finding]) {
     let mut first = None;
     for (index, (property, panic)) in findings.iter().enumerate() {
         let (mut trace, problems) = lent.trace(index, property, panic.clone());
-        live_command::add(&mut trace, own_command());
+        turn.origin().add_to(&mut trace);
         for problem in problems {
             let _ = write!(message, "\n  {}", visible(&problem));
         }
@@ -191,25 +209,10 @@ fn add_traces(message: &mut String, lent: &Lent, model: &str, findings: &[Findin
             Ok(()) => write!(message, "{}", look(&trace, &file)),
             Err(error) => write!(message, "\n  the trace was not written: {error}"),
         };
+        turn.written.add(&file);
         first.get_or_insert(file);
     }
-    offer_explorer(message, || lent.check(), first.as_deref());
-}
-
-/// Serves the explorer with the model of a failed check, if that is asked for. Otherwise adds the command to `message`.
-fn offer_explorer(message: &mut String, check: impl FnOnce() -> Check, trace: Option<&Path>) {
-    if let Some(ports) = explore::ports() {
-        let mut registry = Registry::new("cargo test", "The model of a failed test");
-        registry.add(check());
-        explore::serve(&registry, &ports, message, trace);
-    } else if let Some(command) = own_command() {
-        let _ = write!(message, "\n  step through it: {command}");
-    }
-}
-
-/// The command that opens the running test in the explorer. A doc test has none.
-fn own_command() -> Option<String> {
-    std::thread::current().name().filter(|test| *test != "main").map(|test| explore::command(Some(test)))
+    turn.offer(message, Some(lent.check()), first.as_deref());
 }
 
 /// Searches `model`, and stops at the first violation. If few states are left then, searches all of them, so that the
@@ -273,25 +276,38 @@ pub fn refines<R: Refines>(
 pub fn check(check: impl Into<Check>) -> Outcome {
     hush();
     let check = check.into();
+    let turn = Turn::next();
+    if let Some(replay) = regression::wanted(&turn) {
+        replay.run(&check);
+    }
+
     let own = check.identity();
     let stem = file_name(&[&own.protocol, &own.model, &own.kind, &own.scope]);
     let context = Context { progress: stderr().is_terminal(), ..context() };
     let file = test_name().map_or_else(|| stem.clone(), |test| file_name(&[&test, &stem]));
     let has_runs = check.live().is_some() || check.is_sampled();
-    let command = own_command().filter(|_| has_runs);
-    let outcome = live_command::recording(command, || crate::cli::run_unregistered(&check, &context, &file));
+    let mut origin = turn.origin();
+    origin.command.take_if(|_| !has_runs);
+    origin.test.take_if(|_| check.live().is_none());
+
+    let outcome = origin.during(|| crate::cli::run_unregistered(&check, &context, &file));
+    let traces = || outcome.results.iter().filter_map(|result| result.trace.as_deref());
+    traces().for_each(|trace| turn.written.add(trace));
 
     let stem = stem.trim_end_matches('-');
     eprintln!("quorate: {stem}: {}", searched(&outcome));
     let Some(failure) = failure(&outcome, DETAILED) else {
         caveats::show(&outcome.lines);
+        if has_runs && turn.serves_pass() {
+            turn.serve_pass(Some(check), traces().next());
+        }
         return outcome;
     };
 
     let mut message = format!("{stem}: {failure}");
     if has_runs {
         let mut failed = outcome.results.iter().filter(|result| result.judgement != Judgement::Met);
-        offer_explorer(&mut message, || check, failed.find_map(|result| result.trace.as_deref()));
+        turn.offer(&mut message, Some(check), failed.find_map(|result| result.trace.as_deref()));
     }
     panic!("{message}");
 }
@@ -346,8 +362,12 @@ fn searched(outcome: &Outcome) -> String {
     let properties: Vec<String> = outcome
         .results
         .iter()
-        .map(|result| {
-            format!("{} {} (triggered ×{})", result.property, result.conclusion.word(), result.triggers)
+        .map(|result| match &result.conclusion {
+            // The runs have triggered the claim, and missed something else, which the failure names.
+            Conclusion::Unreached if result.triggers > 0 => format!("{} undecided", result.property),
+            conclusion => {
+                format!("{} {} (triggered ×{})", result.property, conclusion.word(), result.triggers)
+            }
         })
         .collect();
     let mut parts = vec![plural(steps, "step"), format!("{seconds:.1} s")];
@@ -360,7 +380,7 @@ fn searched(outcome: &Outcome) -> String {
         met.filter(|result| result.conclusion == Conclusion::Violated)
             .filter_map(|result| result.sentence.as_deref().map(|why| visible(why).to_string())),
     );
-    parts.extend(outcome.lines.iter().cloned());
+    parts.extend(outcome.lines.iter().filter(|line| !caveats::is_caveat(line)).cloned());
     parts.join(" · ")
 }
 
@@ -411,6 +431,7 @@ fn bad_runs<M: Spec>(report: &Report<M>) -> Vec<(Finding, &Run<M>)> {
 /// Unless the run is accepted. The message has the report, and the path of a page that shows the run.
 #[track_caller]
 pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Path>>) -> Validation {
+    let written = Written::by_this_test();
     let validation = match validator.validate(files) {
         Ok(validation) => validation,
         Err(error) => panic!("{}", visible(&error.to_string())),
@@ -422,6 +443,7 @@ pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Pat
 
     let name = test_name().unwrap_or_else(|| validator.name().to_owned());
     let file = folder().join(file_name(&["validate", &name]) + ".itf.json");
+    written.add(&file);
     match trace.save(&file) {
         Ok(()) => panic!("{validation}{}", look(trace, &file)),
         Err(error) => panic!("{validation}\n  its trace was not written: {error}"),
@@ -459,6 +481,11 @@ pub(crate) fn steps_of(trace: &Trace, detailed: usize) -> String {
             }
         }
         let is_detailed = index >= first_detailed;
+        let logs = step.extra.get(LOGS).and_then(|logs| logs.as_array()).filter(|_| is_detailed);
+        for line in logs.into_iter().flatten() {
+            let words = ["level", "place", "text"].map(|key| line[key].as_str().unwrap_or_default());
+            let _ = write!(text, "\n          {}", visible(words.join(" ").trim()));
+        }
         for change in
             before.iter().filter(|_| is_detailed).flat_map(|before| step_changes(before, &state, &[]))
         {
@@ -474,9 +501,9 @@ pub(crate) fn steps_of(trace: &Trace, detailed: usize) -> String {
 
 /// Writes an HTML page next to the trace file, and returns the message line that points to it.
 pub(crate) fn look(trace: &Trace, file: &Path) -> String {
-    let name = file.to_string_lossy();
-    let page = PathBuf::from(format!("{}.html", name.strip_suffix(".itf.json").unwrap_or(&name)));
-    match std::fs::write(&page, explorer::page(trace, explorer::MAX_PAGE_BYTES)) {
+    let page = page_of(file);
+    let trace = explorer::with_test(&Registry::new("", ""), trace);
+    match std::fs::write(&page, explorer::page(&trace, explorer::MAX_PAGE_BYTES)) {
         Ok(()) => format!("\n  look at it in a browser: {}", page.display()),
         Err(error) => {
             format!("\n  the trace is in {}, but its page was not written: {error}", file.display())
@@ -484,12 +511,25 @@ pub(crate) fn look(trace: &Trace, file: &Path) -> String {
     }
 }
 
+fn page_of(trace: &Path) -> PathBuf {
+    let name = trace.to_string_lossy();
+    PathBuf::from(format!("{}.html", name.strip_suffix(".itf.json").unwrap_or(&name)))
+}
+
+/// The folder, such as `target/debug`, in which cargo has built the running program.
+fn profile_folder() -> Option<PathBuf> {
+    let program = std::env::current_exe().ok()?;
+    program.ancestors().find(|folder| folder.join(".cargo-lock").exists()).map(Path::to_owned)
+}
+
 /// The traces folder inside the `target` directory that holds the running program. Doc tests are built elsewhere, so
 /// they use the system's temporary folder.
 pub(crate) fn folder() -> PathBuf {
-    let program = std::env::current_exe().unwrap_or_default();
-    let profile = program.ancestors().find(|folder| folder.join(".cargo-lock").exists());
-    profile.and_then(Path::parent).map_or_else(std::env::temp_dir, Path::to_owned).join("quorate/traces")
+    profile_folder()
+        .as_deref()
+        .and_then(Path::parent)
+        .map_or_else(std::env::temp_dir, Path::to_owned)
+        .join("quorate/traces")
 }
 
 /// The full name of the running test, which keeps the traces of different tests apart.

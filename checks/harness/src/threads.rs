@@ -22,7 +22,13 @@ pub(crate) type Work<'a> = Box<dyn FnOnce() + Send + 'a>;
 /// If one of them panics, with the same payload.
 pub(crate) fn at_once<'a>(here: Option<Box<dyn FnOnce() + 'a>>, others: Vec<Work<'a>>) {
     thread::scope(|scope| {
-        let threads: Vec<_> = others.into_iter().map(|work| scope.spawn(work)).collect();
+        let spawn = |work: Work<'a>| {
+            scope.spawn(|| {
+                let _silence = crate::logs::silence();
+                work();
+            })
+        };
+        let threads: Vec<_> = others.into_iter().map(spawn).collect();
         if let Some(here) = here {
             here();
         }

@@ -65,7 +65,7 @@ mod receiving;
 
 pub use receiving::{Receiving, Seen};
 
-use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
+use quorate_machine::{Connected, Connection, Effect, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Serialize, Serializer, ser::SerializeStruct};
 use std::{fmt::Debug, hash::Hash};
 
@@ -160,6 +160,18 @@ impl<M: Machine, L: Layer<M>> Machine for Wrapper<M, L> {
 
     fn replay_caveats(&self) -> Vec<(&'static str, bool)> {
         self.inner.replay_caveats()
+    }
+
+    fn trace_label(item: Labelled<'_, Self>, name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
+        let inner = match item {
+            Labelled::Message(message) => Labelled::Message(message),
+            Labelled::Request(request) => Labelled::Request(request),
+            Labelled::Timer(kind) => Labelled::Timer(kind),
+            Labelled::Response(response) => Labelled::Response(response),
+            Labelled::Notice(notice) => Labelled::Notice(notice),
+            _ => return None,
+        };
+        M::trace_label(inner, name_of)
     }
 
     fn byte_stream(message: &Self::Message) -> Option<u64> {

@@ -349,8 +349,8 @@ pub trait Spec: Model + Sized {
         Vec::new()
     }
 
-    /// The diagram of the step that takes `action` from `before` to `after`. A trace shortens the `Debug` text in its
-    /// labels: it leaves out wrappers, and fields that never change.
+    /// The diagram of the step that takes `action` from `before` to `after`. The default label is the action's
+    /// `Debug` text. A trace keeps labels as they are.
     fn picture(&self, _before: &Self::State, action: &Self::Action, _after: &Self::State) -> Diagram
     where
         Self::Action: std::fmt::Debug,

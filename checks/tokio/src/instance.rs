@@ -4,6 +4,7 @@ use crate::history::{Entry, Event, EventOf, Origin, hash};
 use crate::panics;
 use crate::program::{Io, OutputOf, Program};
 use crate::runtime::PausedRuntime;
+use quorate::logs::{self, Logs};
 use std::any::Any;
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -28,19 +29,20 @@ pub(crate) type Outcome<P> = Result<Vec<OutputOf<P>>, String>;
 
 /// Dropping this handle ends the thread.
 pub(crate) struct Instance<P: Program> {
-    inputs: Sender<Vec<EventOf<P>>>,
+    inputs: Sender<(Vec<EventOf<P>>, Logs)>,
     outcomes: Receiver<Vec<Outcome<P>>>,
     _alive: oneshot::Receiver<()>,
 }
 
 impl<P: Program> Instance<P> {
     pub(crate) fn new(origin: Arc<Origin<P>>) -> Self {
-        let (inputs, batches) = channel::<Vec<EventOf<P>>>();
+        let (inputs, batches) = channel::<(Vec<EventOf<P>>, Logs)>();
         let (results, outcomes) = channel();
         let (mut handle, alive) = oneshot::channel();
 
         std::thread::spawn(move || {
             panics::record_on_this_thread();
+            let _silence = logs::silence();
             let seed = hash(&(origin.seed, origin.id, origin.incarnation));
             let runtime = PausedRuntime::new(seed, origin.incarnation);
             let io = Io::new(origin.id, origin.incarnation);
@@ -61,16 +63,23 @@ impl<P: Program> Instance<P> {
                 runtime.run_for(duration, handle.closed());
                 panics::take().map_or_else(|| Ok(io.take_outputs()), Err)
             };
-            for batch in batches {
-                let _ = results.send(batch.into_iter().map(&mut step).collect());
+            for (mut batch, logs) in batches {
+                let last = batch.pop();
+                let mut outcomes: Vec<_> = batch.into_iter().map(&mut step).collect();
+
+                let entered = logs.enter();
+                outcomes.extend(last.map(&mut step));
+                // A capture ends only when its last handle is gone.
+                drop((entered, logs));
+                let _ = results.send(outcomes);
             }
         });
         Instance { inputs, outcomes, _alive: alive }
     }
 
-    /// Takes one step for each input.
+    /// Takes one step for each input. The last logs where the caller does; the others are a replay, and log nothing.
     pub(crate) fn run(&self, inputs: Vec<EventOf<P>>) -> Vec<Outcome<P>> {
-        let _ = self.inputs.send(inputs);
+        let _ = self.inputs.send((inputs, Logs::current()));
         match self.outcomes.recv_timeout(P::REAL_TIME_LIMIT) {
             Ok(outcomes) => outcomes,
             Err(RecvTimeoutError::Timeout) => panic!(

@@ -2,6 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::panic::{PanicHookInfo, catch_unwind, set_hook, take_hook};
+use std::path::Path;
 use std::sync::{Mutex, Once};
 
 thread_local! {
@@ -47,6 +48,10 @@ fn describe(panic: &PanicHookInfo<'_>) -> String {
 
     // The start of a dependency's path differs between machines, and a trace must not.
     let file = location.file();
-    let start = file.rmatch_indices(['/', '\\']).nth(2).map_or(0, |(slash, _)| slash + 1);
+    let start = file
+        .rmatch_indices(['/', '\\'])
+        .nth(2)
+        .filter(|_| Path::new(file).is_absolute())
+        .map_or(0, |(slash, _)| slash + 1);
     format!("{}:{}: {message}", &file[start..], location.line())
 }

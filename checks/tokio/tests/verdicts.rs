@@ -1,6 +1,6 @@
 //! A result covers the orders of streams, follows the time of a timed run, and says what was not tried.
 
-use crate::script::Script;
+use crate::script::{Script, assert_panics};
 use crate::searches::{Notices, endings, scope};
 use quorate::prelude::*;
 use quorate::world::timed::{Deadline, Incident, Plan, Timed};
@@ -110,4 +110,19 @@ fn the_clock_of_a_busy_node_follows_a_timed_run() {
 
     plan.add(ms(50), ms(50), Incident::Crash(CLIENT)).add(ms(200), ms(100), Incident::Drift(CLIENT, 50));
     assert_eq!(timed.run(&plan).failures[0].reason, "350ms");
+}
+
+#[test]
+fn a_step_has_its_own_logs_and_none_of_the_replay_before_it() {
+    async fn main(io: Io<Script>) {
+        loop {
+            let (number, _) = io.next_request().await;
+            tracing::info!("got {number}");
+            assert!(number < 3);
+        }
+    }
+    let world = scope(1, Script::new(|io| Box::pin(main(io)))).requests([1, 2, 3]).world();
+    let place = format!("request 3: panics at {}:{}", file!(), line!() - 4);
+    let message = assert_panics(&[&place], || quorate::test::complete(world));
+    assert_eq!(["got 1", "got 2"].map(|line| message.matches(line).count()), [1, 1], "{message}");
 }

@@ -285,8 +285,8 @@ pub trait Machine: Sized {
         None
     }
 
-    /// The words for `item` in traces. `name_of` names a node as the trace does. By default, inputs appear as
-    /// shortened `Debug` text, and responses and notices do not appear.
+    /// The words for `item` in traces. `name_of` names a node as the trace does. By default, inputs and
+    /// responses appear as their `Debug` text, and notices do not appear.
     fn trace_label(_item: Labelled<'_, Self>, _name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
         None
     }

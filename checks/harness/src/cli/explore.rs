@@ -6,7 +6,7 @@ use super::names::suggestions;
 use super::out::Out;
 use super::{Failure, fail};
 use crate::explorer::{MAX_PAGE_BYTES, Server, Start, with_test};
-use crate::registry::{LiveModel, Registry};
+use crate::registry::{LastRun, LiveModel, Registry};
 use crate::trace::Trace;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -34,9 +34,15 @@ pub(super) fn explore(registry: &Registry, args: &ExploreArgs, out: &mut Out<'_>
     };
     let folder = if place.is_file() { place.parent().unwrap_or(Path::new("")) } else { &place };
     let defects = Some(super::defects::file(folder));
-    let start = Start { place, port: args.port, defects };
+    // A check's trace is listed with the others. Any other file may lie in a folder of unrelated JSON.
+    let is_of_check = place.is_file() && (folder == args.traces || LastRun::folder(folder).is_dir());
+    let start =
+        Start { place: if is_of_check { folder } else { &place }.to_owned(), port: args.port, defects };
 
     let server = Server::lazy(registry, &start).map_err(|error| cannot_listen(args.port, &error))?;
+    if is_of_check {
+        server.read_first(&place);
+    }
     out.line(format!("Open {}{page} in a browser. Press Ctrl-C to stop.", server.url()));
     server.run();
     Ok(0)

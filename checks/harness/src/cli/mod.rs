@@ -81,6 +81,7 @@ pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
         arguments.extend(default.iter().map(OsString::from));
     }
     std::panic::set_hook(Box::new(|panic| {
+        crate::guard::note_place(panic);
         if !crate::guard::is_quiet() {
             panic.to_string().lines().for_each(|line| eprintln!("{}", visible(line)));
             let trace = std::backtrace::Backtrace::capture();
@@ -164,6 +165,7 @@ fn execute(
     stdout: &mut dyn Write,
     paint: Paint,
 ) -> Result<u8, Failure> {
+    let _silence = crate::logs::silence();
     let out = &mut Out::new(stdout, paint);
     match command {
         Command::Check(args) => check::check(registry, args, out, paint),

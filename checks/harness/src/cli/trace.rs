@@ -8,7 +8,7 @@ use super::{Failure, fail};
 use crate::plural::plural;
 use crate::registry::{LiveModel, Registry, TEST, TRACES};
 use crate::stated::titled;
-use crate::trace::{PlainRun, Trace, ending, live_command, loop_heading, markdown, step_changes};
+use crate::trace::{Origin, PlainRun, Trace, ending, loop_heading, markdown, step_changes};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ pub(super) fn replay(
             out.line(paint.warn(
                 "Printed but not replayed: a test wrote this trace, and only that test has the model.",
             ));
-            if let Some(command) = live_command::of(&trace) {
+            if let Some(command) = Origin::of(&trace).command {
                 out.line(format!("To step through it: {command}"));
             }
             return Ok(0);
@@ -227,7 +227,7 @@ fn model_of<'a>(registry: &'a Registry, trace: &Trace) -> Result<&'a Arc<dyn Liv
             true => suggestions(&about.model, all().map(|own| own.model.as_str())),
             false => format!("the scope is unknown: {}", suggestions(&about.scope, scopes)),
         };
-        let known = live_command::of(trace).map_or(known, |command| format!("`{command}` has it"));
+        let known = Origin::of(trace).command.map_or(known, |command| format!("`{command}` has it"));
         format!(
             "no model {} ({} {}, scope {}) is registered; {known}",
             about.model, about.protocol, about.kind, about.scope

@@ -2,7 +2,8 @@
 
 use crate::registry::Registry;
 use crate::sorting::inserted;
-use crate::trace::{Delivery, Harness, Trace};
+use crate::trace::export::to_rust;
+use crate::trace::{Delivery, EXCERPTS, Harness, INCIDENTS, PANIC, Trace};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use std::io::Write;
@@ -21,12 +22,12 @@ const PLAIN: usize = 2 << 20;
 const TRACE_ELEMENT: &str = r#"<script type="application/json" id="trace"></script>"#;
 
 /// Adds the Rust test that replays the trace, because an exported page has no server to generate it. The trace stays
-/// unchanged if its model is not registered, or no test can be generated.
+/// unchanged if no test can be generated.
 pub fn with_test(registry: &Registry, trace: &Trace) -> Trace {
     let mut whole = trace.clone();
     if let Some(harness) = &mut whole.harness
-        && let Some(live) = registry.model_of(&harness.check)
-        && let Ok(test) = live.to_rust(trace)
+        && let Ok(test) =
+            registry.model_of(&harness.check).map_or_else(|| to_rust(trace, None), |live| live.to_rust(trace))
     {
         harness.extra.insert("rust_test".to_owned(), test.into());
     }
@@ -154,7 +155,7 @@ fn tail(trace: &Trace, from: usize) -> Trace {
     }
     evidence.iter_mut().for_each(|one| one.since = one.since.saturating_sub(from));
     // Remove unknown JSON fields: they may contain step numbers, which cannot be renumbered here.
-    extra.clear();
+    extra.retain(|key, _| [EXCERPTS, INCIDENTS, PANIC].contains(&key.as_str()));
     short
 }
 

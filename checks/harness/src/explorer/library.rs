@@ -14,7 +14,7 @@ type FileVersion = (Option<SystemTime>, u64);
 
 /// A file that is new, or has changed since it was read.
 pub(super) struct Unread {
-    path: PathBuf,
+    pub(super) path: PathBuf,
     file_version: FileVersion,
 }
 

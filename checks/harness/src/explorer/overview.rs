@@ -6,8 +6,8 @@ use super::drive;
 use super::site::HttpResponse;
 use crate::registry::{LastRun, Registry};
 use crate::sorting::inserted;
-use crate::source::{is_in_workspace, locate};
-use crate::trace::{SOURCES, Trace};
+use crate::source;
+use crate::trace::{EXCERPTS, SOURCES, Trace};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -24,6 +24,7 @@ pub(super) fn overview(registry: &Registry, traces: &Path) -> HttpResponse {
 
     HttpResponse::value(&json!({
         "program": registry.program(),
+        "test_command": registry.test_command,
         "omitted": registry.omitted(),
         "protocols": protocols.collect::<Value>(),
         "summaries": registry.summaries(),
@@ -55,25 +56,21 @@ pub(super) fn source(registry: &Registry, traces: &Path, check: &str, property: 
     })
 }
 
-/// Responds with the Rust file that a trace names among its sources.
-pub(super) fn source_in(trace: &Trace, index: &str) -> HttpResponse {
-    let sources = trace.harness.as_ref().and_then(|harness| harness.extra.get(SOURCES));
-    let place = sources
-        .zip(index.parse::<usize>().ok())
-        .and_then(|(sources, index)| sources[index]["place"].as_str());
-    let file = place.filter(|place| is_in_workspace(place)).and_then(file_at);
-    file.unwrap_or_else(|| {
-        HttpResponse::missing(format!("This trace has no source {index} within the workspace."))
-    })
+/// Responds with a Rust file that a trace names. `name` is an index among its sources, or the place of an excerpt.
+pub(super) fn source_in(trace: &Trace, name: &str) -> HttpResponse {
+    let place = trace.harness.as_ref().and_then(|harness| match name.parse::<usize>() {
+        Ok(index) => harness.extra.get(SOURCES)?[index]["place"].as_str(),
+        Err(_) => harness.extra.get(EXCERPTS)?.get(name).map(|_| name),
+    });
+    place
+        .and_then(file_at)
+        .unwrap_or_else(|| HttpResponse::missing(format!("This trace has no source {name}.")))
 }
 
 /// The response for `FILE.rs:LINE`; `None` for any other text.
 fn file_at(place: &str) -> Option<HttpResponse> {
-    let (stem, line) = place.rsplit_once(".rs:")?;
-    let line: u32 = line.parse().ok()?;
-
-    let file = format!("{stem}.rs");
-    Some(match locate(Path::new(&file)).and_then(|path| std::fs::read_to_string(path).ok()) {
+    let (file, line) = source::split(place)?;
+    Some(match source::read(file) {
         Some(text) => HttpResponse::value(&json!({ "file": file, "line": line, "text": text })),
         None => HttpResponse::missing(format!("To see {place}, start the explorer in its workspace.")),
     })

@@ -9,7 +9,7 @@ use crate::guard::caught;
 use crate::plural::plural;
 use crate::registry::LiveModel;
 use crate::sorting::SharedSort;
-use crate::trace::{Trace, parse_as_itf};
+use crate::trace::{Origin, Trace, parse_as_itf};
 use serde_json::json;
 use std::path::PathBuf;
 use std::sync::{Arc, MutexGuard, PoisonError};
@@ -20,6 +20,7 @@ impl Site<'_> {
         if let Some(refusal) = refuse(request) {
             return refusal;
         }
+        let _silence = crate::logs::silence();
         // Models are user code: if one panics, the response reports it, and the server continues.
         let answer = caught(|| self.route(request));
         answer.unwrap_or_else(|message| HttpResponse::broken(format!("the model panicked: {message}")))
@@ -203,7 +204,8 @@ impl Site<'_> {
         make: impl FnOnce(&dyn LiveModel, &Trace) -> Result<Trace, String>,
     ) -> HttpResponse {
         self.with_model(id, |live, trace| match make(live, trace) {
-            Ok(made) => {
+            Ok(mut made) => {
+                Origin::of(trace).add_to(&mut made);
                 let steps = made.states.len() - 1;
                 let sentence = format!("{steps} of {}", plural(trace.states.len() - 1, "step"));
                 let id = self.runs().keep(&made);

@@ -7,7 +7,7 @@ use super::site::{HttpRequest, HttpResponse, Site};
 use crate::registry::Registry;
 use std::io;
 use std::net::{TcpListener, TcpStream};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread::Scope;
@@ -64,6 +64,15 @@ impl<'r> Server<'r> {
         let listeners = [Some(listener), TcpListener::bind(("::1", port)).ok()];
         let listeners = listeners.into_iter().flatten().collect();
         Ok(Server { listeners, site, port, stopped, connections })
+    }
+
+    /// Reads one trace now, so that its page need not wait for all the others.
+    pub(crate) fn read_first(&self, file: &Path) {
+        let mut runs = self.site.runs();
+        if let Some(unread) = runs.scan().into_iter().find(|unread| unread.path == file) {
+            let known = unread.read();
+            runs.insert(unread, known);
+        }
     }
 
     /// The address of the page.

@@ -225,6 +225,7 @@ impl<F: Foreign> Replayed<F> {
 
     /// Starts a new system, and replays the events that lead to `state`.
     fn replayed(&self, state: &ReplayedState<F>) -> F::Live {
+        let _silence = crate::logs::silence();
         let events = state.events();
         let live = replay(&self.foreign, &events);
         self.replays.fetch_add(1, Relaxed);
@@ -281,6 +282,7 @@ impl<F: Foreign> Model for Replayed<F> {
                 self.cached.fetch_add(1, Relaxed);
                 let cached = self.after(live, &event);
                 if is_audited {
+                    let _silence = crate::logs::silence();
                     let replayed = self.after(self.replayed(state), &event);
                     assert_eq!(
                         cached.1, replayed.1,

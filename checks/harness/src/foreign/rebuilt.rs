@@ -74,6 +74,7 @@ impl<P: Part> Rebuilt<P> {
     pub fn part(&mut self) -> &mut P {
         let Rebuilt { start, inputs, running, .. } = self;
         running.get_or_insert_with(|| {
+            let _silence = crate::logs::silence();
             let mut part = P::start(start);
             for input in History::oldest_first(inputs.as_ref()) {
                 part.step(&input);

@@ -70,6 +70,7 @@ where
     M::State: Clone,
     M::Action: Clone + fmt::Debug,
 {
+    let _silence = crate::logs::silence();
     let trial = Trial { model, family: None, choices, rare: None, is_same: steps::incomparable };
     let passed = trial.run(demanded, &|_| false).map_err(|failure| failure.text)?;
     caveats::show(&[stated::unsampled(model), passed.lines].concat());

@@ -88,6 +88,7 @@ where
     AbstractAction<R>: std::fmt::Debug,
     <R::Abstract as Model>::State: std::fmt::Debug,
 {
+    let _silence = crate::logs::silence();
     let Walks { lockstep, untested, .. } = walks(refinement, plan, reach);
     let mut lines = refinement.gaps();
     lines.extend(stated::not_evaluated(&untested, "no walk triggered or reached them"));

@@ -9,6 +9,8 @@ use crate::refine::Specification;
 use crate::trace::Form;
 use crate::validate::{Rules, Taken};
 use serde_json::{Map, Value};
+use std::collections::BTreeSet;
+use std::panic::Location;
 
 /// The number of partial orders that are examined, besides one for each step.
 const BUDGET: u64 = 1_000_000;
@@ -35,6 +37,8 @@ pub(super) struct Entry<S: Specification> {
     /// The index of the caller's entry that precedes this one.
     pub(super) after: Option<usize>,
     pub(super) timing: Timing,
+    /// Where the test reports the step.
+    pub(super) place: &'static Location<'static>,
 }
 
 pub(super) struct Log<S: Specification> {
@@ -44,6 +48,12 @@ pub(super) struct Log<S: Specification> {
 }
 
 impl<S: Specification> Log<S> {
+    fn overlapping(&self, entry: &Entry<S>) -> impl Iterator<Item = &Entry<S>> {
+        let precedes = |one: &Entry<S>, other: &Entry<S>| one.end.is_some_and(|end| end < other.start);
+        let others = self.entries.iter().filter(|other| other.caller != entry.caller);
+        others.filter(move |other| !precedes(entry, other) && !precedes(other, entry))
+    }
+
     /// The times between which an entry takes effect.
     fn interval(&self, entry: &Entry<S>) -> (u64, Option<u64>) {
         let Timing::Relaxed = entry.timing else { return (entry.start, entry.end) };
@@ -56,11 +66,15 @@ impl<S: Specification> Log<S> {
 }
 
 /// A step of a rejected run, with the model's state after it.
+#[derive(Default)]
 pub(super) struct Shown {
     pub(super) caller: String,
     pub(super) kind: &'static str,
     pub(super) label: String,
     pub(super) state: Map<String, Value>,
+    pub(super) place: String,
+    /// The other callers whose calls overlap this one in time.
+    pub(super) overlaps: BTreeSet<String>,
 }
 
 pub(super) enum Failure {
@@ -260,11 +274,13 @@ fn refusal<S: Specification>(
         kind: action.map_or("read", |action| rules.model.kind(action).0),
         label: entry.witness.label(action),
         state: variables(state),
+        place: crate::source::place(entry.place.file(), entry.place.line()),
+        overlaps: log.overlapping(entry).map(|other| other.caller.clone()).collect(),
     };
 
     let first = order.len().saturating_sub(MAX_SHOWN);
     let state = variables(&path[first].state);
-    let mut steps = vec![Shown { caller: String::new(), kind: "init", label: String::new(), state }];
+    let mut steps = vec![Shown { kind: "init", state, ..Shown::default() }];
     for (index, step) in order.iter().zip(&path[1..]).skip(first) {
         let entry = &log.entries[*index];
         if step.action.is_some() || entry.witness.has_results() {

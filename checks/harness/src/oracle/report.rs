@@ -7,8 +7,8 @@ use crate::refine::REFINES;
 use crate::registry::{
     Check, Conclusion, Expect, Identity, Judgement, LastRun, Outcome, Property, PropertyResult,
 };
-use crate::test::{folder, look, steps_of, test_name};
-use crate::trace::{Lane, Step, Trace, show};
+use crate::test::{Written, folder, look, steps_of, test_name};
+use crate::trace::{Lane, PLACE, Step, Trace, excerpts, show};
 use crate::validate::{Rejection, Taken, TraceBuilder};
 use crate::{caveats, stated};
 use quorate_spec::Kind;
@@ -28,6 +28,7 @@ pub(super) struct Totals {
     model: String,
     kinds: Vec<Kind>,
     test: Option<String>,
+    written: Written,
     /// The check under which the explorer lists the result. It is never run.
     listed: Option<Check>,
     pub(super) runs: u64,
@@ -39,7 +40,17 @@ pub(super) struct Totals {
 impl Totals {
     pub(super) fn new(model: String, kinds: Vec<Kind>) -> Totals {
         let taken = Taken::default();
-        Totals { model, kinds, test: test_name(), listed: None, runs: 0, taken, failure: None, trace: None }
+        Totals {
+            model,
+            kinds,
+            test: test_name(),
+            written: Written::by_this_test(),
+            listed: None,
+            runs: 0,
+            taken,
+            failure: None,
+            trace: None,
+        }
     }
 
     pub(super) fn list_as(&mut self, identity: Identity) {
@@ -66,8 +77,10 @@ impl Totals {
         };
 
         let state = steps.last().map(|step| show(&step.state.clone().into())).unwrap_or_default();
-        let trace = self.to_trace(steps, &reason);
+        let mut trace = self.to_trace(steps, &reason);
+        excerpts::add(&mut trace);
         let file = self.file();
+        self.written.add(&file);
         let page = match trace.save(&file) {
             Ok(()) => look(&trace, self.trace.insert(file)),
             Err(error) => format!("\n  the trace was not written: {error}"),
@@ -88,13 +101,15 @@ impl Totals {
         let mut builder = TraceBuilder::default();
         let mut lanes: Vec<Lane> = Vec::new();
 
-        for (index, Shown { caller, kind, label, state }) in steps.into_iter().enumerate() {
+        for (index, Shown { caller, kind, label, state, place, overlaps }) in steps.into_iter().enumerate() {
             let mut step = Step { token: "init".to_owned(), kind: kind.to_owned(), ..Step::default() };
             if index > 0 {
                 let lane = lanes.iter().position(|lane| lane.name == caller).unwrap_or(lanes.len());
                 step.token = format!("step-{index}");
                 step.label = format!("{caller}: {label}");
                 step.action = label;
+                step.extra.insert(PLACE.to_owned(), place.into());
+                step.extra.insert("overlaps".to_owned(), overlaps.into_iter().collect());
                 step.actor = Some(format!("p{lane}"));
                 if lane == lanes.len() {
                     lanes.push(Lane { id: format!("p{lane}"), name: caller, role: "caller".to_owned() });

@@ -155,6 +155,7 @@ impl<S: Specification> Run<S> {
             end,
             after: None,
             timing: Timing::RealTime,
+            place: panic::Location::caller(),
         });
         drop(recording);
 
@@ -224,11 +225,13 @@ pub struct Call<S: Specification> {
 
 impl<S: Specification> Call<S> {
     /// The call has returned, and stands for `action`. Build the action from the result that the code returned.
+    #[track_caller]
     pub fn returned(self, action: S::Action) {
         self.returned_as([Witness::new(action)]);
     }
 
     /// The call has returned the `response` of node `at`, and stands for the action that the mapping names for that reply.
+    #[track_caller]
     pub fn replied<M: Machine>(self, at: NodeId, id: RequestId, response: M::Response)
     where
         S: Describes<M>,
@@ -238,24 +241,36 @@ impl<S: Specification> Call<S> {
     }
 
     /// The call has returned, and stands for these steps in this order. Steps of other calls may come between them.
+    #[track_caller]
     pub fn returned_as(self, steps: impl IntoIterator<Item = Witness<S>>) {
         self.end(Vec::from_iter(steps), true);
     }
 
     /// The caller has given up. Any prefix of these steps may have taken effect, or may do so later.
+    #[track_caller]
     pub fn abandoned(self, steps: impl IntoIterator<Item = Witness<S>>) {
         self.end(Vec::from_iter(steps), false);
     }
 
+    #[track_caller]
     fn end(self, steps: Vec<Witness<S>>, has_returned: bool) {
         let Call { run, caller, start, mut after, timing } = self;
         let mut recording = lock(&run.0.recording);
         recording.open.remove(&start);
         let end = has_returned.then_some(recording.tick());
 
+        let place = panic::Location::caller();
         for witness in steps {
             let index = recording.log.entries.len();
-            recording.log.entries.push(Entry { caller: caller.clone(), witness, start, end, after, timing });
+            recording.log.entries.push(Entry {
+                caller: caller.clone(),
+                witness,
+                start,
+                end,
+                after,
+                timing,
+                place,
+            });
             after = Some(index);
             if has_returned {
                 recording.latest.insert(caller.clone(), index);

@@ -12,8 +12,8 @@ use crate::guard::quietly;
 use crate::steps;
 use crate::trace::export::{ExportError, RustModel, to_rust, to_rust_by_place};
 use crate::trace::{
-    Alternative, CheckInfo, Divergence, Form, Recorder, Trace, Verified, is_named_by_value, live_command,
-    replay, shorten_labels, verify,
+    Alternative, CheckInfo, Divergence, Form, Origin, Recorder, Trace, Verified, is_named_by_value, replay,
+    verify,
 };
 use crate::validate::Validator;
 use crate::verdict::Run;
@@ -186,9 +186,7 @@ impl LiveModel for AnyLive {
     }
 
     fn labelled_graph(&self, cap: usize) -> (Graph, Vec<Alternative>) {
-        let (graph, mut steps) = small_search::graph(&self.model, &self.form, cap);
-        shorten_labels(steps.iter_mut().map(|step| &mut step.label).collect());
-        (graph, steps)
+        small_search::graph(&self.model, &self.form, cap)
     }
 
     fn rust(&self) -> Option<&RustModel> {
@@ -240,7 +238,7 @@ fn destination(about: &mut CheckInfo, context: &Context, stem: &str, name: &str)
 
 /// Writes a trace to `file`, if given. Returns the file and the finding in one sentence.
 pub(super) fn write(mut trace: Trace, file: Option<PathBuf>) -> (Option<PathBuf>, String) {
-    live_command::add(&mut trace, live_command::current());
+    Origin::current().add_to(&mut trace);
     match file.map(|file| trace.save(&file).map(|()| file)) {
         Some(Ok(file)) => (Some(file), trace.description),
         Some(Err(error)) => (None, format!("{}; its trace was not written: {error}", trace.description)),

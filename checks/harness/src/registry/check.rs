@@ -217,6 +217,7 @@ impl Check {
     /// Runs the check. The name of every file that it writes begins with `stem`. A panic of the checked code is
     /// reported as a violation of the property `no-panic`.
     pub fn run(&self, context: &Context, stem: &str) -> Outcome {
+        let _silence = crate::logs::silence();
         let mut outcome =
             caught(|| (self.run)(context, stem)).unwrap_or_else(|message| self.panicked(context, &message));
         let gaps = self.live.iter().flat_map(|live| live.take_panics());

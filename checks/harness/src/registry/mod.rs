@@ -140,6 +140,8 @@ pub struct Registry {
     pub(crate) matrix: Vec<evidence::Cell>,
     omitted: Vec<String>,
     pub(crate) validators: Vec<Validator>,
+    /// The command that runs the checks, if this is a test program, which has no `check`.
+    pub(crate) test_command: Option<String>,
     launcher: Option<&'static dyn launcher::Launcher>,
 }
 
@@ -160,6 +162,7 @@ impl Registry {
             matrix: Vec::new(),
             omitted: Vec::new(),
             validators: Vec::new(),
+            test_command: None,
             launcher: None,
         }
     }

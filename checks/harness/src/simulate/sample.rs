@@ -178,6 +178,7 @@ where
     M::State: Clone,
     M::Action: Clone,
 {
+    let _silence = crate::logs::silence();
     let (sample, panicked) =
         runs_comparing(model, plan, steering, &|| None, &|_, _, _| {}, steps::incomparable);
     if let Some(Panicked { seed, run, message }) = panicked {

@@ -1,14 +1,18 @@
 //! The functions that exported regression tests call to replay a run.
 
+use super::explore::{CHECKS, Turn};
 use super::{about, steps_of};
 use crate::escape::visible;
+use crate::registry::Check;
 use crate::steps;
 use crate::trace::{CheckInfo, Form, Named, Recorder, offered};
 use crate::verdict::Run;
 use quorate_spec::Spec;
 use serde::Serialize;
+use std::cell::RefCell;
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::panic::{catch_unwind, resume_unwind};
 
 /// Replays the events of an exported trace, and panics if `property` fails. Exported regression tests call this. `init`
 /// is the index of the initial state; each event is the JSON of an action.
@@ -100,5 +104,63 @@ fn replay_with<M, E>(
         let about = CheckInfo { property: property.to_owned(), ..about::<M>() };
         let trace = recorder.trace(&run.init, &run.steps, about);
         panic!("{}{}", visible(&trace.description), steps_of(&trace, usize::MAX));
+    }
+}
+
+thread_local! {
+    static WANTED: RefCell<Option<Replay>> = const { RefCell::new(None) };
+}
+
+/// A run that takes the place of a test's search.
+pub(super) struct Replay {
+    earlier: usize,
+    property: String,
+    tokens: Vec<String>,
+}
+
+/// Unwinds the rest of the test, since a replay has no report to return to it. It holds the failure, if there is one.
+struct Replayed(Option<String>);
+
+/// Like [`replay`], with the model that the function `test` passes to [`complete`](super::complete),
+/// [`refines`](super::refines) or [`check`](super::check) after `earlier` other checks. `test` ends there, without that
+/// search. `steps` are the tokens of a trace.
+///
+/// # Panics
+/// If the property fails, or `test` has no such check or property.
+#[track_caller]
+pub fn replay_in<T>(test: fn() -> T, earlier: usize, property: &str, steps: &[&str]) {
+    let tokens = steps.iter().copied().map(str::to_owned).collect();
+    WANTED.set(Some(Replay { earlier: CHECKS.get() + earlier, property: property.to_owned(), tokens }));
+    let ending = catch_unwind(test);
+    WANTED.take();
+
+    let Err(payload) = ending else { panic!("expected the test to run more than {earlier} checks") };
+    let Replayed(failure) = *payload.downcast().unwrap_or_else(|panic| resume_unwind(panic));
+    if let Some(failure) = failure {
+        panic!("{failure}");
+    }
+}
+
+/// The replay that [`replay_in`] wants in place of this check.
+pub(super) fn wanted(turn: &Turn) -> Option<Replay> {
+    WANTED.with_borrow_mut(|wanted| wanted.take_if(|replay| replay.earlier == turn.earlier))
+}
+
+impl Replay {
+    pub(super) fn run(&self, check: &Check) -> ! {
+        let Replay { property, tokens, .. } = self;
+        let walk = check.live().expect("expected a check with a model").walk(tokens);
+        if walk.followed < tokens.len() {
+            eprintln!("the run can no longer happen: step {} is not enabled", walk.followed);
+        }
+
+        let mut rows = walk.trace.harness.iter().flat_map(|harness| &harness.properties);
+        let row = rows.find(|row| row.name == *property);
+        let row = row.unwrap_or_else(|| panic!("the model has no property {property}"));
+        let failure = row.values.find('F').map(|at| {
+            let why = visible(row.why.get(&at).unwrap_or(&row.text));
+            format!("{property} is broken at step {at}: {why}{}", steps_of(&walk.trace, usize::MAX))
+        });
+        resume_unwind(Box::new(Replayed(failure)))
     }
 }

@@ -2,8 +2,9 @@
 
 use super::summary::Summary;
 use super::{context, explore, failure, folder, tier};
+use crate::guard::{hush, note_place};
 use crate::registry::{Check, Conclusion, Identity, Judgement, Outcome, Registry};
-use crate::trace::live_command;
+use crate::trace::Origin;
 use libtest_mimic::{Arguments, Failed, Trial};
 use std::path::Path;
 use std::process::ExitCode;
@@ -49,7 +50,8 @@ pub fn main(registry: Registry) -> ExitCode {
 ///
 /// # Panics
 /// If no check of the selected tiers is left.
-pub fn main_except(registry: Registry, tested_elsewhere: &[Check]) -> ExitCode {
+pub fn main_except(mut registry: Registry, tested_elsewhere: &[Check]) -> ExitCode {
+    registry.test_command = Some(explore::test_command());
     let arguments = Arguments::from_args();
     let ports = explore::ports().filter(|_| !arguments.list);
     // A test must own its data. This runs once in a process.
@@ -94,12 +96,13 @@ pub fn main_except(registry: Registry, tested_elsewhere: &[Check]) -> ExitCode {
 
 /// Defective code can panic in thousands of states. The failed test reports the panic once, with a run.
 fn run_quietly(arguments: &Arguments, tests: Vec<Trial>) -> ExitCode {
+    hush();
     if arguments.nocapture {
         return libtest_mimic::run(arguments, tests).exit_code();
     }
 
     let hook = std::panic::take_hook();
-    std::panic::set_hook(Box::new(|_| ()));
+    std::panic::set_hook(Box::new(note_place));
     let conclusion = libtest_mimic::run(arguments, tests);
     std::panic::set_hook(hook);
     conclusion.exit_code()
@@ -114,9 +117,8 @@ struct Runner {
 impl Runner {
     fn test(&self, check: &Check) -> Result<(), Failed> {
         let command = explore::command(Some(&test_name(check)));
-        let outcome = live_command::recording(Some(command.clone()), || {
-            crate::cli::run_check(check, &context(), &self.registry.stem(check))
-        });
+        let outcome = Origin { command: Some(command.clone()), test: None }
+            .during(|| crate::cli::run_check(check, &context(), &self.registry.stem(check)));
 
         if let Some(folder) = env::var_os("QUORATE_RESULTS") {
             save(Path::new(&folder), check, &outcome)?;

@@ -1,27 +1,39 @@
 //! Timed runs in a test.
 
-use super::{folder, look};
+use super::explore::Turn;
+use super::{Written, folder, look, test_name};
 use crate::caveats;
 use crate::escape::{file_name, visible};
+use crate::registry::TEST;
+use crate::trace::ending;
 use crate::world::timed::{Plan, Report, Timed};
-use crate::world::{Checkable, Event, Ghost, World};
+use crate::world::{Checkable, Event, Ghost, UNNAMED, World};
 use quorate_spec::Spec;
+use std::path::PathBuf;
 
 /// Runs each plan, and panics unless every claim is triggered and holds. The message is that of [`Timed::explain`].
 ///
 /// # Panics
 /// At the first violation; or if no run triggers a claim, or performs an action of the specification; or if
 /// the scope has requests, and no run has one.
+#[track_caller]
 pub fn timed_runs<M, G, S>(timed: &Timed<M, G, S>, plans: impl IntoIterator<Item = Plan<M>>) -> Report
 where
     M: Checkable,
     G: Ghost<M>,
     S: Spec<State = World<M, G>, Action = Event<M>>,
 {
+    let turn = Turn::next();
+    let mut first = None;
     let mut report = Report::default();
     for plan in plans {
         report.add(timed.run(&plan));
-        assert!(report.failures.is_empty(), "{}", timed.explain(&plan));
+        if !report.failures.is_empty() {
+            let (mut message, trace) = timed.save(&plan);
+            turn.offer(&mut message, None, Some(&trace));
+            panic!("{message}");
+        }
+        first.get_or_insert(plan);
     }
 
     if let Some(reason) = report.missing_requests() {
@@ -31,8 +43,15 @@ where
     let gaps = (timed.gaps)(&timed.model);
     assert!(gaps.is_empty(), "{}", gaps.join("; "));
 
-    eprintln!("quorate: {report}");
+    for line in format!("quorate: {report}").lines().filter(|line| !caveats::is_caveat(line.trim_start())) {
+        eprintln!("{line}");
+    }
     caveats::show(&report.caveats());
+
+    if let Some(plan) = first.filter(|_| turn.serves_pass()) {
+        let (_, trace) = timed.save(&plan);
+        turn.serve_pass(None, Some(&trace));
+    }
     report
 }
 
@@ -40,6 +59,11 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     /// Shortens a plan, and saves its trace beside those of other tests. Returns the violation, the incidents that it needs,
     /// and the path of a page that shows the run.
     pub fn explain(&self, plan: &Plan<M>) -> String {
+        self.save(plan).0
+    }
+
+    /// The text of [`Timed::explain`], and the file of the trace.
+    fn save(&self, plan: &Plan<M>) -> (String, PathBuf) {
         let plan = self.shorten(plan);
         let mut text = match self.run(&plan).failures.pop() {
             Some(failure) => visible(&failure.to_string()).to_string(),
@@ -49,12 +73,25 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             text += &format!("\n  {}", visible(&line));
         }
 
-        let trace = self.trace(&plan);
-        let name = super::test_name().unwrap_or_else(|| trace.source.clone());
-        let file = folder().join(format!("{}.itf.json", file_name(&[&name, &plan.seed.to_string()])));
-        match trace.save(&file) {
-            Ok(()) => format!("{text}{}", look(&trace, &file)),
-            Err(error) => format!("{text}\n  the trace was not written: {error}"),
+        let mut trace = self.trace(&plan);
+        for line in ending(&trace) {
+            text += &format!("\n  {}", visible(&line));
         }
+
+        let name = test_name().unwrap_or_else(|| trace.source.clone());
+        if let Some(harness) = &mut trace.harness {
+            let scope = std::mem::replace(&mut harness.check.model, name.clone());
+            harness.check.scope = if scope == UNNAMED { String::new() } else { scope };
+            harness.check.protocol = TEST.to_owned();
+        }
+        trace.source.clone_from(&name);
+
+        let file = folder().join(format!("{}.itf.json", file_name(&[&name, &plan.seed.to_string()])));
+        Written::by_this_test().add(&file);
+        text += &match trace.save(&file) {
+            Ok(()) => look(&trace, &file),
+            Err(error) => format!("\n  the trace was not written: {error}"),
+        };
+        (text, file)
     }
 }

@@ -3,10 +3,9 @@
 use super::explain::{MAX_EXPLAINED_STEPS, describe};
 use super::form::model_hash;
 use super::format::{
-    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, Lane, PICKS, PropertyRow, SCHEMA,
-    Step, Trace,
+    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, LOGS, Lane, PICKS, PropertyRow,
+    SCHEMA, Step, Trace,
 };
-use super::labels::shorten_all;
 use super::marks::{Intervals, Mark};
 use super::messages::Messages;
 use super::record::Recorder;
@@ -16,6 +15,7 @@ use super::tokens::{init_token, token_at};
 use super::write::fingerprint;
 use crate::engine::Steps;
 use crate::guard::quietly;
+use crate::logs::{self, Line};
 use crate::steps;
 use crate::verdict::Run;
 use quorate_spec::{Actor, Claim, Diagram, Liveness, Shape, Spec};
@@ -36,6 +36,7 @@ where
     ///
     /// If the model panics while a step is described, the trace has a gap there: see [`Recorder::problems`].
     pub fn trace(&self, init: &M::State, steps: &[(M::Action, M::State)], about: CheckInfo) -> Trace {
+        let _silence = logs::silence();
         let mut builder = Builder::new(self, init, steps.len());
         for (action, after) in steps {
             builder.step(action, after);
@@ -47,6 +48,8 @@ where
         self.look_back(&run, &mut trace);
         self.note_sources(&run, &mut trace);
         self.note_ending(&run, &mut trace);
+        self.note_panic(run.last(), &mut trace);
+        super::excerpts::add(&mut trace);
         self.explain(&run, &mut trace, MAX_EXPLAINED_STEPS);
         trace.description = describe(&trace);
         trace
@@ -81,7 +84,9 @@ where
     M::State: Clone,
 {
     pub(crate) fn new(recorder: &'r Recorder<'m, M>, init: &M::State, length: usize) -> Self {
-        let actors = recorder.guarded("listing the actors", || recorder.model.actors(init), |_| Vec::new());
+        let (actors, lines) = logs::request(|| {
+            recorder.guarded("listing the actors", || recorder.model.actors(init), |_| Vec::new())
+        });
         let written = Written::new(actors, recorder.claims.as_slice().len(), length);
         let mut builder = Builder { recorder, now: init.clone(), written };
         builder.note_beside(None, init);
@@ -91,6 +96,7 @@ where
         let sent = recorder.guarded("listing the initial messages", sent, |_| Vec::new());
         let sends = sent.iter().map(|message| builder.written.messages.send(message, 0)).collect();
         builder.written.steps.push(Step { token, kind: "init".to_owned(), fp, sends, ..Step::default() });
+        builder.written.log(lines.unwrap_or_default());
         builder.note_values(None, init);
         builder
     }
@@ -99,7 +105,7 @@ where
     pub(crate) fn step(&mut self, action: &M::Action, after: &M::State) {
         let recorder = self.recorder;
         let index = self.written.steps.len();
-        let diagram = recorder.picture(&self.now, action, after);
+        let (diagram, lines) = logs::request(|| recorder.picture(&self.now, action, after));
         let text = recorder.text(action);
         let token = self.token(action, &text);
         let (vars, kind) = (recorder.vars(after), Value::from(recorder.kind(action)));
@@ -110,6 +116,9 @@ where
             diagram,
             Step { token, action: text, event: recorder.event(action), fp, ..Step::default() },
         );
+        let mut repeat = || drop(recorder.model.next_state(&self.now, action.clone()));
+        self.written.log(lines.unwrap_or_else(|| logs::capture(&mut repeat)));
+
         let now = self.now.clone();
         self.note_values(Some((&now, action)), after);
         let marks = || recorder.form.marks.map(|marks| marks(recorder.model, &self.now, action, after));
@@ -256,6 +265,13 @@ impl Written {
         self.steps.push(Step { kind, label, actor, recv, sends, drops, fault, refines, causes, ..step });
     }
 
+    /// Adds what the code has logged in the last step.
+    fn log(&mut self, lines: Vec<Line>) {
+        if let Some(step) = self.steps.last_mut().filter(|_| !lines.is_empty()) {
+            step.extra.insert(LOGS.to_owned(), serde_json::json!(lines));
+        }
+    }
+
     fn mark(&mut self, marks: Option<Vec<Mark>>, index: usize) {
         marks.into_iter().flatten().for_each(|mark| self.intervals.note(mark, index));
     }
@@ -288,7 +304,6 @@ impl Written {
             evidence: Vec::new(),
             extra: Map::new(),
         };
-        shorten_all(&mut harness);
         harness.check.signature = signature(&harness);
         Trace {
             source: source.to_owned(),

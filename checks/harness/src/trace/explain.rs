@@ -5,7 +5,7 @@
 
 use super::diff::changes;
 use super::evidence::{Location, MAX_VALUES, in_specification, in_states, in_words};
-use super::format::{Evidence, SOURCES, Trace};
+use super::format::{Evidence, PANIC, PLACE, SOURCES, Trace};
 use super::lasso;
 use super::minimise::minimise;
 use super::record::Recorder;
@@ -124,6 +124,13 @@ where
         let Some(harness) = &mut trace.harness else { return };
         let Some(index) = harness.check.at.and_then(|at| at.checked_sub(1)) else { return };
         let Some((before, (action, after))) = run.states().zip(&run.steps).nth(index) else { return };
+
+        // The reason is the message of a task's panic if it begins with a place.
+        let own = harness.properties.iter().find(|row| row.name == harness.check.property);
+        let reason = own.and_then(|row| row.why.get(&(index + 1))?.split_once(": "));
+        if let Some((place, _)) = reason.filter(|(place, _)| crate::source::split(place).is_some()) {
+            harness.steps[index + 1].extra.insert(PLACE.to_owned(), place.into());
+        }
 
         let sources = quietly(|| self.model.sources(&harness.check.property, (before, action, after)));
         let sources =
@@ -309,7 +316,10 @@ pub(super) fn describe(trace: &Trace) -> String {
         ("reached", Some(at)) => format!("{title} is reached at {}", step(at)),
         ("panicked", _) => {
             let panic = check.panic.as_deref().unwrap_or("");
-            let during = check.during.as_ref().map(|action| format!(", in {action}")).unwrap_or_default();
+            let step = harness.extra.get(PANIC).filter(|panic| panic["actor"].is_string());
+            let label = step.and_then(|panic| panic["label"].as_str()).map(|label| format!(", when {label}"));
+            let during =
+                label.or(check.during.as_ref().map(|action| format!(", in {action}"))).unwrap_or_default();
             format!("the checked code panics after {}{during}: {panic}", plural(steps.len() - 1, "step"))
         }
         _ => format!("a run of {}", plural(steps.len() - 1, "step")),

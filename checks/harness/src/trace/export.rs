@@ -12,9 +12,10 @@
 //! assert!(export::to_markdown(&trace).contains("the number is below 7"));
 //! ```
 
-use super::format::{Step, Trace};
+use super::format::{Harness, Step, Trace};
 use super::lasso::{ending, loop_heading};
 use super::markdown::{markdown, one_line};
+use super::origin::Origin;
 use crate::escape::visible;
 use std::fmt::Write;
 
@@ -43,7 +44,7 @@ pub enum ExportError {
 }
 
 /// Generates a complete Rust test file that replays the run. The test fails as long as the model has the
-/// defect.
+/// defect. Without `model`, the trace of a test gives a function to put beside that test.
 ///
 /// # Errors
 /// [`ExportError`] says what is missing.
@@ -81,7 +82,10 @@ fn write_test(
     if check.verdict != "violated" {
         return Err(ExportError::NothingBroken);
     }
-    let model = model.ok_or_else(|| ExportError::NoSource(check.model.clone()))?;
+    let Some(model) = model else {
+        let test = Origin::of(trace).test.ok_or_else(|| ExportError::NoSource(check.model.clone()))?;
+        return Ok(test_beside(test, harness));
+    };
     let init = harness.steps.first().and_then(|step| super::init_index(&step.token)).unwrap_or(0);
     let mut out = String::new();
     let _ = writeln!(out, "//! {}.", one_line(&trace.description));
@@ -105,6 +109,20 @@ fn write_test(
     let _ = writeln!(out, "    ];");
     let _ = writeln!(out, "    quorate::test::{replay}(&model, {:?}, {init}, &events);\n}}", check.property);
     Ok(out)
+}
+
+/// A test that gets its model from the function that has found the run.
+fn test_beside((function, earlier): (String, usize), harness: &Harness) -> String {
+    let function = function.replace(|c: char| !c.is_alphanumeric() && c != '#', "_");
+    let property = &harness.check.property;
+    let name = identifier(&format!("{function}_does_not_break_{property}"));
+
+    let mut out = format!("// Put this test beside `{function}`, which builds the model.\n");
+    let _ = writeln!(out, "#[test]\nfn {name}() {{\n    let steps = [");
+    for (index, step) in harness.steps.iter().enumerate() {
+        let _ = writeln!(out, "        {:?}, // {index}. {}", step.token, one_line(&harness.caption(step)));
+    }
+    out + &format!("    ];\n    quorate::test::replay_in({function}, {earlier}, {property:?}, &steps);\n}}\n")
 }
 
 /// The run as Markdown: the finding, a Mermaid sequence diagram if there are actors, and the steps with their changes.

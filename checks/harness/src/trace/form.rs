@@ -3,7 +3,7 @@
 use super::captured::{CaptureError, Captured, capture};
 use super::debug::{from_debug, parse_leniently};
 use super::marks::{BesideFn, MarksFn};
-use super::tree::{join_with_dots, record, tree_of, variant};
+use super::tree::{STRUCT_MARK, fields_of, join_with_dots, may_be_variant, record, tree_of, variant};
 use super::write::digest;
 use crate::engine::fingerprint;
 use crate::guard::quietly;
@@ -141,7 +141,10 @@ pub(super) fn variables_of_text(recorded: &Value) -> Option<Value> {
 
 fn variables(state: Value) -> Map<String, Value> {
     match state {
-        Value::Object(fields) if is_record(&fields) => fields,
+        Value::Object(mut fields) if is_record(&fields) => {
+            fields.remove(STRUCT_MARK);
+            fields
+        }
         other => record([("state".to_owned(), other)]),
     }
 }
@@ -156,12 +159,12 @@ fn variables_or_panic(variables: &dyn Fn() -> Map<String, Value>) -> (Map<String
 fn picks(action: &Value) -> Map<String, Value> {
     let some = |value: &Value| variant("Some", value.clone());
     let inner = match action {
-        Value::Object(fields) if !is_record(fields) && fields.contains_key("tag") => &fields["value"],
+        Value::Object(fields) if may_be_variant(fields) => &fields["value"],
         whole => whole,
     };
     match inner {
         Value::Object(fields) if is_record(fields) => {
-            record(fields.iter().map(|(name, value)| (name.clone(), some(value))))
+            record(fields_of(fields).map(|(name, value)| (name.clone(), some(value))))
         }
         Value::Object(fields) if fields.contains_key("#tup") => {
             let items = fields["#tup"].as_array().into_iter().flatten().enumerate();
@@ -193,8 +196,7 @@ pub(crate) fn names<M: Model>(_: &M) -> [&'static str; 3] {
 
 /// Whether `fields` is an ordinary record, and not an ITF wrapper such as `#set` or `#map`.
 fn is_record(fields: &Map<String, Value>) -> bool {
-    let variant = fields.len() == 2 && fields.contains_key("tag") && fields.contains_key("value");
-    !variant && !fields.keys().any(|name| name.starts_with('#'))
+    !may_be_variant(fields) && !fields_of(fields).any(|(name, _)| name.starts_with('#'))
 }
 
 /// The fingerprint of a model: its types, their fields, its kinds and its claims. A trace stores it, so that a failing

@@ -28,6 +28,21 @@ pub(super) const SOURCE_LINE: &str = "mbt::source";
 /// The key in [`Harness::extra`] of the places in the source that explain a violation, each with `title` and `place`.
 pub(crate) const SOURCES: &str = "sources";
 
+/// The key in [`Step::extra`] of the lines that the code logs, each with `level`, `text` and `place`.
+pub(crate) const LOGS: &str = "logs";
+
+/// The key in [`Step::extra`] of the file and line at which the code reports the step, or fails in it.
+pub(crate) const PLACE: &str = "src";
+
+/// The key in [`Harness::extra`] of the step that panics. It leads to no state, so it is not among the steps.
+pub(crate) const PANIC: &str = "panic";
+
+/// The key in [`Harness::extra`] of the source around each place of a step, a log line or a panic.
+pub(crate) const EXCERPTS: &str = "excerpts";
+
+/// The key in [`Harness::extra`] of a timed run's faults, each with `label`, and `from` and `to` in nanoseconds.
+pub(crate) const INCIDENTS: &str = "incidents";
+
 /// One run, with all findings about it.
 #[derive(Clone, Debug, PartialEq, Default)]
 pub struct Trace {
@@ -87,7 +102,8 @@ pub struct Harness {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<Evidence>,
     /// Fields that are not verified: unknown fields (preserved as read), a lasso's
-    /// `fairness` and `faults`, a deadlock's `waits`, a violation's `sources`, a test's `live_command`, and the
+    /// `fairness` and `faults`, a deadlock's `waits`, a violation's `sources`, a test's `live_command` and
+    /// `test`, a timed run's `incidents`, the place of a `panic`, `excerpts` of the source, and the
     /// fields that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
     #[serde(flatten)]
     pub extra: Map<String, Value>,
@@ -266,7 +282,7 @@ pub struct Step {
     /// computed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub necessary: Option<bool>,
-    /// Fields that this version does not know, preserved as read.
+    /// Fields that are not verified: `logs`, `src`, a timed run's `time` and `idle`, and unknown fields (preserved as read).
     #[serde(flatten)]
     pub extra: Map<String, Value>,
 }

@@ -115,7 +115,7 @@ impl<M: Spec<State: Hash, Action: Clone + Debug>> Path for Stack<'_, M> {
 
     fn label(&self, index: usize) -> String {
         let Frame { state, actions, taken } = &self.frames[index - 1];
-        super::labels::shortened(self.model.picture(state, &actions[*taken], &self.frames[index].state).label)
+        self.model.picture(state, &actions[*taken], &self.frames[index].state).label
     }
 }
 

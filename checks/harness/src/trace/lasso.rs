@@ -93,8 +93,11 @@ pub(crate) fn loop_heading(trace: &Trace, index: usize) -> Option<&'static str> 
 }
 
 /// The lines that follow a list of steps: how a lasso goes on and which fairness it satisfies, or else what the nodes
-/// wait for. The description of a lasso has that already.
+/// wait for, or where the code panics.
 pub(crate) fn ending(trace: &Trace) -> Vec<String> {
+    if let Some(panic) = trace.harness.as_ref().and_then(super::panic::ending) {
+        return vec![panic];
+    }
     let Some(start) = trace.loop_start else { return waits(trace).into_iter().map(str::to_owned).collect() };
     let next = match start + 1 < trace.states.len() {
         true => format!("and again from step {}, forever", start + 1),

@@ -27,8 +27,8 @@
 //! | `format.rs` | the parts of a trace file |
 //! | `record.rs`, `builder.rs` | observe a model, and put the trace of a run together |
 //! | `form.rs`, `captured.rs`, `tree.rs`, `debug.rs` | turn states and actions into data |
-//! | `labels.rs` | shortens the `Debug` text in labels |
-//! | `live_command.rs` | the command that opens a test's trace with its model |
+//! | `panic.rs`, `excerpts.rs` | the step that panics; the source around it and around each log line |
+//! | `origin.rs` | the test that wrote a trace |
 //! | `marks.rs`, `messages.rs` | track intervals and message deliveries |
 //! | `explain.rs`, `evidence.rs` | find the steps that a violation needs, and the values that cause it |
 //! | `lasso.rs` | the loop of a liveness violation, and the waits of a deadlock |
@@ -52,20 +52,21 @@ mod debug;
 mod diff;
 mod error;
 mod evidence;
+pub(crate) mod excerpts;
 mod explain;
 pub mod export;
 mod form;
 mod format;
 mod growth;
 mod json;
-mod labels;
 mod lasso;
-pub(crate) mod live_command;
 mod markdown;
 mod marks;
 mod messages;
 mod minimise;
 mod notation;
+mod origin;
+pub(crate) mod panic;
 mod plain;
 mod read;
 mod record;
@@ -87,19 +88,19 @@ pub use diff::{Change, changes, show};
 pub use error::TraceError;
 pub use form::Form;
 pub(crate) use form::{names, without_name};
-pub(crate) use format::SOURCES;
 pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
+pub(crate) use format::{EXCERPTS, INCIDENTS, LOGS, PANIC, PLACE, SOURCES};
 pub(crate) use growth::explain_growth;
 pub(crate) use json::text as decode_text;
-pub(crate) use labels::{shorten as shorten_labels, shortened};
 pub(crate) use lasso::{ending, loop_heading};
 pub(crate) use markdown::markdown;
 pub(crate) use marks::Arrival;
 pub use marks::{Mark, MarksFn};
 pub use minimise::minimise;
+pub(crate) use origin::Origin;
 pub(crate) use plain::PlainRun;
 pub(crate) use read::parse_as_itf;
 pub use record::Recorder;

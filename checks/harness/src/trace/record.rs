@@ -3,7 +3,8 @@
 //! Every property is evaluated in every state by calling its claim.
 
 use super::form::{Form, text_or_panic};
-use super::format::Alternative;
+use super::format::{Alternative, Trace};
+use super::panic::Panic;
 use super::tokens::tokens;
 use crate::engine::fingerprint;
 use crate::guard::quietly;
@@ -285,12 +286,24 @@ where
         (text, token): (String, String),
         taken: bool,
     ) -> Alternative {
+        let blind = Alternative { token: token.clone(), label: text, taken, ..Alternative::default() };
+        let (next, outside) = match quietly(|| steps::attempt(self.model, state, action.clone())) {
+            Ok(Attempt::Ignored) => return blind,
+            Ok(Attempt::Outside(next)) => (next, true),
+            Ok(Attempt::To(next)) => (next, false),
+            Err(_) => {
+                let Diagram { label, actor, .. } = self.panic_of(state, &action).step.unwrap_or_default();
+                return Alternative {
+                    label,
+                    actor,
+                    effect: true,
+                    breaks: vec!["no-panic".to_owned()],
+                    ..blind
+                };
+            }
+        };
+
         let look = || {
-            let (next, outside) = match steps::attempt(self.model, state, action.clone()) {
-                Attempt::Ignored => return None,
-                Attempt::Outside(next) => (next, true),
-                Attempt::To(next) => (next, false),
-            };
             let diagram = self.model.picture(state, &action, &next);
             // A changed hash proves that the state changed. Otherwise compare the states in full, which is a
             // hundred times slower.
@@ -298,10 +311,31 @@ where
                 || self.form.vars(self.model, &next) != self.form.vars(self.model, state);
             let breaks = self.broken(state, &action, &next);
             let (label, actor) = (diagram.label, diagram.actor);
-            Some(Alternative { token: String::new(), label, actor, taken, effect, outside, breaks })
+            Alternative { token, label, actor, taken, effect, outside, breaks }
         };
-        let blind = || Alternative { label: text, taken, ..Alternative::default() };
-        Alternative { token, ..quietly(look).ok().flatten().unwrap_or_else(blind) }
+        quietly(look).unwrap_or(blind)
+    }
+
+    fn panic_of(&self, state: &M::State, action: &M::Action) -> Panic {
+        let mut panic = Panic::of(&mut || drop(steps::attempt(self.model, state, action.clone())));
+        panic.step.get_or_insert_with(|| Diagram { label: self.text(action), ..Diagram::default() });
+        panic
+    }
+
+    /// Adds the step and the place of the panic with which a run ends in `last`, if it does.
+    pub(super) fn note_panic(&self, last: &M::State, trace: &mut Trace) {
+        let Some(harness) = trace.harness.as_mut().filter(|it| it.check.panic.is_some()) else { return };
+        let mut found = None;
+        let mut panic = Panic::of(&mut || found = self.examine(last));
+        let Some((_, action)) = found else { return };
+
+        if let Some(action) = action.filter(|_| panic.step.is_none()) {
+            // The place may be in a claim about the step.
+            let place = panic.place;
+            panic = self.panic_of(last, &action);
+            panic.place = place;
+        }
+        panic.add_to(harness);
     }
 
     /// Evaluates the claims in `state`, lists its actions, and takes each step with its step claims. Returns

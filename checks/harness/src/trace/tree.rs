@@ -106,10 +106,15 @@ pub(super) const STRUCT_MARK: &str = "#meta";
 
 /// A struct with these fields. ITF writes a variant as a record too, so a struct that looks like one gets a mark.
 pub(super) fn structure(mut fields: Map<String, Value>) -> Value {
-    if as_variant(&fields).is_some() {
+    if may_be_variant(&fields) {
         fields.insert(STRUCT_MARK.to_owned(), json!({ "type": "struct" }));
     }
     Value::Object(fields)
+}
+
+/// Whether a record has the shape in which we write a variant. serde may rename its tag to any text.
+pub(super) fn may_be_variant(fields: &Map<String, Value>) -> bool {
+    fields.len() == 2 && fields.get("tag").is_some_and(Value::is_string) && fields.contains_key("value")
 }
 
 /// The tag and the content, if a record has just `tag` and `value`, and its tag is a capitalised name or its value is

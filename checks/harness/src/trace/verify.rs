@@ -226,6 +226,7 @@ fn compare_states(step: usize, recorded: &Value, actual: &Value) -> Result<(), D
     if recorded == *actual
         || canonical(&recorded) == canonical(actual)
         || variables_of_text(&recorded).as_ref() == Some(actual)
+        || is_wrapped(&recorded, actual)
     {
         return Ok(());
     }
@@ -246,6 +247,12 @@ fn compare_states(step: usize, recorded: &Value, actual: &Value) -> Result<(), D
         count => format!(" (and {} more)", count - 1),
     };
     Err(diverges_at(step, format!("the state differs: {first}{more}")))
+}
+
+/// Earlier releases took a state with the two fields `tag` and `value` for a variant, and stored it as one variable.
+fn is_wrapped(recorded: &Value, actual: &Value) -> bool {
+    actual.as_object().is_some_and(|fields| fields.keys().eq(["tag", "value"]))
+        && canonical(recorded) == canonical(&serde_json::json!({ "state": actual }))
 }
 
 /// Compares the verdict and its step, which are findings and not wording.
@@ -296,7 +303,8 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
     let are_marked = is_marked(steps) && is_marked(&actual.steps);
     for (index, (recorded, actual)) in steps.iter().zip(&actual.steps).enumerate() {
         let (mut recorded, mut actual) = (recorded.clone(), actual.clone());
-        recorded.extra = Map::new();
+        recorded.extra.clear();
+        actual.extra.clear();
         if !are_marked {
             (recorded.necessary, actual.necessary) = (None, None);
         }

@@ -1,8 +1,8 @@
 //! Writes a trace with one state, step or message per line, so that two traces can be compared by eye.
 
 use super::TraceError;
-use super::format::{ACTION_TAKEN, Harness, PICKS, SOURCE_LINE, Trace};
-use super::live_command;
+use super::format::{ACTION_TAKEN, EXCERPTS, Harness, LOGS, PANIC, PICKS, SOURCE_LINE, Trace};
+use super::origin;
 use super::states::Frame;
 use super::tree::{fields_of, write_canonical_record};
 use crate::sorting::inserted;
@@ -72,13 +72,18 @@ impl Trace {
         })
     }
 
-    /// The trace's id: 12 hex digits of the hash of its contents. The commands that open it are left out, because
-    /// they depend on the program that wrote it.
+    /// The trace's id: 12 hex digits of the hash of its contents. Commands, logs and source lines are left out,
+    /// because they depend on the program that wrote it.
     pub fn id(&self) -> String {
         let mut named = self.clone();
         if let Some(harness) = &mut named.harness {
             harness.check.replay.clear();
-            harness.extra.remove(live_command::KEY);
+            for key in [origin::COMMAND, origin::TEST, EXCERPTS, PANIC] {
+                harness.extra.remove(key);
+            }
+            for step in &mut harness.steps {
+                step.extra.remove(LOGS);
+            }
         }
         digest(&named.to_json())[..12].to_owned()
     }

@@ -1,6 +1,6 @@
 //! Runs two machine types in one world: servers and their clients.
 
-use crate::world::report::diagram::{request_label, timer_label};
+use crate::world::scope::labels::{reply_label, timer_label};
 use crate::world::{Renaming, Role, Symmetric};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize};
@@ -198,7 +198,8 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
 /// A member's own label, or else the default one without the wrapper `Server` or `Client`.
 fn label_of<M: Machine>(item: Labelled<'_, M>, name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
     let default = match item {
-        Labelled::Request(request) => Some(request_label(request)),
+        Labelled::Request(request) => Some(format!("{request:?}")),
+        Labelled::Response(response) => Some(reply_label(response)),
         Labelled::Timer(kind) => Some(timer_label(kind)),
         _ => None,
     };

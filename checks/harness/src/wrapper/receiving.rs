@@ -2,7 +2,7 @@
 
 use super::{inward, outward};
 use crate::world::{Renaming, Symmetric};
-use quorate_machine::{Connected, Connection, Effects, Input, Machine, NodeId};
+use quorate_machine::{Connected, Connection, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::fmt::{self, Debug};
 use std::ops::Deref;
@@ -96,6 +96,18 @@ impl<M: Machine> Machine for Receiving<M> {
 
     fn replay_caveats(&self) -> Vec<(&'static str, bool)> {
         self.0.replay_caveats()
+    }
+
+    fn trace_label(item: Labelled<'_, Self>, name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
+        let inner = match item {
+            Labelled::Message(message) => Labelled::Message(message),
+            Labelled::Request(request) => Labelled::Request(request),
+            Labelled::Timer(kind) => Labelled::Timer(kind),
+            Labelled::Response(response) => Labelled::Response(response),
+            Labelled::Notice(Seen::Notice(notice)) => Labelled::Notice(notice),
+            _ => return None,
+        };
+        M::trace_label(inner, name_of)
     }
 
     fn byte_stream(message: &Self::Message) -> Option<u64> {

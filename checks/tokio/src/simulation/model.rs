@@ -6,6 +6,7 @@
 use super::run::{Choice, Failure, Offer, Position, Run, View};
 use super::search::describe;
 use super::setup::Subject;
+use quorate::logs::{self, Line};
 use quorate::prelude::{Claims, Kind, Model, Spec};
 use quorate::spec::{Actor, Counterpart, Diagram};
 use quorate::trace::Trace;
@@ -26,6 +27,8 @@ struct Branch {
     subject: Subject,
     plan: Vec<Choice>,
     run: OnceLock<Run>,
+    /// The same run with its logs. It is separate, so that logging cannot change the steps of a trace.
+    logged: OnceLock<Run>,
 }
 
 #[derive(Clone)]
@@ -68,6 +71,18 @@ impl State {
         self.branch.run.get_or_init(|| describe(&self.branch.subject, &self.branch.plan))
     }
 
+    /// What the hosts log in the step with this index.
+    fn logs(&self, index: usize) -> Vec<Line> {
+        let logged = self.branch.logged.get_or_init(|| {
+            let mut run = Run::default();
+            logs::capture(&mut || run = describe(&self.branch.subject, &self.branch.plan));
+            run
+        });
+
+        let step = logged.steps.get(index).filter(|_| logged.digest == self.run().digest);
+        step.map(|step| step.logs.clone()).unwrap_or_default()
+    }
+
     fn view(&self) -> &View {
         let run = self.run();
         run.steps.iter().take(self.steps).next_back().map_or(&run.initial, |step| &step.after)
@@ -101,7 +116,12 @@ impl State {
 
     fn deviate(&self, choice: Choice) -> State {
         let plan = [&self.branch.plan[..], &[choice]].concat();
-        let branch = Arc::new(Branch { subject: self.branch.subject.clone(), plan, run: OnceLock::new() });
+        let branch = Arc::new(Branch {
+            subject: self.branch.subject.clone(),
+            plan,
+            run: OnceLock::new(),
+            logged: OnceLock::new(),
+        });
         // A deviation at point 0 replaces the step. A later one is announced before the step that it changes.
         State { branch, steps: self.steps + usize::from(choice.at.point == 0), has_just_deviated: true }
     }
@@ -127,7 +147,8 @@ impl Serialize for State {
 
 impl Runs {
     pub(super) fn new(subject: Subject) -> Runs {
-        let branch = Arc::new(Branch { subject, plan: Vec::new(), run: OnceLock::new() });
+        let branch =
+            Arc::new(Branch { subject, plan: Vec::new(), run: OnceLock::new(), logged: OnceLock::new() });
         Runs { initial: State { branch, steps: 0, has_just_deviated: false } }
     }
 
@@ -203,6 +224,8 @@ impl Spec for Runs {
     }
 
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        logs::supply(&|| if after.steps > before.steps { after.logs(before.steps) } else { Vec::new() });
+
         // An alternative that nobody took is not executed just for its arrows.
         let executed = after.branch.run.get().filter(|_| after.steps > before.steps);
         let step = executed.and_then(|run| run.steps.get(before.steps));

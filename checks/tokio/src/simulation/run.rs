@@ -1,5 +1,6 @@
 //! A run as data: the deviations that define it, and what it did.
 
+use quorate::logs::Line;
 use quorate::spec::{Actor, Diagram};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -181,6 +182,7 @@ pub(super) struct Step {
     pub(super) number: u64,
     pub(super) diagram: Diagram,
     pub(super) after: View,
+    pub(super) logs: Vec<Line>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -107,7 +107,8 @@ impl<'a> Search<'a> {
 
     fn execute(&mut self, plan: &[Choice], detail: Detail) -> Result<Run, Stop> {
         let run = execute(self.subject, plan, detail);
-        self.counts.steps += run.length;
+        // A trace shows the failure as a step of its own.
+        self.counts.steps += run.length + u64::from(run.failure.is_some());
         self.counts.cpu_seconds += run.cpu_seconds;
         for goal in &run.reached {
             *self.counts.reached.entry(goal.clone()).or_default() += 1;
@@ -160,10 +161,12 @@ fn draw(offers: &[Offer], left: usize, random: &mut Random) -> Option<Choice> {
 
 /// Executes `plan` with labels.
 pub(super) fn describe(subject: &Subject, plan: &[Choice]) -> Run {
+    let silence = quorate::logs::silence();
     let last_step = match execute(subject, plan, Detail::Verdict).failure {
         Some(Failure::Unfinished(_)) => plan.last().map_or(0, |choice| choice.at.step) + ENDLESS_TAIL,
         _ => u64::MAX,
     };
+    drop(silence);
     execute(subject, plan, Detail::Labels { last_step })
 }
 

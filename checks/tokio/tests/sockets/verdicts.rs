@@ -152,3 +152,19 @@ fn a_counterexample_replays_in_a_new_process() {
     assert!(String::from_utf8_lossy(&output.stdout).contains("verified"), "{output:?}");
     assert!(String::from_utf8_lossy(&output.stderr).contains("an old answer"), "{output:?}");
 }
+
+#[test]
+fn tasks_and_blocking_jobs_log_at_their_steps() {
+    let simulation = alone(|| async {
+        tracing::info!("in a task");
+        tokio::task::spawn_blocking(|| tracing::info!("in a job")).await.unwrap();
+        panic!("planted");
+    });
+    let result = simulation.fails_with("planted").check().results.remove(0);
+    let steps = Trace::load(&result.trace.unwrap()).unwrap().harness.unwrap().steps;
+
+    let logged =
+        steps.iter().filter_map(|step| Some((&*step.kind, step.extra.get("logs")?[0]["text"].as_str()?)));
+    assert_eq!(Vec::from_iter(logged), [("start", "in a task"), ("job", "in a job")]);
+    assert_eq!(result.transitions as usize, steps.len() - 1);
+}

@@ -51,6 +51,8 @@ where
     K: Keep<M>,
     S: Subject<M> + Send,
 {
+    let _silence = crate::logs::silence();
+
     // The reported time covers all attempts.
     let mut cpu_seconds = 0.0;
     let mut wall_seconds = 0.0;

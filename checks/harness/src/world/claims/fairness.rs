@@ -9,9 +9,8 @@
 //! * A node has a *driver*, which runs its machine, only while it is up.
 
 use crate::plural::plural;
-use crate::trace::shortened;
 use crate::world::cache::shared::Remainder;
-use crate::world::report::diagram::message_label;
+use crate::world::scope::labels::message_label;
 use crate::world::state::timer_pace::Pace;
 use crate::world::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest};
 use quorate_machine::NodeId;
@@ -214,7 +213,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
             waits.push(format!(
                 "{} from {}, which {why}",
-                shortened(message_label(self, &sent.message)),
+                message_label(self.scope(), &sent.message),
                 self.scope().name_of(sent.from)
             ));
         }

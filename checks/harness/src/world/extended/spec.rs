@@ -5,7 +5,7 @@
 
 use super::{ExtendedEvent, ExtendedWorld, Rollback, clock::TICK, clones::CLONE, disks::COPY_DISK};
 use crate::plural::plural;
-use crate::world::report::diagram::{actor_id, diagram_message};
+use crate::world::scope::labels::{actor_id, diagram_message};
 use crate::world::{Checkable, Ghost, Observation, World};
 use quorate_machine::NodeId;
 use quorate_spec::{
@@ -217,7 +217,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
                 Diagram {
                     kind: COPY_DISK.to_string(),
                     label,
-                    actor: Some(actor_id(&self.plain, *node)),
+                    actor: Some(actor_id(self.scope(), *node)),
                     ..Diagram::default()
                 }
             }
@@ -238,9 +238,9 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         Diagram {
             kind: CLONE.to_string(),
             label: format!("a clone of {name} starts{}", choice_label(choices, &start.asked)),
-            actor: Some(actor_id(&self.plain, id)),
+            actor: Some(actor_id(self.scope(), id)),
             fault: Some("cloned".to_owned()),
-            sends: start.sends.iter().map(|sent| diagram_message(&self.plain, sent)).collect(),
+            sends: start.sends.iter().map(|sent| diagram_message(self.scope(), sent)).collect(),
             ..Diagram::default()
         }
     }
@@ -252,7 +252,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
                 format!("all clocks advance by {:?}", self.clock.map(|clock| clock.tick).unwrap_or_default())
             }
         };
-        let actor = node.map(|id| actor_id(&self.plain, id));
+        let actor = node.map(|id| actor_id(self.scope(), id));
         Diagram { kind: TICK.to_string(), label, actor, ..Diagram::default() }
     }
 }

@@ -3,82 +3,13 @@
 //! Each node is an *actor*, with a *lane* in a sequence diagram. A *stream* is a connection between a client and a server.
 //! The *uninterrupted* form of a crash during an event is that event; any other event is its own.
 
-use crate::plural::plural;
-use crate::world::state::network::Envelope;
-use crate::world::{Checkable, Event, Ghost, Observation, Partition, Role, Shared, World, WorldModel};
-use quorate_machine::{Connection, Labelled, Machine, NodeId};
-use quorate_spec::{Actor, Diagram, DiagramMessage, Spec};
-use std::fmt::Debug;
-
-/// The actor id of a node in diagrams: `r1` for replica 1, `client0` for client 0.
-pub(crate) fn actor_id<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, node: NodeId) -> String {
-    let role = model.scope().role_of(node).name;
-    let number = model.scope().number_of(node);
-    let prefix = if role == Role::REPLICA.name { "r" } else { role };
-    format!("{prefix}{number}")
-}
-
-/// The first word of a Debug text: the variant's name.
-fn variant_name(value: &dyn Debug) -> String {
-    let text = format!("{value:?}");
-    text.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default().to_owned()
-}
-
-/// Formats `Submit(1)` as `submit 1`. A request with named fields is left unchanged.
-pub(crate) fn request_label(request: &dyn Debug) -> String {
-    let text = format!("{request:?}");
-    if text.contains('{') { text } else { text.to_lowercase().replace(['(', ')'], " ").trim().to_owned() }
-}
-
-pub(crate) fn timer_label(kind: &dyn Debug) -> String {
-    match format!("{kind:?}").as_str() {
-        "()" => "the timer fires".to_owned(),
-        kind => format!("{kind} timer fires"),
-    }
-}
-
-/// The machine's own words for `item`.
-fn own_label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, item: Labelled<'_, M>) -> Option<String> {
-    M::trace_label(item, &|id| model.scope().name_of(id))
-}
-
-pub(crate) fn message_label<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
-    message: &M::Message,
-) -> String {
-    match model.scope().call {
-        Some(custom_label) => custom_label(message),
-        None => own_label(model, Labelled::Message(message)).unwrap_or_else(|| format!("{message:?}")),
-    }
-}
-
-/// A message within a sentence. One without a name, such as a number or `()`, is identified by its sender.
-fn message_phrase<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
-    envelope: &Envelope<M::Message>,
-) -> String {
-    let label = message_label(model, &envelope.message);
-    if model.scope().call.is_some() || label.starts_with(char::is_alphabetic) {
-        return label;
-    }
-
-    let message = if label == "()" { "a message" } else { &label };
-    format!("{message} from {}", model.scope().name_of(envelope.from))
-}
-
-/// The arrow for a message. Its key lets the explorer match the send with a later delivery or loss.
-pub(crate) fn diagram_message<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
-    envelope: &Envelope<M::Message>,
-) -> DiagramMessage {
-    DiagramMessage {
-        key: format!("{}>{} {:?}", envelope.from, envelope.to, envelope.message),
-        kind: variant_name(&envelope.message),
-        label: message_label(model, &envelope.message),
-        from: actor_id(model, envelope.from),
-        to: actor_id(model, envelope.to),
-    }
-}
+use crate::logs::{self, Line};
+use crate::world::scope::labels::{actor_id, diagram_message, label, message_phrase, own_label, reply_label};
+use crate::world::state::node::Step;
+use crate::world::step::{node_input::step_of, node_step};
+use crate::world::{Checkable, Envelope, Event, Ghost, Node, Observation, Shared, World, WorldModel};
+use quorate_machine::{Labelled, Machine, NodeId};
+use quorate_spec::{Actor, Diagram, Spec};
 
 /// The actors of the sequence diagram: one for each node.
 pub(crate) fn actors<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> Vec<Actor> {
@@ -86,7 +17,7 @@ pub(crate) fn actors<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> Vec
     let mut lanes = Vec::new();
     for id in model.ids() {
         lanes.push(Actor {
-            id: actor_id(model, id),
+            id: actor_id(model.scope(), id),
             name: scope.name_of(id),
             role: scope.role_of(id).name.to_owned(),
         });
@@ -101,31 +32,34 @@ pub(crate) fn diagram<M: Checkable, G: Ghost<M>>(
     event: &Event<M>,
     after: &World<M, G>,
 ) -> Diagram {
+    logs::supply(&|| logs_of_step(model, before, event));
+
     let mut diagram = Diagram { kind: model.kind(event).0.to_owned(), ..Diagram::default() };
     if let Event::Deliver(envelope) | Event::Duplicate(envelope) = event.uninterrupted() {
-        diagram.receives = Some(diagram_message(model, envelope));
+        diagram.receives = Some(diagram_message(model.scope(), envelope));
     }
 
     if model.scope().is_fifo() {
         let lost = lost_on_links(model, before, event, after);
-        diagram.drops.extend(lost.iter().map(|envelope| diagram_message(model, envelope)));
+        diagram.drops.extend(lost.iter().map(|envelope| diagram_message(model.scope(), envelope)));
     } else if let Event::Drop(envelope) = event {
-        diagram.drops.push(diagram_message(model, envelope));
+        diagram.drops.push(diagram_message(model.scope(), envelope));
     }
 
     let mut outcomes = Vec::new();
     if let Some(node) = event.node() {
-        diagram.actor = Some(actor_id(model, node));
+        diagram.actor = Some(actor_id(model.scope(), node));
         for seen in model.observations(before, event) {
             match seen {
                 Observation::Sent { to, message } => {
-                    diagram.sends.push(diagram_message(model, &Envelope { to, from: node, message }));
+                    diagram.sends.push(diagram_message(model.scope(), &Envelope { to, from: node, message }));
                 }
                 Observation::Replied { response, .. } => {
-                    outcomes.extend(own_label(model, Labelled::Response(&response)))
+                    let own = own_label(model.scope(), Labelled::Response(&response));
+                    outcomes.push(own.unwrap_or_else(|| reply_label(&response)));
                 }
                 Observation::Published(notice) => {
-                    outcomes.extend(own_label(model, Labelled::Notice(&notice)))
+                    outcomes.extend(own_label(model.scope(), Labelled::Notice(&notice)))
                 }
                 _ => {}
             }
@@ -133,10 +67,10 @@ pub(crate) fn diagram<M: Checkable, G: Ghost<M>>(
 
         let (closing, lost) = on_connections(model, before, event, after);
         for envelope in &closing {
-            diagram.sends.push(diagram_message(model, envelope));
+            diagram.sends.push(diagram_message(model.scope(), envelope));
         }
         for envelope in &lost {
-            diagram.drops.push(diagram_message(model, envelope));
+            diagram.drops.push(diagram_message(model.scope(), envelope));
         }
     }
 
@@ -149,15 +83,61 @@ pub(crate) fn diagram<M: Checkable, G: Ghost<M>>(
         |id: NodeId| before.nodes.get(usize::from(id.0)).is_some_and(|node| node.driver().is_none());
     diagram.label = match event {
         Event::Deliver(sent) if is_down(sent.to) => {
-            format!("{} is down, and misses {}", model.scope().name_of(sent.to), message_phrase(model, sent))
+            format!(
+                "{} is down, and misses {}",
+                model.scope().name_of(sent.to),
+                message_phrase(model.scope(), sent)
+            )
         }
-        _ if before.is_starting() => label(model, event).replacen(" restarts", " starts", 1),
-        _ => label(model, event),
+        _ if before.is_starting() => label(model.scope(), event).replacen(" restarts", " starts", 1),
+        _ => label(model.scope(), event),
     };
 
     let sender = if let Event::Deliver(sent) = event { Some(model.scope().name_of(sent.from)) } else { None };
     add_outcomes(&mut diagram.label, sender, &outcomes);
     diagram
+}
+
+/// Takes the step once more, because the cache remembers no logs.
+fn logs_of_step<M: Checkable, G: Ghost<M>>(
+    model: &WorldModel<M, G>,
+    before: &World<M, G>,
+    event: &Event<M>,
+) -> Vec<Line> {
+    let Some((id, step, crash_point)) = step_of(model.scope(), before, event) else { return Vec::new() };
+    logs::capture(&mut || {
+        let writes = model.writes(before.left.crashes.of(id));
+        node_step::perform(
+            model.scope(),
+            &model.interner,
+            id,
+            Node::clone(before.node(id)),
+            &step,
+            writes,
+            crash_point,
+        );
+    })
+}
+
+/// What the nodes have logged in the starts that precede the initial world.
+pub(super) fn logs_of_starts<M: Checkable, G: Ghost<M>>(
+    model: &WorldModel<M, G>,
+    init: &World<M, G>,
+) -> Vec<Line> {
+    let scope = model.scope();
+    let mut all = Vec::new();
+    for id in model.ids().filter(|id| init.is_up(*id) && !init.node(*id).is_unstarted) {
+        let lines = logs::capture(&mut || {
+            let node = node_step::blank(scope, id, &model.first_inputs);
+            let writes = model.writes(init.left.crashes.of(id));
+            node_step::perform(scope, &model.interner, id, node, &Step::Restart, writes, None);
+        });
+        for mut line in lines {
+            line.text = format!("{}: {}", scope.name_of(id), line.text);
+            all.push(line);
+        }
+    }
+    all
 }
 
 /// Continues a label with what its step achieves. The sender, which the explorer would add at the end, goes before that.
@@ -263,77 +243,4 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
         }
     }
     (closing, lost)
-}
-
-/// Describes `event` in a sentence.
-fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) -> String {
-    let message_label = |envelope: &Envelope<M::Message>| message_phrase(model, envelope);
-    let name = |node: &NodeId| model.scope().name_of(*node);
-    match event {
-        Event::Deliver(envelope) => format!("{} receives {}", name(&envelope.to), message_label(envelope)),
-        Event::Duplicate(envelope) => {
-            format!("{} receives a copy of {}", name(&envelope.to), message_label(envelope))
-        }
-        Event::Drop(envelope) if model.scope().is_fifo() => {
-            let from = name(&envelope.from);
-            let to = name(&envelope.to);
-            format!("the broken connection from {from} to {to} loses {}", message_label(envelope))
-        }
-        Event::Drop(envelope) => format!("the network loses {}", message_label(envelope)),
-        Event::Partition(split) => partition_label(*split, model.scope().replicas, &|id| name(&id)),
-        Event::LinkDown { from, to } => format!("{} no longer receives from {}", name(to), name(from)),
-        Event::Heal => "the network heals".to_owned(),
-        Event::Timer { node, kind } => {
-            format!(
-                "{}: {}",
-                name(node),
-                own_label(model, Labelled::Timer(kind)).unwrap_or_else(|| timer_label(kind))
-            )
-        }
-        Event::Request { node, request, .. } => {
-            let asked = match model.scope().ask {
-                Some(custom_label) => custom_label(request),
-                None => {
-                    own_label(model, Labelled::Request(request)).unwrap_or_else(|| request_label(request))
-                }
-            };
-            if asked.is_empty() {
-                format!("{} gets a request", name(node))
-            } else if asked.starts_with(char::is_alphabetic) {
-                format!("{} is asked to {asked}", name(node))
-            } else {
-                format!("{} gets the request {asked}", name(node))
-            }
-        }
-        Event::Sync { node } => format!("{}: the disk syncs", name(node)),
-        Event::Crash { node, keep: 0 } => format!("{} crashes", name(node)),
-        Event::Crash { node, keep } => {
-            format!("{} crashes; its disk keeps {}", name(node), plural(keep, "unsynced write"))
-        }
-        Event::Wipe { node } => format!("{} crashes and loses its disk", name(node)),
-        Event::CrashDuring { event, outputs, keep } => {
-            format!(
-                "{}, and crashes after {}; its disk keeps {}",
-                label(model, event),
-                plural(outputs, "output"),
-                plural(keep, "unsynced write")
-            )
-        }
-        Event::Cut { connection } => {
-            format!("connection {} of {} breaks", connection.number, name(&connection.client))
-        }
-        Event::Close { node, connection: Connection { client, number } } if node == client => {
-            format!("{} learns that its connection {number} is closed", name(node))
-        }
-        Event::Close { node, connection: Connection { client, number } } => {
-            format!("{} learns that connection {number} of {} is closed", name(node), name(client))
-        }
-        Event::Restart { node } => format!("{} restarts", name(node)),
-    }
-}
-
-fn partition_label(split: Partition, replicas: u16, name: &dyn Fn(NodeId) -> String) -> String {
-    let apart: Vec<_> =
-        (0..replicas).map(NodeId).filter(|id| split.parts(*id, NodeId(0))).map(name).collect();
-    format!("the network partitions: {} cannot reach the others", apart.join(" and "))
 }

@@ -252,7 +252,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         one == other
     }
 
-    fn actors(&self, _init: &Self::State) -> Vec<Actor> {
+    fn actors(&self, init: &Self::State) -> Vec<Actor> {
+        crate::logs::supply(&|| diagram::logs_of_starts(self, init));
         diagram::actors(self)
     }
 

@@ -3,6 +3,7 @@
 pub(super) mod budgets;
 mod display;
 pub(super) mod fifo;
+pub(super) mod labels;
 pub(super) mod role;
 pub(super) mod timers;
 

@@ -7,8 +7,10 @@
 //! * *Atomic* writes are synced within their step. A send or reply is *early* if it precedes the sync of a write, in a
 //!   scope that never loses one.
 
+use crate::trace::panic::announce;
 use crate::world::cache::ignored_messages::IdleMessages;
 use crate::world::cache::interner::{Interner, Part};
+use crate::world::scope::labels::outline;
 use crate::world::state::node::earlier_disks::{DiskPast, SharedDisk, Tail};
 use crate::world::state::node::incarnation::Incarnation;
 use crate::world::state::node::inputs::{NodeInputs, Supply};
@@ -50,6 +52,7 @@ pub(crate) fn perform<'s, M: Checkable, G>(
     writes: Writes,
     crash_point: Option<CrashPoint>,
 ) -> Stage<'s, M, G> {
+    let _announced = announce(&|| outline(scope, id, step));
     let mut stage = Stage::new(scope, interner, id, node, writes, crash_point);
     match step {
         Step::Crash { keep } => match stage.node.past.pending().cloned() {

@@ -35,6 +35,7 @@ mod recording;
 mod report;
 mod run;
 mod scheduler;
+mod selection;
 
 #[doc(hidden)]
 pub use clock::step_time;
@@ -43,14 +44,15 @@ pub use plan::{Incident, Plan, Route};
 pub use report::{Failure, Report, Tally};
 
 use super::{Checkable, Event, Ghost, World, WorldModel};
+use crate::logs::{self, Logs};
 use crate::random::Random;
-use crate::trace::{CheckInfo, Trace, from_debug, without_name};
+use crate::trace::panic::Panic;
+use crate::trace::{CheckInfo, INCIDENTS, PANIC, Trace, excerpts};
 use judge::{Judge, Violated};
 use quorate_machine::NodeId;
 use quorate_spec::Spec;
-use recording::Recording;
+use recording::{Frame, Recording, Tape};
 use scheduler::Durations;
-use serde_json::Value;
 use std::fmt::Debug;
 use std::ops::Range;
 use std::time::Duration;
@@ -58,10 +60,7 @@ use std::time::Duration;
 /// The kind of check that the trace of a timed run names.
 pub(crate) const TRACE_KIND: &str = "timed";
 
-/// A trace has at most this many steps of the world: the last ones.
-const MAX_TRACED_STEPS: u64 = 10_000;
-
-type View<M, G> = Box<dyn Fn(&World<M, G>) -> Value + Send + Sync>;
+type View<M, G> = Box<dyn Fn(&World<M, G>) -> Box<dyn Debug> + Send + Sync>;
 
 /// Checks a tick, given the world before it, the new readings of the clocks, and the world after it.
 type CheckTick<M, G, S> = fn(&S, &World<M, G>, &[(NodeId, Duration)], &World<M, G>) -> Result<(), Violated>;
@@ -79,7 +78,7 @@ pub struct Timed<M: Checkable, G: Ghost<M> = (), S = WorldModel<M, G>> {
     deadlines: Vec<Deadline<M, G>>,
     polling: Option<Duration>,
     tick_period: Option<Duration>,
-    view: View<M, G>,
+    view: Option<View<M, G>>,
 }
 
 impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
@@ -101,7 +100,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
             deadlines: Vec::new(),
             polling: None,
             tick_period: None,
-            view: Box::new(|world| without_name(from_debug(world))),
+            view: None,
         }
     }
 
@@ -181,7 +180,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
     /// Makes traces show this summary instead of the whole world.
     pub fn showing<V: Debug + 'static>(self, view: fn(&World<M, G>) -> V) -> Self {
-        Timed { view: Box::new(move |world| without_name(from_debug(&view(world)))), ..self }
+        Timed { view: Some(Box::new(move |world| Box::new(view(world)))), ..self }
     }
 
     /// Runs a plan to its end, or to the first violation or panic.
@@ -189,7 +188,8 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     /// # Panics
     /// If the plan names a node that the world does not have, or two claims have the same id.
     pub fn run(&self, plan: &Plan<M>) -> Report {
-        self.run_recording(plan, u64::MAX, &mut Vec::new())
+        let _silence = logs::silence();
+        self.run_recording(plan, None)
     }
 
     /// A plan that violates the same claim, and no longer does if any one incident is removed. A plan that passes stays as it is.
@@ -235,26 +235,27 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         })
     }
 
-    /// The last 10,000 steps of a plan's run, for the explorer.
+    /// A plan's run, for the explorer. It has every fault, and up to 10,000 steps. Idle stretches are left out first,
+    /// and then the steps that are furthest from a fault and from the end.
     ///
     /// # Panics
     /// If two runs of the plan differ.
     pub fn trace(&self, plan: &Plan<M>) -> Trace {
-        let first = self.run(plan);
-        let skipped = first.steps.saturating_sub(MAX_TRACED_STEPS);
-        let mut frames = Vec::new();
-        let mut report = self.run_recording(plan, skipped, &mut frames);
-        assert!(report == first, "the machine is not deterministic: two runs of seed {} differ", plan.seed);
+        let _silence = logs::silence();
+        let mut report = self.run(plan);
+
+        // Logging can change a run, as when a field's `Debug` panics. The trace then has no logs.
+        let mut logged = None;
+        logs::capture(&mut || logged = self.frames(plan, &report));
+        let Some(frames) = logged.or_else(|| self.frames(plan, &report)) else {
+            panic!("the machine is not deterministic: two runs of seed {} differ", plan.seed);
+        };
 
         let world = (self.world)(&self.model);
-        let mut lines = self.describe(plan);
-        if skipped > 0 {
-            lines.push(format!("the trace omits the first {skipped} steps"));
-        }
         let about = CheckInfo {
             kind: TRACE_KIND.to_owned(),
             model: world.scope().name.to_owned(),
-            says: lines.join("; "),
+            says: self.describe(plan).join("; "),
             engine: "quorate timed run".to_owned(),
             expect: "holds".to_owned(),
             seed: Some(plan.seed.to_string()),
@@ -262,6 +263,34 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         };
 
         let actors = super::report::diagram::actors(world);
-        Recording { frames, actors, claims: report.claims, failure: report.failures.pop() }.trace(about)
+        let mut trace =
+            Recording { frames, actors, claims: report.claims, failure: report.failures.pop() }.trace(about);
+        if let Some(harness) = &mut trace.harness {
+            let spans = plan.spans(report.simulated, &|node| world.scope().name_of(node));
+            harness.extra.insert(INCIDENTS.to_owned(), spans);
+            if harness.check.panic.is_some() {
+                Panic::of(&mut || drop(self.run_recording(plan, None))).add_to(harness);
+                harness.extra[PANIC]["time"] = (report.simulated.as_nanos() as u64).into();
+                excerpts::add(&mut trace);
+            }
+        }
+        trace
+    }
+
+    /// Runs a plan once to select its frames, and once to record them; `None` unless both runs give `expected`.
+    fn frames(&self, plan: &Plan<M>, expected: &Report) -> Option<Vec<Frame>> {
+        let record = |is_kept| {
+            let mut tape = Tape::new(Logs::current(), is_kept);
+            // Claims and diagrams repeat the machines' steps.
+            let _silence = logs::silence();
+            let report = self.run_recording(plan, Some(&mut tape));
+            // A step that panics leaves its lines behind.
+            tape.logs.take();
+            (report == *expected).then_some(tape)
+        };
+
+        let landmarks = plan.faults().flat_map(|(span, _)| [span.start, span.end]).collect();
+        let is_kept = selection::select(&record(Vec::new())?.weights, landmarks);
+        Some(record(is_kept)?.frames)
     }
 }

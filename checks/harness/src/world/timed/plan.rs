@@ -1,7 +1,7 @@
 //! What happens to a world from outside, and when.
 
 use quorate_machine::{Machine, NodeId};
-use quorate_spec::short;
+use serde_json::{Value, json};
 use std::fmt;
 use std::ops::Range;
 use std::time::Duration;
@@ -104,6 +104,19 @@ impl<M: Machine> Plan<M> {
         self.add(at, Duration::ZERO, Incident::Request(node, request))
     }
 
+    pub(super) fn faults(&self) -> impl Iterator<Item = &(Range<Duration>, Incident<M>)> {
+        self.incidents.iter().filter(|(_, incident)| !matches!(incident, Incident::Request(..)))
+    }
+
+    /// The faults of a run that stops at `end`, as a trace lists them.
+    pub(super) fn spans(&self, end: Duration, name: &dyn Fn(NodeId) -> String) -> Value {
+        let spans = self.faults().filter(|(span, _)| span.start <= end).map(|(span, incident)| {
+            let to = (span.end <= end).then_some(span.end.as_nanos() as u64);
+            json!({ "label": incident.describe(name), "from": span.start.as_nanos() as u64, "to": to })
+        });
+        spans.collect()
+    }
+
     /// One line for each incident, in the order of their beginnings.
     pub(super) fn lines(&self, name: &dyn Fn(NodeId) -> String) -> Vec<String> {
         let mut incidents: Vec<_> = self.incidents.iter().collect();
@@ -138,7 +151,7 @@ impl<M: Machine> Incident<M> {
 
         match self {
             Incident::Request(node, request) | Incident::Toggle(node, request, _) => {
-                format!("{} gets {}", name(*node), short(request))
+                format!("{} gets {request:?}", name(*node))
             }
             Incident::Stall(route) => format!("links stall: {}", links(route)),
             Incident::Loss(route) => format!("links lose messages: {}", links(route)),

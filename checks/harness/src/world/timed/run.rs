@@ -2,10 +2,14 @@
 
 use super::clock::STEP_TIME;
 use super::judge::{Judge, Occasion, Violated};
-use super::recording::{Frame, NO_PANIC};
+use super::recording::{Frame, GAP, NO_PANIC, Tape};
 use super::scheduler::{Happening, Scheduler};
+use super::selection::Weight;
 use super::{Failure, Plan, Report, Timed};
+use crate::fingerprint::fingerprint;
 use crate::guard::{hush, quietly};
+use crate::trace::{from_debug, without_name};
+use crate::world::scope::labels::diagram_message;
 use crate::world::{Checkable, Event, Ghost, World};
 use quorate_machine::NodeId;
 use quorate_spec::{Diagram, Kind, Spec};
@@ -20,8 +24,8 @@ const FORGET_INTERVAL: u64 = 4_096;
 const POLL_PERIOD: Duration = Duration::from_millis(10);
 
 impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Timed<M, G, S> {
-    /// Runs a plan, and records what follows the first `skipped` steps.
-    pub(super) fn run_recording(&self, plan: &Plan<M>, skipped: u64, frames: &mut Vec<Frame>) -> Report {
+    /// Runs a plan, and writes it to `tape` if there is one.
+    pub(super) fn run_recording(&self, plan: &Plan<M>, tape: Option<&mut Tape>) -> Report {
         hush();
         // This rejects unknown nodes.
         self.describe(plan);
@@ -38,8 +42,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             machine_caveats: BTreeSet::new(),
             steps: 0,
             states: 0,
-            skipped,
-            frames,
+            tape,
         };
         let outcome = quietly(|| run.finish()).unwrap_or_else(|message| Err((NO_PANIC, message)));
         STEP_TIME.set(None);
@@ -75,9 +78,7 @@ struct Run<'r, M: Checkable, G: Ghost<M>, S: Spec> {
     steps: u64,
     /// The states that the model has seen, after steps and after ticks.
     states: u64,
-    /// The steps before the recording begins.
-    skipped: u64,
-    frames: &'r mut Vec<Frame>,
+    tape: Option<&'r mut Tape>,
 }
 
 impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Run<'_, M, G, S> {
@@ -85,7 +86,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let length = self.scheduler.plan.length;
         let polling = self.timed.polling;
         let mut poll = Duration::ZERO;
-        self.record(Kind("init"), Diagram::default(), false);
+        self.record(Kind("init"), Diagram::default(), Weight::Effect);
 
         loop {
             let expiry = if polling.is_none() { self.judge.next_expiry() } else { None };
@@ -121,7 +122,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         if let Err((id, _)) = verdict {
             self.judge.mark_violated(id);
             let diagram = Diagram { label: "time passes".to_owned(), ..Diagram::default() };
-            self.record(Kind("tick"), diagram, false);
+            self.record(Kind("tick"), diagram, Weight::Effect);
             return verdict;
         }
         self.judge_deadlines(Occasion::WithinInstant)
@@ -184,10 +185,13 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             STEP_TIME.set(Some(self.scheduler.clock(node)));
         }
 
-        let is_recorded = self.steps + 1 >= self.skipped;
+        let is_recorded = self.tape.as_ref().is_some_and(|tape| tape.keeps_next());
         let before = (is_recorded || self.judge.has_step_claims()).then(|| self.scheduler.world.clone());
 
+        let shown = self.shown(event);
+        let logging = self.tape.as_ref().map(|tape| tape.logs.enter());
         let is_idle = self.scheduler.apply(event);
+        drop(logging);
         self.steps += 1;
         self.limit_caches();
 
@@ -197,15 +201,38 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         }
 
         let verdict = self.judge.claims(before.as_ref().map(|before| (before, event)), after);
-        if is_recorded && let Some(before) = &before {
-            let mut diagram = model.picture(before, event, after);
-            if is_idle {
-                // The incident is marked, and not each message that it loses.
-                diagram.fault = None;
-            }
-            self.record(model.kind(event), diagram, is_idle && verdict.is_ok());
+        if self.tape.is_none() {
+            return verdict;
         }
+
+        let drawn = before.filter(|_| is_recorded).map(|before| model.picture(&before, event, after));
+        let mut diagram = drawn.unwrap_or_default();
+        if is_idle {
+            // The incident is marked, and not each message that it loses.
+            diagram.fault = None;
+        }
+
+        let weight = if !is_idle || verdict.is_err() {
+            Weight::Effect
+        } else if self.shown(event) != shown {
+            Weight::Change
+        } else {
+            Weight::Idle
+        };
+        self.record(model.kind(event), diagram, weight);
         verdict
+    }
+
+    /// While recording: a hash of the user's summary, or else of the memory of the node that handles `event`.
+    fn shown(&self, event: &Event<M>) -> Option<u128> {
+        self.tape.as_ref()?;
+        let world = &self.scheduler.world;
+        match &self.timed.view {
+            Some(view) => Some(fingerprint(&format!("{:?}", view(world)))),
+            // The memory of an async node is the list of its inputs, which every step extends.
+            None if M::IS_REPLAYED => None,
+            None => Some(fingerprint(&world.machine(event.node()?))),
+        }
     }
 
     fn judge_deadlines(&mut self, occasion: Occasion) -> Result<(), Violated> {
@@ -218,7 +245,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let verdict = self.judge.deadlines(&self.scheduler, occasion);
         if verdict.is_err() {
             let diagram = Diagram { label: "the time is up".to_owned(), ..Diagram::default() };
-            self.record(Kind("deadline"), diagram, false);
+            self.record(Kind("deadline"), diagram, Weight::Effect);
         }
         verdict
     }
@@ -227,21 +254,39 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let scope = (self.timed.world)(&self.timed.model).scope();
         let (_, incident) = &self.scheduler.plan.incidents[index];
         let label = format!("{prefix}: {}", incident.describe(&|node| scope.name_of(node)));
-        self.record(Kind(kind), Diagram { label, fault: Some(kind.to_owned()), ..Diagram::default() }, false);
+        self.record(
+            Kind(kind),
+            Diagram { label, fault: Some(kind.to_owned()), ..Diagram::default() },
+            Weight::Effect,
+        );
     }
 
-    fn record(&mut self, kind: Kind, diagram: Diagram, is_idle: bool) {
-        if self.steps < self.skipped {
-            return;
-        }
+    fn record(&mut self, kind: Kind, diagram: Diagram, weight: Weight) {
+        let Some(tape) = &mut self.tape else { return };
+        let world = &self.scheduler.world;
+        let time = self.scheduler.now;
+        let logs = tape.logs.take();
+        let weight = if logs.is_empty() { weight } else { weight.min(Weight::Change) };
 
-        let state = (self.timed.view)(&self.scheduler.world);
-        let state = match self.frames.last() {
-            Some(last) if *last.state == state => Arc::clone(&last.state),
-            _ => Arc::new(state),
+        let frame = |kind: Kind, diagram, is_idle, logs| {
+            let state =
+                self.timed.view.as_ref().map_or_else(|| from_debug(world), |view| from_debug(&view(world)));
+            let state = Arc::new(without_name(state));
+            let diagram = Diagram { kind: kind.to_string(), ..diagram };
+            Frame { time, kind, diagram, is_idle, state, values: self.judge.values.clone(), logs }
         };
-        let diagram = Diagram { kind: kind.to_string(), ..diagram };
-        let values = self.judge.values.clone();
-        self.frames.push(Frame { time: self.scheduler.now, kind, diagram, is_idle, state, values });
+
+        let is_kept = tape.keeps_next();
+        tape.weights.push((time, weight));
+        if is_kept {
+            tape.push(frame(kind, diagram, weight == Weight::Idle, logs));
+        } else if tape.keeps_next() {
+            let scope = (self.timed.world)(&self.timed.model).scope();
+            let on_connections = world.connections().into_iter().flat_map(|open| open.messages());
+            let in_flight = world.network.messages().iter().chain(on_connections);
+
+            let diagram = tape.gap(in_flight.map(|sent| diagram_message(scope, sent)).collect());
+            tape.push(frame(GAP, diagram, true, Vec::new()));
+        }
     }
 }

@@ -1,10 +1,10 @@
 //! A test program that fails names a command, and serves the explorer when it is run by that command.
 
 use super::lock::Lock;
+use super::steps::{Order, failure, shop};
 use quorate::foreign::caught;
 use quorate::prelude::*;
 use quorate::registry::{Check, Identity, Outcome};
-use quorate::trace::Trace;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -40,15 +40,19 @@ impl Program {
 
     /// Runs them with `QUORATE_EXPLORE=1`, until they print the address of a trace.
     fn serve(&self, filter: &str) -> Served {
-        let child = self.command(filter, "1").stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        self.serve_with(filter, "1")
+    }
+
+    fn serve_with(&self, filter: &str, explore: &str) -> Served {
+        let child =
+            self.command(filter, explore).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         let mut served = Served { child, address: String::new(), trace: String::new() };
 
         let mut lines = BufReader::new(served.child.stderr.as_mut().unwrap()).lines().map(Result::unwrap);
         let line = lines.find(|line| line.starts_with("Open http://")).expect("expected an address");
-        let (address, trace) =
-            line.split(' ').nth(1).unwrap()["http://".len()..].split_once("/#/t/").unwrap();
+        let (address, trace) = line.split(' ').nth(1).unwrap()["http://".len()..].split_once("/#/").unwrap();
         served.address = address.to_owned();
-        served.trace = trace.to_owned();
+        served.trace = trace.trim_start_matches("t/").to_owned();
         served
     }
 }
@@ -56,7 +60,7 @@ impl Program {
 struct Served {
     child: Child,
     address: String,
-    /// The id of the trace that the address opens.
+    /// The id of the trace that the address opens, or else its page.
     trace: String,
 }
 
@@ -108,15 +112,12 @@ fn is_child() -> bool {
 
 #[test]
 fn a_failure_and_its_trace_name_the_command_that_runs_only_this_test() {
-    let message = caught(|| drop(quorate::test::complete(Lock { careless: true }))).unwrap_err();
+    let (message, trace) = failure(|| quorate::test::complete(Lock { careless: true }));
     let (_, command) = message.split_once("step through it: ").expect(&message);
     let test = "explorer::live::a_failure_and_its_trace_name_the_command_that_runs_only_this_test";
     assert!(command.starts_with("QUORATE_EXPLORE=1 "), "{command}");
     assert!(command.ends_with(&format!(" --workspace --test harness -- --exact {test}")), "{command}");
-
-    let (_, page) = message.split_once("look at it in a browser: ").unwrap();
-    let file = format!("{}.itf.json", page.split_once(".html").unwrap().0);
-    assert_eq!(Trace::load(file.as_ref()).unwrap().harness.unwrap().extra["live_command"], command);
+    assert_eq!(trace.harness.unwrap().extra["live_command"], command);
 }
 
 #[test]
@@ -223,5 +224,85 @@ fn the_checks_of_a_registry_are_summed_up_and_served() {
     }
     assert_eq!(text.matches("runs with more than").count(), 1, "{text}");
 
-    program.serve("summed").assert_live();
+    let served = program.serve("summed");
+    served.assert_live();
+    assert_eq!(served.ask("GET", "/api/overview", "")["test_command"], "cargo test");
+}
+
+#[test]
+fn a_panic_under_the_runner_has_its_place() {
+    if is_child() {
+        let mut registry = Registry::new("toy", "A shop.");
+        registry.add(Search::new("under_the_runner", "shop", shop(1, vec![Order::Unwrap]), Form::debug()));
+        quorate::test::main(registry);
+        std::process::exit(0);
+    }
+    let text = Program::new().run("under_the_runner", "");
+    assert!(text.contains("Unwrap: panics at checks/tests/harness/tests/explorer/steps.rs:"), "{text}");
+}
+
+#[test]
+fn a_rerun_replaces_the_traces_of_its_own_test() {
+    if is_child() {
+        // Both values turn the explorer off. The first stands for the run before the fix.
+        let is_fixed = std::env::var("QUORATE_EXPLORE").unwrap().is_empty();
+        quorate::test::complete(Lock { careless: !is_fixed });
+        return;
+    }
+
+    let program = Program::new();
+    let files = || std::fs::read_dir(program.0.path().join("quorate/traces")).unwrap().count();
+    program.run("a_failing_search_serves", "0");
+    let others = files();
+
+    program.run("a_rerun_replaces", "0");
+    assert_eq!(files(), 2 * others);
+    program.run("a_rerun_replaces", "");
+    assert_eq!(files(), others);
+}
+
+#[test]
+fn a_passing_search_serves_its_model() {
+    if is_child() {
+        quorate::test::complete(Lock { careless: false });
+    }
+    let served = Program::new().serve("a_passing_search_serves");
+    let start = served.ask("POST", &format!("/api/{}path", served.trace), "{}");
+    assert!(start["harness"]["alternatives"][0][0].is_object(), "{start}");
+}
+
+#[test]
+fn a_check_in_main_has_a_command_and_a_regression_test() {
+    fn main<const IS_CARELESS: bool>() {
+        quorate::test::complete(Lock { careless: false });
+        quorate::test::complete(Lock { careless: IS_CARELESS });
+    }
+    let thread = std::thread::Builder::new().name("main".to_owned());
+    let (message, trace) = thread.spawn(|| failure(main::<true>)).unwrap().join().unwrap();
+    assert!(message.contains("step through it: QUORATE_EXPLORE_SKIP=1 QUORATE_EXPLORE=1 "), "{message}");
+
+    let test = quorate::trace::export::to_rust(&trace, None).unwrap();
+    assert!(test.ends_with("quorate::test::replay_in(main, 1, \"L1\", &steps);\n}\n"), "{test}");
+    let steps =
+        Vec::from_iter(test.lines().filter_map(|line| line.trim().strip_prefix('"')?.split('"').next()));
+
+    quorate::test::replay_in(main::<false>, 1, "L1", &steps);
+    let message = caught(|| quorate::test::replay_in(main::<true>, 1, "L1", &steps)).unwrap_err();
+    assert!(message.contains("L1 is broken at step 6"), "{message}");
+}
+
+#[test]
+fn the_trace_of_a_check_is_served_with_the_others() {
+    if is_child() {
+        let search =
+            |name| Search::new("lock", name, Lock { careless: true }, Form::serde()).violated("L1", 6);
+        quorate::test::check(search("first"));
+        let file = quorate::test::check(search("second")).results.remove(0).trace.unwrap();
+        let arguments = ["toy", "explore", "--port", "0", file.to_str().unwrap()];
+        quorate::cli::run(&Registry::new("toy", ""), arguments, &mut std::io::stderr(), false);
+    }
+
+    let program = Program::new();
+    let runs = program.serve_with("is_served_with_the_others", "").ask("GET", "/api/runs", "").to_string();
+    assert!(runs.contains("lock-first") && runs.contains("lock-second"), "{runs}");
 }

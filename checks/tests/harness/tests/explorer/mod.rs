@@ -7,4 +7,5 @@ mod live;
 mod lock;
 mod overview;
 mod requests;
+mod steps;
 mod stored;

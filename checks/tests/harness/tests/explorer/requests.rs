@@ -51,6 +51,7 @@ fn a_trace_can_point_only_to_rust_files_within_the_workspace() {
         format!("{}:1", outside.display()),
         "../harness/src/lib.rs:1".into(),
         "Cargo.toml:1".into(),
+        format!("{}:1", outside.strip_prefix("/").unwrap().display()),
     ];
     let sources = places.map(|place| json!({ "title": "the mapping", "place": place }));
     let trace = json!({ "states": [{}], "harness": { "schema": "protocol-trace/1", "steps": [{}], "sources": sources } });
@@ -58,9 +59,9 @@ fn a_trace_can_point_only_to_rust_files_within_the_workspace() {
         serde_json::from_str(&site.answer(&post("/api/open", &trace.to_string()), PORT).body).unwrap();
 
     let id = opened["id"].as_str().unwrap();
-    let statuses = [0, 1, 2, 3, 4]
+    let statuses = [0, 1, 2, 3, 4, 5]
         .map(|index| site.answer(&request(&format!("/api/t/{id}/source/{index}")), PORT).status);
-    assert_eq!(statuses, [200, 404, 404, 404, 404]);
+    assert_eq!(statuses, [200, 404, 404, 404, 404, 404]);
 }
 
 #[test]

@@ -134,7 +134,7 @@ fn evidence_for_a_claim_without_a_reason_is_inferred_by_replay() {
         .map(|(at, _)| at)
         .collect();
     assert_eq!((needed, problems), (vec![2, 5], Vec::new()), "neither the clock nor the mark matters");
-    let end = "is broken at step 5, Learn (learner 1, value 2): perhaps because learned.0 is 1 since step 2, and learned.1 is 2 since step 5";
+    let end = "is broken at step 5, Learn { learner: 1, value: 2 }: perhaps because learned.0 is 1 since step 2, and learned.1 is 2 since step 5";
     assert_eq!(trace.description, format!("silent (all learn the same) {end}"));
 }
 

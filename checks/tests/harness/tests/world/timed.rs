@@ -236,9 +236,7 @@ fn shortening_keeps_only_the_incidents_that_the_failure_needs() {
     let trace = Trace::from_json(&timed.trace(&plan).to_json()).unwrap();
     assert!(trace.description.ends_with("after 0.200 s, node 1 is down"), "{}", trace.description);
     let steps = trace.harness.unwrap().steps;
-    let idle: Vec<_> =
-        steps.iter().filter(|step| step.extra.contains_key("idle")).map(|step| &step.kind).collect();
-    assert_eq!(idle, ["deliver"]);
+    assert!(steps.iter().all(|step| !step.extra.contains_key("idle")), "even the delivery changes a memory");
 }
 
 /// Whether a search would take the same step, with the same result. Requests and losses need budgets there.

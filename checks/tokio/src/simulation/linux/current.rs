@@ -2,6 +2,7 @@
 
 use super::kernel::Kernel;
 use crate::{panics, system};
+use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
@@ -12,6 +13,8 @@ thread_local! {
     /// It has no destructor, so any thread may read it at any time, even inside an allocator.
     static IS_SIMULATED: Cell<bool> = const { Cell::new(false) };
     static KERNEL: RefCell<Option<Shared>> = const { RefCell::new(None) };
+    /// The guard of the run's logs, which lasts as long as the thread.
+    static LOGGING: Cell<Option<Box<dyn Any>>> = const { Cell::new(None) };
     /// Wakes the future that supervises the running host.
     pub(super) static SUPERVISOR: Cell<Option<Waker>> = const { Cell::new(None) };
 }
@@ -21,6 +24,7 @@ pub(super) fn enter(shared: Shared, seed: u64) {
     panics::record_on_this_thread();
     system::enter(seed, 0);
     quorate::oracle::stay_on_thread();
+    LOGGING.set(Some(Box::new(lock(&shared).journal.logs.enter())));
     // Destructors of thread-local values run in reverse order, so those of the program still meet the guards.
     KERNEL.set(Some(shared));
     IS_SIMULATED.set(true);

@@ -5,6 +5,7 @@ use crate::simulation::run::{
     Choice, Detail, Deviation, Failure, Fault, HostId, Offer, Position, Run, Step, View, seconds,
 };
 use crate::simulation::settings::Settings;
+use quorate::logs::Logs;
 use quorate::spec::Diagram;
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -19,6 +20,8 @@ pub(crate) struct Place {
 pub(crate) struct Journal {
     pub(crate) run: Run,
     pub(crate) detail: Detail,
+    /// All threads of the run log where the thread that has started it does.
+    pub(crate) logs: Logs,
     pub(super) diagram: Diagram,
     pub(super) unrecorded_steps: usize,
     notes: Vec<String>,
@@ -37,6 +40,7 @@ impl Journal {
         Journal {
             run: Run::default(),
             detail,
+            logs: Logs::current(),
             diagram: Diagram::default(),
             unrecorded_steps: 0,
             notes: Vec::new(),
@@ -138,13 +142,13 @@ impl Journal {
         self.notes.dedup();
         self.notes.insert(0, format!("{} at {}", diagram.label, seconds(after.time_ms)));
         diagram.label = std::mem::take(&mut self.notes).join("; ");
-        self.run.steps.push(Step { number: self.at.step, diagram, after });
+        self.run.steps.push(Step { number: self.at.step, diagram, after, logs: self.logs.take() });
     }
 
     pub(super) fn record_end(&mut self, actor: Option<String>, label: &str, after: View) {
         self.notes.push(format!("{label} at {}", seconds(after.time_ms)));
         let diagram =
             Diagram { actor, kind: "end".to_owned(), label: self.notes.join("; "), ..Diagram::default() };
-        self.run.steps.push(Step { number: self.at.step + 1, diagram, after });
+        self.run.steps.push(Step { number: self.at.step + 1, diagram, after, logs: self.logs.take() });
     }
 }
