@@ -1,5 +1,5 @@
 // Takes the screenshots for the documentation: `node shots.mjs [URL OF A RUNNING EXPLORER]`. It uses the
-// server's traces where available, and fixtures otherwise.
+// server's traces where available, and fixtures otherwise. `tickets` is the trace of the README's program.
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -16,6 +16,7 @@ const article = find((r) => r.model === "naive-n1" && r.property === "PX-S1");
 const agreement = find((r) => r.model === "single-decree" && r.property === "PX-S1" && r.group === "planted");
 const mismatch = find((r) => r.file.includes("p01-duel")) ?? find((r) => r.property === "refines" && r.verdict === "violated");
 const shots = [
+  ["tickets", ofTrace(find((r) => r.protocol === "test" && r.property === "unique")), 520],
   ["runs", base === undefined ? undefined : `${base}#/runs`],
   ["verified", base && `${base}#/verified/lock`, 900],
   ["space", base && `${base}#/space/naive-n1?s=6`],

@@ -1,14 +1,18 @@
 // The sentence beside each step of the vertical diagram, and its line breaks.
 
+import { flat } from "./diff.ts";
+import { effects } from "./effects.ts";
+import type { Column } from "./fold.ts";
+import { show } from "./value.ts";
 import { unexplained, type Message, type Trace } from "./itf.ts";
 import { isLiveness, postponed } from "./lasso.ts";
 import { changeLines } from "./variables.ts";
-import { actionKinds, actorName, clockTime, message, modelAction, stepWords, verdictStep } from "./words.ts";
+import { actionKinds, actorName, brief, clockTime, count, cut, message, modelAction, stepWords, verdictStep } from "./words.ts";
 
 /** A part of a caption in one style. */
 export interface Phrase {
   text: string;
-  style: "actor" | "plain" | "note" | "span" | "op" | "model" | "fails" | "goal";
+  style: "actor" | "plain" | "note" | "span" | "op" | "model" | "log" | "fails" | "goal";
 }
 
 /** Whether a message leaves a lane other than that of its step, as one in flight in the initial state does. */
@@ -20,17 +24,18 @@ export function caption(trace: Trace, i: number, vars: readonly string[]): Phras
   // The arrow shows the sender.
   const words = stepWords(trace, i).replace(` (from ${actorName(trace, message(trace, step?.recv)?.src)})`, "");
   const name = step?.actor === undefined ? 0 : actorName(trace, step.actor).length;
-  const notes = trace.foreign ? phrases("note", [...few(i === 0 ? [] : changeLines(trace, i, vars)), ...(step?.src === undefined ? [] : [step.src])]) : [...sends(trace, i, words), ...bars(trace, i, words), ...model(trace, i), ...verdicts(trace, i)];
+  const notes = trace.foreign ? phrases("note", [...few(i === 0 ? [] : changeLines(trace, i, vars)), ...(step?.src === undefined ? [] : [step.src])]) : [...sends(trace, i, words), ...bars(trace, i, words), ...phrases("op", step?.overlaps ? [`concurrent with ${few(step.overlaps).join(", ")}`] : []), ...changes(trace, i, vars), ...verdicts(trace, i)];
   const time = clockTime(trace, i);
-  return [...phrases("note", time === undefined ? [] : [`${time} · `]), { text: words.slice(0, name), style: "actor" }, { text: words.slice(name), style: "plain" }, ...[...notes, ...looping(trace, i)].flatMap((note): Phrase[] => [{ text: " · ", style: "note" }, note])];
+  return [...phrases("note", time === undefined ? [] : [`${time} · `]), { text: words.slice(0, name), style: "actor" }, { text: brief(words.slice(name)), style: "plain" }, ...[...notes, ...looping(trace, i)].flatMap((note): Phrase[] => [{ text: " · ", style: "note" }, note])];
 }
 
 const phrases = (style: Phrase["style"], texts: string[]): Phrase[] => texts.map((text) => ({ text, style }));
 const few = (texts: string[]): string[] => (texts.length > 3 ? [...texts.slice(0, 2), `${texts.length - 2} more`] : texts);
-const labels = (messages: Message[]): string => few([...new Set(messages.map((m) => m.label))]).join(", ");
+const labels = (messages: Message[]): string => few([...new Set(messages.map((m) => cut(m.label, 70)))]).join(", ");
 
 // Names the messages that no later step names, and those that the step's actor does not send.
 function sends(trace: Trace, i: number, words: string): Phrase[] {
+  if (trace.steps[i]?.kind === "omitted") return [];
   const sent = trace.messages.filter((m) => m.sent === i);
   const implicit = sent.filter((m) => isImplicit(trace, m));
   const unnamed = sent.filter((m) => !isImplicit(trace, m) && !words.includes(m.kind || m.label) && !words.includes(m.label) && !sent.some((other) => other.label === m.label && other.recv.length > 0));
@@ -50,21 +55,45 @@ function bars(trace: Trace, i: number, words: string): Phrase[] {
   return [...phrases("span", spans.filter(isNew)), ...phrases("op", [...returns, ...calls].filter(isNew))];
 }
 
-/** Longer actions of the model are named by their kinds, and the inspector has their sentences. */
-const MAX_ACTION_LENGTH = 80;
+/** A timed run shows a step because it changes something, so its caption says what. So does an oracle's. */
+function changes(trace: Trace, i: number, vars: readonly string[]): Phrase[] {
+  const step = trace.steps[i];
+  if (!(trace.check.kind === "timed" || trace.check.engine === "quorate oracle") || i === 0 || step?.idle || step?.fault !== undefined) return [];
 
-function model(trace: Trace, i: number): Phrase[] {
-  if (unexplained(trace, i)) return phrases("fails", ["model:\u00a0no matching step"]);
+  const isWorld = trace.vars.includes("nodes") && trace.vars.includes("ghost");
+  const shown = flat(effects(trace, i - 1, i, vars).state).filter(({ path }) => !isWorld || /\.memory\.(?!inputs\b)/.test(path));
+  return phrases("note", few(shown.map(({ path, change: { after } }) => `${path.replace(/^.*?\.memory\./, "")} ${after === undefined ? "is removed" : `= ${show(after, 40)}`}`)));
+}
+
+/** What the code logs in step `i`, one line each. The inspector has all of it. */
+export function logCaptions(trace: Trace, i: number): Phrase[] {
+  const lines = (trace.steps[i]?.logs ?? []).map(({ level, text }) => `${level} ${cut(text.replace(/\s+/g, " "), 130)}`);
+  return phrases("log", lines.length > 3 ? [...lines.slice(0, 2), `… ${lines.length - 2} more lines`] : lines);
+}
+
+/** The caption of folded steps. Some may stand for stretches that a timed trace omits. */
+export function foldCaption(trace: Trace, { from, to }: Column): Phrase[] {
+  const gaps = trace.check.kind === "timed" ? trace.steps.slice(from, to + 1).filter((step) => step.kind === "omitted") : [];
+  return phrases("note", [few([`${count(to - from + 1 - gaps.length, "step")} folded`, ...gaps.map((gap) => gap.label)]).join(", ")]);
+}
+
+/** Longer actions of the model are named by their kinds, and the inspector has their sentences. */
+const MAX_ACTION_LENGTH = 60;
+
+/** The model's action in step `i` of a refinement; empty for a stutter. */
+export function modelCaption(trace: Trace, i: number): Phrase[] {
+  if (unexplained(trace, i)) return phrases("fails", ["no matching step"]);
   const action = modelAction(trace, i);
   if (action === undefined) return [];
-  return phrases("model", [`model:\u00a0${action.length > MAX_ACTION_LENGTH ? actionKinds(action) : action}`]);
+  return phrases("model", [action.length > MAX_ACTION_LENGTH ? `${cut(actionKinds(action), MAX_ACTION_LENGTH).replace(/…$/, "")}…` : action]);
 }
 
 function verdicts(trace: Trace, i: number): Phrase[] {
+  if (trace.steps[i]?.panics) return phrases("fails", ["✗\u00a0panics"]);
   const { verdict, property } = trace.check;
   const failing = trace.properties.filter((p) => p.kind !== "sometimes" && !isLiveness(p.kind) && p.values[i] === "F" && (p.kind === "always step" || p.values[i - 1] !== "F")).map((p) => p.name);
-  const named = failing.includes(property) ? [property] : few(failing);
-  return [...phrases("fails", named.length > 0 ? [`✗\u00a0${named.join(", ")}`] : []), ...phrases("goal", verdict === "reached" && i === verdictStep(trace) ? [`★\u00a0${property}`] : [])];
+  const named = (failing.includes(property) ? [property] : few(failing)).filter((name) => name !== "refines" || !unexplained(trace, i));
+  return [...phrases("fails", named.length > 0 ? [`✗\u00a0violates ${named.map((name) => (/^[a-z]+$/.test(name) ? `“${name}”` : name)).join(", ")}`] : []), ...phrases("goal", verdict === "reached" && i === verdictStep(trace) ? [`★\u00a0${property}`] : [])];
 }
 
 function looping(trace: Trace, i: number): Phrase[] {

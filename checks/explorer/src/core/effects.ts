@@ -51,6 +51,8 @@ export function effects(trace: Trace, from: number, to: number, vars: readonly s
 
 function envelope(value: Value): Record<string, Value> | undefined {
   const form = shape(value);
+  // A state that is read from `Debug` text keeps the names of its types.
+  if (form.is === "variant" && form.tag === "Envelope") return envelope(form.value);
   const fields = form.is === "record" ? Object.fromEntries(form.fields) : {};
   return ["from", "to", "message"].every((name) => name in fields) ? fields : undefined;
 }

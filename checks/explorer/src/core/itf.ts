@@ -2,11 +2,10 @@
 // property values.
 
 import { decodeLasso } from "./apalache.ts";
-import { plain } from "./debug.ts";
 import { parseJson } from "./json.ts";
 import { buildStates } from "./states.ts";
 import { consoleOutputError, fromTlc, isTrace, TLC } from "./tlc.ts";
-import type { Actor, Alternative, Check, Evidence, Expected, Fate, Message, Operation, Property, Span, Step, Trace } from "./trace.ts";
+import type { Actor, Alternative, Check, Evidence, Expected, Fate, LogLine, Message, Operation, Property, Span, Step, Trace } from "./trace.ts";
 import { asRecord, same, setNotation, show, type Notation, type Value } from "./value.ts";
 
 export type * from "./trace.ts";
@@ -92,11 +91,51 @@ export function fromJson(json: unknown, id = ""): Trace {
     ...opt("faults", Array.isArray(harness["faults"]) ? harness["faults"].map(String) : undefined),
     sources: arr(harness["sources"]).map((s) => ({ title: str(obj(s)["title"]), place: str(obj(s)["place"]) })),
     ...optStr("liveCommand", harness["live_command"]),
+    excerpts: new Map(Object.entries(obj(harness["excerpts"])).map(([place, e]) => [place, { first: num(obj(e)["first"]) ?? 1, lines: arr(obj(e)["lines"]).map((line) => str(line)) }])),
+    ...optStr("panicPlace", obj(harness["panic"])["place"]),
+    incidents: arr(harness["incidents"]).map(obj).map((i) => ({ label: str(i["label"]), from: num(i["from"]) ?? 0, ...opt("to", num(i["to"])) })),
     raw: top,
   };
   trace.steps = readSteps(trace, arr(harness["steps"]));
+  addPanic(trace, obj(harness["panic"]));
   return trace;
 }
+
+/** Appends the step that panics. The file has no state for it, so it repeats the last one. */
+function addPanic(trace: Trace, panic: Json): void {
+  const label = str(panic["label"], trace.check.during);
+  if (trace.check.panic === undefined || label === "") return;
+
+  const wanted = obj(panic["message"]);
+  const copies = trace.messages.filter((m) => m.label === wanted["label"] && m.src === wanted["src"] && m.dst === panic["actor"]);
+  const received = copies.find((m) => m.fate === "in-flight") ?? copies.findLast((m) => m.recv.length > 0);
+  received?.recv.push(trace.length);
+  if (received?.fate === "in-flight") received.fate = "delivered";
+
+  const offer = trace.alternatives[trace.length - 1]?.find((a) => a.label === label);
+  if (offer !== undefined) offer.taken = true;
+
+  trace.length = trace.steps.push({
+    token: "",
+    kind: "panic",
+    label,
+    logs: arr(panic["logs"]).map(readLogLine),
+    panics: true,
+    ...optStr("actor", panic["actor"]),
+    ...opt("recv", received?.id),
+    ...opt("time", num(panic["time"])),
+    sends: [],
+    causes: [],
+  });
+}
+
+function readLogLine(v: unknown): LogLine {
+  const line = obj(v);
+  return { level: str(line["level"]), text: str(line["text"]), ...optStr("place", line["place"]) };
+}
+
+/** Earlier releases cut a long label. The action has the rest, if it begins alike. */
+const whole = (label: string, action: string): string => (label.endsWith("…") && action.startsWith(label.slice(0, -1)) ? action : label);
 
 /**
  * The variables that the file declares, followed by any undeclared ones: other tools may add constants, or
@@ -178,7 +217,7 @@ function readMessage(v: unknown): Message {
   return {
     id: str(m["id"]),
     kind: str(m["kind"]),
-    label: plain(str(m["label"], str(m["kind"]))),
+    label: str(m["label"], str(m["kind"])),
     src: str(m["src"]),
     dst: str(m["dst"]),
     sent: num(m["sent"]) ?? 0,
@@ -201,7 +240,7 @@ function readEvidence(v: unknown): Evidence {
 
 function readAlternative(v: unknown): Alternative {
   const a = obj(v);
-  return { token: str(a["token"]), label: plain(str(a["label"])), ...optStr("actor", a["actor"]), taken: a["taken"] === true, effect: a["effect"] !== false, outside: a["outside"] === true, breaks: arr(a["breaks"]).map((f) => str(f)) };
+  return { token: str(a["token"]), label: str(a["label"]), ...optStr("actor", a["actor"]), taken: a["taken"] === true, effect: a["effect"] !== false, outside: a["outside"] === true, breaks: arr(a["breaks"]).map((f) => str(f)) };
 }
 
 function readOperation(v: unknown): Operation {
@@ -209,10 +248,10 @@ function readOperation(v: unknown): Operation {
   return {
     id: str(o["id"]),
     actor: str(o["actor"]),
-    label: plain(str(o["label"])),
+    label: str(o["label"]),
     call: num(o["call"]) ?? 0,
     ...opt("ret", num(o["ret"])),
-    ...optStr("result", typeof o["result"] === "string" ? plain(o["result"]) : o["result"]),
+    ...optStr("result", o["result"]),
     ...opt("point", num(o["point"])),
     ...opt("refused", typeof o["refused"] === "boolean" ? o["refused"] : undefined),
   };
@@ -238,7 +277,9 @@ function readSteps(trace: Trace, steps: unknown[]): Step[] {
     out.push({
       token: str(s["token"]),
       kind: action,
-      label: plain(str(s["label"]), str(s["action"])) || (message ? `${message.label}` : i === 0 ? "initial state" : describePicks(trace, i, action) + (stutters(trace, i) ? " (stuttering)" : "")),
+      label: whole(str(s["label"]), str(s["action"])) || (message ? `${message.label}` : i === 0 ? "initial state" : describePicks(trace, i, action) + (stutters(trace, i) ? " (stuttering)" : "")),
+      ...opt("overlaps", arr(s["overlaps"]).length > 0 ? arr(s["overlaps"]).map(String) : undefined),
+      logs: arr(s["logs"]).map(readLogLine),
       ...optStr("actor", s["actor"]),
       ...optStr("recv", s["recv"]),
       sends: arr(s["sends"]).map((x) => str(x)),

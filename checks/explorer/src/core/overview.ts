@@ -3,6 +3,8 @@
 /** The response of `/api/overview`. */
 export interface Overview {
   program: string;
+  /** The command that runs the checks, if a test program serves the page. */
+  test_command?: string | null;
   /** The groups of checks that this program lacks, each with its command. */
   omitted: string[];
   protocols: { name: string; says: string }[];
@@ -199,4 +201,10 @@ export function boundsText(bounds: Record<string, unknown>): string {
   return Object.entries(bounds)
     .map(([name, value]) => (name === "scope" ? text(value) : `${name}: ${text(value)}`))
     .join(", ");
+}
+
+/** The command with which the serving program runs the checks of a tier. */
+export function checkCommand({ program, test_command }: Overview, tier: string): string {
+  if (test_command) return tier === "quick" ? test_command : `QUORATE_TIER=${tier} ${test_command}`;
+  return tier === "full" ? `${program} check` : `${program} check --${tier}`;
 }

@@ -1,6 +1,6 @@
 // The query language of the search box. It selects steps, has temporal operators, and accepts any input.
 //
-//   words            in the step's label, kind, actor, sender, receiver, or a changed value
+//   words            in the step's label, logs, kind, actor, sender, receiver, or a changed value
 //   actor:s1  kind:Accept  changed:owner  fault:crash  fails:agreement
 //   servers.s1.ballot > 2      compared in the state after the step
 //   A or B, not A, (A)         side by side means "and"
@@ -176,7 +176,7 @@ class Finder {
   private textOf(i: number): string {
     const step = this.trace.steps[i];
     if (!step) return "";
-    const parts = [step.label, step.kind, step.fault ?? "", this.names.get(step.actor ?? "") ?? ""];
+    const parts = [step.label, ...step.logs.map((line) => line.text), step.kind, step.fault ?? "", this.names.get(step.actor ?? "") ?? ""];
     for (const id of [step.recv ?? "", ...step.sends]) {
       const m = this.messages.get(id);
       if (m) parts.push(m.label, m.kind, this.names.get(m.src) ?? m.src, this.names.get(m.dst) ?? m.dst);

@@ -27,11 +27,37 @@ export interface Message {
   lost?: number;
 }
 
+/** A line that the checked code has logged. */
+export interface LogLine {
+  level: string;
+  text: string;
+  place?: string;
+}
+
+/** The source around a place. */
+export interface Excerpt {
+  /** The number of the first line. */
+  first: number;
+  lines: string[];
+}
+
+/** A fault of a timed run, in nanoseconds. Without `to`, it lasts to the end. */
+export interface Incident {
+  label: string;
+  from: number;
+  to?: number;
+}
+
 export interface Step {
   token: string;
   kind: string;
-  /** A readable description of the step, without Rust `Debug` output. */
+  /** The whole description of the step. */
   label: string;
+  logs: LogLine[];
+  /** Under an oracle: the callers whose calls overlap this one in time. */
+  overlaps?: string[];
+  /** Whether the code panics in this step, which therefore leads to no state. */
+  panics?: boolean;
   actor?: string;
   recv?: string;
   sends: string[];
@@ -178,6 +204,10 @@ export interface Trace {
   faults?: string[];
   /** The code that a violation of `refines` is about: the model's action, and the mapping. */
   sources: { title: string; place: string }[];
+  /** By place, as in `src/lib.rs:12`. */
+  excerpts: Map<string, Excerpt>;
+  panicPlace?: string;
+  incidents: Incident[];
   /** The shell command that opens this run in an explorer that has its model. */
   liveCommand?: string;
   /** The JSON as it was read, for downloads. */

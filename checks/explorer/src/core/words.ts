@@ -61,6 +61,7 @@ export function outcome(word: string, group: string): Verdict {
 /** How a run was found. Only a breadth-first search finds a shortest run, and not for a loop. */
 export function origin(trace: Trace): string {
   const c = trace.check;
+  if (c.kind === "timed") return `a timed run${c.seed === undefined ? "" : ` (seed ${c.seed})`}`;
   const steps = count(trace.length - 1, "step");
   const random = c.seed !== undefined || ["random runs", "proptest", "lockstep"].includes(c.engine);
   const shortened = c.minimised !== undefined && c.minimised.from >= trace.length ? `, shortened from ${c.minimised.from}` : "";
@@ -109,12 +110,28 @@ export function stepWords(trace: Trace, i: number): string {
   if (i === 0) return trace.check.engine === "quorate induction" && trace.length > 1 ? "assumed state: it satisfies the invariant, but may be unreachable" : "initial state";
   const got = message(trace, step.recv);
   if (got) return received(trace, step, got);
-  const words = step.fault !== undefined && !step.label.toLowerCase().includes(step.fault.toLowerCase()) ? `${step.label} (${step.fault})` : step.label;
+  const words = withFault(step);
   if (step.actor === undefined) return words;
   const name = actorName(trace, step.actor);
   const isNamed = words.toLowerCase().startsWith(name.toLowerCase()) && !/^\w/.test(words.slice(name.length));
   return isNamed ? words : `${name}: ${words}`;
 }
+
+/** A step's label, with what its fault adds to that. */
+function withFault({ label, fault }: Step): string {
+  if (fault === "crash and restart" && label.includes("crashes")) return `${label}; it restarts`;
+  const isSaid = fault === undefined || label.toLowerCase().includes(fault.toLowerCase()) || /^(from now on|no longer|the network loses)\b/.test(label);
+  return isSaid ? label : `${label} (${fault})`;
+}
+
+/** Cuts a text to `length` characters, with an ellipsis if anything is missing. */
+export function cut(text: string, length: number): string {
+  const start = [...text.slice(0, 2 * length + 1)];
+  return start.length > length ? `${start.slice(0, length - 1).join("")}…` : text;
+}
+
+/** A label for a list or a diagram. Each clause is cut by itself, so that a long request leaves room for its reply. */
+export const brief = (label: string): string => cut(label.split("; ").map((clause) => cut(clause, 130)).join("; "), 320);
 
 // Describes a receive step. The model's own label is kept unless it only names the message or the action. The
 // sender is added if the label omits it.
@@ -123,7 +140,8 @@ function received(trace: Trace, step: Step, got: Message): string {
   const from = actorName(trace, got.src);
   if (step.label.startsWith("receives ")) return `${me} ${step.label}${step.label.includes(from) ? "" : ` (from ${from})`}`;
   if (!step.label.toLowerCase().startsWith(`${me.toLowerCase()} `)) {
-    const addsNothing = !step.label.includes(" ") || step.label.includes(got.label);
+    const addsNothing = /^\w*$/.test(step.label) || step.label === got.label;
+    if (!addsNothing && step.label.includes(got.label)) return `${me}: ${step.label} (from ${from})`;
     return `${me} receives ${got.label} from ${from}${addsNothing ? "" : `: ${step.label}`}`;
   }
   if (step.label.includes(from) && from !== me) return step.label;
@@ -194,6 +212,7 @@ export function moment(trace: Trace, i: number): string {
  * violates (or reaches) the property, or else the last step.
  */
 export function verdictStep(trace: Trace): number {
+  if (trace.check.verdict === "panicked") return trace.length - 1;
   if (trace.check.at !== undefined) return Math.min(trace.check.at, trace.length - 1);
   const own = trace.properties.find((p) => p.name === trace.check.property);
   const first = own?.values.indexOf(own.kind === "sometimes" ? "T" : "F") ?? -1;

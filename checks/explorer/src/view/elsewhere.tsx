@@ -1,12 +1,12 @@
 // The alternatives panel: the other enabled actions, and the properties that each would violate. With a live
 // model, the user can take one.
 
-import { signal } from "@preact/signals";
+import { effect, signal } from "@preact/signals";
 import type { Alternative, Trace } from "../core/itf.ts";
-import { count, offerWords } from "../core/words.ts";
+import { brief, count, offerWords } from "../core/words.ts";
 import { Ahead } from "./ahead.tsx";
 import * as api from "./api.ts";
-import { hasModel } from "./model.tsx";
+import { hasModel, LiveCommand, needsCommand } from "./model.tsx";
 import { go, live, say, select, step, view } from "./store.ts";
 
 /**
@@ -32,10 +32,11 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
   return (
     <section class="elsewhere" aria-labelledby="h-else" tabIndex={0}>
       <div class="panel-head">
-        <h2 id="h-else">{live.value ? "What can happen next" : "What else could happen"}</h2>
+        <h2 id="h-else">{live.value ? "What can happen next" : i > 0 ? `Instead of step ${i}` : "The possible first steps"}</h2>
         <Continue t={t} />
       </div>
       <Offers t={t} i={i} />
+      {needsCommand(t) && <p class="live-command muted"><LiveCommand t={t} /></p>}
       {live.value && <Ahead t={t} leave={() => rememberBranch(view.value.path ?? [])} />}
     </section>
   );
@@ -48,16 +49,12 @@ function Offers({ t, i }: { t: Trace; i: number }) {
     return <p class="muted">{end ? "No action is enabled in this state." : t.alternatives.length === 0 ? "This trace does not record alternative actions." : "No alternatives were recorded for this state."}</p>;
   }
   const all = ordered(list);
-  // The inspector already shows the step that a stored run takes, so the others come first.
-  const isShownAbove = (a: Alternative): number => Number(a.taken && !live.value && i > 0);
-  const sorted = all.filter((a) => a.effect || a.taken).sort((one, other) => isShownAbove(one) - isShownAbove(other));
+  // The inspector already shows the step that a stored run takes.
+  const sorted = all.filter((a) => (a.taken ? live.value || i === 0 : a.effect));
   const idle = all.filter((a) => !a.effect && !a.taken);
   return (
     <>
-      <p class="muted">
-        {count(sorted.length, "action")} enabled in state {at}
-        {live.value ? "; press a digit to take one" : i > 0 ? `, before step ${i}` : ""}.
-      </p>
+      {sorted.length === 0 && <p class="muted">No other step changes the state.</p>}
       <ol class="offers">
         {families(t, sorted).map((family) =>
           family.of.length === 1 ? (
@@ -129,23 +126,26 @@ function variant(t: Trace, label: string): string {
 function Offer({ a, n, at, t }: { a: Alternative; n: number; at: number; t: Trace }) {
   const words = (
     <>
-      {live.value && n < 9 && <kbd>{n + 1}</kbd>} {offerWords(t, a)} <Effect a={a} />
+      {live.value && n < 9 && <kbd>{n + 1}</kbd>} {brief(offerWords(t, a))} <Effect a={a} />
     </>
   );
   return (
     <li class={a.taken ? "taken" : a.breaks.length > 0 ? "breaks" : a.effect ? "" : "idle"}>
-      {live.value || (hasModel.value && !a.taken) ? (
-        <button class="offer" onClick={() => take(t, at, a)}>
+      {hasModel.value && !panics(a) ? (
+        <button class="offer" title={a.label} onClick={() => take(t, at, a)}>
           {words}
         </button>
       ) : (
-        <span class="offer">{words}</span>
+        <span class="offer" title={a.label}>{words}</span>
       )}
     </li>
   );
 }
 
+const panics = (a: Alternative): boolean => a.breaks.includes("no-panic");
+
 function Effect({ a }: { a: Alternative }) {
+  if (panics(a)) return <span class="tone-violated">✗ panics</span>;
   if (a.breaks.length > 0) return <span class="tone-violated">✗ violates {a.breaks.join(", ")}{a.taken ? " (taken)" : ""}</span>;
   if (a.taken) return <b class="muted">taken</b>;
   if (a.outside) return <span class="muted">leaves the bounds</span>;
@@ -154,13 +154,14 @@ function Effect({ a }: { a: Alternative }) {
 
 /** Takes an alternative action: keeps the run up to state `at`, and continues it interactively with action `a`. */
 export function take(t: Trace, at: number, a: Alternative): void {
-  if (a.taken && live.value) {
+  if (panics(a)) return say("This step panics, so it leads to no state.");
+  if (a.taken) {
     select(at + 1, "jump");
     return;
   }
-  const tokens = live.value ? (view.value.path ?? []) : t.steps.map((s) => s.token);
+  const tokens = live.value ? (view.value.path ?? []) : tokensOf(t);
   const before = live.value ? tokens.slice(0, tokens.length - (t.length - 1 - at)) : tokens.slice(0, at + 1);
-  if (!live.value) rememberBranch(tokens);
+  if (!live.value) branchFrom(t);
   else if (before.length < tokens.length) rememberBranch(tokens);
   go({ page: "model", id: live.value ? view.value.id : api.checkName(t.check), path: [...before, a.token], step: undefined as never });
 }
@@ -168,8 +169,27 @@ export function take(t: Trace, at: number, a: Alternative): void {
 /** The paths that the user branched away from, newest last. `[` and `]` switch between them. */
 const branches = signal<string[][]>([]);
 
+/** The model that `branches` belong to. */
+let branched = "";
+
+effect(() => {
+  const { page, id } = view.value;
+  if (page === "trace" || (page === "model" && id === branched)) return;
+  branched = id;
+  branches.value = [];
+});
+
+const tokensOf = (t: Trace): string[] => t.steps.filter((s) => !s.panics).map((s) => s.token);
+
+/** Makes a stored run the main branch. The branches of another run are forgotten. */
+function branchFrom(t: Trace): void {
+  const model = api.checkName(t.check);
+  if (model !== branched || branches.value[0]?.join(".") !== tokensOf(t).join(".")) branches.value = [tokensOf(t)];
+  branched = model;
+}
+
 function rememberBranch(tokens: string[]): void {
-  if (!branches.value.some((b) => b.join(".") === tokens.join("."))) branches.value = [...branches.value, tokens].slice(-12);
+  if (!branches.value.some((b) => b.join(".") === tokens.join("."))) branches.value = [...branches.value.slice(0, 1), ...branches.value.slice(1).slice(-10), tokens];
 }
 
 /** Goes to the previous or next branch. */
@@ -204,9 +224,12 @@ export function BranchStrip() {
 }
 
 function Continue({ t }: { t: Trace }) {
-  if (!hasModel.value || (live.value && step.value === 0)) return null;
+  if (!hasModel.value || t.steps[step.value]?.panics || (live.value && step.value === 0)) return null;
 
-  const goLive = (): void => go({ page: "model", id: api.checkName(t.check), path: t.steps.slice(0, step.value + 1).map((s) => s.token), step: undefined as never });
+  const goLive = (): void => {
+    branchFrom(t);
+    go({ page: "model", id: api.checkName(t.check), path: tokensOf(t).slice(0, step.value + 1), step: undefined as never });
+  };
   return (
     <button class="tab" onClick={live.value ? takeBack : goLive}>
       {live.value ? "undo a step" : `continue live from step ${step.value}`}

@@ -1,24 +1,22 @@
-// The header of a run: a toolbar, the property, and the reason why it fails.
+// The header of a run: a toolbar, the reason why the property fails, and the property.
 
 import type { ComponentChildren } from "preact";
 import type { Trace } from "../core/itf.ts";
-import { because, claimWords, firstSign, origin, sentence, stepWords, verdict, verdictStep } from "../core/words.ts";
-import { plain } from "../core/debug.ts";
+import { because, claimWords, cut, firstSign, origin, sentence, stepWords, verdict, verdictStep } from "../core/words.ts";
 import { isEnd } from "../core/culprits.ts";
 import { briefly, isGuessed } from "../core/places.ts";
 import { VerdictMark } from "./glyph.tsx";
 import { recorded } from "./historystore.ts";
 import { Renewed } from "./renewed.tsx";
 import { SearchBox } from "./searchbox.tsx";
-import { ShareMenu } from "./share.tsx";
-import { asLanes, clear, go, live, loop, notices, select, sheet, step, trace, verified, vertical, view } from "./store.ts";
+import { Menu } from "./menu.tsx";
+import { asLanes, clear, live, loop, notices, select, step, trace, verified, view } from "./store.ts";
 import { embedded } from "./embedded.ts";
 import { checkName, served } from "./api.ts";
 import { postponed } from "../core/lasso.ts";
 import { boundsText } from "../core/overview.ts";
 import { overview } from "./library.ts";
-import { LiveCommand, needsCommand } from "./model.tsx";
-import { Link, ThemeButton } from "./navigation.tsx";
+import { Link } from "./navigation.tsx";
 import { placeOf, PropertyId, SourceLinks } from "./source.tsx";
 
 /** The verdict, its explanation and the toolbar. */
@@ -38,16 +36,7 @@ export function Header() {
         <div class="tools">
           <SearchBox />
           {recorded.value && <button onClick={() => clear("step")}>timeline</button>}
-          {t.actors.length > 0 && (
-            <button class="wide-only" title="rotate the diagram (v)" onClick={() => go({ orientation: vertical.value ? "h" : "v" }, "scrub")}>
-              rotate
-            </button>
-          )}
-          <ShareMenu />
-          <ThemeButton />
-          <button aria-label="keyboard shortcuts" title="keyboard shortcuts (?)" onClick={() => (sheet.value = !sheet.value)}>
-            ?
-          </button>
+          <Menu t={t} />
         </div>
       </div>
       <Title t={t} />
@@ -72,6 +61,9 @@ export function Header() {
   );
 }
 
+/** A longer reason would push the run off the screen. */
+const TITLE_LENGTH = 300;
+
 function Title({ t }: { t: Trace }) {
   const id = t.check.property;
   if (live.value) {
@@ -81,12 +73,25 @@ function Title({ t }: { t: Trace }) {
       </h1>
     );
   }
-  return (
-    <h1>
-      {t.check.verdict !== "" && <VerdictMark verdict={verdict(t.check.verdict)} />}{" "}
+
+  const mark = t.check.verdict !== "" && <VerdictMark verdict={verdict(t.check.verdict)} />;
+  const property = (
+    <>
       <span class="claim">{claimWords(t)}</span>
       {id !== "" && id !== claimWords(t) && (t.sources.length > 0 ? <span class="id">{id}</span> : <PropertyId check={checkName(t.check)} id={id} />)}
-    </h1>
+    </>
+  );
+  const reason = t.check.panic ?? (because(t) && sentence(because(t)));
+  if (reason === "") return <h1>{mark} {property}</h1>;
+
+  const title = cut(reason, TITLE_LENGTH);
+  return (
+    <>
+      <h1>{mark} <span class="reason"><Linked t={t} text={title} /></span></h1>
+      {title !== reason && <details><summary>the whole reason</summary>{reason}</details>}
+      {t.check.panic === undefined && <p class="property"><span class="muted">Expected:</span> {property}</p>}
+      {t.check.panic !== undefined && t.panicPlace !== undefined && <p class="property">at <code>{t.panicPlace}</code></p>}
+    </>
   );
 }
 
@@ -113,9 +118,7 @@ function Sentence({ t }: { t: Trace }) {
       <div class="sentence">
         <Broken t={t} />
         <p class="muted">You can take any enabled action. The URL encodes the run: copy it to return here or to share it.</p>
-        <dl class="facts">
-          <Origin t={t} />
-        </dl>
+        <div class="facts"><Origin t={t} /></div>
       </div>
     );
   }
@@ -127,9 +130,9 @@ function Sentence({ t }: { t: Trace }) {
   const signReason = sign?.property.why[sign.at]?.match(/^[^{]+$/)?.[0];
   return (
     <div class="sentence">
-      {open ? t.description !== "" && <p>{t.description}</p> : <Reason t={t} />}
+      {open ? t.description !== "" && <p>{t.description}</p> : <Guess t={t} />}
       <dl class="facts">
-        {c.unmet !== undefined && <Fact name="Unexpected" kind="tone-violated">{sentence(c.unmet)}</Fact>}
+        {c.unmet !== undefined && c.unmet !== "expected to hold, but does not" && <Fact name="Unexpected" kind="tone-violated">{sentence(c.unmet)}</Fact>}
         {loop.value !== null && <Fact name="Forever" kind="forever">{loop.value.sentence} {t.fairness.length > 0 && <details class="fairness"><summary>fairness</summary>Assumed: {t.fairness.join(", ")}.</details>}</Fact>}
         <Never t={t} />
         {t.waits.length > 0 && <Fact name="Waiting"><details open={because(t) === ""}><summary>what each node waits for</summary>{t.waits.map(sentence).join(" ")}</details></Fact>}
@@ -138,16 +141,18 @@ function Sentence({ t }: { t: Trace }) {
             <Linked t={t} text={sentence(`step ${sign.at} violates ${sign.property.name}: ${signReason ?? `“${sign.property.text}”`}`)} />
           </Fact>
         )}
-        {c.says !== "" && (c.planted === undefined ? <Fact name="About" kind="described">{sentence(c.says)}</Fact> : <Fact name="Planted defect" kind="defect">{sentence(c.says)} <span class="muted">({c.planted})</span></Fact>)}
-        <Fact name="Run">
-          {sentence(origin(t))}{" "}
-          {!open && loop.value === null && <Linked t={t} text={`${isEnd(t) ? "Nothing more can happen after" : c.verdict === "reached" ? "The goal is reached at" : c.verdict === "panicked" ? "The code panics after" : "The property fails at"} step ${at}.`} />}
+        {c.says !== "" && c.kind !== "timed" && c.engine !== "quorate oracle" && (c.planted === undefined ? <Fact name="About" kind="described">{sentence(c.says)}</Fact> : <Fact name="Planted defect" kind="defect">{sentence(c.says)} <span class="muted">({c.planted})</span></Fact>)}
+      </dl>
+      <div class="facts">
+        <span class="muted">
+          {sentence(origin(t))}
+          {isEnd(t) && " Nothing more can happen after it."}
+          {!open && at < t.length - 1 && <Linked t={t} text={` The verdict is reached at step ${at}.`} />}
           {c.expect === "violated" && c.unmet === undefined && " The check is meant to find this violation."}
           {point(t)}
-        </Fact>
+        </span>{" "}
         <Origin t={t} />
-        {needsCommand(t) && <Fact name="Continue" kind="live-command"><LiveCommand t={t} /></Fact>}
-      </dl>
+      </div>
     </div>
   );
 }
@@ -184,7 +189,7 @@ function Origin({ t }: { t: Trace }) {
   if (!place && !isExplorable && !bounds && t.sources.length === 0) return null;
 
   return (
-    <Fact name="Check" kind="links">
+    <span class="links">
       {place && <Link page="source" id={check} settings={{ other: t.check.property }}>{place}</Link>}
       <SourceLinks t={t} />
       {isExplorable && <Link page="space" id={check}>state space</Link>}
@@ -194,7 +199,7 @@ function Origin({ t }: { t: Trace }) {
           {bounds}
         </details>
       )}
-    </Fact>
+    </span>
   );
 }
 
@@ -220,12 +225,9 @@ function Linked({ t, text }: { t: Trace; text: string }) {
   return <>{parts}</>;
 }
 
-/** The property's own reason or a panic's message. Otherwise the values that `trace/explain.rs` suspects, as a guess. */
-function Reason({ t }: { t: Trace }) {
-  const { panic, during } = t.check;
-  if (panic !== undefined) return <p class="reason">{panic} {during !== undefined && <span class="muted">(in {plain(during)})</span>}</p>;
-  if (because(t) !== "") return <p class="reason"><Linked t={t} text={sentence(because(t))} /></p>;
-  if (!isGuessed(t)) return null;
+/** If the property gives no reason: the values that `trace/explain.rs` suspects. */
+function Guess({ t }: { t: Trace }) {
+  if (because(t) !== "" || !isGuessed(t)) return null;
   const values = t.evidence.map((e) => `${briefly(t, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`);
   return (
     <p class="reason guess">
@@ -244,8 +246,8 @@ function point(t: Trace) {
 function Badge({ loud }: { loud: boolean }) {
   const v = verified.value;
   const diverges = served && !embedded && v !== null && !v.verified && v.unknown !== true;
-  if (live.value || loud !== diverges) return null;
-  if (embedded || !served || view.value.id === "" || trace.value?.foreign === true) return <span class="badge unknown" title="To replay a trace, pass its file to the explore command of a program that has its model.">not replayed here</span>;
+  if (live.value || embedded || loud !== diverges) return null;
+  if (!served || view.value.id === "" || trace.value?.foreign === true) return <span class="badge unknown" title="To replay a trace, pass its file to the explore command of a program that has its model.">not replayed here</span>;
   if (v === null) return <span class="badge unknown">replaying …</span>;
   if (v.unknown === true) return <span class="badge unknown" title={v.sentence}>not replayed here</span>;
   return v.verified ? (

@@ -54,7 +54,8 @@ export const Legend = memo(function Legend({ t }: { t: Trace }) {
       {item(t.spans.length > 0, t.foreign ? "value" : "role", "bar", bar)}
       {item(t.ops.length > 0, "request", "bar op", bar)}
       {item(culprits(t).steps.size > 0, "wrote a suspect value", "", <circle class="halo led" r="7" />)}
-      {item(verdict === "violated" || verdict === "panicked", "violation", "", <circle class="halo" r="7" />)}
+      {item(verdict === "violated" || verdict === "panicked", verdict === "panicked" ? "panic" : "violation", "", <circle class="halo" r="7" />)}
+      {t.actors.length > 1 && culprits(t).actors.size > 0 && !culprits(t).waiting && <li><b class="tone-violated">name ✗</b> involved in it</li>}
       {item(verdict === "reached", "goal", "star", <circle class="halo" r="7" />)}
       {item(t.loop !== undefined && t.loop < t.length - 1, "repeats forever", "loop", <path d="M5 7H-4V-7H5" />)}
       {item(live.value, "enabled action, with its key", "ghost", <circle r="7" />)}

@@ -13,6 +13,7 @@ import { Foreign } from "./foreign.tsx";
 import { Header, Notices } from "./header.tsx";
 import { HistoryPage } from "./history.tsx";
 import { recorded } from "./historystore.ts";
+import { Incidents } from "./incidents.tsx";
 import { listen } from "./keys.ts";
 import { Legend } from "./legend.tsx";
 import { compareWithList, follow, overview, runs } from "./library.ts";
@@ -46,6 +47,7 @@ function RunPage() {
       ) : (
         <div class="workspace">
           <div class="diagram">
+            <Incidents t={t} />
             <Stage />
             <Legend t={t} />
             <Strip />

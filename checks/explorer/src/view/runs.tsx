@@ -7,7 +7,8 @@ import { ranked } from "../core/ranking.ts";
 import { count } from "../core/words.ts";
 import * as api from "./api.ts";
 import { ModelList, RunItem, UntracedItem } from "./entries.tsx";
-import { failed, runs } from "./library.ts";
+import { failed, overview, runs } from "./library.ts";
+import { checkCommand } from "../core/overview.ts";
 import { Renewed } from "./renewed.tsx";
 import { go, openFile, view } from "./store.ts";
 
@@ -204,7 +205,7 @@ function Empty({ folder }: { folder: string }) {
       <p>
         No traces in <code>{folder}</code> yet. A check writes one for every counterexample and every witness:
       </p>
-      <pre>cargo run --release --bin quorate -- check</pre>
+      {overview.value !== null && <pre>{checkCommand(overview.value, "quick")}</pre>}
       <p class="muted">This page shows them as they appear.</p>
     </section>
   );

@@ -2,7 +2,7 @@
 
 import { computed, signal } from "@preact/signals";
 import { barsOf } from "../core/bars.ts";
-import { breakLines, caption, type Phrase } from "../core/captions.ts";
+import { breakLines, caption, foldCaption, logCaptions, modelCaption, type Phrase } from "../core/captions.ts";
 import type { Column } from "../core/fold.ts";
 import { labelOf, LINES } from "../core/labels.ts";
 import { layout, type Layout, type Room } from "../core/layout.ts";
@@ -35,8 +35,16 @@ export interface Scene {
   names: number;
   /** In a horizontal diagram: the height of each of the two tiers of labels; 0 if there are no labels. */
   tier: number;
-  /** In a vertical diagram: where the captions begin, and the lines of each. */
-  captions?: { start: number; lines: (column: Column) => Phrase[][] };
+  /** In a vertical diagram: the captions of the steps. */
+  captions?: TextColumn;
+  /** Beside those, in a refinement: the model's actions. */
+  model?: TextColumn | undefined;
+}
+
+/** Where a column of text begins, and its lines for each step. */
+export interface TextColumn {
+  start: number;
+  lines: (column: Column) => Phrase[][];
 }
 
 /** The height of a bar with the gap below it. */
@@ -83,20 +91,26 @@ function upright(t: Trace): Scene {
   const needed = Math.max(0, ...actors.map((a) => nameWidth(a.name))) + 6;
   const share = (part: number): number => ((width.value - rowsOf(t, 0, true).end) * part - axis) / Math.max(1, actors.length);
   // The captions of a refinement also name the model's actions, and need more of the width.
-  const lanesPart = t.steps.some((s) => s.refines !== undefined) ? 0.36 : 0.5;
+  const hasModel = t.steps.some((s) => s.refines !== undefined);
+  const lanesPart = hasModel ? 0.3 : 0.5;
   const lane = needed <= share(width.value < 700 ? 0.45 : 0.62) ? Math.max(needed, Math.min(116, share(lanesPart))) : Math.max(22, share(0.42));
   const { rows, end } = rowsOf(t, axis + lane * actors.length, true);
   const start = end + 14;
-  const across = Math.max(width.value, start + 190);
+  const across = Math.max(width.value, start + (hasModel ? 340 : 190));
   const vars = shownVars.value;
-  const lines = ({ from, to }: Column): Phrase[][] =>
-    breakLines(to > from ? [{ text: `${to - from + 1} steps folded`, style: "note" }] : caption(t, from, vars), across - start - 18, (p) => textWidth(p.text, 13, ["actor", "fails", "goal"].includes(p.style)));
-  const fitted = t.length <= MEASURED && !timeScale.value && (zoomWanted.value ?? Infinity) > CAPTION_LINE;
-  const sizes = fitted ? columns.value.map((column) => zoom.value + CAPTION_LINE * (lines(column).length - 1)) : undefined;
+  const divide = hasModel ? Math.round(start + (across - start) * 0.62) : across;
+  const wrap = (phrases: Phrase[], room: number): Phrase[][] => breakLines(phrases, room - 18, (p) => textWidth(p.text, 13, ["actor", "fails", "goal"].includes(p.style)));
+  const lines = ({ from, to }: Column): Phrase[][] => {
+    const paragraphs = to > from ? [foldCaption(t, { from, to })] : [caption(t, from, vars), ...logCaptions(t, from).map((line) => [line])];
+    return paragraphs.flatMap((phrases) => wrap(phrases, divide - start));
+  };
+  const model = hasModel ? { start: divide, lines: ({ from, to }: Column) => (to > from ? [] : wrap(modelCaption(t, from), across - divide)) } : undefined;
+  const fitted = columns.value.length <= MEASURED && !timeScale.value && (zoomWanted.value ?? Infinity) > CAPTION_LINE;
+  const sizes = fitted ? columns.value.map((column) => zoom.value + CAPTION_LINE * (Math.max(lines(column).length, model?.lines(column).length ?? 0) - 1)) : undefined;
   const plan = layout(t, columns.value, zoom.value, isShown, timeScale.value, () => ({ above: lane / 2, below: lane / 2 }), sizes);
   const rotated = [...plan.lanes, ...rows].filter(({ name, size }) => nameWidth(name) > size);
-  const names = Math.min(200, Math.max(plan.lanes.length + rows.length === 0 ? 0 : 38, ...rotated.map(({ name }) => textWidth(name, 11.5, true) + 28)));
-  return { plan, rows, across, axis, numbers: 0, vertical: true, names, tier: 0, captions: { start, lines } };
+  const names = Math.min(200, Math.max(plan.lanes.length + rows.length === 0 && !hasModel ? 0 : 38, ...rotated.map(({ name }) => textWidth(name, 11.5, true) + 28)));
+  return { plan, rows, across, axis, numbers: 0, vertical: true, names, tier: 0, captions: { start, lines }, model };
 }
 
 // Time runs to the right. The labels are in a band above the lanes, where there are no arrows.
@@ -132,7 +146,7 @@ function rowsOf(t: Trace, start: number, turned: boolean): { rows: Row[]; end: n
   const chosen = t.properties.filter((p) => all || (!turned && rank(p) < 2)).sort((a, b) => rank(a) - rank(b));
   for (const p of chosen) add({ kind: "property", name: p.name, title: p.text || p.name, size: 24, property: p });
   if (!turned && t.properties.some((p) => rank(p) === 2)) add({ kind: "quiet", name: "", title: `${t.properties.length - chosen.length} more`, size: 22 });
-  if ((all || !turned) && t.steps.some((s) => s.refines !== undefined)) add({ kind: "specification", name: "specification", title: "the specification's actions that each step maps to", size: turned ? 110 : 24 });
+  if (!turned && t.steps.some((s) => s.refines !== undefined)) add({ kind: "specification", name: "specification", title: "the specification's actions that each step maps to", size: 24 });
   for (const path of pins.value) add({ kind: "pin", name: path, title: path, size: turned ? Math.min(220, Math.max(90, nameWidth(path) + 24)) : 26, path });
   if (!turned) add({ kind: "changes", name: "changes", title: "how much of the state each step changed", size: 26 });
   if (t.risk.length > 0) add({ kind: "risk", name: "risk", title: t.riskMethod ?? "chance that a random continuation fails", size: turned ? 40 : 22 });

@@ -1,6 +1,5 @@
 // Exporting a run: as a link, Markdown, Mermaid, a Rust test, a file or an image.
 
-import { useEffect, useRef, useState } from "preact/hooks";
 import { markdown, mermaid, rustTest } from "../core/export.ts";
 import { culprits } from "../core/culprits.ts";
 import { reasons } from "../core/places.ts";
@@ -10,7 +9,7 @@ import { clip } from "./drawing.tsx";
 import { canReplay, needsModel } from "./model.tsx";
 import { scene, textWidth, type Scene } from "./scene.ts";
 import type { Trace } from "../core/itf.ts";
-import { address, copy, say, shownVars, trace, verified } from "./store.ts";
+import { address, copy, say, shownVars, trace } from "./store.ts";
 
 /** Copies the URL of this view. */
 export const copyLink = (): Promise<void> => copy(address(), "link");
@@ -142,52 +141,18 @@ function savePng(): void {
   image.src = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(text)}`;
 }
 
-/** The share menu. */
-export function ShareMenu() {
-  const [open, setOpen] = useState(false);
-  const root = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    if (!open) return;
-    const close = (e: Event): void => {
-      if (e instanceof KeyboardEvent ? e.key === "Escape" : !root.current?.contains(e.target as Node)) setOpen(false);
-    };
-    addEventListener("pointerdown", close);
-    addEventListener("keydown", close);
-    return () => {
-      removeEventListener("pointerdown", close);
-      removeEventListener("keydown", close);
-    };
-  }, [open]);
-  const item = (text: string, act: () => void) => (
-    <button
-      role="menuitem"
-      onClick={() => {
-        setOpen(false);
-        act();
-      }}
-    >
-      {text}
-    </button>
-  );
-  return (
-    <div class="menu" ref={root}>
-      <button aria-haspopup="menu" aria-expanded={open} onClick={() => setOpen(!open)}>
-        share ▾
-      </button>
-      {open && (
-        <div class="items" role="menu">
-          {item("copy link  (y)", () => void copyLink())}
-          {item("copy as Markdown  (Y)", () => void copyMarkdown())}
-          {trace.value !== null && trace.value.check.replay.length > 0 && item("copy replay command  (r)", () => void copy(shell(trace.value?.check.replay ?? []), "replay command"))}
-          {item("copy Mermaid diagram", () => trace.value && void copy(mermaid(trace.value).join("\n"), "diagram"))}
-          {trace.value !== null && (canReplay.value || rustTest(trace.value) !== undefined) && item("copy as Rust test", () => void copyTest())}
-          {item("save page for offline use", () => void savePage())}
-          {item("save trace (ITF)", saveItf)}
-          {item("save diagram (SVG)", saveSvg)}
-          {item("save diagram (PNG)", savePng)}
-          {verified.value?.verified === false && <p class="muted">Warning: this trace does not replay.</p>}
-        </div>
-      )}
-    </div>
-  );
+/** The ways to export `t`, each with its text. */
+export function exportsOf(t: Trace): Record<string, false | (() => unknown)> {
+  const hasTest = t.check.verdict === "violated" && (canReplay.value || rustTest(t) !== undefined);
+  return {
+    "copy as Rust test": hasTest && copyTest,
+    "copy link (y)": copyLink,
+    "copy as Markdown (Y)": copyMarkdown,
+    "copy replay command (r)": t.check.replay.length > 0 && (() => copy(shell(t.check.replay), "replay command")),
+    "copy Mermaid diagram": () => copy(mermaid(t).join("\n"), "diagram"),
+    "save page for offline use": savePage,
+    "save trace (ITF)": saveItf,
+    "save diagram (SVG)": saveSvg,
+    "save diagram (PNG)": savePng,
+  };
 }

@@ -29,14 +29,20 @@ export function PropertyId({ check, id }: { check: string; id: string }) {
   );
 }
 
-/** In a URL, this and an index name one of a trace's sources instead of a check's property. */
+/** In a URL, this and an index or a place name one of a trace's sources instead of a check's property. */
 const OF_TRACE = "@";
+
+const isStored = (t: Trace): boolean => api.served && !embedded && view.value.page === "trace" && t.id !== "";
+
+/** A link to the file that an excerpt comes from, if a server can show it. */
+export function FileLink({ t, place }: { t: Trace; place: string }) {
+  return isStored(t) ? <Link page="source" id={t.id} settings={{ other: OF_TRACE + place }}>the whole file</Link> : null;
+}
 
 /** The code that a trace names, as links if a server can show it. */
 export function SourceLinks({ t }: { t: Trace }) {
-  const isStored = api.served && !embedded && view.value.page === "trace" && t.id !== "";
   const links = t.sources.map(({ title, place }, index) =>
-    isStored ? (
+    isStored(t) ? (
       <Link key={index} page="source" id={t.id} settings={{ other: OF_TRACE + index }} title={place}>
         {title}
       </Link>

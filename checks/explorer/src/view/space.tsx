@@ -1,7 +1,6 @@
 // The state-space page: a map of the first states, the neighbours of the selected one, and tables that sum them up.
 
 import { useEffect, useMemo } from "preact/hooks";
-import { plain } from "../core/debug.ts";
 import { diff, flat } from "../core/diff.ts";
 import { fromJson, type Trace } from "../core/itf.ts";
 import { modelPart } from "../core/search.ts";
@@ -46,7 +45,7 @@ function Explored({ graph, initial }: { graph: Graph; initial: Trace }) {
   const violating = space.states.filter((state) => state.breaks.length > 0);
   const terminal = space.states.filter((state) => state.isTerminal);
   const selected = space.states[view.value.step ?? 0] ?? (space.states[0] as SpaceState);
-  const labelOf = ({ label, actor }: Transition): string => offerWords(initial, { label: plain(label), actor });
+  const labelOf = ({ label, actor }: Transition): string => offerWords(initial, { label, actor });
 
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;

@@ -177,7 +177,7 @@ function pick(e: MouseEvent, s: Scene): void {
 
 function Names({ s, t }: { s: Scene; t: Trace }) {
   const { actors, waiting } = culprits(t);
-  const mark = (id: string): string => (actors.has(id) ? (waiting ? " waiting" : " culprit") : "");
+  const mark = (id: string): string => (actors.has(id) && t.actors.length > 1 ? (waiting ? " waiting" : " culprit") : "");
   const above = s.plan.stepAt(at.value + 12) - 1;
   const turned = (all: { name: string; size: number }[]): string => (s.vertical && all.some(({ name, size }) => nameWidth(name) > size) ? " turned" : "");
   const place = (start: number, size: number): Record<string, string> => px(s.vertical ? { left: start, width: size } : { top: start, height: size });
@@ -188,6 +188,7 @@ function Names({ s, t }: { s: Scene; t: Trace }) {
           ↑ {count(above, "earlier step")}
         </button>
       )}
+      {s.model && <b class="above model-name" style={px({ left: s.model.start })}>the model's action</b>}
       {s.plan.lanes.map((lane) => (
         <div key={lane.id} class={`name lane-name${mark(lane.id)}${turned(s.plan.lanes)}`} title={`${lane.name} (${lane.role})${actors.has(lane.id) ? (waiting ? ": still waiting" : ": involved in the violation") : ""}`} style={s.vertical ? place(s.axis + lane.top, lane.size) : place(s.axis + lane.across - 11, 22)}>
           <span>{lane.name}</span>
@@ -214,7 +215,7 @@ function Names({ s, t }: { s: Scene; t: Trace }) {
 
 function Selected({ s, t }: { s: Scene; t: Trace }) {
   const mark = (kind: string, from: number, to = from) => <rect key={kind + from} class={`column ${kind}`} {...box(s, edge(s, from, -1), 0, edge(s, to, 1) - edge(s, from, -1), s.across)} />;
-  const fails = step.value === verdictStep(t) && t.check.verdict === "violated" && t.loop === undefined;
+  const fails = step.value === verdictStep(t) && ["violated", "panicked"].includes(t.check.verdict) && t.loop === undefined;
   return (
     <>
       {t.loop !== undefined && t.loop < t.length - 1 && mark("looping", t.loop + 1, t.length - 1)}

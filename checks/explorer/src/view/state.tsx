@@ -17,6 +17,9 @@ export function changedTitle(i: number): string {
   return i === 0 ? "Initial state" : `What changed at step ${i}`;
 }
 
+/** Whether step `i` leads to no state, because the code panics or the model refuses it. */
+export const isUnfinished = (t: Trace, i: number): boolean => t.steps[i]?.panics === true || (t.check.engine === "quorate oracle" && i === t.check.at);
+
 /** The tabs that select the panel's mode. */
 export function Modes() {
   const now = view.value.diff;
@@ -58,7 +61,7 @@ export function Variables({ t }: { t: Trace }) {
 export function Changed({ t, i }: { t: Trace; i: number }) {
   const { diff: mode, base = 0 } = view.value;
   const from = mode === "base" ? Math.min(base, t.length - 1) : i - 1;
-  const own = mode === "full" || i === 0 ? <WholeState t={t} i={i} /> : <Changes key={`${from}-${i}`} t={t} from={from} to={i} />;
+  const own = mode === "full" || i === 0 || isUnfinished(t, i) ? <WholeState t={t} i={i} /> : <Changes key={`${from}-${i}`} t={t} from={from} to={i} />;
   if (!hasBothSides(t)) return <>{own}{t.steps[i]?.refines !== undefined && <ModelSide t={t} i={i} />}</>;
 
   return (
@@ -73,7 +76,8 @@ export function Changed({ t, i }: { t: Trace; i: number }) {
 }
 
 function WholeState({ t, i }: { t: Trace; i: number }) {
-  const state = modelPart(t, i, shownVars.value);
+  // A world's nodes matter more than the checker's variables.
+  const state = modelPart(t, i, shownVars.value.toSorted((a, b) => Number(b === "nodes") - Number(a === "nodes")));
   const changes = i === 0 ? [] : flat(diff(modelPart(t, i - 1, shownVars.value), state));
   return (
     <ul class="tree whole" key={i}>

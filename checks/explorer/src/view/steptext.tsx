@@ -3,7 +3,7 @@
 import type { Trace } from "../core/itf.ts";
 import { labelOf } from "../core/labels.ts";
 import { memo } from "./memo.ts";
-import { CAPTION_LINE, dimmed, LABEL_LINE, type Scene } from "./scene.ts";
+import { CAPTION_LINE, dimmed, LABEL_LINE, type Scene, type TextColumn } from "./scene.ts";
 
 interface Props {
   s: Scene;
@@ -26,20 +26,23 @@ export const StepText = memo(function StepText(p: Props) {
           </text>
         ))}
       </g>
-      {s.vertical ? <Captions {...p} /> : s.tier > 0 && <Labels {...p} />}
+      {s.captions && <Captions {...p} kind="caption" text={s.captions} />}
+      {s.model && <path class="divider" d={`M${s.model.start - 9} 0V${s.plan.along}`} />}
+      {s.model && <Captions {...p} kind="model-action" text={s.model} />}
+      {s.tier > 0 && <Labels {...p} />}
     </>
   );
 });
 
-function Captions({ s, first, last }: Props) {
+function Captions({ s, first, last, kind, text }: Props & { kind: string; text: TextColumn }) {
   const captions = s.plan.columns.slice(first, last + 1).map((column) => {
-    const all = s.captions?.lines(column) ?? [];
+    const all = text.lines(column);
     const lines = all.slice(0, Math.floor(s.plan.size(column.from) / CAPTION_LINE));
     const top = s.plan.place(column.from) + 4.5 - (CAPTION_LINE * (lines.length - 1)) / 2;
     return (
-      <g key={column.from} class={dimmed(column.from) && column.to === column.from ? "caption dim" : "caption"}>
+      <g key={column.from} class={dimmed(column.from) && column.to === column.from ? `${kind} dim` : kind}>
         {lines.map((line, k) => (
-          <text key={k} x={s.captions?.start} y={top + k * CAPTION_LINE}>
+          <text key={k} x={text.start} y={top + k * CAPTION_LINE}>
             {line.map((phrase, n) => <tspan key={n} class={`as-${phrase.style}`}>{phrase.text}</tspan>)}
             {k === lines.length - 1 && lines.length < all.length && "…"}
           </text>

@@ -70,6 +70,9 @@ export function togglePlay(): void {
   setTimeout(tick, 500);
 }
 
+/** A run of up to this many states needs no minimap. */
+const SHORT_RUN = 40;
+
 function Slider({ t, last }: { t: Trace; last: number }) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const el = useRef<HTMLDivElement>(null);
@@ -97,7 +100,7 @@ function Slider({ t, last }: { t: Trace; last: number }) {
       onPointerDown={down}
       onPointerMove={(e) => e.buttons === 1 && jump(e)}
     >
-      <canvas ref={canvas} aria-hidden="true" />
+      {t.length > SHORT_RUN && <canvas ref={canvas} aria-hidden="true" title="Bars: how much each step changes. Lines: a property changes its value." />}
       <div class="thumb" style={{ left: `${last === 0 ? 0 : (100 * i) / last}%` }} />
     </div>
   );

@@ -2,7 +2,7 @@
 
 import { computed } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { claimsOf, firstTrace, groupBy, hasRun, resultsOf, statusOf, subjectKey, subjectsIn, subjectsOf, type CheckRecord, type Subject } from "../core/overview.ts";
+import { checkCommand, claimsOf, firstTrace, groupBy, hasRun, resultsOf, statusOf, subjectKey, subjectsIn, subjectsOf, type CheckRecord, type Subject } from "../core/overview.ts";
 import { count, sentence } from "../core/words.ts";
 import { failed, overview, runs } from "./library.ts";
 import { Matrix } from "./matrix.tsx";
@@ -61,15 +61,16 @@ export function VerifiedPage() {
 
 /** Says how much has run and when, and how to run the rest. */
 function Progress({ checks }: { checks: CheckRecord[] }) {
-  const { program = "", omitted = [] } = overview.value ?? {};
+  const all = overview.value;
+  if (all === null) return null;
+
   const times = checks.flatMap(resultsOf).map((result) => result.written * 1000);
   const format = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
   const period = times.length === 0 ? "" : ` (${format.formatRange(Math.min(...times), Math.max(...times))})`;
 
-  const flags: Record<string, string> = { quick: " --quick", deep: " --deep" };
   const notRun = checks.filter((check) => !hasRun(check));
   const tiers = [...groupBy(notRun, (check) => check.tier)];
-  const rest = [...tiers.map(([tier, own]) => `${count(own.length, "check")} of the ${tier} tier: \`${program} check${flags[tier] ?? ""}\``), ...omitted];
+  const rest = [...tiers.map(([tier, own]) => `${count(own.length, "check")} of the ${tier} tier: \`${checkCommand(all, tier)}\``), ...all.omitted];
 
   return (
     <div class="progress">

@@ -47,7 +47,7 @@ for (const name of names) {
       const title = await text(page, "h1");
       if (check) {
         assert.match(title, groupOf(check) === "witness" ? /REACHED/ : /VIOLATED/);
-        assert.ok(title.includes(check.text), title);
+        assert.equal(await text(page, "header .claim"), check.text);
         if (file.loop === undefined) assert.equal(await stepOf(page), check.at, "opens at the verdict step");
         const spoken = await page.locator("[role=slider]").getAttribute("aria-valuetext");
         if (file.loop === undefined) assert.match(spoken, new RegExp(`^step ${check.at} of ${file.states.length - 1}, `));
@@ -201,7 +201,7 @@ test("an export opens offline, plain and compressed, and HTML in the trace is sh
 test("the page saves itself with its trace, and the copy opens", { skip }, async () => {
   const url = pageFile("paxos-witness", fixture("paxos-witness"));
   await on("save", url, {}, async (page) => {
-    await page.getByRole("button", { name: /share/ }).click();
+    await page.getByRole("button", { name: /menu/ }).click();
     const waiting = page.waitForEvent("download");
     await page.getByRole("menuitem", { name: /offline/ }).click();
     const path = `${scratch}/saved.html`;
@@ -218,7 +218,7 @@ test("the page saves itself with its trace, and the copy opens", { skip }, async
 test("an exported SVG has the verdict, the actor names and legible labels", { skip }, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
   await on("picture", url, {}, async (page) => {
-    await page.getByRole("button", { name: /share/ }).click();
+    await page.getByRole("button", { name: /menu/ }).click();
     const waiting = page.waitForEvent("download");
     await page.getByRole("menuitem", { name: /SVG/ }).click();
     const path = `${scratch}/picture.svg`;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { fixture, launch, NO_CHECKS, open, pageFile, serve, skip } from "./lib.mjs";
+import { fixture, launch, NO_CHECKS, open, pageFile, serious, serve, skip } from "./lib.mjs";
 
 const browser = skip ? undefined : await launch();
 after(() => browser?.close());
@@ -29,7 +29,7 @@ test("the acting node's changes and the other possible steps are both in the win
       assert.match(await page.locator(".diff .place").first().innerText(), /^registry 0/);
       assert.match(await page.locator(".message-changes").innerText(), /no longer in flight check 0 → registry 0/);
 
-      for (const selector of [".diff .leaf", ".offers li"]) {
+      for (const selector of [".diff .leaf", ".reasons p", ".offers li"]) {
         const { y, height } = await page.locator(selector).first().boundingBox();
         assert.ok(y + height <= 768, `${selector} at ${width} px`);
       }
@@ -43,10 +43,10 @@ test("the model's action stands beside each step, and its state beside the code'
   const { steps, check } = file.harness;
 
   await on(pageFile("refinement", file), async (page) => {
-    const captions = (await page.locator(".caption").allTextContents()).map((text) => /model:\s(.*)/.exec(text)?.[1]);
+    const captions = await page.locator(".model-action").allTextContents();
     for (const [i, { refines }] of steps.entries()) {
       if (i === check.at) assert.match(captions[i], /^no matching step/);
-      else if (i === 0 || refines === "stutter") assert.equal(captions[i], undefined);
+      else if (i === 0 || refines === "stutter") assert.equal(captions[i], "");
       else assert.ok(captions[i].startsWith(refines), `${refines} in ${captions[i]}`);
     }
 
@@ -81,7 +81,7 @@ test("without its model, a page has no button that needs it, and names the comma
     for (const [url, command] of cases) {
       await on(url, async (page) => {
         assert.ok((await page.locator(".live-command").innerText()).includes(command));
-        await page.getByRole("button", { name: /share/ }).click();
+        await page.getByRole("button", { name: /menu/ }).click();
         assert.equal(await page.locator("button.offer").count(), 0);
         assert.deepEqual((await page.locator("button").allInnerTexts()).filter((text) => NEED_MODEL.test(text) || text.includes("Rust test")), []);
 
@@ -123,4 +123,56 @@ test("Quint's prefix is shown once, and TLC's source lines are shown", { skip },
   await on(pageFile("tlc", { counterexample: { state: [first, second], action } }), async (page) => {
     assert.match(await page.locator("tbody tr").last().innerText(), /Raise Gate\.tla:9/);
   });
+});
+
+test("a label keeps its data; the diagram cuts a long one visibly, and the inspector has all of it", { skip }, async () => {
+  const file = fixture("paxos-agreement");
+  const lose = 'Lose(Vote { term: 1, granted: false, note: "Milk (2 L)" })';
+  const long = `Put { text: "${"word ".repeat(80)}" }; replies Ok(7)`;
+  file.harness.steps[1].label = long;
+  file.harness.steps[2].label = lose;
+
+  await on(`${pageFile("labels", file)}#s=1`, async (page) => {
+    const captions = await page.locator(".caption").allTextContents();
+    assert.match(captions[1], /Put \{ text: "word .*…; replies Ok\(7\)/);
+    assert.ok(captions[2].includes(lose), captions[2]);
+    assert.ok((await page.locator(".moment").textContent()).includes(long));
+  });
+});
+
+test("a panic is a step with its logs and its source, which all stay text", { skip }, async () => {
+  const file = fixture("lock-mutex");
+  const markup = "<img src=x>";
+  const logs = [{ level: "WARN", text: markup, place: "__proto__" }];
+  Object.assign(file.harness.check, { verdict: "panicked", panic: "no holder", at: undefined });
+  file.harness.panic = { place: "src/lib.rs:8", label: `gets ${markup}`, actor: file.harness.actors[0].id, logs };
+  file.harness.excerpts = { "src/lib.rs:8": { first: 7, lines: [markup, "holder.unwrap()"] } };
+
+  await on(pageFile("panic", file), async (page) => {
+    assert.match(await page.locator("header").innerText(), /PANICKED\s+no holder\s+at src\/lib.rs:8/);
+    assert.match(await page.locator(".caption").last().textContent(), /gets <img src=x>.*panics.*WARN <img src=x>/);
+    assert.equal(await page.locator(".excerpt mark").innerText(), "holder.unwrap()");
+    assert.equal(await page.locator("img").count(), 0);
+    await serious(page);
+  });
+});
+
+test("the main branch is the trace that was open last", { skip }, async () => {
+  const server = await serve({ model: (_url, _request, json) => json(fixture("paxos-agreement")) });
+  const branch = async (page) => {
+    for (const name of ["paxos-agreement", "paxos-witness"]) {
+      await page.goto(`${server.url}#/t/${name}?s=2`);
+      await page.waitForSelector(".badge.good");
+      await page.getByRole("button", { name: /continue live/ }).click();
+      await page.getByRole("button", { name: `main ${fixture(name).states.length - 1} steps` }).waitFor();
+    }
+  };
+  await on(`${server.url}#/t/paxos-agreement`, branch).finally(server.close);
+});
+
+test("a test program advises its own command", { skip }, async () => {
+  const server = await serve({ runs: [], overview: { ...NO_CHECKS, test_command: "cargo test --test quick" } });
+  const { page, close } = await open(browser, `${server.url}#/runs`);
+  const advice = await page.locator(".empty pre").innerText().finally(close).finally(server.close);
+  assert.equal(advice, "cargo test --test quick");
 });

@@ -136,13 +136,13 @@ export function clutter() {
   const all = (selector) => [...document.querySelectorAll(selector)].filter((el) => !el.closest(".legend"));
   const meets = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y + 2 < b.y + b.height && b.y + 2 < a.y + a.height;
   const found = all("h1, .reason, .name span").filter((el) => el.scrollWidth > el.clientWidth + 1 || el.scrollHeight > el.clientHeight + 2).map((el) => `clipped: ${el.textContent}`);
-  const texts = all(".caption text, .label text");
+  const texts = all(".caption text, .model-action text, .label text");
   const boxes = [...texts, ...all(".message, .halo, .dot")].map((el) => el.getBBox());
   const view = document.querySelector("svg.picture").viewBox.baseVal;
   if (texts.length === 0) found.push("no step has a text");
   texts.forEach((text, k) => {
     if (boxes.some((box, other) => other !== k && meets(box, boxes[k]))) found.push(`crossed: ${text.textContent}`);
-    if (text.closest(".caption") && boxes[k].x + boxes[k].width > view.width) found.push(`clipped: ${text.textContent}`);
+    if (text.closest(".caption, .model-action") && boxes[k].x + boxes[k].width > view.width) found.push(`clipped: ${text.textContent}`);
   });
   const marks = all(".dot, .origin").map((el) => el.getBBox());
   for (const way of all(".message .way")) {

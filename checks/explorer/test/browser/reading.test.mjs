@@ -48,7 +48,7 @@ test("a reason stands alone and links its steps; a guess is labelled and has no 
   own.why = { 18: "slot 0 was decided as x at step 9 and as y at step 18" };
   Object.assign(file.harness.check, { seed: "7", minimised: { from: 90, method: "drop-one" }, exhaustive: true });
   await on(pageFile("reason", file), async (page, texts) => {
-    assert.deepEqual(await texts(".reason"), ["Slot 0 was decided as x at step 9 and as y at step 18."]);
+    assert.deepEqual(await texts("h1 .reason"), ["Slot 0 was decided as x at step 9 and as y at step 18."]);
     assert.match((await texts("header"))[0], /A random run of 18 steps, shortened from 90/);
     assert.doesNotMatch((await texts("header"))[0], /guess|shortest|known to be wrong/);
     await page.locator(".reason button").first().click();

@@ -7,6 +7,7 @@ test("a timed run shows the time of each step, and folds idle steps until they a
   const file = fixture("paxos-agreement");
   file.harness.check.kind = "timed";
   file.harness.steps.forEach((step, i) => Object.assign(step, { time: i * 1_250_000_000, idle: i >= 2 && i <= 6 }));
+  file.harness.incidents = [{ label: "acceptor 1 is down", from: 10e9, to: 12e9 }];
 
   const browser = await launch();
   try {
@@ -17,6 +18,9 @@ test("a timed run shows the time of each step, and folds idle steps until they a
     await page.getByRole("button", { name: "show idle steps" }).click();
     await page.locator(".folded").waitFor({ state: "detached" });
     assert.match(await captions(), /2\.500\ss/);
+
+    await page.getByRole("button", { name: /acceptor 1 is down 10\ss to 12\ss/ }).click();
+    await page.waitForSelector("[aria-valuenow='8']");
     await close();
   } finally {
     await browser.close();

@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { barsOf } from "../../src/core/bars.ts";
 import { culprits } from "../../src/core/culprits.ts";
-import { plain } from "../../src/core/debug.ts";
 import { fromJson, type Step, type Trace } from "../../src/core/itf.ts";
 import { isCut, lineFor, LINES, stepShort, widthForLabels, wrap } from "../../src/core/labels.ts";
 import { placeWords, reading } from "../../src/core/places.ts";
@@ -86,11 +85,4 @@ test("bars that overlap are on different tracks, and a label ends where the next
   const { all, tracks } = barsOf(t);
   assert.deepEqual(all.map((bar) => [bar.label, bar.track, bar.next]), [["leads", 0, undefined], ["a", 1, 3], ["b", 2, undefined], ["c → 7", 1, undefined]]);
   assert.deepEqual([tracks.get("l0"), tracks.get("l1")], [3, undefined]);
-});
-
-test("a label in Debug form is reworded, and keeps its values and what follows it", () => {
-  assert.equal(plain("Tree(Close { session: SessionId(1) })"), "Tree Close (session 1)");
-  assert.equal(plain("Write { caller: Cal…", 'Write { caller: Caller { id: 2 }, op: Delete { path: "/l" }, at_ms: 0 }'), "Write (id 2, Delete, path /l, at ms 0)");
-  assert.equal(plain("node 1 receives Log(Entries { first: 1, ent…, and crashes"), "node 1 receives Log Entries, and crashes");
-  assert.equal(plain("promises {1, 2} (no vote)"), "promises {1, 2} (no vote)");
 });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { caption } from "../../src/core/captions.ts";
+import { modelCaption } from "../../src/core/captions.ts";
 import { flat } from "../../src/core/diff.ts";
 import { effects } from "../../src/core/effects.ts";
 import { fromJson, SCHEMA, type Trace } from "../../src/core/itf.ts";
@@ -44,12 +44,12 @@ test("messages are compared whatever their positions, and each copy counts", () 
 test("a caption has the model's sentence, or the kinds of its actions if they are long", () => {
   const beside = (refines: string): string | undefined => {
     const t = fromJson({ states: [{}, {}], harness: { schema: SCHEMA, steps: [{}, { label: "a step", refines }] } });
-    return caption(t, 1, []).find(({ style }) => style === "model")?.text.slice("model: ".length);
+    return modelCaption(t, 1)[0]?.text;
   };
 
   assert.equal(beside("stutter"), undefined);
   assert.equal(beside("Join: wants the lock"), "Join: wants the lock");
-  assert.equal(beside("Submit: a client submits command 1; Tick; Propose: ballot 1 proposes it in slot 0; holders [1]"), "Submit, Tick, Propose");
+  assert.equal(beside("Submit: a client submits command 1; Tick; Propose: ballot 1 proposes it in slot 0; holders [1]"), "Submit, Tick, Propose…");
 });
 
 test("a lasso does not say that a fault never happens", () => {

@@ -93,12 +93,12 @@ test("Markdown names verdict, step and every step; the diagram names every actor
   }
 });
 
-test("Debug braces are stripped from labels", () => {
+test("labels keep their Debug text", () => {
   const label = "replica 1 receives Prepare { ballot: Ballot { round: 1, node: NodeId(0), incar…";
   const t = fromJson({ states: [{ x: 1 }, { x: 2 }], harness: { schema: "protocol-trace/1", actors: [{ id: "r1", name: "replica 1" }], steps: [{}, { actor: "r1", label }], alternatives: [[{ label: "Accept { a: 1 }" }], []] } });
-  assert.equal(t.steps[1]?.label, "replica 1 receives Prepare");
-  assert.equal(stepShort(t, t.steps[1] as Step), "receives Prepare");
-  assert.equal(t.alternatives[0]?.[0]?.label, "Accept (a 1)");
+  assert.equal(t.steps[1]?.label, label);
+  assert.equal(stepShort(t, t.steps[1] as Step), label.replace("replica 1 ", ""));
+  assert.equal(t.alternatives[0]?.[0]?.label, "Accept { a: 1 }");
 });
 
 test("a step's key `abstract` is read as `refines`, which takes precedence", () => {

@@ -1,0 +1,58 @@
+// What the code logs in a step and where it panics, each with its source.
+
+import type { ComponentChildren } from "preact";
+import type { Trace } from "../core/itf.ts";
+import { FileLink } from "./source.tsx";
+
+export function Logs({ t, i }: { t: Trace; i: number }) {
+  const lines = t.steps[i]?.logs ?? [];
+  const panic = i === t.length - 1 ? t.panicPlace : undefined;
+  const own = t.steps[i]?.src ?? "";
+  if (lines.length === 0 && panic === undefined && !t.excerpts.has(own)) return null;
+
+  return (
+    <ul class="logs" aria-label="logs" key={i}>
+      {lines.map(({ level, text, place }, index) => (
+        <Entry key={index} t={t} place={place}>
+          <b class={["WARN", "ERROR"].includes(level) ? "tone-example" : "muted"}>{level}</b> {text}
+        </Entry>
+      ))}
+      {t.excerpts.has(own) && <Entry t={t} place={own} isOpen={i === t.length - 1}>at</Entry>}
+      {panic !== undefined && (
+        <Entry t={t} place={panic} isOpen>
+          <b class="tone-violated">panics at</b>
+        </Entry>
+      )}
+    </ul>
+  );
+}
+
+interface EntryProps {
+  t: Trace;
+  place: string | undefined;
+  isOpen?: boolean;
+  children: ComponentChildren;
+}
+
+function Entry({ t, place = "", isOpen = false, children }: EntryProps) {
+  const text = <>{children} <span class="muted">{place}</span></>;
+  const excerpt = t.excerpts.get(place);
+  if (excerpt === undefined) return <li>{text}</li>;
+
+  const indent = Math.min(...excerpt.lines.map((line) => line.search(/\S/)).filter((column) => column >= 0));
+  const lines = excerpt.lines.map((line, index) => {
+    const number = excerpt.first + index;
+    const Line = place.endsWith(`:${number}`) ? "mark" : "span";
+    return <Line key={number} data-line={number}>{line.slice(indent)}</Line>;
+  });
+
+  return (
+    <li>
+      <details open={isOpen}>
+        <summary>{text}</summary>
+        <pre class="excerpt">{lines}</pre>
+        <FileLink t={t} place={place} />
+      </details>
+    </li>
+  );
+}
