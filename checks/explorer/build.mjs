@@ -10,8 +10,28 @@ const target = join(here, "../harness/assets/board.html");
 /** The size limit of the page, in bytes. */
 const BUDGET = 250_000;
 
-const common = { absWorkingDir: here, bundle: true, minify: true, write: false, legalComments: "eof", logLevel: "warning", charset: "utf8" };
-const script = (await build({ ...common, entryPoints: ["src/view/main.tsx"], format: "iife", target: "es2022", jsx: "transform", jsxFactory: "h", jsxFragment: "Fragment", inject: ["src/view/jsx.ts"], tsconfigRaw: {} })).outputFiles[0].text.trim();
+const common = {
+  absWorkingDir: here,
+  bundle: true,
+  minify: true,
+  write: false,
+  legalComments: "eof",
+  logLevel: "warning",
+  charset: "utf8",
+};
+const script = (
+  await build({
+    ...common,
+    entryPoints: ["src/view/main.tsx"],
+    format: "iife",
+    target: "es2022",
+    jsx: "transform",
+    jsxFactory: "h",
+    jsxFragment: "Fragment",
+    inject: ["src/view/jsx.ts"],
+    tsconfigRaw: {},
+  })
+).outputFiles[0].text.trim();
 const style = (await build({ ...common, entryPoints: ["src/styles/index.css"] })).outputFiles[0].text.trim();
 if (/<\/script|<!--/i.test(script)) throw new Error("the script contains </script or <!--, so it cannot be inlined");
 // Minification leaves no copyright comments from the bundled packages, so their notices are added here.

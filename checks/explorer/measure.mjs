@@ -3,8 +3,12 @@
 // truncated labels. `--json` prints the counts as JSON.
 import { clutter, launch, open } from "./test/browser/lib.mjs";
 
-const base = process.argv.slice(2).find((word) => word.startsWith("http"))?.replace(/#.*$/, "");
-if (base === undefined) throw new Error("give the address of a running explorer: node measure.mjs http://127.0.0.1:7777/");
+const base = process.argv
+  .slice(2)
+  .find((word) => word.startsWith("http"))
+  ?.replace(/#.*$/, "");
+if (base === undefined)
+  throw new Error("give the address of a running explorer: node measure.mjs http://127.0.0.1:7777/");
 const { runs } = await (await fetch(`${base}api/runs`)).json();
 const wrong = runs.filter((r) => r.verdict === "violated");
 
@@ -29,9 +33,13 @@ const seen = async (whole) => {
     }
     for (const way of stage.querySelectorAll(".message path.way:not(.twin)")) {
       const length = way.getTotalLength();
-      ways.set(way.parentNode.dataset.message, Array.from({ length: Math.ceil(length / 1.5) + 1 }, (_, k) => way.getPointAtLength(Math.min(length, k * 1.5))));
+      ways.set(
+        way.parentNode.dataset.message,
+        Array.from({ length: Math.ceil(length / 1.5) + 1 }, (_, k) => way.getPointAtLength(Math.min(length, k * 1.5))),
+      );
     }
-    for (const text of stage.querySelectorAll(".label text")) labels.set(`${Math.round(middle(text).x)} ${text.textContent}`, text.textContent);
+    for (const text of stage.querySelectorAll(".label text"))
+      labels.set(`${Math.round(middle(text).x)} ${text.textContent}`, text.textContent);
     stage.querySelectorAll(".bar.op").forEach((bar) => ops.add(bar.outerHTML));
   }
   const near = (a, b, d) => Math.hypot(a.x - b.x, a.y - b.y) < d;
@@ -55,7 +63,20 @@ const shownSteps = async () => {
   return [...all];
 };
 
-const sum = { violations: wrong.length, unexplained: 0, "hides a necessary step": 0, "nearest: none": 0, "nearest: not tested": 0, "lines": 0, "lines through a foreign event": 0, "clipped or crossed texts": 0, labels: 0, "labels cut": 0, "about clients": 0, "without operations": 0 };
+const sum = {
+  violations: wrong.length,
+  unexplained: 0,
+  "hides a necessary step": 0,
+  "nearest: none": 0,
+  "nearest: not tested": 0,
+  lines: 0,
+  "lines through a foreign event": 0,
+  "clipped or crossed texts": 0,
+  labels: 0,
+  "labels cut": 0,
+  "about clients": 0,
+  "without operations": 0,
+};
 const notes = [];
 const browser = await launch();
 const { page, close } = await open(browser, base, { width: 1400, height: 900 });
@@ -71,7 +92,8 @@ for (const [at, run] of wrong.entries()) {
     const hidden = await page.locator(".folded").count();
     const needed = steps.flatMap((s, i) => (s.necessary === true ? [i] : []));
     const columns = hidden === 0 ? [] : await page.evaluate(shownSteps);
-    if (hidden > 0 && needed.some((i) => !columns.includes(String(i)))) (sum["hides a necessary step"]++, notes.push(`${run.file}: hides a necessary step`));
+    if (hidden > 0 && needed.some((i) => !columns.includes(String(i))))
+      sum["hides a necessary step"]++, notes.push(`${run.file}: hides a necessary step`);
     await page.goto("about:blank");
     await page.goto(`${base}#/t/${run.id}`);
     await page.waitForSelector(".stage .axis text");
@@ -79,18 +101,26 @@ for (const [at, run] of wrong.entries()) {
     sum["clipped or crossed texts"] += crowded.length;
     notes.push(...crowded.map((what) => `${run.file}: ${what}`));
     await page.keyboard.press("v");
-    const now = await page.evaluate(seen, steps.map((s) => s.label ?? ""));
+    const now = await page.evaluate(
+      seen,
+      steps.map((s) => s.label ?? ""),
+    );
     sum.lines += now.ways;
     sum["lines through a foreign event"] += now.through;
     sum.labels += now.labels;
     sum["labels cut"] += now.cut;
-    if (now.through + now.cut > 0) notes.push(`${run.file}: ${now.through} lines through an event, ${now.cut} labels cut`);
+    if (now.through + now.cut > 0)
+      notes.push(`${run.file}: ${now.through} lines through an event, ${now.cut} labels cut`);
     if (ofClients.test(run.model) && aboutClients.test(run.property)) {
       sum["about clients"]++;
-      if (now.ops === 0) (sum["without operations"]++, notes.push(`${run.file}: no operations`));
+      if (now.ops === 0) sum["without operations"]++, notes.push(`${run.file}: no operations`);
     }
   }
-  const answer = await fetch(`${base}api/t/${run.id}/nearest`, { method: "POST", headers: { "x-board": "1" }, body: "{}" });
+  const answer = await fetch(`${base}api/t/${run.id}/nearest`, {
+    method: "POST",
+    headers: { "x-board": "1" },
+    body: "{}",
+  });
   if (!answer.ok) {
     sum["nearest: none"]++;
     notes.push(`${run.file}: no passing run: ${await answer.text()}`);
@@ -100,7 +130,8 @@ for (const [at, run] of wrong.entries()) {
   const tokens = near.harness.steps.map((s) => s.token);
   const split = tokens.findIndex((token, i) => token !== steps[i]?.token);
   const values = near.harness.properties.find((p) => p.name === run.property)?.values ?? "";
-  if (split < 0 || !values.slice(split).includes("T")) (sum["nearest: not tested"]++, notes.push(`${run.file}: the nearest passing run does not test ${run.property}`));
+  if (split < 0 || !values.slice(split).includes("T"))
+    sum["nearest: not tested"]++, notes.push(`${run.file}: the nearest passing run does not test ${run.property}`);
 }
 await close();
 await browser.close();

@@ -14,7 +14,8 @@ const ofFixture = (name, more = "") => `${pageFile(name, fixture(name))}#${more}
 
 const article = find((r) => r.model === "naive-n1" && r.property === "PX-S1");
 const agreement = find((r) => r.model === "single-decree" && r.property === "PX-S1" && r.group === "planted");
-const mismatch = find((r) => r.file.includes("p01-duel")) ?? find((r) => r.property === "refines" && r.verdict === "violated");
+const mismatch =
+  find((r) => r.file.includes("p01-duel")) ?? find((r) => r.property === "refines" && r.verdict === "violated");
 const shots = [
   ["tickets", ofTrace(find((r) => r.protocol === "test" && r.property === "unique")), 520],
   ["runs", base === undefined ? undefined : `${base}#/runs`],
@@ -22,7 +23,11 @@ const shots = [
   ["space", base && `${base}#/space/naive-n1?s=6`],
   ["article", ofTrace(article), 720],
   ["agreement", ofTrace(agreement) ?? ofFixture("paxos-agreement"), 860],
-  ["refinement", ofTrace(mismatch, `?s=${runs.find((r) => r.id === mismatch)?.at}`) ?? ofFixture("paxos-refinement"), 900],
+  [
+    "refinement",
+    ofTrace(mismatch, `?s=${runs.find((r) => r.id === mismatch)?.at}`) ?? ofFixture("paxos-refinement"),
+    900,
+  ],
 ];
 
 mkdirSync(out, { recursive: true });

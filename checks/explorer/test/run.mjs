@@ -27,8 +27,12 @@ if (what !== "browser") {
   });
   files = names.map((f) => join(out, f.replace(/\.ts$/, ".mjs")));
 } else {
-  files = readdirSync(join(here, "browser")).filter((f) => f.endsWith(".test.mjs") && f.includes(only)).map((f) => join(here, "browser", f));
+  files = readdirSync(join(here, "browser"))
+    .filter((f) => f.endsWith(".test.mjs") && f.includes(only))
+    .map((f) => join(here, "browser", f));
 }
 if (files.length === 0) throw new Error(`no ${what} tests found`);
-const run = spawnSync(process.execPath, ["--test", "--test-reporter=spec", "--test-concurrency=1", ...files], { stdio: "inherit" });
+const run = spawnSync(process.execPath, ["--test", "--test-reporter=spec", "--test-concurrency=1", ...files], {
+  stdio: "inherit",
+});
 process.exit(run.status ?? 1);

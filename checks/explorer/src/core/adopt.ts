@@ -23,7 +23,8 @@ export function laneVars(trace: Trace): string[] {
     const first = entries(trace.states.get(0)[name]);
     if (first === null || first.size < 2 || first.size > MAX_LANES) return false;
     const keys = [...first.keys()].sort().join();
-    for (let i = 1; i < trace.length; i++) if ([...(entries(trace.states.get(i)[name])?.keys() ?? [])].sort().join() !== keys) return false;
+    for (let i = 1; i < trace.length; i++)
+      if ([...(entries(trace.states.get(i)[name])?.keys() ?? [])].sort().join() !== keys) return false;
     return true;
   });
 }
@@ -33,7 +34,11 @@ export function processVar(trace: Trace): string {
   const candidates = laneVars(trace).sort();
   if (candidates.includes("pc")) return "pc";
   const selves = trace.steps.flatMap((_, i) => picked(trace, i).get("self") ?? []);
-  return candidates.find((name) => selves.length > 0 && selves.every((own) => entries(trace.states.get(0)[name])?.has(own))) ?? "";
+  return (
+    candidates.find(
+      (name) => selves.length > 0 && selves.every((own) => entries(trace.states.get(0)[name])?.has(own)),
+    ) ?? ""
+  );
 }
 
 /**
@@ -58,11 +63,18 @@ export function adopt(trace: Trace, name: string): Trace {
       return true;
     });
     const picks = picked(trace, i);
-    const named = [[picks.get("self")], changed, [...picks.values()]].map((some) => ids.filter((id) => some.includes(id)));
+    const named = [[picks.get("self")], changed, [...picks.values()]].map((some) =>
+      ids.filter((id) => some.includes(id)),
+    );
     const actor = i === 0 ? undefined : named.find((lanes) => lanes.length === 1)?.[0];
     return actor === undefined ? step : { ...step, actor };
   });
-  return { ...trace, actors: ids.map((id) => ({ id, name: /^-?\d+$/.test(id) ? `process ${id}` : id, role: name })), steps, spans };
+  return {
+    ...trace,
+    actors: ids.map((id) => ({ id, name: /^-?\d+$/.test(id) ? `process ${id}` : id, role: name })),
+    steps,
+    spans,
+  };
 }
 
 /** The values that step `i`'s action chose nondeterministically (`mbt::nondetPicks`), as text. */

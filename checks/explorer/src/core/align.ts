@@ -48,7 +48,10 @@ function common(x: string[], y: string[]): [number, number][] {
   for (let i = x.length - 1; i >= 0; i--) {
     for (let j = y.length - 1; j >= 0; j--) {
       const at = i * width + j;
-      table[at] = x[i] === y[j] ? (table[at + width + 1] as number) + 1 : Math.max(table[at + width] as number, table[at + 1] as number);
+      table[at] =
+        x[i] === y[j]
+          ? (table[at + width + 1] as number) + 1
+          : Math.max(table[at + width] as number, table[at + 1] as number);
     }
   }
   const out: [number, number][] = [];
@@ -74,11 +77,17 @@ function greedy(x: string[], y: string[]): [number, number][] {
   return out;
 }
 
-function reordered(x: string[], y: string[], prefix: number, matched: (readonly [number, number])[]): Map<number, number> {
+function reordered(
+  x: string[],
+  y: string[],
+  prefix: number,
+  matched: (readonly [number, number])[],
+): Map<number, number> {
   const usedA = new Set(matched.map(([i]) => i));
   const usedB = new Set(matched.map(([, j]) => j));
   const left = new Map<string, number[]>();
-  for (let j = prefix; j < y.length; j++) if (!usedB.has(j)) left.set(y[j] as string, [...(left.get(y[j] as string) ?? []), j]);
+  for (let j = prefix; j < y.length; j++)
+    if (!usedB.has(j)) left.set(y[j] as string, [...(left.get(y[j] as string) ?? []), j]);
   const out = new Map<number, number>();
   for (let i = prefix; i < x.length; i++) {
     const j = usedA.has(i) ? undefined : left.get(x[i] as string)?.shift();
@@ -87,7 +96,13 @@ function reordered(x: string[], y: string[], prefix: number, matched: (readonly 
   return out;
 }
 
-function weave(n: number, m: number, prefix: number, matched: (readonly [number, number])[], moved: Map<number, number>): Pair[] {
+function weave(
+  n: number,
+  m: number,
+  prefix: number,
+  matched: (readonly [number, number])[],
+  moved: Map<number, number>,
+): Pair[] {
   const out: Pair[] = [];
   for (let i = 0; i < prefix; i++) out.push({ is: "same", a: i, b: i });
   const movedB = new Set(moved.values());

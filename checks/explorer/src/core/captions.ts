@@ -7,7 +7,18 @@ import { show } from "./value.ts";
 import { unexplained, type Message, type Trace } from "./itf.ts";
 import { isLiveness, postponed } from "./lasso.ts";
 import { changeLines } from "./variables.ts";
-import { actionKinds, actorName, brief, clockTime, count, cut, message, modelAction, stepWords, verdictStep } from "./words.ts";
+import {
+  actionKinds,
+  actorName,
+  brief,
+  clockTime,
+  count,
+  cut,
+  message,
+  modelAction,
+  stepWords,
+  verdictStep,
+} from "./words.ts";
 
 /** A part of a caption in one style. */
 export interface Phrase {
@@ -24,13 +35,30 @@ export function caption(trace: Trace, i: number, vars: readonly string[]): Phras
   // The arrow shows the sender.
   const words = stepWords(trace, i).replace(` (from ${actorName(trace, message(trace, step?.recv)?.src)})`, "");
   const name = step?.actor === undefined ? 0 : actorName(trace, step.actor).length;
-  const notes = trace.foreign ? phrases("note", [...few(i === 0 ? [] : changeLines(trace, i, vars)), ...(step?.src === undefined ? [] : [step.src])]) : [...sends(trace, i, words), ...bars(trace, i, words), ...phrases("op", step?.overlaps ? [`concurrent with ${few(step.overlaps).join(", ")}`] : []), ...changes(trace, i, vars), ...verdicts(trace, i)];
+  const notes = trace.foreign
+    ? phrases("note", [
+        ...few(i === 0 ? [] : changeLines(trace, i, vars)),
+        ...(step?.src === undefined ? [] : [step.src]),
+      ])
+    : [
+        ...sends(trace, i, words),
+        ...bars(trace, i, words),
+        ...phrases("op", step?.overlaps ? [`concurrent with ${few(step.overlaps).join(", ")}`] : []),
+        ...changes(trace, i, vars),
+        ...verdicts(trace, i),
+      ];
   const time = clockTime(trace, i);
-  return [...phrases("note", time === undefined ? [] : [`${time} · `]), { text: words.slice(0, name), style: "actor" }, { text: brief(words.slice(name)), style: "plain" }, ...[...notes, ...looping(trace, i)].flatMap((note): Phrase[] => [{ text: " · ", style: "note" }, note])];
+  return [
+    ...phrases("note", time === undefined ? [] : [`${time} · `]),
+    { text: words.slice(0, name), style: "actor" },
+    { text: brief(words.slice(name)), style: "plain" },
+    ...[...notes, ...looping(trace, i)].flatMap((note): Phrase[] => [{ text: " · ", style: "note" }, note]),
+  ];
 }
 
 const phrases = (style: Phrase["style"], texts: string[]): Phrase[] => texts.map((text) => ({ text, style }));
-const few = (texts: string[]): string[] => (texts.length > 3 ? [...texts.slice(0, 2), `${texts.length - 2} more`] : texts);
+const few = (texts: string[]): string[] =>
+  texts.length > 3 ? [...texts.slice(0, 2), `${texts.length - 2} more`] : texts;
 const labels = (messages: Message[]): string => few([...new Set(messages.map((m) => cut(m.label, 70)))]).join(", ");
 
 // Names the messages that no later step names, and those that the step's actor does not send.
@@ -38,8 +66,17 @@ function sends(trace: Trace, i: number, words: string): Phrase[] {
   if (trace.steps[i]?.kind === "omitted") return [];
   const sent = trace.messages.filter((m) => m.sent === i);
   const implicit = sent.filter((m) => isImplicit(trace, m));
-  const unnamed = sent.filter((m) => !isImplicit(trace, m) && !words.includes(m.kind || m.label) && !words.includes(m.label) && !sent.some((other) => other.label === m.label && other.recv.length > 0));
-  const others = [...new Set(implicit.map((m) => m.src))].map((src) => `${actorName(trace, src)} ${i === 0 ? "has sent" : "sends"} ${labels(implicit.filter((m) => m.src === src))}`);
+  const unnamed = sent.filter(
+    (m) =>
+      !isImplicit(trace, m) &&
+      !words.includes(m.kind || m.label) &&
+      !words.includes(m.label) &&
+      !sent.some((other) => other.label === m.label && other.recv.length > 0),
+  );
+  const others = [...new Set(implicit.map((m) => m.src))].map(
+    (src) =>
+      `${actorName(trace, src)} ${i === 0 ? "has sent" : "sends"} ${labels(implicit.filter((m) => m.src === src))}`,
+  );
   return phrases("note", [...(unnamed.length > 0 ? [`sends ${labels(unnamed)}`] : []), ...others]);
 }
 
@@ -48,8 +85,12 @@ function bars(trace: Trace, i: number, words: string): Phrase[] {
   const spans = trace.spans.filter((span) => span.from === i).map((span) => whose(span.actor) + span.label);
   // The arrows already show a call that is a message, and that it is answered.
   const isSent = (label: string): boolean => trace.messages.some((m) => m.sent === i && m.label === label);
-  const calls = trace.ops.filter((op) => op.call === i && op.ret !== i && !words.includes(op.label) && !isSent(op.label)).map((op) => whose(op.actor) + op.label);
-  const returns = trace.ops.filter((op) => op.ret === i && op.result !== "answered").map((op) => `${whose(op.actor)}${op.label} → ${op.result ?? "done"}`);
+  const calls = trace.ops
+    .filter((op) => op.call === i && op.ret !== i && !words.includes(op.label) && !isSent(op.label))
+    .map((op) => whose(op.actor) + op.label);
+  const returns = trace.ops
+    .filter((op) => op.ret === i && op.result !== "answered")
+    .map((op) => `${whose(op.actor)}${op.label} → ${op.result ?? "done"}`);
   const said = new Set(words.match(/[\p{L}\d]+/gu));
   const isNew = (note: string): boolean => note.match(/[\p{L}\d]+/gu)?.some((word) => !said.has(word)) ?? true;
   return [...phrases("span", spans.filter(isNew)), ...phrases("op", [...returns, ...calls].filter(isNew))];
@@ -58,23 +99,44 @@ function bars(trace: Trace, i: number, words: string): Phrase[] {
 /** A timed run shows a step because it changes something, so its caption says what. So does an oracle's. */
 function changes(trace: Trace, i: number, vars: readonly string[]): Phrase[] {
   const step = trace.steps[i];
-  if (!(trace.check.kind === "timed" || trace.check.engine === "quorate oracle") || i === 0 || step?.idle || step?.fault !== undefined) return [];
+  if (
+    !(trace.check.kind === "timed" || trace.check.engine === "quorate oracle") ||
+    i === 0 ||
+    step?.idle ||
+    step?.fault !== undefined
+  )
+    return [];
 
   const isWorld = trace.vars.includes("nodes") && trace.vars.includes("ghost");
-  const shown = flat(effects(trace, i - 1, i, vars).state).filter(({ path }) => !isWorld || /\.memory\.(?!inputs\b)/.test(path));
-  return phrases("note", few(shown.map(({ path, change: { after } }) => `${path.replace(/^.*?\.memory\./, "")} ${after === undefined ? "is removed" : `= ${show(after, 40)}`}`)));
+  const shown = flat(effects(trace, i - 1, i, vars).state).filter(
+    ({ path }) => !isWorld || /\.memory\.(?!inputs\b)/.test(path),
+  );
+  return phrases(
+    "note",
+    few(
+      shown.map(
+        ({ path, change: { after } }) =>
+          `${path.replace(/^.*?\.memory\./, "")} ${after === undefined ? "is removed" : `= ${show(after, 40)}`}`,
+      ),
+    ),
+  );
 }
 
 /** What the code logs in step `i`, one line each. The inspector has all of it. */
 export function logCaptions(trace: Trace, i: number): Phrase[] {
-  const lines = (trace.steps[i]?.logs ?? []).map(({ level, text }) => `${level} ${cut(text.replace(/\s+/g, " "), 130)}`);
+  const lines = (trace.steps[i]?.logs ?? []).map(
+    ({ level, text }) => `${level} ${cut(text.replace(/\s+/g, " "), 130)}`,
+  );
   return phrases("log", lines.length > 3 ? [...lines.slice(0, 2), `… ${lines.length - 2} more lines`] : lines);
 }
 
 /** The caption of folded steps. Some may stand for stretches that a timed trace omits. */
 export function foldCaption(trace: Trace, { from, to }: Column): Phrase[] {
-  const gaps = trace.check.kind === "timed" ? trace.steps.slice(from, to + 1).filter((step) => step.kind === "omitted") : [];
-  return phrases("note", [few([`${count(to - from + 1 - gaps.length, "step")} folded`, ...gaps.map((gap) => gap.label)]).join(", ")]);
+  const gaps =
+    trace.check.kind === "timed" ? trace.steps.slice(from, to + 1).filter((step) => step.kind === "omitted") : [];
+  return phrases("note", [
+    few([`${count(to - from + 1 - gaps.length, "step")} folded`, ...gaps.map((gap) => gap.label)]).join(", "),
+  ]);
 }
 
 /** Longer actions of the model are named by their kinds, and the inspector has their sentences. */
@@ -85,22 +147,45 @@ export function modelCaption(trace: Trace, i: number): Phrase[] {
   if (unexplained(trace, i)) return phrases("fails", ["no matching step"]);
   const action = modelAction(trace, i);
   if (action === undefined) return [];
-  return phrases("model", [action.length > MAX_ACTION_LENGTH ? `${cut(actionKinds(action), MAX_ACTION_LENGTH).replace(/…$/, "")}…` : action]);
+  return phrases("model", [
+    action.length > MAX_ACTION_LENGTH ? `${cut(actionKinds(action), MAX_ACTION_LENGTH).replace(/…$/, "")}…` : action,
+  ]);
 }
 
 function verdicts(trace: Trace, i: number): Phrase[] {
   if (trace.steps[i]?.panics) return phrases("fails", ["✗\u00a0panics"]);
   const { verdict, property } = trace.check;
-  const failing = trace.properties.filter((p) => p.kind !== "sometimes" && !isLiveness(p.kind) && p.values[i] === "F" && (p.kind === "always step" || p.values[i - 1] !== "F")).map((p) => p.name);
-  const named = (failing.includes(property) ? [property] : few(failing)).filter((name) => name !== "refines" || !unexplained(trace, i));
-  return [...phrases("fails", named.length > 0 ? [`✗\u00a0violates ${named.map((name) => (/^[a-z]+$/.test(name) ? `“${name}”` : name)).join(", ")}`] : []), ...phrases("goal", verdict === "reached" && i === verdictStep(trace) ? [`★\u00a0${property}`] : [])];
+  const failing = trace.properties
+    .filter(
+      (p) =>
+        p.kind !== "sometimes" &&
+        !isLiveness(p.kind) &&
+        p.values[i] === "F" &&
+        (p.kind === "always step" || p.values[i - 1] !== "F"),
+    )
+    .map((p) => p.name);
+  const named = (failing.includes(property) ? [property] : few(failing)).filter(
+    (name) => name !== "refines" || !unexplained(trace, i),
+  );
+  return [
+    ...phrases(
+      "fails",
+      named.length > 0
+        ? [`✗\u00a0violates ${named.map((name) => (/^[a-z]+$/.test(name) ? `“${name}”` : name)).join(", ")}`]
+        : [],
+    ),
+    ...phrases("goal", verdict === "reached" && i === verdictStep(trace) ? [`★\u00a0${property}`] : []),
+  ];
 }
 
 function looping(trace: Trace, i: number): Phrase[] {
   if (trace.loop === undefined || i !== trace.length - 1) return [];
   const ending = trace.loop === i ? "stays here forever" : `↺\u00a0again from step ${trace.loop + 1}, forever`;
   const timers = postponed(trace).filter(({ label }) => label.endsWith("timer fires"));
-  return [...phrases("goal", [ending]), ...phrases("fails", few(timers.map(({ label }) => label.replace(/fires$/, "never fires"))))];
+  return [
+    ...phrases("goal", [ending]),
+    ...phrases("fails", few(timers.map(({ label }) => label.replace(/fires$/, "never fires")))),
+  ];
 }
 
 /** Breaks a caption into lines of at most `width`, as `measure` counts it. A word that is too long is split. */
@@ -109,7 +194,9 @@ export function breakLines(all: readonly Phrase[], width: number, measure: (phra
   let used = 0;
   const lines = [line];
   for (const { text: whole, style } of all) {
-    for (const text of whole.split(/(?<= )/).flatMap((word) => (measure({ text: word, style }) > width ? [...word] : [word]))) {
+    for (const text of whole
+      .split(/(?<= )/)
+      .flatMap((word) => (measure({ text: word, style }) > width ? [...word] : [word]))) {
       if (text.trim() !== "" && used + measure({ text: text.trimEnd(), style }) > width) {
         lines.push((line = []));
         used = 0;

@@ -39,7 +39,11 @@ function find(trace: Trace): Culprits {
   const sign = firstSign(trace);
   const signs = sign === undefined ? [] : [sign.at, ...sign.again];
   const written = trace.evidence.map((e) => e.since).filter((i) => i > 0 && i < end);
-  const actors = [...owners, ...trace.evidence.flatMap((e) => (ownerOf(trace, splitPath(e.path)) ? [] : actorOf(e.since))), ...signs.flatMap(actorOf)];
+  const actors = [
+    ...owners,
+    ...trace.evidence.flatMap((e) => (ownerOf(trace, splitPath(e.path)) ? [] : actorOf(e.since))),
+    ...signs.flatMap(actorOf),
+  ];
   // The receiver of a bad message is often the victim, so an actor is not blamed for a final receive step.
   // The exception is a step that the specification forbids.
   const last = trace.steps[end]?.recv === undefined || trace.check.property === "refines" ? actorOf(end) : [];
@@ -50,4 +54,5 @@ function find(trace: Trace): Culprits {
  * Whether the checked property is about terminal states. Such a property fails because no step is possible,
  * not because of the last step.
  */
-export const isEnd = (trace: Trace): boolean => trace.properties.some((p) => p.name === trace.check.property && p.kind === "at end");
+export const isEnd = (trace: Trace): boolean =>
+  trace.properties.some((p) => p.name === trace.check.property && p.kind === "at end");

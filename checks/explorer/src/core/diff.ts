@@ -28,9 +28,11 @@ export function diff(a: Value, b: Value, name = "", byIndex = false): Change | n
   const whole: Change = { name, kind: "changed", before: a, after: b, under: [] };
   const nest = (under: Change[]): Change => ({ name, kind: "inside", before: a, after: b, under });
   if (x.is === "record" && y.is === "record") return nest(fields(x.fields, y.fields, byIndex));
-  if (x.is === "map" && y.is === "map") return [x.entries, y.entries].some(repeatsKey) ? whole : nest(entries(x.entries, y.entries, byIndex));
+  if (x.is === "map" && y.is === "map")
+    return [x.entries, y.entries].some(repeatsKey) ? whole : nest(entries(x.entries, y.entries, byIndex));
   if (x.is === "set" && y.is === "set") return nest(elements(x.items, y.items));
-  if ((x.is === "list" || x.is === "tuple") && (y.is === "list" || y.is === "tuple")) return nest(items(x.items, y.items, byIndex));
+  if ((x.is === "list" || x.is === "tuple") && (y.is === "list" || y.is === "tuple"))
+    return nest(items(x.items, y.items, byIndex));
   if (x.is === "variant" && y.is === "variant" && x.tag === y.tag) {
     const inner = diff(x.value, y.value, name, byIndex);
     return inner === null || inner.kind !== "inside" ? whole : { ...inner, before: a, after: b };
@@ -55,7 +57,8 @@ function push(out: Change[], change: Change | null): void {
 }
 
 // Entries with equal keys, such as `[]` and `()`, cannot be paired with those of another map.
-const repeatsKey = (pairs: [Value, Value][]): boolean => new Set(pairs.map(([key]) => canonical(key))).size < pairs.length;
+const repeatsKey = (pairs: [Value, Value][]): boolean =>
+  new Set(pairs.map(([key]) => canonical(key))).size < pairs.length;
 
 function entries(a: [Value, Value][], b: [Value, Value][], byIndex: boolean): Change[] {
   const later = new Map(b.map((e) => [canonical(e[0]), e]));
@@ -69,7 +72,8 @@ function entries(a: [Value, Value][], b: [Value, Value][], byIndex: boolean): Ch
       if (change !== null) out.push({ ...change, key: k });
     }
   }
-  for (const [k, v] of b) if (!earlier.has(canonical(k))) out.push({ name: show(k, 60), key: k, kind: "added", after: v, under: [] });
+  for (const [k, v] of b)
+    if (!earlier.has(canonical(k))) out.push({ name: show(k, 60), key: k, kind: "added", after: v, under: [] });
   return out;
 }
 
@@ -77,8 +81,12 @@ function elements(a: Value[], b: Value[]): Change[] {
   const later = new Set(b.map(canonical));
   const earlier = new Set(a.map(canonical));
   return [
-    ...a.filter((v) => !later.has(canonical(v))).map((v): Change => ({ name: show(v, 60), kind: "removed", before: v, under: [] })),
-    ...b.filter((v) => !earlier.has(canonical(v))).map((v): Change => ({ name: show(v, 60), kind: "added", after: v, under: [] })),
+    ...a
+      .filter((v) => !later.has(canonical(v)))
+      .map((v): Change => ({ name: show(v, 60), kind: "removed", before: v, under: [] })),
+    ...b
+      .filter((v) => !earlier.has(canonical(v)))
+      .map((v): Change => ({ name: show(v, 60), kind: "added", after: v, under: [] })),
   ];
 }
 
@@ -128,7 +136,11 @@ function matches(a: Value[], b: Value[], start: number, m: number, n: number): (
   if ((m - start) * width > CELLS || m === start || n === start) return [];
   const table = new Uint16Array((m - start + 1) * width);
   const cell = (i: number, j: number): number => table[(i - start) * width + j - start] as number;
-  for (let i = m - 1; i >= start; i--) for (let j = n - 1; j >= start; j--) table[(i - start) * width + j - start] = same(a[i], b[j]) ? cell(i + 1, j + 1) + 1 : Math.max(cell(i + 1, j), cell(i, j + 1));
+  for (let i = m - 1; i >= start; i--)
+    for (let j = n - 1; j >= start; j--)
+      table[(i - start) * width + j - start] = same(a[i], b[j])
+        ? cell(i + 1, j + 1) + 1
+        : Math.max(cell(i + 1, j), cell(i, j + 1));
   const out: (readonly [number, number])[] = [];
   for (let i = start, j = start; i < m && j < n; ) {
     if (same(a[i], b[j])) out.push([i++, j++]);
@@ -148,7 +160,11 @@ function alike(a: Value, b: Value): boolean {
 }
 
 /** Whether a change adds or removes an element of a set. Such an element has no name: its value identifies it. */
-export const isElement = (c: Change): boolean => (c.kind === "added" || c.kind === "removed") && c.key === undefined && c.from === undefined && c.name === show(c.kind === "added" ? c.after : c.before, 60);
+export const isElement = (c: Change): boolean =>
+  (c.kind === "added" || c.kind === "removed") &&
+  c.key === undefined &&
+  c.from === undefined &&
+  c.name === show(c.kind === "added" ? c.after : c.before, 60);
 
 /** The number of leaves in a diff tree. */
 export function size(change: Change | null): number {
@@ -174,7 +190,12 @@ export function apply(a: Value, change: Change | null): Value {
   if (s.is === "map") return applyMap(s.entries, change.under);
   if (s.is === "set") {
     const gone = new Set(change.under.filter((c) => c.kind === "removed").map((c) => canonical(c.before)));
-    return { "#set": [...s.items.filter((v) => !gone.has(canonical(v))), ...change.under.filter((c) => c.kind === "added").map((c) => c.after)] };
+    return {
+      "#set": [
+        ...s.items.filter((v) => !gone.has(canonical(v))),
+        ...change.under.filter((c) => c.kind === "added").map((c) => c.after),
+      ],
+    };
   }
   if (s.is === "list") return applyList(s.items, change.under);
   if (s.is === "tuple") return { "#tup": applyList(s.items, change.under) };
@@ -201,7 +222,9 @@ function applyMap(entries: [Value, Value][], under: Change[]): Value {
 }
 
 function applyList(items: Value[], under: Change[]): Value[] {
-  const out = items.map((v, i) => ({ v, c: under.find((c) => c.from === i) })).flatMap(({ v, c }) => (c === undefined ? [v] : c.kind === "removed" ? [] : [apply(v, c)]));
+  const out = items
+    .map((v, i) => ({ v, c: under.find((c) => c.from === i) }))
+    .flatMap(({ v, c }) => (c === undefined ? [v] : c.kind === "removed" ? [] : [apply(v, c)]));
   for (const c of under) if (c.kind === "added") out.splice(c.to ?? out.length, 0, c.after);
   return out;
 }

@@ -36,7 +36,8 @@ export function effects(trace: Trace, from: number, to: number, vars: readonly s
 
   const isWorld = !trace.foreign && trace.vars.includes("nodes") && trace.vars.includes("ghost");
   const isBookkeeping = ({ name }: Change): boolean => isWorld && name !== "nodes";
-  const part = (under: Change[] = []): Change | null => (whole === null || under.length === 0 ? null : { ...whole, under });
+  const part = (under: Change[] = []): Change | null =>
+    whole === null || under.length === 0 ? null : { ...whole, under };
   const state = part(whole?.under.filter((change) => !isBookkeeping(change)));
 
   return {
@@ -94,7 +95,8 @@ function describe(trace: Trace, value: Value, isSent: boolean): MessageChange {
   const fields = envelope(value);
   if (fields === undefined || Object.keys(fields).length > 3) return { isSent, route: "", message: value };
 
-  const name = (node: Value): string => (trace.vars.includes("nodes") ? ownerOf(trace, ["nodes", show(node)])?.actor.name : undefined) ?? show(node);
+  const name = (node: Value): string =>
+    (trace.vars.includes("nodes") ? ownerOf(trace, ["nodes", show(node)])?.actor.name : undefined) ?? show(node);
   return { isSent, route: `${name(fields["from"])} → ${name(fields["to"])}`, message: fields["message"] };
 }
 
@@ -102,13 +104,16 @@ function describe(trace: Trace, value: Value, isSent: boolean): MessageChange {
 function actorFirst(trace: Trace, actor: string | undefined, change: Change, names: string[]): Change {
   const owner = ownerOf(trace, names);
   if (owner !== undefined) {
-    const rank = ({ name }: Change): number => (NODE_PARTS.includes(name) ? NODE_PARTS.indexOf(name) : NODE_PARTS.length);
+    const rank = ({ name }: Change): number =>
+      NODE_PARTS.includes(name) ? NODE_PARTS.indexOf(name) : NODE_PARTS.length;
     return { ...change, under: change.under.toSorted((one, other) => rank(one) - rank(other)) };
   }
 
   const touchesActor = (inner: Change, path: string[]): boolean => {
     const own = ownerOf(trace, path);
-    return own === undefined ? inner.under.some((below) => touchesActor(below, [...path, below.name])) : own.actor.id === actor;
+    return own === undefined
+      ? inner.under.some((below) => touchesActor(below, [...path, below.name]))
+      : own.actor.id === actor;
   };
   const rank = (inner: Change): number => (touchesActor(inner, [...names, inner.name]) ? 0 : 1);
   const under = change.under.map((inner) => actorFirst(trace, actor, inner, [...names, inner.name]));

@@ -3,7 +3,19 @@
 import { lasso } from "./lasso.ts";
 import { changeLines } from "./variables.ts";
 import type { Trace } from "./itf.ts";
-import { actorName, checkWords, claimWords, count, flipsAt, groupOf, message, outcome, shell, stepWords, verdictStep } from "./words.ts";
+import {
+  actorName,
+  checkWords,
+  claimWords,
+  count,
+  flipsAt,
+  groupOf,
+  message,
+  outcome,
+  shell,
+  stepWords,
+  verdictStep,
+} from "./words.ts";
 
 /** The maximum number of steps in the Markdown table. A note reports any omitted steps. */
 export const LONGEST_TABLE = 200;
@@ -23,7 +35,9 @@ export function markdown(trace: Trace, link?: string, vars: readonly string[] = 
     const changes = changeLines(trace, i, vars);
     const flips = flipsAt(trace, i).map((f) => `${f.name}: ${f.to}`);
     const some = changes.length > 3 ? [...changes.slice(0, 3), `and ${changes.length - 3} more`] : changes;
-    out.push(`| ${i} | ${escape(stepWords(trace, i))} | ${some.map(escape).join("<br>")} | ${flips.map(escape).join("<br>")} |`);
+    out.push(
+      `| ${i} | ${escape(stepWords(trace, i))} | ${some.map(escape).join("<br>")} | ${flips.map(escape).join("<br>")} |`,
+    );
   }
   if (last < trace.length) out.push("", `${count(trace.length - last, "further step")} left out here.`);
   const loop = lasso(trace);
@@ -34,7 +48,8 @@ export function markdown(trace: Trace, link?: string, vars: readonly string[] = 
   return `${out.join("\n")}\n`;
 }
 
-const oneLine = (s: string): string => s.replace(/\s+/g, " ").replace(/[\p{Cc}\p{Bidi_Control}]/gu, (c) => `\\u{${c.charCodeAt(0).toString(16)}}`);
+const oneLine = (s: string): string =>
+  s.replace(/\s+/g, " ").replace(/[\p{Cc}\p{Bidi_Control}]/gu, (c) => `\\u{${c.charCodeAt(0).toString(16)}}`);
 const escape = (s: string): string => oneLine(s).replace(/[\\`*_|<>[\]&~#$]|(?<=^ ?\d*)[-+.)]/g, "\\$&");
 
 function mermaidBlock(trace: Trace): string[] {
@@ -45,7 +60,10 @@ function mermaidBlock(trace: Trace): string[] {
 /** The lines of a Mermaid `sequenceDiagram` of the run. */
 export function mermaid(trace: Trace): string[] {
   const alias = new Map(trace.actors.map((a, i) => [a.id, `a${i}`]));
-  const word = (s: string): string => oneLine(s).replace(/[#;]/g, ",").replace(/[&<>]/g, (c) => `#${c.charCodeAt(0)};`);
+  const word = (s: string): string =>
+    oneLine(s)
+      .replace(/[#;]/g, ",")
+      .replace(/[&<>]/g, (c) => `#${c.charCodeAt(0)};`);
   const out = ["sequenceDiagram", ...trace.actors.map((a) => `  participant ${alias.get(a.id)} as ${word(a.name)}`)];
   const last = Math.min(trace.length, LONGEST_TABLE + 1);
   for (let i = 1; i < last; i++) {
@@ -54,14 +72,17 @@ export function mermaid(trace: Trace): string[] {
     if (i - 1 === trace.loop) out.push("  loop forever");
     const got = message(trace, step.recv);
     const me = alias.get(step.actor ?? "");
-    if (got && alias.has(got.src) && alias.has(got.dst)) out.push(`  ${alias.get(got.src)}->>${alias.get(got.dst)}: ${i} ${word(got.label)}`);
+    if (got && alias.has(got.src) && alias.has(got.dst))
+      out.push(`  ${alias.get(got.src)}->>${alias.get(got.dst)}: ${i} ${word(got.label)}`);
     else if (me !== undefined) out.push(`  Note over ${me}: ${i} ${word(step.label)}`);
     else if (alias.size > 0) out.push(`  Note over a0,a${alias.size - 1}: ${i} ${word(step.label)}`);
     for (const id of step.sends) {
       const m = message(trace, id);
-      if (m && m.fate === "dropped" && alias.has(m.src) && alias.has(m.dst)) out.push(`  ${alias.get(m.src)}--x${alias.get(m.dst)}: ${word(m.label)} (lost)`);
+      if (m && m.fate === "dropped" && alias.has(m.src) && alias.has(m.dst))
+        out.push(`  ${alias.get(m.src)}--x${alias.get(m.dst)}: ${word(m.label)} (lost)`);
     }
-    for (const f of flipsAt(trace, i)) if (alias.size > 0) out.push(`  Note over a0,a${alias.size - 1}: ${word(f.name)} ${f.to}`);
+    for (const f of flipsAt(trace, i))
+      if (alias.size > 0) out.push(`  Note over a0,a${alias.size - 1}: ${word(f.name)} ${f.to}`);
   }
   return out.includes("  loop forever") ? [...out, "  end"] : out;
 }
@@ -76,4 +97,5 @@ export function rustTest(trace: Trace): string | undefined {
 }
 
 /** The step as a heading: `acceptor 2 receives Accept 1 from proposer 1`. */
-export const heading = (trace: Trace, i: number): string => `${actorName(trace, trace.steps[i]?.actor)}: ${stepWords(trace, i)}`;
+export const heading = (trace: Trace, i: number): string =>
+  `${actorName(trace, trace.steps[i]?.actor)}: ${stepWords(trace, i)}`;

@@ -103,7 +103,12 @@ export function readHistory(trace: Trace): History | null {
 function readKey(value: unknown): Key {
   const json = obj(value);
   const operations = arr(json["operations"]).map(readOperation);
-  return { name: str(json["name"]), total: num(json["total"]) ?? 0, operations, finding: readFinding(json["finding"], operations) };
+  return {
+    name: str(json["name"]),
+    total: num(json["total"]) ?? 0,
+    operations,
+    finding: readFinding(json["finding"], operations),
+  };
 }
 
 function readFinding(value: unknown, operations: TimedOperation[]): Finding | undefined {
@@ -156,7 +161,8 @@ export function pairFaults(events: NemesisEvent[], end: number): Fault[] {
   for (const event of events) {
     // Jepsen records each action twice: when it is invoked, and when it completes.
     const invoked = previous?.name === event.name ? previous.faults : undefined;
-    const affected = invoked ?? [...open].filter(({ label }) => label === event.name || endingsOf(label).includes(event.name));
+    const affected =
+      invoked ?? [...open].filter(({ label }) => label === event.name || endingsOf(label).includes(event.name));
 
     if (affected.length === 0) {
       const fault = { label: event.name, start: event.time, end: event.time, events: [] };

@@ -5,7 +5,21 @@ import { decodeLasso } from "./apalache.ts";
 import { parseJson } from "./json.ts";
 import { buildStates } from "./states.ts";
 import { consoleOutputError, fromTlc, isTrace, TLC } from "./tlc.ts";
-import type { Actor, Alternative, Check, Evidence, Expected, Fate, LogLine, Message, Operation, Property, Span, Step, Trace } from "./trace.ts";
+import type {
+  Actor,
+  Alternative,
+  Check,
+  Evidence,
+  Expected,
+  Fate,
+  LogLine,
+  Message,
+  Operation,
+  Property,
+  Span,
+  Step,
+  Trace,
+} from "./trace.ts";
 import { asRecord, same, setNotation, show, type Notation, type Value } from "./value.ts";
 
 export type * from "./trace.ts";
@@ -13,13 +27,16 @@ export type * from "./trace.ts";
 type Json = Record<string, unknown>;
 export const obj = (v: unknown): Json => (typeof v === "object" && v !== null && !Array.isArray(v) ? (v as Json) : {});
 export const arr = (v: unknown): unknown[] => (Array.isArray(v) ? v : []);
-export const str = (v: unknown, otherwise = ""): string => (typeof v === "string" ? v : typeof v === "number" || typeof v === "boolean" ? String(v) : otherwise);
+export const str = (v: unknown, otherwise = ""): string =>
+  typeof v === "string" ? v : typeof v === "number" || typeof v === "boolean" ? String(v) : otherwise;
 export const num = (v: unknown): number | undefined => {
   const n = typeof v === "number" ? v : typeof v === "string" && v !== "" ? Number(v) : NaN;
   return Number.isFinite(n) ? n : undefined;
 };
-const opt = <K extends string, T>(key: K, v: T | undefined | null): Partial<Record<K, T>> => (v === undefined || v === null ? {} : ({ [key]: v } as Record<K, T>));
-const optStr = <K extends string>(key: K, v: unknown): Partial<Record<K, string>> => opt(key, typeof v === "string" || typeof v === "number" ? String(v) : undefined);
+const opt = <K extends string, T>(key: K, v: T | undefined | null): Partial<Record<K, T>> =>
+  v === undefined || v === null ? {} : ({ [key]: v } as Record<K, T>);
+const optStr = <K extends string>(key: K, v: unknown): Partial<Record<K, string>> =>
+  opt(key, typeof v === "string" || typeof v === "number" ? String(v) : undefined);
 
 /** The newest schema version of a trace's `harness` key that the explorer can read. */
 export const SCHEMA = "protocol-trace/1";
@@ -36,7 +53,8 @@ export function readTrace(text: string, id = ""): Trace {
     throw new NotATrace(consoleOutputError(text) ?? (e as Error).message);
   }
   if (Array.isArray(json) && json.length > 0 && json.every(isTrace)) {
-    if (json.length > 1) throw new NotATrace(`This file is a list of ${json.length} traces; save each in its own file.`);
+    if (json.length > 1)
+      throw new NotATrace(`This file is a list of ${json.length} traces; save each in its own file.`);
     json = json[0];
   }
   return fromJson(decodeLasso(fromTlc(json)), id);
@@ -45,7 +63,8 @@ export function readTrace(text: string, id = ""): Trace {
 /** Reads a trace from its parsed JSON. */
 export function fromJson(json: unknown, id = ""): Trace {
   const top = obj(json);
-  if (!Array.isArray(top["states"]) || top["states"].length === 0) throw new NotATrace("This JSON has no list of states, so it is not an ITF trace.");
+  if (!Array.isArray(top["states"]) || top["states"].length === 0)
+    throw new NotATrace("This JSON has no list of states, so it is not an ITF trace.");
   const meta = obj(top["#meta"]);
   const known = schemaKnown(top["harness"]);
   const harness = known.ok ? obj(top["harness"]) : {};
@@ -57,7 +76,10 @@ export function fromJson(json: unknown, id = ""): Trace {
 
   const prefix = foreign ? sharedPrefix(names) : "";
   const shorten = (name: string): string => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
-  const renamed = prefix === "" ? stored : stored.map((state) => Object.fromEntries(Object.entries(state).map(([name, value]) => [shorten(name), value])));
+  const renamed =
+    prefix === ""
+      ? stored
+      : stored.map((state) => Object.fromEntries(Object.entries(state).map(([name, value]) => [shorten(name), value])));
   const states = buildStates(renamed.map(asRecord), harness);
   const check = readCheck(obj(harness["check"]), meta);
   const trace: Trace = {
@@ -82,7 +104,11 @@ export function fromJson(json: unknown, id = ""): Trace {
     spans: arr(harness["spans"]).map(readSpan),
     expected: arr(harness["expected"]).map((e) => (e === null || e === undefined ? null : readExpected(obj(e)))),
     evidence: arr(harness["evidence"]).map(readEvidence),
-    annotations: arr(harness["annotations"]).map((a) => ({ at: num(obj(a)["at"]) ?? 0, ...optStr("actor", obj(a)["actor"]), text: str(obj(a)["text"]) })),
+    annotations: arr(harness["annotations"]).map((a) => ({
+      at: num(obj(a)["at"]) ?? 0,
+      ...optStr("actor", obj(a)["actor"]),
+      text: str(obj(a)["text"]),
+    })),
     risk: arr(harness["risk"]).map((r) => num(r) ?? 0),
     ...optStr("riskMethod", harness["risk_method"]),
     notices: [...known.notices, ...arr(harness["notices"]).map((n) => str(n))],
@@ -91,9 +117,16 @@ export function fromJson(json: unknown, id = ""): Trace {
     ...opt("faults", Array.isArray(harness["faults"]) ? harness["faults"].map(String) : undefined),
     sources: arr(harness["sources"]).map((s) => ({ title: str(obj(s)["title"]), place: str(obj(s)["place"]) })),
     ...optStr("liveCommand", harness["live_command"]),
-    excerpts: new Map(Object.entries(obj(harness["excerpts"])).map(([place, e]) => [place, { first: num(obj(e)["first"]) ?? 1, lines: arr(obj(e)["lines"]).map((line) => str(line)) }])),
+    excerpts: new Map(
+      Object.entries(obj(harness["excerpts"])).map(([place, e]) => [
+        place,
+        { first: num(obj(e)["first"]) ?? 1, lines: arr(obj(e)["lines"]).map((line) => str(line)) },
+      ]),
+    ),
     ...optStr("panicPlace", obj(harness["panic"])["place"]),
-    incidents: arr(harness["incidents"]).map(obj).map((i) => ({ label: str(i["label"]), from: num(i["from"]) ?? 0, ...opt("to", num(i["to"])) })),
+    incidents: arr(harness["incidents"])
+      .map(obj)
+      .map((i) => ({ label: str(i["label"]), from: num(i["from"]) ?? 0, ...opt("to", num(i["to"])) })),
     raw: top,
   };
   trace.steps = readSteps(trace, arr(harness["steps"]));
@@ -107,7 +140,9 @@ function addPanic(trace: Trace, panic: Json): void {
   if (trace.check.panic === undefined || label === "") return;
 
   const wanted = obj(panic["message"]);
-  const copies = trace.messages.filter((m) => m.label === wanted["label"] && m.src === wanted["src"] && m.dst === panic["actor"]);
+  const copies = trace.messages.filter(
+    (m) => m.label === wanted["label"] && m.src === wanted["src"] && m.dst === panic["actor"],
+  );
   const received = copies.find((m) => m.fate === "in-flight") ?? copies.findLast((m) => m.recv.length > 0);
   received?.recv.push(trace.length);
   if (received?.fate === "in-flight") received.fate = "delivered";
@@ -135,7 +170,8 @@ function readLogLine(v: unknown): LogLine {
 }
 
 /** Earlier releases cut a long label. The action has the rest, if it begins alike. */
-const whole = (label: string, action: string): string => (label.endsWith("…") && action.startsWith(label.slice(0, -1)) ? action : label);
+const whole = (label: string, action: string): string =>
+  label.endsWith("…") && action.startsWith(label.slice(0, -1)) ? action : label;
 
 /**
  * The variables that the file declares, followed by any undeclared ones: other tools may add constants, or
@@ -154,7 +190,8 @@ function notationOf(meta: Json, names: string[]): Notation {
   const source = str(meta["source"]);
   if (description.startsWith(TLC)) return "tlc";
 
-  const isOfApalache = source === "" && description.startsWith("Created by Apalache") && !names.some((name) => name.includes("::"));
+  const isOfApalache =
+    source === "" && description.startsWith("Created by Apalache") && !names.some((name) => name.includes("::"));
   return isOfApalache || source.endsWith(".tla") ? "tla" : "itf";
 }
 
@@ -171,8 +208,12 @@ function sharedPrefix(names: string[]): string {
 function schemaKnown(harness: unknown): { ok: boolean; notices: string[] } {
   if (harness === undefined) return { ok: false, notices: [] };
   const schema = str(obj(harness)["schema"]);
-  if (schema.split("/")[0] === "protocol-trace" && schema.split("/")[1]?.split(".")[0] === "1") return { ok: true, notices: [] };
-  return { ok: false, notices: [`This trace has schema "${schema}", but this page supports "${SCHEMA}". Only its states are shown.`] };
+  if (schema.split("/")[0] === "protocol-trace" && schema.split("/")[1]?.split(".")[0] === "1")
+    return { ok: true, notices: [] };
+  return {
+    ok: false,
+    notices: [`This trace has schema "${schema}", but this page supports "${SCHEMA}". Only its states are shown.`],
+  };
 }
 
 function readCheck(c: Json, meta: Json): Check {
@@ -193,7 +234,9 @@ function readCheck(c: Json, meta: Json): Check {
     ...opt("at", num(c["at"])),
     ...optStr("seed", c["seed"]),
     replay: arr(c["replay"]).map((r) => str(r)),
-    ...(num(minimised["from"]) === undefined ? {} : { minimised: { from: num(minimised["from"]) as number, method: str(minimised["method"]) } }),
+    ...(num(minimised["from"]) === undefined
+      ? {}
+      : { minimised: { from: num(minimised["from"]) as number, method: str(minimised["method"]) } }),
     ...opt("exhaustive", typeof c["exhaustive"] === "boolean" ? c["exhaustive"] : undefined),
     ...optStr("planted", c["planted"]),
     ...optStr("panic", c["panic"]),
@@ -230,17 +273,36 @@ function readMessage(v: unknown): Message {
 function readProperty(v: unknown): Property {
   const p = obj(v);
   const why = Object.entries(obj(p["why"])).map(([at, text]) => [Number(at), str(text)]);
-  return { name: str(p["name"]), text: str(p["text"]), kind: str(p["kind"], "always"), values: str(p["values"]), why: Object.fromEntries(why) as Record<number, string> };
+  return {
+    name: str(p["name"]),
+    text: str(p["text"]),
+    kind: str(p["kind"], "always"),
+    values: str(p["values"]),
+    why: Object.fromEntries(why) as Record<number, string>,
+  };
 }
 
 function readEvidence(v: unknown): Evidence {
   const e = obj(v);
-  return { path: str(e["path"]), ...optStr("value", e["value"]), element: e["is_element"] === true, since: num(e["since"]) ?? 0 };
+  return {
+    path: str(e["path"]),
+    ...optStr("value", e["value"]),
+    element: e["is_element"] === true,
+    since: num(e["since"]) ?? 0,
+  };
 }
 
 function readAlternative(v: unknown): Alternative {
   const a = obj(v);
-  return { token: str(a["token"]), label: str(a["label"]), ...optStr("actor", a["actor"]), taken: a["taken"] === true, effect: a["effect"] !== false, outside: a["outside"] === true, breaks: arr(a["breaks"]).map((f) => str(f)) };
+  return {
+    token: str(a["token"]),
+    label: str(a["label"]),
+    ...optStr("actor", a["actor"]),
+    taken: a["taken"] === true,
+    effect: a["effect"] !== false,
+    outside: a["outside"] === true,
+    breaks: arr(a["breaks"]).map((f) => str(f)),
+  };
 }
 
 function readOperation(v: unknown): Operation {
@@ -263,7 +325,12 @@ function readSpan(v: unknown): Span {
 }
 
 function readExpected(e: Json): Expected {
-  return { ...(e["state"] === undefined ? {} : { state: e["state"] }), ...(e["found"] === undefined ? {} : { found: e["found"] }), mismatch: arr(e["mismatch"]).map((m) => str(m)), ...optStr("action", e["action"]) };
+  return {
+    ...(e["state"] === undefined ? {} : { state: e["state"] }),
+    ...(e["found"] === undefined ? {} : { found: e["found"] }),
+    mismatch: arr(e["mismatch"]).map((m) => str(m)),
+    ...optStr("action", e["action"]),
+  };
 }
 
 function readSteps(trace: Trace, steps: unknown[]): Step[] {
@@ -277,13 +344,21 @@ function readSteps(trace: Trace, steps: unknown[]): Step[] {
     out.push({
       token: str(s["token"]),
       kind: action,
-      label: whole(str(s["label"]), str(s["action"])) || (message ? `${message.label}` : i === 0 ? "initial state" : describePicks(trace, i, action) + (stutters(trace, i) ? " (stuttering)" : "")),
+      label:
+        whole(str(s["label"]), str(s["action"])) ||
+        (message
+          ? `${message.label}`
+          : i === 0
+            ? "initial state"
+            : describePicks(trace, i, action) + (stutters(trace, i) ? " (stuttering)" : "")),
       ...opt("overlaps", arr(s["overlaps"]).length > 0 ? arr(s["overlaps"]).map(String) : undefined),
       logs: arr(s["logs"]).map(readLogLine),
       ...optStr("actor", s["actor"]),
       ...optStr("recv", s["recv"]),
       sends: arr(s["sends"]).map((x) => str(x)),
-      causes: arr(s["causes"]).map((c) => num(c) ?? -1).filter((c) => c >= 0),
+      causes: arr(s["causes"])
+        .map((c) => num(c) ?? -1)
+        .filter((c) => c >= 0),
       ...opt("time", num(s["time"])),
       ...opt("idle", s["idle"] === true ? true : undefined),
       ...optStr("src", s["src"] ?? obj(trace.states.get(i)["#meta"])["source"]),
@@ -296,7 +371,8 @@ function readSteps(trace: Trace, steps: unknown[]): Step[] {
   return out;
 }
 
-const stutters = (trace: Trace, i: number): boolean => trace.foreign && trace.vars.every((name) => same(trace.states.get(i - 1)[name], trace.states.get(i)[name]));
+const stutters = (trace: Trace, i: number): boolean =>
+  trace.foreign && trace.vars.every((name) => same(trace.states.get(i - 1)[name], trace.states.get(i)[name]));
 
 function takenAction(trace: Trace, i: number): Value {
   const state = trace.states.get(i);
@@ -305,7 +381,9 @@ function takenAction(trace: Trace, i: number): Value {
 
 /** The arguments of the action that led to state `i`, by name. Quint also lists those of other actions, as `None`. */
 export function picks(trace: Trace, i: number): [string, Value][] {
-  return Object.entries(obj(trace.states.get(i)["mbt::nondetPicks"])).filter(([, v]) => obj(v)["tag"] !== "None").sort(([a], [b]) => (a < b ? -1 : 1));
+  return Object.entries(obj(trace.states.get(i)["mbt::nondetPicks"]))
+    .filter(([, v]) => obj(v)["tag"] !== "None")
+    .sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
 function describePicks(trace: Trace, i: number, action: string): string {
@@ -316,5 +394,7 @@ function describePicks(trace: Trace, i: number, action: string): string {
 /** Whether step `i` of a refinement check matches no step of the specification. */
 export function unexplained(t: Trace, i: number): boolean {
   if (t.steps[i]?.refines === undefined) return false;
-  return (t.expected[i]?.mismatch.length ?? 0) > 0 || t.properties.some((p) => p.name === "refines" && p.values[i] === "F");
+  return (
+    (t.expected[i]?.mismatch.length ?? 0) > 0 || t.properties.some((p) => p.name === "refines" && p.values[i] === "F")
+  );
 }

@@ -14,7 +14,8 @@ export function parseJson(text: string): unknown {
   try {
     return JSON.parse(/\d{16}/.test(own) ? own.replace(LONG, keepDigits) : own);
   } catch (e) {
-    if (/^\s*\{[^]*\}\s*\{/.test(own) && parts(own).length > 1) throw new Error(`This file holds ${parts(own).length} traces; expected one.`);
+    if (/^\s*\{[^]*\}\s*\{/.test(own) && parts(own).length > 1)
+      throw new Error(`This file holds ${parts(own).length} traces; expected one.`);
     throw new Error(`This file is not JSON: ${(e as Error).message}`);
   }
 }
@@ -22,7 +23,8 @@ export function parseJson(text: string): unknown {
 // Matches long integers, and also strings so that digits inside them are skipped. Digits that belong to a
 // fraction or an exponent do not match.
 const LONG = /"(?:[^"\\]|\\.)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
-const keepDigits = (found: string): string => (found.startsWith('"') || Number.isSafeInteger(Number(found)) ? found : `{"#bigint":"${found}"}`);
+const keepDigits = (found: string): string =>
+  found.startsWith('"') || Number.isSafeInteger(Number(found)) ? found : `{"#bigint":"${found}"}`;
 
 function depth(text: string): number {
   let [now, most] = [0, 0];
@@ -62,5 +64,7 @@ export function parts(text: string): string[] {
 /** Decodes a file as UTF-8, or as UTF-16 if it starts with a UTF-16 byte order mark. */
 export function decode(bytes: ArrayBuffer): string {
   const [a, b] = new Uint8Array(bytes, 0, Math.min(2, bytes.byteLength));
-  return new TextDecoder(a === 0xff && b === 0xfe ? "utf-16le" : a === 0xfe && b === 0xff ? "utf-16be" : "utf-8").decode(bytes);
+  return new TextDecoder(
+    a === 0xff && b === 0xfe ? "utf-16le" : a === 0xfe && b === 0xff ? "utf-16be" : "utf-8",
+  ).decode(bytes);
 }

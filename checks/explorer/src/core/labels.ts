@@ -28,7 +28,11 @@ export function stepShort(trace: Trace, step: Step): string {
 // because `replica 1` and `acceptor 1` may be the same actor.
 function withoutActor(label: string, name: string): string {
   const number = /\d+$/.exec(name)?.[0];
-  const start = label.toLowerCase().startsWith(name.toLowerCase()) ? name.length : number === undefined ? 0 : (new RegExp(`^[a-z]+ ${number}(?=:? )`, "i").exec(label)?.[0].length ?? 0);
+  const start = label.toLowerCase().startsWith(name.toLowerCase())
+    ? name.length
+    : number === undefined
+      ? 0
+      : (new RegExp(`^[a-z]+ ${number}(?=:? )`, "i").exec(label)?.[0].length ?? 0);
   const rest = label.slice(start);
   return start > 0 && /^:? \S/.test(rest) ? rest.replace(/^:? /, "") : label;
 }
@@ -40,7 +44,8 @@ const SPAN = 2;
 const LONG = 16;
 
 // Splits a text into unbreakable pieces, each with its trailing space.
-const pieces = (text: string): string[] => text.split(/(?<= )/).flatMap((word) => (word.trimEnd().length > LONG ? word.split(/(?<=[_(])/) : [word]));
+const pieces = (text: string): string[] =>
+  text.split(/(?<= )/).flatMap((word) => (word.trimEnd().length > LONG ? word.split(/(?<=[_(])/) : [word]));
 
 // Greedily fills lines of at most `room` characters. A longer piece gets a line of its own.
 function greedy(all: readonly string[], room: number): string[] {
@@ -93,6 +98,8 @@ export const isCut = (trace: Trace, i: number, width: number): boolean => {
 
 /** The column width, in pixels, at which every label of the run fits on `lines` lines. */
 export function widthForLabels(trace: Trace, lines = LINES): number {
-  const widths = trace.steps.map((step, i) => (i === 0 ? 0 : Math.ceil((lineFor(stepShort(trace, step), lines) * GLYPH + GAP) / SPAN)));
+  const widths = trace.steps.map((step, i) =>
+    i === 0 ? 0 : Math.ceil((lineFor(stepShort(trace, step), lines) * GLYPH + GAP) / SPAN),
+  );
   return Math.max(...widths);
 }

@@ -22,8 +22,14 @@ export function lasso(trace: Trace): Lasso | null {
   }
   const starved = acting.size === 0 ? [] : trace.actors.filter((a) => !acting.has(a.id)).map((a) => a.name);
   const span = trace.length - 1 - trace.loop;
-  const repeats = span === 0 ? `The run ${trace.foreign ? "stutters" : "stays"} in state ${trace.loop} forever` : span === 1 ? `Step ${trace.loop + 1} repeats forever` : `Steps ${trace.loop + 1} to ${trace.length - 1} repeat forever`;
-  const out = starved.length === 0 ? "" : `; ${starved.join(", ")} ${starved.length === 1 ? "never acts" : "never act"} again`;
+  const repeats =
+    span === 0
+      ? `The run ${trace.foreign ? "stutters" : "stays"} in state ${trace.loop} forever`
+      : span === 1
+        ? `Step ${trace.loop + 1} repeats forever`
+        : `Steps ${trace.loop + 1} to ${trace.length - 1} repeat forever`;
+  const out =
+    starved.length === 0 ? "" : `; ${starved.join(", ")} ${starved.length === 1 ? "never acts" : "never act"} again`;
   return { from: trace.loop, to: trace.length - 1, starved, sentence: `${repeats}${out}.` };
 }
 
@@ -35,9 +41,11 @@ export interface Postponed {
 }
 
 /** How labels word a fault. Older traces do not mark the faults among their alternatives. */
-const FAULT = /\b(crash(es)?|loses|is (lost|dropped|duplicated)|duplicates|drops|receives a copy|partitions|no longer receives|breaks$)\b/;
+const FAULT =
+  /\b(crash(es)?|loses|is (lost|dropped|duplicated)|duplicates|drops|receives a copy|partitions|no longer receives|breaks$)\b/;
 
-const isFault = (trace: Trace, { token, label }: Alternative): boolean => trace.faults?.includes(token) ?? FAULT.test(label);
+const isFault = (trace: Trace, { token, label }: Alternative): boolean =>
+  trace.faults?.includes(token) ?? FAULT.test(label);
 
 /** What never happens in the loop of a lasso although it could, timers first. Faults are left out: no run needs one. */
 export function postponed(trace: Trace): Postponed[] {
@@ -63,4 +71,5 @@ export function postponed(trace: Trace): Postponed[] {
 }
 
 /** Whether a property of this kind is about whole runs, so that no search for one state can violate it. */
-export const isLiveness = (kind: string): boolean => ["eventually", "leads to", "always eventually", "eventually always"].includes(kind);
+export const isLiveness = (kind: string): boolean =>
+  ["eventually", "leads to", "always eventually", "eventually always"].includes(kind);

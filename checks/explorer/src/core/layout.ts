@@ -61,13 +61,23 @@ export const MAX_MESSAGES = 400;
  * Lays out a trace's visible actors, with columns of the given width. If `times` is set, columns are spaced
  * by their timestamps instead. `sizes` gives each column a width of its own.
  */
-export function layout(trace: Trace, columns: readonly Column[], width: number, visible: (actor: string) => boolean, times: boolean, room: (actor: string) => Room = () => ({ above: 23, below: 23 }), sizes?: readonly number[]): Layout {
+export function layout(
+  trace: Trace,
+  columns: readonly Column[],
+  width: number,
+  visible: (actor: string) => boolean,
+  times: boolean,
+  room: (actor: string) => Room = () => ({ above: 23, below: 23 }),
+  sizes?: readonly number[],
+): Layout {
   let top = 0;
-  const lanes: Lane[] = trace.actors.filter((a) => visible(a.id)).map(({ id, name, role }) => {
-    const { above, below } = room(id);
-    top += above + below;
-    return { id, name, role, across: top - below, top: top - above - below, size: above + below };
-  });
+  const lanes: Lane[] = trace.actors
+    .filter((a) => visible(a.id))
+    .map(({ id, name, role }) => {
+      const { above, below } = room(id);
+      top += above + below;
+      return { id, name, role, across: top - below, top: top - above - below, size: above + below };
+    });
   const across = new Map(lanes.map((l) => [l.id, l.across]));
   let edge = PADDING;
   const stops = sizes?.map((size) => (edge += size) - size / 2) ?? (times ? timeStops(trace, columns, width) : null);
@@ -86,7 +96,9 @@ export function layout(trace: Trace, columns: readonly Column[], width: number, 
     across: top,
     place,
     size: (i) => sizes?.[columnOf(columns, i)] ?? width,
-    stepAt: (along) => (sizes && columns.find((c, k) => place(c.from) + (sizes[k] as number) / 2 > along)?.from) ?? nearest(columns, stops, width, along),
+    stepAt: (along) =>
+      (sizes && columns.find((c, k) => place(c.from) + (sizes[k] as number) / 2 > along)?.from) ??
+      nearest(columns, stops, width, along),
     messagesIn: (from, to) => {
       const a = columnAt(columns, stops, width, from);
       const b = columnAt(columns, stops, width, to);
@@ -95,7 +107,13 @@ export function layout(trace: Trace, columns: readonly Column[], width: number, 
       const out: Drawn[] = [];
       for (const m of seen) {
         const straight = line(m, across, place, width, columns);
-        const drawn = straight === null ? null : { ...straight, via: detours(straight, lanes, busy, place, columns, width, (x) => columnAt(columns, stops, width, x)) };
+        const drawn =
+          straight === null
+            ? null
+            : {
+                ...straight,
+                via: detours(straight, lanes, busy, place, columns, width, (x) => columnAt(columns, stops, width, x)),
+              };
         if (drawn && drawn.a2 >= from && drawn.a1 <= to) out.push(drawn);
         if (out.length >= MAX_MESSAGES) break;
       }
@@ -144,11 +162,24 @@ const CLEAR = 9;
 
 // Routes a message around events: a line through an event's dot would look as if that actor had forwarded the
 // message.
-function detours(d: Omit<Drawn, "via">, lanes: Lane[], busy: Map<number, Set<number>>, place: (i: number) => number, columns: readonly Column[], width: number, columnOfPlace: (along: number) => number): [number, number][] {
+function detours(
+  d: Omit<Drawn, "via">,
+  lanes: Lane[],
+  busy: Map<number, Set<number>>,
+  place: (i: number) => number,
+  columns: readonly Column[],
+  width: number,
+  columnOfPlace: (along: number) => number,
+): [number, number][] {
   if (d.c1 === d.c2) {
     // A message to self bends around the events between its ends.
     const between = d.a2 - d.a1 > width * 1.5;
-    return between ? [[d.a1 + 11, d.c1 + 22], [d.a2 - 11, d.c1 + 22]] : [];
+    return between
+      ? [
+          [d.a1 + 11, d.c1 + 22],
+          [d.a2 - 11, d.c1 + 22],
+        ]
+      : [];
   }
   const out: [number, number][] = [];
   const down = d.c2 > d.c1;
@@ -158,7 +189,9 @@ function detours(d: Omit<Drawn, "via">, lanes: Lane[], busy: Map<number, Set<num
   for (const lane of crossed) {
     const x = a + ((d.a2 - a) * (lane.across - c)) / (d.c2 - c);
     const column = columnOfPlace(x);
-    const near = [column - 1, column, column + 1].filter((k) => busy.get(lane.across)?.has(k)).map((k) => place(columns[k]?.from ?? 0));
+    const near = [column - 1, column, column + 1]
+      .filter((k) => busy.get(lane.across)?.has(k))
+      .map((k) => place(columns[k]?.from ?? 0));
     // A line that crosses the lane at a flatter angle needs more distance from the event.
     const flat = Math.hypot(d.a2 - a, d.c2 - c) / Math.abs(d.c2 - c);
     const hit = near.find((p) => Math.abs(p - x) < CLEAR * flat);
@@ -172,20 +205,41 @@ function detours(d: Omit<Drawn, "via">, lanes: Lane[], busy: Map<number, Set<num
   return out;
 }
 
-function line(m: Message, across: Map<string, number>, place: (i: number) => number, width: number, columns: readonly Column[]): Omit<Drawn, "via"> | null {
+function line(
+  m: Message,
+  across: Map<string, number>,
+  place: (i: number) => number,
+  width: number,
+  columns: readonly Column[],
+): Omit<Drawn, "via"> | null {
   const c1 = across.get(m.src);
   const c2 = across.get(m.dst);
   if (c1 === undefined || c2 === undefined) return null;
   const a1 = place(m.sent);
   const arrived = m.recv[0];
   if (arrived !== undefined) {
-    return { message: m, a1, c1, a2: place(arrived), c2, hidden: columnOf(columns, arrived) === columnOf(columns, m.sent) && m.src === m.dst };
+    return {
+      message: m,
+      a1,
+      c1,
+      a2: place(arrived),
+      c2,
+      hidden: columnOf(columns, arrived) === columnOf(columns, m.sent) && m.src === m.dst,
+    };
   }
   // An undelivered message is drawn as a stub towards its receiver. A line to the edge would cross all later
   // events.
-  if (m.fate === "in-flight") return { message: m, a1, c1, a2: a1 + Math.min(20, width / 2), c2: c1 + (c2 < c1 ? -STUB : STUB), hidden: false };
+  if (m.fate === "in-flight")
+    return { message: m, a1, c1, a2: a1 + Math.min(20, width / 2), c2: c1 + (c2 < c1 ? -STUB : STUB), hidden: false };
   const end = m.lost === undefined ? a1 + width * 0.8 : Math.max(place(m.lost), a1 + width * 0.5);
-  return { message: m, a1, c1, a2: end, c2: c1 + aside(c1, (c2 - c1) * (m.src === m.dst ? 0 : 0.8), [...across.values()]), hidden: false };
+  return {
+    message: m,
+    a1,
+    c1,
+    a2: end,
+    c2: c1 + aside(c1, (c2 - c1) * (m.src === m.dst ? 0 : 0.8), [...across.values()]),
+    hidden: false,
+  };
 }
 
 /** How far the stub of a message in flight leaves its lane, in pixels. */
@@ -210,7 +264,10 @@ function timeStops(trace: Trace, columns: readonly Column[], width: number): num
   const room = columns.length * width;
   const least = Math.min(6, width / 2);
   let last = -Infinity;
-  return known.map((t) => (last = Math.max(LEAD + width / 2 + (span === 0 ? 0 : ((t - (known[0] as number)) / span) * room), last + least)));
+  return known.map(
+    (t) =>
+      (last = Math.max(LEAD + width / 2 + (span === 0 ? 0 : ((t - (known[0] as number)) / span) * room), last + least)),
+  );
 }
 
 function columnAt(columns: readonly Column[], stops: number[] | null, width: number, along: number): number {

@@ -96,7 +96,17 @@ export interface Subject extends Summary {
 }
 
 /** What is known about a claim, the most urgent first. */
-export const STATUSES = ["failed", "cut short", "refuted", "complete", "sampled", "reached", "caught", "escapes", "not run"] as const;
+export const STATUSES = [
+  "failed",
+  "cut short",
+  "refuted",
+  "complete",
+  "sampled",
+  "reached",
+  "caught",
+  "escapes",
+  "not run",
+] as const;
 export type Status = (typeof STATUSES)[number];
 
 /** The status follows from the stored result alone, never from what the check expects. */
@@ -109,14 +119,18 @@ export function statusOf({ check, property: { result } }: Claim): Status {
   return STATUSES.find((status) => status === result.verdict) ?? "failed";
 }
 
-export const claimsOf = (checks: CheckRecord[]): Claim[] => checks.flatMap((check) => check.properties.map((property) => ({ check, property })));
+export const claimsOf = (checks: CheckRecord[]): Claim[] =>
+  checks.flatMap((check) => check.properties.map((property) => ({ check, property })));
 
-export const resultsOf = (check: CheckRecord): Result[] => check.properties.flatMap((property) => property.result ?? []);
+export const resultsOf = (check: CheckRecord): Result[] =>
+  check.properties.flatMap((property) => property.result ?? []);
 
 export const hasRun = (check: CheckRecord): boolean => resultsOf(check).length > 0;
 
 export function selectedBy(checks: CheckRecord[], filter: string): CheckRecord[] {
-  return checks.filter(({ protocol, model, kind, scope }) => [protocol, model, kind, scope].join("::").includes(filter));
+  return checks.filter(({ protocol, model, kind, scope }) =>
+    [protocol, model, kind, scope].join("::").includes(filter),
+  );
 }
 
 /** The subjects of a protocol. One of another protocol has only the checks that are evidence for this one. */
@@ -139,14 +153,17 @@ export function groupBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K
   return groups;
 }
 
-export const subjectKey = ({ protocol, model, runs_code }: SubjectName): string => `${protocol}/${model}/${runs_code ? "code" : "model"}`;
+export const subjectKey = ({ protocol, model, runs_code }: SubjectName): string =>
+  `${protocol}/${model}/${runs_code ? "code" : "model"}`;
 
 /** Every subject that has a summary or a check. */
 export function subjectsOf(overview: Overview): Subject[] {
   const checks = groupBy(overview.checks, subjectKey);
   const mutants = groupBy(overview.mutants, (mutant) => checkOfMutant(overview.checks, mutant));
 
-  const unsummarised = overview.checks.map(({ protocol, model, runs_code }): Summary => ({ protocol, model, runs_code, says: "" }));
+  const unsummarised = overview.checks.map(
+    ({ protocol, model, runs_code }): Summary => ({ protocol, model, runs_code, says: "" }),
+  );
   return [...groupBy([...overview.summaries, ...unsummarised], subjectKey)].map(([key, [summary]]) => {
     const own = checks.get(key) ?? [];
     return {
@@ -161,7 +178,9 @@ export function subjectsOf(overview: Overview): Subject[] {
 // A mutant names no check exactly: its scope may be its own, and its group may not be the name of a model.
 function checkOfMutant(checks: CheckRecord[], mutant: Mutant): CheckRecord | undefined {
   const [group = "", scope] = mutant.scope.split(" ");
-  const candidates = checks.filter((check) => check.runs_code && check.properties.some(({ id }) => id === mutant.property));
+  const candidates = checks.filter(
+    (check) => check.runs_code && check.properties.some(({ id }) => id === mutant.property),
+  );
 
   const inGroup = candidates.filter((check) => check.protocol === group || check.model.split(/[ -]/).includes(group));
   const hasScope = (check: CheckRecord): boolean => check.scope === scope;
@@ -170,19 +189,22 @@ function checkOfMutant(checks: CheckRecord[], mutant: Mutant): CheckRecord | und
 
 /** The number of distinct properties with each status; for `caught`, the number of distinct defects. */
 export function tally(checks: CheckRecord[]): Map<Status, number> {
-  const nameOf = (claim: Claim): string | null => (statusOf(claim) === "caught" ? claim.check.defect : claim.property.id);
+  const nameOf = (claim: Claim): string | null =>
+    statusOf(claim) === "caught" ? claim.check.defect : claim.property.id;
   const claims = claimsOf(checks);
 
   // As in `counts.rs`, a property that fails in one check does not count as holding in another.
   const failed = new Set(claims.filter(({ property }) => property.result?.unmet).map(({ property }) => property.id));
-  const counts = (claim: Claim): boolean => !failed.has(claim.property.id) || !["complete", "sampled"].includes(statusOf(claim));
+  const counts = (claim: Claim): boolean =>
+    !failed.has(claim.property.id) || !["complete", "sampled"].includes(statusOf(claim));
   const groups = [...groupBy(claims.filter(counts), statusOf)];
   return new Map(groups.map(([status, claims]) => [status, new Set(claims.map(nameOf)).size]));
 }
 
 /** The trace to read first: the recommended one, or else the shortest counterexample, or else any witness. */
 export function firstTrace(subjects: Subject[]): Claim | undefined {
-  const traced = (subject: Subject): Claim[] => claimsOf(subject.checks).filter(({ property }) => property.result?.trace);
+  const traced = (subject: Subject): Claim[] =>
+    claimsOf(subject.checks).filter(({ property }) => property.result?.trace);
 
   for (const subject of subjects) {
     const [scope, id] = subject.start ?? [];

@@ -13,7 +13,12 @@ export function ownerOf(trace: Trace, names: readonly string[]): { actor: Actor;
   if (named !== undefined) return { actor: named, rest: names.slice(2) };
   if (!/^\d+$/.test(second)) return undefined;
   // Otherwise the path may index a list that has one element for each node, or for each actor of one role.
-  const actor = first === "nodes" ? trace.actors[Number(second)] : trace.actors.find((a) => [`${a.role}s`, `${initials(a.role)}s`].includes(first) && a.name === `${a.role} ${second}`);
+  const actor =
+    first === "nodes"
+      ? trace.actors[Number(second)]
+      : trace.actors.find(
+          (a) => [`${a.role}s`, `${initials(a.role)}s`].includes(first) && a.name === `${a.role} ${second}`,
+        );
   return actor === undefined ? undefined : { actor, rest: names.slice(2) };
 }
 
@@ -22,18 +27,30 @@ export const isGuessed = (trace: Trace): boolean => because(trace) === "" && tra
 
 /** Why a run violates its property: the claim's explanation, or else the checker's guess. */
 export function reasons(trace: Trace): string {
-  const values = trace.evidence.map((e) => `${briefly(trace, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`);
+  const values = trace.evidence.map(
+    (e) => `${briefly(trace, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`,
+  );
   return isGuessed(trace) ? `A guess: ${values.join(", ")}` : because(trace);
 }
 
 /** Like `reading`, but a structured or truncated value is left to the state panel. */
-export const briefly = (trace: Trace, e: Evidence): string => (/[{…]|.{40}/.test(e.value ?? "") ? `${placeWords(trace, splitPath(e.path))} is set` : reading(trace, e));
+export const briefly = (trace: Trace, e: Evidence): string =>
+  /[{…]|.{40}/.test(e.value ?? "") ? `${placeWords(trace, splitPath(e.path))} is set` : reading(trace, e);
 
 /** A path in the notation of the trace's language: `pc.1` in Rust and Quint, `pc[2]` in TLA+. */
 export const pathText = (trace: Trace, names: readonly string[], from = 0): string =>
-  names.map((name, k) => (k === 0 ? name : trace.notation === "itf" || /^[a-z]\w*$/i.test(name) ? `.${name}` : `[${name}]`)).slice(from).join("");
+  names
+    .map((name, k) =>
+      k === 0 ? name : trace.notation === "itf" || /^[a-z]\w*$/i.test(name) ? `.${name}` : `[${name}]`,
+    )
+    .slice(from)
+    .join("");
 
-const initials = (role: string): string => role.split(" ").map((word) => word[0]).join("");
+const initials = (role: string): string =>
+  role
+    .split(" ")
+    .map((word) => word[0])
+    .join("");
 
 /** A path for display: `learner 1 › learned`. The prefix `under` is omitted. */
 export function placeWords(trace: Trace, names: readonly string[], under: readonly string[] = []): string {
@@ -44,4 +61,5 @@ export function placeWords(trace: Trace, names: readonly string[], under: readon
 }
 
 /** One piece of evidence in words: `learner 1 › learned is 2`. */
-export const reading = (trace: Trace, e: Evidence): string => `${placeWords(trace, splitPath(e.path))} ${e.element ? "has" : "is"} ${e.value ?? "absent"}`;
+export const reading = (trace: Trace, e: Evidence): string =>
+  `${placeWords(trace, splitPath(e.path))} ${e.element ? "has" : "is"} ${e.value ?? "absent"}`;

@@ -113,7 +113,9 @@ class Reader {
       return { is: "compare", path: word.text, op: op.text, value: value.text };
     }
     const field = /^(actor|kind|changed|fault|fails|label):(.+)$/.exec(word.text);
-    return field ? { is: "field", field: field[1] as string, text: (field[2] as string).replace(/^"|"$/g, "") } : { is: "word", text: word.text };
+    return field
+      ? { is: "field", field: field[1] as string, text: (field[2] as string).replace(/^"|"$/g, "") }
+      : { is: "word", text: word.text };
   }
 }
 
@@ -176,7 +178,13 @@ class Finder {
   private textOf(i: number): string {
     const step = this.trace.steps[i];
     if (!step) return "";
-    const parts = [step.label, ...step.logs.map((line) => line.text), step.kind, step.fault ?? "", this.names.get(step.actor ?? "") ?? ""];
+    const parts = [
+      step.label,
+      ...step.logs.map((line) => line.text),
+      step.kind,
+      step.fault ?? "",
+      this.names.get(step.actor ?? "") ?? "",
+    ];
     for (const id of [step.recv ?? "", ...step.sends]) {
       const m = this.messages.get(id);
       if (m) parts.push(m.label, m.kind, this.names.get(m.src) ?? m.src, this.names.get(m.dst) ?? m.dst);
@@ -200,7 +208,10 @@ class Finder {
     }
     if (field === "changed") return this.changes(i).some((c) => c.path.toLowerCase().includes(text));
     if (field === "fault") return (step.fault ?? "").toLowerCase().includes(text);
-    if (field === "fails") return this.trace.properties.some((p) => p.values[i] === "F" && `${p.name} ${p.text}`.toLowerCase().includes(text));
+    if (field === "fails")
+      return this.trace.properties.some(
+        (p) => p.values[i] === "F" && `${p.name} ${p.text}`.toLowerCase().includes(text),
+      );
     return step.label.toLowerCase().includes(text);
   }
 }
@@ -221,9 +232,26 @@ function compare(value: unknown, op: string, wanted: string): boolean {
   const text = show(value, 10_000);
   const [a, b] = [Number(text), Number(wanted)];
   const numeric = text.trim() !== "" && Number.isFinite(a) && Number.isFinite(b);
-  const order = numeric ? Math.sign(a - b) : text.toLowerCase() < wanted.toLowerCase() ? -1 : text.toLowerCase() === wanted.toLowerCase() ? 0 : 1;
-  return op === "=" ? order === 0 : op === "!=" ? order !== 0 : op === "<" ? order < 0 : op === ">" ? order > 0 : op === "<=" ? order <= 0 : order >= 0;
+  const order = numeric
+    ? Math.sign(a - b)
+    : text.toLowerCase() < wanted.toLowerCase()
+      ? -1
+      : text.toLowerCase() === wanted.toLowerCase()
+        ? 0
+        : 1;
+  return op === "="
+    ? order === 0
+    : op === "!="
+      ? order !== 0
+      : op === "<"
+        ? order < 0
+        : op === ">"
+          ? order > 0
+          : op === "<="
+            ? order <= 0
+            : order >= 0;
 }
 
 /** Builds a query for the steps at which the given path has the given value. */
-export const condition = (names: readonly string[], value: unknown): string => `${joinPath(names)} = ${JSON.stringify(show(value, 200))}`;
+export const condition = (names: readonly string[], value: unknown): string =>
+  `${joinPath(names)} = ${JSON.stringify(show(value, 200))}`;

@@ -54,7 +54,18 @@ export function buildSpace(graph: Graph): Space {
 
   for (const [index, { level, token, end, breaks, parent: parentIndex }] of graph.nodes.entries()) {
     const parent = states[parentIndex ?? -1];
-    const state = { index, depth: level, row: 0, token, isTerminal: end, breaks, parent, children: [], incoming: [], outgoing: [] };
+    const state = {
+      index,
+      depth: level,
+      row: 0,
+      token,
+      isTerminal: end,
+      breaks,
+      parent,
+      children: [],
+      incoming: [],
+      outgoing: [],
+    };
     states.push(state);
     parent?.children.push(state);
     (columns[level] ??= []).push(state);

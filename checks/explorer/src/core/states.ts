@@ -28,7 +28,8 @@ interface Edit {
  */
 export function buildStates(states: Json[], harness: Json): StateStore {
   const deltas = harness["deltas"];
-  if (!Array.isArray(deltas)) return { length: states.length, get: (i) => (states[Math.max(0, Math.min(i, states.length - 1))] ?? {}) as State };
+  if (!Array.isArray(deltas))
+    return { length: states.length, get: (i) => (states[Math.max(0, Math.min(i, states.length - 1))] ?? {}) as State };
   return new Deltas(states, deltas as (Edit[] | null)[]);
 }
 

@@ -2,15 +2,23 @@
 
 import type { Interval } from "./history.ts";
 
-const UNITS: [string, number][] = [["s", 1e9], ["ms", 1e6], ["µs", 1e3]];
+const UNITS: [string, number][] = [
+  ["s", 1e9],
+  ["ms", 1e6],
+  ["µs", 1e3],
+];
 
 export const duration = ({ start, end }: Interval): number => end - start;
 export const middle = ({ start, end }: Interval): number => (start + end) / 2;
 export const overlap = (a: Interval, b: Interval): boolean => a.start <= b.end && b.start <= a.end;
-export const around = (centre: number, length: number): Interval => ({ start: centre - length / 2, end: centre + length / 2 });
+export const around = (centre: number, length: number): Interval => ({
+  start: centre - length / 2,
+  end: centre + length / 2,
+});
 
 /** An interval with a margin on both sides. It is never empty. */
-export const padded = (interval: Interval, share: number): Interval => around(middle(interval), (duration(interval) || 1) * (1 + 2 * share));
+export const padded = (interval: Interval, share: number): Interval =>
+  around(middle(interval), (duration(interval) || 1) * (1 + 2 * share));
 
 /** Moves `wanted` into `bounds`, and limits how far it zooms. */
 export function confine(wanted: Interval, bounds: Interval): Interval {

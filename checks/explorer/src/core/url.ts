@@ -54,7 +54,10 @@ const TEXT_KEYS = [...LIST_KEYS, "key", "op", "time"] as const;
 export const emptyView = (page: Page = "runs", id = ""): View => ({ page, id, pins: [], highlights: [] });
 
 // Escapes the URL's delimiters, and leaves other characters readable.
-const write = (s: string): string => encodeURIComponent(s).replace(/%(3A|2F|20|5B|5D|3D|3E|3C|40)/gi, (m) => (m === "%20" ? "+" : m === "%3D" ? "%3D" : decodeURIComponent(m)));
+const write = (s: string): string =>
+  encodeURIComponent(s).replace(/%(3A|2F|20|5B|5D|3D|3E|3C|40)/gi, (m) =>
+    m === "%20" ? "+" : m === "%3D" ? "%3D" : decodeURIComponent(m),
+  );
 const part = (s: string): string => encodeURIComponent(s).replace(/%20/g, "+");
 const read = (s: string): string => {
   try {
@@ -64,8 +67,13 @@ const read = (s: string): string => {
   }
 };
 const list = (items: readonly string[]): string => items.map((s) => write(s).replace(/,/g, "%2C")).join(",");
-const readList = (s: string): string[] => s.split(",").filter((x) => x !== "").map(read);
-const number = (s: string | undefined): number | undefined => (s !== undefined && /^\d+$/.test(s) ? Number(s) : undefined);
+const readList = (s: string): string[] =>
+  s
+    .split(",")
+    .filter((x) => x !== "")
+    .map(read);
+const number = (s: string | undefined): number | undefined =>
+  s !== undefined && /^\d+$/.test(s) ? Number(s) : undefined;
 
 /** Writes a view as the text after `#`. */
 export function formatView(v: View): string {
@@ -124,7 +132,12 @@ export function parseView(hash: string, embedded = false): View {
   const bare = text !== "" && !text.startsWith("/");
   const [path = "", query = ""] = bare ? ["", text] : splitOnce(text, "?");
   const view = page(path, embedded);
-  const q = new Map<string, string>(query.split("&").filter((p) => p !== "").map((p) => splitOnce(p, "=") as [string, string]));
+  const q = new Map<string, string>(
+    query
+      .split("&")
+      .filter((p) => p !== "")
+      .map((p) => splitOnce(p, "=") as [string, string]),
+  );
   // Only the list of runs has filters, so a link to the root with a filter means that list.
   if (view.page === "home" && ["q", ...LIST_KEYS].some((key) => q.has(key))) view.page = "runs";
   const step = number(q.get("s"));
@@ -134,7 +147,10 @@ export function parseView(hash: string, embedded = false): View {
   const d = q.get("d");
   const o = q.get("v");
   const theme = q.get("theme");
-  const range = /^(\d+)-(\d+)$/.exec(q.get("r") ?? "")?.slice(1).map(Number);
+  const range = /^(\d+)-(\d+)$/
+    .exec(q.get("r") ?? "")
+    ?.slice(1)
+    .map(Number);
   const actors = readList(q.get("a") ?? "");
   const made = readList(q.get("made") ?? "");
   return {
@@ -155,7 +171,9 @@ export function parseView(hash: string, embedded = false): View {
     ...(q.has("hide") ? { hide: readList(q.get("hide") as string) } : {}),
     ...Object.fromEntries(TEXT_KEYS.filter((key) => q.has(key)).map((key) => [key, read(q.get(key) as string)])),
     ...(theme === "light" || theme === "dark" ? { theme } : {}),
-    highlights: readList(q.get("hl") ?? "").map(Number).filter(Number.isInteger),
+    highlights: readList(q.get("hl") ?? "")
+      .map(Number)
+      .filter(Number.isInteger),
   };
 }
 

@@ -31,7 +31,8 @@ export function setNotation(v: Value, notation: Notation): void {
 }
 
 /** The name of position `i` of a list or tuple. */
-export const indexName = (items: Value[], i: number): string => String((notations.get(items) ?? "itf") === "itf" ? i : i + 1);
+export const indexName = (items: Value[], i: number): string =>
+  String((notations.get(items) ?? "itf") === "itf" ? i : i + 1);
 
 const records = new WeakSet<object>();
 
@@ -44,7 +45,12 @@ export function asRecord<T extends object>(state: T): T {
 // A record of `tag` and `value` is a variant only if its tag is a capitalised name or its value is the unit.
 function isVariant(v: Record<string, Value>, tag: string): boolean {
   const inner = isObject(v["value"]) ? v["value"]["#tup"] : undefined;
-  return "value" in v && !records.has(v) && notations.get(v) !== "tlc" && (/^\p{Lu}[^ ]*$/u.test(tag) || (Array.isArray(inner) && inner.length === 0));
+  return (
+    "value" in v &&
+    !records.has(v) &&
+    notations.get(v) !== "tlc" &&
+    (/^\p{Lu}[^ ]*$/u.test(tag) || (Array.isArray(inner) && inner.length === 0))
+  );
 }
 
 /** Classifies a value. An object with an unknown `#` key is treated as a record. */
@@ -57,14 +63,19 @@ export function shape(v: Value): Shape {
   if (Array.isArray(v["#map"])) return { is: "map", entries: v["#map"] as [Value, Value][] };
   if ("#unserializable" in v) return { is: "atom", text: String(v["#unserializable"]) };
   const keys = Object.keys(v);
-  if (keys.length === 2 && typeof v["tag"] === "string" && isVariant(v, v["tag"])) return { is: "variant", tag: v["tag"], value: v["value"] };
+  if (keys.length === 2 && typeof v["tag"] === "string" && isVariant(v, v["tag"]))
+    return { is: "variant", tag: v["tag"], value: v["value"] };
   return { is: "record", fields: keys.filter((k) => k !== "#meta").map((k) => [k, v[k]]) };
 }
 
 /** True for the unit value, which a variant without data carries. */
 export function isUnit(v: Value): boolean {
   const s = shape(v);
-  return (s.is === "tuple" && s.items.length === 0) || (s.is === "record" && s.fields.length === 0) || (s.is === "variant" && s.tag === "UNIT");
+  return (
+    (s.is === "tuple" && s.items.length === 0) ||
+    (s.is === "record" && s.fields.length === 0) ||
+    (s.is === "variant" && s.tag === "UNIT")
+  );
 }
 
 const canonicalCache = new WeakMap<object, string>();
@@ -74,7 +85,7 @@ const canonicalCache = new WeakMap<object, string>();
  * unwrapped, and a tuple equals a list, as in TLA+.
  */
 export function canonical(v: Value): string {
-  if (typeof v !== "object" || v === null) return typeof v === "number" ? `#${v}` : JSON.stringify(v) ?? "undefined";
+  if (typeof v !== "object" || v === null) return typeof v === "number" ? `#${v}` : (JSON.stringify(v) ?? "undefined");
   const known = canonicalCache.get(v);
   if (known !== undefined) return known;
   const text = canonicalOf(shape(v), v);
@@ -89,7 +100,10 @@ function canonicalOf(s: Shape, v: Value): string {
     case "variant":
       return `${JSON.stringify(s.tag)}:${canonical(s.value)}`;
     case "record":
-      return `{${s.fields.map(([k, x]) => `${JSON.stringify(k)}:${canonical(x)}`).sort().join(",")}}`;
+      return `{${s.fields
+        .map(([k, x]) => `${JSON.stringify(k)}:${canonical(x)}`)
+        .sort()
+        .join(",")}}`;
     case "list":
     case "tuple":
       return `[${s.items.map(canonical).join(",")}]`;
@@ -135,15 +149,42 @@ function showFull(v: Value, limit: number): string {
       return inner === "()" ? s.tag : /^[({]/.test(inner) ? `${s.tag} ${inner}` : `${s.tag}(${inner})`;
     }
     case "record":
-      return joined(s.fields.map(([k, x]) => `${k}: ${showFull(x, limit)}`), "{", "}", limit);
+      return joined(
+        s.fields.map(([k, x]) => `${k}: ${showFull(x, limit)}`),
+        "{",
+        "}",
+        limit,
+      );
     case "list":
-      return joined(s.items.map((x) => showFull(x, limit)), "[", "]", limit);
+      return joined(
+        s.items.map((x) => showFull(x, limit)),
+        "[",
+        "]",
+        limit,
+      );
     case "tuple":
-      return joined(s.items.map((x) => showFull(x, limit)), "(", ")", limit);
+      return joined(
+        s.items.map((x) => showFull(x, limit)),
+        "(",
+        ")",
+        limit,
+      );
     case "set":
-      return s.items.length === 0 ? "{}" : joined(s.items.map((x) => showFull(x, limit)), "{", "}", limit);
+      return s.items.length === 0
+        ? "{}"
+        : joined(
+            s.items.map((x) => showFull(x, limit)),
+            "{",
+            "}",
+            limit,
+          );
     case "map":
-      return joined(s.entries.map(([k, x]) => `${showFull(k, limit)}: ${showFull(x, limit)}`), "{", "}", limit);
+      return joined(
+        s.entries.map(([k, x]) => `${showFull(k, limit)}: ${showFull(x, limit)}`),
+        "{",
+        "}",
+        limit,
+      );
   }
 }
 

@@ -27,11 +27,16 @@ export function changeSize(t: Trace, i: number): number {
 export function changeLines(trace: Trace, i: number, vars: readonly string[] = trace.vars, width = WIDTH): string[] {
   const [before, after] = [trace.states.get(i - 1), trace.states.get(i)];
   const lines = (change: Change, names: string[]): string[] => {
-    if (change.kind === "inside") return change.under.flatMap((inner) => lines(inner, isSet(change.before) ? names : [...names, inner.name]));
+    if (change.kind === "inside")
+      return change.under.flatMap((inner) => lines(inner, isSet(change.before) ? names : [...names, inner.name]));
     const [was, is] = contrast(...payloads(change.before, change.after), width);
-    return [`${pathText(trace, names)}: ${change.before === undefined ? `+ ${is}` : change.after === undefined ? `− ${was}` : `${was} → ${is}`}`];
+    return [
+      `${pathText(trace, names)}: ${change.before === undefined ? `+ ${is}` : change.after === undefined ? `− ${was}` : `${was} → ${is}`}`,
+    ];
   };
-  return vars.flatMap((name) => diff(before[name], after[name], name, trace.foreign) ?? []).flatMap((change) => lines(change, [change.name]));
+  return vars
+    .flatMap((name) => diff(before[name], after[name], name, trace.foreign) ?? [])
+    .flatMap((change) => lines(change, [change.name]));
 }
 
 function isSet(v: Value): boolean {
@@ -45,7 +50,9 @@ export const WIDTH = 60;
 // Two values as text, without the tags that they share.
 function payloads(a: Value, b: Value): [string, string] {
   const [x, y] = [shape(a), shape(b)];
-  return x.is === "variant" && y.is === "variant" && x.tag === y.tag ? payloads(x.value, y.value) : [show(a, Infinity), show(b, Infinity)];
+  return x.is === "variant" && y.is === "variant" && x.tag === y.tag
+    ? payloads(x.value, y.value)
+    : [show(a, Infinity), show(b, Infinity)];
 }
 
 // Truncates two texts around their first difference.
@@ -53,5 +60,7 @@ function contrast(a: string, b: string, width: number): string[] {
   let shared = 0;
   while (shared < a.length && a[shared] === b[shared]) shared++;
   const from = shared < width - 10 ? 0 : shared - 10;
-  return [a, b].map((text) => `${from > 0 ? "…" : ""}${text.slice(from, from + width)}${text.length > from + width ? "…" : ""}`);
+  return [a, b].map(
+    (text) => `${from > 0 ? "…" : ""}${text.slice(from, from + width)}${text.length > from + width ? "…" : ""}`,
+  );
 }

@@ -64,13 +64,15 @@ export function origin(trace: Trace): string {
   if (c.kind === "timed") return `a timed run${c.seed === undefined ? "" : ` (seed ${c.seed})`}`;
   const steps = count(trace.length - 1, "step");
   const random = c.seed !== undefined || ["random runs", "proptest", "lockstep"].includes(c.engine);
-  const shortened = c.minimised !== undefined && c.minimised.from >= trace.length ? `, shortened from ${c.minimised.from}` : "";
+  const shortened =
+    c.minimised !== undefined && c.minimised.from >= trace.length ? `, shortened from ${c.minimised.from}` : "";
   if (random) return `a random run of ${steps}${shortened}${c.seed === undefined ? "" : ` (seed ${c.seed})`}`;
   return `a ${c.exhaustive === true && trace.loop === undefined && c.minimised === undefined ? "shortest " : ""}run of ${steps}${shortened}`;
 }
 
 /** A clause as a sentence. A first word that may be an identifier keeps its case. */
-export const sentence = (text: string): string => `${text.replace(/^[a-z](?=[a-z'-]+[ ,:])|^a(?= )/, (c) => c.toUpperCase())}${/[.!?]$/.test(text) ? "" : "."}`;
+export const sentence = (text: string): string =>
+  `${text.replace(/^[a-z](?=[a-z'-]+[ ,:])|^a(?= )/, (c) => c.toUpperCase())}${/[.!?]$/.test(text) ? "" : "."}`;
 
 /** The claim's explanation of why the property fails at the verdict step; empty if it gives none. */
 export function because(trace: Trace): string {
@@ -107,7 +109,10 @@ export function message(trace: Trace, id: string | undefined): Message | undefin
 export function stepWords(trace: Trace, i: number): string {
   const step = trace.steps[i];
   if (step === undefined) return "";
-  if (i === 0) return trace.check.engine === "quorate induction" && trace.length > 1 ? "assumed state: it satisfies the invariant, but may be unreachable" : "initial state";
+  if (i === 0)
+    return trace.check.engine === "quorate induction" && trace.length > 1
+      ? "assumed state: it satisfies the invariant, but may be unreachable"
+      : "initial state";
   const got = message(trace, step.recv);
   if (got) return received(trace, step, got);
   const words = withFault(step);
@@ -120,7 +125,10 @@ export function stepWords(trace: Trace, i: number): string {
 /** A step's label, with what its fault adds to that. */
 function withFault({ label, fault }: Step): string {
   if (fault === "crash and restart" && label.includes("crashes")) return `${label}; it restarts`;
-  const isSaid = fault === undefined || label.toLowerCase().includes(fault.toLowerCase()) || /^(from now on|no longer|the network loses)\b/.test(label);
+  const isSaid =
+    fault === undefined ||
+    label.toLowerCase().includes(fault.toLowerCase()) ||
+    /^(from now on|no longer|the network loses)\b/.test(label);
   return isSaid ? label : `${label} (${fault})`;
 }
 
@@ -131,14 +139,22 @@ export function cut(text: string, length: number): string {
 }
 
 /** A label for a list or a diagram. Each clause is cut by itself, so that a long request leaves room for its reply. */
-export const brief = (label: string): string => cut(label.split("; ").map((clause) => cut(clause, 130)).join("; "), 320);
+export const brief = (label: string): string =>
+  cut(
+    label
+      .split("; ")
+      .map((clause) => cut(clause, 130))
+      .join("; "),
+    320,
+  );
 
 // Describes a receive step. The model's own label is kept unless it only names the message or the action. The
 // sender is added if the label omits it.
 function received(trace: Trace, step: Step, got: Message): string {
   const me = actorName(trace, step.actor ?? got.dst);
   const from = actorName(trace, got.src);
-  if (step.label.startsWith("receives ")) return `${me} ${step.label}${step.label.includes(from) ? "" : ` (from ${from})`}`;
+  if (step.label.startsWith("receives "))
+    return `${me} ${step.label}${step.label.includes(from) ? "" : ` (from ${from})`}`;
   if (!step.label.toLowerCase().startsWith(`${me.toLowerCase()} `)) {
     const addsNothing = /^\w*$/.test(step.label) || step.label === got.label;
     if (!addsNothing && step.label.includes(got.label)) return `${me}: ${step.label} (from ${from})`;
@@ -158,11 +174,16 @@ export function modelAction(trace: Trace, i: number): string | undefined {
 export const splitActions = (text: string): string[] => text.split(/; (?=[A-Z]\w*(?:[:;]| \(|$))/);
 
 /** The same actions without their sentences: `Promise, Accept`. */
-export const actionKinds = (text: string): string => splitActions(text).map((action) => action.split(": ")[0]).join(", ");
+export const actionKinds = (text: string): string =>
+  splitActions(text)
+    .map((action) => action.split(": ")[0])
+    .join(", ");
 
 /** The earliest violation of any other property before the checked property fails. It often marks the root cause. */
 export function firstSign(trace: Trace): { property: Property; at: number; again: number[] } | undefined {
-  const signs = trace.properties.filter((p) => p.kind !== "sometimes" && p.name !== trace.check.property).map((property) => ({ property, at: property.values.indexOf("F"), again: again(property, verdictStep(trace)) }));
+  const signs = trace.properties
+    .filter((p) => p.kind !== "sometimes" && p.name !== trace.check.property)
+    .map((property) => ({ property, at: property.values.indexOf("F"), again: again(property, verdictStep(trace)) }));
   const before = signs.filter((sign) => sign.at >= 0 && sign.at < verdictStep(trace)).sort((a, b) => a.at - b.at);
   return trace.check.verdict === "violated" ? before[0] : undefined;
 }
@@ -171,15 +192,30 @@ export function firstSign(trace: Trace): { property: Property; at: number; again
  * The steps before `end` that violate a step property again, after its first violation. Empty for a state
  * invariant, whose later failures add no information.
  */
-const again = (p: Property, end: number): number[] => (p.kind === "always step" ? [...p.values.slice(0, end)].flatMap((value, i) => (value === "F" ? [i] : [])).slice(1) : []);
+const again = (p: Property, end: number): number[] =>
+  p.kind === "always step"
+    ? [...p.values.slice(0, end)].flatMap((value, i) => (value === "F" ? [i] : [])).slice(1)
+    : [];
 
 /** A property's display name: its sentence, or else its id. */
 export const propertyName = (p: { name: string; text: string }): string => p.text || p.name;
 
 /** The properties whose value changes at state `i`, each with a word for its new value. */
 export function flipsAt(trace: Trace, i: number): { name: string; to: string }[] {
-  if (i === 0) return trace.properties.filter((p) => p.values[0] === "F" && p.kind !== "sometimes").map((p) => ({ name: propertyName(p), to: "fails" }));
-  return trace.properties.filter((p) => p.values[i] !== p.values[i - 1] && p.values[i] !== undefined && p.values[i] !== "?" && p.values[i - 1] !== "?" && p.values[i] !== ".").map((p) => ({ name: propertyName(p), to: flipWord(p.kind, p.values[i]) }));
+  if (i === 0)
+    return trace.properties
+      .filter((p) => p.values[0] === "F" && p.kind !== "sometimes")
+      .map((p) => ({ name: propertyName(p), to: "fails" }));
+  return trace.properties
+    .filter(
+      (p) =>
+        p.values[i] !== p.values[i - 1] &&
+        p.values[i] !== undefined &&
+        p.values[i] !== "?" &&
+        p.values[i - 1] !== "?" &&
+        p.values[i] !== ".",
+    )
+    .map((p) => ({ name: propertyName(p), to: flipWord(p.kind, p.values[i]) }));
 }
 
 function flipWord(kind: string, value: string | undefined): string {
@@ -229,10 +265,12 @@ export function checkWords(trace: Trace): string {
 }
 
 /** `1 step`, `2 steps`. */
-export const count = (n: number, one: string, many = `${one}s`): string => `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
+export const count = (n: number, one: string, many = `${one}s`): string =>
+  `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
 
 /** A command line as it can be pasted into a shell. */
-export const shell = (words: readonly string[]): string => words.map((w) => (/^[\w@%+=:,./-]+$/.test(w) ? w : `'${w.replace(/'/g, "'\\''")}'`)).join(" ");
+export const shell = (words: readonly string[]): string =>
+  words.map((w) => (/^[\w@%+=:,./-]+$/.test(w) ? w : `'${w.replace(/'/g, "'\\''")}'`)).join(" ");
 
 /** The time of a step of a timed run, to the millisecond. */
 export function clockTime(trace: Trace, i: number): string | undefined {

@@ -75,14 +75,33 @@ export function Ahead({ t, leave }: { t: Trace; leave: () => void }) {
         for{" "}
         <select aria-label="what to search for" value={goal} onChange={(e) => set({ goal: e.currentTarget.value })}>
           <option value="">any violation</option>
-          {t.properties.filter((p) => !isLiveness(p.kind)).map((p) => (
-            <option key={p.name} value={p.name}>
-              {p.kind === "sometimes" ? "a witness of" : "a violation of"} {p.name}
-            </option>
-          ))}
+          {t.properties
+            .filter((p) => !isLiveness(p.kind))
+            .map((p) => (
+              <option key={p.name} value={p.name}>
+                {p.kind === "sometimes" ? "a witness of" : "a violation of"} {p.name}
+              </option>
+            ))}
         </select>{" "}
-        within <input aria-label="steps" type="number" min="1" max="200" value={depth} onInput={(e) => set({ depth: Math.max(1, Math.min(200, Number(e.currentTarget.value) || 1)) })} /> steps and{" "}
-        <input aria-label="seconds" type="number" min="1" max="3600" value={seconds} onInput={(e) => set({ seconds: Math.max(1, Number(e.currentTarget.value) || 1) })} /> seconds{" "}
+        within{" "}
+        <input
+          aria-label="steps"
+          type="number"
+          min="1"
+          max="200"
+          value={depth}
+          onInput={(e) => set({ depth: Math.max(1, Math.min(200, Number(e.currentTarget.value) || 1)) })}
+        />{" "}
+        steps and{" "}
+        <input
+          aria-label="seconds"
+          type="number"
+          min="1"
+          max="3600"
+          value={seconds}
+          onInput={(e) => set({ seconds: Math.max(1, Number(e.currentTarget.value) || 1) })}
+        />{" "}
+        seconds{" "}
         {now?.stop ? (
           // Distinct keys stop Preact from reusing one element for both buttons. A reused stop button would
           // become the submit button during the click, and submit the form.

@@ -109,15 +109,25 @@ async function answer<T>(response: Promise<Response>): Promise<T> {
   return JSON.parse(text) as T;
 }
 
-const get = <T>(path: string, signal?: AbortSignal): Promise<T> => answer<T>(fetch(path, { cache: "no-store", ...(signal ? { signal } : {}) }));
-const post = <T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> => answer<T>(fetch(path, { method: "POST", ...(signal ? { signal } : {}), headers: { "content-type": "application/json", "x-board": "1" }, body: JSON.stringify(body) }));
+const get = <T>(path: string, signal?: AbortSignal): Promise<T> =>
+  answer<T>(fetch(path, { cache: "no-store", ...(signal ? { signal } : {}) }));
+const post = <T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> =>
+  answer<T>(
+    fetch(path, {
+      method: "POST",
+      ...(signal ? { signal } : {}),
+      headers: { "content-type": "application/json", "x-board": "1" },
+      body: JSON.stringify(body),
+    }),
+  );
 const part = encodeURIComponent;
 
 export const runs = (): Promise<Runs> => get("/api/runs");
 export const overview = (): Promise<Overview> => get("/api/overview");
 
 /** The name by which the server knows a check and its model; empty for a trace without a model. */
-export const checkName = (check: Check): string => (check.model === "" ? "" : [check.protocol, check.kind, check.model, check.scope].join("/"));
+export const checkName = (check: Check): string =>
+  check.model === "" ? "" : [check.protocol, check.kind, check.model, check.scope].join("/");
 
 export interface Source {
   file: string;
@@ -126,9 +136,11 @@ export interface Source {
 }
 
 /** The file that defines a property. */
-export const source = (check: string, property: string): Promise<Source> => get(`/api/source/${part(check)}/${part(property)}`);
+export const source = (check: string, property: string): Promise<Source> =>
+  get(`/api/source/${part(check)}/${part(property)}`);
 /** The file of one of a trace's `sources`. */
-export const traceSource = (id: string, index: string): Promise<Source> => get(`/api/t/${part(id)}/source/${part(index)}`);
+export const traceSource = (id: string, index: string): Promise<Source> =>
+  get(`/api/t/${part(id)}/source/${part(index)}`);
 
 /**
  * A cache of recently read traces; an id always maps to the same text. It lets an overwritten trace be
@@ -151,9 +163,11 @@ export const traceText = async (id: string): Promise<string> => {
 /** The server's limit on the size of a request, in bytes. */
 export const MAX_BODY = 1 << 20;
 /** Hands the text of a file to the server, which can then replay it. */
-export const keep = (body: string): Promise<{ id: string }> => answer(fetch("/api/open", { method: "POST", headers: { "x-board": "1" }, body }));
+export const keep = (body: string): Promise<{ id: string }> =>
+  answer(fetch("/api/open", { method: "POST", headers: { "x-board": "1" }, body }));
 export const verify = (id: string): Promise<Verified> => get(`/api/verify/${part(id)}`);
-export const livePath = (model: string, tokens: readonly string[]): Promise<unknown> => post(`/api/m/${part(model)}/path`, { tokens });
+export const livePath = (model: string, tokens: readonly string[]): Promise<unknown> =>
+  post(`/api/m/${part(model)}/path`, { tokens });
 /** The result of a search from a state. */
 export interface Ahead {
   found: boolean;
@@ -163,16 +177,25 @@ export interface Ahead {
   complete: boolean;
   ended: boolean;
 }
-export const searchFrom = (model: string, tokens: readonly string[], depth: number, property: string, signal: AbortSignal): Promise<Ahead> =>
+export const searchFrom = (
+  model: string,
+  tokens: readonly string[],
+  depth: number,
+  property: string,
+  signal: AbortSignal,
+): Promise<Ahead> =>
   post(`/api/m/${part(model)}/search`, { tokens, depth, ...(property === "" ? {} : { property }) }, signal);
 /**
  * Analyses that derive a new trace: mark the necessary steps, drop the others, estimate the probability of
  * the outcome, or find the nearest passing run.
  */
 export type Remake = "necessary" | "minimise" | "risk" | "nearest";
-export const remake = (id: string, what: Remake): Promise<{ id: string; sentence: string }> => post(`/api/t/${part(id)}/${what}`, {});
-export const rustTest = async (id: string): Promise<string> => (await answer<{ text: string }>(fetch(`/api/t/${part(id)}/rust`))).text;
+export const remake = (id: string, what: Remake): Promise<{ id: string; sentence: string }> =>
+  post(`/api/t/${part(id)}/${what}`, {});
+export const rustTest = async (id: string): Promise<string> =>
+  (await answer<{ text: string }>(fetch(`/api/t/${part(id)}/rust`))).text;
 export const graph = (model: string, cap: number): Promise<Graph> => get(`/api/m/${part(model)}/graph?cap=${cap}`);
 export const defects = (): Promise<Defects> => get("/api/defects");
 /** Long poll: resolves once the traces folder's change counter exceeds `version`, or after 30 seconds. */
-export const events = (version: number, signal: AbortSignal): Promise<{ version: number }> => get(`/api/events?after=${version}`, signal);
+export const events = (version: number, signal: AbortSignal): Promise<{ version: number }> =>
+  get(`/api/events?after=${version}`, signal);

@@ -55,7 +55,11 @@ export function ComparePage() {
       </div>
       <Runs a={a} b={b} split={plan.prefix} />
       <p>
-        {plan.prefix < 0 ? "They differ from the start." : first < 0 ? "They are the same." : `Shared: steps 0 to ${plan.prefix}. First difference: step ${plan.prefix + 1}.`}{" "}
+        {plan.prefix < 0
+          ? "They differ from the start."
+          : first < 0
+            ? "They are the same."
+            : `Shared: steps 0 to ${plan.prefix}. First difference: step ${plan.prefix + 1}.`}{" "}
         {moved > 0 && <span class="muted">{count(moved, "step")} in both runs, in a different order.</span>}
       </p>
       <div class="stills">
@@ -101,7 +105,10 @@ function steps(pairs: Pair[], of: "a" | "b"): number[] {
 function Runs({ a, b, split }: { a: Trace; b: Trace; split: number }) {
   const one = (name: string, t: Trace) => (
     <p class="which">
-      <b class="letter">{name}</b> <VerdictMark verdict={t.check.verdict === "open" ? since(t, a, split) : verdict(t.check.verdict)} small /> {t.check.verdict === "open" ? claimWords(a) : claimWords(t)} <span class="muted">{count(t.length - 1, "step")}</span>{" "}
+      <b class="letter">{name}</b>{" "}
+      <VerdictMark verdict={t.check.verdict === "open" ? since(t, a, split) : verdict(t.check.verdict)} small />{" "}
+      {t.check.verdict === "open" ? claimWords(a) : claimWords(t)}{" "}
+      <span class="muted">{count(t.length - 1, "step")}</span>{" "}
       <button class="steplink" onClick={() => go({ page: "trace", id: t.id })}>
         open
       </button>
@@ -120,7 +127,11 @@ function Runs({ a, b, split }: { a: Trace; b: Trace; split: number }) {
 function since(t: Trace, asked: Trace, split: number): Verdict {
   const values = t.properties.find((p) => p.name === asked.check.property)?.values.slice(split + 1) ?? "";
   if (asked.check.verdict === "reached") return values.includes("T") ? verdict("reached") : verdict("unreached");
-  return values.includes("F") ? verdict("violated") : values.includes("T") ? verdict("holds") : { word: "NOT TESTED", glyph: "ring", tone: "muted" };
+  return values.includes("F")
+    ? verdict("violated")
+    : values.includes("T")
+      ? verdict("holds")
+      : { word: "NOT TESTED", glyph: "ring", tone: "muted" };
 }
 
 // Folds a long common prefix into one row, except for its last three steps.
@@ -144,12 +155,32 @@ function PairRow({ p, a, b, now, pick }: { p: Pair; a: Trace; b: Trace; now: boo
       </td>
       <td>{i === undefined ? "" : stepWords(a, i)}</td>
       <td>{j ?? "·"}</td>
-      <td>{p.is === "reordered" ? "the same, reordered" : j === undefined ? "" : p.is === "same" ? "the same" : stepWords(b, j)}</td>
+      <td>
+        {p.is === "reordered"
+          ? "the same, reordered"
+          : j === undefined
+            ? ""
+            : p.is === "same"
+              ? "the same"
+              : stepWords(b, j)}
+      </td>
     </tr>
   );
 }
 
-function StateDifference({ a, b, p, pairs, at }: { a: Trace; b: Trace; p: Pair | undefined; pairs: Pair[]; at: number }) {
+function StateDifference({
+  a,
+  b,
+  p,
+  pairs,
+  at,
+}: {
+  a: Trace;
+  b: Trace;
+  p: Pair | undefined;
+  pairs: Pair[];
+  at: number;
+}) {
   if (p === undefined) return null;
   const last = (key: "a" | "b"): number => {
     for (let k = at; k >= 0; k--) {

@@ -24,7 +24,9 @@ export function DefectsPage() {
   }, []);
   const r = data.value;
   const checked = r?.defects.filter((defect) => !("source" in defect.found)).length;
-  const missed = r?.defects.filter((d) => Object.values(d.found).some((found) => found?.some((f) => f.verdict === "missed"))).length ?? 0;
+  const missed =
+    r?.defects.filter((d) => Object.values(d.found).some((found) => found?.some((f) => f.verdict === "missed")))
+      .length ?? 0;
   return (
     <main class="runs">
       <div class="headline">
@@ -35,7 +37,11 @@ export function DefectsPage() {
       ) : (
         <>
           <p class="muted about">{r.says}</p>
-          <p class={missed > 0 ? "tone-violated" : "tone-ok"}>{missed > 0 ? `✗ ${count(missed, "defect")} of ${r.defects.length} missed.` : `✓ All ${checked} defects that were checked here are detected where expected.`}</p>
+          <p class={missed > 0 ? "tone-violated" : "tone-ok"}>
+            {missed > 0
+              ? `✗ ${count(missed, "defect")} of ${r.defects.length} missed.`
+              : `✓ All ${checked} defects that were checked here are detected where expected.`}
+          </p>
           <div class="defects">
             <table>
               <thead>
@@ -51,12 +57,18 @@ export function DefectsPage() {
                       <b>{d.id}</b> {d.what}
                     </th>
                     <td>
-                      {r.layers.filter((layer) => layer in d.found).map((layer) => (
-                        <div key={layer} class="layer">
-                          <b>{layer}</b>
-                          <div>{d.found[layer]?.map((f) => <Found key={f.scope} f={f} />)}</div>
-                        </div>
-                      ))}
+                      {r.layers
+                        .filter((layer) => layer in d.found)
+                        .map((layer) => (
+                          <div key={layer} class="layer">
+                            <b>{layer}</b>
+                            <div>
+                              {d.found[layer]?.map((f) => (
+                                <Found key={f.scope} f={f} />
+                              ))}
+                            </div>
+                          </div>
+                        ))}
                     </td>
                   </tr>
                 ))}
@@ -72,15 +84,32 @@ export function DefectsPage() {
 function Found({ f }: { f: api.Found }) {
   const where = <span class="muted">{f.scope}</span>;
   if (f.verdict === "escapes") return <p class="muted">escapes {where}</p>;
-  if (f.verdict === "missed") return <p class="tone-violated">✗ MISSED: {f.properties.join(", ")} {where}</p>;
+  if (f.verdict === "missed")
+    return (
+      <p class="tone-violated">
+        ✗ MISSED: {f.properties.join(", ")} {where}
+      </p>
+    );
   const [first = "", ...more] = f.properties;
   const words = `${first}${f.steps === undefined ? "" : ` in ${count(f.steps, "step")}`}`;
   const id = ids.value.get(f.file ?? "");
   return (
     <p>
       {/* Only a source mutant has bounds here. It did not run on this machine. */}
-      {f.bounds === undefined ? <span class="tone-ok"><Glyph name="tick" /></span> : <span class="muted">recorded:</span>}{" "}
-      {id === undefined ? words : <a class="steplink" href={`#/t/${id}`}>{words}</a>}
+      {f.bounds === undefined ? (
+        <span class="tone-ok">
+          <Glyph name="tick" />
+        </span>
+      ) : (
+        <span class="muted">recorded:</span>
+      )}{" "}
+      {id === undefined ? (
+        words
+      ) : (
+        <a class="steplink" href={`#/t/${id}`}>
+          {words}
+        </a>
+      )}
       {more.length > 0 && `, also ${more.join(", ")}`} {where}
     </p>
   );

@@ -22,10 +22,19 @@ export const DENSE = 12;
 export const RESTART = /restart|recover|resume/;
 
 /** Converts (along, across) coordinates to (x, y). */
-export const point = (s: Scene, along: number, across: number): [number, number] => (s.vertical ? [across, along] : [along, across]);
+export const point = (s: Scene, along: number, across: number): [number, number] =>
+  s.vertical ? [across, along] : [along, across];
 
-const box = (s: Scene, along: number, across: number, la: number, lc: number): { x: number; y: number; width: number; height: number } =>
-  s.vertical ? { x: across, y: along, width: Math.max(0, lc), height: Math.max(0, la) } : { x: along, y: across, width: Math.max(0, la), height: Math.max(0, lc) };
+const box = (
+  s: Scene,
+  along: number,
+  across: number,
+  la: number,
+  lc: number,
+): { x: number; y: number; width: number; height: number } =>
+  s.vertical
+    ? { x: across, y: along, width: Math.max(0, lc), height: Math.max(0, la) }
+    : { x: along, y: across, width: Math.max(0, la), height: Math.max(0, lc) };
 export { box };
 
 const laneAt = (s: Scene, id: string | undefined): number | undefined => {
@@ -33,7 +42,13 @@ const laneAt = (s: Scene, id: string | undefined): number | undefined => {
   return lane === undefined ? undefined : lane.across + s.axis;
 };
 
-function line(s: Scene, a1: number, c1: number, a2: number, c2: number): { x1: number; y1: number; x2: number; y2: number } {
+function line(
+  s: Scene,
+  a1: number,
+  c1: number,
+  a2: number,
+  c2: number,
+): { x1: number; y1: number; x2: number; y2: number } {
   const [x1, y1] = point(s, a1, c1);
   const [x2, y2] = point(s, a2, c2);
   return { x1, y1, x2, y2 };
@@ -73,9 +88,14 @@ export const Lanes = memo(function Lanes({ s, t, w }: { s: Scene; t: Trace; w: W
         return (
           at && (
             <g key={i} class={`bar ${bar.kind}`}>
-              <rect {...box(s, at.a, at.c + (s.vertical ? 8 : 12), at.b - at.a, s.vertical ? 4 : 14)} rx={s.vertical ? 2 : 4} />
+              <rect
+                {...box(s, at.a, at.c + (s.vertical ? 8 : 12), at.b - at.a, s.vertical ? 4 : 14)}
+                rx={s.vertical ? 2 : 4}
+              />
               <title>{bar.label}</title>
-              {bar.point !== undefined && <circle class="point" {...centre(s, s.plan.place(bar.point), at.c + (s.vertical ? 10 : 12))} r="4" />}
+              {bar.point !== undefined && (
+                <circle class="point" {...centre(s, s.plan.place(bar.point), at.c + (s.vertical ? 10 : 12))} r="4" />
+              )}
             </g>
           )
         );
@@ -142,10 +162,22 @@ export const Messages = memo(function Messages({ s, t, w }: { s: Scene; t: Trace
   return (
     <g class="messages">
       {drawn.map((d) => (
-        <Message key={d.message.id} s={s} d={d} dim={dimmed(d.message.sent) || (d.message.recv[0] !== undefined && dimmed(d.message.recv[0]))} />
+        <Message
+          key={d.message.id}
+          s={s}
+          d={d}
+          dim={dimmed(d.message.sent) || (d.message.recv[0] !== undefined && dimmed(d.message.recv[0]))}
+        />
       ))}
-      {drawn.flatMap((d) => d.message.recv.slice(1).map((r) => <Again key={`${d.message.id}-${r}`} s={s} d={d} r={r} />))}
-      {drawn.map((d) => isImplicit(t, d.message) && <rect key={`${d.message.id}-origin`} class="origin" {...box(s, d.a1 - 4, d.c1 + s.axis - 4, 8, 8)} rx="1" />)}
+      {drawn.flatMap((d) =>
+        d.message.recv.slice(1).map((r) => <Again key={`${d.message.id}-${r}`} s={s} d={d} r={r} />),
+      )}
+      {drawn.map(
+        (d) =>
+          isImplicit(t, d.message) && (
+            <rect key={`${d.message.id}-origin`} class="origin" {...box(s, d.a1 - 4, d.c1 + s.axis - 4, 8, 8)} rx="1" />
+          ),
+      )}
     </g>
   );
 });
@@ -167,7 +199,14 @@ function DenseMessages({ s, drawn }: { s: Scene; drawn: Drawn[] }) {
 /** The SVG path of a message up to the given end point, routed around other actors' events. */
 function way(s: Scene, d: Drawn, along: number, across: number): string {
   const ends: [number, number][] = [[d.a1, d.c1], ...d.via, [along, across]];
-  return ends.map(([a, c], k) => `${k === 0 ? "M" : "L"}${point(s, a, c + s.axis).map((x) => x.toFixed(1)).join(" ")}`).join("");
+  return ends
+    .map(
+      ([a, c], k) =>
+        `${k === 0 ? "M" : "L"}${point(s, a, c + s.axis)
+          .map((x) => x.toFixed(1))
+          .join(" ")}`,
+    )
+    .join("");
 }
 
 function Message({ s, d, dim }: { s: Scene; d: Drawn; dim: boolean }) {
@@ -178,16 +217,24 @@ function Message({ s, d, dim }: { s: Scene; d: Drawn; dim: boolean }) {
   // The arrowhead stops at the edge of the event's circle.
   const gap = d.message.recv.length > 0 ? 6 : 0;
   const [tx, ty] = [pos.x2 - Math.cos(angle) * gap, pos.y2 - Math.sin(angle) * gap];
-  const wing = (turn: number): string => `${(tx - Math.cos(angle + turn) * 8).toFixed(1)} ${(ty - Math.sin(angle + turn) * 8).toFixed(1)}`;
+  const wing = (turn: number): string =>
+    `${(tx - Math.cos(angle + turn) * 8).toFixed(1)} ${(ty - Math.sin(angle + turn) * 8).toFixed(1)}`;
   const id = d.message.id;
   const [ta, tc] = s.vertical ? [ty, tx - s.axis] : [tx, ty - s.axis];
   const path = way(s, d, ta, tc);
   return (
-    <g class={`message fam${family(d.message.kind)} ${fate}${dim ? " dim" : ""}`} data-message={id} onPointerEnter={() => (hovered.value = id)} onPointerLeave={() => (hovered.value = null)}>
+    <g
+      class={`message fam${family(d.message.kind)} ${fate}${dim ? " dim" : ""}`}
+      data-message={id}
+      onPointerEnter={() => (hovered.value = id)}
+      onPointerLeave={() => (hovered.value = null)}
+    >
       <title>{`${d.message.label}: ${fate === "in-flight" ? "still in flight" : fate}`}</title>
       <path class="way" d={path} />
       {fate === "duplicated" && <path class="way twin" transform="translate(3 3)" d={path} />}
-      {d.message.recv.length > 0 && <path class="head" d={`M${tx.toFixed(1)} ${ty.toFixed(1)}L${wing(0.42)}L${wing(-0.42)}Z`} />}
+      {d.message.recv.length > 0 && (
+        <path class="head" d={`M${tx.toFixed(1)} ${ty.toFixed(1)}L${wing(0.42)}L${wing(-0.42)}Z`} />
+      )}
       {fate === "in-flight" && <circle class="open" cx={pos.x2} cy={pos.y2} r="2.5" />}
       {fate === "dropped" && <path class="cut" d={`M${pos.x2 - 4} ${pos.y2 - 4}l8 8m0 -8l-8 8`} />}
     </g>
@@ -195,12 +242,18 @@ function Message({ s, d, dim }: { s: Scene; d: Drawn; dim: boolean }) {
 }
 
 function Again({ s, d, r }: { s: Scene; d: Drawn; r: number }) {
-  return <line class={`way again fam${family(d.message.kind)}`} {...line(s, d.a1, d.c1 + s.axis, s.plan.place(r), (laneAt(s, d.message.dst) ?? d.c2 + s.axis))} />;
+  return (
+    <line
+      class={`way again fam${family(d.message.kind)}`}
+      {...line(s, d.a1, d.c1 + s.axis, s.plan.place(r), laneAt(s, d.message.dst) ?? d.c2 + s.axis)}
+    />
+  );
 }
 
 /** The bracket from the last state of a lasso back to the first state of its loop. */
 export function LoopArrow({ s, t }: { s: Scene; t: Trace }) {
-  const a = s.plan.place(t.loop as number) + (s.vertical && t.loop !== t.length - 1 ? s.plan.size(t.loop as number) / 2 : 0);
+  const a =
+    s.plan.place(t.loop as number) + (s.vertical && t.loop !== t.length - 1 ? s.plan.size(t.loop as number) / 2 : 0);
   const b = s.plan.place(t.length - 1);
   const foot = s.vertical ? s.axis - 1 : 20;
   const [x1, y1] = point(s, a, foot);
@@ -208,7 +261,9 @@ export function LoopArrow({ s, t }: { s: Scene; t: Trace }) {
   const [mx, my] = point(s, (a + b) / 2, foot - 4);
   return (
     <g class="loop">
-      {a !== b && <path d={s.vertical ? `M${x2} ${y2}H${x1 - 8}V${y1}H${x1}` : `M${x2} ${y2}V${y1 - 13}H${x1}V${y1}`} />}
+      {a !== b && (
+        <path d={s.vertical ? `M${x2} ${y2}H${x1 - 8}V${y1}H${x1}` : `M${x2} ${y2}V${y1 - 13}H${x1}V${y1}`} />
+      )}
       {a !== b && <path class="head" d={s.vertical ? `M${x1} ${y1}l-6 -4v8z` : `M${x1} ${y1}l-4 -6h8z`} />}
       {!s.vertical && (
         <text x={mx} y={my} text-anchor="middle">
@@ -222,7 +277,8 @@ export function LoopArrow({ s, t }: { s: Scene; t: Trace }) {
 /** Draws events on their lanes. A system-wide event, such as a partition, is a line across all lanes. */
 export const Events = memo(function Events({ s, t, first, last }: { s: Scene; t: Trace; first: number; last: number }) {
   if (s.plan.step < DENSE) return <DenseEvents s={s} t={t} first={first} last={last} />;
-  const bad = ["violated", "panicked", "reached"].includes(t.check.verdict) && t.loop === undefined ? verdictStep(t) : -1;
+  const bad =
+    ["violated", "panicked", "reached"].includes(t.check.verdict) && t.loop === undefined ? verdictStep(t) : -1;
   const out = [];
   for (let c = first; c <= last; c++) {
     const column = s.plan.columns[c];
@@ -268,16 +324,32 @@ function Event({ s, t, i, bad }: { s: Scene; t: Trace; i: number; bad: boolean }
   const across = laneAt(s, step.actor);
   const a = s.plan.place(i);
   const dim = dimmed(i) ? " dim" : "";
-  if (across === undefined) return step.actor === undefined ? <SystemEvent s={s} a={a} i={i} bad={bad} fault={step.fault !== undefined} /> : null;
+  if (across === undefined)
+    return step.actor === undefined ? (
+      <SystemEvent s={s} a={a} i={i} bad={bad} fault={step.fault !== undefined} />
+    ) : null;
   const { cx, cy } = centre(s, a, across);
   const kind = step.fault !== undefined ? "fault" : step.recv !== undefined ? "receive" : "local";
   const lost = t.check.verdict === "reached" ? "star" : "bad";
   const led = culprits(t).steps.has(i);
   return (
     <g class={`event ${kind}${bad ? ` ${lost}` : ""}${dim}`}>
-      {(s.vertical || s.tier > 0) && <line class="leader" {...line(s, a, across, a, s.vertical ? s.axis + s.plan.across + 6 : s.axis)} />}
+      {(s.vertical || s.tier > 0) && (
+        <line class="leader" {...line(s, a, across, a, s.vertical ? s.axis + s.plan.across + 6 : s.axis)} />
+      )}
       {(bad || led) && <circle class={bad ? "halo" : "halo led"} cx={cx} cy={cy} r={bad ? 10.5 : 9} />}
-      {step.fault === undefined ? <circle class="dot" cx={cx} cy={cy} r={kind === "local" ? 5 : 4.5} /> : <path class="dot" d={RESTART.test(step.fault) ? `M${cx - 4} ${cy - 6}L${cx + 6} ${cy}L${cx - 4} ${cy + 6}Z` : `M${cx - 6} ${cy - 6}l12 12m0 -12l-12 12`} />}
+      {step.fault === undefined ? (
+        <circle class="dot" cx={cx} cy={cy} r={kind === "local" ? 5 : 4.5} />
+      ) : (
+        <path
+          class="dot"
+          d={
+            RESTART.test(step.fault)
+              ? `M${cx - 4} ${cy - 6}L${cx + 6} ${cy}L${cx - 4} ${cy + 6}Z`
+              : `M${cx - 6} ${cy - 6}l12 12m0 -12l-12 12`
+          }
+        />
+      )}
     </g>
   );
 }

@@ -24,7 +24,10 @@ export function offers(t: Trace, i: number): { at: number; list: Alternative[] }
  */
 export function ordered(list: Alternative[]): Alternative[] {
   const rank = (a: Alternative): number => (a.breaks.length > 0 ? 0 : a.taken ? 1 : a.effect ? 2 : 3);
-  return list.map((a, k) => ({ a, k })).sort((x, y) => rank(x.a) - rank(y.a) || x.k - y.k).map(({ a }) => a);
+  return list
+    .map((a, k) => ({ a, k }))
+    .sort((x, y) => rank(x.a) - rank(y.a) || x.k - y.k)
+    .map(({ a }) => a);
 }
 
 /** The alternatives panel. */
@@ -32,11 +35,17 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
   return (
     <section class="elsewhere" aria-labelledby="h-else" tabIndex={0}>
       <div class="panel-head">
-        <h2 id="h-else">{live.value ? "What can happen next" : i > 0 ? `Instead of step ${i}` : "The possible first steps"}</h2>
+        <h2 id="h-else">
+          {live.value ? "What can happen next" : i > 0 ? `Instead of step ${i}` : "The possible first steps"}
+        </h2>
         <Continue t={t} />
       </div>
       <Offers t={t} i={i} />
-      {needsCommand(t) && <p class="live-command muted"><LiveCommand t={t} /></p>}
+      {needsCommand(t) && (
+        <p class="live-command muted">
+          <LiveCommand t={t} />
+        </p>
+      )}
       {live.value && <Ahead t={t} leave={() => rememberBranch(view.value.path ?? [])} />}
     </section>
   );
@@ -46,7 +55,15 @@ function Offers({ t, i }: { t: Trace; i: number }) {
   const { at, list } = offers(t, i);
   if (list.length === 0) {
     const end = live.value && i === t.length - 1;
-    return <p class="muted">{end ? "No action is enabled in this state." : t.alternatives.length === 0 ? "This trace does not record alternative actions." : "No alternatives were recorded for this state."}</p>;
+    return (
+      <p class="muted">
+        {end
+          ? "No action is enabled in this state."
+          : t.alternatives.length === 0
+            ? "This trace does not record alternative actions."
+            : "No alternatives were recorded for this state."}
+      </p>
+    );
   }
   const all = ordered(list);
   // The inspector already shows the step that a stored run takes.
@@ -58,7 +75,13 @@ function Offers({ t, i }: { t: Trace; i: number }) {
       <ol class="offers">
         {families(t, sorted).map((family) =>
           family.of.length === 1 ? (
-            <Offer key={family.of[0]?.a.token} a={family.of[0]?.a as Alternative} n={family.of[0]?.n as number} at={at} t={t} />
+            <Offer
+              key={family.of[0]?.a.token}
+              a={family.of[0]?.a as Alternative}
+              n={family.of[0]?.n as number}
+              at={at}
+              t={t}
+            />
           ) : (
             <li key={family.name} class="family">
               <details>
@@ -111,8 +134,16 @@ function families(t: Trace, sorted: Alternative[]): Family[] {
     if (known) known.of.push(one);
     else out.set(name, { name, of: [one] });
   }
-  const who = (f: Family): number => (f.of[0]?.a.taken && !live.value ? t.actors.length : f.of[0]?.a.breaks.length || f.of[0]?.a.taken ? -1 : t.actors.findIndex((actor) => f.name.startsWith(actor.name)));
-  return [...out.values()].map((f, k) => ({ f, k })).sort((x, y) => who(x.f) - who(y.f) || x.k - y.k).map(({ f }) => f);
+  const who = (f: Family): number =>
+    f.of[0]?.a.taken && !live.value
+      ? t.actors.length
+      : f.of[0]?.a.breaks.length || f.of[0]?.a.taken
+        ? -1
+        : t.actors.findIndex((actor) => f.name.startsWith(actor.name));
+  return [...out.values()]
+    .map((f, k) => ({ f, k }))
+    .sort((x, y) => who(x.f) - who(y.f) || x.k - y.k)
+    .map(({ f }) => f);
 }
 
 // The group name of an action: the actor's name and the words before the part that varies. For example,
@@ -136,7 +167,9 @@ function Offer({ a, n, at, t }: { a: Alternative; n: number; at: number; t: Trac
           {words}
         </button>
       ) : (
-        <span class="offer" title={a.label}>{words}</span>
+        <span class="offer" title={a.label}>
+          {words}
+        </span>
       )}
     </li>
   );
@@ -146,7 +179,13 @@ const panics = (a: Alternative): boolean => a.breaks.includes("no-panic");
 
 function Effect({ a }: { a: Alternative }) {
   if (panics(a)) return <span class="tone-violated">✗ panics</span>;
-  if (a.breaks.length > 0) return <span class="tone-violated">✗ violates {a.breaks.join(", ")}{a.taken ? " (taken)" : ""}</span>;
+  if (a.breaks.length > 0)
+    return (
+      <span class="tone-violated">
+        ✗ violates {a.breaks.join(", ")}
+        {a.taken ? " (taken)" : ""}
+      </span>
+    );
   if (a.taken) return <b class="muted">taken</b>;
   if (a.outside) return <span class="muted">leaves the bounds</span>;
   return a.effect ? null : <span class="muted">no effect</span>;
@@ -163,7 +202,12 @@ export function take(t: Trace, at: number, a: Alternative): void {
   const before = live.value ? tokens.slice(0, tokens.length - (t.length - 1 - at)) : tokens.slice(0, at + 1);
   if (!live.value) branchFrom(t);
   else if (before.length < tokens.length) rememberBranch(tokens);
-  go({ page: "model", id: live.value ? view.value.id : api.checkName(t.check), path: [...before, a.token], step: undefined as never });
+  go({
+    page: "model",
+    id: live.value ? view.value.id : api.checkName(t.check),
+    path: [...before, a.token],
+    step: undefined as never,
+  });
 }
 
 /** The paths that the user branched away from, newest last. `[` and `]` switch between them. */
@@ -189,7 +233,8 @@ function branchFrom(t: Trace): void {
 }
 
 function rememberBranch(tokens: string[]): void {
-  if (!branches.value.some((b) => b.join(".") === tokens.join("."))) branches.value = [...branches.value.slice(0, 1), ...branches.value.slice(1).slice(-10), tokens];
+  if (!branches.value.some((b) => b.join(".") === tokens.join(".")))
+    branches.value = [...branches.value.slice(0, 1), ...branches.value.slice(1).slice(-10), tokens];
 }
 
 /** Goes to the previous or next branch. */
@@ -215,7 +260,12 @@ export function BranchStrip() {
   return (
     <div class="branches" role="group" aria-label="branches">
       {all.map((b, k) => (
-        <button key={b.join(".")} class="tab" aria-pressed={b.join(".") === now} onClick={() => go({ path: b, step: undefined as never })}>
+        <button
+          key={b.join(".")}
+          class="tab"
+          aria-pressed={b.join(".") === now}
+          onClick={() => go({ path: b, step: undefined as never })}
+        >
           {k === 0 ? "main" : `branch ${k}`} <span class="muted">{count(Math.max(0, b.length - 1), "step")}</span>
         </button>
       ))}
@@ -228,7 +278,12 @@ function Continue({ t }: { t: Trace }) {
 
   const goLive = (): void => {
     branchFrom(t);
-    go({ page: "model", id: api.checkName(t.check), path: tokensOf(t).slice(0, step.value + 1), step: undefined as never });
+    go({
+      page: "model",
+      id: api.checkName(t.check),
+      path: tokensOf(t).slice(0, step.value + 1),
+      step: undefined as never,
+    });
   };
   return (
     <button class="tab" onClick={live.value ? takeBack : goLive}>

@@ -8,17 +8,30 @@ import { visit } from "./store.ts";
 /** One run. `named` adds its protocol and model, for a list whose heading does not have them. */
 export function RunItem({ r, named }: { r: api.ListedRun; named: boolean }) {
   const readable = r.problem === undefined;
-  const below = r.problem ?? (r.group === "planted" && r.says ? `Defect: ${r.says}` : r.reason || r.says || (r.model === "" ? r.description : ""));
+  const below =
+    r.problem ??
+    (r.group === "planted" && r.says
+      ? `Defect: ${r.says}`
+      : r.reason || r.says || (r.model === "" ? r.description : ""));
   return (
     <li class={`run ${r.verdict}`}>
-      <VerdictMark verdict={readable ? outcome(r.verdict, r.group) : { word: "UNREADABLE", glyph: "ring", tone: "violated" }} small />
+      <VerdictMark
+        verdict={readable ? outcome(r.verdict, r.group) : { word: "UNREADABLE", glyph: "ring", tone: "violated" }}
+        small
+      />
       <a class="what" href={`#/t/${encodeURIComponent(r.id)}`} title={r.file} onClick={(e) => open(e, r.id)}>
-        {named && r.model !== "" && <b>{r.protocol} {r.model} </b>}
+        {named && r.model !== "" && (
+          <b>
+            {r.protocol} {r.model}{" "}
+          </b>
+        )}
         {r.text || r.property || r.file}
         {r.property !== "" && r.text !== "" && <span class="id">{r.property}</span>}
         {below && <span class="muted says">{sentence(below)}</span>}
       </a>
-      <span class="where muted">{[r.kind === "planted" ? "" : r.kind, r.scope].filter((x) => x !== "").join(" · ")}</span>
+      <span class="where muted">
+        {[r.kind === "planted" ? "" : r.kind, r.scope].filter((x) => x !== "").join(" · ")}
+      </span>
       <span class="place muted">
         {readable && count(r.steps, "step")}
         <Spark sizes={r.spark} at={r.at} />
@@ -31,7 +44,12 @@ export function RunItem({ r, named }: { r: api.ListedRun; named: boolean }) {
 export function UntracedItem({ f }: { f: api.Untraced }) {
   return (
     <li class="run untraced">
-      <VerdictMark verdict={f.cut ? { word: "CUT", glyph: "dash", tone: "example" } : { word: "FAILED", glyph: "ring", tone: "violated" }} small />
+      <VerdictMark
+        verdict={
+          f.cut ? { word: "CUT", glyph: "dash", tone: "example" } : { word: "FAILED", glyph: "ring", tone: "violated" }
+        }
+        small
+      />
       <span class="what">
         {f.protocol !== "" && <span class="muted">{f.protocol} </span>}
         <b>{f.model}</b> {f.text || f.property}
@@ -56,7 +74,14 @@ function Spark({ sizes, at }: { sizes: number[]; at: number }) {
   return (
     <svg class="spark" viewBox="0 0 120 18" aria-hidden="true">
       {sizes.map((n, i) => (
-        <rect key={i} x={i * wide} y={18 - Math.max(1, (16 * n) / most)} width={Math.max(0.6, wide - 1)} height={Math.max(1, (16 * n) / most)} class={i === at ? "now" : ""} />
+        <rect
+          key={i}
+          x={i * wide}
+          y={18 - Math.max(1, (16 * n) / most)}
+          width={Math.max(0.6, wide - 1)}
+          height={Math.max(1, (16 * n) / most)}
+          class={i === at ? "now" : ""}
+        />
       ))}
     </svg>
   );
@@ -69,7 +94,11 @@ export function ModelList({ models }: { models: api.ListedModel[] }) {
       {models.map((m) => (
         <li key={m.name}>
           <span>
-            <span class="muted">{m.protocol}</span> <b>{m.model}</b> <span class="muted">{[m.kind === "exhaustive" ? "" : m.kind, m.scope].filter((x) => x !== "").join(" · ")}</span> {m.says}
+            <span class="muted">{m.protocol}</span> <b>{m.model}</b>{" "}
+            <span class="muted">
+              {[m.kind === "exhaustive" ? "" : m.kind, m.scope].filter((x) => x !== "").join(" · ")}
+            </span>{" "}
+            {m.says}
           </span>
           <button aria-label={`explore ${m.name}`} onClick={() => visit("model", m.name)}>
             explore

@@ -31,7 +31,12 @@ export function Foreign({ t }: { t: Trace }) {
             {name}
           </button>
         ))}
-        <button class="tab" aria-pressed={view.value.filter === "fold"} title="steps that change neither a property nor a pinned value (f)" onClick={() => (view.value.filter === "fold" ? clear("filter") : go({ filter: "fold" }, "scrub"))}>
+        <button
+          class="tab"
+          aria-pressed={view.value.filter === "fold"}
+          title="steps that change neither a property nor a pinned value (f)"
+          onClick={() => (view.value.filter === "fold" ? clear("filter") : go({ filter: "fold" }, "scrub"))}
+        >
           fold uneventful steps
         </button>
       </div>
@@ -62,7 +67,19 @@ export function Foreign({ t }: { t: Trace }) {
   );
 }
 
-function Row({ t, k, columns, named, found }: { t: Trace; k: number; columns: string[]; named: boolean; found: boolean }) {
+function Row({
+  t,
+  k,
+  columns,
+  named,
+  found,
+}: {
+  t: Trace;
+  k: number;
+  columns: string[];
+  named: boolean;
+  found: boolean;
+}) {
   const now = k === step.value;
   const state = t.states.get(k);
   const before = k === 0 ? state : t.states.get(k - 1);
@@ -85,10 +102,20 @@ function Row({ t, k, columns, named, found }: { t: Trace; k: number; columns: st
         const value = at(state, path);
         const name = shownVars.value[column];
         // Truncation could hide the difference, so a long value shows only its changes.
-        const changes = k > 0 && name !== undefined && show(value, WIDTH + 1).length > WIDTH ? changeLines(t, k, [name]) : [];
+        const changes =
+          k > 0 && name !== undefined && show(value, WIDTH + 1).length > WIDTH ? changeLines(t, k, [name]) : [];
         return (
-          <td key={path} class={same(at(before, path), value) ? "" : "differs"} title={value === undefined ? "" : show(value, 4000)} onClick={() => select(k, "jump")}>
-            {changes.length > 0 ? changes.slice(0, 4).map((line) => <div key={line}>{line}</div>) : value === undefined ? "" : show(value, WIDTH)}
+          <td
+            key={path}
+            class={same(at(before, path), value) ? "" : "differs"}
+            title={value === undefined ? "" : show(value, 4000)}
+            onClick={() => select(k, "jump")}
+          >
+            {changes.length > 0
+              ? changes.slice(0, 4).map((line) => <div key={line}>{line}</div>)
+              : value === undefined
+                ? ""
+                : show(value, WIDTH)}
             {changes.length > 4 && `and ${changes.length - 4} more`}
           </td>
         );

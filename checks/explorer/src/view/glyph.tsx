@@ -22,8 +22,20 @@ const paths: Record<string, string> = {
 export function Glyph({ name, label }: { name: string; label?: string }) {
   const filled = name === "star" || name === "play";
   return (
-    <svg class="glyph" viewBox="0 0 16 16" role={label === undefined ? "presentation" : "img"} {...(label === undefined ? { "aria-hidden": true } : { "aria-label": label })}>
-      <path d={paths[name] ?? ""} fill={filled ? "currentColor" : "none"} stroke="currentColor" stroke-width="2" stroke-linecap="round" stroke-linejoin="round" />
+    <svg
+      class="glyph"
+      viewBox="0 0 16 16"
+      role={label === undefined ? "presentation" : "img"}
+      {...(label === undefined ? { "aria-hidden": true } : { "aria-label": label })}
+    >
+      <path
+        d={paths[name] ?? ""}
+        fill={filled ? "currentColor" : "none"}
+        stroke="currentColor"
+        stroke-width="2"
+        stroke-linecap="round"
+        stroke-linejoin="round"
+      />
     </svg>
   );
 }

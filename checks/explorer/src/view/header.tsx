@@ -2,7 +2,17 @@
 
 import type { ComponentChildren } from "preact";
 import type { Trace } from "../core/itf.ts";
-import { because, claimWords, cut, firstSign, origin, sentence, stepWords, verdict, verdictStep } from "../core/words.ts";
+import {
+  because,
+  claimWords,
+  cut,
+  firstSign,
+  origin,
+  sentence,
+  stepWords,
+  verdict,
+  verdictStep,
+} from "../core/words.ts";
 import { isEnd } from "../core/culprits.ts";
 import { briefly, isGuessed } from "../core/places.ts";
 import { VerdictMark } from "./glyph.tsx";
@@ -26,7 +36,11 @@ export function Header() {
   return (
     <header class="top">
       <div class="toolbar">
-        {served && <Link page="verified" id={t.check.protocol}>‹ overview</Link>}
+        {served && (
+          <Link page="verified" id={t.check.protocol}>
+            ‹ overview
+          </Link>
+        )}
         {served && <Link page="runs">all runs</Link>}
         <span class="crumbs">
           {t.foreign ? t.source : [t.check.protocol, t.check.model].filter((name) => name !== "").join(" / ")}
@@ -69,7 +83,8 @@ function Title({ t }: { t: Trace }) {
   if (live.value) {
     return (
       <h1>
-        <span class="verdict tone-muted">EXPLORING</span> {t.check.model || view.value.id} <span class="muted">{t.check.scope}</span>
+        <span class="verdict tone-muted">EXPLORING</span> {t.check.model || view.value.id}{" "}
+        <span class="muted">{t.check.scope}</span>
       </h1>
     );
   }
@@ -78,19 +93,44 @@ function Title({ t }: { t: Trace }) {
   const property = (
     <>
       <span class="claim">{claimWords(t)}</span>
-      {id !== "" && id !== claimWords(t) && (t.sources.length > 0 ? <span class="id">{id}</span> : <PropertyId check={checkName(t.check)} id={id} />)}
+      {id !== "" &&
+        id !== claimWords(t) &&
+        (t.sources.length > 0 ? <span class="id">{id}</span> : <PropertyId check={checkName(t.check)} id={id} />)}
     </>
   );
   const reason = t.check.panic ?? (because(t) && sentence(because(t)));
-  if (reason === "") return <h1>{mark} {property}</h1>;
+  if (reason === "")
+    return (
+      <h1>
+        {mark} {property}
+      </h1>
+    );
 
   const title = cut(reason, TITLE_LENGTH);
   return (
     <>
-      <h1>{mark} <span class="reason"><Linked t={t} text={title} /></span></h1>
-      {title !== reason && <details><summary>the whole reason</summary>{reason}</details>}
-      {t.check.panic === undefined && <p class="property"><span class="muted">Expected:</span> {property}</p>}
-      {t.check.panic !== undefined && t.panicPlace !== undefined && <p class="property">at <code>{t.panicPlace}</code></p>}
+      <h1>
+        {mark}{" "}
+        <span class="reason">
+          <Linked t={t} text={title} />
+        </span>
+      </h1>
+      {title !== reason && (
+        <details>
+          <summary>the whole reason</summary>
+          {reason}
+        </details>
+      )}
+      {t.check.panic === undefined && (
+        <p class="property">
+          <span class="muted">Expected:</span> {property}
+        </p>
+      )}
+      {t.check.panic !== undefined && t.panicPlace !== undefined && (
+        <p class="property">
+          at <code>{t.panicPlace}</code>
+        </p>
+      )}
     </>
   );
 }
@@ -117,8 +157,12 @@ function Sentence({ t }: { t: Trace }) {
     return (
       <div class="sentence">
         <Broken t={t} />
-        <p class="muted">You can take any enabled action. The URL encodes the run: copy it to return here or to share it.</p>
-        <div class="facts"><Origin t={t} /></div>
+        <p class="muted">
+          You can take any enabled action. The URL encodes the run: copy it to return here or to share it.
+        </p>
+        <div class="facts">
+          <Origin t={t} />
+        </div>
       </div>
     );
   }
@@ -132,16 +176,52 @@ function Sentence({ t }: { t: Trace }) {
     <div class="sentence">
       {open ? t.description !== "" && <p>{t.description}</p> : <Guess t={t} />}
       <dl class="facts">
-        {c.unmet !== undefined && c.unmet !== "expected to hold, but does not" && <Fact name="Unexpected" kind="tone-violated">{sentence(c.unmet)}</Fact>}
-        {loop.value !== null && <Fact name="Forever" kind="forever">{loop.value.sentence} {t.fairness.length > 0 && <details class="fairness"><summary>fairness</summary>Assumed: {t.fairness.join(", ")}.</details>}</Fact>}
-        <Never t={t} />
-        {t.waits.length > 0 && <Fact name="Waiting"><details open={because(t) === ""}><summary>what each node waits for</summary>{t.waits.map(sentence).join(" ")}</details></Fact>}
-        {sign !== undefined && (
-          <Fact name="Earlier">
-            <Linked t={t} text={sentence(`step ${sign.at} violates ${sign.property.name}: ${signReason ?? `“${sign.property.text}”`}`)} />
+        {c.unmet !== undefined && c.unmet !== "expected to hold, but does not" && (
+          <Fact name="Unexpected" kind="tone-violated">
+            {sentence(c.unmet)}
           </Fact>
         )}
-        {c.says !== "" && c.kind !== "timed" && c.engine !== "quorate oracle" && (c.planted === undefined ? <Fact name="About" kind="described">{sentence(c.says)}</Fact> : <Fact name="Planted defect" kind="defect">{sentence(c.says)} <span class="muted">({c.planted})</span></Fact>)}
+        {loop.value !== null && (
+          <Fact name="Forever" kind="forever">
+            {loop.value.sentence}{" "}
+            {t.fairness.length > 0 && (
+              <details class="fairness">
+                <summary>fairness</summary>Assumed: {t.fairness.join(", ")}.
+              </details>
+            )}
+          </Fact>
+        )}
+        <Never t={t} />
+        {t.waits.length > 0 && (
+          <Fact name="Waiting">
+            <details open={because(t) === ""}>
+              <summary>what each node waits for</summary>
+              {t.waits.map(sentence).join(" ")}
+            </details>
+          </Fact>
+        )}
+        {sign !== undefined && (
+          <Fact name="Earlier">
+            <Linked
+              t={t}
+              text={sentence(
+                `step ${sign.at} violates ${sign.property.name}: ${signReason ?? `“${sign.property.text}”`}`,
+              )}
+            />
+          </Fact>
+        )}
+        {c.says !== "" &&
+          c.kind !== "timed" &&
+          c.engine !== "quorate oracle" &&
+          (c.planted === undefined ? (
+            <Fact name="About" kind="described">
+              {sentence(c.says)}
+            </Fact>
+          ) : (
+            <Fact name="Planted defect" kind="defect">
+              {sentence(c.says)} <span class="muted">({c.planted})</span>
+            </Fact>
+          ))}
       </dl>
       <div class="facts">
         <span class="muted">
@@ -161,7 +241,14 @@ function Sentence({ t }: { t: Trace }) {
 function Never({ t }: { t: Trace }) {
   const lines = postponed(t).map(({ label, states }) => (
     <div key={label}>
-      <b>{label}</b>, although it is enabled after <Linked t={t} text={states.slice(0, 3).map((state) => `step ${state}`).join(", ")} />
+      <b>{label}</b>, although it is enabled after{" "}
+      <Linked
+        t={t}
+        text={states
+          .slice(0, 3)
+          .map((state) => `step ${state}`)
+          .join(", ")}
+      />
       {states.length > 3 && ` and ${states.length - 3} more`}.
     </div>
   ));
@@ -190,9 +277,17 @@ function Origin({ t }: { t: Trace }) {
 
   return (
     <span class="links">
-      {place && <Link page="source" id={check} settings={{ other: t.check.property }}>{place}</Link>}
+      {place && (
+        <Link page="source" id={check} settings={{ other: t.check.property }}>
+          {place}
+        </Link>
+      )}
       <SourceLinks t={t} />
-      {isExplorable && <Link page="space" id={check}>state space</Link>}
+      {isExplorable && (
+        <Link page="space" id={check}>
+          state space
+        </Link>
+      )}
       {bounds && (
         <details class="inline">
           <summary>bounds</summary>
@@ -216,7 +311,9 @@ function Fact({ name, kind, children }: { name: string; kind?: string; children:
 function Linked({ t, text }: { t: Trace; text: string }) {
   const parts = text.split(/\b(step \d+)\b/i).map((part, k) => {
     const i = Number(part.slice(5));
-    return k % 2 === 0 || i >= t.length ? part : (
+    return k % 2 === 0 || i >= t.length ? (
+      part
+    ) : (
       <button key={k} class="steplink" title={stepWords(t, i)} onClick={() => select(i, "jump")}>
         {part}
       </button>
@@ -228,10 +325,13 @@ function Linked({ t, text }: { t: Trace; text: string }) {
 /** If the property gives no reason: the values that `trace/explain.rs` suspects. */
 function Guess({ t }: { t: Trace }) {
   if (because(t) !== "" || !isGuessed(t)) return null;
-  const values = t.evidence.map((e) => `${briefly(t, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`);
+  const values = t.evidence.map(
+    (e) => `${briefly(t, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`,
+  );
   return (
     <p class="reason guess">
-      <b>A guess:</b> <Linked t={t} text={`${values.join("; ")}.`} /> <span class="muted says">The property gives no reason. These values changed last, and may be unrelated.</span>
+      <b>A guess:</b> <Linked t={t} text={`${values.join("; ")}.`} />{" "}
+      <span class="muted says">The property gives no reason. These values changed last, and may be unrelated.</span>
     </p>
   );
 }
@@ -239,7 +339,9 @@ function Guess({ t }: { t: Trace }) {
 function point(t: Trace) {
   const sure = t.risk.findIndex((r) => r >= 100);
   if (sure <= 0 || sure >= verdictStep(t)) return null;
-  return <span class="muted"> Point of no return: from step {sure} on, every sampled continuation has this outcome.</span>;
+  return (
+    <span class="muted"> Point of no return: from step {sure} on, every sampled continuation has this outcome.</span>
+  );
 }
 
 /** Shows whether the run was replayed and matched the trace. It says "replayed" only after a successful replay. */
@@ -247,9 +349,22 @@ function Badge({ loud }: { loud: boolean }) {
   const v = verified.value;
   const diverges = served && !embedded && v !== null && !v.verified && v.unknown !== true;
   if (live.value || embedded || loud !== diverges) return null;
-  if (!served || view.value.id === "" || trace.value?.foreign === true) return <span class="badge unknown" title="To replay a trace, pass its file to the explore command of a program that has its model.">not replayed here</span>;
+  if (!served || view.value.id === "" || trace.value?.foreign === true)
+    return (
+      <span
+        class="badge unknown"
+        title="To replay a trace, pass its file to the explore command of a program that has its model."
+      >
+        not replayed here
+      </span>
+    );
   if (v === null) return <span class="badge unknown">replaying …</span>;
-  if (v.unknown === true) return <span class="badge unknown" title={v.sentence}>not replayed here</span>;
+  if (v.unknown === true)
+    return (
+      <span class="badge unknown" title={v.sentence}>
+        not replayed here
+      </span>
+    );
   return v.verified ? (
     <span class="badge good" title={v.sentence}>
       ✓ replayed

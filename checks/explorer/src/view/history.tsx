@@ -8,7 +8,20 @@ import { count, verdict } from "../core/words.ts";
 import { served } from "./api.ts";
 import { VerdictMark } from "./glyph.tsx";
 import { Notices } from "./header.tsx";
-import { bounds, failingKeys, magnify, operations, pan, selected, selectNeighbour, selectOperation, showKey, shownKey, showTime, visible } from "./historystore.ts";
+import {
+  bounds,
+  failingKeys,
+  magnify,
+  operations,
+  pan,
+  selected,
+  selectNeighbour,
+  selectOperation,
+  showKey,
+  shownKey,
+  showTime,
+  visible,
+} from "./historystore.ts";
 import { Link, ThemeButton } from "./navigation.tsx";
 import { Renewed } from "./renewed.tsx";
 import { copyLink, savePage } from "./share.tsx";
@@ -53,21 +66,31 @@ export function HistoryPage({ trace, history }: { trace: Trace; history: History
       <div class="history-chart">
         <div class="tabs">
           {CONTROLS.map(({ key, text, act }) => (
-            <button key={key} class="tab" title={`shortcut: ${key}`} onClick={act}>{text}</button>
+            <button key={key} class="tab" title={`shortcut: ${key}`} onClick={act}>
+              {text}
+            </button>
           ))}
         </div>
         <Timeline history={history} />
         <p class="history-legend">
           {Object.entries(LEGEND).map(([kind, text]) => (
-            <span key={kind}><i class={`timeline-bar is-${kind}`} /> {text}</span>
+            <span key={kind}>
+              <i class={`timeline-bar is-${kind}`} /> {text}
+            </span>
           ))}
-          <span><i class="timeline-point" /> takes effect, in one possible order</span>
+          <span>
+            <i class="timeline-point" /> takes effect, in one possible order
+          </span>
           {history.origin !== "" && <span>Time 0 is {history.origin}.</span>}
         </p>
       </div>
       <aside aria-label="details" tabIndex={0}>
         {finding?.verdict === "violated" && <Contradiction finding={finding} />}
-        {selected.value ? <Details operation={selected.value} history={history} /> : <p class="muted">Select a bar to see its operation.</p>}
+        {selected.value ? (
+          <Details operation={selected.value} history={history} />
+        ) : (
+          <p class="muted">Select a bar to see its operation.</p>
+        )}
         {history.faults.length > 0 && <NemesisEvents history={history} />}
       </aside>
     </main>
@@ -84,9 +107,16 @@ function Heading({ trace, history }: { trace: Trace; history: History }) {
     <header class="top">
       <div class="toolbar">
         {served && <Link page="runs">‹ all runs</Link>}
-        <span class="crumbs">{trace.check.model} / {trace.source}</span>
+        <span class="crumbs">
+          {trace.check.model} / {trace.source}
+        </span>
         <div class="tools">
-          <button title="the steps before the first finding, with the object's state" onClick={() => go({ step: trace.length - 1 })}>steps</button>
+          <button
+            title="the steps before the first finding, with the object's state"
+            onClick={() => go({ step: trace.length - 1 })}
+          >
+            steps
+          </button>
           <button onClick={() => void copyLink()}>copy link</button>
           <button onClick={() => void savePage()}>save page</button>
           <ThemeButton />
@@ -94,14 +124,19 @@ function Heading({ trace, history }: { trace: Trace; history: History }) {
       </div>
       <h1>
         <VerdictMark verdict={verdict(trace.check.verdict)} /> Linearizability of {count(history.total, "operation")}
-        {refuted > 0 && history.totalKeys > 1 && `: ${refuted} of ${count(history.totalKeys, "key")} ${refuted === 1 ? "fails" : "fail"}`}
+        {refuted > 0 &&
+          history.totalKeys > 1 &&
+          `: ${refuted} of ${count(history.totalKeys, "key")} ${refuted === 1 ? "fails" : "fail"}`}
       </h1>
       {history.totalKeys > 1 && <Keys history={history} />}
       <p class={refuted > 0 && !isSpared ? "reason" : "sentence"}>
         {isSpared ? `No violation was found for the key ${key.name}.` : (key?.finding?.summary ?? trace.description)}
       </p>
       {operations.value.length < total && (
-        <p class="muted">The trace keeps {count(operations.value.length, "operation")} of these {total.toLocaleString("en")}: those nearest to a finding, or to the end.</p>
+        <p class="muted">
+          The trace keeps {count(operations.value.length, "operation")} of these {total.toLocaleString("en")}: those
+          nearest to a finding, or to the end.
+        </p>
       )}
       <Notices />
       <Renewed />
@@ -112,14 +147,26 @@ function Heading({ trace, history }: { trace: Trace; history: History }) {
 function Keys({ history }: { history: History }) {
   return (
     <nav class="tabs" aria-label="keys">
-      <select aria-label="key" value={shownKey.value?.name ?? ""} onChange={(event) => showKey(event.currentTarget.value)}>
+      <select
+        aria-label="key"
+        value={shownKey.value?.name ?? ""}
+        onChange={(event) => showKey(event.currentTarget.value)}
+      >
         <option value="">all keys</option>
         {history.keys.map(({ name }) => (
-          <option key={name} value={name}>key {name}</option>
+          <option key={name} value={name}>
+            key {name}
+          </option>
         ))}
       </select>
       {failingKeys.value.map((key) => (
-        <button key={key.name} class="tab" aria-pressed={key === shownKey.value} title={key.finding?.summary} onClick={() => showKey(key.name)}>
+        <button
+          key={key.name}
+          class="tab"
+          aria-pressed={key === shownKey.value}
+          title={key.finding?.summary}
+          onClick={() => showKey(key.name)}
+        >
           {key.finding?.verdict === "violated" ? `✗ key ${key.name}` : `key ${key.name} unknown`}
         </button>
       ))}
@@ -133,10 +180,17 @@ function Contradiction({ finding }: { finding: Finding }) {
       <h2>The contradiction</h2>
       {finding.named.map((operation) => (
         <p key={operation.id}>
-          <button class="steplink" onClick={() => selectOperation(operation)}>{operation.label}</button> by {operation.process}
+          <button class="steplink" onClick={() => selectOperation(operation)}>
+            {operation.label}
+          </button>{" "}
+          by {operation.process}
         </p>
       ))}
-      {finding.state !== "" && <p class="muted">One order of the earlier responses ends in this state: <code>{finding.state}</code></p>}
+      {finding.state !== "" && (
+        <p class="muted">
+          One order of the earlier responses ends in this state: <code>{finding.state}</code>
+        </p>
+      )}
     </section>
   );
 }
@@ -144,11 +198,11 @@ function Contradiction({ finding }: { finding: Finding }) {
 function Details({ operation, history }: { operation: TimedOperation; history: History }) {
   const faults = history.faults.filter((fault) => overlap(fault, operation));
   const facts = {
-    "By": operation.process,
-    "Invoked": formatTime(operation.start, history.unit),
-    "Completed": operation.isCompleted ? formatTime(operation.end, history.unit) : "never",
-    "Lines": operation.lines.join(" to "),
-    "During": [...new Set(faults.map((fault) => fault.label))].join(", ") || "no recorded fault",
+    By: operation.process,
+    Invoked: formatTime(operation.start, history.unit),
+    Completed: operation.isCompleted ? formatTime(operation.end, history.unit) : "never",
+    Lines: operation.lines.join(" to "),
+    During: [...new Set(faults.map((fault) => fault.label))].join(", ") || "no recorded fault",
   };
 
   return (
@@ -162,7 +216,9 @@ function Details({ operation, history }: { operation: TimedOperation; history: H
           </div>
         ))}
       </dl>
-      {operation.outcome === "unknown" && <p class="muted">It may take effect at any time after its invocation, or never.</p>}
+      {operation.outcome === "unknown" && (
+        <p class="muted">It may take effect at any time after its invocation, or never.</p>
+      )}
     </section>
   );
 }
@@ -173,13 +229,17 @@ function NemesisEvents({ history }: { history: History }) {
 
   return (
     <section class="history-faults">
-      <h2>Faults on screen: {faults.length} of {history.faults.length}</h2>
+      <h2>
+        Faults on screen: {faults.length} of {history.faults.length}
+      </h2>
       {events.slice(0, MAX_LISTED_EVENTS).map(({ time, name, value }, index) => (
         <p key={index}>
           <span class="muted">{formatTime(time, history.unit)}</span> {name} <code>{value}</code>
         </p>
       ))}
-      {events.length > MAX_LISTED_EVENTS && <p class="muted">Zoom in to see {count(events.length - MAX_LISTED_EVENTS, "more event")}.</p>}
+      {events.length > MAX_LISTED_EVENTS && (
+        <p class="muted">Zoom in to see {count(events.length - MAX_LISTED_EVENTS, "more event")}.</p>
+      )}
     </section>
   );
 }

@@ -23,7 +23,9 @@ export const shownKey = computed(() => {
 });
 
 export const operations = computed(() => (shownKey.value ?? recorded.value)?.operations ?? []);
-export const selected = computed(() => operations.value.find(({ id }) => id === view.value.op) ?? shownKey.value?.finding?.last);
+export const selected = computed(
+  () => operations.value.find(({ id }) => id === view.value.op) ?? shownKey.value?.finding?.last,
+);
 export const bounds = computed(() => padded(recorded.value ?? { start: 0, end: 1 }, 0.03));
 
 /** The operations whose responses contradict each other. */

@@ -21,7 +21,10 @@ export function Incidents({ t }: { t: Trace }) {
   const row = ({ label, from, to }: Incident, index: number) => (
     <button type="button" key={index} onClick={() => jump(from)}>
       <span>
-        {label} <span class="muted">{to === undefined ? `from ${seconds(from)} on` : `${seconds(from)} to ${seconds(to)}`}</span>
+        {label}{" "}
+        <span class="muted">
+          {to === undefined ? `from ${seconds(from)} on` : `${seconds(from)} to ${seconds(to)}`}
+        </span>
       </span>
       <span class="track">
         <span class="lasting" style={{ left: share(from), width: share((to ?? end) - from) }} />
@@ -33,7 +36,8 @@ export function Incidents({ t }: { t: Trace }) {
   return (
     <details class="incidents" open>
       <summary>
-        <b>{count(t.incidents.length, "fault")}</b> in {seconds(end)} <span class="muted">(the line is the selected step)</span>
+        <b>{count(t.incidents.length, "fault")}</b> in {seconds(end)}{" "}
+        <span class="muted">(the line is the selected step)</span>
       </summary>
       <div>{t.incidents.toSorted((a, b) => a.from - b.from).map(row)}</div>
     </details>

@@ -6,7 +6,25 @@ import { hasModel, needsModel } from "./model.tsx";
 import { necessary } from "./panels.tsx";
 import { nextHit } from "./searchbox.tsx";
 import { copyLink, copyMarkdown } from "./share.tsx";
-import { clear, copy, flipSteps, go, live, move, rangeEnd, say, second, select, sheet, step, trace, vertical, view, visit, zoom } from "./store.ts";
+import {
+  clear,
+  copy,
+  flipSteps,
+  go,
+  live,
+  move,
+  rangeEnd,
+  say,
+  second,
+  select,
+  sheet,
+  step,
+  trace,
+  vertical,
+  view,
+  visit,
+  zoom,
+} from "./store.ts";
 import { togglePlay } from "./strip.tsx";
 import { focused, togglePin } from "./tree.tsx";
 import { compareNearest } from "./compare.tsx";
@@ -101,8 +119,18 @@ function takeDigit(e: KeyboardEvent): void {
 export const keys: Key[] = [
   { keys: ["ArrowRight", "l"], shown: "→ l", does: "next step", act: () => move(1) },
   { keys: ["ArrowLeft", "h"], shown: "← h", does: "previous step", act: () => move(-1) },
-  { keys: ["ArrowDown"], shown: "↓", does: "next step; if rotated, of this actor", act: () => (vertical.value ? move(1) : onActor(1)) },
-  { keys: ["ArrowUp"], shown: "↑", does: "previous step; if rotated, of this actor", act: () => (vertical.value ? move(-1) : onActor(-1)) },
+  {
+    keys: ["ArrowDown"],
+    shown: "↓",
+    does: "next step; if rotated, of this actor",
+    act: () => (vertical.value ? move(1) : onActor(1)),
+  },
+  {
+    keys: ["ArrowUp"],
+    shown: "↑",
+    does: "previous step; if rotated, of this actor",
+    act: () => (vertical.value ? move(-1) : onActor(-1)),
+  },
   { keys: ["j"], shown: "j", does: "next step of this actor", act: () => onActor(1) },
   { keys: ["k"], shown: "k", does: "previous step of this actor", act: () => onActor(-1) },
   { keys: ["Home", "g"], shown: "Home g", does: "first step", act: () => select(0, "jump") },
@@ -111,8 +139,21 @@ export const keys: Key[] = [
   { keys: ["E"], shown: "E", does: "previous change of a property", act: () => flip(-1) },
   { keys: ["m"], shown: "m", does: "follow this step's message to its other end", act: () => otherEnd(false) },
   { keys: ["M"], shown: "M", does: "go to the step that sent the received message", act: () => otherEnd(true) },
-  { keys: ["/"], shown: "/", does: "search; Enter next, Shift-Enter previous", act: () => document.getElementById("search")?.focus() },
-  { keys: ["Enter"], shown: "Enter", does: "next match (live: take the first action)", act: (e) => ((view.value.query ?? "") === "" && live.value ? takeDigit(new KeyboardEvent("keydown", { key: "1" })) : nextHit(e.shiftKey ? -1 : 1)) },
+  {
+    keys: ["/"],
+    shown: "/",
+    does: "search; Enter next, Shift-Enter previous",
+    act: () => document.getElementById("search")?.focus(),
+  },
+  {
+    keys: ["Enter"],
+    shown: "Enter",
+    does: "next match (live: take the first action)",
+    act: (e) =>
+      (view.value.query ?? "") === "" && live.value
+        ? takeDigit(new KeyboardEvent("keydown", { key: "1" }))
+        : nextHit(e.shiftKey ? -1 : 1),
+  },
   { keys: ["c"], shown: "c", does: "only the causal past of the verdict", act: () => toggleFilter("cone") },
   { keys: ["n"], shown: "n", does: "only necessary steps", act: () => toggleFilter("necessary") },
   { keys: ["f"], shown: "f", does: "fold uneventful steps", act: () => toggleFilter("fold") },
@@ -120,19 +161,39 @@ export const keys: Key[] = [
   { keys: ["."], shown: ".", does: "fold later steps", act: () => rangeEnd(1) },
   { keys: ["d"], shown: "d", does: "changes: this step, since baseline, whole state", act: cycleDiff },
   { keys: ["b"], shown: "b", does: "set the baseline here", act: setBase },
-  { keys: ["p"], shown: "p", does: "pin the value under the pointer as a row", act: () => (focused.value === "" ? say("Point at a value first.") : togglePin(focused.value)) },
-  { keys: ["1", "2", "3", "4", "5", "6", "7", "8", "9"], shown: "1–9", does: "take an alternative (live)", act: takeDigit },
+  {
+    keys: ["p"],
+    shown: "p",
+    does: "pin the value under the pointer as a row",
+    act: () => (focused.value === "" ? say("Point at a value first.") : togglePin(focused.value)),
+  },
+  {
+    keys: ["1", "2", "3", "4", "5", "6", "7", "8", "9"],
+    shown: "1–9",
+    does: "take an alternative (live)",
+    act: takeDigit,
+  },
   { keys: ["["], shown: "[", does: "previous branch (live)", act: () => switchBranch(-1) },
   { keys: ["]"], shown: "]", does: "next branch (live)", act: () => switchBranch(1) },
   { keys: ["x"], shown: "x", does: "compare with the nearest passing run", act: () => void compareNearest() },
   { keys: ["z", "+"], shown: "z", does: "zoom in (also Ctrl-wheel)", act: () => zoomBy(1.25) },
   { keys: ["Z", "-"], shown: "Z", does: "zoom out", act: () => zoomBy(0.8) },
   { keys: ["t"], shown: "t", does: "steps or time on the axis", act: timeAxis },
-  { keys: ["v"], shown: "v", does: "rotate the diagram", act: () => go({ orientation: vertical.value ? "h" : "v" }, "scrub") },
+  {
+    keys: ["v"],
+    shown: "v",
+    does: "rotate the diagram",
+    act: () => go({ orientation: vertical.value ? "h" : "v" }, "scrub"),
+  },
   { keys: [" "], shown: "Space", does: "play or pause", act: togglePlay },
   { keys: ["y"], shown: "y", does: "copy link", act: () => void copyLink() },
   { keys: ["Y"], shown: "Y", does: "copy as Markdown", act: () => void copyMarkdown() },
-  { keys: ["r"], shown: "r", does: "copy replay command", act: () => trace.value?.check.replay.length && void copy(shell(trace.value.check.replay), "replay command") },
+  {
+    keys: ["r"],
+    shown: "r",
+    does: "copy replay command",
+    act: () => trace.value?.check.replay.length && void copy(shell(trace.value.check.replay), "replay command"),
+  },
   { keys: ["?"], shown: "?", does: "this help", act: () => (sheet.value = !sheet.value) },
   { keys: ["Escape"], shown: "Esc", does: "up one level", act: upOneLevel },
 ];
@@ -150,7 +211,8 @@ export function listen(): void {
     const key = table.get(e.key);
     const page = view.value.page;
     if (!key || (trace.value === null && !["?", "Escape", "/"].includes(e.key))) return;
-    if (page !== "trace" && page !== "model" && !["?", "Escape", "/", "ArrowLeft", "ArrowRight"].includes(e.key)) return;
+    if (page !== "trace" && page !== "model" && !["?", "Escape", "/", "ArrowLeft", "ArrowRight"].includes(e.key))
+      return;
     e.preventDefault();
     key.act(e);
   });

@@ -40,22 +40,64 @@ export const Legend = memo(function Legend({ t }: { t: Trace }) {
 
   return (
     <ul class="legend" aria-label="legend">
-      {item(onLanes.some((step) => !step.recv && !step.fault), "local step", "event local", <circle class="dot" r="5" />)}
-      {item(onLanes.some((step) => step.recv), "receives", "event", <circle class="dot" r="5" />)}
+      {item(
+        onLanes.some((step) => !step.recv && !step.fault),
+        "local step",
+        "event local",
+        <circle class="dot" r="5" />,
+      )}
+      {item(
+        onLanes.some((step) => step.recv),
+        "receives",
+        "event",
+        <circle class="dot" r="5" />,
+      )}
       {item(onLanes.length < steps.length, "step of no single actor", "system", <line x1="-10" x2="10" />)}
       {item(fates.has("delivered"), "message, coloured by kind", "message fam0", arrow)}
       {item(fates.has("duplicated"), "duplicated", "message fam0", [arrow, <path class="way twin" d="M-10 4H4" />])}
-      {item(fates.has("in-flight"), "still in flight", "in-flight fam0", [line, <circle class="open" cx="6" r="2.5" />])}
+      {item(fates.has("in-flight"), "still in flight", "in-flight fam0", [
+        line,
+        <circle class="open" cx="6" r="2.5" />,
+      ])}
       {item(fates.has("dropped"), "lost", "fam0", [line, <path class="cut" d="M1 -4l8 8m0 -8l-8 8" />])}
-      {item(t.messages.some((message) => isImplicit(t, message)), "sender", "origin", <rect x="-4" y="-4" width="8" height="8" />)}
-      {item(faults.some((fault) => !RESTART.test(fault)), "fault", "event fault", <path class="dot" d="M-5 -5l10 10m0 -10l-10 10" />)}
-      {item(faults.some((fault) => RESTART.test(fault)), "restart", "event fault", <path class="dot" d="M-4 -5L5 0L-4 5Z" />)}
-      {item(t.actors.some(({ id }) => outages(t, id).length > 0), "down", "down", <rect x="-8" y="-6" width="16" height="12" fill="url(#hatch)" />)}
+      {item(
+        t.messages.some((message) => isImplicit(t, message)),
+        "sender",
+        "origin",
+        <rect x="-4" y="-4" width="8" height="8" />,
+      )}
+      {item(
+        faults.some((fault) => !RESTART.test(fault)),
+        "fault",
+        "event fault",
+        <path class="dot" d="M-5 -5l10 10m0 -10l-10 10" />,
+      )}
+      {item(
+        faults.some((fault) => RESTART.test(fault)),
+        "restart",
+        "event fault",
+        <path class="dot" d="M-4 -5L5 0L-4 5Z" />,
+      )}
+      {item(
+        t.actors.some(({ id }) => outages(t, id).length > 0),
+        "down",
+        "down",
+        <rect x="-8" y="-6" width="16" height="12" fill="url(#hatch)" />,
+      )}
       {item(t.spans.length > 0, t.foreign ? "value" : "role", "bar", bar)}
       {item(t.ops.length > 0, "request", "bar op", bar)}
       {item(culprits(t).steps.size > 0, "wrote a suspect value", "", <circle class="halo led" r="7" />)}
-      {item(verdict === "violated" || verdict === "panicked", verdict === "panicked" ? "panic" : "violation", "", <circle class="halo" r="7" />)}
-      {t.actors.length > 1 && culprits(t).actors.size > 0 && !culprits(t).waiting && <li><b class="tone-violated">name ✗</b> involved in it</li>}
+      {item(
+        verdict === "violated" || verdict === "panicked",
+        verdict === "panicked" ? "panic" : "violation",
+        "",
+        <circle class="halo" r="7" />,
+      )}
+      {t.actors.length > 1 && culprits(t).actors.size > 0 && !culprits(t).waiting && (
+        <li>
+          <b class="tone-violated">name ✗</b> involved in it
+        </li>
+      )}
       {item(verdict === "reached", "goal", "star", <circle class="halo" r="7" />)}
       {item(t.loop !== undefined && t.loop < t.length - 1, "repeats forever", "loop", <path d="M5 7H-4V-7H5" />)}
       {item(live.value, "enabled action, with its key", "ghost", <circle r="7" />)}

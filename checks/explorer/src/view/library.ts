@@ -17,7 +17,8 @@ export const renewed = signal<{ run?: api.ListedRun; of: string } | null>(null);
 export async function follow(): Promise<void> {
   for (;;) {
     // A browser allows six connections per server across all tabs, so a hidden tab releases its connection.
-    if (document.hidden) await new Promise((done) => document.addEventListener("visibilitychange", done, { once: true }));
+    if (document.hidden)
+      await new Promise((done) => document.addEventListener("visibilitychange", done, { once: true }));
     const hidden = new AbortController();
     const leave = (): void => hidden.abort();
     document.addEventListener("visibilitychange", leave);
@@ -41,7 +42,8 @@ export async function follow(): Promise<void> {
 const stem = (file: string): string => file.replace(/\.itf\.json$/, "");
 
 /** The latest run written by a check. */
-export const runOf = (list: api.Runs, check: string): api.ListedRun | undefined => list.runs.find((run) => stem(run.file) === check);
+export const runOf = (list: api.Runs, check: string): api.ListedRun | undefined =>
+  list.runs.find((run) => stem(run.file) === check);
 
 /** Syncs the view with the list of runs: adds the check's name to the URL, or marks the displayed run as stale. */
 export function compareWithList(): void {

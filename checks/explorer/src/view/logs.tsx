@@ -17,7 +17,11 @@ export function Logs({ t, i }: { t: Trace; i: number }) {
           <b class={["WARN", "ERROR"].includes(level) ? "tone-example" : "muted"}>{level}</b> {text}
         </Entry>
       ))}
-      {t.excerpts.has(own) && <Entry t={t} place={own} isOpen={i === t.length - 1}>at</Entry>}
+      {t.excerpts.has(own) && (
+        <Entry t={t} place={own} isOpen={i === t.length - 1}>
+          at
+        </Entry>
+      )}
       {panic !== undefined && (
         <Entry t={t} place={panic} isOpen>
           <b class="tone-violated">panics at</b>
@@ -35,7 +39,11 @@ interface EntryProps {
 }
 
 function Entry({ t, place = "", isOpen = false, children }: EntryProps) {
-  const text = <>{children} <span class="muted">{place}</span></>;
+  const text = (
+    <>
+      {children} <span class="muted">{place}</span>
+    </>
+  );
   const excerpt = t.excerpts.get(place);
   if (excerpt === undefined) return <li>{text}</li>;
 
@@ -43,7 +51,11 @@ function Entry({ t, place = "", isOpen = false, children }: EntryProps) {
   const lines = excerpt.lines.map((line, index) => {
     const number = excerpt.first + index;
     const Line = place.endsWith(`:${number}`) ? "mark" : "span";
-    return <Line key={number} data-line={number}>{line.slice(indent)}</Line>;
+    return (
+      <Line key={number} data-line={number}>
+        {line.slice(indent)}
+      </Line>
+    );
   });
 
   return (

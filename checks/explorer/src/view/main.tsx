@@ -69,7 +69,18 @@ const currentPage = computed(() => {
 function Page() {
   const page = currentPage.value;
   if (problem.value !== "") return <Problem text={problem.value} />;
-  if (page === "trace" || page === "model") return trace.value === null ? !embedded && !served ? <Welcome /> : <main class="runs"><p class="muted">Loading …</p></main> : <RunPage />;
+  if (page === "trace" || page === "model")
+    return trace.value === null ? (
+      !embedded && !served ? (
+        <Welcome />
+      ) : (
+        <main class="runs">
+          <p class="muted">Loading …</p>
+        </main>
+      )
+    ) : (
+      <RunPage />
+    );
   if (page === "compare") return <ComparePage />;
   if (page === "verified") return <VerifiedPage />;
   if (page === "source") return <SourcePage />;

@@ -27,7 +27,9 @@ export function Matrix({ overview }: { overview: Overview }) {
             {protocols.map((protocol) => {
               const cell = row.find((own) => own.protocol === protocol);
               // The command runs the quick tier. A larger check counts only once it has run.
-              const checks = selectedBy(overview.checks, cell?.selects ?? "").filter((check) => check.tier === "quick" || hasRun(check));
+              const checks = selectedBy(overview.checks, cell?.selects ?? "").filter(
+                (check) => check.tier === "quick" || hasRun(check),
+              );
               return (
                 <td key={protocol}>
                   <Prose text={cell?.text ?? ""} />

@@ -3,7 +3,8 @@
 import { Component, h, type ComponentChild, type FunctionComponent } from "preact";
 
 /** Converts numbers to CSS pixel lengths; the browser ignores lengths without a unit. */
-export const px = (lengths: Record<string, number>): Record<string, string> => Object.fromEntries(Object.entries(lengths).map(([k, v]) => [k, `${v}px`]));
+export const px = (lengths: Record<string, number>): Record<string, string> =>
+  Object.fromEntries(Object.entries(lengths).map(([k, v]) => [k, `${v}px`]));
 
 /** Wraps a component so that it re-renders only when one of its props or signals changes. */
 export function memo<P extends object>(inner: FunctionComponent<P>): FunctionComponent<P> {

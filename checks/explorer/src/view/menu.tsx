@@ -14,12 +14,14 @@ type Items = Record<string, false | (() => unknown)>;
 function analyses(t: Trace): Items {
   if (!canReplay.value || t.length < 2) return {};
 
-  const isShortest = t.check.exhaustive || t.check.minimised !== undefined || t.steps.slice(1).every((s) => s.necessary);
+  const isShortest =
+    t.check.exhaustive || t.check.minimised !== undefined || t.steps.slice(1).every((s) => s.necessary);
   // The others are about the one step that fails, and a lasso has none.
   const hasStep = t.loop === undefined && t.check.at !== undefined;
   return {
     shorten: !isShortest && (() => remade(t, "minimise")),
-    "find necessary steps (n)": hasStep && t.steps.every((s) => s.necessary === undefined) && (() => remade(t, "necessary")),
+    "find necessary steps (n)":
+      hasStep && t.steps.every((s) => s.necessary === undefined) && (() => remade(t, "necessary")),
     "nearest passing run (x)": hasStep && t.check.verdict === "violated" && compareNearest,
     "estimate risk per state": hasStep && t.risk.length === 0 && (() => remade(t, "risk")),
   };
@@ -46,7 +48,8 @@ export function Menu({ t }: { t: Trace }) {
   useEffect(() => {
     if (!isOpen) return;
     const close = (event: Event): void => {
-      const isAway = event instanceof KeyboardEvent ? event.key === "Escape" : !root.current?.contains(event.target as Node);
+      const isAway =
+        event instanceof KeyboardEvent ? event.key === "Escape" : !root.current?.contains(event.target as Node);
       if (isAway) setOpen(false);
     };
 
@@ -62,13 +65,22 @@ export function Menu({ t }: { t: Trace }) {
   };
   const group = (items: Items) => (
     <div>
-      {Object.entries(items).map(([text, act]) => act && <button type="button" role="menuitem" key={text} onClick={() => choose(act)}>{text}</button>)}
+      {Object.entries(items).map(
+        ([text, act]) =>
+          act && (
+            <button type="button" role="menuitem" key={text} onClick={() => choose(act)}>
+              {text}
+            </button>
+          ),
+      )}
     </div>
   );
 
   return (
     <div class="menu" ref={root}>
-      <button type="button" aria-haspopup="menu" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>menu ▾</button>
+      <button type="button" aria-haspopup="menu" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        menu ▾
+      </button>
       {isOpen && (
         <div class="items" role="menu">
           {group(analyses(t))}

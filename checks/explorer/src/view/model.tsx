@@ -15,20 +15,25 @@ export const hasModel = computed((): boolean | undefined => {
 });
 
 /** Whether the server can replay the open trace, which it must also have stored. */
-export const canReplay = computed(() => hasModel.value === true && view.value.page === "trace" && trace.value?.id !== "");
+export const canReplay = computed(
+  () => hasModel.value === true && view.value.page === "trace" && trace.value?.id !== "",
+);
 
 /** The message for a key whose action needs the model. */
-export const needsModel = (t: Trace): string => `This needs the model, which this page does not have.${t.liveCommand === undefined ? "" : ` Run: ${t.liveCommand}`}`;
+export const needsModel = (t: Trace): string =>
+  `This needs the model, which this page does not have.${t.liveCommand === undefined ? "" : ` Run: ${t.liveCommand}`}`;
 
 /** Whether to name a command: the page lacks the model, and the run is one that a model can continue. */
-export const needsCommand = (t: Trace): boolean => hasModel.value === false && (t.liveCommand !== undefined || (t.alternatives.length > 0 && t.check.kind !== "timed"));
+export const needsCommand = (t: Trace): boolean =>
+  hasModel.value === false && (t.liveCommand !== undefined || (t.alternatives.length > 0 && t.check.kind !== "timed"));
 
 /** The command that opens this run with its model. */
 export function LiveCommand({ t: { liveCommand: command } }: { t: Trace }) {
   if (command === undefined) {
     return (
       <>
-        To take other steps, run this check's test with <code>QUORATE_EXPLORE=1</code>, or <code>explore</code> in a program that has its model.
+        To take other steps, run this check's test with <code>QUORATE_EXPLORE=1</code>, or <code>explore</code> in a
+        program that has its model.
       </>
     );
   }

@@ -24,7 +24,12 @@ export function Link({ page, id = "", settings, isCurrent, children, ...attribut
   };
 
   return (
-    <a href={`#${formatView({ ...emptyView(page, id), ...settings })}`} aria-current={isCurrent ? "page" : undefined} onClick={follow} {...attributes}>
+    <a
+      href={`#${formatView({ ...emptyView(page, id), ...settings })}`}
+      aria-current={isCurrent ? "page" : undefined}
+      onClick={follow}
+      {...attributes}
+    >
       {children}
     </a>
   );
@@ -63,7 +68,13 @@ export function Navigation({ current }: { current: Page }) {
 export function ThemeButton() {
   const dark = theme.value === "dark";
   return (
-    <button aria-label={dark ? "light colours" : "dark colours"} title={dark ? "light colours" : "dark colours"} onClick={() => (view.value.theme === undefined ? go({ theme: dark ? "light" : "dark" }, "scrub") : clear("theme"))}>
+    <button
+      aria-label={dark ? "light colours" : "dark colours"}
+      title={dark ? "light colours" : "dark colours"}
+      onClick={() =>
+        view.value.theme === undefined ? go({ theme: dark ? "light" : "dark" }, "scrub") : clear("theme")
+      }
+    >
       {dark ? "☀︎" : "☾︎"}
     </button>
   );

@@ -2,7 +2,18 @@
 
 import { relation } from "../core/causal.ts";
 import type { Trace } from "../core/itf.ts";
-import { actorName, brief, claimWords, count, duration, flipsAt, message, stepWords, truth, verdictStep } from "../core/words.ts";
+import {
+  actorName,
+  brief,
+  claimWords,
+  count,
+  duration,
+  flipsAt,
+  message,
+  stepWords,
+  truth,
+  verdictStep,
+} from "../core/words.ts";
 import { briefly, isGuessed } from "../core/places.ts";
 import * as api from "./api.ts";
 import { Logs } from "./logs.tsx";
@@ -27,7 +38,13 @@ export function Panels() {
           <Moment t={t} i={i} />
           <Logs t={t} i={i} />
           <div class="panel-head">
-            <h2 id="h-changed">{t.steps[i]?.panics ? "The state before the panic" : isUnfinished(t, i) ? "The model's state, which refuses this step" : changedTitle(i)}</h2>
+            <h2 id="h-changed">
+              {t.steps[i]?.panics
+                ? "The state before the panic"
+                : isUnfinished(t, i)
+                  ? "The model's state, which refuses this step"
+                  : changedTitle(i)}
+            </h2>
             {!isUnfinished(t, i) && <Modes />}
           </div>
           <Changed t={t} i={i} />
@@ -50,16 +67,26 @@ export function Panels() {
 /** Every property with its whole sentence, and its value in state `i`. */
 function Properties({ t, i }: { t: Trace; i: number }) {
   if (t.properties.length === 0) return null;
-  const value = (kind: string, c: string | undefined): string => (kind === "sometimes" ? (c === "T" ? "reached" : "not reached") : truth(c));
+  const value = (kind: string, c: string | undefined): string =>
+    kind === "sometimes" ? (c === "T" ? "reached" : "not reached") : truth(c);
   return (
     <details class="properties">
-      <summary>{count(t.properties.length, "property", "properties")} in state {i}</summary>
-      <button class="tab" aria-pressed={everyProperty.value} onClick={() => (everyProperty.value = !everyProperty.value)}>
+      <summary>
+        {count(t.properties.length, "property", "properties")} in state {i}
+      </summary>
+      <button
+        class="tab"
+        aria-pressed={everyProperty.value}
+        onClick={() => (everyProperty.value = !everyProperty.value)}
+      >
         show all in the diagram
       </button>
       {t.properties.map((p) => (
         <p key={p.name}>
-          <PropertyId check={api.checkName(t.check)} id={p.name} /> {p.text}: <span class={value(p.kind, p.values[i]) === "fails" ? "tone-violated" : "muted"}>{[value(p.kind, p.values[i]), p.why[i] ?? []].flat().join("; ")}</span>
+          <PropertyId check={api.checkName(t.check)} id={p.name} /> {p.text}:{" "}
+          <span class={value(p.kind, p.values[i]) === "fails" ? "tone-violated" : "muted"}>
+            {[value(p.kind, p.values[i]), p.why[i] ?? []].flat().join("; ")}
+          </span>
         </p>
       ))}
     </details>
@@ -81,11 +108,16 @@ function Moment({ t, i }: { t: Trace; i: number }) {
 /** The properties whose value step `i` changes. */
 function Flips({ t, i }: { t: Trace; i: number }) {
   // The title already says what happens to the checked property.
-  const flips = flipsAt(t, i).filter((f) => live.value || i !== verdictStep(t) || f.name !== claimWords(t)).map((f) => (
-    <p key={f.name} class={f.to === "violated" ? "flip tone-violated" : f.to === "reached" ? "flip tone-example" : "flip"}>
-      {f.name}: <b>{f.to}</b>
-    </p>
-  ));
+  const flips = flipsAt(t, i)
+    .filter((f) => live.value || i !== verdictStep(t) || f.name !== claimWords(t))
+    .map((f) => (
+      <p
+        key={f.name}
+        class={f.to === "violated" ? "flip tone-violated" : f.to === "reached" ? "flip tone-example" : "flip"}
+      >
+        {f.name}: <b>{f.to}</b>
+      </p>
+    ));
   return <>{flips}</>;
 }
 
@@ -114,11 +146,13 @@ function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number })
     <>
       {written.size > 0 && !isGuessed(t) && (
         <ol class="causes" aria-label="steps that wrote the relevant values, latest first">
-          {[...written].sort(([a], [b]) => b - a).map(([k, values]) => (
-            <li key={k} class="wrote">
-              <Step i={k} />: {values.join(", ")}
-            </li>
-          ))}
+          {[...written]
+            .sort(([a], [b]) => b - a)
+            .map(([k, values]) => (
+              <li key={k} class="wrote">
+                <Step i={k} />: {values.join(", ")}
+              </li>
+            ))}
         </ol>
       )}
       {whole ? (
@@ -133,11 +167,24 @@ function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number })
 /** For a step that does not decide the verdict: shows its direct causes, and whether the verdict needs this step. */
 function Causes({ t, i, end }: { t: Trace; i: number; end: number }) {
   const got = message(t, t.steps[i]?.recv);
-  const direct = (causes.value[i] ?? []).filter((k) => k > 0 && k !== got?.sent && t.steps[k]?.kind !== "omitted").reverse();
+  const direct = (causes.value[i] ?? [])
+    .filter((k) => k > 0 && k !== got?.sent && t.steps[k]?.kind !== "omitted")
+    .reverse();
   const necessary = t.steps[i]?.necessary;
   if (i === 0) return <p class="muted">The run begins here.</p>;
-  if (t.check.engine === "quorate oracle" && i === end) return <p>No allowed order of the steps gets further than this one.</p>;
-  if (t.foreign) return <p class="muted">The trace names no causes. {direct[0] !== undefined && <>Previous step on this lane: <Step i={direct[0]} />.</>}</p>;
+  if (t.check.engine === "quorate oracle" && i === end)
+    return <p>No allowed order of the steps gets further than this one.</p>;
+  if (t.foreign)
+    return (
+      <p class="muted">
+        The trace names no causes.{" "}
+        {direct[0] !== undefined && (
+          <>
+            Previous step on this lane: <Step i={direct[0]} />.
+          </>
+        )}
+      </p>
+    );
   return (
     <>
       {got && (
@@ -154,8 +201,16 @@ function Causes({ t, i, end }: { t: Trace; i: number; end: number }) {
           ))}
         </ol>
       )}
-      {!got && direct.length === 0 && <p class="muted">No message or earlier step of the same actor leads to this one.</p>}
-      {necessary !== undefined && i <= end && <p>{necessary ? `Step ${i} is one of the steps necessary for step ${end}.` : `Step ${end} also happens without step ${i}.`}</p>}
+      {!got && direct.length === 0 && (
+        <p class="muted">No message or earlier step of the same actor leads to this one.</p>
+      )}
+      {necessary !== undefined && i <= end && (
+        <p>
+          {necessary
+            ? `Step ${i} is one of the steps necessary for step ${end}.`
+            : `Step ${end} also happens without step ${i}.`}
+        </p>
+      )}
       {i > end && <p class="muted">The verdict was reached earlier, at step {end}.</p>}
     </>
   );
@@ -195,7 +250,12 @@ export async function necessary(t: Trace): Promise<void> {
 function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: number }) {
   const f = view.value.filter;
   const toggle = (to: "cone" | "necessary" | "all", text: string, title: string) => (
-    <button class="tab" aria-pressed={f === to} title={title} onClick={() => (f === to ? clear("filter") : go({ filter: to }, "scrub"))}>
+    <button
+      class="tab"
+      aria-pressed={f === to}
+      title={title}
+      onClick={() => (f === to ? clear("filter") : go({ filter: to }, "scrub"))}
+    >
       {text}
     </button>
   );
@@ -203,9 +263,17 @@ function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: numbe
   const inCone = verdictCone.value.size;
   return (
     <div class="tabs" role="group" aria-label="show only">
-      {(f === "cone" || (inCone > 1 && inCone < t.length - 1 && !t.foreign && t.loop === undefined)) && toggle("cone", `only what led to step ${verdictStep(t)} (${inCone} of ${t.length - 1})`, "the causal past of that step, and all necessary steps (c)")}
-      {known && (f === "necessary" || needed < t.length - 1) && toggle("necessary", `only necessary (${needed})`, "a minimal set of steps that reproduces the result (n)")}
-      {t.steps.some((s) => s.idle) && toggle("all", "show idle steps", "heartbeats, and other steps that only send messages")}
+      {(f === "cone" || (inCone > 1 && inCone < t.length - 1 && !t.foreign && t.loop === undefined)) &&
+        toggle(
+          "cone",
+          `only what led to step ${verdictStep(t)} (${inCone} of ${t.length - 1})`,
+          "the causal past of that step, and all necessary steps (c)",
+        )}
+      {known &&
+        (f === "necessary" || needed < t.length - 1) &&
+        toggle("necessary", `only necessary (${needed})`, "a minimal set of steps that reproduces the result (n)")}
+      {t.steps.some((s) => s.idle) &&
+        toggle("all", "show idle steps", "heartbeats, and other steps that only send messages")}
     </div>
   );
 }

@@ -20,7 +20,13 @@ export function ModelSide({ t, i }: { t: Trace; i: number }) {
   return (
     <div class={isWrong ? "expected wrong" : "expected"}>
       <h3>The model</h3>
-      {isWrong ? <Mismatch t={t} i={i} /> : action !== undefined ? splitActions(action).map((text, k) => <Action key={k} text={text} />) : i > 0 && <p>It takes no step.</p>}
+      {isWrong ? (
+        <Mismatch t={t} i={i} />
+      ) : action !== undefined ? (
+        splitActions(action).map((text, k) => <Action key={k} text={text} />)
+      ) : (
+        i > 0 && <p>It takes no step.</p>
+      )}
       {!isWrong && change !== null && <Difference change={change} />}
       {state !== undefined && (
         <details open={isWrong ? t.expected[i]?.found === undefined : change === null}>
@@ -53,7 +59,8 @@ function Mismatch({ t, i }: { t: Trace; i: number }) {
   return (
     <>
       <p>
-        <b>No step of the model matches this one.</b> {why !== undefined && why !== "leads elsewhere" && <span class="why">{sentence(why)}</span>}
+        <b>No step of the model matches this one.</b>{" "}
+        {why !== undefined && why !== "leads elsewhere" && <span class="why">{sentence(why)}</span>}
       </p>
       {change !== null && (
         <>
@@ -64,7 +71,8 @@ function Mismatch({ t, i }: { t: Trace; i: number }) {
       {change === null &&
         mismatch.map((path) => (
           <p key={path}>
-            <code>{path}</code> is <code>{text(state, path)}</code> in the model, and <b class="tone-violated">{text(modelPart(t, i), path)}</b> in the code.
+            <code>{path}</code> is <code>{text(state, path)}</code> in the model, and{" "}
+            <b class="tone-violated">{text(modelPart(t, i), path)}</b> in the code.
           </p>
         ))}
     </>

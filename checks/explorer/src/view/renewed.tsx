@@ -15,15 +15,21 @@ export function Renewed() {
     <div class="notices" role="status">
       {run === undefined ? (
         <p>
-          The check <b>{of}</b> no longer has a stored run: it passes now, or its folder was emptied.{stays && " The open run stays until you leave it."}
+          The check <b>{of}</b> no longer has a stored run: it passes now, or its folder was emptied.
+          {stays && " The open run stays until you leave it."}
         </p>
       ) : (
         <>
           <p>
-            The check <b>{of}</b> has written a new run: {outcome(run.verdict, run.group).word}, {count(run.steps, "step")}.
+            The check <b>{of}</b> has written a new run: {outcome(run.verdict, run.group).word},{" "}
+            {count(run.steps, "step")}.
           </p>
           <button onClick={() => open(run.id)}>open it</button>
-          {stays && <button onClick={() => go({ page: "compare", id: view.value.id, other: run.id, step: undefined as never })}>compare with the open run</button>}
+          {stays && (
+            <button onClick={() => go({ page: "compare", id: view.value.id, other: run.id, step: undefined as never })}>
+              compare with the open run
+            </button>
+          )}
         </>
       )}
     </div>

@@ -89,7 +89,18 @@ function runsOf(property: Property, { s, first, last }: Part): Run[] {
   return out;
 }
 
-const looks = (kind: string, c: string): string => (c === "F" ? (kind === "sometimes" ? "pending" : "fails") : c === "T" ? (kind === "sometimes" ? "reached" : "holds") : c === "." ? "pending" : "unknown");
+const looks = (kind: string, c: string): string =>
+  c === "F"
+    ? kind === "sometimes"
+      ? "pending"
+      : "fails"
+    : c === "T"
+      ? kind === "sometimes"
+        ? "reached"
+        : "holds"
+      : c === "."
+        ? "pending"
+        : "unknown";
 
 function PropertyCells({ row, p, property }: { row: Row; p: Part; property: Property }) {
   const { s } = p;
@@ -111,7 +122,12 @@ function PropertyCells({ row, p, property }: { row: Row; p: Part; property: Prop
         const b = edge(s, s.plan.columns[run.last]?.from ?? 0, 1);
         const look = looks(property.kind, run.c);
         return (
-          <rect key={run.first} class={`truth ${look}`} {...box(s, a + 1, row.start + 2, b - a - 2, row.size - 4)} rx="3">
+          <rect
+            key={run.first}
+            class={`truth ${look}`}
+            {...box(s, a + 1, row.start + 2, b - a - 2, row.size - 4)}
+            rx="3"
+          >
             <title>{`${property.text || property.name}: ${truth(run.c)}`}</title>
           </rect>
         );
@@ -124,8 +140,9 @@ function PropertyCells({ row, p, property }: { row: Row; p: Part; property: Prop
 function markPath(look: string, x: number, y: number): string {
   if (look === "holds") return `M${x - 4} ${y}l3 3.5l5 -7`;
   if (look === "fails") return `M${x - 4} ${y - 4}l8 8m0 -8l-8 8`;
-  if (look === "reached") return `M${x} ${y - 6}l1.8 4.1l4.4 .4l-3.4 2.9l1 4.4l-3.8 -2.3l-3.8 2.3l1 -4.4l-3.4 -2.9l4.4 -.4z`;
-  if (look === "pending") return `M${x - .8} ${y}h1.6`;
+  if (look === "reached")
+    return `M${x} ${y - 6}l1.8 4.1l4.4 .4l-3.4 2.9l1 4.4l-3.8 -2.3l-3.8 2.3l1 -4.4l-3.4 -2.9l4.4 -.4z`;
+  if (look === "pending") return `M${x - 0.8} ${y}h1.6`;
   return `M${x - 2} ${y - 2.5}q2 -3 4 0q0 2 -2 3m0 2.6v.6`;
 }
 
@@ -138,7 +155,11 @@ function PinCells({ row, p }: { row: Row; p: Part }) {
       {pinRuns(t, row.path as string, from, to).map((run) => {
         const a = edge(s, run.from, -1);
         const b = edge(s, run.to, 1);
-        const [x, y] = point(s, s.vertical ? s.plan.place(run.from) + 4 : a + 6, row.start + (s.vertical ? 6 : row.size / 2 + 4));
+        const [x, y] = point(
+          s,
+          s.vertical ? s.plan.place(run.from) + 4 : a + 6,
+          row.start + (s.vertical ? 6 : row.size / 2 + 4),
+        );
         return (
           <g key={run.from} class="pinned">
             <rect {...box(s, a + 1, row.start + 2, b - a - 2, row.size - 4)} rx="4" />
@@ -160,10 +181,19 @@ function SpecificationCells({ row, p }: { row: Row; p: Part }) {
     const text = p.t.steps[i]?.refines;
     if (text === undefined) continue;
     const wrong = unexplained(p.t, i);
-    const [x, y] = point(p.s, p.s.plan.place(i) + (p.s.vertical ? 4 : 0), row.start + (p.s.vertical ? 4 : row.size / 2 + 4));
+    const [x, y] = point(
+      p.s,
+      p.s.plan.place(i) + (p.s.vertical ? 4 : 0),
+      row.start + (p.s.vertical ? 4 : row.size / 2 + 4),
+    );
     out.push(
       <g key={i} class={wrong ? "specification wrong" : text === "stutter" ? "specification stutter" : "specification"}>
-        {wrong && <rect {...box(p.s, p.s.plan.place(i) - p.s.plan.step / 2 + 1, row.start + 1, p.s.plan.step - 2, row.size - 2)} rx="3" />}
+        {wrong && (
+          <rect
+            {...box(p.s, p.s.plan.place(i) - p.s.plan.step / 2 + 1, row.start + 1, p.s.plan.step - 2, row.size - 2)}
+            rx="3"
+          />
+        )}
         <text x={x} y={y} text-anchor={p.s.vertical ? "start" : "middle"}>
           {shortened(actionKinds(text), wrong, p.s.vertical ? row.size / 6 : p.s.plan.step / 6)}
         </text>
@@ -178,7 +208,11 @@ function SpecificationCells({ row, p }: { row: Row; p: Part }) {
 // action that the specification refuses is shortened to its name.
 function shortened(text: string, wrong: boolean, room: number): string {
   const all = text.split(", ");
-  const first = wrong ? `✗ ${text.split(" refused")[0]}` : text.length > room && all.length > 1 ? `${all[0]} +${all.length - 1}` : text;
+  const first = wrong
+    ? `✗ ${text.split(" refused")[0]}`
+    : text.length > room && all.length > 1
+      ? `${all[0]} +${all.length - 1}`
+      : text;
   return clip(first, room);
 }
 
@@ -197,7 +231,13 @@ function ChangeBars({ row, p }: { row: Row; p: Part }) {
     if (n === 0) continue;
     const h = Math.max(2, (room * Math.sqrt(n)) / Math.sqrt(most));
     const wide = Math.max(1.5, Math.min(16, s.plan.step * 0.45));
-    const b = box(s, s.plan.place(column.from) - wide / 2, s.vertical ? row.start + 3 : row.start + row.size - 3 - h, wide, h);
+    const b = box(
+      s,
+      s.plan.place(column.from) - wide / 2,
+      s.vertical ? row.start + 3 : row.start + row.size - 3 - h,
+      wide,
+      h,
+    );
     d += `M${b.x.toFixed(1)} ${b.y.toFixed(1)}h${b.width.toFixed(1)}v${b.height.toFixed(1)}h-${b.width.toFixed(1)}z`;
   }
   return <path class="bars" d={d} />;

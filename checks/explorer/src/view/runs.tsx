@@ -15,9 +15,17 @@ import { go, openFile, view } from "./store.ts";
 /** The kinds of result in display order: the singular, the plural and an explanation. */
 const RESULTS: Record<string, [string, string, string]> = {
   failure: ["unexpected", "unexpected", "Results that differ from what their checks expect."],
-  finding: ["finding in real code", "findings in real code", "Violations in unmodified production code, which the checks keep reproducing."],
+  finding: [
+    "finding in real code",
+    "findings in real code",
+    "Violations in unmodified production code, which the checks keep reproducing.",
+  ],
   refutation: ["refuted claim", "refuted claims", "Counterexamples that their checks expect."],
-  planted: ["run with a planted defect", "runs with planted defects", "Runs of deliberately broken variants, which show that the checks detect bugs."],
+  planted: [
+    "run with a planted defect",
+    "runs with planted defects",
+    "Runs of deliberately broken variants, which show that the checks detect bugs.",
+  ],
   demonstration: ["demonstration", "demonstrations", "Runs that illustrate a behaviour."],
   witness: ["witness", "witnesses", "Runs that show that a state of interest is reachable."],
   foreign: ["other trace", "other traces", "Traces from other tools, and traces without a verdict."],
@@ -37,12 +45,28 @@ interface Facet {
 
 const FACETS: [Facet, Facet, Facet] = [
   { key: "protocol", title: "protocol", of: (e) => e.protocol, name: (value) => value || "other tools", order: [] },
-  { key: "subject", title: "subject", of: (e) => e.subject ?? "", name: (value) => (value === "code" ? "production code" : value === "model" ? "models" : "not in this program"), order: ["model", "code"] },
-  { key: "result", title: "result", of: (e) => e.group ?? "", name: (value) => RESULTS[value]?.[1] ?? "models to step through", order: Object.keys(RESULTS) },
+  {
+    key: "subject",
+    title: "subject",
+    of: (e) => e.subject ?? "",
+    name: (value) => (value === "code" ? "production code" : value === "model" ? "models" : "not in this program"),
+    order: ["model", "code"],
+  },
+  {
+    key: "result",
+    title: "result",
+    of: (e) => e.group ?? "",
+    name: (value) => RESULTS[value]?.[1] ?? "models to step through",
+    order: Object.keys(RESULTS),
+  },
 ];
 
-const valuesOf = (facet: Facet, entries: Entry[]): string[] => [...new Set([...facet.order, ...entries.map(facet.of)])].filter((value) => entries.some((e) => facet.of(e) === value));
-const passes = (entry: Entry, except?: Facet): boolean => FACETS.every((facet) => facet === except || [undefined, facet.of(entry)].includes(view.value[facet.key]));
+const valuesOf = (facet: Facet, entries: Entry[]): string[] =>
+  [...new Set([...facet.order, ...entries.map(facet.of)])].filter((value) =>
+    entries.some((e) => facet.of(e) === value),
+  );
+const passes = (entry: Entry, except?: Facet): boolean =>
+  FACETS.every((facet) => facet === except || [undefined, facet.of(entry)].includes(view.value[facet.key]));
 
 /** A list of up to this many runs is shown unfolded. */
 const FEW = 25;
@@ -68,10 +92,28 @@ export function RunsPage() {
     document.title = "Quorate: runs";
   }, []);
   if (!api.served) return <Welcome />;
-  if (list === null) return <main class="runs">{failed.value === "" ? <p class="muted">Reading the traces …</p> : <p class="tone-violated">{failed.value}</p>}</main>;
-  const found = ranked(list.runs, q, (r) => ({ names: [r.id, r.file, r.property, r.protocol, r.model, r.scope], texts: [r.kind, r.says, r.text, r.description, r.verdict] }));
-  const failures = ranked(list.untraced, q, (f) => ({ names: [f.property, f.protocol, f.model, f.scope], texts: [f.kind, f.text, f.reason] })).map((f) => ({ ...f, group: "failure", subject: list.models.find((m) => m.protocol === f.protocol && m.model === f.model)?.subject ?? "" }));
-  const models = ranked(list.models, q, (m) => ({ names: [m.name, m.protocol, m.model, m.scope], texts: [m.says] })).filter((m) => passes(m));
+  if (list === null)
+    return (
+      <main class="runs">
+        {failed.value === "" ? <p class="muted">Reading the traces …</p> : <p class="tone-violated">{failed.value}</p>}
+      </main>
+    );
+  const found = ranked(list.runs, q, (r) => ({
+    names: [r.id, r.file, r.property, r.protocol, r.model, r.scope],
+    texts: [r.kind, r.says, r.text, r.description, r.verdict],
+  }));
+  const failures = ranked(list.untraced, q, (f) => ({
+    names: [f.property, f.protocol, f.model, f.scope],
+    texts: [f.kind, f.text, f.reason],
+  })).map((f) => ({
+    ...f,
+    group: "failure",
+    subject: list.models.find((m) => m.protocol === f.protocol && m.model === f.model)?.subject ?? "",
+  }));
+  const models = ranked(list.models, q, (m) => ({
+    names: [m.name, m.protocol, m.model, m.scope],
+    texts: [m.says],
+  })).filter((m) => passes(m));
   const [chosen, untraced] = [found.filter((r) => passes(r)), failures.filter((f) => passes(f))];
   const [odd, rest] = [chosen.filter((r) => r.group === "failure"), chosen.filter((r) => r.group !== "failure")];
   const isEmpty = list.runs.length + list.untraced.length === 0;
@@ -81,26 +123,47 @@ export function RunsPage() {
         <h1>Runs</h1>
         <div class="tools">
           <form class="search" role="search" onSubmit={(e) => e.preventDefault()}>
-            <input id="search" type="search" placeholder="words, ids or a file name  /" aria-label="find a run" value={view.value.query ?? ""} onInput={(e) => go({ query: e.currentTarget.value }, "scrub")} />
+            <input
+              id="search"
+              type="search"
+              placeholder="words, ids or a file name  /"
+              aria-label="find a run"
+              value={view.value.query ?? ""}
+              onInput={(e) => go({ query: e.currentTarget.value }, "scrub")}
+            />
           </form>
           <OpenFile />
         </div>
       </div>
-      <p class="sum">{summary(list)} <span class="muted">{list.folder}</span></p>
+      <p class="sum">
+        {summary(list)} <span class="muted">{list.folder}</span>
+      </p>
       {list.problem && <p class="tone-violated">{list.problem}</p>}
       {!isEmpty && <Filters all={[...list.runs, ...failures]} found={[...found, ...failures]} />}
       {failed.value !== "" && <p class="tone-violated">The server does not respond: {failed.value}</p>}
       {isEmpty && <Empty folder={list.folder} />}
       {odd.length + untraced.length > 0 && (
         <section class="unexpected">
-          <h2>Unexpected <span class="muted">{odd.length + untraced.length}</span></h2>
+          <h2>
+            Unexpected <span class="muted">{odd.length + untraced.length}</span>
+          </h2>
           <RunList runs={odd} named />
-          <ul>{untraced.map((f, k) => <UntracedItem key={k} f={f} />)}</ul>
+          <ul>
+            {untraced.map((f, k) => (
+              <UntracedItem key={k} f={f} />
+            ))}
+          </ul>
         </section>
       )}
       {!isEmpty && chosen.length + untraced.length === 0 && <p class="muted">No run matches.</p>}
       {q === "" ? <Groups runs={rest} models={models} /> : <Matches runs={rest} models={models} />}
-      {list.skipped?.length ? <Fold id="skipped" title={`${count(list.skipped.length, "JSON file")} skipped`}>{list.skipped.map((why) => <p key={why}>{why}</p>)}</Fold> : null}
+      {list.skipped?.length ? (
+        <Fold id="skipped" title={`${count(list.skipped.length, "JSON file")} skipped`}>
+          {list.skipped.map((why) => (
+            <p key={why}>{why}</p>
+          ))}
+        </Fold>
+      ) : null}
     </main>
   );
 }
@@ -109,15 +172,26 @@ export function RunsPage() {
 function summary(list: api.Runs): string {
   const odd = list.runs.filter((r) => r.group === "failure").length + list.untraced.length;
   const newest = Math.max(0, ...list.runs.map((r) => r.written ?? 0)) * 1000;
-  const [day, time] = [new Date(newest).toDateString(), new Date(newest).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" })];
-  const age = newest === 0 ? "" : ` Newest: ${day === new Date().toDateString() ? "" : `${new Date(newest).toLocaleDateString()} `}${time}.`;
+  const [day, time] = [
+    new Date(newest).toDateString(),
+    new Date(newest).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" }),
+  ];
+  const age =
+    newest === 0
+      ? ""
+      : ` Newest: ${day === new Date().toDateString() ? "" : `${new Date(newest).toLocaleDateString()} `}${time}.`;
   if (list.runs.length + odd === 0) return "";
   return `${odd === 0 ? `${count(list.runs.length, "run")}, none unexpected.` : `${count(odd, "result")} unexpected, ${count(list.runs.length - list.runs.filter((r) => r.group === "failure").length, "run")} as expected.`}${age}`;
 }
 
 function Filters({ all, found }: { all: Entry[]; found: Entry[] }) {
   const tab = (key: Facet["key"] | "by", value: string | undefined, text: string, n?: number) => (
-    <button class="tab" aria-pressed={view.value[key] === value} disabled={n === 0 && view.value[key] !== value} onClick={() => go({ [key]: view.value[key] === value ? undefined : value }, "scrub")}>
+    <button
+      class="tab"
+      aria-pressed={view.value[key] === value}
+      disabled={n === 0 && view.value[key] !== value}
+      onClick={() => go({ [key]: view.value[key] === value ? undefined : value }, "scrub")}
+    >
       {text} <span class="muted">{n}</span>
     </button>
   );
@@ -129,8 +203,24 @@ function Filters({ all, found }: { all: Entry[]; found: Entry[] }) {
   );
   return (
     <div class="filters">
-      {FACETS.map((facet) => row(facet.title, [tab(facet.key, undefined, "all"), valuesOf(facet, all).map((value) => tab(facet.key, value, facet.name(value), found.filter((e) => facet.of(e) === value && passes(e, facet)).length))]))}
-      {!view.value.query && row("group by", FACETS.map((facet, k) => tab("by", k === 0 ? undefined : facet.key, facet.title)))}
+      {FACETS.map((facet) =>
+        row(facet.title, [
+          tab(facet.key, undefined, "all"),
+          valuesOf(facet, all).map((value) =>
+            tab(
+              facet.key,
+              value,
+              facet.name(value),
+              found.filter((e) => facet.of(e) === value && passes(e, facet)).length,
+            ),
+          ),
+        ]),
+      )}
+      {!view.value.query &&
+        row(
+          "group by",
+          FACETS.map((facet, k) => tab("by", k === 0 ? undefined : facet.key, facet.title)),
+        )}
     </div>
   );
 }
@@ -140,13 +230,31 @@ interface Listed {
   models: api.ListedModel[];
 }
 
-const RunList = ({ runs, named }: { runs: api.ListedRun[]; named: boolean }) => <ul>{runs.map((r) => <RunItem key={r.id + r.file} r={r} named={named} />)}</ul>;
+const RunList = ({ runs, named }: { runs: api.ListedRun[]; named: boolean }) => (
+  <ul>
+    {runs.map((r) => (
+      <RunItem key={r.id + r.file} r={r} named={named} />
+    ))}
+  </ul>
+);
 
-function Fold({ id, title, open = false, children }: { id: string; title: ComponentChildren; open?: boolean; children: ComponentChildren }) {
+function Fold({
+  id,
+  title,
+  open = false,
+  children,
+}: {
+  id: string;
+  title: ComponentChildren;
+  open?: boolean;
+  children: ComponentChildren;
+}) {
   const isOpen = toggled.value[id] ?? open;
   return (
     <div class="folder">
-      <button aria-expanded={isOpen} onClick={() => (toggled.value = { ...toggled.value, [id]: !isOpen })}>{title}</button>
+      <button aria-expanded={isOpen} onClick={() => (toggled.value = { ...toggled.value, [id]: !isOpen })}>
+        {title}
+      </button>
       {isOpen && <div>{children}</div>}
     </div>
   );
@@ -156,8 +264,16 @@ function Matches({ runs, models }: Listed) {
   return (
     <section>
       <RunList runs={runs.slice(0, FEW)} named />
-      {runs.length > FEW && <Fold id="more" title={count(runs.length - FEW, "more run")}><RunList runs={runs.slice(FEW)} named /></Fold>}
-      {models.length > 0 && <Fold id="models" title={`${count(models.length, "scope")} to step through`}><ModelList models={models} /></Fold>}
+      {runs.length > FEW && (
+        <Fold id="more" title={count(runs.length - FEW, "more run")}>
+          <RunList runs={runs.slice(FEW)} named />
+        </Fold>
+      )}
+      {models.length > 0 && (
+        <Fold id="models" title={`${count(models.length, "scope")} to step through`}>
+          <ModelList models={models} />
+        </Fold>
+      )}
     </section>
   );
 }
@@ -170,10 +286,32 @@ function Groups({ runs, models }: Listed) {
     const others = live.filter((m) => !own.some((r) => key(r) === key(m)));
     return (
       <section key={value}>
-        <h2>{facet.name(value)} <span class="muted">{own.length || ""}</span></h2>
+        <h2>
+          {facet.name(value)} <span class="muted">{own.length || ""}</span>
+        </h2>
         {facet.key === "result" && <p class="muted about">{RESULTS[value]?.[2]}</p>}
-        {[...new Set(own.map(key))].sort().map((id) => <Model key={id} id={id} runs={own.filter((r) => key(r) === id)} models={live.filter((m) => key(m) === id)} open={runs.length <= FEW} named={facet.key !== "protocol"} />)}
-        {others.length > 0 && <Fold id={`${facet.key} ${value}`} title={<span class="muted">{count(others.length, own.length > 0 ? "other scope" : "scope")} to step through</span>}><ModelList models={others} /></Fold>}
+        {[...new Set(own.map(key))].sort().map((id) => (
+          <Model
+            key={id}
+            id={id}
+            runs={own.filter((r) => key(r) === id)}
+            models={live.filter((m) => key(m) === id)}
+            open={runs.length <= FEW}
+            named={facet.key !== "protocol"}
+          />
+        ))}
+        {others.length > 0 && (
+          <Fold
+            id={`${facet.key} ${value}`}
+            title={
+              <span class="muted">
+                {count(others.length, own.length > 0 ? "other scope" : "scope")} to step through
+              </span>
+            }
+          >
+            <ModelList models={others} />
+          </Fold>
+        )}
       </section>
     );
   });
@@ -183,10 +321,14 @@ function Groups({ runs, models }: Listed) {
 /** The runs of one model, folded into a line that counts them. */
 function Model({ id, runs, models, open, named }: Listed & { id: string; open: boolean; named: boolean }) {
   const { protocol, model, subject } = runs[0] as api.ListedRun;
-  const kinds = Object.entries(RESULTS).map(([group, words]) => ({ words, own: runs.filter((r) => r.group === group) })).filter(({ own }) => own.length > 0);
+  const kinds = Object.entries(RESULTS)
+    .map(([group, words]) => ({ words, own: runs.filter((r) => r.group === group) }))
+    .filter(({ own }) => own.length > 0);
   const title = (
     <>
-      <b>{named && protocol} {model || "files"}</b>
+      <b>
+        {named && protocol} {model || "files"}
+      </b>
       <span class="subject muted">{subject === "code" ? "production code" : subject}</span>
       <span class="counts">{kinds.map(({ words, own }) => count(own.length, words[0], words[1])).join(" · ")}</span>
     </>
@@ -194,7 +336,11 @@ function Model({ id, runs, models, open, named }: Listed & { id: string; open: b
   return (
     <Fold id={id} title={title} open={open}>
       <RunList runs={kinds.flatMap(({ own }) => own)} named={false} />
-      {models.length > 0 && <Fold id={`${id} models`} title={<span class="muted">{count(models.length, "scope")} to step through</span>}><ModelList models={models} /></Fold>}
+      {models.length > 0 && (
+        <Fold id={`${id} models`} title={<span class="muted">{count(models.length, "scope")} to step through</span>}>
+          <ModelList models={models} />
+        </Fold>
+      )}
     </Fold>
   );
 }
@@ -217,7 +363,10 @@ export function Welcome() {
     <main class="runs">
       <h1>Open a trace</h1>
       <section class="empty">
-        <p>Drop an ITF file (*.itf.json) anywhere on this page, or choose one. The file is read in your browser and is not uploaded.</p>
+        <p>
+          Drop an ITF file (*.itf.json) anywhere on this page, or choose one. The file is read in your browser and is
+          not uploaded.
+        </p>
         <OpenFile>choose a file</OpenFile>
       </section>
     </main>

@@ -9,7 +9,22 @@ import { layout, type Layout, type Room } from "../core/layout.ts";
 import type { Property, Trace } from "../core/itf.ts";
 import { at, same, show } from "../core/value.ts";
 import { changeSize } from "../core/variables.ts";
-import { columns, kept, MEASURED, pins, room, searching, shownActors, shownVars, step, timeScale, trace, vertical, zoom, zoomWanted } from "./store.ts";
+import {
+  columns,
+  kept,
+  MEASURED,
+  pins,
+  room,
+  searching,
+  shownActors,
+  shownVars,
+  step,
+  timeScale,
+  trace,
+  vertical,
+  zoom,
+  zoomWanted,
+} from "./store.ts";
 
 export interface Row {
   kind: "property" | "quiet" | "pin" | "specification" | "changes" | "risk" | "hits";
@@ -82,34 +97,66 @@ export function textWidth(text: string, size: number, bold: boolean): number {
 }
 
 /** The width that a name needs above a vertical diagram, if it wraps at spaces. In less, it is rotated. */
-export const nameWidth = (name: string): number => Math.max(textWidth(name, 11.5, true) / 2, ...name.split(" ").map((word) => textWidth(word, 11.5, true))) + 4;
+export const nameWidth = (name: string): number =>
+  Math.max(textWidth(name, 11.5, true) / 2, ...name.split(" ").map((word) => textWidth(word, 11.5, true))) + 4;
 
 // Time runs downwards. Text has a column of its own, so no arrow can cross it.
 function upright(t: Trace): Scene {
   const axis = 56;
   const actors = t.actors.filter((a) => isShown(a.id));
   const needed = Math.max(0, ...actors.map((a) => nameWidth(a.name))) + 6;
-  const share = (part: number): number => ((width.value - rowsOf(t, 0, true).end) * part - axis) / Math.max(1, actors.length);
+  const share = (part: number): number =>
+    ((width.value - rowsOf(t, 0, true).end) * part - axis) / Math.max(1, actors.length);
   // The captions of a refinement also name the model's actions, and need more of the width.
   const hasModel = t.steps.some((s) => s.refines !== undefined);
   const lanesPart = hasModel ? 0.3 : 0.5;
-  const lane = needed <= share(width.value < 700 ? 0.45 : 0.62) ? Math.max(needed, Math.min(116, share(lanesPart))) : Math.max(22, share(0.42));
+  const lane =
+    needed <= share(width.value < 700 ? 0.45 : 0.62)
+      ? Math.max(needed, Math.min(116, share(lanesPart)))
+      : Math.max(22, share(0.42));
   const { rows, end } = rowsOf(t, axis + lane * actors.length, true);
   const start = end + 14;
   const across = Math.max(width.value, start + (hasModel ? 340 : 190));
   const vars = shownVars.value;
   const divide = hasModel ? Math.round(start + (across - start) * 0.62) : across;
-  const wrap = (phrases: Phrase[], room: number): Phrase[][] => breakLines(phrases, room - 18, (p) => textWidth(p.text, 13, ["actor", "fails", "goal"].includes(p.style)));
+  const wrap = (phrases: Phrase[], room: number): Phrase[][] =>
+    breakLines(phrases, room - 18, (p) => textWidth(p.text, 13, ["actor", "fails", "goal"].includes(p.style)));
   const lines = ({ from, to }: Column): Phrase[][] => {
-    const paragraphs = to > from ? [foldCaption(t, { from, to })] : [caption(t, from, vars), ...logCaptions(t, from).map((line) => [line])];
+    const paragraphs =
+      to > from
+        ? [foldCaption(t, { from, to })]
+        : [caption(t, from, vars), ...logCaptions(t, from).map((line) => [line])];
     return paragraphs.flatMap((phrases) => wrap(phrases, divide - start));
   };
-  const model = hasModel ? { start: divide, lines: ({ from, to }: Column) => (to > from ? [] : wrap(modelCaption(t, from), across - divide)) } : undefined;
+  const model = hasModel
+    ? {
+        start: divide,
+        lines: ({ from, to }: Column) => (to > from ? [] : wrap(modelCaption(t, from), across - divide)),
+      }
+    : undefined;
   const fitted = columns.value.length <= MEASURED && !timeScale.value && (zoomWanted.value ?? Infinity) > CAPTION_LINE;
-  const sizes = fitted ? columns.value.map((column) => zoom.value + CAPTION_LINE * (Math.max(lines(column).length, model?.lines(column).length ?? 0) - 1)) : undefined;
-  const plan = layout(t, columns.value, zoom.value, isShown, timeScale.value, () => ({ above: lane / 2, below: lane / 2 }), sizes);
+  const sizes = fitted
+    ? columns.value.map(
+        (column) => zoom.value + CAPTION_LINE * (Math.max(lines(column).length, model?.lines(column).length ?? 0) - 1),
+      )
+    : undefined;
+  const plan = layout(
+    t,
+    columns.value,
+    zoom.value,
+    isShown,
+    timeScale.value,
+    () => ({ above: lane / 2, below: lane / 2 }),
+    sizes,
+  );
   const rotated = [...plan.lanes, ...rows].filter(({ name, size }) => nameWidth(name) > size);
-  const names = Math.min(200, Math.max(plan.lanes.length + rows.length === 0 && !hasModel ? 0 : 38, ...rotated.map(({ name }) => textWidth(name, 11.5, true) + 28)));
+  const names = Math.min(
+    200,
+    Math.max(
+      plan.lanes.length + rows.length === 0 && !hasModel ? 0 : 38,
+      ...rotated.map(({ name }) => textWidth(name, 11.5, true) + 28),
+    ),
+  );
   return { plan, rows, across, axis, numbers: 0, vertical: true, names, tier: 0, captions: { start, lines }, model };
 }
 
@@ -118,7 +165,10 @@ function sideways(t: Trace): Scene {
   const plan = layout(t, columns.value, zoom.value, isShown, timeScale.value, rooms(t));
   const top = band(t, zoom.value);
   const { rows, end } = rowsOf(t, top.axis + plan.across + 6, false);
-  const names = Math.min(260, Math.max(110, ...[...plan.lanes, ...rows].map(({ name }) => textWidth(name, 13, true) + 60)));
+  const names = Math.min(
+    260,
+    Math.max(110, ...[...plan.lanes, ...rows].map(({ name }) => textWidth(name, 13, true) + 60)),
+  );
   return { plan, rows, across: end + 6, vertical: false, names, ...top };
 }
 
@@ -131,7 +181,9 @@ export function band(t: Trace, column: number): Pick<Scene, "numbers" | "tier" |
 }
 
 /** The space that each horizontal lane needs, with its bars below it. */
-export const rooms = (t: Trace) => (actor: string): Room => ({ above: 20, below: Math.max(20, 16 + TRACK * (barsOf(t).tracks.get(actor) ?? 0)) });
+export const rooms =
+  (t: Trace) =>
+  (actor: string): Room => ({ above: 20, below: Math.max(20, 16 + TRACK * (barsOf(t).tracks.get(actor) ?? 0)) });
 
 // The rows after the lanes. A vertical diagram has only those that the user asked for: its captions name what fails.
 function rowsOf(t: Trace, start: number, turned: boolean): { rows: Row[]; end: number } {
@@ -142,23 +194,51 @@ function rowsOf(t: Trace, start: number, turned: boolean): { rows: Row[]; end: n
     end += row.size;
   };
   const all = everyProperty.value;
-  const rank = (p: Property): number => (p.name === t.check.property ? 0 : p.values.includes("F") && p.kind !== "sometimes" ? 1 : 2);
+  const rank = (p: Property): number =>
+    p.name === t.check.property ? 0 : p.values.includes("F") && p.kind !== "sometimes" ? 1 : 2;
   const chosen = t.properties.filter((p) => all || (!turned && rank(p) < 2)).sort((a, b) => rank(a) - rank(b));
   for (const p of chosen) add({ kind: "property", name: p.name, title: p.text || p.name, size: 24, property: p });
-  if (!turned && t.properties.some((p) => rank(p) === 2)) add({ kind: "quiet", name: "", title: `${t.properties.length - chosen.length} more`, size: 22 });
-  if (!turned && t.steps.some((s) => s.refines !== undefined)) add({ kind: "specification", name: "specification", title: "the specification's actions that each step maps to", size: 24 });
-  for (const path of pins.value) add({ kind: "pin", name: path, title: path, size: turned ? Math.min(220, Math.max(90, nameWidth(path) + 24)) : 26, path });
+  if (!turned && t.properties.some((p) => rank(p) === 2))
+    add({ kind: "quiet", name: "", title: `${t.properties.length - chosen.length} more`, size: 22 });
+  if (!turned && t.steps.some((s) => s.refines !== undefined))
+    add({
+      kind: "specification",
+      name: "specification",
+      title: "the specification's actions that each step maps to",
+      size: 24,
+    });
+  for (const path of pins.value)
+    add({
+      kind: "pin",
+      name: path,
+      title: path,
+      size: turned ? Math.min(220, Math.max(90, nameWidth(path) + 24)) : 26,
+      path,
+    });
   if (!turned) add({ kind: "changes", name: "changes", title: "how much of the state each step changed", size: 26 });
-  if (t.risk.length > 0) add({ kind: "risk", name: "risk", title: t.riskMethod ?? "chance that a random continuation fails", size: turned ? 40 : 22 });
-  if (searching.value) add({ kind: "hits", name: "found", title: "steps that match the search", size: turned ? 46 : 20 });
+  if (t.risk.length > 0)
+    add({
+      kind: "risk",
+      name: "risk",
+      title: t.riskMethod ?? "chance that a random continuation fails",
+      size: turned ? 40 : 22,
+    });
+  if (searching.value)
+    add({ kind: "hits", name: "found", title: "steps that match the search", size: turned ? 46 : 20 });
   return { rows, end };
 }
 
 /** Where the column of step `i` begins (-1) or ends (1) on the step axis. */
-export const edge = (s: Scene, i: number, side: -1 | 1): number => s.plan.place(i) + side * Math.max(2, s.plan.size(i) / 2);
+export const edge = (s: Scene, i: number, side: -1 | 1): number =>
+  s.plan.place(i) + side * Math.max(2, s.plan.size(i) / 2);
 
 /** Splits a range of steps into intervals in which the value at a pinned path is constant. */
-export function pinRuns(t: Trace, path: string, from: number, to: number): { from: number; to: number; text: string }[] {
+export function pinRuns(
+  t: Trace,
+  path: string,
+  from: number,
+  to: number,
+): { from: number; to: number; text: string }[] {
   const out: { from: number; to: number; text: string }[] = [];
   let last: unknown;
   for (let i = from; i <= to; i++) {

@@ -8,7 +8,10 @@ export function nextHit(by: 1 | -1): void {
   const found = hits.value;
   if (found.length === 0) return;
   const now = step.value;
-  const next = by === 1 ? (found.find((i) => i > now) ?? found[0]) : (found.filter((i) => i < now).pop() ?? found[found.length - 1]);
+  const next =
+    by === 1
+      ? (found.find((i) => i > now) ?? found[0])
+      : (found.filter((i) => i < now).pop() ?? found[found.length - 1]);
   if (next !== undefined) select(next, "jump");
 }
 
@@ -32,7 +35,7 @@ export function SearchBox() {
         value={q}
         placeholder="search steps  /"
         aria-label="search steps: words, actor:, kind:, changed:, path > value, A before B, A without B after"
-        title={'words   actor:a1   kind:Accept   changed:owner   servers.s1.epoch > 2   A before B   A without B after'}
+        title={"words   actor:a1   kind:Accept   changed:owner   servers.s1.epoch > 2   A before B   A without B after"}
         spellcheck={false}
         onInput={(e) => go({ query: e.currentTarget.value }, "scrub")}
         onKeyDown={(e) => {

@@ -40,7 +40,8 @@ function save(name: string, type: string, content: BlobPart): void {
   setTimeout(() => URL.revokeObjectURL(a.href), 10_000);
 }
 
-const fileName = (end: string): string => `${(trace.value?.id || trace.value?.check.model || "trace").replace(/[^\w.-]+/g, "-")}.${end}`;
+const fileName = (end: string): string =>
+  `${(trace.value?.id || trace.value?.check.model || "trace").replace(/[^\w.-]+/g, "-")}.${end}`;
 
 function saveItf(): void {
   if (trace.value) save(fileName("itf.json"), "application/json", `${JSON.stringify(trace.value.raw)}\n`);
@@ -56,7 +57,10 @@ export async function savePage(): Promise<void> {
   const data = copyOf.querySelector("#trace");
   if (data) {
     data.removeAttribute("data-encoding");
-    data.textContent = JSON.stringify({ ...t.raw, ...(t.foreign ? {} : { harness: { ...(t.raw["harness"] as object), rust_test } }) }).replace(/</g, "\\u003c");
+    data.textContent = JSON.stringify({
+      ...t.raw,
+      ...(t.foreign ? {} : { harness: { ...(t.raw["harness"] as object), rust_test } }),
+    }).replace(/</g, "\\u003c");
   }
   const csp = copyOf.querySelector("meta[http-equiv]");
   csp?.setAttribute("content", (csp.getAttribute("content") ?? "").replace(/connect-src [^;]*/, "connect-src 'none'"));
@@ -66,7 +70,18 @@ export async function savePage(): Promise<void> {
 /** The space for actor and property names, and for the title, in an exported image. */
 const NAMES = 130;
 const TITLE = 72;
-const LOOKS = ["fill", "stroke", "stroke-width", "stroke-dasharray", "stroke-linejoin", "paint-order", "opacity", "font-size", "font-family", "font-weight"];
+const LOOKS = [
+  "fill",
+  "stroke",
+  "stroke-width",
+  "stroke-dasharray",
+  "stroke-linejoin",
+  "paint-order",
+  "opacity",
+  "font-size",
+  "font-family",
+  "font-weight",
+];
 
 function diagramSvg(): string | null {
   const svg = document.querySelector<SVGSVGElement>("svg.picture");
@@ -98,8 +113,18 @@ function title(out: SVGSVGElement, seen: DOMRect, s: Scene, t: Trace): void {
   };
   const names = s.vertical ? 0 : NAMES;
   const along = s.vertical ? seen.width : Math.min(seen.width, s.plan.along - seen.x);
-  const frame = { x: seen.x - names, y: seen.y - TITLE, width: Math.max(along + names, 560), height: seen.height + TITLE };
-  const write = (x: number, y: number, size: number, weight: number, text: string) => add("text", { x, y, fill: page.color, "font-family": page.fontFamily, "font-size": size, "font-weight": weight }, text);
+  const frame = {
+    x: seen.x - names,
+    y: seen.y - TITLE,
+    width: Math.max(along + names, 560),
+    height: seen.height + TITLE,
+  };
+  const write = (x: number, y: number, size: number, weight: number, text: string) =>
+    add(
+      "text",
+      { x, y, fill: page.color, "font-family": page.fontFamily, "font-size": size, "font-weight": weight },
+      text,
+    );
   out.setAttribute("viewBox", `${frame.x} ${frame.y} ${frame.width} ${frame.height}`);
   out.setAttribute("width", String(frame.width));
   out.setAttribute("height", String(frame.height));
@@ -108,14 +133,33 @@ function title(out: SVGSVGElement, seen: DOMRect, s: Scene, t: Trace): void {
   out.append(write(frame.x + 8, frame.y + 20, 14, 700, `${result}${claimWords(t)}`));
   out.append(write(frame.x + 8, frame.y + 37, 11, 400, clip(reasons(t), frame.width / 6)));
   if (s.vertical) {
-    for (const { name, size, start } of [...s.plan.lanes.map((lane) => ({ ...lane, start: s.axis + lane.top })), ...s.rows]) {
-      const text = write(start + size / 2, seen.y - 6, Math.min(12, (11 * size) / textWidth(name, 12, true)), 700, name);
+    for (const { name, size, start } of [
+      ...s.plan.lanes.map((lane) => ({ ...lane, start: s.axis + lane.top })),
+      ...s.rows,
+    ]) {
+      const text = write(
+        start + size / 2,
+        seen.y - 6,
+        Math.min(12, (11 * size) / textWidth(name, 12, true)),
+        700,
+        name,
+      );
       out.appendChild(text).setAttribute("text-anchor", "middle");
     }
     return;
   }
-  for (const lane of s.plan.lanes) out.append(write(frame.x + 8, s.axis + lane.across + 4, 13, 700, lane.name + (culprits(t).actors.has(lane.id) ? (culprits(t).waiting ? " waits" : " ✗") : "")));
-  for (const row of s.rows) if (row.kind !== "quiet") out.append(write(frame.x + 8, row.start + row.size / 2 + 4, 11, 400, clip(row.name, 20)));
+  for (const lane of s.plan.lanes)
+    out.append(
+      write(
+        frame.x + 8,
+        s.axis + lane.across + 4,
+        13,
+        700,
+        lane.name + (culprits(t).actors.has(lane.id) ? (culprits(t).waiting ? " waits" : " ✗") : ""),
+      ),
+    );
+  for (const row of s.rows)
+    if (row.kind !== "quiet") out.append(write(frame.x + 8, row.start + row.size / 2 + 4, 11, 400, clip(row.name, 20)));
 }
 
 function saveSvg(): void {

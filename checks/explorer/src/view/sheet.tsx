@@ -24,7 +24,10 @@ export function Sheet() {
           </div>
         ))}
       </dl>
-      <p class="muted">Click selects a step; Shift-click a second one to ask whether one is a cause of the other. Search accepts words, actor:, kind:, changed:, fails:, values (servers.s1.epoch &gt; 2), “A before B”, “A without B after”.</p>
+      <p class="muted">
+        Click selects a step; Shift-click a second one to ask whether one is a cause of the other. Search accepts words,
+        actor:, kind:, changed:, fails:, values (servers.s1.epoch &gt; 2), “A before B”, “A without B after”.
+      </p>
       <button onClick={() => (sheet.value = false)}>close</button>
     </dialog>
   );

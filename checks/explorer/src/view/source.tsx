@@ -36,7 +36,11 @@ const isStored = (t: Trace): boolean => api.served && !embedded && view.value.pa
 
 /** A link to the file that an excerpt comes from, if a server can show it. */
 export function FileLink({ t, place }: { t: Trace; place: string }) {
-  return isStored(t) ? <Link page="source" id={t.id} settings={{ other: OF_TRACE + place }}>the whole file</Link> : null;
+  return isStored(t) ? (
+    <Link page="source" id={t.id} settings={{ other: OF_TRACE + place }}>
+      the whole file
+    </Link>
+  ) : null;
 }
 
 /** The code that a trace names, as links if a server can show it. */
@@ -56,7 +60,10 @@ export function SourceLinks({ t }: { t: Trace }) {
 export function SourcePage() {
   const { id, other = "" } = view.value;
   const property = other.startsWith(OF_TRACE) ? "" : other;
-  const source = useRequest(() => (property === "" ? api.traceSource(id, other.slice(1)) : api.source(id, property)), [id, other]);
+  const source = useRequest(
+    () => (property === "" ? api.traceSource(id, other.slice(1)) : api.source(id, property)),
+    [id, other],
+  );
 
   useEffect(() => {
     document.title = `Quorate: source of ${property || "a run"}`;
@@ -73,7 +80,11 @@ export function SourcePage() {
         </h1>
       </div>
       <pre class="source" tabIndex={0}>
-        {source.text.split("\n").map((line, index) => (index + 1 === source.line ? <mark key={index}>{line}</mark> : <span key={index}>{line}</span>))}
+        {source.text
+          .split("\n")
+          .map((line, index) =>
+            index + 1 === source.line ? <mark key={index}>{line}</mark> : <span key={index}>{line}</span>,
+          )}
       </pre>
     </main>
   );

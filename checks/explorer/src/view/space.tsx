@@ -21,7 +21,10 @@ const select = (state: SpaceState): void => go({ step: state.index }, "scrub");
 
 export function SpacePage() {
   const model = view.value.id;
-  const loaded = useRequest(() => Promise.all([api.graph(model, MAX_STATES), api.livePath(model, []).then(fromJson)]), [model]);
+  const loaded = useRequest(
+    () => Promise.all([api.graph(model, MAX_STATES), api.livePath(model, []).then(fromJson)]),
+    [model],
+  );
   const check = loaded?.[1].check;
 
   useEffect(() => {
@@ -33,7 +36,11 @@ export function SpacePage() {
       <h1>
         State space of {check?.model ?? model} <span class="muted">{check?.scope}</span>
       </h1>
-      {loaded === null ? <p class="muted">Searching the first {count(MAX_STATES, "state")} …</p> : <Explored graph={loaded[0]} initial={loaded[1]} />}
+      {loaded === null ? (
+        <p class="muted">Searching the first {count(MAX_STATES, "state")} …</p>
+      ) : (
+        <Explored graph={loaded[0]} initial={loaded[1]} />
+      )}
     </main>
   );
 }
@@ -62,7 +69,8 @@ function Explored({ graph, initial }: { graph: Graph; initial: Trace }) {
   return (
     <>
       <p class="sentence">
-        {graph.says && sentence(graph.says)} <b>{`${graph.cut ? "The first" : "All"} ${count(space.states.length, "state")}`}</b>
+        {graph.says && sentence(graph.says)}{" "}
+        <b>{`${graph.cut ? "The first" : "All"} ${count(space.states.length, "state")}`}</b>
         {graph.cut && " (there are more)"}, with {count(graph.edges.length, "step")} between them.{" "}
         {violating.length > 0 && (
           <button class="steplink tone-violated" onClick={() => select(stateForKey(space, selected, "e") ?? selected)}>
@@ -86,7 +94,9 @@ function Explored({ graph, initial }: { graph: Graph; initial: Trace }) {
           <Transitions title="Reached by" end="from" list={selected.incoming} labelOf={labelOf} />
           <Transitions title="Leads to" end="to" list={selected.outgoing} labelOf={labelOf} />
           {selected.isTerminal && <p class="muted">No action changes this state.</p>}
-          {graph.cut && !selected.isTerminal && selected.depth >= graph.levels.length - 2 && <p class="muted">Steps to states beyond the map are not listed.</p>}
+          {graph.cut && !selected.isTerminal && selected.depth >= graph.levels.length - 2 && (
+            <p class="muted">Steps to states beyond the map are not listed.</p>
+          )}
           <Variables model={model} state={selected} />
         </aside>
       </div>
@@ -95,7 +105,17 @@ function Explored({ graph, initial }: { graph: Graph; initial: Trace }) {
   );
 }
 
-function Transitions({ title, end, list, labelOf }: { title: string; end: "from" | "to"; list: Transition[]; labelOf: (step: Transition) => string }) {
+function Transitions({
+  title,
+  end,
+  list,
+  labelOf,
+}: {
+  title: string;
+  end: "from" | "to";
+  list: Transition[];
+  labelOf: (step: Transition) => string;
+}) {
   if (list.length === 0) return null;
 
   // The button disappears with its state, so the map takes the focus.

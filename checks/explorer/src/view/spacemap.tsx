@@ -49,7 +49,8 @@ function project(space: Space, camera: Camera, { width, height }: { width: numbe
   const rowHeight = Math.min(FULL_ROW, (camera.zoom * innerHeight) / space.rows);
 
   // The camera stops at the edges of the tree.
-  const clamp = (centre: number, visible: number, all: number): number => Math.max(visible / 2, Math.min(centre, all - visible / 2));
+  const clamp = (centre: number, visible: number, all: number): number =>
+    Math.max(visible / 2, Math.min(centre, all - visible / 2));
   const depth = clamp(camera.depth, innerWidth / columnWidth, depths);
   const row = clamp(camera.row, innerHeight / rowHeight, space.rows);
 
@@ -60,7 +61,8 @@ function project(space: Space, camera: Camera, { width, height }: { width: numbe
   return { depth, row, zoom: camera.zoom, width, height, columnWidth, rowHeight, at };
 }
 
-const isVisible = (map: Projection, { x, y }: Point): boolean => x >= 0 && x <= map.width && y >= AXIS && y <= map.height;
+const isVisible = (map: Projection, { x, y }: Point): boolean =>
+  x >= 0 && x <= map.width && y >= AXIS && y <= map.height;
 
 export function SpaceMap({ space, selected, select, labelOf }: Props) {
   const svg = useRef<SVGSVGElement>(null);
@@ -105,7 +107,11 @@ export function SpaceMap({ space, selected, select, labelOf }: Props) {
   const onPointerMove = ({ buttons, movementX, movementY }: PointerEvent): void => {
     if (buttons !== 1) return;
     draggedPixels.current += Math.hypot(movementX, movementY);
-    setCamera({ depth: map.depth - movementX / map.columnWidth, row: map.row - movementY / map.rowHeight, zoom: map.zoom });
+    setCamera({
+      depth: map.depth - movementX / map.columnWidth,
+      row: map.row - movementY / map.rowHeight,
+      zoom: map.zoom,
+    });
   };
 
   const onClick = ({ offsetX, offsetY }: MouseEvent): void => {
@@ -117,8 +123,12 @@ export function SpaceMap({ space, selected, select, labelOf }: Props) {
   return (
     <div class="map" onKeyDown={onKeyDown}>
       <div class="map-tools">
-        <button aria-label="zoom in" onClick={() => zoomBy(2)}>+</button>
-        <button aria-label="zoom out" onClick={() => zoomBy(0.5)}>−</button>
+        <button aria-label="zoom in" onClick={() => zoomBy(2)}>
+          +
+        </button>
+        <button aria-label="zoom out" onClick={() => zoomBy(0.5)}>
+          −
+        </button>
         <button onClick={() => zoomBy(0)}>fit</button>
         <button onClick={() => zoomBy(Infinity)}>full size</button>
         <span class="muted">
@@ -168,7 +178,8 @@ function Tree({ space, map, selected }: { space: Space; map: Projection; selecte
   };
 
   const visible = space.states.filter((state) => isVisible(map, map.at(state)));
-  const marks = (mark: (point: Point) => string, states: SpaceState[]): string => states.map((state) => mark(map.at(state))).join("");
+  const marks = (mark: (point: Point) => string, states: SpaceState[]): string =>
+    states.map((state) => mark(map.at(state))).join("");
   const sound = visible.filter((state) => state.breaks.length === 0);
 
   return (
@@ -177,9 +188,28 @@ function Tree({ space, map, selected }: { space: Space; map: Projection; selecte
       <path class="space-in" d={selected.incoming.map(link).join("")} />
       <path class="space-out" d={selected.outgoing.map(link).join("")} />
       <path class="space-run" d={runTo(selected).map(branch).join("")} />
-      <path class="space-state" stroke-width={map.rowHeight < 6 ? 4 : 8} d={marks(dot, sound.filter((state) => !state.isTerminal))} />
-      <path class="space-terminal" d={marks(square, sound.filter((state) => state.isTerminal))} />
-      <path class="space-violation" d={marks(cross, visible.filter((state) => state.breaks.length > 0))} />
+      <path
+        class="space-state"
+        stroke-width={map.rowHeight < 6 ? 4 : 8}
+        d={marks(
+          dot,
+          sound.filter((state) => !state.isTerminal),
+        )}
+      />
+      <path
+        class="space-terminal"
+        d={marks(
+          square,
+          sound.filter((state) => state.isTerminal),
+        )}
+      />
+      <path
+        class="space-violation"
+        d={marks(
+          cross,
+          visible.filter((state) => state.breaks.length > 0),
+        )}
+      />
       <circle class="space-run" cx={map.at(selected).x} cy={map.at(selected).y} r="8" />
     </>
   );
@@ -209,7 +239,9 @@ function Labels({ space, map, labelOf }: Pick<Props, "space" | "labelOf"> & { ma
     ));
   };
 
-  const labels = space.columns.slice(1).flatMap((column) => column.flatMap((state, index) => label(state, column[index - 1]) ?? []));
+  const labels = space.columns
+    .slice(1)
+    .flatMap((column) => column.flatMap((state, index) => label(state, column[index - 1]) ?? []));
   return <g class="space-labels">{labels}</g>;
 }
 

@@ -37,7 +37,10 @@ const range = computed(() => {
   if (s === null) return { first: 0, last: -1 };
   const w = window_.value;
   const c = columns.value;
-  return { first: columnOf(c, s.plan.stepAt(w.from)), last: Math.min(c.length - 1, columnOf(c, s.plan.stepAt(w.to)) + 1) };
+  return {
+    first: columnOf(c, s.plan.stepAt(w.from)),
+    last: Math.min(c.length - 1, columnOf(c, s.plan.stepAt(w.to)) + 1),
+  };
 });
 
 /** The diagram, with the names of its lanes and rows. */
@@ -55,10 +58,35 @@ export function Stage() {
   const size = { along: w.to - w.from, across: s.across };
   const vb = s.vertical ? `0 ${w.from} ${size.across} ${size.along}` : `${w.from} 0 ${size.along} ${size.across}`;
   return (
-    <div ref={outer} class={s.vertical ? "stage upright" : "stage"} tabIndex={0} role="group" aria-label="the run, lane by lane; arrow keys move" onScroll={(e) => scrolled(e.currentTarget, s)} onWheel={wheel} onDblClick={() => clear("zoom")}>
-      <div class="canvas" style={px(s.vertical ? { width: s.across, height: extent + s.names } : { width: extent + s.names, height: s.across })}>
+    <div
+      ref={outer}
+      class={s.vertical ? "stage upright" : "stage"}
+      tabIndex={0}
+      role="group"
+      aria-label="the run, lane by lane; arrow keys move"
+      onScroll={(e) => scrolled(e.currentTarget, s)}
+      onWheel={wheel}
+      onDblClick={() => clear("zoom")}
+    >
+      <div
+        class="canvas"
+        style={px(
+          s.vertical ? { width: s.across, height: extent + s.names } : { width: extent + s.names, height: s.across },
+        )}
+      >
         <Names s={s} t={t} />
-        <svg class="picture" style={px(s.vertical ? { top: w.from + s.names, left: 0, width: size.across, height: size.along } : { left: w.from + s.names, top: 0, width: size.along, height: size.across })} viewBox={vb} onPointerDown={(e) => drag(e, s)} onClick={(e) => pick(e, s)} aria-hidden="true">
+        <svg
+          class="picture"
+          style={px(
+            s.vertical
+              ? { top: w.from + s.names, left: 0, width: size.across, height: size.along }
+              : { left: w.from + s.names, top: 0, width: size.along, height: size.across },
+          )}
+          viewBox={vb}
+          onPointerDown={(e) => drag(e, s)}
+          onClick={(e) => pick(e, s)}
+          aria-hidden="true"
+        >
           <Hatch />
           <Selected s={s} t={t} />
           <Lanes s={s} t={t} w={w} />
@@ -88,7 +116,11 @@ function useResize(outer: { current: HTMLDivElement | null }): void {
   useLayoutEffect(() => {
     const el = outer.current;
     const measure = (): void => {
-      const next = { width: el?.clientWidth ?? innerWidth, height: el?.clientHeight ?? innerHeight, narrow: innerWidth < 700 };
+      const next = {
+        width: el?.clientWidth ?? innerWidth,
+        height: el?.clientHeight ?? innerHeight,
+        narrow: innerWidth < 700,
+      };
       const now = room.value;
       if (next.width !== now.width || next.height !== now.height || next.narrow !== now.narrow) room.value = next;
     };
@@ -113,7 +145,9 @@ function useFollow(outer: { current: HTMLDivElement | null }): void {
     if (s.vertical && last.current !== "v") el.scrollLeft = 0;
     if (!s.vertical && last.current !== "h") el.scrollTop = 0;
     last.current = s.vertical ? "v" : "h";
-    const [along, across] = s.vertical ? (["scrollTop", "scrollLeft"] as const) : (["scrollLeft", "scrollTop"] as const);
+    const [along, across] = s.vertical
+      ? (["scrollTop", "scrollLeft"] as const)
+      : (["scrollLeft", "scrollTop"] as const);
     const [length, breadth] = s.vertical ? [el.clientHeight, el.clientWidth] : [el.clientWidth, el.clientHeight];
     const reveal = (scroll: typeof along, place: number, free: number, margin: number): void => {
       if (place < el[scroll] + margin || place > el[scroll] + free - margin) el[scroll] = Math.max(0, place - free / 2);
@@ -177,33 +211,65 @@ function pick(e: MouseEvent, s: Scene): void {
 
 function Names({ s, t }: { s: Scene; t: Trace }) {
   const { actors, waiting } = culprits(t);
-  const mark = (id: string): string => (actors.has(id) && t.actors.length > 1 ? (waiting ? " waiting" : " culprit") : "");
+  const mark = (id: string): string =>
+    actors.has(id) && t.actors.length > 1 ? (waiting ? " waiting" : " culprit") : "";
   const above = s.plan.stepAt(at.value + 12) - 1;
-  const turned = (all: { name: string; size: number }[]): string => (s.vertical && all.some(({ name, size }) => nameWidth(name) > size) ? " turned" : "");
-  const place = (start: number, size: number): Record<string, string> => px(s.vertical ? { left: start, width: size } : { top: start, height: size });
+  const turned = (all: { name: string; size: number }[]): string =>
+    s.vertical && all.some(({ name, size }) => nameWidth(name) > size) ? " turned" : "";
+  const place = (start: number, size: number): Record<string, string> =>
+    px(s.vertical ? { left: start, width: size } : { top: start, height: size });
   return (
-    <div class="names" style={px(s.vertical ? { width: s.across, height: s.names } : { width: s.names, height: s.across })}>
+    <div
+      class="names"
+      style={px(s.vertical ? { width: s.across, height: s.names } : { width: s.names, height: s.across })}
+    >
       {s.captions && above > 0 && (
-        <button class="steplink above" style={px({ left: s.captions.start })} onClick={(e) => e.currentTarget.closest(".stage")?.scrollTo(0, 0)}>
+        <button
+          class="steplink above"
+          style={px({ left: s.captions.start })}
+          onClick={(e) => e.currentTarget.closest(".stage")?.scrollTo(0, 0)}
+        >
           ↑ {count(above, "earlier step")}
         </button>
       )}
-      {s.model && <b class="above model-name" style={px({ left: s.model.start })}>the model's action</b>}
+      {s.model && (
+        <b class="above model-name" style={px({ left: s.model.start })}>
+          the model's action
+        </b>
+      )}
       {s.plan.lanes.map((lane) => (
-        <div key={lane.id} class={`name lane-name${mark(lane.id)}${turned(s.plan.lanes)}`} title={`${lane.name} (${lane.role})${actors.has(lane.id) ? (waiting ? ": still waiting" : ": involved in the violation") : ""}`} style={s.vertical ? place(s.axis + lane.top, lane.size) : place(s.axis + lane.across - 11, 22)}>
+        <div
+          key={lane.id}
+          class={`name lane-name${mark(lane.id)}${turned(s.plan.lanes)}`}
+          title={`${lane.name} (${lane.role})${actors.has(lane.id) ? (waiting ? ": still waiting" : ": involved in the violation") : ""}`}
+          style={s.vertical ? place(s.axis + lane.top, lane.size) : place(s.axis + lane.across - 11, 22)}
+        >
           <span>{lane.name}</span>
         </div>
       ))}
       {s.rows.map((row) => (
-        <div key={row.kind + row.name} class={`name row-name kind-${row.kind}${turned([row])}`} title={row.title} style={place(row.start, row.size)}>
+        <div
+          key={row.kind + row.name}
+          class={`name row-name kind-${row.kind}${turned([row])}`}
+          title={row.title}
+          style={place(row.start, row.size)}
+        >
           <span>{row.name}</span>
           {row.kind === "quiet" && !s.vertical && (
-            <button class="tiny" aria-pressed={everyProperty.value} onClick={() => (everyProperty.value = !everyProperty.value)}>
+            <button
+              class="tiny"
+              aria-pressed={everyProperty.value}
+              onClick={() => (everyProperty.value = !everyProperty.value)}
+            >
               {everyProperty.value ? "fewer" : row.title}
             </button>
           )}
           {row.kind === "pin" && (
-            <button class="tiny" aria-label={`unpin ${row.name}`} onClick={() => go({ pins: view.value.pins.filter((p) => p !== row.path) }, "scrub")}>
+            <button
+              class="tiny"
+              aria-label={`unpin ${row.name}`}
+              onClick={() => go({ pins: view.value.pins.filter((p) => p !== row.path) }, "scrub")}
+            >
               ×
             </button>
           )}
@@ -214,8 +280,15 @@ function Names({ s, t }: { s: Scene; t: Trace }) {
 }
 
 function Selected({ s, t }: { s: Scene; t: Trace }) {
-  const mark = (kind: string, from: number, to = from) => <rect key={kind + from} class={`column ${kind}`} {...box(s, edge(s, from, -1), 0, edge(s, to, 1) - edge(s, from, -1), s.across)} />;
-  const fails = step.value === verdictStep(t) && ["violated", "panicked"].includes(t.check.verdict) && t.loop === undefined;
+  const mark = (kind: string, from: number, to = from) => (
+    <rect
+      key={kind + from}
+      class={`column ${kind}`}
+      {...box(s, edge(s, from, -1), 0, edge(s, to, 1) - edge(s, from, -1), s.across)}
+    />
+  );
+  const fails =
+    step.value === verdictStep(t) && ["violated", "panicked"].includes(t.check.verdict) && t.loop === undefined;
   return (
     <>
       {t.loop !== undefined && t.loop < t.length - 1 && mark("looping", t.loop + 1, t.length - 1)}
@@ -233,7 +306,9 @@ function Overlay({ s, t, w }: { s: Scene; t: Trace; w: Window }) {
   const a = edge(s, step.value, 1);
   return (
     <g class="overlay">
-      {a < w.to && step.value < t.length - 1 && <rect class="later" {...box(s, a, s.axis, s.plan.along - a, s.across - s.axis)} />}
+      {a < w.to && step.value < t.length - 1 && (
+        <rect class="later" {...box(s, a, s.axis, s.plan.along - a, s.across - s.axis)} />
+      )}
       <Hovered s={s} t={t} />
     </g>
   );
@@ -261,8 +336,11 @@ function Ghosts({ s, t }: { s: Scene; t: Trace }) {
   if (!live.value || step.value !== t.length - 1) return null;
   const byLane = new Map<string, { n: number; breaks: boolean }[]>();
   ordered(offers(t, step.value).list).forEach((a, n) => {
-    const lane = s.plan.lanes.find((l) => l.id === a.actor || a.label.toLowerCase().startsWith(`${l.name.toLowerCase()} `));
-    if (lane && n < 9 && a.effect) byLane.set(lane.id, [...(byLane.get(lane.id) ?? []), { n: n + 1, breaks: a.breaks.length > 0 }]);
+    const lane = s.plan.lanes.find(
+      (l) => l.id === a.actor || a.label.toLowerCase().startsWith(`${l.name.toLowerCase()} `),
+    );
+    if (lane && n < 9 && a.effect)
+      byLane.set(lane.id, [...(byLane.get(lane.id) ?? []), { n: n + 1, breaks: a.breaks.length > 0 }]);
   });
   return (
     <g class="ghosts">

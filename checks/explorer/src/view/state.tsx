@@ -18,13 +18,18 @@ export function changedTitle(i: number): string {
 }
 
 /** Whether step `i` leads to no state, because the code panics or the model refuses it. */
-export const isUnfinished = (t: Trace, i: number): boolean => t.steps[i]?.panics === true || (t.check.engine === "quorate oracle" && i === t.check.at);
+export const isUnfinished = (t: Trace, i: number): boolean =>
+  t.steps[i]?.panics === true || (t.check.engine === "quorate oracle" && i === t.check.at);
 
 /** The tabs that select the panel's mode. */
 export function Modes() {
   const now = view.value.diff;
   const button = (mode: "base" | "full" | undefined, text: string) => (
-    <button class="tab" aria-pressed={now === mode} onClick={() => (mode === undefined ? clear("diff") : go({ diff: mode }, "scrub"))}>
+    <button
+      class="tab"
+      aria-pressed={now === mode}
+      onClick={() => (mode === undefined ? clear("diff") : go({ diff: mode }, "scrub"))}
+    >
       {text}
     </button>
   );
@@ -40,15 +45,23 @@ export function Modes() {
 /** A switch for each variable. */
 export function Variables({ t }: { t: Trace }) {
   const hidden = hiddenVars.value;
-  const toggle = (name: string): void => go({ hide: hidden.includes(name) ? hidden.filter((other) => other !== name) : [...hidden, name] }, "scrub");
+  const toggle = (name: string): void =>
+    go({ hide: hidden.includes(name) ? hidden.filter((other) => other !== name) : [...hidden, name] }, "scrub");
   return (
     <details class="variables">
       <summary>
-        {shownVars.value.length} of {t.vars.length} variables shown{hidden.length > 0 && view.value.hide === undefined && "; the others are constant"}
+        {shownVars.value.length} of {t.vars.length} variables shown
+        {hidden.length > 0 && view.value.hide === undefined && "; the others are constant"}
       </summary>
       <div class="tabs">
         {t.vars.map((name) => (
-          <button key={name} class="tab" aria-pressed={!hidden.includes(name)} title={constantVars.value.includes(name) ? "constant" : undefined} onClick={() => toggle(name)}>
+          <button
+            key={name}
+            class="tab"
+            aria-pressed={!hidden.includes(name)}
+            title={constantVars.value.includes(name) ? "constant" : undefined}
+            onClick={() => toggle(name)}
+          >
             {name}
           </button>
         ))}
@@ -61,8 +74,19 @@ export function Variables({ t }: { t: Trace }) {
 export function Changed({ t, i }: { t: Trace; i: number }) {
   const { diff: mode, base = 0 } = view.value;
   const from = mode === "base" ? Math.min(base, t.length - 1) : i - 1;
-  const own = mode === "full" || i === 0 || isUnfinished(t, i) ? <WholeState t={t} i={i} /> : <Changes key={`${from}-${i}`} t={t} from={from} to={i} />;
-  if (!hasBothSides(t)) return <>{own}{t.steps[i]?.refines !== undefined && <ModelSide t={t} i={i} />}</>;
+  const own =
+    mode === "full" || i === 0 || isUnfinished(t, i) ? (
+      <WholeState t={t} i={i} />
+    ) : (
+      <Changes key={`${from}-${i}`} t={t} from={from} to={i} />
+    );
+  if (!hasBothSides(t))
+    return (
+      <>
+        {own}
+        {t.steps[i]?.refines !== undefined && <ModelSide t={t} i={i} />}
+      </>
+    );
 
   return (
     <div class="sides">
@@ -77,7 +101,11 @@ export function Changed({ t, i }: { t: Trace; i: number }) {
 
 function WholeState({ t, i }: { t: Trace; i: number }) {
   // A world's nodes matter more than the checker's variables.
-  const state = modelPart(t, i, shownVars.value.toSorted((a, b) => Number(b === "nodes") - Number(a === "nodes")));
+  const state = modelPart(
+    t,
+    i,
+    shownVars.value.toSorted((a, b) => Number(b === "nodes") - Number(a === "nodes")),
+  );
   const changes = i === 0 ? [] : flat(diff(modelPart(t, i - 1, shownVars.value), state));
   return (
     <ul class="tree whole" key={i}>
@@ -88,13 +116,18 @@ function WholeState({ t, i }: { t: Trace; i: number }) {
 
 function Changes({ t, from, to }: { t: Trace; from: number; to: number }) {
   const { state, messages, bookkeeping } = effects(t, from, to, shownVars.value);
-  const isEvidence = ({ name }: Change): boolean => t.evidence.some(({ path, since }) => since === to && splitPath(path)[0] === name);
+  const isEvidence = ({ name }: Change): boolean =>
+    t.evidence.some(({ path, since }) => since === to && splitPath(path)[0] === name);
   const unchanged =
-    t.foreign || hiddenVars.value.length > 0 ? "None of the shown variables changed."
-    : bookkeeping !== null ? "No node changed."
-    : messages.length > 0 ? "Only the messages changed."
-    : from === to - 1 ? "No variable changed."
-    : `State ${to} is the same as state ${from}.`;
+    t.foreign || hiddenVars.value.length > 0
+      ? "None of the shown variables changed."
+      : bookkeeping !== null
+        ? "No node changed."
+        : messages.length > 0
+          ? "Only the messages changed."
+          : from === to - 1
+            ? "No variable changed."
+            : `State ${to} is the same as state ${from}.`;
 
   return (
     <div class="diff">

@@ -20,11 +20,19 @@ export const StepText = memo(function StepText(p: Props) {
   return (
     <>
       <g class="axis">
-        {s.plan.columns.slice(first, last + 1).map(({ from }) => from % every === 0 && (
-          <text key={from} x={s.vertical ? 30 : s.plan.place(from)} y={s.vertical ? s.plan.place(from) + 4 : s.numbers} text-anchor="middle">
-            {from}
-          </text>
-        ))}
+        {s.plan.columns.slice(first, last + 1).map(
+          ({ from }) =>
+            from % every === 0 && (
+              <text
+                key={from}
+                x={s.vertical ? 30 : s.plan.place(from)}
+                y={s.vertical ? s.plan.place(from) + 4 : s.numbers}
+                text-anchor="middle"
+              >
+                {from}
+              </text>
+            ),
+        )}
       </g>
       {s.captions && <Captions {...p} kind="caption" text={s.captions} />}
       {s.model && <path class="divider" d={`M${s.model.start - 9} 0V${s.plan.along}`} />}
@@ -43,7 +51,11 @@ function Captions({ s, first, last, kind, text }: Props & { kind: string; text: 
       <g key={column.from} class={dimmed(column.from) && column.to === column.from ? `${kind} dim` : kind}>
         {lines.map((line, k) => (
           <text key={k} x={text.start} y={top + k * CAPTION_LINE}>
-            {line.map((phrase, n) => <tspan key={n} class={`as-${phrase.style}`}>{phrase.text}</tspan>)}
+            {line.map((phrase, n) => (
+              <tspan key={n} class={`as-${phrase.style}`}>
+                {phrase.text}
+              </tspan>
+            ))}
             {k === lines.length - 1 && lines.length < all.length && "…"}
           </text>
         ))}

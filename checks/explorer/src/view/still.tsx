@@ -34,11 +34,27 @@ export function Still({ t, shared, own, letter }: Props) {
   const left = t.length - 1 - last;
   return (
     <div class="scroll still" tabIndex={0} role="group" aria-label={`diagram of run ${letter}`}>
-      <svg class="picture" width={NAMES + s.plan.along} height={s.across} viewBox={`${-NAMES} 0 ${NAMES + s.plan.along} ${s.across}`} aria-hidden="true">
+      <svg
+        class="picture"
+        width={NAMES + s.plan.along}
+        height={s.across}
+        viewBox={`${-NAMES} 0 ${NAMES + s.plan.along} ${s.across}`}
+        aria-hidden="true"
+      >
         <Hatch />
-        {own.filter((i) => i <= last).map((i) => (
-          <rect key={i} class="column selected" x={s.plan.place(i) - half} y={0} width={half * 2} height={s.across} rx="4" />
-        ))}
+        {own
+          .filter((i) => i <= last)
+          .map((i) => (
+            <rect
+              key={i}
+              class="column selected"
+              x={s.plan.place(i) - half}
+              y={0}
+              width={half * 2}
+              height={s.across}
+              rx="4"
+            />
+          ))}
         <StepText s={s} t={t} first={0} last={end} />
         {t.loop !== undefined && <LoopArrow s={s} t={t} />}
         <Lanes s={s} t={t} w={window} />

@@ -49,7 +49,9 @@ export const zoomWanted = computed(() => view.value.zoom);
 const orientation = computed(() => view.value.orientation);
 const rangeKey = computed(() => view.value.range?.join("-") ?? "");
 /** The selected range of steps, if any. Steps outside it are folded. */
-export const range = computed(() => (rangeKey.value === "" ? null : (rangeKey.value.split("-").map(Number) as [number, number])));
+export const range = computed(() =>
+  rangeKey.value === "" ? null : (rangeKey.value.split("-").map(Number) as [number, number]),
+);
 /** Pinned paths and visible actors, serialised so that they compare by value. */
 const pinKey = computed(() => JSON.stringify(view.value.pins));
 const actorKey = computed(() => JSON.stringify(view.value.actors ?? null));
@@ -62,7 +64,11 @@ const hideKey = computed(() => JSON.stringify(view.value.hide ?? null));
 export const constantVars = computed(() => (trace.value?.foreign === true ? constants(trace.value) : []));
 export const hiddenVars = computed(() => (JSON.parse(hideKey.value) as string[] | null) ?? constantVars.value);
 /** The variables that are shown, those that change first. */
-export const shownVars = computed(() => [...(trace.value?.vars ?? []).filter((name) => !constantVars.value.includes(name)), ...constantVars.value].filter((name) => !hiddenVars.value.includes(name)));
+export const shownVars = computed(() =>
+  [...(trace.value?.vars ?? []).filter((name) => !constantVars.value.includes(name)), ...constantVars.value].filter(
+    (name) => !hiddenVars.value.includes(name),
+  ),
+);
 
 /** From this width on, the inspector fits beside the diagram. `styles/inspector.css` has the same limit. */
 const wideQuery = matchMedia("(min-width: 1100px)");
@@ -96,7 +102,8 @@ export const kept = computed<Set<number> | null>(() => {
   const t = trace.value;
   const f = filter.value;
   if (t === null || f === "all") return null;
-  if (f === undefined) return t.steps.some((s) => s.idle) ? new Set(t.steps.flatMap((s, i) => (s.idle ? [] : [i]))) : null;
+  if (f === undefined)
+    return t.steps.some((s) => s.idle) ? new Set(t.steps.flatMap((s, i) => (s.idle ? [] : [i]))) : null;
   if (f === "cone") return verdictCone.value;
   if (f === "necessary") return new Set(t.steps.flatMap((s, i) => (s.necessary === true ? [i] : [])));
   return new Set(Array.from({ length: t.length }, (_, i) => i).filter((i) => eventful(t, i)));
@@ -109,13 +116,17 @@ export const columns = computed(() => {
   if (keep === null && part === null) return unfolded(t.length);
   const now = step.value;
   const end = verdictStep(t);
-  const inside = (i: number): boolean => (keep === null || keep.has(i)) && (part === null || (i >= part[0] && i <= part[1]));
+  const inside = (i: number): boolean =>
+    (keep === null || keep.has(i)) && (part === null || (i >= part[0] && i <= part[1]));
   return fold(t.length, (i) => i === 0 || i === end || i === now || inside(i));
 });
 /** Time runs downwards, with a sentence beside each step, unless the run is long or its lanes leave no room for that. */
 export const vertical = computed(() => {
   const t = trace.value;
-  const fits = t === null || ((t.length <= MEASURED || t.check.kind === "timed" || room.value.narrow) && t.actors.length <= Math.max(8, room.value.width / 80));
+  const fits =
+    t === null ||
+    ((t.length <= MEASURED || t.check.kind === "timed" || room.value.narrow) &&
+      t.actors.length <= Math.max(8, room.value.width / 80));
   return (orientation.value ?? (fits ? "v" : "h")) === "v";
 });
 /**
@@ -136,7 +147,10 @@ export const zoom = computed(() => {
   // In a short run, columns are as wide as the labels need. In a long run, labels are truncated and the panel
   // below shows them in full.
   const widths = t === null || t.length > MEASURED ? [52] : [2, 3].map((lines) => widthForLabels(t, lines));
-  const labels = Math.min(t === null || t.length > LABELLED ? WIDEST : 220, widths.find((width) => width <= fit) ?? widths[widths.length - 1] ?? 52);
+  const labels = Math.min(
+    t === null || t.length > LABELLED ? WIDEST : 220,
+    widths.find((width) => width <= fit) ?? widths[widths.length - 1] ?? 52,
+  );
   return Math.max(52, labels, Math.min(110, fit));
 });
 
@@ -153,7 +167,8 @@ function eventful(t: Trace, i: number): boolean {
 export function go(patch: Partial<View>, how: "jump" | "scrub" = "jump"): void {
   const next = { ...view.value, ...patch };
   // `check` and `made` describe the previous run, so they are dropped when another run is opened.
-  if (next.page !== view.value.page || next.id !== view.value.id) for (const k of ["check", "made"] as const) if (!(k in patch)) delete next[k];
+  if (next.page !== view.value.page || next.id !== view.value.id)
+    for (const k of ["check", "made"] as const) if (!(k in patch)) delete next[k];
   for (const k of Object.keys(next) as (keyof View)[]) if (next[k] === undefined) delete next[k];
   if (how === "jump") {
     const hash = `#${formatView(next)}`;
@@ -182,7 +197,11 @@ addEventListener("pagehide", flushAddress);
 
 /** Opens another page, with no settings of this one but the theme. */
 export function visit(page: View["page"], id = "", settings: Partial<View> = {}): void {
-  const reset = Object.fromEntries(Object.keys(view.value).filter((key) => key !== "theme").map((key) => [key, undefined]));
+  const reset = Object.fromEntries(
+    Object.keys(view.value)
+      .filter((key) => key !== "theme")
+      .map((key) => [key, undefined]),
+  );
   go({ ...reset, ...emptyView(page, id), ...settings });
 }
 
@@ -347,9 +366,12 @@ export function show(read: Trace): void {
   const lanes = read.foreign ? (v.lanes ?? remembered(read.source) ?? processVar(read)) : "";
   const t = lanes !== "" && laneVars(read).includes(lanes) ? adopt(read, lanes) : read;
   const odd: string[] = [...(exportNotice === "" ? [] : [exportNotice]), ...t.notices];
-  if (v.step !== undefined && v.step >= t.length) odd.push(`This link asks for step ${v.step}; the run ends at step ${t.length - 1}, which is shown.`);
+  if (v.step !== undefined && v.step >= t.length)
+    odd.push(`This link asks for step ${v.step}; the run ends at step ${t.length - 1}, which is shown.`);
   const last = t.states.get(t.length - 1);
-  for (const pin of v.pins) if (at(t.states.get(0), pin) === undefined && at(last, pin) === undefined) odd.push(`This link pins "${pin}", which this run does not have.`);
+  for (const pin of v.pins)
+    if (at(t.states.get(0), pin) === undefined && at(last, pin) === undefined)
+      odd.push(`This link pins "${pin}", which this run does not have.`);
   const lost = (v.actors ?? []).filter((a) => !t.actors.some((x) => x.id === a));
   if (lost.length > 0) odd.push(`This link shows ${lost.join(", ")}, which this run does not have.`);
   batch(() => {

@@ -7,7 +7,23 @@ import { moment, verdictStep } from "../core/words.ts";
 import { Glyph } from "./glyph.tsx";
 import { changeSize } from "../core/variables.ts";
 import { scene } from "./scene.ts";
-import { clear, flipSteps, hits, inspecting, inspectorChoice, kept, loop, move, playing, range, room, select, step, theme, trace } from "./store.ts";
+import {
+  clear,
+  flipSteps,
+  hits,
+  inspecting,
+  inspectorChoice,
+  kept,
+  loop,
+  move,
+  playing,
+  range,
+  room,
+  select,
+  step,
+  theme,
+  trace,
+} from "./store.ts";
 
 /** The minimap slider and the playback controls. */
 export function Strip() {
@@ -100,7 +116,13 @@ function Slider({ t, last }: { t: Trace; last: number }) {
       onPointerDown={down}
       onPointerMove={(e) => e.buttons === 1 && jump(e)}
     >
-      {t.length > SHORT_RUN && <canvas ref={canvas} aria-hidden="true" title="Bars: how much each step changes. Lines: a property changes its value." />}
+      {t.length > SHORT_RUN && (
+        <canvas
+          ref={canvas}
+          aria-hidden="true"
+          title="Bars: how much each step changes. Lines: a property changes its value."
+        />
+      )}
       <div class="thumb" style={{ left: `${last === 0 ? 0 : (100 * i) / last}%` }} />
     </div>
   );
@@ -136,7 +158,15 @@ function usePainting(ref: { current: HTMLCanvasElement | null }, t: Trace): void
   }, [t, found, keep, flips, width, colours]);
 }
 
-function draw(canvas: HTMLCanvasElement, t: Trace, known: number, found: number[], keep: Set<number> | null, flips: number[], loopFrom: number | undefined): void {
+function draw(
+  canvas: HTMLCanvasElement,
+  t: Trace,
+  known: number,
+  found: number[],
+  keep: Set<number> | null,
+  flips: number[],
+  loopFrom: number | undefined,
+): void {
   const scale = devicePixelRatio || 1;
   const w = canvas.clientWidth;
   const h = canvas.clientHeight;
@@ -153,7 +183,12 @@ function draw(canvas: HTMLCanvasElement, t: Trace, known: number, found: number[
   const tops: number[] = [];
   for (let b = 0; b < bins; b++) {
     let n = 0;
-    for (let i = Math.floor((b * known) / bins); i < Math.max(Math.floor(((b + 1) * known) / bins), Math.floor((b * known) / bins) + 1); i++) n = Math.max(n, keep === null || keep.has(i) ? changeSize(t, i) : 0);
+    for (
+      let i = Math.floor((b * known) / bins);
+      i < Math.max(Math.floor(((b + 1) * known) / bins), Math.floor((b * known) / bins) + 1);
+      i++
+    )
+      n = Math.max(n, keep === null || keep.has(i) ? changeSize(t, i) : 0);
     tops.push(n);
     most = Math.max(most, n);
   }

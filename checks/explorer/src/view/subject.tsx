@@ -1,7 +1,19 @@
 // One model or part of the code in the overview: its scopes with their bounds, and its properties with their verdicts.
 
 import type { ComponentChildren } from "preact";
-import { boundsText, claimsOf, groupBy, hasRun, resultsOf, STATUSES, statusOf, subjectKey, type CheckRecord, type Claim, type Subject } from "../core/overview.ts";
+import {
+  boundsText,
+  claimsOf,
+  groupBy,
+  hasRun,
+  resultsOf,
+  STATUSES,
+  statusOf,
+  subjectKey,
+  type CheckRecord,
+  type Claim,
+  type Subject,
+} from "../core/overview.ts";
 import { count, sentence } from "../core/words.ts";
 import { overview } from "./library.ts";
 import { Link, TraceLink } from "./navigation.tsx";
@@ -26,7 +38,8 @@ export function SubjectCard({ name, subject }: { name: string; subject: Subject 
   const properties = [...groupBy(claimsOf(subject.checks), ({ property }) => property.id + property.text).values()];
   const isGoal = (claims: PropertyClaims): boolean => claims.some(({ property }) => property.expect === "reachable");
   const goals = properties.filter(isGoal);
-  const rank = (claims: PropertyClaims): number => Math.min(...claims.map((claim) => STATUSES.indexOf(statusOf(claim))));
+  const rank = (claims: PropertyClaims): number =>
+    Math.min(...claims.map((claim) => STATUSES.indexOf(statusOf(claim))));
   const rules = properties.filter((claims) => !isGoal(claims)).sort((one, other) => rank(one) - rank(other));
 
   return (
@@ -96,7 +109,8 @@ function Scope({ check }: { check: CheckRecord }) {
     <tr>
       <th scope="row">{scopeName(check)}</th>
       <td>
-        {check.says && sentence(check.says)} {escapes && <StatusMark status="escapes" text="not caught here, as expected" />}
+        {check.says && sentence(check.says)}{" "}
+        {escapes && <StatusMark status="escapes" text="not caught here, as expected" />}
         <div class="muted">{boundsText(check.bounds)}</div>
         <Folded count={assumptions.length} title="Assumptions and reductions">
           {assumptions.map((line) => (
@@ -189,7 +203,8 @@ function Verdicts({ subject, claims }: { subject: Subject; claims: Claim[] }) {
 
 function ScopeNames({ claims, searched }: { claims: Claim[]; searched: number }) {
   const hasTraces = claims.some(({ property }) => property.result?.trace);
-  if (claims.length === searched && searched > 1 && !hasTraces) return <span class="muted">in the {searched} scopes that ran</span>;
+  if (claims.length === searched && searched > 1 && !hasTraces)
+    return <span class="muted">in the {searched} scopes that ran</span>;
 
   const names = claims.map(({ check, property }, index) => (
     <span key={check.name}>

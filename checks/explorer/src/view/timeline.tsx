@@ -4,7 +4,19 @@ import { signal } from "@preact/signals";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Fault, History, Interval, TimedOperation } from "../core/history.ts";
 import { duration, formatTime, overlap, pack, ticks } from "../core/timeline.ts";
-import { bounds, centreOn, contradictory, failingKeys, magnify, operations, pan, selected, selectOperation, shownKey, visible } from "./historystore.ts";
+import {
+  bounds,
+  centreOn,
+  contradictory,
+  failingKeys,
+  magnify,
+  operations,
+  pan,
+  selected,
+  selectOperation,
+  shownKey,
+  visible,
+} from "./historystore.ts";
 import { px } from "./memo.ts";
 
 /** An upper bound for the width of a Latin letter in a label. */
@@ -124,9 +136,17 @@ function Overview({ history }: { history: History }) {
         <i key={index} class="is-fault" style={place(fault)} title={fault.label} />
       ))}
       <i class="is-window" style={place(visible.value)} />
-      {failingKeys.value.map(({ name, finding }) => (
-        finding && <i key={name} class={`is-${finding.verdict}`} style={px({ left: offset(finding.last.end, bounds.value) })} title={finding.summary} />
-      ))}
+      {failingKeys.value.map(
+        ({ name, finding }) =>
+          finding && (
+            <i
+              key={name}
+              class={`is-${finding.verdict}`}
+              style={px({ left: offset(finding.last.end, bounds.value) })}
+              title={finding.summary}
+            />
+          ),
+      )}
     </>
   );
 }
@@ -169,14 +189,20 @@ function Row({ name, bars }: { name: string; bars: (TimedOperation | Fault)[] })
     taken = left + width;
     if (at === undefined) continue;
     taken = Math.max(taken, at + needed);
-    labels.push(<code key={index} style={px({ left: at + PADDING_PX })}>{text}</code>);
+    labels.push(
+      <code key={index} style={px({ left: at + PADDING_PX })}>
+        {text}
+      </code>,
+    );
   }
 
   return (
     <div class="timeline-row">
       <span>{name}</span>
       <div>
-        {bars.map((bar) => ("id" in bar ? operationBar(bar) : <i class="timeline-bar is-fault" style={px(box(bar))} title={bar.label} />))}
+        {bars.map((bar) =>
+          "id" in bar ? operationBar(bar) : <i class="timeline-bar is-fault" style={px(box(bar))} title={bar.label} />,
+        )}
         {labels}
       </div>
     </div>
@@ -190,10 +216,17 @@ function operationBar(operation: TimedOperation) {
 
   const place = box(operation);
   const { point } = operation;
-  const hasPoint = point !== undefined && place.width > PADDING_PX && overlap({ start: point, end: point }, visible.value);
+  const hasPoint =
+    point !== undefined && place.width > PADDING_PX && overlap({ start: point, end: point }, visible.value);
 
   return (
-    <i key={operation.id} class={classes.join(" ")} style={px(place)} title={operation.label} onClick={() => selectOperation(operation)}>
+    <i
+      key={operation.id}
+      class={classes.join(" ")}
+      style={px(place)}
+      title={operation.label}
+      onClick={() => selectOperation(operation)}
+    >
       {hasPoint && <i class="timeline-point" style={px({ left: offset(point) - place.left })} />}
     </i>
   );

@@ -21,7 +21,13 @@ export function togglePin(path: string): void {
 function PinButton({ path }: { path: string }) {
   const on = view.value.pins.includes(path);
   return (
-    <button class={on ? "tiny pin on" : "tiny pin"} aria-pressed={on} aria-label={`${on ? "unpin" : "pin"} ${path}`} title={on ? "remove the row" : "show as a row (p)"} onClick={() => togglePin(path)}>
+    <button
+      class={on ? "tiny pin on" : "tiny pin"}
+      aria-pressed={on}
+      aria-label={`${on ? "unpin" : "pin"} ${path}`}
+      title={on ? "remove the row" : "show as a row (p)"}
+      onClick={() => togglePin(path)}
+    >
       <Glyph name="pin" />
     </button>
   );
@@ -56,7 +62,11 @@ export function Text({ value, limit }: { value: Value; limit: number }) {
 export function Difference({ change }: { change: Change }) {
   return (
     <ul class="tree">
-      {change.kind === "inside" && change.name === "" && change.under.length > 1 ? change.under.map((c, i) => <Part key={i} change={c} names={[]} />) : <Part change={change} names={[]} />}
+      {change.kind === "inside" && change.name === "" && change.under.length > 1 ? (
+        change.under.map((c, i) => <Part key={i} change={c} names={[]} />)
+      ) : (
+        <Part change={change} names={[]} />
+      )}
     </ul>
   );
 }
@@ -73,7 +83,8 @@ function Part({ change, names, under = names }: { change: Change; names: string[
       at = [...at, inner.name];
     }
     const [only] = inner.under;
-    if (only !== undefined && inner.under.length === 1 && !isElement(only)) return <Part change={only} names={at} under={names} />;
+    if (only !== undefined && inner.under.length === 1 && !isElement(only))
+      return <Part change={only} names={at} under={names} />;
     const list = inner.under.map((c, i) => <Part key={`${c.kind}${c.name}${i}`} change={c} names={at} />);
     return (
       <li>
@@ -83,12 +94,30 @@ function Part({ change, names, under = names }: { change: Change; names: string[
     );
   }
   return (
-    <li class={`leaf ${change.kind}`} onPointerEnter={() => (focused.value = path)} onFocusIn={() => (focused.value = path)}>
+    <li
+      class={`leaf ${change.kind}`}
+      onPointerEnter={() => (focused.value = path)}
+      onFocusIn={() => (focused.value = path)}
+    >
       {!isElement(change) && <Label names={here} under={under} />}{" "}
       <span class="values">
-        {change.kind === "removed" ? <s><Text value={change.before} limit={120} /></s> : change.kind === "added" ? null : <s><Text value={change.before} limit={120} /></s>}
+        {change.kind === "removed" ? (
+          <s>
+            <Text value={change.before} limit={120} />
+          </s>
+        ) : change.kind === "added" ? null : (
+          <s>
+            <Text value={change.before} limit={120} />
+          </s>
+        )}
         {change.kind === "changed" && <span class="arrow"> → </span>}
-        {change.kind === "removed" ? <em> removed</em> : <b><Text value={change.after} limit={160} /></b>}
+        {change.kind === "removed" ? (
+          <em> removed</em>
+        ) : (
+          <b>
+            <Text value={change.after} limit={160} />
+          </b>
+        )}
         {change.kind === "added" && <em> new</em>}
       </span>
       <PinButton path={path} />
@@ -97,7 +126,19 @@ function Part({ change, names, under = names }: { change: Change; names: string[
 }
 
 /** A whole value as an expandable tree, with the changed paths marked. */
-export function Whole({ value, names = [], name = "", changed, depth = 0 }: { value: Value; names?: string[]; name?: string; changed: ReadonlySet<string>; depth?: number }) {
+export function Whole({
+  value,
+  names = [],
+  name = "",
+  changed,
+  depth = 0,
+}: {
+  value: Value;
+  names?: string[];
+  name?: string;
+  changed: ReadonlySet<string>;
+  depth?: number;
+}) {
   const here = name === "" ? names : [...names, name];
   const path = joinPath(here);
   const inside = children(value);
@@ -107,8 +148,21 @@ export function Whole({ value, names = [], name = "", changed, depth = 0 }: { va
   const [open, setOpen] = useState(depth < 2 || touched);
   if (short) {
     return (
-      <li class={touched ? "leaf touched" : "leaf"} onPointerEnter={() => (focused.value = path)} onFocusIn={() => (focused.value = path)}>
-        <Label names={here} under={names} /> <span class="values">{touched ? <b><Text value={value} limit={200} /></b> : <Text value={value} limit={200} />}</span>
+      <li
+        class={touched ? "leaf touched" : "leaf"}
+        onPointerEnter={() => (focused.value = path)}
+        onFocusIn={() => (focused.value = path)}
+      >
+        <Label names={here} under={names} />{" "}
+        <span class="values">
+          {touched ? (
+            <b>
+              <Text value={value} limit={200} />
+            </b>
+          ) : (
+            <Text value={value} limit={200} />
+          )}
+        </span>
         <PinButton path={path} />
       </li>
     );

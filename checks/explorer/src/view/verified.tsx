@@ -2,7 +2,20 @@
 
 import { computed } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { checkCommand, claimsOf, firstTrace, groupBy, hasRun, resultsOf, statusOf, subjectKey, subjectsIn, subjectsOf, type CheckRecord, type Subject } from "../core/overview.ts";
+import {
+  checkCommand,
+  claimsOf,
+  firstTrace,
+  groupBy,
+  hasRun,
+  resultsOf,
+  statusOf,
+  subjectKey,
+  subjectsIn,
+  subjectsOf,
+  type CheckRecord,
+  type Subject,
+} from "../core/overview.ts";
 import { count, sentence } from "../core/words.ts";
 import { failed, overview, runs } from "./library.ts";
 import { Matrix } from "./matrix.tsx";
@@ -33,7 +46,8 @@ const protocols = computed<Protocol[]>(() => {
 });
 
 const byHeading = (protocol: Protocol) => [...groupBy(protocol.subjects, (subject) => subject.heading)];
-const nameIn = (protocol: Protocol, subject: Subject): string => (subject.protocol === protocol.name ? subject.model : `${subject.protocol} ${subject.model}`);
+const nameIn = (protocol: Protocol, subject: Subject): string =>
+  subject.protocol === protocol.name ? subject.model : `${subject.protocol} ${subject.model}`;
 
 export function VerifiedPage() {
   const { id, subject } = view.value;
@@ -70,14 +84,18 @@ function Progress({ checks }: { checks: CheckRecord[] }) {
 
   const notRun = checks.filter((check) => !hasRun(check));
   const tiers = [...groupBy(notRun, (check) => check.tier)];
-  const rest = [...tiers.map(([tier, own]) => `${count(own.length, "check")} of the ${tier} tier: \`${checkCommand(all, tier)}\``), ...all.omitted];
+  const rest = [
+    ...tiers.map(([tier, own]) => `${count(own.length, "check")} of the ${tier} tier: \`${checkCommand(all, tier)}\``),
+    ...all.omitted,
+  ];
 
   return (
     <div class="progress">
       <p>
-        Results of <b>{count(checks.length - notRun.length, "check")}</b> that ran here{period}. A property is <i>complete</i> if it holds in every
-        state within the stated bounds. That is not a proof for larger systems. Code <i>refines</i> a model if each of its steps is a step of the
-        model, or a <i>stutter</i>, which changes nothing there. Totals count distinct properties and defects, each once for all its scopes and models.
+        Results of <b>{count(checks.length - notRun.length, "check")}</b> that ran here{period}. A property is{" "}
+        <i>complete</i> if it holds in every state within the stated bounds. That is not a proof for larger systems.
+        Code <i>refines</i> a model if each of its steps is a step of the model, or a <i>stutter</i>, which changes
+        nothing there. Totals count distinct properties and defects, each once for all its scopes and models.
       </p>
       {rest.length > 0 && (
         <details open={times.length === 0}>
@@ -107,7 +125,8 @@ function Unexpected({ checks }: { checks: CheckRecord[] }) {
       <h2>{count(claims.length + others.length, "unexpected result")}</h2>
       {claims.map(({ check, property }) => (
         <p key={check.name + property.id}>
-          <StatusMark status={statusOf({ check, property })} /> <b>{[check.protocol, check.model, check.scope].join(" / ")}</b>{" "}
+          <StatusMark status={statusOf({ check, property })} />{" "}
+          <b>{[check.protocol, check.model, check.scope].join(" / ")}</b>{" "}
           <TraceLink file={property.result?.trace}>{property.text || property.id}</TraceLink>: {property.result?.unmet}
         </p>
       ))}
@@ -172,7 +191,8 @@ function OneProtocol({ protocol }: { protocol: Protocol }) {
             <b>{heading}</b>
             {subjects.map((subject) => (
               <span key={subjectKey(subject)}>
-                <SubjectLink protocol={protocol} subject={subject} /> {!subject.checks.some(hasRun) && <span class="muted">not run</span>}
+                <SubjectLink protocol={protocol} subject={subject} />{" "}
+                {!subject.checks.some(hasRun) && <span class="muted">not run</span>}
               </span>
             ))}
           </div>

@@ -39,7 +39,9 @@ async function on(name, url, options, act) {
 }
 
 for (const name of names) {
-  test(`${name}: opens from a file, shows its verdict, steps by key, and restores the step from the URL`, { skip }, async () => {
+  test(`${name}: opens from a file, shows its verdict, steps by key, and restores the step from the URL`, {
+    skip,
+  }, async () => {
     const file = fixture(name);
     const check = file.harness?.schema === "protocol-trace/1" ? file.harness.check : undefined;
     const url = pageFile(name, file);
@@ -50,7 +52,8 @@ for (const name of names) {
         assert.equal(await text(page, "header .claim"), check.text);
         if (file.loop === undefined) assert.equal(await stepOf(page), check.at, "opens at the verdict step");
         const spoken = await page.locator("[role=slider]").getAttribute("aria-valuetext");
-        if (file.loop === undefined) assert.match(spoken, new RegExp(`^step ${check.at} of ${file.states.length - 1}, `));
+        if (file.loop === undefined)
+          assert.match(spoken, new RegExp(`^step ${check.at} of ${file.states.length - 1}, `));
       }
       const last = file.states.length - 1;
       await page.keyboard.press("Home");
@@ -73,7 +76,9 @@ for (const name of names) {
     });
   });
 
-  test(`${name}: has no serious accessibility violation in light, dark, wide and narrow windows`, { skip }, async () => {
+  test(`${name}: has no serious accessibility violation in light, dark, wide and narrow windows`, {
+    skip,
+  }, async () => {
     const url = pageFile(name, fixture(name));
     for (const [width, colorScheme] of [
       [1400, "light"],
@@ -92,7 +97,9 @@ for (const name of names) {
   });
 }
 
-test("a link to a step, a pin and an actor that do not exist shows the notice and the nearest view", { skip }, async () => {
+test("a link to a step, a pin and an actor that do not exist shows the notice and the nearest view", {
+  skip,
+}, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
   await on("bad-link", `${url}#s=99&pin=nobody.here&a=z9`, {}, async (page) => {
     assert.equal(await stepOf(page), 18);
@@ -106,16 +113,21 @@ test("a link to a step, a pin and an actor that do not exist shows the notice an
 
 test("the URL restores pins, filter, baseline, search, orientation and theme", { skip }, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
-  await on("restore", `${url}#s=7&pin=acceptors.a2.promised&f=cone&base=3&d=base&q=kind:Vote&v=h&theme=dark`, {}, async (page) => {
-    assert.equal(await stepOf(page), 7);
-    assert.match(await text(page, ".names"), /acceptors\.a2\.promised/);
-    assert.equal(await page.locator("#search").inputValue(), "kind:Vote");
-    assert.match(await text(page, ".found"), /2 of 4/);
-    assert.match(await text(page, "#h-changed"), /since step 3/);
-    assert.equal(await page.evaluate(() => document.documentElement.dataset.theme), "dark");
-    assert.ok((await page.locator(".dim").count()) >= 0);
-    assert.equal(await page.locator('[aria-pressed="true"]', { hasText: "only what led to" }).count(), 1);
-  });
+  await on(
+    "restore",
+    `${url}#s=7&pin=acceptors.a2.promised&f=cone&base=3&d=base&q=kind:Vote&v=h&theme=dark`,
+    {},
+    async (page) => {
+      assert.equal(await stepOf(page), 7);
+      assert.match(await text(page, ".names"), /acceptors\.a2\.promised/);
+      assert.equal(await page.locator("#search").inputValue(), "kind:Vote");
+      assert.match(await text(page, ".found"), /2 of 4/);
+      assert.match(await text(page, "#h-changed"), /since step 3/);
+      assert.equal(await page.evaluate(() => document.documentElement.dataset.theme), "dark");
+      assert.ok((await page.locator(".dim").count()) >= 0);
+      assert.equal(await page.locator('[aria-pressed="true"]', { hasText: "only what led to" }).count(), 1);
+    },
+  );
 });
 
 test("keyboard shortcuts work as the help dialog describes", { skip }, async () => {
@@ -224,22 +236,33 @@ test("an exported SVG has the verdict, the actor names and legible labels", { sk
     const path = `${scratch}/picture.svg`;
     await (await waiting).saveAs(path);
     const svg = readFileSync(path, "utf8");
-    for (const actor of fixture("paxos-agreement").harness.actors) assert.match(svg, new RegExp(`>${actor.name}( ✗)?</text>`));
+    for (const actor of fixture("paxos-agreement").harness.actors)
+      assert.match(svg, new RegExp(`>${actor.name}( ✗)?</text>`));
     assert.match(svg, /CAUGHT: agreement/);
     assert.match(svg, /learner 1 › learned is x since step 9/);
     assert.match(svg, /<tspan[^>]*font-size="13px"[^>]*>[^<]*receives/, "the captions keep their style");
   });
 });
 
-test("the first screen names the values that violate the property, with the steps that wrote them", { skip }, async () => {
+test("the first screen names the values that violate the property, with the steps that wrote them", {
+  skip,
+}, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
   await on("evidence", url, {}, async (page) => {
     const { evidence } = fixture("paxos-agreement").harness;
     assert.ok(evidence.length > 0, "the fixture has evidence");
     const head = await text(page, "header");
-    for (const one of evidence) assert.ok(head.includes(one.value) !== one.value.includes("{") && head.includes(`step ${one.since}`), `${one.path} in ${head}`);
+    for (const one of evidence)
+      assert.ok(
+        head.includes(one.value) !== one.value.includes("{") && head.includes(`step ${one.since}`),
+        `${one.path} in ${head}`,
+      );
     assert.match(head, /learner 1 › learned is x/);
-    assert.deepEqual(await page.locator(".lane-name.culprit").allInnerTexts(), ["acceptor 2", "acceptor 3", "learner 1"]);
+    assert.deepEqual(await page.locator(".lane-name.culprit").allInnerTexts(), [
+      "acceptor 2",
+      "acceptor 3",
+      "learner 1",
+    ]);
     assert.equal(await page.locator(".picture .halo.led").count(), 2, "the steps that wrote them are marked");
   });
 });
@@ -247,10 +270,13 @@ test("the first screen names the values that violate the property, with the step
 test("dragging the axis keeps a range of steps and folds the others", { skip }, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
   await on("range", `${url}#v=h`, {}, async (page) => {
-    const place = (i) => page.evaluate((n) => {
-      const b = [...document.querySelectorAll(".axis text")].find((t) => t.textContent === String(n)).getBoundingClientRect();
-      return { x: b.x + b.width / 2, y: b.y + b.height / 2 };
-    }, i);
+    const place = (i) =>
+      page.evaluate((n) => {
+        const b = [...document.querySelectorAll(".axis text")]
+          .find((t) => t.textContent === String(n))
+          .getBoundingClientRect();
+        return { x: b.x + b.width / 2, y: b.y + b.height / 2 };
+      }, i);
     await page.locator(".stage").evaluate((el) => el.scrollTo(0, 0));
     const [from, to] = [await place(4), await place(8)];
     await page.mouse.move(from.x, from.y);
@@ -272,7 +298,9 @@ test("dragging the axis keeps a range of steps and folds the others", { skip }, 
   });
 });
 
-test("a map in another tool's trace can be shown as lanes, and the URL and local storage keep the choice", { skip }, async () => {
+test("a map in another tool's trace can be shown as lanes, and the URL and local storage keep the choice", {
+  skip,
+}, async () => {
   const file = fixture("foreign-bank");
   const url = pageFile("foreign-lanes", file);
   await on("lanes", url, {}, async (page) => {
@@ -296,9 +324,15 @@ test("a map in another tool's trace can be shown as lanes, and the URL and local
 test("the table of defects shows caught, escaping and missed defects, and links to the runs", { skip }, async () => {
   const found = (verdict, more = {}) => [{ verdict, properties: ["PX-S1"], scope: "duel", ...more }];
   const defects = {
-    title: "Planted defects", says: "What is known to be wrong.", layers: ["model", "core"],
+    title: "Planted defects",
+    says: "What is known to be wrong.",
+    layers: ["model", "core"],
     defects: [
-      { id: "P01", what: "quorums do not intersect", found: { model: found("caught", { steps: 18, file: "paxos-agreement.itf.json" }), core: found("escapes") } },
+      {
+        id: "P01",
+        what: "quorums do not intersect",
+        found: { model: found("caught", { steps: 18, file: "paxos-agreement.itf.json" }), core: found("escapes") },
+      },
       { id: "P02", what: "no defect at all", found: { core: found("missed") } },
     ],
   };
@@ -345,9 +379,17 @@ test("a file that is not a trace is rejected with an error message", { skip }, a
 test("a file dropped on the empty page opens", { skip }, async () => {
   const page = await open(browser, `file://${board}`);
   assert.match(await text(page.page, "h1"), /Open a trace/);
-  await page.page.setInputFiles("input[type=file]", { name: "y.json", mimeType: "application/json", buffer: Buffer.from('{"hello":1}') });
+  await page.page.setInputFiles("input[type=file]", {
+    name: "y.json",
+    mimeType: "application/json",
+    buffer: Buffer.from('{"hello":1}'),
+  });
   assert.match(await text(page.page, ".notices"), /y\.json: .*states/);
-  await page.page.setInputFiles("input[type=file]", { name: "x.itf.json", mimeType: "application/json", buffer: Buffer.from(JSON.stringify(fixture("paxos-starved"))) });
+  await page.page.setInputFiles("input[type=file]", {
+    name: "x.itf.json",
+    mimeType: "application/json",
+    buffer: Buffer.from(JSON.stringify(fixture("paxos-starved"))),
+  });
   await settled(page.page);
   assert.match(await text(page.page, ".forever"), /repeat forever/);
   await page.close();
@@ -365,7 +407,10 @@ test("a hidden tab holds no connection", { skip }, async () => {
       seen.requests.length = 0;
       server.rewrite("paxos-agreement", "77aa", "paxos-witness");
       await page.waitForTimeout(300);
-      assert.deepEqual(seen.requests.filter((url) => url.includes("/api/")), []);
+      assert.deepEqual(
+        seen.requests.filter((url) => url.includes("/api/")),
+        [],
+      );
       seen.errors.length = 0; // The browser may log the aborted request.
     });
   } finally {
@@ -383,7 +428,10 @@ test("the served runs page groups the runs and opens them; a missing run shows a
       await page.waitForSelector(".run");
       await page.getByRole("button", { name: "result", exact: true }).click();
       const headings = await page.locator(".runs h2").allInnerTexts();
-      assert.deepEqual(headings.map((h) => h.replace(/\s+\d+$/, "")), ["refuted claims", "runs with planted defects", "demonstrations", "witnesses", "other traces"]);
+      assert.deepEqual(
+        headings.map((h) => h.replace(/\s+\d+$/, "")),
+        ["refuted claims", "runs with planted defects", "demonstrations", "witnesses", "other traces"],
+      );
       await serious(page);
       await page.locator(".run a", { hasText: "PX-S1" }).first().click();
       await settled(page);
@@ -397,8 +445,26 @@ test("the served runs page groups the runs and opens them; a missing run shows a
 });
 
 const untraced = [
-  { protocol: "paxos", kind: "refinement", model: "core", scope: "duel", property: "coverage", text: "every kind of action is taken", reason: "never taken: crash", cut: false },
-  { protocol: "lock", kind: "exhaustive", model: "recipe", scope: "three", property: "LK-S1", text: "mutual exclusion", reason: "8 GB", cut: true },
+  {
+    protocol: "paxos",
+    kind: "refinement",
+    model: "core",
+    scope: "duel",
+    property: "coverage",
+    text: "every kind of action is taken",
+    reason: "never taken: crash",
+    cut: false,
+  },
+  {
+    protocol: "lock",
+    kind: "exhaustive",
+    model: "recipe",
+    scope: "three",
+    property: "LK-S1",
+    text: "mutual exclusion",
+    reason: "8 GB",
+    cut: true,
+  },
 ];
 
 test("a failure without a trace is listed among the unexpected results", { skip }, async () => {
@@ -418,7 +484,9 @@ test("a failure without a trace is listed among the unexpected results", { skip 
 });
 
 test("a trace that does not replay shows an alert instead of the replayed badge", { skip }, async () => {
-  const server = await serve({ verified: () => ({ verified: false, sentence: "step 5: the state differs: owner is none, the trace says c2" }) });
+  const server = await serve({
+    verified: () => ({ verified: false, sentence: "step 5: the state differs: owner is none, the trace says c2" }),
+  });
   try {
     await on("corrupt", `${server.url}#/t/lock-mutex`, {}, async (page) => {
       await page.waitForSelector(".badge.wrong");
@@ -448,7 +516,11 @@ test("when a check overwrites the open run, the page and old links offer the new
       await page.getByRole("button", { name: "open it" }).click();
       await settled(page);
       assert.match(await text(page, "h1"), /REACHED/);
-      assert.deepEqual(seen.errors.splice(0).filter((error) => !error.includes("404")), [], "the browser itself logs a 404 for the deleted run");
+      assert.deepEqual(
+        seen.errors.splice(0).filter((error) => !error.includes("404")),
+        [],
+        "the browser itself logs a 404 for the deleted run",
+      );
     });
   } finally {
     await server.close();
@@ -464,7 +536,10 @@ test("two runs compare side by side", { skip }, async () => {
       assert.match(await text(page, ".compare"), /Shared: steps 0 to 3\. First difference: step 4\./);
       assert.match(await text(page, ".compare section"), /promises/);
       assert.equal(await page.locator(".still").count(), 2, "each run has a diagram");
-      assert.ok((await page.locator(".still .column.selected").count()) > 0, "steps that only one run takes are marked");
+      assert.ok(
+        (await page.locator(".still .column.selected").count()) > 0,
+        "steps that only one run takes are marked",
+      );
       await serious(page);
     });
   } finally {
@@ -491,9 +566,13 @@ test("a search from a state deepens iteratively, can be stopped, and keeps its r
   try {
     await on("ahead", `${server.url}#/m/single-decree/init`, {}, async (page, seen) => {
       await page.getByRole("button", { name: "search", exact: true }).click();
-      await page.waitForFunction(() => document.querySelector(".ahead .answer")?.textContent.includes("within 9 steps. Searching deeper"));
+      await page.waitForFunction(() =>
+        document.querySelector(".ahead .answer")?.textContent.includes("within 9 steps. Searching deeper"),
+      );
       await page.getByRole("button", { name: "stop" }).click();
-      await page.waitForFunction(() => document.querySelector(".ahead .answer").textContent.includes("nothing breaks within 9 steps. Stopped."));
+      await page.waitForFunction(() =>
+        document.querySelector(".ahead .answer").textContent.includes("nothing breaks within 9 steps. Stopped."),
+      );
       assert.deepEqual(asked, [2, 4, 6, 9, 12]);
       await page.getByLabel("what to search for").selectOption({ index: 1 });
       await page.getByRole("button", { name: "search", exact: true }).click();
@@ -512,9 +591,25 @@ test("a search from a state deepens iteratively, can be stopped, and keeps its r
 function model(url, req, json) {
   const run = fixture("paxos-agreement");
   if (url.pathname.endsWith("/graph")) {
-    const nodes = Array.from({ length: 15 }, (_, i) => ({ level: Math.floor(Math.log2(i + 1)), parent: i === 0 ? null : (i - 1) >> 1, token: i === 0 ? "init" : `t${i}`, breaks: i === 12 ? ["PX-S1"] : [], end: i > 6 }));
+    const nodes = Array.from({ length: 15 }, (_, i) => ({
+      level: Math.floor(Math.log2(i + 1)),
+      parent: i === 0 ? null : (i - 1) >> 1,
+      token: i === 0 ? "init" : `t${i}`,
+      breaks: i === 12 ? ["PX-S1"] : [],
+      end: i > 6,
+    }));
     const edges = nodes.slice(1).map((n, i) => ({ from: n.parent, to: i + 1, kind: i % 2 ? "Vote" : "Campaign" }));
-    return json({ model: "single-decree", says: "a small one", nodes, edges, steps: [], levels: [1, 2, 4, 8], cut: false, kinds: ["Campaign", "Vote", "Crash"], claims: [{ id: "PX-S1", text: "agreement", kind: "always" }] });
+    return json({
+      model: "single-decree",
+      says: "a small one",
+      nodes,
+      edges,
+      steps: [],
+      levels: [1, 2, 4, 8],
+      cut: false,
+      kinds: ["Campaign", "Vote", "Crash"],
+      claims: [{ id: "PX-S1", text: "agreement", kind: "always" }],
+    });
   }
   let body = "";
   req.on("data", (d) => (body += d));
@@ -524,7 +619,23 @@ function model(url, req, json) {
     const { harness } = run;
     const alternatives = harness.alternatives.slice(0, length);
     alternatives[length - 1] = alternatives[length - 1].map((a) => ({ ...a, taken: false }));
-    json({ ...run, states: run.states.slice(0, length), harness: { ...harness, check: { ...harness.check, verdict: "open", at: undefined }, steps: harness.steps.slice(0, length), alternatives, messages: harness.messages.filter((m) => m.sent < length).map((m) => (m.recv < length ? m : { ...m, recv: undefined, fate: "in-flight" })), properties: harness.properties.map((p) => ({ ...p, values: p.values.slice(0, length) })), spans: [], annotations: [], risk: [] } });
+    json({
+      ...run,
+      states: run.states.slice(0, length),
+      harness: {
+        ...harness,
+        check: { ...harness.check, verdict: "open", at: undefined },
+        steps: harness.steps.slice(0, length),
+        alternatives,
+        messages: harness.messages
+          .filter((m) => m.sent < length)
+          .map((m) => (m.recv < length ? m : { ...m, recv: undefined, fate: "in-flight" })),
+        properties: harness.properties.map((p) => ({ ...p, values: p.values.slice(0, length) })),
+        spans: [],
+        annotations: [],
+        risk: [],
+      },
+    });
   });
 }
 
@@ -554,12 +665,17 @@ test("a live model supports digit keys, undo and branches, and its URL encodes t
   }
 });
 
-test("the state-space page counts violating and terminal states, and lists unused actions first", { skip }, async () => {
+test("the state-space page counts violating and terminal states, and lists unused actions first", {
+  skip,
+}, async () => {
   const server = await serve({ model });
   try {
     const opened = await open(browser, `${server.url}#/space/single-decree`);
     await opened.page.waitForSelector(".graph");
-    assert.match(await text(opened.page, ".sentence"), /All 15 states.*1 state violates a property.*8 states are terminal/s);
+    assert.match(
+      await text(opened.page, ".sentence"),
+      /All 15 states.*1 state violates a property.*8 states are terminal/s,
+    );
     assert.match(await text(opened.page, "#h-cover + table tbody tr"), /Crash\s+NEVER/);
     await serious(opened.page);
     await opened.page.locator(".graph").click({ position: { x: 1, y: 1 } });
@@ -570,17 +686,48 @@ test("the state-space page counts violating and terminal states, and lists unuse
   }
 });
 
-test("no served page has a serious accessibility violation in light, dark, wide or narrow windows", { skip }, async () => {
-  const found = { model: [{ verdict: "caught", properties: ["PX-S1"], scope: "duel", steps: 18, file: "paxos-agreement.itf.json" }] };
-  const defects = { title: "Known defects", says: "What is known to be wrong.", layers: ["model"], defects: [{ id: "P01", what: "quorums do not intersect", found }] };
-  const models = [{ name: "single-decree", protocol: "paxos", kind: "exhaustive", model: "single-decree", scope: "small", says: "a small one" }];
+test("no served page has a serious accessibility violation in light, dark, wide or narrow windows", {
+  skip,
+}, async () => {
+  const found = {
+    model: [{ verdict: "caught", properties: ["PX-S1"], scope: "duel", steps: 18, file: "paxos-agreement.itf.json" }],
+  };
+  const defects = {
+    title: "Known defects",
+    says: "What is known to be wrong.",
+    layers: ["model"],
+    defects: [{ id: "P01", what: "quorums do not intersect", found }],
+  };
+  const models = [
+    {
+      name: "single-decree",
+      protocol: "paxos",
+      kind: "exhaustive",
+      model: "single-decree",
+      scope: "small",
+      says: "a small one",
+    },
+  ];
   const server = await serve({ model, defects, models, untraced });
   try {
-    for (const page of ["#/", "#/defects", "#/space/single-decree", "#/m/single-decree/init", "#/x/paxos-agreement/paxos-witness"]) {
-      for (const [width, colorScheme] of [[1280, "dark"], [420, "light"], [420, "dark"]]) {
+    for (const page of [
+      "#/",
+      "#/defects",
+      "#/space/single-decree",
+      "#/m/single-decree/init",
+      "#/x/paxos-agreement/paxos-witness",
+    ]) {
+      for (const [width, colorScheme] of [
+        [1280, "dark"],
+        [420, "light"],
+        [420, "dark"],
+      ]) {
         const opened = await open(browser, `${server.url}${page}`, { width, colorScheme });
         await opened.page.waitForSelector(".run, .defects, .graph, [role=slider], .aligned");
-        assert.ok((await opened.page.evaluate(() => document.documentElement.scrollWidth)) <= width, `${page} fits into ${width}`);
+        assert.ok(
+          (await opened.page.evaluate(() => document.documentElement.scrollWidth)) <= width,
+          `${page} fits into ${width}`,
+        );
         await serious(opened.page);
         assert.deepEqual(opened.seen.errors, [], page);
         await opened.close();

@@ -19,7 +19,14 @@ function large() {
   for (let index = 0; index < 2000; index++) {
     const start = 32e8 + index * 5e7;
     const label = `write :x "${"<b>long</b> ".repeat(index % 5)}" → ok`;
-    first.operations.push({ id: 100 + index, process: `process ${1000 + (index % 40)}`, label, outcome: "ok", start, end: start + 4e8 });
+    first.operations.push({
+      id: 100 + index,
+      process: `process ${1000 + (index % 40)}`,
+      label,
+      outcome: "ok",
+      start,
+      end: start + 4e8,
+    });
   }
   for (let index = 0; index < 60; index++) history.keys.push({ ...last, name: `"account/${index}"` });
 

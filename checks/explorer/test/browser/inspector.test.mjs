@@ -23,7 +23,9 @@ async function on(url, act, width = 1366) {
 }
 
 test("the acting node's changes and the other possible steps are both in the window", { skip }, async () => {
-  const world = gunzipSync(readFileSync(new URL("../../fixtures/calm-restarted.itf.json.gz", import.meta.url))).toString();
+  const world = gunzipSync(
+    readFileSync(new URL("../../fixtures/calm-restarted.itf.json.gz", import.meta.url)),
+  ).toString();
   for (const width of [1366, 800]) {
     const look = async (page) => {
       assert.match(await page.locator(".diff .place").first().innerText(), /^registry 0/);
@@ -58,11 +60,17 @@ test("the model's action stands beside each step, and its state beside the code'
 
 test("a violation of refines links to the model's action and to the mapping", { skip }, async () => {
   const file = fixture("paxos-refinement");
-  file.harness.sources = [{ title: "the model's action Accept", place: "step.rs:1" }, { title: "the mapping", place: "mapping.rs:2" }];
+  file.harness.sources = [
+    { title: "the model's action Accept", place: "step.rs:1" },
+    { title: "the mapping", place: "mapping.rs:2" },
+  ];
   const server = await serve({ traces: { file }, source: { file: "mapping.rs", line: 2, text: "\nfn actions()" } });
 
   const follow = async (page) => {
-    assert.deepEqual(await page.locator(".links a[title]").allInnerTexts(), ["the model's action Accept", "the mapping"]);
+    assert.deepEqual(await page.locator(".links a[title]").allInnerTexts(), [
+      "the model's action Accept",
+      "the mapping",
+    ]);
     const request = page.waitForRequest("**/api/t/file/source/1");
     await page.getByRole("link", { name: "the mapping" }).click();
     await request;
@@ -75,7 +83,11 @@ test("without its model, a page has no button that needs it, and names the comma
   const file = fixture("paxos-agreement");
   const named = { ...file, harness: { ...file.harness, live_command: COMMAND } };
   const server = await serve({ overview: { ...NO_CHECKS, explorable: [] }, traces: { named } });
-  const cases = [[`${server.url}#/t/named`, COMMAND], [pageFile("named", named), COMMAND], [`${server.url}#/t/paxos-agreement`, "QUORATE_EXPLORE"]];
+  const cases = [
+    [`${server.url}#/t/named`, COMMAND],
+    [pageFile("named", named), COMMAND],
+    [`${server.url}#/t/paxos-agreement`, "QUORATE_EXPLORE"],
+  ];
 
   try {
     for (const [url, command] of cases) {
@@ -83,7 +95,12 @@ test("without its model, a page has no button that needs it, and names the comma
         assert.ok((await page.locator(".live-command").innerText()).includes(command));
         await page.getByRole("button", { name: /menu/ }).click();
         assert.equal(await page.locator("button.offer").count(), 0);
-        assert.deepEqual((await page.locator("button").allInnerTexts()).filter((text) => NEED_MODEL.test(text) || text.includes("Rust test")), []);
+        assert.deepEqual(
+          (await page.locator("button").allInnerTexts()).filter(
+            (text) => NEED_MODEL.test(text) || text.includes("Rust test"),
+          ),
+          [],
+        );
 
         await page.keyboard.press("x");
         await page.locator(".toast", { hasText: "needs the model" }).waitFor();
@@ -118,14 +135,19 @@ test("Quint's prefix is shown once, and TLC's source lines are shown", { skip },
     assert.equal((await page.locator("main").innerText()).split("commit_3::commit::").length, 2);
   });
 
-  const [first, second] = [[1, { n: 0 }], [2, { n: 1 }]];
+  const [first, second] = [
+    [1, { n: 0 }],
+    [2, { n: 1 }],
+  ];
   const action = [[first, { name: "Raise", location: { beginLine: 9, module: "Gate" } }, second]];
   await on(pageFile("tlc", { counterexample: { state: [first, second], action } }), async (page) => {
     assert.match(await page.locator("tbody tr").last().innerText(), /Raise Gate\.tla:9/);
   });
 });
 
-test("a label keeps its data; the diagram cuts a long one visibly, and the inspector has all of it", { skip }, async () => {
+test("a label keeps its data; the diagram cuts a long one visibly, and the inspector has all of it", {
+  skip,
+}, async () => {
   const file = fixture("paxos-agreement");
   const lose = 'Lose(Vote { term: 1, granted: false, note: "Milk (2 L)" })';
   const long = `Put { text: "${"word ".repeat(80)}" }; replies Ok(7)`;

@@ -40,7 +40,12 @@ export function illegibleText() {
     }
 
     // The page itself scrolls only downwards.
-    return exceeds({ left: -scrollX, right: document.documentElement.clientWidth - scrollX, top: -scrollY, bottom: Infinity });
+    return exceeds({
+      left: -scrollX,
+      right: document.documentElement.clientWidth - scrollX,
+      top: -scrollY,
+      bottom: Infinity,
+    });
   }
 
   function brokenWords(node) {

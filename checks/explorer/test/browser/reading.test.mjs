@@ -30,8 +30,16 @@ test("no text is clipped or crossed, and every message starts at a mark", { skip
     file.harness.check.text += ", however long the sentence is".repeat(8);
     file.harness.steps[1].label += ", and much more".repeat(8);
     if (file.harness.messages[0]) file.harness.messages[0].sent = 0;
-    for (const [width, hash] of [[1400, ""], [800, ""], [1400, "#v=h"]]) {
-      await on(pageFile(name, file) + hash, async (page) => assert.deepEqual(await page.evaluate(clutter), [], `${name} at ${width}${hash}`), { width });
+    for (const [width, hash] of [
+      [1400, ""],
+      [800, ""],
+      [1400, "#v=h"],
+    ]) {
+      await on(
+        pageFile(name, file) + hash,
+        async (page) => assert.deepEqual(await page.evaluate(clutter), [], `${name} at ${width}${hash}`),
+        { width },
+      );
     }
   }
 });
@@ -59,7 +67,24 @@ test("a reason stands alone and links its steps; a guess is labelled and has no 
 
 const runs = Array.from({ length: 400 }, (_, k) => {
   const [protocol, model, property] = [k < 380 ? "paxos" : "third", `m${Math.floor(k / 20)}`, `PX-S${20 - (k % 20)}`];
-  return { id: `id${k}x`, file: `${protocol}-${model}-${property}.itf.json`, protocol, model, property, subject: k < 200 ? "model" : "code", group: k < 380 ? "planted" : "finding", kind: "random", scope: "", says: "", text: k === 7 ? "one value is chosen" : "a rule", description: "", verdict: "violated", at: 1, steps: 1, spark: [] };
+  return {
+    id: `id${k}x`,
+    file: `${protocol}-${model}-${property}.itf.json`,
+    protocol,
+    model,
+    property,
+    subject: k < 200 ? "model" : "code",
+    group: k < 380 ? "planted" : "finding",
+    kind: "random",
+    scope: "",
+    says: "",
+    text: k === 7 ? "one value is chosen" : "a rule",
+    description: "",
+    verdict: "violated",
+    at: 1,
+    steps: 1,
+    spark: [],
+  };
 });
 
 test("a long list is folded, and can be filtered and grouped", { skip }, async () => {
@@ -82,7 +107,13 @@ test("a long list is folded, and can be filtered and grouped", { skip }, async (
 
 test("the search takes words, ids and file names, and puts exact matches first", { skip }, async () => {
   await served({ runs }, async (page) => {
-    for (const [query, first] of [["paxos-m2-PX-S1", "m2-PX-S1"], ["target/traces/paxos-m2-PX-S1.itf.json", "m2-PX-S1"], ["PX-S1", "m0-PX-S1"], ["chosen paxos value", "m0-PX-S13"], ["id21x", "m1-PX-S19"]]) {
+    for (const [query, first] of [
+      ["paxos-m2-PX-S1", "m2-PX-S1"],
+      ["target/traces/paxos-m2-PX-S1.itf.json", "m2-PX-S1"],
+      ["PX-S1", "m0-PX-S1"],
+      ["chosen paxos value", "m0-PX-S13"],
+      ["id21x", "m1-PX-S19"],
+    ]) {
       await page.locator("#search").fill(query);
       assert.equal(await page.locator(".run a").first().getAttribute("title"), `paxos-${first}.itf.json`, query);
     }
@@ -90,32 +121,49 @@ test("the search takes words, ids and file names, and puts exact matches first",
 });
 
 test("a file opened in the page is replayed, or says that it is not", { skip }, async () => {
-  for (const [opened, badge] of [["lock-mutex", "✓ replayed"], [undefined, "not replayed here"]]) {
+  for (const [opened, badge] of [
+    ["lock-mutex", "✓ replayed"],
+    [undefined, "not replayed here"],
+  ]) {
     await served({ opened }, async (page) => {
-      await page.setInputFiles("input[type=file]", { name: "x.json", mimeType: "application/json", buffer: Buffer.from(JSON.stringify(fixture("lock-mutex"))) });
+      await page.setInputFiles("input[type=file]", {
+        name: "x.json",
+        mimeType: "application/json",
+        buffer: Buffer.from(JSON.stringify(fixture("lock-mutex"))),
+      });
       await page.locator(".badge", { hasText: badge }).waitFor();
     });
   }
 });
 
 test("constant variables are hidden, any can be, and a long value shows its difference", { skip }, async () => {
-  const state = (n) => ({ ...Object.fromEntries(Array.from({ length: 25 }, (_, k) => [`c${k}`, 0])), n, log: [...Array(40).fill(0), n], note: "x".repeat(90) + n });
+  const state = (n) => ({
+    ...Object.fromEntries(Array.from({ length: 25 }, (_, k) => [`c${k}`, 0])),
+    n,
+    log: [...Array(40).fill(0), n],
+    note: "x".repeat(90) + n,
+  });
   await on(pageFile("wide", { states: [state(1), state(2)] }), async (page, texts) => {
     assert.deepEqual(await texts("thead th"), ["step", "n", "log", "note"]);
     assert.deepEqual(await texts(".differs"), ["2", "log.40: 1 → 2", "note: …xxxxxxxxxx1 → …xxxxxxxxxx2"]);
     await page.locator(".variables summary").click();
-    for (const name of ["log", "c3"]) await page.locator(".variables").getByRole("button", { name, exact: true }).click();
+    for (const name of ["log", "c3"])
+      await page.locator(".variables").getByRole("button", { name, exact: true }).click();
     await page.waitForURL(/hide=.*c2,c4.*log/);
     assert.deepEqual(await texts("thead th"), ["step", "n", "note", "c3"]);
   });
 });
 
 test("numbered processes get lanes, and many lanes scroll to the selected step", { skip }, async () => {
-  const states = [[], [1], [1, 60]].map((inside) => ({ pc: Array.from({ length: 60 }, (_, k) => (inside.includes(k + 1) ? "in" : "out")) }));
+  const states = [[], [1], [1, 60]].map((inside) => ({
+    pc: Array.from({ length: 60 }, (_, k) => (inside.includes(k + 1) ? "in" : "out")),
+  }));
   await on(pageFile("lanes", states), async (page, texts) => {
     for (const n of [60, 1]) {
       await page.waitForFunction((lane) => {
-        const [name, stage] = [document.querySelectorAll(".lane-name")[lane - 1], document.querySelector(".stage")].map((el) => el.getBoundingClientRect());
+        const [name, stage] = [document.querySelectorAll(".lane-name")[lane - 1], document.querySelector(".stage")].map(
+          (el) => el.getBoundingClientRect(),
+        );
         return name.top >= stage.top && name.bottom <= stage.bottom;
       }, n);
       assert.deepEqual(await texts(".diff .place"), [`pc[${n}]`]);

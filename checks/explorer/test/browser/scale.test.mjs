@@ -36,7 +36,8 @@ async function stepping(url, from, by) {
   const cdp = await page.context().newCDPSession(page);
   // CPU time rather than wall-clock time, which would include other load on the machine.
   await cdp.send("Performance.enable", { timeDomain: "threadTicks" });
-  const spent = async () => (await cdp.send("Performance.getMetrics")).metrics.find((m) => m.name === "TaskDuration").value * 1000;
+  const spent = async () =>
+    (await cdp.send("Performance.getMetrics")).metrics.find((m) => m.name === "TaskDuration").value * 1000;
   const zooms = {};
   for (const zoom of ["", "&z=24", "&z=9", "&z=3"]) {
     const rounds = [];
@@ -46,7 +47,9 @@ async function stepping(url, from, by) {
       const before = await spent();
       await page.evaluate(async (by) => {
         for (let k = 0; k < by; k++) {
-          document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "ArrowRight", bubbles: true, cancelable: true }));
+          document.body.dispatchEvent(
+            new KeyboardEvent("keydown", { key: "ArrowRight", bubbles: true, cancelable: true }),
+          );
           await new Promise((done) => requestAnimationFrame(() => setTimeout(done, 0)));
         }
       }, by);
@@ -61,15 +64,26 @@ async function stepping(url, from, by) {
   return zooms;
 }
 
-test("open and step times grow sublinearly from 100 to 10,000 steps, and the DOM stays under 3,000 nodes", { skip, timeout: 240_000 }, async () => {
+test("open and step times grow sublinearly from 100 to 10,000 steps, and the DOM stays under 3,000 nodes", {
+  skip,
+  timeout: 240_000,
+}, async () => {
   const [short, whole] = [pageFile("short", long(100, 9)), pageFile("long", long(10_000, 9))];
   const opened = { short: await opening(short), long: await opening(whole) };
   const stepped = { short: await stepping(short, 20, 60), long: await stepping(whole, 5000, 60) };
-  console.log(`100 and 10,000 steps: opens in ms ${JSON.stringify(opened)}, ms per step and nodes by zoom ${JSON.stringify(stepped)}`);
+  console.log(
+    `100 and 10,000 steps: opens in ms ${JSON.stringify(opened)}, ms per step and nodes by zoom ${JSON.stringify(stepped)}`,
+  );
   // The long run has 100 times as many steps, so a linear cost would be 100 times as high.
   const step = (zooms) => Math.max(...Object.values(zooms).map((zoom) => zoom.step));
-  assert.ok(step(stepped.long) < 6 * step(stepped.short), `a step costs ${step(stepped.long)} ms, in a short run ${step(stepped.short)}`);
-  assert.ok(opened.long.best < 25 * opened.short.best, `opens in ${opened.long.best} ms, a short run in ${opened.short.best}`);
+  assert.ok(
+    step(stepped.long) < 6 * step(stepped.short),
+    `a step costs ${step(stepped.long)} ms, in a short run ${step(stepped.short)}`,
+  );
+  assert.ok(
+    opened.long.best < 25 * opened.short.best,
+    `opens in ${opened.long.best} ms, a short run in ${opened.short.best}`,
+  );
   const nodes = Math.max(...Object.values(stepped.long).map((zoom) => zoom.nodes));
   assert.ok(nodes < 3000, `${nodes} nodes`);
 });

@@ -11,10 +11,17 @@ const WIDTHS = [1366, 800];
 const HEIGHT = 768;
 
 /** The lasso that `quorate check --scope calm-restarted` finds in `probing`. */
-const calm = JSON.parse(gunzipSync(readFileSync(new URL("../../fixtures/calm-restarted.itf.json.gz", import.meta.url))));
+const calm = JSON.parse(
+  gunzipSync(readFileSync(new URL("../../fixtures/calm-restarted.itf.json.gz", import.meta.url))),
+);
 
 const caught = [{ verdict: "caught", properties: ["PX-S1"], scope: "duel", steps: 18 }];
-const defects = { title: "Known defects", says: "", layers: ["core"], defects: [{ id: "P09", what: "quorums do not intersect", found: { core: caught } }] };
+const defects = {
+  title: "Known defects",
+  says: "",
+  layers: ["core"],
+  defects: [{ id: "P09", what: "quorums do not intersect", found: { core: caught } }],
+};
 
 let browser;
 let server;
@@ -43,7 +50,9 @@ async function on(hash, act, width = WIDTHS[0]) {
 
 const card = (page, name) => page.locator(".subject-card", { has: page.getByRole("heading", { name, exact: true }) });
 
-test("one click shows what is verified about locks, within which bounds, and which defects it catches", { skip }, async () => {
+test("one click shows what is verified about locks, within which bounds, and which defects it catches", {
+  skip,
+}, async () => {
   await on("#/", async (page) => {
     await page.locator(".tile", { hasText: "Locks and coordination" }).click();
 
@@ -60,14 +69,23 @@ test("one click shows what is verified about locks, within which bounds, and whi
 
 test("only a complete search is green, and a failure comes first", { skip }, async () => {
   await on("#/verified/lock", async (page) => {
-    const statuses = { "node locks": "not run", absent: "not run", cut: "cut short", sampled: "sampled", vacuous: "failed" };
+    const statuses = {
+      "node locks": "not run",
+      absent: "not run",
+      cut: "cut short",
+      sampled: "sampled",
+      vacuous: "failed",
+    };
     for (const [name, status] of Object.entries(statuses)) {
       assert.match(await card(page, name).locator(".tally").innerText(), new RegExp(status));
       assert.equal(await card(page, name).locator(".tone-ok").count(), 0, name);
     }
 
     assert.match(await card(page, "recipe").innerText(), /never decrease\s+not run/);
-    assert.match(await page.locator("main section").first().innerText(), /1 unexpected result[^]*its trigger never fired/);
+    assert.match(
+      await page.locator("main section").first().innerText(),
+      /1 unexpected result[^]*its trigger never fired/,
+    );
   });
 });
 
@@ -88,7 +106,10 @@ test("the inspector and the selected step of a long run are both in the window",
 
       assert.ok(inspector.height > 200 && inspector.y + inspector.height <= HEIGHT + 1, JSON.stringify(inspector));
       assert.equal(inspector.x >= stage.x + stage.width, width === 1366, "it is beside the diagram in a wide window");
-      await page.waitForFunction((bottom) => document.querySelector(".column.selected").getBoundingClientRect().bottom <= bottom, stage.y + stage.height);
+      await page.waitForFunction(
+        (bottom) => document.querySelector(".column.selected").getBoundingClientRect().bottom <= bottom,
+        stage.y + stage.height,
+      );
     };
     await on("#/t/calm", inspect, width);
   }
@@ -96,11 +117,17 @@ test("the inspector and the selected step of a long run are both in the window",
 
 test("a lasso names the timer that never fires, has a legend, and links to its property's line", { skip }, async () => {
   await on("#/t/calm", async (page) => {
-    assert.equal(await page.locator(".postponed dd").textContent(), "check 0: Check(Calm) timer fires, although it is enabled after step 30, step 33.");
+    assert.equal(
+      await page.locator(".postponed dd").textContent(),
+      "check 0: Check(Calm) timer fires, although it is enabled after step 30, step 33.",
+    );
     assert.match(await page.locator(".caption").last().textContent(), /Check\(Calm\) timer never fires/);
 
     const legend = await page.locator(".legend li").allTextContents();
-    assert.deepEqual(["lost", "repeats forever", "restart"].map((entry) => legend.includes(entry)), [true, true, false]);
+    assert.deepEqual(
+      ["lost", "repeats forever", "restart"].map((entry) => legend.includes(entry)),
+      [true, true, false],
+    );
 
     await page.getByRole("link", { name: "property.rs:2" }).click();
     assert.match(await page.locator(".source mark").textContent(), /claims\.always/);
@@ -111,7 +138,9 @@ test("the bars of states by depth are proportional, on a stated scale", { skip }
   await on("#/space/naive-n1", async (page) => {
     assert.match(await page.locator(".histogram thead").innerText(), /linear scale, 0 to 1,215/);
 
-    const widths = await page.locator(".barline").evaluateAll((bars) => bars.map((bar) => bar.getBoundingClientRect().width));
+    const widths = await page
+      .locator(".barline")
+      .evaluateAll((bars) => bars.map((bar) => bar.getBoundingClientRect().width));
     assert.ok(Math.abs(widths[5] / widths[6] - 464 / 1062) < 0.01, String(widths));
   });
 });
@@ -120,12 +149,20 @@ test("the state space has keys, neighbours, and labels that appear with the zoom
   await on("#/space/naive-n1", async (page) => {
     const selects = (state) => page.getByRole("heading", { name: `State ${state} at` }).waitFor();
     await selects(0);
-    for (const [key, state] of [["ArrowRight", 1], ["ArrowDown", 2], ["ArrowLeft", 0], ["e", 5]]) {
+    for (const [key, state] of [
+      ["ArrowRight", 1],
+      ["ArrowDown", 2],
+      ["ArrowLeft", 0],
+      ["e", 5],
+    ]) {
       await page.keyboard.press(key);
       await selects(state);
     }
 
-    assert.match(await page.locator(".steps-from").innerText(), /1\s+an acceptor votes for 5\s+2\s+an acceptor votes again ✗ PX-S4/);
+    assert.match(
+      await page.locator(".steps-from").innerText(),
+      /1\s+an acceptor votes for 5\s+2\s+an acceptor votes again ✗ PX-S4/,
+    );
     assert.match(await page.locator(".space-tables").innerText(), /fails in 1 state/);
 
     const position = await page.locator("circle.space-run").boundingBox();
@@ -156,7 +193,12 @@ test("the detector finds clipped text and broken words, and accepts text that sc
     <p style="width: 3ch; overflow: auto">scrolled two-words</p>
     <details style="width: 1ch; overflow-wrap: anywhere"><summary></summary>closed</details>`);
 
-  assert.deepEqual(await page.evaluate(illegibleText), ["broken: depth", "clipped: shortened", "clipped: low", "clipped: outside"]);
+  assert.deepEqual(await page.evaluate(illegibleText), [
+    "broken: depth",
+    "clipped: shortened",
+    "clipped: low",
+    "clipped: outside",
+  ]);
   await close();
 });
 

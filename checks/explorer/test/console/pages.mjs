@@ -99,7 +99,12 @@ test("the page works below a prefix", async () => {
 
 test("the overview is not green while the server is not ready or the quota is reached", async () => {
   const none = { total: 0, rows: [] };
-  const healthy = { operator: false, members: none, hosts: { ...none, failing: 0 }, services: { ...none, down: 0, degraded: 0 } };
+  const healthy = {
+    operator: false,
+    members: none,
+    hosts: { ...none, failing: 0 },
+    services: { ...none, down: 0, degraded: 0 },
+  };
   const cases = {
     "No problems": {},
     "This server is not ready": { obstacle: "the server is not ready" },
@@ -124,7 +129,10 @@ test("two clicks lead to a lock's holder and waiters", async () => {
   await content.locator("a", { hasText: "/locks/billing" }).click();
   await waitForText("waits");
 
-  assert.match(await content.innerText(), /holds\s+billing-0\s+127\.[\d.]+:\d+\s+\d+ (s|min)\s+\d+.*waits\s+billing-1/s);
+  assert.match(
+    await content.innerText(),
+    /holds\s+billing-0\s+127\.[\d.]+:\d+\s+\d+ (s|min)\s+\d+.*waits\s+billing-1/s,
+  );
 });
 
 test("keys expand, have pages, and keep their place across a reload", async () => {
@@ -174,7 +182,10 @@ test("markup stays text", async () => {
     await open(view);
     const text = await content.innerText();
 
-    assert.deepEqual(names.filter((name) => text.includes(`<i id=${name}>`)), names);
+    assert.deepEqual(
+      names.filter((name) => text.includes(`<i id=${name}>`)),
+      names,
+    );
     assert.equal(await page.locator("i").count(), 0);
     await assertLegible(view);
   }

@@ -25,8 +25,14 @@ test("the acting node's memory comes first, and the checker's variables are apar
   const t = world({}, { ghost: 1, left: 1, nodes: [{ ...idle, disk: 2 }, busy] });
   const { state, bookkeeping } = effects(t, 0, 1, t.vars);
 
-  assert.deepEqual(flat(state).map(({ path }) => path), ["nodes.1.memory.slot", "nodes.1.disk", "nodes.1.armed.0", "nodes.0.disk"]);
-  assert.deepEqual(flat(bookkeeping).map(({ path }) => path), ["ghost", "left"]);
+  assert.deepEqual(
+    flat(state).map(({ path }) => path),
+    ["nodes.1.memory.slot", "nodes.1.disk", "nodes.1.armed.0", "nodes.0.disk"],
+  );
+  assert.deepEqual(
+    flat(bookkeeping).map(({ path }) => path),
+    ["ghost", "left"],
+  );
 });
 
 test("messages are compared whatever their positions, and each copy counts", () => {
@@ -35,7 +41,10 @@ test("messages are compared whatever their positions, and each copy counts", () 
     const t = world(network("Accepted", "Ping", "Prepare"), network("Commit", "Prepare", "Ping", "Ping"));
     const { messages, bookkeeping } = effects(t, 0, 1, t.vars);
 
-    assert.deepEqual(messages.map(({ isSent, message }) => `${isSent ? "+" : "-"}${show(message)}`), ["-Accepted(7)", "+Commit(7)", "+Ping(7)"]);
+    assert.deepEqual(
+      messages.map(({ isSent, message }) => `${isSent ? "+" : "-"}${show(message)}`),
+      ["-Accepted(7)", "+Commit(7)", "+Ping(7)"],
+    );
     assert.equal(messages[0]?.route, "replica 0 → replica 1");
     assert.equal(bookkeeping, null);
   }
@@ -49,15 +58,33 @@ test("a caption has the model's sentence, or the kinds of its actions if they ar
 
   assert.equal(beside("stutter"), undefined);
   assert.equal(beside("Join: wants the lock"), "Join: wants the lock");
-  assert.equal(beside("Submit: a client submits command 1; Tick; Propose: ballot 1 proposes it in slot 0; holders [1]"), "Submit, Tick, Propose…");
+  assert.equal(
+    beside("Submit: a client submits command 1; Tick; Propose: ballot 1 proposes it in slot 0; holders [1]"),
+    "Submit, Tick, Propose…",
+  );
 });
 
 test("a lasso does not say that a fault never happens", () => {
-  const faults = ["Request from client to leader is lost", "the network loses Ping", "replica 0 crashes", "replica 1 receives a copy of Ping", "connection 0 of client 0 breaks"];
-  const enabled = [...faults, "replica 0 receives Ping", "replica 1: Retry timer fires"].map((label) => ({ label, token: label }));
-  const never = (more: object): string[] => postponed(fromJson({ states: [{ n: 0 }], loop: 0, harness: { schema: SCHEMA, ...more } })).map(({ label }) => label);
+  const faults = [
+    "Request from client to leader is lost",
+    "the network loses Ping",
+    "replica 0 crashes",
+    "replica 1 receives a copy of Ping",
+    "connection 0 of client 0 breaks",
+  ];
+  const enabled = [...faults, "replica 0 receives Ping", "replica 1: Retry timer fires"].map((label) => ({
+    label,
+    token: label,
+  }));
+  const never = (more: object): string[] =>
+    postponed(fromJson({ states: [{ n: 0 }], loop: 0, harness: { schema: SCHEMA, ...more } })).map(
+      ({ label }) => label,
+    );
   assert.deepEqual(never({ alternatives: [enabled] }), ["replica 1: Retry timer fires", "replica 0 receives Ping"]);
 
-  const marked = [{ label: "lightning strikes", token: "a" }, { label: "the log drops its prefix", token: "b" }];
+  const marked = [
+    { label: "lightning strikes", token: "a" },
+    { label: "the log drops its prefix", token: "b" },
+  ];
   assert.deepEqual(never({ alternatives: [marked], faults: ["a"] }), ["the log drops its prefix"]);
 });

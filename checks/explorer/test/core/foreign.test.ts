@@ -37,7 +37,8 @@ test("nulls, byte order marks and UTF-16 are read; excessive nesting is rejected
     [0xfeff, ...[...text].map((c) => c.charCodeAt(0))].forEach((c, i) => out.setUint16(i * 2, c, !big));
     return out.buffer;
   };
-  for (const bytes of [wide(true), wide(false), new TextEncoder().encode(text).buffer as ArrayBuffer]) assert.equal(readTrace(decode(bytes)).states.get(0)["x"], "é");
+  for (const bytes of [wide(true), wide(false), new TextEncoder().encode(text).buffer as ArrayBuffer])
+    assert.equal(readTrace(decode(bytes)).states.get(0)["x"], "é");
   const nested = (levels: number): string => `{"states":[{"x":${"[".repeat(levels)}${"]".repeat(levels)}}]}`;
   const [a, b] = [readTrace(nested(900)), readTrace(nested(899))];
   assert.notEqual(diff(a.states.get(0), b.states.get(0)), null);
@@ -59,21 +60,28 @@ test("undeclared variables are shown, and values are classified by their shape",
 
 test("a state whose variables are called tag and value is no variant", () => {
   const t = readTrace('{"states":[{"tag":"A","value":1},{"tag":"B","value":2}]}');
-  assert.deepEqual(flat(diff(modelPart(t, 0), modelPart(t, 1))).map(({ path }) => path), ["tag", "value"]);
+  assert.deepEqual(
+    flat(diff(modelPart(t, 0), modelPart(t, 1))).map(({ path }) => path),
+    ["tag", "value"],
+  );
   assert.equal(at(t.states.get(1), "tag"), "B");
 });
 
 test("Apalache's files count from 1 without a source, unless their variables are Quint's", () => {
   const change = (name: string): string[] => {
     const states = [{ [name]: [1, 2] }, { [name]: [1, 3] }];
-    return changeLines(readTrace(JSON.stringify({ "#meta": { description: "Created by Apalache on Mon Jan 05" }, states })), 1);
+    return changeLines(
+      readTrace(JSON.stringify({ "#meta": { description: "Created by Apalache on Mon Jan 05" }, states })),
+      1,
+    );
   };
   assert.deepEqual(change("q"), ["q[2]: 2 → 3"]);
   assert.deepEqual(change("gate::q"), ["q.1: 2 → 3"]);
 });
 
 test("the module path that all variables share is left out of their names", () => {
-  const read = (...names: string[]) => readTrace(JSON.stringify({ states: [Object.fromEntries(names.map((name) => [name, name]))] }));
+  const read = (...names: string[]) =>
+    readTrace(JSON.stringify({ states: [Object.fromEntries(names.map((name) => [name, name]))] }));
   const t = read("commit_3::commit::a", "commit_3::commit::net::b", "mbt::actionTaken");
   assert.deepEqual([t.prefix, t.vars], ["commit_3::commit::", ["a", "net::b"]]);
   assert.equal(t.states.get(0)["a"], "commit_3::commit::a");
@@ -83,16 +91,34 @@ test("the module path that all variables share is left out of their names", () =
   assert.deepEqual(read("one::x", "x").vars, ["one::x", "x"]);
 });
 
-const tlc = (state: unknown, action: unknown): string => JSON.stringify({ counterexample: { action, state }, vars: ["x"] });
+const tlc = (state: unknown, action: unknown): string =>
+  JSON.stringify({ counterexample: { action, state }, vars: ["x"] });
 
 test("TLC's counterexamples open with their actions, in order, with their loop", () => {
   const s = (n: number): unknown => [n, { x: n - 1 }];
   const a = (name: string, context = {}): unknown => ({ name, location: { beginLine: 9, module: "M" }, context });
-  const t = readTrace(tlc([s(3), s(1), s(2)], [[s(1), a("Inc", { p: 1 }), s(2)], [s(2), a("Inc", { p: 2 }), s(3)], [s(3), a("Back"), s(2)]]));
+  const t = readTrace(
+    tlc(
+      [s(3), s(1), s(2)],
+      [
+        [s(1), a("Inc", { p: 1 }), s(2)],
+        [s(2), a("Inc", { p: 2 }), s(3)],
+        [s(3), a("Back"), s(2)],
+      ],
+    ),
+  );
   assert.deepEqual([t.length, t.loop, t.source, t.check.verdict], [4, 1, "M.tla", "violated"]);
-  assert.deepEqual(t.steps.map((step) => step.label), ["initial state", "Inc p 1", "Inc p 2", "Back"]);
+  assert.deepEqual(
+    t.steps.map((step) => step.label),
+    ["initial state", "Inc p 1", "Inc p 2", "Back"],
+  );
   assert.equal(t.steps[1]?.src, "M.tla:9");
-  assert.equal(caption(t, 1, t.vars).map(({ text }) => text).join(""), "Inc p 1 · x: 0 → 1 · M.tla:9");
+  assert.equal(
+    caption(t, 1, t.vars)
+      .map(({ text }) => text)
+      .join(""),
+    "Inc p 1 · x: 0 → 1 · M.tla:9",
+  );
   assert.match(lasso(t)?.sentence ?? "", /Steps 2 to 3 repeat forever/);
   assert.equal(readTrace('[{"x":0},{"x":1}]').length, 2, "the states alone, as JsonSerialize writes them");
   assert.deepEqual(parseJson("[1]"), [1]);

@@ -14,7 +14,11 @@ test("firstSign finds another property that was violated before the verdict step
   assert.equal(firstSign(t), undefined, "PX-S19 is first violated at the verdict step");
   const early = { ...t, properties: t.properties.map((p) => (p.name === "PX-S19" ? { ...p, values: "TTTFFF" } : p)) };
   assert.deepEqual([firstSign(early)?.property.name, firstSign(early)?.at], ["PX-S19", 3]);
-  assert.equal(firstSign(load("paxos-agreement")), undefined, "a sometimes property that is not yet reached is not a violation");
+  assert.equal(
+    firstSign(load("paxos-agreement")),
+    undefined,
+    "a sometimes property that is not yet reached is not a violation",
+  );
 });
 
 test("every fixture parses, and its steps, properties and messages are consistent with its states", () => {
@@ -23,7 +27,10 @@ test("every fixture parses, and its steps, properties and messages are consisten
     assert.equal(t.steps.length, t.length, name);
     for (const p of t.properties) assert.equal(p.values.length, t.length, `${name}: ${p.name}`);
     for (const m of t.messages) {
-      assert.ok(m.recv.every((r) => r > m.sent && r < t.length), `${name}: ${m.id}`);
+      assert.ok(
+        m.recv.every((r) => r > m.sent && r < t.length),
+        `${name}: ${m.id}`,
+      );
       assert.ok(t.steps[m.sent]?.sends.includes(m.id), `${name}: ${m.id} is not sent at ${m.sent}`);
       for (const r of m.recv) assert.equal(t.steps[r]?.recv, m.id, name);
     }
@@ -60,7 +67,18 @@ test("input that is not a trace throws NotATrace", () => {
 });
 
 test("malformed parts of the harness key are tolerated", () => {
-  const t = fromJson({ states: [{ x: 1 }, { x: 2 }], harness: { schema: "protocol-trace/1", actors: [1, null], messages: "no", steps: [null, { sends: 3 }], properties: [{}], check: 7, expected: [null, 4] } });
+  const t = fromJson({
+    states: [{ x: 1 }, { x: 2 }],
+    harness: {
+      schema: "protocol-trace/1",
+      actors: [1, null],
+      messages: "no",
+      steps: [null, { sends: 3 }],
+      properties: [{}],
+      check: 7,
+      expected: [null, 4],
+    },
+  });
   assert.equal(t.length, 2);
   assert.equal(t.steps[1]?.label, "step");
 });
@@ -86,16 +104,33 @@ test("Markdown names verdict, step and every step; the diagram names every actor
   for (const name of names) {
     const t = load(name);
     const md = markdown(t);
-    if (t.check.verdict !== "") assert.match(md, new RegExp(`^\\*\\*(VIOLATED|REFUTED|CAUGHT|REACHED): .*at step ${verdictStep(t)} of ${t.length - 1}`), name);
+    if (t.check.verdict !== "")
+      assert.match(
+        md,
+        new RegExp(`^\\*\\*(VIOLATED|REFUTED|CAUGHT|REACHED): .*at step ${verdictStep(t)} of ${t.length - 1}`),
+        name,
+      );
     assert.equal(md.split("\n").filter((l) => /^\| \d+ \|/.test(l)).length, t.length - 1, name);
-    for (const a of t.actors) assert.ok(mermaid(t).some((l) => l.includes(`as ${a.name}`)), name);
+    for (const a of t.actors)
+      assert.ok(
+        mermaid(t).some((l) => l.includes(`as ${a.name}`)),
+        name,
+      );
     assert.equal(rustTest(t), undefined, "there is no Rust test unless the file embeds one");
   }
 });
 
 test("labels keep their Debug text", () => {
   const label = "replica 1 receives Prepare { ballot: Ballot { round: 1, node: NodeId(0), incar…";
-  const t = fromJson({ states: [{ x: 1 }, { x: 2 }], harness: { schema: "protocol-trace/1", actors: [{ id: "r1", name: "replica 1" }], steps: [{}, { actor: "r1", label }], alternatives: [[{ label: "Accept { a: 1 }" }], []] } });
+  const t = fromJson({
+    states: [{ x: 1 }, { x: 2 }],
+    harness: {
+      schema: "protocol-trace/1",
+      actors: [{ id: "r1", name: "replica 1" }],
+      steps: [{}, { actor: "r1", label }],
+      alternatives: [[{ label: "Accept { a: 1 }" }], []],
+    },
+  });
   assert.equal(t.steps[1]?.label, label);
   assert.equal(stepShort(t, t.steps[1] as Step), label.replace("replica 1 ", ""));
   assert.equal(t.alternatives[0]?.[0]?.label, "Accept { a: 1 }");
@@ -104,7 +139,10 @@ test("labels keep their Debug text", () => {
 test("a step's key `abstract` is read as `refines`, which takes precedence", () => {
   const steps = [{}, { abstract: "Phase1a(1)" }, { abstract: "ignored", refines: "stutter" }];
   const t = fromJson({ states: [{ x: 0 }, { x: 1 }, { x: 2 }], harness: { schema: "protocol-trace/1", steps } });
-  assert.deepEqual(t.steps.map((step) => step.refines), [undefined, "Phase1a(1)", "stutter"]);
+  assert.deepEqual(
+    t.steps.map((step) => step.refines),
+    [undefined, "Phase1a(1)", "stutter"],
+  );
 });
 
 test("the key `harness.wording` of older traces causes no notice", () => {

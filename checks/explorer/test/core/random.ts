@@ -31,9 +31,14 @@ export class Random {
       case 6:
         return { "#map": unique(some(4)).map((k) => [k, this.value(depth - 1)]) };
       case 7:
-        return { tag: this.pick(["None", "Some", "Leader"]), value: this.below(2) === 0 ? { "#tup": [] } : this.value(depth - 1) };
+        return {
+          tag: this.pick(["None", "Some", "Leader"]),
+          value: this.below(2) === 0 ? { "#tup": [] } : this.value(depth - 1),
+        };
       default:
-        return Object.fromEntries(["x", "y", "z.w"].filter(() => this.below(3) > 0).map((k) => [k, this.value(depth - 1)]));
+        return Object.fromEntries(
+          ["x", "y", "z.w"].filter(() => this.below(3) > 0).map((k) => [k, this.value(depth - 1)]),
+        );
     }
   }
 
@@ -48,8 +53,12 @@ export class Random {
     }
     if (typeof v === "object" && v !== null) {
       const o = v as Record<string, unknown>;
-      if (Array.isArray(o["#map"])) return { "#map": (o["#map"] as [unknown, unknown][]).map(([k, x]) => [k, this.below(2) === 0 ? this.altered(x) : x]) };
-      if (Array.isArray(o["#set"])) return { "#set": unique([...(o["#set"] as unknown[]).slice(this.below(2)), this.value(1)]) };
+      if (Array.isArray(o["#map"]))
+        return {
+          "#map": (o["#map"] as [unknown, unknown][]).map(([k, x]) => [k, this.below(2) === 0 ? this.altered(x) : x]),
+        };
+      if (Array.isArray(o["#set"]))
+        return { "#set": unique([...(o["#set"] as unknown[]).slice(this.below(2)), this.value(1)]) };
       if ("#bigint" in o || "#tup" in o) return this.value(1);
       if ("tag" in o) return { tag: o["tag"], value: this.altered(o["value"]) };
       return Object.fromEntries(Object.entries(o).map(([k, x]) => [k, this.below(2) === 0 ? this.altered(x) : x]));

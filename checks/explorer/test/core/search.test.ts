@@ -30,6 +30,23 @@ test("queries support the temporal operators before and without", () => {
 });
 
 test("malformed queries never throw", () => {
-  for (const odd of ["", " ", "(", ")", "before", "x before", "not", "a <", "< 3", '"', "a:b:c", "or or", "((()", "= = =", "without after"]) assert.ok(Array.isArray(find(odd)), odd);
+  for (const odd of [
+    "",
+    " ",
+    "(",
+    ")",
+    "before",
+    "x before",
+    "not",
+    "a <",
+    "< 3",
+    '"',
+    "a:b:c",
+    "or or",
+    "((()",
+    "= = =",
+    "without after",
+  ])
+    assert.ok(Array.isArray(find(odd)), odd);
   assert.deepEqual(find(""), []);
 });

@@ -15,7 +15,8 @@ test("a causal cone is closed under causes and contains no later step", () => {
       const past = cone(causes, i);
       for (const k of past) {
         assert.ok(k <= i, `${name}: ${k} is after ${i}`);
-        for (const c of causes[k] ?? []) assert.ok(c === 0 || past.has(c), `${name}: ${c} is a cause of ${k}, missing at ${i}`);
+        for (const c of causes[k] ?? [])
+          assert.ok(c === 0 || past.has(c), `${name}: ${c} is a cause of ${k}, missing at ${i}`);
       }
     }
   }
@@ -29,7 +30,8 @@ test("every chain is made of direct causes, and concurrent steps have none", () 
       for (let b = a + 1; b < trace.length; b++) {
         const path = chain(causes, a, b);
         assert.equal(path !== null, cone(causes, b).has(a), `${name}: ${a} to ${b}`);
-        for (let k = 1; path !== null && k < path.length; k++) assert.ok(causes[path[k] as number]?.includes(path[k - 1] as number));
+        for (let k = 1; path !== null && k < path.length; k++)
+          assert.ok(causes[path[k] as number]?.includes(path[k - 1] as number));
       }
     }
   }
@@ -64,7 +66,10 @@ test("the time axis keeps the step order and spaces steps by their timestamps", 
 test("folding loses no step and leaves the kept steps unfolded", () => {
   for (const keepEvery of [1, 2, 4, 7, 100]) {
     const columns = fold(40, (i) => i % keepEvery === 0);
-    assert.deepEqual(columns.flatMap((c) => Array.from({ length: c.to - c.from + 1 }, (_, k) => c.from + k)), Array.from({ length: 40 }, (_, i) => i));
+    assert.deepEqual(
+      columns.flatMap((c) => Array.from({ length: c.to - c.from + 1 }, (_, k) => c.from + k)),
+      Array.from({ length: 40 }, (_, i) => i),
+    );
     for (let i = 0; i < 40; i += keepEvery) {
       const c = columns[columnOf(columns, i)];
       assert.ok(c && c.from === i && c.to === i);
@@ -74,7 +79,10 @@ test("folding loses no step and leaves the kept steps unfolded", () => {
 
 test("a lasso's description names the repeating steps and the starved actors", () => {
   const found = lasso(load("paxos-starved"));
-  assert.equal(found?.sentence, "Steps 6 to 9 repeat forever; acceptor 1, acceptor 2, acceptor 3, learner 1 never act again.");
+  assert.equal(
+    found?.sentence,
+    "Steps 6 to 9 repeat forever; acceptor 1, acceptor 2, acceptor 3, learner 1 never act again.",
+  );
   assert.equal(lasso(load("paxos-agreement")), null);
 });
 
@@ -86,7 +94,13 @@ test("alignment finds the common prefix and the reordered steps", () => {
   assert.deepEqual(both.pairs.filter((p) => p.is === "reordered").length, 1);
   const seenA = both.pairs.flatMap((p) => (p.is === "onlyB" ? [] : [p.a])).sort((x, y) => x - y);
   const seenB = both.pairs.flatMap((p) => (p.is === "onlyA" ? [] : [p.b])).sort((x, y) => x - y);
-  assert.deepEqual(seenA, Array.from({ length: a.length }, (_, i) => i));
-  assert.deepEqual(seenB, Array.from({ length: b.length }, (_, i) => i));
+  assert.deepEqual(
+    seenA,
+    Array.from({ length: a.length }, (_, i) => i),
+  );
+  assert.deepEqual(
+    seenB,
+    Array.from({ length: b.length }, (_, i) => i),
+  );
   assert.ok(align(a, a).pairs.every((p) => p.is === "same"));
 });

@@ -7,7 +7,12 @@ function anyView(r: Random): View {
   const page = r.pick(["verified", "runs", "trace", "compare", "model", "space", "defects"] as const);
   const odd = (): string => r.pick(["3f9c2a", "a b", "x/y", "ü&=?#,", "servers.s1.epoch", 'q="é"', "100%", "a+b"]);
   const id = page === "runs" || page === "defects" ? "" : odd();
-  const v: View = { page, id, pins: Array.from({ length: r.below(3) }, odd), highlights: Array.from({ length: r.below(3) }, () => r.below(99)) };
+  const v: View = {
+    page,
+    id,
+    pins: Array.from({ length: r.below(3) }, odd),
+    highlights: Array.from({ length: r.below(3) }, () => r.below(99)),
+  };
   if (page === "compare") v.other = odd();
   if (page === "trace" && r.below(2)) v.check = odd();
   if (page === "trace" && r.below(2)) v.made = [odd(), "necessary", "minimise"];
@@ -44,6 +49,7 @@ test("#/report is an alias of the defects page", () => {
 });
 
 test("malformed parts of a URL are ignored", () => {
-  for (const odd of ["#/t/%E0%A4%A", "#/zzz?s=-1&s=x", "#s=&hl=a,b", "#/m//..", "#?&&=", "#/t/a?v=q&theme=pink&z=-2"]) assert.equal(typeof parseView(odd).page, "string");
+  for (const odd of ["#/t/%E0%A4%A", "#/zzz?s=-1&s=x", "#s=&hl=a,b", "#/m//..", "#?&&=", "#/t/a?v=q&theme=pink&z=-2"])
+    assert.equal(typeof parseView(odd).page, "string");
   assert.equal(parseView("#/t/a?s=x").step, undefined);
 });

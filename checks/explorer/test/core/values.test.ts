@@ -13,26 +13,56 @@ test("diff(a, a) is empty, and applying diff(a, b) to a gives b", () => {
     const b = random.below(3) === 0 ? random.value(4) : random.altered(a);
     assert.equal(diff(a, structuredClone(a)), null, `seed ${seed}`);
     const change = diff(a, b);
-    assert.equal(canonical(apply(a, change)), canonical(b), `seed ${seed}: ${JSON.stringify(a)} to ${JSON.stringify(b)}`);
+    assert.equal(
+      canonical(apply(a, change)),
+      canonical(b),
+      `seed ${seed}: ${JSON.stringify(a)} to ${JSON.stringify(b)}`,
+    );
     assert.equal(size(change) > 0, !same(a, b), `seed ${seed}`);
   }
 });
 
 test("sets and maps compare by element, never by order", () => {
   assert.ok(same({ "#set": [int(1), int(2)] }, { "#set": [int(2), int(1), int(2)] }));
-  assert.ok(same({ "#map": [["a", 1], ["b", int(2)]] }, { "#map": [["b", 2], ["a", int(1)]] }));
+  assert.ok(
+    same(
+      {
+        "#map": [
+          ["a", 1],
+          ["b", int(2)],
+        ],
+      },
+      {
+        "#map": [
+          ["b", 2],
+          ["a", int(1)],
+        ],
+      },
+    ),
+  );
   const change = diff({ "#set": [int(1), int(2)] }, { "#set": [int(2), int(3)] });
-  assert.deepEqual(flat(change).map((c) => `${c.change.kind} ${c.path}`), ["removed 1", "added 3"]);
+  assert.deepEqual(
+    flat(change).map((c) => `${c.change.kind} ${c.path}`),
+    ["removed 1", "added 3"],
+  );
 });
 
 test("a change deep inside names only the leaf", () => {
-  const state = (n: number): unknown => ({ servers: { "#map": [["s 0", { tag: "Server", value: { epoch: int(n), log: [int(1)] } }]] } });
-  assert.deepEqual(flat(diff(state(1), state(2))).map((c) => c.path), ['servers."s 0".epoch']);
+  const state = (n: number): unknown => ({
+    servers: { "#map": [["s 0", { tag: "Server", value: { epoch: int(n), log: [int(1)] } }]] },
+  });
+  assert.deepEqual(
+    flat(diff(state(1), state(2))).map((c) => c.path),
+    ['servers."s 0".epoch'],
+  );
 });
 
 test("a growing list shows what was added, not a shift of everything", () => {
   const change = diff([int(1), int(2)], [int(0), int(1), int(2)]);
-  assert.deepEqual(flat(change).map((c) => `${c.change.kind} ${c.path}`), ["added 0"]);
+  assert.deepEqual(
+    flat(change).map((c) => `${c.change.kind} ${c.path}`),
+    ["added 0"],
+  );
 });
 
 test("a list diff reports removed and added elements, and a similar element as changed in place", () => {

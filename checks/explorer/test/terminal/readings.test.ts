@@ -27,8 +27,20 @@ interface Reading {
 function inPage(text: string): Reading {
   const read = readTrace(text);
   const trace = processVar(read) === "" ? read : adopt(read, processVar(read));
-  const steps = trace.steps.slice(1).map((_, i) => [stepWords(trace, i + 1), ...changeLines(trace, i + 1, [...trace.vars].sort(), Infinity)].map((line) => line.trim()));
-  return { steps, forever: lasso(trace)?.sentence.toLowerCase().replace(/forever.*/, "forever"), constants: constants(trace).length };
+  const steps = trace.steps
+    .slice(1)
+    .map((_, i) =>
+      [stepWords(trace, i + 1), ...changeLines(trace, i + 1, [...trace.vars].sort(), Infinity)].map((line) =>
+        line.trim(),
+      ),
+    );
+  return {
+    steps,
+    forever: lasso(trace)
+      ?.sentence.toLowerCase()
+      .replace(/forever.*/, "forever"),
+    constants: constants(trace).length,
+  };
 }
 
 function inTerminal(program: string, path: string): Reading {
@@ -53,6 +65,10 @@ test("the page and the terminal read random files alike", (t) => {
     const text = JSON.stringify(randomFile(random));
     writeFileSync(path, text);
     const [page, terminal] = [inPage(text), inTerminal(program, path)];
-    assert.deepEqual(page, terminal, `QUORATE_SEED=${seed}: the page reads\n${JSON.stringify(page)}\nand the terminal\n${JSON.stringify(terminal)}\nin ${text}`);
+    assert.deepEqual(
+      page,
+      terminal,
+      `QUORATE_SEED=${seed}: the page reads\n${JSON.stringify(page)}\nand the terminal\n${JSON.stringify(terminal)}\nin ${text}`,
+    );
   }
 });
