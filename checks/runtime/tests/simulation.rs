@@ -73,7 +73,7 @@ impl Clients {
             let operation = self.history.borrow_mut().invoke(number, added);
             match call(added).await {
                 Ok(sum) => self.history.borrow_mut().complete(operation, sum).unwrap(),
-                Err(error) if error.kind() == ErrorKind::OutcomeUnknown => continue,
+                Err(error) if error.to_string().contains("timed out") => continue,
                 Err(error) => panic!("{error}"),
             }
             self.assert_linearizable();
@@ -148,6 +148,13 @@ async fn replica(id: usize, clients: Rc<Clients>) {
     if generation(host) > first {
         reached("a checkpoint");
     }
+
+    // A replica serves without a vote too, so this needs a check of its own.
+    clients.is_finished[id].set(false);
+    while !counter.status().await.unwrap().is_voter {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    clients.is_finished[id].set(true);
     counter.stopped().await.unwrap();
 }
 
@@ -176,6 +183,8 @@ fn a_leader_that_stops_hands_over_without_an_election_timeout() {
             }
             replicas[0].execute(1).await.unwrap();
             tokio::time::sleep(Duration::from_secs(2)).await;
+            // Replica 0 started before its peers listened, so its first request to vote was lost.
+            assert!(replicas[0].status().await.unwrap().is_voter);
             let leader = replicas.remove(replicas[0].status().await.unwrap().leader.unwrap().into());
 
             let started = tokio::time::Instant::now();
@@ -184,6 +193,11 @@ fn a_leader_that_stops_hands_over_without_an_election_timeout() {
             assert_eq!(in_flight.unwrap(), 3);
             assert_eq!(replicas[0].execute(4).await.unwrap(), 7);
             assert!(started.elapsed() < Duration::from_millis(400), "it took {:?}", started.elapsed());
+
+            replicas[1].stop().await.unwrap();
+            let error = replicas[0].query(()).await.unwrap_err();
+            assert_eq!(error.kind(), ErrorKind::Unavailable);
+            assert!(error.to_string().contains("a quorum must vote"), "{error}");
         });
     });
     simulation.deviations(0).check();

@@ -3,6 +3,8 @@
 use std::fmt::Display;
 use std::path::Path;
 
+const UNKNOWN: &str = "the outcome is unknown: ";
+
 /// Why a node did not start, has stopped, or did not answer a call.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{message}")]
@@ -27,7 +29,7 @@ pub enum ErrorKind {
     Io,
     /// The machine or a callback has panicked.
     Panicked,
-    /// The call had no effect, because the node has stopped or has too many calls in flight.
+    /// The call had no effect: the node has stopped or has too many calls in flight, or a query timed out.
     Unavailable,
     /// The call timed out, or was interrupted. It may have taken effect, and may still do so later.
     OutcomeUnknown,
@@ -47,7 +49,16 @@ impl Error {
     }
 
     pub(crate) fn outcome_unknown(reason: impl Display) -> Error {
-        Error::new(ErrorKind::OutcomeUnknown, format_args!("the outcome is unknown: {reason}"))
+        Error::new(ErrorKind::OutcomeUnknown, format_args!("{UNKNOWN}{reason}"))
+    }
+
+    pub(crate) fn with_hint(self, hint: &str) -> Error {
+        Error::new(self.kind, format_args!("{self}; {hint}"))
+    }
+
+    /// The failure of a call that has no effect in any case.
+    pub(crate) fn without_effect(self) -> Error {
+        Error::new(ErrorKind::Unavailable, self.message.trim_start_matches(UNKNOWN))
     }
 
     /// The class of this error.

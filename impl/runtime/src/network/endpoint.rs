@@ -15,7 +15,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
 /// The name and the version of the protocol.
@@ -41,7 +41,7 @@ pub(crate) struct Endpoint {
     pub(super) identity: Identity,
     pub(super) members: Vec<Address>,
     /// `None` for a single node.
-    pub(super) listen: Option<Address>,
+    listen: Option<Address>,
     pub(super) max_message_bytes: u32,
     tls: Option<(Arc<ClientConfig>, TlsAcceptor)>,
 }
@@ -78,6 +78,12 @@ impl Endpoint {
         Ok(Endpoint { identity, members, listen, max_message_bytes: config.max_message_bytes, tls })
     }
 
+    pub(crate) async fn bind(&self) -> Result<Option<TcpListener>, Error> {
+        let Some(address) = &self.listen else { return Ok(None) };
+        let failed = |error| Error::new(ErrorKind::Io, format_args!("cannot listen on {address}: {error}"));
+        address.listen().await.map(Some).map_err(failed)
+    }
+
     pub(super) async fn dial(&self, to: NodeId) -> io::Result<Stream> {
         let address = &self.members[usize::from(to.0)];
         let socket = TcpStream::connect(&address.resolve().await?[..]).await?;
@@ -95,7 +101,7 @@ impl Endpoint {
 
         match Frames::new(MAX_HANDSHAKE_BYTES).read::<Verdict>(&mut stream).await {
             Ok(Ok(())) => Ok(stream),
-            Ok(Err(reason)) => Err(invalid(format!("it refuses this node, because {reason}"))),
+            Ok(Err(reason)) => Err(invalid(format!("this node is refused, because {reason}"))),
             Err(error) => Err(invalid(format!(
                 "the handshake failed (is it a member, with the same TLS settings?): {error}"
             ))),
@@ -146,7 +152,7 @@ impl Endpoint {
             own.check_reads(from)?;
         }
         if *to != own.node || from.node == own.node {
-            return Err(format!("it expects node {to} at the address of node {}", own.node));
+            return Err(format!("the lists of members differ, and node {} has that address", own.node));
         }
         Ok(())
     }

@@ -11,13 +11,13 @@ mod outbound;
 pub(crate) use endpoint::Endpoint;
 pub(crate) use outbound::Link;
 
-use crate::error::{Error, ErrorKind};
 use inbound::Delivery;
 use quorate_machine::{NodeId, Plain};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
+use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
@@ -36,14 +36,11 @@ pub(crate) struct Network<T> {
 }
 
 impl<T: Plain> Network<T> {
-    pub(crate) async fn start(endpoint: Endpoint) -> Result<Network<T>, Error> {
+    pub(crate) fn start(endpoint: Endpoint, listener: Option<TcpListener>) -> Network<T> {
         let endpoint = Arc::new(endpoint);
         let (sender, inbox) = mpsc::channel(MAX_DELIVERIES);
         let mut tasks = JoinSet::new();
-        if let Some(address) = &endpoint.listen {
-            let failed =
-                |error| Error::new(ErrorKind::Io, format_args!("cannot listen on {address}: {error}"));
-            let listener = address.listen().await.map_err(failed)?;
+        if let Some(listener) = listener {
             tasks.spawn(inbound::serve(listener, Arc::clone(&endpoint), sender));
         }
 
@@ -54,7 +51,7 @@ impl<T: Plain> Network<T> {
             tasks.spawn(Arc::clone(&link).run());
             links.insert(peer, link);
         }
-        Ok(Network { links, inbox, tasks })
+        Network { links, inbox, tasks }
     }
 
     pub(crate) fn links(&self) -> Vec<Arc<Link>> {

@@ -203,8 +203,10 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
     pub async fn start(self, config: Config) -> Result<Node<M>, Error> {
         let NodeBuilder { settings, initial, durations, on_notice } = self;
         let endpoint = Endpoint::new(&config)?;
+        // A port that is taken often means a wrong id, which a new directory must not store.
+        let listener = endpoint.bind().await?;
         let (storage, durable) = Storage::open(&config, initial).await?;
-        let network = Network::start(endpoint).await?;
+        let network = Network::start(endpoint, listener);
         let links = network.links();
 
         let (calls, channel) = channel::open(NoStatus, WINDOW);

@@ -23,6 +23,9 @@ use tokio::time::timeout;
 
 const MAX_COMMAND_BYTES: u32 = 1 << 20;
 
+/// How long a failed call waits for the status that explains it.
+const STATUS_TIMEOUT: Duration = Duration::from_millis(10);
+
 /// Every directory stores these limits, so a change here would refuse all that were created with the defaults.
 const CLIENTS: Limits = Limits { residents: 0, sessions: 256, pipeline: 1024 };
 
@@ -75,7 +78,7 @@ impl<A: Replicated> Replica<A> {
             )));
         }
 
-        match self.node.call(Request::Execute(Entry::Command { bytes: bytes as u32, command })).await? {
+        match self.call(Request::Execute(Entry::Command { bytes: bytes as u32, command })).await? {
             Response::Output(output) => Ok(output),
             refusal => Err(refused(&refusal)),
         }
@@ -85,12 +88,32 @@ impl<A: Replicated> Replica<A> {
     /// long as a command, because the waiting queries share one empty log entry.
     ///
     /// # Errors
-    /// If no quorum responds in time, or the replica stops. A query is always safe to repeat.
+    /// [`ErrorKind::Unavailable`] if no quorum responds in time, or the replica stops.
     pub async fn query(&self, query: A::Query) -> Result<A::Answer, Error> {
-        match self.node.call(Request::Query(query)).await? {
+        match self.call(Request::Query(query)).await.map_err(Error::without_effect)? {
             Response::Answer(answer) => Ok(answer),
             refusal => Err(refused(&refusal)),
         }
+    }
+
+    /// Explains a failure, since even a majority that is running may lack the votes.
+    async fn call(
+        &self,
+        request: Request<A::Command, A::Query>,
+    ) -> Result<Response<A::Output, A::Answer>, Error> {
+        let error = match self.node.call(request).await {
+            Ok(response) => return Ok(response),
+            Err(error) => error,
+        };
+        Err(match timeout(STATUS_TIMEOUT, self.status()).await {
+            Ok(Ok(Status { is_voter: true, .. })) => {
+                error.with_hint("a quorum must vote, and a peer that has lost its directory does not")
+            }
+            Ok(Ok(_)) => error.with_hint(
+                "this replica does not vote: a new cluster waits for all members, or its directory was lost",
+            ),
+            _ => error,
+        })
     }
 
     /// Like [`Replica::execute`], for a thread. See [`Node::blocking_call`].
@@ -205,7 +228,13 @@ impl<A: Replicated> ReplicaBuilder<A> {
                 }
                 report(&notice, &directory)
             });
-        Ok(Replica { node: builder.start(config).await?, election_timeout })
+        let node = builder.start(config).await.map_err(|error| match error.kind() {
+            ErrorKind::Damaged => error.with_hint(
+                "if a quorum of the others is intact, move the directory away to rejoin without a vote",
+            ),
+            _ => error,
+        })?;
+        Ok(Replica { node, election_timeout })
     }
 }
 

@@ -121,7 +121,10 @@ async fn a_directory_opens_only_for_its_own_node_and_settings() {
     let own = || single.clone().members(0, [first, second]);
 
     let node = start_sum(&own()).await.unwrap();
-    assert_fails(start_sum(&own()).await, Locked, "locked");
+    assert_fails(start_sum(&single).await, Locked, "locked");
+    let (unused, same_id) = create();
+    assert_fails(start_sum(&same_id.members(0, [first, second])).await, Io, "cannot listen");
+    assert_eq!(fs::read_dir(unused.path()).unwrap().count(), 0);
     node.stop().await.unwrap();
 
     for (config, reason) in [
