@@ -354,10 +354,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         next: &World<M, G>,
         restored: &World<M, G>,
     ) -> Option<String> {
-        if let Some((description, within)) = self.scope().bound
-            && within(next) != within(restored)
-        {
-            return Some(format!("the bound `{description}`"));
+        if let Some((description, within)) = self.scope().bound {
+            if within(next) != within(restored) {
+                return Some(format!("the bound `{description}`"));
+            }
+            // Claims and clients never see a world that the bound excludes.
+            if !within(next) {
+                return None;
+            }
         }
         if self.scope().clients.is_some() && self.asks(next) != self.asks(restored) {
             return Some("the choice of client requests".to_owned());
