@@ -1,10 +1,7 @@
 //! The state of a route, which survives reloads: its balancer, its instances and its counters.
 
 use crate::{UNPOISONED, config, errors::Errors, upstream::Upstream};
-use quorate_tower::{
-    HostStatus, Hosts, HttpBalance, Invalid,
-    core::{Condition, SkipReason},
-};
+use quorate_tower::{HostStatus, Hosts, HttpBalance, Invalid, core::Condition};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
@@ -48,6 +45,12 @@ impl Backend {
     /// A balancer for `route`, without instances yet.
     pub(crate) fn new(route: &config::Route) -> Result<Arc<Backend>, Invalid> {
         let (balance, hosts) = HttpBalance::new(route.balancing())?;
+        let name = route.name();
+        hosts.on_ejection(move |instance, cause| match cause {
+            Some(cause) => warn!(route = name, instance, cause, "ejected"),
+            None => info!(route = name, instance, "no longer ejected"),
+        });
+
         Ok(Arc::new(Backend {
             name: route.name(),
             balance,
@@ -99,7 +102,7 @@ impl Backend {
         }
     }
 
-    /// Each second, logs the repeated failures and the instances whose state has changed.
+    /// Each second, logs the repeated failures and the instances whose condition has changed.
     pub(crate) async fn log_changes(self: Arc<Self>) {
         let mut previous = BTreeMap::new();
         loop {
@@ -123,14 +126,6 @@ impl Backend {
     fn log_change(&self, before: Option<&HostStatus>, host: &HostStatus) {
         let route = &self.name;
         let instance = &host.name;
-
-        let is_ejected = |host: &HostStatus| matches!(host.skipped, Some(SkipReason::Ejected { .. }));
-        // An ejection may begin and end between two calls.
-        if host.ejections > before.map_or(0, |before| before.ejections) {
-            warn!(route, instance, cause = host.last_failure, "ejected");
-        } else if before.is_some_and(is_ejected) && host.skipped.is_none() {
-            info!(route, instance, "no longer ejected");
-        }
 
         let is_critical =
             |host: &HostStatus| matches!(host.condition, Condition::Failing | Condition::AgentGone);

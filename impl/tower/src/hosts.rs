@@ -121,6 +121,13 @@ impl<S> Hosts<S> {
         });
     }
 
+    /// Calls `observer` with a host's name and the cause when a series of its ejections begins, and with `None` once
+    /// the host is back and has answered, or 30 ticks have passed without a new ejection. It runs under the
+    /// balancer's lock, so it must not block or use this balancer.
+    pub fn on_ejection(&self, observer: impl Fn(&str, Option<&str>) + Send + 'static) {
+        self.0.lock().on_ejection = Box::new(observer);
+    }
+
     /// Replaces the configuration. Hosts keep their state, and requests in flight keep their timeouts.
     ///
     /// # Errors

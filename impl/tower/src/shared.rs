@@ -21,6 +21,11 @@ use tower::Service;
 /// The task that probes a host. Dropping it ends the task.
 type Probes = JoinSet<Option<()>>;
 
+type OnEjection = Box<dyn Fn(&str, Option<&str>) + Send>;
+
+/// A series of ejections ends after this many ticks without a new one. A failing host is tried sooner than that.
+const SERIES_TICKS: u32 = 30;
+
 pub(crate) struct Shared<S> {
     state: Mutex<State<S>>,
     /// Notified whenever a waiting request may find a host.
@@ -44,6 +49,7 @@ pub(crate) struct State<S> {
     hung: Vec<Arc<Notify>>,
     /// Starts the active check of a host.
     pub(crate) spawn_probes: Option<Box<dyn Fn(HostId) -> Probes + Send>>,
+    pub(crate) on_ejection: OnEjection,
 }
 
 pub(crate) struct Entry<S> {
@@ -53,6 +59,8 @@ pub(crate) struct Entry<S> {
     pub(crate) answers: u64,
     pub(crate) failures: u64,
     pub(crate) ejections: u64,
+    /// What is left of [`SERIES_TICKS`], during a series of ejections.
+    pub(crate) series: Option<u32>,
     pub(crate) abandoned: u64,
     pub(crate) abandoned_since_answer: u64,
     /// The answers, of which each tick forgets a fifth.
@@ -78,6 +86,7 @@ impl<S> Entry<S> {
             answers: 0,
             failures: 0,
             ejections: 0,
+            series: None,
             abandoned: 0,
             abandoned_since_answer: 0,
             recent_answers: 0.0,
@@ -150,6 +159,7 @@ impl<S> Shared<S> {
             latency: Duration::ZERO,
             hung: Vec::new(),
             spawn_probes: None,
+            on_ejection: Box::new(|_, _| {}),
         };
 
         // Every host is polled with this one waker, which wakes all requests that wait on
@@ -279,12 +289,21 @@ impl<S> Shared<S> {
         let now = Instant::now();
         let elapsed = lease.answered.unwrap_or(now) - lease.began;
 
-        let State { dispatcher, hosts, latency, .. } = &mut *self.lock();
-        let may_eject = !ending.is_answer() && !is_ejected(dispatcher, lease);
+        let State { dispatcher, hosts, latency, on_ejection, .. } = &mut *self.lock();
+        let id = lease.assignment.host();
+        let may_eject = !ending.is_answer() && !is_ejected(dispatcher, id);
         dispatcher.report_timed(&lease.assignment, ending, elapsed, self.clock_ms(now));
         // The host may have been removed during the attempt.
-        let Some(host) = hosts.get_mut(&lease.assignment.host()) else { return };
-        host.ejections += u64::from(may_eject && is_ejected(dispatcher, lease));
+        let Some(host) = hosts.get_mut(&id) else { return };
+
+        if may_eject && is_ejected(dispatcher, id) {
+            host.ejections += 1;
+            if host.series.replace(SERIES_TICKS).is_none() {
+                on_ejection(&host.name, cause.or(Some("its clients gave up")));
+            }
+        } else if host.series.take_if(|_| ending.is_answer() && !is_ejected(dispatcher, id)).is_some() {
+            on_ejection(&host.name, None);
+        }
 
         if ending == Ending::Answered {
             // An exponential moving average, in which the new sample weighs 1/16.
@@ -313,8 +332,8 @@ impl<S> Shared<S> {
     }
 }
 
-fn is_ejected(dispatcher: &mut Dispatcher, lease: &Lease) -> bool {
-    dispatcher.publisher().members().get(lease.assignment.host()).is_some_and(|member| member.ejected > 0)
+fn is_ejected(dispatcher: &mut Dispatcher, host: HostId) -> bool {
+    dispatcher.publisher().members().get(host).is_some_and(|member| member.ejected > 0)
 }
 
 /// [`Shared::report`] without the type of the hosts, for the body of a response.
@@ -349,6 +368,11 @@ impl<S> State<S> {
         for (id, host) in &mut self.hosts {
             host.recent_answers *= 0.8;
             host.recent_attempts *= 0.8;
+
+            host.series = host.series.map(|left| left.saturating_sub(1));
+            if host.series.take_if(|left| *left == 0 && !is_ejected(&mut self.dispatcher, *id)).is_some() {
+                (self.on_ejection)(&host.name, None);
+            }
 
             // The budget may now allow a copy that it refused before.
             if self.dispatcher.is_hung(*id) {
