@@ -220,9 +220,7 @@ impl Model for System {
 
         let mut observed = self.0.apply(&state.observed, &action);
         for (id, host) in (0..).map(HostId).zip(&mut observed.hosts) {
-            let is_healthy =
-                run.dispatcher.publisher().members().get(id).is_some_and(|member| member.is_healthy);
-            host.is_hung = run.dispatcher.is_hung(id) || !is_healthy;
+            host.is_hung = run.dispatcher.condition(id) == Some(Condition::Failing);
             host.is_ejected = run.ejected() == Some(id.0 as usize);
         }
         Some(Reached {

@@ -7,8 +7,11 @@ use super::message::{Change, HostId};
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 use std::{collections::BTreeMap, fmt};
 
-/// A host that has answered a request stays a reserve until this many probes have found it hung.
+/// A host that has answered a request stays a reserve until this many probes or clients have waited in vain.
 const GRACE_PROBES: u8 = 5;
+
+/// After a timeout, a host gets no copies for this many probes. They would renew the backlog that it has just cleared.
+const COOLDOWN_PROBES: u8 = 10;
 
 /// What checks say about a host, from best to worst. A host has the worst condition of its checks.
 ///
@@ -96,6 +99,7 @@ struct Probed {
     is_sick: bool,
     /// What is left of [`GRACE_PROBES`].
     grace: u8,
+    cooldown: u8,
 }
 
 impl Conditions {
@@ -129,7 +133,8 @@ impl Conditions {
         {
             let machine = start(check, result.unwrap_or(Status::Critical));
             let is_sick = result == Some(Status::Critical);
-            self.probed.insert(host, Probed { machine, result, is_sick, grace: 0 });
+            let cooldown = if result.is_none() { COOLDOWN_PROBES } else { 0 };
+            self.probed.insert(host, Probed { machine, result, is_sick, grace: 0, cooldown });
         }
     }
 
@@ -139,6 +144,18 @@ impl Conditions {
         let was_given_up = probed.grace == 0 && probed.status() == Status::Critical;
         probed.grace = GRACE_PROBES;
         was_given_up
+    }
+
+    /// Records that a client has given up on a host. Returns whether the host has ceased to be busy.
+    pub(super) fn record_departure(&mut self, host: HostId) -> bool {
+        let is_busy = self.is_busy(host);
+        let Some(probed) = self.probed.get_mut(&host).filter(|_| is_busy) else { return false };
+        probed.grace -= 1;
+        probed.grace == 0
+    }
+
+    pub(super) fn is_calm(&self, host: HostId) -> bool {
+        self.probed.get(&host).is_none_or(|probed| probed.cooldown == 0)
     }
 
     /// Whether only timeouts fail the host's check, and it has answered a request shortly before them.
@@ -162,10 +179,10 @@ impl Conditions {
         self.probed.get(&host).is_some_and(|probed| matches!(probed.result, None | Some(Status::Critical)))
     }
 
-    /// Whether the host's check fails, its latest probe timed out, and it has answered no request since.
+    /// Whether the host's check fails, its latest probe timed out, and that is not its first timeout since an answer.
     pub(super) fn is_hung(&self, host: HostId) -> bool {
         self.probed.get(&host).is_some_and(|probed| {
-            probed.status() == Status::Critical && probed.result.is_none() && probed.grace < GRACE_PROBES
+            probed.status() == Status::Critical && probed.result.is_none() && probed.grace + 1 < GRACE_PROBES
         })
     }
 
@@ -191,20 +208,20 @@ impl Probed {
 
     /// Tells a sick host from a busy one, after a probe.
     fn classify(&mut self) {
-        let is_critical = self.status() == Status::Critical;
         match self.result {
             Some(Status::Critical) => {
                 self.is_sick = true;
                 self.grace = 0;
             }
-            Some(_) => self.is_sick &= is_critical,
-            None => self.grace = self.grace.saturating_sub(is_critical.into()),
+            Some(_) => self.is_sick &= self.status() == Status::Critical,
+            None => self.grace = self.grace.saturating_sub(1),
         }
     }
 
     /// Takes the machine through one whole probe.
     fn count(&mut self, result: Option<Status>) {
         self.result = result;
+        self.cooldown = if result.is_none() { COOLDOWN_PROBES } else { self.cooldown.saturating_sub(1) };
         let mut outputs = Vec::new();
         self.machine.timer(Timer::Next, &mut outputs);
 

@@ -42,8 +42,8 @@ pub enum Ending {
     Cancelled,
     /// The host answered that it gets too many requests, as with status 429. That is a cost, but no failure.
     Throttled,
-    /// The host answered that the request is wrong, as with status 404. That is no failure, and a cost only if the
-    /// host does so more often than the others.
+    /// The host answered that the request is wrong, as with status 404. That is no failure, but a host that
+    /// does so more often than the others gets no more than its share.
     Rejected,
 }
 

@@ -29,6 +29,7 @@ pub struct Results {
     pub(crate) requests: usize,
     /// The latencies of the others, without the long polls.
     latencies_ms: Vec<u64>,
+    omits_work: bool,
 }
 
 /// A request, with its latency in milliseconds if it got status 200.
@@ -37,7 +38,7 @@ pub(crate) type Outcome = (Arrival, Option<u64>);
 impl Results {
     /// The outcomes that count in a scenario.
     pub(crate) fn of(scenario: &Scenario, outcomes: &[Outcome]) -> Results {
-        let mut results = Results::default();
+        let mut results = Results { omits_work: scenario.omits_work, ..Results::default() };
         results.add(outcomes, scenario.counted_from_ms);
         results
     }
@@ -49,6 +50,9 @@ impl Results {
                 (Work::Bad(_), _) => continue,
                 (_, None) => self.failed += 1,
                 (Work::Poll, _) => {}
+                (Work::Busy(work), Some(ms)) if self.omits_work => {
+                    self.latencies_ms.push(ms.saturating_sub(work))
+                }
                 (_, Some(ms)) => self.latencies_ms.push(*ms),
             }
             self.requests += 1;

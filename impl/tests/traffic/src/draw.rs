@@ -78,7 +78,7 @@ impl Scenario {
     }
 
     /// The highest load on the hosts that have no fault, as a share of their capacity. Bursts are left out.
-    pub fn peak_load(&self) -> f64 {
+    pub(crate) fn peak_load(&self) -> f64 {
         let sound_weight = |now: u64| -> u32 {
             let is_faulty = |host| {
                 self.faults.iter().any(|it| it.host == host && (it.from_ms..it.until_ms).contains(&now))
@@ -88,13 +88,6 @@ impl Scenario {
         let least =
             self.faults.iter().map(|fault| sound_weight(fault.from_ms)).min().unwrap_or(self.total_weight());
         self.phases[0].1 / self.full_rate() * f64::from(self.total_weight()) / f64::from(least)
-    }
-
-    /// Whether a host hangs that has a higher weight than another.
-    pub fn has_heavy_hung_host(&self) -> bool {
-        self.faults
-            .iter()
-            .any(|fault| matches!(fault.symptom, Symptom::Hangs(_)) && self.weight(fault.host) > 1)
     }
 
     /// The scenarios that lack one feature of this one, at the same load.

@@ -6,10 +6,9 @@
 use crate::{
     clients::{Outcome, Results},
     reference,
-    scenarios::Scenario,
+    scenarios::{Scenario, Symptom},
     simulation,
 };
-use std::fmt;
 
 /// The least numbers of runs and of requests behind a violation.
 const CONFIRMATION: (u64, usize) = (8, 30_000);
@@ -18,25 +17,40 @@ const CONFIRMATION: (u64, usize) = (8, 30_000);
 const MIN_REQUESTS: usize = 500;
 
 /// A property that does not hold, with the figures.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, thiserror::Error)]
 pub enum Violation {
-    /// Our percentage of failed requests is more than one point above the reference's, which comes second.
+    /// Our percentage of failed requests is more than one point above the reference's.
+    #[error("{0:.1} % fail, against {1:.1} % with the reference")]
     Failures(f64, f64),
-    /// From 30 s after the last fault, the reference does as well as without faults, and we do not. These are our
-    /// percentage of failures and our p99, with and without the faults.
+    /// From 30 s after the last fault, the reference does as well as without faults, and we do not.
+    #[error(
+        "after the faults, the failures in % and the p99 in ms are {0:.1?}, against {1:.1?} without them"
+    )]
     Recovery([f64; 2], [f64; 2]),
 }
 
-impl fmt::Display for Violation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Violation {
+    /// The class of inputs that may violate this property, if the scenario is in one. The manual gives the reasons.
+    pub fn class(self, scenario: &Scenario) -> Option<&'static str> {
+        let all_faults = |test: fn(Symptom) -> bool| scenario.faults.iter().all(|fault| test(fault.symptom));
+        let has_burst = scenario.phases.len() > 1;
+        let has_polls = scenario.poll_share > 0.1;
+        let is_plain_outage = all_faults(|it| matches!(it, Symptom::Restarts | Symptom::Status(500, _)))
+            && scenario.faults.len() <= 5
+            && !(has_burst || has_polls || (scenario.has_probes && scenario.do_probes_wait));
+
+        let busy_workers = scenario.phases[0].1 / scenario.full_rate() * scenario.workers as f64;
+        let is_sparse = busy_workers < scenario.balancers as f64;
+
         match self {
-            Violation::Failures(ours, theirs) => {
-                write!(f, "{ours:.1} % fail, against {theirs:.1} % with the reference")
+            Violation::Failures(..) if is_plain_outage => None,
+            Violation::Failures(..) if is_sparse && (scenario.weights.len() > 1 || scenario.hosts > 32) => {
+                Some("ties")
             }
-            Violation::Recovery([failed, p99], [usual, usual_p99]) => write!(
-                f,
-                "after the faults {failed:.1} % fail and the p99 is {p99} ms, against {usual:.1} % and {usual_p99} ms"
-            ),
+            Violation::Recovery(..) if has_polls && !all_faults(|it| matches!(it, Symptom::Slow(_))) => {
+                Some("polls")
+            }
+            _ => (scenario.peak_load() > if has_burst { 0.7 } else { 0.9 }).then_some("overload"),
         }
     }
 }

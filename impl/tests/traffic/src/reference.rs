@@ -1,4 +1,4 @@
-//! The reference: least connections, with the probes and retries of the defaults, but no costs and no ejection.
+//! The reference: least connections, with the probes and retries of the defaults, but no costs, ejection or copies.
 //!
 //! It picks the host with the fewest requests for its weight, and breaks ties by weighted round robin. It shares no
 //! code with the balancer, and runs on a queue of events.
@@ -153,8 +153,10 @@ impl Run {
         let budget = &mut self.budgets[arrival.balancer];
         let is_repeatable =
             matches!(reply, Ok(503) | Err(ErrorKind::ConnectionReset)) && arrival.method != "POST";
-        if is_repeatable && *executions < TRIES && *budget >= RETRY_COST {
-            *budget -= RETRY_COST;
+        // As with the defaults, the requests that a dying host drops need no budget.
+        let cost = if reply.is_err() { 0 } else { RETRY_COST };
+        if is_repeatable && *executions < TRIES && *budget >= cost {
+            *budget -= cost;
             self.attempt(now, request);
         } else {
             self.outcomes.push((arrival, (reply == Ok(200)).then_some(now - arrival.at_ms)));

@@ -76,6 +76,8 @@ pub struct Scenario {
     pub(crate) long_request_ms: Option<u64>,
     /// Earlier requests do not count in the results.
     pub(crate) counted_from_ms: u64,
+    /// Whether a latency is only the wait, without the request's own work.
+    pub(crate) omits_work: bool,
 }
 
 impl Scenario {
@@ -107,6 +109,7 @@ pub(crate) const FIVE_HOSTS: Scenario = Scenario {
     timeout_ms: 25_000,
     long_request_ms: None,
     counted_from_ms: 0,
+    omits_work: false,
 };
 
 /// Six equal hosts at 75 % load.
@@ -269,9 +272,11 @@ pub const ROLLING_ERRORS: Scenario = Scenario {
 
 /// Most requests in flight are polls, which say nothing about a host's queue.
 pub const LONG_POLLS: Scenario = Scenario {
-    name: "among long polls, after a host was slow for 3 s",
+    name: "the wait among long polls, after a host was slow for 3 s",
+    omits_work: true,
     poll_share: 0.2,
-    phases: &[(120.0, 70.0)],
+    workers: 4,
+    phases: &[(240.0, 140.0)],
     faults: &[Symptom::Slow(10).on(0, 30_000, 33_000)],
     counted_from_ms: 63_000,
     ..LOADED

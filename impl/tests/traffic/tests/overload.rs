@@ -1,7 +1,7 @@
 //! The balancer's defaults in each scenario, in simulated time.
 
 use quorate_tower::{Policy, core::Config};
-use quorate_traffic::{Scenario, Simulated, least_connections, scenarios, simulate};
+use quorate_traffic::{Scenario, Simulated, finder, least_connections, scenarios, simulate};
 
 const PEAK_EWMA: Policy = Policy::PeakEwma { decay_ms: 10_000 };
 
@@ -129,10 +129,20 @@ fn long_polls_do_not_prolong_the_effect_of_a_slow_host() {
 }
 
 #[test]
-fn quick_client_errors_attract_no_requests_and_eject_nobody() {
-    for scenario in [scenarios::REJECTING_CANARY, scenarios::REJECTING_HOST] {
+fn quick_client_errors_leave_a_host_its_share_and_eject_nobody() {
+    for (scenario, percent) in
+        [(scenarios::REJECTING_CANARY, 4.0..6.0), (scenarios::REJECTING_HOST, 45.0..55.0)]
+    {
         let run = by_default(scenario);
         assert!(!run.has_ejected);
-        assert!((0.1..5.0).contains(&run.results.failed_percent()), "{}", scenario.name);
+        assert!(percent.contains(&run.results.failed_percent()), "{}", scenario.name);
+    }
+}
+
+/// In the first two, a quiet host recovers. In the third, copies of reads could prolong a backlog that delays probes.
+#[test]
+fn drawn_scenarios_that_need_a_particular_rule_pass() {
+    for seed in [3_794_268_381, 3_794_268_481, 10_636] {
+        finder::check(&Scenario::draw(seed), seed).unwrap_or_else(|violation| panic!("{seed}: {violation}"));
     }
 }

@@ -128,8 +128,10 @@ async fn no_request_is_lost_when_hosts_die_or_when_their_ejections_end() {
 #[tokio::test(start_paused = true)]
 async fn a_host_that_answers_500_is_ejected_and_its_requests_are_not_retried() {
     let (balance, hosts) = over(&["a", "b", "500"], |_| {});
-    assert_eq!(load(&balance, 1, 1_000).await["500"], hosts.status()[0].failures as usize);
-    assert!(hosts.status()[0].failures < 20 && hosts.status()[0].ejections > 0, "{hosts:?}");
+    assert_eq!(load(&balance, 1, 200).await["500"], 5);
+    assert_eq!(hosts.status()[0].failures, 5);
+    load(&balance, 1, 3_000).await;
+    assert!(hosts.status()[0].failures < 15 && hosts.status()[0].ejections > 0, "{hosts:?}");
 }
 
 #[tokio::test(start_paused = true)]

@@ -237,7 +237,7 @@ async fn a_host_that_cuts_every_body_is_ejected_and_one_that_cuts_one_is_not() {
 
     let fleet = Fleet::new();
     fleet.set(0, Mode::Cutting);
-    assert!(fleet.post("/", 1_500).await < 30);
+    assert!(fleet.post("/", 1_500).await < 10);
     assert_eq!(fleet.ejected(), "0");
     assert_eq!(fleet.hosts.status()[0].last_failure.as_deref(), Some("the response broke off"));
 }
@@ -327,7 +327,9 @@ async fn after_a_url_that_fails_everywhere_only_a_broken_host_is_out() {
         let fleet = Fleet::new();
         assert_eq!(fleet.post("/bad", 13).await, 13);
         fleet.set(broken, Mode::Status(500));
-        assert!(fleet.post("/", 2_000).await < 40);
+        // Until the errors of the bad URL have faded, they excuse those of the broken host.
+        assert!(fleet.post("/", 200).await < 35);
+        assert!(fleet.post("/", 1_800).await < 10);
         assert_eq!(fleet.ejected(), broken.to_string());
     }
 
@@ -558,4 +560,50 @@ async fn reads_on_a_hung_host_use_the_retry_budget_as_it_returns() {
     // Within a second, these earn ten times as many retries as the budget can hold.
     fleet.post("/2", 500).await;
     assert_eq!(fleet.received(), [200, 10 + 500 + 100, 0]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_host_that_is_too_busy_for_probes_is_given_up_once_its_clients_give_up() {
+    let fleet = Fleet::new();
+    fleet.list(&[Condition::Passing]);
+    fleet.check().await;
+    fleet.post("/", 1).await;
+    fleet.set(0, Mode::Hung);
+
+    for (clients, wait_ms, out) in [(1, 4_100, ""), (2, 100, "0")] {
+        let mut clients: JoinSet<_> = (0..clients).map(|_| fleet.send(request("GET", "/"))).collect();
+        pass(wait_ms).await;
+        clients.shutdown().await;
+        assert_eq!(fleet.out(), out);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn repeated_ejections_are_announced_once_and_end_with_an_answer_or_in_silence() {
+    let fleet = Fleet::new();
+    let (sender, events) = std::sync::mpsc::channel();
+    fleet.hosts.on_ejection(move |name, cause| drop(sender.send(format!("{name} {}", cause.is_some()))));
+
+    for (requests, idle_ms) in [(600, 0), (0, 31_000)] {
+        fleet.set(0, Mode::Unreachable(ErrorKind::ConnectionRefused));
+        fleet.post("/100", 600).await;
+        fleet.set(0, Mode::Well);
+        fleet.post("/", requests).await;
+        pass(idle_ms).await;
+        assert_eq!(Vec::from_iter(events.try_iter()), ["0 true", "0 false"]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_host_gets_no_copy_soon_after_its_own_probes_timed_out() {
+    let fleet = Fleet::new();
+    fleet.list(&[Condition::Passing; 2]);
+    fleet.set(1, Mode::Hung);
+    fleet.check().await;
+    fleet.set(0, Mode::Hung);
+    fleet.set(1, Mode::Well);
+
+    let began = Instant::now();
+    assert_eq!(fleet.send(request("GET", "/")).await, Some(200));
+    assert!((10..13).contains(&began.elapsed().as_secs()), "{:?}", began.elapsed());
 }

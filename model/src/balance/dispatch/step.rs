@@ -3,12 +3,12 @@
 use super::Dispatch;
 use super::action::{Action, Input};
 use super::planted::Defect;
-use super::state::{Host, Method, Outcome, Probe, Request, State};
+use super::state::{Host, Listing, Method, Outcome, Probe, Request, State};
 
 /// The most attempts of one request that hosts may execute.
 const TRIES: usize = 3;
 
-/// The number of timeouts of probes after which a host that has answered is no reserve any more.
+/// The number of timeouts, of probes or clients, after which a host that has answered is no reserve any more.
 const GRACE: u8 = 5;
 
 impl Dispatch {
@@ -102,7 +102,7 @@ impl Dispatch {
     fn must_recall(&self, state: &State, request: &Request) -> bool {
         let is_sound = |host: &Host| host.is_answering() && !host.has_failed_probe();
         state.hosts[request.host].probe == Some(Probe::Hung)
-            && state.hosts[request.host].grace < GRACE
+            && state.hosts[request.host].grace + 1 < GRACE
             && request.method == Method::Get
             && request.executions() + 1 < TRIES
             && self.untried(state, request).iter().any(|id| is_sound(&state.hosts[*id]))
@@ -115,6 +115,11 @@ impl Dispatch {
         match outcome {
             Outcome::Answered => self.answer(state, &request),
             Outcome::ClientLeft if !self.has(Defect::ClientBlamed) => {
+                let host = &mut state.hosts[request.host];
+                if host.probe == Some(Probe::Hung) && host.listing != Listing::Failing {
+                    host.grace = host.grace.saturating_sub(1);
+                    self.derive_health(state);
+                }
                 state.hosts[request.host].last_failure = Some(outcome);
             }
             Outcome::Unprocessed | Outcome::ProxyFault | Outcome::ClientFault => {}

@@ -1,10 +1,11 @@
 //! Compares each host's recent errors and latency with those of the others. The difference is its *handicap*: a number
 //! of requests that is added to its load.
 //!
-//! Only what exceeds the noise of the samples counts, so equal hosts are picked by their loads alone. No handicap
-//! depends on a load, so a host is tried again as soon as the others fall that far behind, or its samples have faded.
+//! Only what exceeds the noise of the samples counts, so equal hosts are picked by their loads alone. A handicap also
+//! hides a recovery. So after a pause, a host with errors is *on trial*: it gets its share until its next error.
 
-use crate::balance::message::{HostId, Strategy};
+use crate::balance::ending::Ending;
+use crate::balance::message::{Ejection, HostId, Strategy};
 use crate::balance::state::Members;
 use std::collections::BTreeMap;
 
@@ -12,9 +13,9 @@ use std::collections::BTreeMap;
 const KEPT_BY_TICK: f64 = 7.0 / 8.0;
 const KEPT_BY_SAMPLE: f64 = 31.0 / 32.0;
 
-/// Errors last for at least about this much `traffic`. A quiet service does not need a broken host, and would
-/// otherwise forget its errors between two requests.
-const ERROR_MEMORY: f64 = 600.0;
+/// A pause lasts for this much `traffic`, so a busy service, which needs the host most, tries it soonest.
+const PAUSE_TRAFFIC: f64 = 400.0;
+const MAX_PAUSE_TICKS: f64 = 24.0;
 
 /// Up to this many recent errors cost nothing, even if no other host has any. Beyond it, each counts as a request.
 const FREE_ERRORS: f64 = 4.0;
@@ -70,8 +71,10 @@ struct Record {
     errors: Samples,
     /// The binary logarithms of the latencies, so that one slow request hardly moves the mean.
     latencies: Samples,
-    /// Whether the latest attempt succeeded.
-    has_succeeded: bool,
+    /// The errors since the latest success.
+    run: u32,
+    /// The part of the pause that is left.
+    pause: f64,
     /// Whether an attempt has ended in this tick.
     is_fresh: bool,
 }
@@ -89,19 +92,27 @@ pub(super) struct Costs {
 }
 
 impl Costs {
-    pub(super) fn record(&mut self, host: HostId, is_success: bool) {
+    pub(super) fn record(&mut self, host: HostId, ending: Ending) {
         let record = self.records.entry(host).or_default();
-        if record.has_succeeded {
+        if record.run == 0 {
             self.usual_errors.merge(record.errors, -1.0);
         }
 
-        if is_success {
+        if ending == Ending::Answered {
+            // The end of an outage of its own says more about a host than the errors during it.
+            if record.run >= Ejection::FAILURES && !self.usual_errors.is_empty() {
+                record.errors = Samples::default();
+            }
+            record.run = 0;
             record.errors.push(0.0, KEPT_BY_SAMPLE);
             self.usual_errors.merge(record.errors, 1.0);
         } else {
             record.errors.push(1.0, 1.0 - 1.0 / MAX_ERRORS);
+            record.run = record.run.saturating_add(1);
         }
-        record.has_succeeded = is_success;
+
+        // A rejection may be the right answer. It must not attract requests, but costs the host none of its share.
+        record.pause = if matches!(ending, Ending::Answered | Ending::Rejected) { 0.0 } else { 1.0 };
         record.is_fresh = true;
     }
 
@@ -131,6 +142,10 @@ impl Costs {
         self.excess_errors(record) + slowness
     }
 
+    pub(super) fn is_on_trial(&self, host: HostId) -> bool {
+        self.records.get(&host).is_some_and(|record| record.pause <= 0.0 && self.slowness(record) == 0)
+    }
+
     fn excess_errors(&self, Record { errors, .. }: &Record) -> u64 {
         let expected = errors.count * self.usual_share();
         let noise = 3.0 * (expected * (1.0 - self.usual_share())).sqrt();
@@ -153,9 +168,12 @@ impl Costs {
         measured.sort_by(|left, right| left.mean().total_cmp(&right.mean()));
         self.usual_latencies = measured.get(measured.len().saturating_sub(1) / 2).copied();
 
-        let errors_kept = KEPT_BY_TICK.max(1.0 - std::mem::take(&mut self.traffic) / ERROR_MEMORY);
+        let elapsed = (std::mem::take(&mut self.traffic) / PAUSE_TRAFFIC).clamp(1.0 / MAX_PAUSE_TICKS, 1.0);
         for record in self.records.values_mut() {
-            record.errors.fade(errors_kept);
+            // A quiet service would otherwise forget a broken host's errors between two requests.
+            let ticks = if record.run == 0 { 1.0 } else { elapsed };
+            record.errors.fade(1.0 - ticks * (1.0 - KEPT_BY_TICK));
+            record.pause = (record.pause - elapsed).max(0.0);
             record.latencies.fade(KEPT_BY_TICK);
             record.is_fresh = false;
         }
@@ -163,7 +181,7 @@ impl Costs {
     }
 
     pub(super) fn forget(&mut self, host: HostId) {
-        if let Some(record) = self.records.remove(&host).filter(|record| record.has_succeeded) {
+        if let Some(record) = self.records.remove(&host).filter(|record| record.run == 0) {
             self.usual_errors.merge(record.errors, -1.0);
         }
     }
@@ -176,7 +194,7 @@ impl Costs {
 
     fn sum_errors(&mut self) {
         self.usual_errors = Samples::default();
-        for record in self.records.values().filter(|record| record.has_succeeded) {
+        for record in self.records.values().filter(|record| record.run == 0) {
             self.usual_errors.merge(record.errors, 1.0);
         }
     }

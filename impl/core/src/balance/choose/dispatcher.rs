@@ -12,6 +12,7 @@ use crate::balance::ending::Ending;
 use crate::balance::error::{Invalid, Refused};
 use crate::balance::health::{self, Status};
 use crate::balance::message::{Change, Config, Ejection, Host, HostId, Policy, Strategy};
+use crate::balance::policy::{Draw, decide};
 use crate::balance::retry::Retry;
 use crate::balance::state::Member;
 use crate::sync::Arc;
@@ -156,7 +157,7 @@ impl Dispatcher {
         self.conditions.get(host)
     }
 
-    /// Whether the host's active check fails, its latest probe timed out, and it has answered no request since.
+    /// Whether the host's active check fails by timeouts, and it has answered no request during the latest probe.
     pub fn is_hung(&self, host: HostId) -> bool {
         self.conditions.is_hung(host)
     }
@@ -171,7 +172,7 @@ impl Dispatcher {
 
     /// Picks the host for a copy of a running attempt, if [that is due](Dispatcher::should_recall) and the retry
     /// budget allows it. Keep both attempts running, and take the first answer. If both fail, call
-    /// [`Retry::after`] once, with the host of the copy.
+    /// [`Retry::after`] once, with the host of the copy. A host whose own probe has recently timed out gets none.
     pub fn assign_copy(
         &mut self,
         request: PickRequest,
@@ -185,7 +186,7 @@ impl Dispatcher {
 
         self.attempts += 1;
         let copied = retry.with_copy(attempt.host)?;
-        let responsive: Vec<_> = self.responsive().collect();
+        let responsive: Vec<_> = self.responsive().filter(|host| self.conditions.is_calm(*host)).collect();
         let mut is_fit = |host| responsive.binary_search(&host).is_ok() && is_ready(host);
         let copy = self.untried(request, copied.failed(), &mut is_fit).ok()?;
         if !self.picker.budget.take() {
@@ -232,12 +233,16 @@ impl Dispatcher {
             return;
         }
 
+        if ending == Ending::Abandoned && self.conditions.record_departure(host) {
+            self.refresh_health();
+        }
+
         // A backlog already counts as load. Pushing the host's share onto the others too could drown them in turn.
         let strategy = self.publisher.members().strategy();
         let is_backlog = ending == Ending::Abandoned && strategy.compares_loads() && load.in_flight() > 1;
         self.publisher.costs.traffic += load.in_flight() as f64;
         if !is_backlog {
-            self.publisher.costs.record(host, ending == Ending::Answered);
+            self.publisher.costs.record(host, ending);
         }
         self.publisher.update_handicap(host);
         if ending.is_answer() {
@@ -381,10 +386,15 @@ impl Dispatcher {
             || !self.publisher.members().get(host).is_some_and(Member::is_up)
     }
 
-    /// Whether the host's load alone does not say how good a pick it is.
-    fn is_disfavoured(&self, host: HostId) -> bool {
-        self.publisher.blame.passed_over.contains(&host)
-            || self.publisher.load(host).is_some_and(|load| load.handicap() > 0)
+    /// Whether a pick by load alone stands. A host on trial keeps those that it would get among idle hosts.
+    fn keeps_pick(&mut self, host: HostId, random: u64) -> bool {
+        let snapshot = self.picker.snapshot();
+        let by_weight = || decide(snapshot, &Draw { random, ..Draw::default() }, |_| 0);
+        let is_its_turn = || by_weight().is_some_and(|pick| snapshot.hosts[pick.index].id == host);
+        let has_handicap = self.publisher.load(host).is_some_and(|load| load.handicap() > 0);
+
+        !self.publisher.blame.passed_over.contains(&host)
+            && (!has_handicap || (self.publisher.costs.is_on_trial(host) && is_its_turn()))
     }
 
     fn assignment(&self, host: HostId, key: u64, guard: InFlight) -> Assignment {
@@ -401,7 +411,8 @@ impl Dispatcher {
     fn first_attempt(&mut self, request: PickRequest, is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
         let host = self.picker.peek(request)?;
         // `peek` compares only loads. `untried` repeats the pick with all costs.
-        let picked = if self.is_disfavoured(host) { None } else { self.begin(host, request.key, is_ready) };
+        let is_kept = self.keeps_pick(host, request.random);
+        let picked = if is_kept { self.begin(host, request.key, is_ready) } else { None };
         let found = match picked {
             Some(found) => found,
             None => self.untried(request, &[], is_ready)?,

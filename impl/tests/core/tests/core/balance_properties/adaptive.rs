@@ -38,8 +38,10 @@ fn share_of_first(hosts: u64, latencies_ms: &[u64], slowdown: u64, ending: Endin
 #[test]
 fn a_host_with_latencies_like_the_others_keeps_its_share() {
     check(50, &[], (2..8u64, vec(20..40u64, 10..30)), |(hosts, latencies_ms)| {
-        let share = share_of_first(hosts, &latencies_ms, 1, Ending::Answered);
-        assert!((0.99..1.01).contains(&share), "a share of {share}");
+        for ending in [Ending::Answered, Ending::Rejected] {
+            let share = share_of_first(hosts, &latencies_ms, 1, ending);
+            assert!((0.99..1.01).contains(&share), "a share of {share}");
+        }
     });
 }
 
@@ -53,7 +55,7 @@ fn a_much_slower_host_loses_most_of_its_share() {
 
 #[test]
 fn a_host_that_fails_at_once_loses_most_of_its_share() {
-    let endings = one_of(&[Ending::Throttled, Ending::Rejected, Ending::ServerError, Ending::Unreached]);
+    let endings = one_of(&[Ending::Throttled, Ending::ServerError, Ending::Unreached]);
     check(50, &[], (2..8u64, vec(20..40u64, 10..30), endings), |(hosts, latencies_ms, ending)| {
         let share = share_of_first(hosts, &latencies_ms, 0, ending);
         assert!(share < 0.25, "a share of {share}");
