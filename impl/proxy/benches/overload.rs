@@ -1,7 +1,7 @@
 //! The proxy's defaults beside HAProxy's `leastconn`, in scenarios whose limit is the capacity of the hosts.
 //!
 //! Both proxies get the same requests at the same time, and each has hosts of its own. `--summary` runs the scenarios of
-//! overload, and `--recoveries` those of recovery, which need about 4,000 file descriptors. Each takes about a minute.
+//! overload, and `--recoveries` those of recovery, which need about 8,000 file descriptors. Most take about a minute.
 //! Otherwise only the shortest one runs. `QUORATE_SEED` selects other arrivals.
 
 use quorate_traffic::{Host, Results, Scenario, offer, scenarios};
@@ -137,7 +137,8 @@ struct Client {
 impl Client {
     async fn is_served(self: Arc<Self>, request: String) -> io::Result<bool> {
         let idle = self.idle.lock().expect("no client panics").pop();
-        let mut stream = match idle {
+        // A proxy closes a connection that was idle for long.
+        let mut stream = match idle.filter(|stream| stream.try_read(&mut [0]).is_err()) {
             Some(stream) => stream,
             None => TcpStream::connect(&self.address).await?,
         };

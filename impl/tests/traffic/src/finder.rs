@@ -37,6 +37,7 @@ impl Violation {
         let has_polls = scenario.poll_share > 0.1;
         let is_plain_outage = all_faults(|it| matches!(it, Symptom::Restarts | Symptom::Status(500, _)))
             && scenario.faults.len() <= 5
+            && scenario.balancers == 1
             && !(has_burst || has_polls || (scenario.has_probes && scenario.do_probes_wait));
 
         let busy_workers = scenario.phases[0].1 / scenario.full_rate() * scenario.workers as f64;
