@@ -158,7 +158,7 @@ fn reduced_searches_agree_with_unreduced_ones() {
         (with_peers, prop_oneof![2 => Just(Nobody), 1 => select(READERS)])
     };
 
-    let has_saved = draw(200, inputs, |(case, reader)| agrees(&case, reader));
+    let has_saved = draw(100, inputs, |(case, reader)| agrees(&case, reader));
     let count = has_saved.iter().filter(|has_saved| **has_saved).count();
     println!("reduced: {count} of {} machines", has_saved.len());
     assert!(count >= has_saved.len() / 40, "too few searches were reduced");

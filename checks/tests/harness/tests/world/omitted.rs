@@ -103,3 +103,18 @@ fn a_shallow_graph_is_deepened_until_it_has_every_step() {
     assert!(report.is_green(), "{report:?}");
     assert_eq!(length(&report), Some(63), "the number 0 looks dead in a shallow graph");
 }
+
+#[test]
+fn a_claim_that_can_notice_dead_messages_gets_them() {
+    let readers: [fn(&mut Claims<WorldModel<Rally>>); 3] = [
+        |claims| _ = claims.every_step("step", "", |step| step.before.nodes() != step.after.nodes()),
+        |claims| _ = claims.always("network", "", |_, world| world.network().len() != 4),
+        |claims| _ = claims.always("budget", "", |_, world| world.left().drops > 0),
+    ];
+    for reader in readers {
+        let model = rally(3, 3).lossy(2, 0).claim(reader);
+        model.try_reduction(100_000);
+        let report = search(&model, &Options::single());
+        assert!(length(&report).is_some() && report.remarks.reductions.is_empty(), "{report:?}");
+    }
+}
