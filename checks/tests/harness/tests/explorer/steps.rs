@@ -194,7 +194,7 @@ fn a_timed_trace_keeps_its_causes() {
 }
 
 /// A model that is its own first state.
-#[derive(Clone, Hash, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Tagged<T> {
     tag: T,
     value: u8,
@@ -243,4 +243,20 @@ fn tag_and_value_are_two_variables_and_their_old_shape_replays() {
     test(7);
     test("Cart");
     test("milk");
+}
+
+#[test]
+fn a_refused_call_has_its_source_and_the_calls_that_overlap_it() {
+    let (_, trace) = failure(|| {
+        let run = Oracle::new(Tagged { tag: 0, value: 0 }).start();
+        let [first, second] = ["first", "second"].map(|caller| run.call(caller));
+        first.returned(());
+        second.returned(());
+        run.call("later").returned(());
+    });
+
+    let harness = trace.harness.unwrap();
+    let refused = &harness.steps[1].extra;
+    assert_eq!(source(&harness, &json!({ "place": refused["src"] })), "first.returned(());");
+    assert_eq!(refused["overlaps"], json!(["second"]));
 }
