@@ -51,7 +51,7 @@ export function caption(trace: Trace, i: number, vars: readonly string[]): Phras
   return [
     ...phrases("note", time === undefined ? [] : [`${time} · `]),
     { text: words.slice(0, name), style: "actor" },
-    { text: brief(words.slice(name)), style: "plain" },
+    { text: brief(words.slice(name)), style: step?.kind === "deviation" ? "goal" : "plain" },
     ...[...notes, ...looping(trace, i)].flatMap((note): Phrase[] => [{ text: " · ", style: "note" }, note]),
   ];
 }
@@ -132,11 +132,12 @@ export function logCaptions(trace: Trace, i: number): Phrase[] {
 
 /** The caption of folded steps. Some may stand for stretches that a timed trace omits. */
 export function foldCaption(trace: Trace, { from, to }: Column): Phrase[] {
-  const gaps =
-    trace.check.kind === "timed" ? trace.steps.slice(from, to + 1).filter((step) => step.kind === "omitted") : [];
-  return phrases("note", [
-    few([`${count(to - from + 1 - gaps.length, "step")} folded`, ...gaps.map((gap) => gap.label)]).join(", "),
-  ]);
+  const steps = trace.steps.slice(from, to + 1);
+  const gaps = steps.filter((step) => step.idle && step.kind === "omitted");
+  const example = steps.findLast((step) => step.idle && step.recv !== undefined);
+
+  const folded = `${count(steps.length - gaps.length, "step")} folded${example ? `, such as “${cut(example.label, 50)}”` : ""}`;
+  return phrases("note", [few([folded, ...gaps.map((gap) => gap.label)]).join("; ")]);
 }
 
 /** Longer actions of the model are named by their kinds, and the inspector has their sentences. */

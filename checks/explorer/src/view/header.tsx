@@ -174,7 +174,7 @@ function Sentence({ t }: { t: Trace }) {
   const signReason = sign?.property.why[sign.at]?.match(/^[^{]+$/)?.[0];
   return (
     <div class="sentence">
-      {open ? t.description !== "" && <p>{t.description}</p> : <Guess t={t} />}
+      {open ? !["", claimWords(t)].includes(t.description) && <p>{t.description}</p> : <Guess t={t} />}
       <dl class="facts">
         {c.unmet !== undefined && c.unmet !== "expected to hold, but does not" && (
           <Fact name="Unexpected" kind="tone-violated">

@@ -42,7 +42,9 @@ export function Panels() {
               {t.steps[i]?.panics
                 ? "The state before the panic"
                 : isUnfinished(t, i)
-                  ? "The model's state, which refuses this step"
+                  ? t.check.kind === "timed"
+                    ? "The state at the deadline"
+                    : "The model's state, which refuses this step"
                   : changedTitle(i)}
             </h2>
             {!isUnfinished(t, i) && <Modes />}
@@ -139,6 +141,16 @@ function Why({ t, i }: { t: Trace; i: number }) {
  * that the result needs.
  */
 function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number }) {
+  // A simulation chooses only its deviations. All other steps follow from those.
+  const deviations = needed.filter((k) => t.steps[k]?.kind === "deviation");
+  if (deviations.length > 0)
+    return (
+      <p>
+        The run deviates from one without delays and faults only at{" "}
+        {deviations.map((k, n) => [n > 0 && ", ", <Step key={k} i={k} />])}.
+      </p>
+    );
+
   const written = new Map<number, string[]>();
   for (const e of t.evidence) if (e.since > 0) written.set(e.since, [...(written.get(e.since) ?? []), briefly(t, e)]);
   const whole = needed.length === end;

@@ -17,9 +17,11 @@ export function changedTitle(i: number): string {
   return i === 0 ? "Initial state" : `What changed at step ${i}`;
 }
 
-/** Whether step `i` leads to no state, because the code panics or the model refuses it. */
+/** Whether step `i` leads to no new state: the code panics, a deadline passes, or the model refuses it. */
 export const isUnfinished = (t: Trace, i: number): boolean =>
-  t.steps[i]?.panics === true || (t.check.engine === "quorate oracle" && i === t.check.at);
+  t.steps[i]?.panics === true ||
+  (t.check.kind === "timed" && t.steps[i]?.kind === "deadline") ||
+  (t.check.engine === "quorate oracle" && i === t.check.at);
 
 /** The tabs that select the panel's mode. */
 export function Modes() {

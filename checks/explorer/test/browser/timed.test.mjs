@@ -13,7 +13,7 @@ test("a timed run shows the time of each step, and folds idle steps until they a
   try {
     const { page, close } = await open(browser, pageFile("timed", file), {});
     const captions = async () => (await page.locator(".caption").allTextContents()).join("\n");
-    assert.match(await captions(), /1\.250\ss.*\n5 steps folded\n8\.750\ss/);
+    assert.match(await captions(), /1\.250\ss.*\n5 steps folded.*\n8\.750\ss/);
 
     await page.getByRole("button", { name: "show idle steps" }).click();
     await page.locator(".folded").waitFor({ state: "detached" });

@@ -265,6 +265,7 @@ fn a_rerun_replaces_the_traces_of_its_own_test() {
 fn a_passing_search_serves_its_model() {
     if is_child() {
         quorate::test::complete(Lock { careless: false });
+        return;
     }
     let served = Program::new().serve("a_passing_search_serves");
     let start = served.ask("POST", &format!("/api/{}path", served.trace), "{}");
