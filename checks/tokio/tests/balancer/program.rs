@@ -79,8 +79,16 @@ fn hanging_check() -> Check<Host> {
     let config =
         health::Config { interval_ms: 400, timeout_ms: 100, failures: 1, successes: 1, ..Default::default() };
     Check::new(config, move |name, _| {
-        let passes = (name == "0") == started.elapsed().is_zero();
-        async move { if passes { Ok::<_, BoxError>(()) } else { pending().await } }
+        let is_first_host = name == "0";
+        let is_first_probe = started.elapsed().is_zero();
+        async move {
+            match (is_first_host, is_first_probe) {
+                (true, false) => pending().await,
+                // A timeout here would keep copies away from this host.
+                (false, true) => Err(BoxError::from("starting")),
+                _ => Ok(()),
+            }
+        }
     })
 }
 
