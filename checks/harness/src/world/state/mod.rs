@@ -80,7 +80,10 @@ pub struct World<M: Machine, G = ()> {
 }
 
 /// `step/preview.rs` hashes a successor in the same order.
-impl<M: Machine + Hash, G: Hash> Hash for World<M, G> {
+impl<M: Machine + Hash, G: Hash> Hash for World<M, G>
+where
+    M::TimerKind: Hash,
+{
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.hash_surroundings(&self.left, hasher);
         Shared::hash_slice(&self.nodes, hasher);

@@ -192,7 +192,10 @@ impl PartialEq for ReadFlag {
 
 impl Eq for ReadFlag {}
 
-impl<M: Machine> Hash for Network<M> {
+impl<M: Machine + Hash> Hash for Network<M>
+where
+    M::Message: Hash,
+{
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         hasher.write_u128(self.sum());
     }
