@@ -32,7 +32,7 @@ impl Machine for Unnamed {
 
 impl World<Unnamed> {
     /// A scope of `replicas` machines in their default configuration, without requests, timers or faults. The
-    /// methods of [`Scope`] add them; [the module](super) has an example. For a configuration without a
+    /// methods of [`Scope`] add them; [the module](crate::world) has an example. For a configuration without a
     /// default see [`Scope::new`].
     pub fn of<M: Machine<Config: Default>>(replicas: u16) -> Scope<M> {
         Scope::new(UNNAMED, replicas, M::Config::default())
