@@ -12,7 +12,7 @@ pub(crate) struct Plan {
     pub(crate) cells: fn(&[Sample]) -> String,
 }
 
-/// The comparison with stateright, on node code and then on two models. Each size takes stateright 1 to 30 seconds.
+/// The comparison with stateright, on node code and then on two models. Each size takes stateright 1 to 50 seconds.
 pub(crate) const RACE: Plan = Plan {
     subjects: &[
         "paxos-3-3-repeating",
