@@ -292,7 +292,9 @@ pub fn check(check: impl Into<Check>) -> Outcome {
 
     let outcome = origin.during(|| crate::cli::run_unregistered(&check, &context, &file));
     let traces = || outcome.results.iter().filter_map(|result| result.trace.as_deref());
-    traces().for_each(|trace| turn.written.add(trace));
+    for trace in traces() {
+        turn.written.add(trace);
+    }
 
     let stem = stem.trim_end_matches('-');
     eprintln!("quorate: {stem}: {}", searched(&outcome));

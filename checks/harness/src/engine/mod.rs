@@ -1,7 +1,7 @@
 //! The state-space engine: breadth-first search over any [`stateright::Model`], level by level.
 //!
 //! * Counterexamples are shortest runs, and the same run with any number of threads: the first shortest run in the
-//!   order in which the model lists its actions.
+//!   order in which the model lists its actions. If a reduction may have lengthened a run, the report says so.
 //! * An expanded state costs about 40 bytes: a 128-bit fingerprint and a link to its parent. Whole states are
 //!   stored only in the frontier. When memory is scarce, a large frontier of a model is rebuilt from the links instead.
 //! * The search counts how often each claim was triggered. A claim that was never triggered is

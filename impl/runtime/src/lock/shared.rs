@@ -108,7 +108,9 @@ impl Shared {
 
         // A waker may poll at once.
         drop(state);
-        wakers.into_iter().for_each(Waker::wake);
+        for waker in wakers {
+            waker.wake();
+        }
         result
     }
 

@@ -106,7 +106,10 @@ impl<M: Machine> Task<M> {
     }
 
     fn check_failure(&mut self) -> Result<(), Error> {
-        self.shell.failure.take().map_or(Ok(()), Err)
+        match self.shell.failure.take() {
+            Some(error) => Err(error),
+            None => Ok(()),
+        }
     }
 
     /// Returns whether there was any input. Messages come first, since they may restart a timer that is due.

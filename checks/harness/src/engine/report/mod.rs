@@ -24,7 +24,7 @@ pub struct Finding<M: Model> {
     /// The claim.
     pub claim: Claim<M>,
     /// The verdict. Its run, if any, does not depend on the number of threads. It is a shortest one, except that
-    /// the loop of a lasso is only short.
+    /// the loop of a lasso is only short, and unless [`Report::remarks`] says that it may not be.
     pub verdict: Verdict<M>,
     /// How often the claim was triggered; for `sometimes`, the number of states in which it held.
     pub triggers: u64,

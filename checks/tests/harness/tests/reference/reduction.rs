@@ -130,7 +130,8 @@ fn reducible_cases() -> impl Strategy<Value = Case> {
     (cases(), any::<u64>()).prop_map(|(mut case, mut ignored)| {
         case.net = if case.net == Net::Lossy { Net::Lossy } else { Net::Fifo };
         case.paces = case.paces.map(|pace| if pace == Pace::Optional { pace } else { Pace::Budget });
-        (case.budgets.truncations, case.budgets.reverts) = (0, 0);
+        case.budgets.truncations = 0;
+        case.budgets.reverts = 0;
         let unwanted =
             [Flag::Choices, Flag::Clock, Flag::Drift, Flag::ClockResets, Flag::Liveness, Flag::Symmetric];
         case.flags.retain(|flag| !unwanted.contains(flag));

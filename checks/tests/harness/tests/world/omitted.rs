@@ -31,7 +31,11 @@ impl Machine for Rally {
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Start if self.id == NodeId(0) => effects.set_timer(()),
-            Input::Timer(()) => (0..=self.count).for_each(|number| effects.send(NodeId(1), number)),
+            Input::Timer(()) => {
+                for number in 0..=self.count {
+                    effects.send(NodeId(1), number);
+                }
+            }
             Input::Message { from, message } if message >= self.count && message > self.highest => {
                 self.highest = message;
                 if message < self.last {
