@@ -27,41 +27,27 @@ const MAX_SLOWNESS: u64 = 4;
 /// Added to each latency, so that differences of a few milliseconds cost nothing.
 const LATENCY_FLOOR_US: f64 = 5_000.0;
 
+/// Chance explains this many doublings of a latency, divided by the root of the number of samples.
+const LATENCY_NOISE: f64 = 2.0;
+
 /// The weighted sums of recent samples.
 #[derive(Clone, Copy, Debug, Default)]
 struct Samples {
     count: f64,
     sum: f64,
-    squares: f64,
 }
 
 impl Samples {
     fn fade(&mut self, kept: f64) {
-        *self = Samples { count: self.count * kept, sum: self.sum * kept, squares: self.squares * kept };
-    }
-
-    fn merge(&mut self, other: Samples, weight: f64) {
-        self.count += weight * other.count;
-        self.sum += weight * other.sum;
-        self.squares += weight * other.squares;
+        *self = Samples { count: self.count * kept, sum: self.sum * kept };
     }
 
     fn push(&mut self, value: f64, kept: f64) {
-        self.fade(kept);
-        self.merge(Samples { count: 1.0, sum: value, squares: value * value }, 1.0);
-    }
-
-    /// Whether nothing but rounding errors is left.
-    fn is_empty(self) -> bool {
-        self.count <= 1e-9
+        *self = Samples { count: self.count * kept + 1.0, sum: self.sum * kept + value };
     }
 
     fn mean(self) -> f64 {
-        if self.is_empty() { 0.0 } else { self.sum / self.count }
-    }
-
-    fn deviation(self) -> f64 {
-        (self.squares / self.count - self.mean() * self.mean()).max(0.0).sqrt()
+        self.sum / self.count
     }
 }
 
@@ -83,29 +69,25 @@ struct Record {
 #[derive(Debug, Default)]
 pub(super) struct Costs {
     records: BTreeMap<HostId, Record>,
-    /// The errors of the hosts whose latest attempt succeeded. So broken hosts do not excuse each other.
+    /// The results that followed a success of the same host. So broken hosts do not excuse each other.
     usual_errors: Samples,
     /// The attempts that have ended in this tick, each multiplied by the load of its host.
     pub(super) traffic: f64,
-    /// The latencies of the median host at the last tick.
-    usual_latencies: Option<Samples>,
+    /// The mean of the median host's `latencies` at the last tick.
+    usual_latency: Option<f64>,
 }
 
 impl Costs {
     pub(super) fn record(&mut self, host: HostId, ending: Ending) {
         let record = self.records.entry(host).or_default();
-        if record.run == 0 {
-            self.usual_errors.merge(record.errors, -1.0);
+        if record.run == 0 && record.errors.count > 0.0 {
+            self.usual_errors.push(f64::from(ending != Ending::Answered), 1.0 - 1.0 / MAX_ERRORS);
         }
 
         if ending == Ending::Answered {
-            // The end of an outage of its own says more about a host than the errors during it.
-            if record.run >= Ejection::FAILURES && !self.usual_errors.is_empty() {
-                record.errors = Samples::default();
-            }
+            // The end of an outage says more about a host than the errors during it.
+            record.errors.push(0.0, if record.run >= Ejection::FAILURES { 0.0 } else { KEPT_BY_SAMPLE });
             record.run = 0;
-            record.errors.push(0.0, KEPT_BY_SAMPLE);
-            self.usual_errors.merge(record.errors, 1.0);
         } else {
             record.errors.push(1.0, 1.0 - 1.0 / MAX_ERRORS);
             record.run = record.run.saturating_add(1);
@@ -121,14 +103,14 @@ impl Costs {
         self.records.entry(host).or_default().latencies.push(sample, KEPT_BY_SAMPLE);
     }
 
-    /// The share of errors on the hosts that work.
+    /// The share of errors on the hosts that work. A few are left out, since each outage begins with one.
     pub(super) fn usual_share(&self) -> f64 {
-        self.usual_errors.mean().clamp(0.0, 1.0)
+        (self.usual_errors.sum - FREE_ERRORS).max(0.0) / self.usual_errors.count.max(1.0)
     }
 
     /// The latency of the median host, once it is known.
     pub(super) fn usual_latency_us(&self) -> Option<u32> {
-        self.usual_latencies.map(|usual| usual.mean().exp2() as u32)
+        self.usual_latency.map(|usual| usual.exp2() as u32)
     }
 
     /// The hosts that have results, each with whether one is of this tick.
@@ -150,52 +132,45 @@ impl Costs {
         let expected = errors.count * self.usual_share();
         let noise = 3.0 * (expected * (1.0 - self.usual_share())).sqrt();
         let excess = errors.sum - expected - noise;
-        if excess > FREE_ERRORS && !self.usual_errors.is_empty() { excess as u64 } else { 0 }
+        if excess > FREE_ERRORS { excess as u64 } else { 0 }
     }
 
     fn slowness(&self, Record { latencies, .. }: &Record) -> u64 {
         // A single sample says more about its request than about the host.
-        let Some(usual) = self.usual_latencies.filter(|_| latencies.count > 1.0) else { return 0 };
-        let noise = (2.0 * usual.deviation() + 0.5) / (latencies.count - 1.0).sqrt();
-        let ratio = (latencies.mean() - usual.mean() - noise).exp2();
+        let Some(usual) = self.usual_latency.filter(|_| latencies.count > 1.0) else { return 0 };
+        let ratio = (latencies.mean() - usual - LATENCY_NOISE / (latencies.count - 1.0).sqrt()).exp2();
         (ratio as u64).saturating_sub(1).min(MAX_SLOWNESS)
     }
 
     /// Lets all samples fade, and finds the median host.
     pub(super) fn tick(&mut self) {
-        let mut measured: Vec<_> = self.records.values().map(|record| record.latencies).collect();
-        measured.retain(|latencies| latencies.count >= 1.0);
-        measured.sort_by(|left, right| left.mean().total_cmp(&right.mean()));
-        self.usual_latencies = measured.get(measured.len().saturating_sub(1) / 2).copied();
+        let measured = self.records.values().filter(|record| record.latencies.count >= 1.0);
+        let mut means: Vec<f64> = measured.map(|record| record.latencies.mean()).collect();
+        means.sort_by(f64::total_cmp);
+        self.usual_latency = means.get(means.len().saturating_sub(1) / 2).copied();
 
+        // Errors fade with the traffic, or a quiet service would forget a broken host between two requests.
         let elapsed = (std::mem::take(&mut self.traffic) / PAUSE_TRAFFIC).clamp(1.0 / MAX_PAUSE_TICKS, 1.0);
         for record in self.records.values_mut() {
-            // A quiet service would otherwise forget a broken host's errors between two requests.
-            let ticks = if record.run == 0 { 1.0 } else { elapsed };
-            record.errors.fade(1.0 - ticks * (1.0 - KEPT_BY_TICK));
+            record.errors.fade(1.0 - elapsed * (1.0 - KEPT_BY_TICK));
             record.pause = (record.pause - elapsed).max(0.0);
             record.latencies.fade(KEPT_BY_TICK);
             record.is_fresh = false;
         }
-        self.sum_errors();
+    }
+
+    pub(super) fn forget_errors(&mut self) {
+        for record in self.records.values_mut() {
+            record.errors = Samples::default();
+        }
     }
 
     pub(super) fn forget(&mut self, host: HostId) {
-        if let Some(record) = self.records.remove(&host).filter(|record| record.run == 0) {
-            self.usual_errors.merge(record.errors, -1.0);
-        }
+        self.records.remove(&host);
     }
 
     /// Forgets the hosts that were removed.
     pub(super) fn retain(&mut self, members: &Members) {
         self.records.retain(|host, _| members.get(*host).is_some());
-        self.sum_errors();
-    }
-
-    fn sum_errors(&mut self) {
-        self.usual_errors = Samples::default();
-        for record in self.records.values().filter(|record| record.run == 0) {
-            self.usual_errors.merge(record.errors, 1.0);
-        }
     }
 }

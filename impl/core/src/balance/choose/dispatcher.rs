@@ -227,6 +227,29 @@ impl Dispatcher {
 
     /// Records how an attempt ended. If the body of an answer breaks later, report that too.
     pub fn report(&mut self, attempt: &Assignment, ending: Ending) {
+        self.record(attempt, ending, false);
+    }
+
+    /// Like [`Dispatcher::report`], with the time that the attempt took until its response began or it failed.
+    /// [`Policy::ADAPTIVE`] needs that. It replaces [`Assignment::took`].
+    pub fn report_timed(&mut self, attempt: &Assignment, ending: Ending, took: Duration, now_ms: u32) {
+        let us = took.as_micros().try_into().unwrap_or(u32::MAX);
+        let usual_us = self.publisher.costs.usual_latency_us().unwrap_or(ERROR_LATENCY_US);
+        if matches!(ending, Ending::Answered | Ending::TimedOut | Ending::Abandoned)
+            && self.is_current(attempt)
+        {
+            attempt.took(us, now_ms);
+            self.publisher.costs.record_latency(attempt.host, us);
+        } else if ending.is_host_failure() || ending.is_answer() {
+            // Failing fast must not make a host look fast.
+            attempt.took(us.max(usual_us), now_ms);
+        }
+
+        // A quick refusal does its request no harm, so the host may be tried as soon as its ejection ends.
+        self.record(attempt, ending, ending == Ending::Unreached && us < usual_us && self.ejects_outliers());
+    }
+
+    fn record(&mut self, attempt: &Assignment, ending: Ending, is_harmless: bool) {
         let &Assignment { host, key, guard: InFlight(ref load), .. } = attempt;
         let is_evidence = ending.is_answer() || ending.is_host_failure() || ending == Ending::Abandoned;
         if !is_evidence || !self.is_current(attempt) {
@@ -241,7 +264,7 @@ impl Dispatcher {
         let strategy = self.publisher.members().strategy();
         let is_backlog = ending == Ending::Abandoned && strategy.compares_loads() && load.in_flight() > 1;
         self.publisher.costs.traffic += load.in_flight() as f64;
-        if !is_backlog {
+        if !is_backlog && !is_harmless {
             self.publisher.costs.record(host, ending);
         }
         self.publisher.update_handicap(host);
@@ -257,22 +280,6 @@ impl Dispatcher {
         if ending.is_host_failure() || self.ejects_outliers() {
             self.judge(host);
         }
-    }
-
-    /// Like [`Dispatcher::report`], with the time that the attempt took until its response began or it failed.
-    /// [`Policy::ADAPTIVE`] needs that. It replaces [`Assignment::took`].
-    pub fn report_timed(&mut self, attempt: &Assignment, ending: Ending, took: Duration, now_ms: u32) {
-        let us = took.as_micros().try_into().unwrap_or(u32::MAX);
-        if matches!(ending, Ending::Answered | Ending::TimedOut | Ending::Abandoned)
-            && self.is_current(attempt)
-        {
-            attempt.took(us, now_ms);
-            self.publisher.costs.record_latency(attempt.host, us);
-        } else if ending.is_host_failure() || ending.is_answer() {
-            // Failing fast must not make a host look fast.
-            attempt.took(us.max(self.publisher.costs.usual_latency_us().unwrap_or(ERROR_LATENCY_US)), now_ms);
-        }
-        self.report(attempt, ending);
     }
 
     /// Whether a new request would have to wait: hosts are eligible, but each is unready or at its limit.

@@ -203,6 +203,7 @@ impl<D: Discipline> Publisher<D> {
 
     /// Ends all ejections early, because no host answers. Errors then cost nothing either.
     pub(super) fn readmit_all(&mut self) {
+        self.costs.forget_errors();
         self.update_handicaps();
         let ejected = self.members.iter().filter(|(_, member)| member.ejected > 0);
         let ejected: Vec<_> = ejected.map(|(host, _)| host).collect();

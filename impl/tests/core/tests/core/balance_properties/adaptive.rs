@@ -62,6 +62,21 @@ fn a_host_that_fails_at_once_loses_most_of_its_share() {
     });
 }
 
+#[test]
+fn a_failed_connection_is_a_cost_only_if_it_delays_its_request() {
+    for (ms, has_cost) in [(1, false), (2_000, true)] {
+        let mut dispatcher = Dispatcher::new(Config::without_panic()).unwrap();
+        dispatcher.publisher().publish(&[Change::Hosts(vec![Host::new(0, 1), Host::new(1, 1)])]);
+
+        for (id, ending, ms) in [(1, Ending::Answered, 20), (0, Ending::Unreached, ms)].repeat(10) {
+            let attempt = dispatcher.assign(id.into(), &[], |host| host == HostId(id)).unwrap();
+            dispatcher.report_timed(&attempt, ending, Duration::from_millis(ms), 0);
+            dispatcher.publisher().tick();
+        }
+        assert_eq!(dispatcher.publisher().load(HostId(0)).unwrap().cost(0) > 0, has_cost);
+    }
+}
+
 /// Lets host 0 fail while the others answer. Returns how many ticks each of its first three ejections lasts.
 fn ejection_ticks(config: Config, hosts: u64, ending: Ending) -> [usize; 3] {
     let mut dispatcher = Dispatcher::new(config).unwrap();
