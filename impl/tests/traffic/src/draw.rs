@@ -71,6 +71,11 @@ impl Scenario {
         1e3 * workers / self.work_ms / (1.0 - self.bad_share - self.poll_share)
     }
 
+    /// The share of all workers that is busy outside a burst.
+    pub(crate) fn load(&self) -> f64 {
+        self.phases[0].1 / self.full_rate()
+    }
+
     /// The expected number of requests and probes.
     pub fn size(&self) -> f64 {
         let probes = if self.has_probes { self.hosts * self.balancers } else { 0 };
@@ -87,7 +92,7 @@ impl Scenario {
         };
         let least =
             self.faults.iter().map(|fault| sound_weight(fault.from_ms)).min().unwrap_or(self.total_weight());
-        self.phases[0].1 / self.full_rate() * f64::from(self.total_weight()) / f64::from(least)
+        self.load() * f64::from(self.total_weight()) / f64::from(least)
     }
 
     /// The scenarios that lack one feature of this one, at the same load.

@@ -6,7 +6,7 @@
 use crate::{
     clients::{Outcome, Results},
     reference,
-    scenarios::{Scenario, Symptom},
+    scenarios::{Fault, Scenario, Symptom},
     simulation,
 };
 
@@ -29,29 +29,42 @@ pub enum Violation {
     Recovery([f64; 2], [f64; 2]),
 }
 
-impl Violation {
-    /// The class of inputs that may violate this property, if the scenario is in one. The manual gives the reasons.
-    pub fn class(self, scenario: &Scenario) -> Option<&'static str> {
-        let all_faults = |test: fn(Symptom) -> bool| scenario.faults.iter().all(|fault| test(fault.symptom));
-        let has_burst = scenario.phases.len() > 1;
-        let has_polls = scenario.poll_share > 0.1;
-        let is_plain_outage = all_faults(|it| matches!(it, Symptom::Restarts | Symptom::Status(500, _)))
-            && scenario.faults.len() <= 5
-            && scenario.balancers == 1
-            && !(has_burst || has_polls || (scenario.has_probes && scenario.do_probes_wait));
+/// The result of one scenario.
+#[derive(Clone, Copy, Debug)]
+pub struct Verdict {
+    /// Our percentage of failed requests, and the reference's.
+    pub failed_percent: [f64; 2],
+    /// The first property that does not hold.
+    pub violation: Option<Violation>,
+}
 
-        let busy_workers = scenario.phases[0].1 / scenario.full_rate() * scenario.workers as f64;
-        let is_sparse = busy_workers < scenario.balancers as f64;
+impl Scenario {
+    /// Whether this is a variant of [the recoveries](crate::scenarios::RECOVERIES), at up to their load.
+    pub fn is_recovery(&self) -> bool {
+        let has_polls = self.poll_share > 0.1;
+        let has_their_faults = match self.faults {
+            [Fault { symptom: Symptom::Slow(_), from_ms, until_ms, .. }] => until_ms - from_ms <= 3_000,
+            _ if has_polls => false,
+            [Fault { symptom: Symptom::Hangs(..0.2), .. }] => self.has_probes,
+            all => all.iter().all(|it| matches!(it.symptom, Symptom::Restarts | Symptom::Status(500, _))),
+        };
+        let is_plain = self.balancers == 1 && self.weights == [1] && self.hosts <= 5 && !self.do_probes_wait;
+        has_their_faults && is_plain && self.phases.len() == 1 && self.load() <= 0.7
+    }
 
-        match self {
-            Violation::Failures(..) if is_plain_outage => None,
-            Violation::Failures(..) if is_sparse && (scenario.weights.len() > 1 || scenario.hosts > 32) => {
-                Some("ties")
-            }
-            Violation::Recovery(..) if has_polls && !all_faults(|it| matches!(it, Symptom::Slow(_))) => {
-                Some("polls")
-            }
-            _ => (scenario.peak_load() > if has_burst { 0.7 } else { 0.9 }).then_some("overload"),
+    /// The class of inputs in which a property may be violated, if this is in one. The manual gives the reasons.
+    pub fn class(&self) -> Option<&'static str> {
+        let has_burst = self.phases.len() > 1;
+        let is_sparse = self.load() * (self.workers as f64) < self.balancers as f64;
+
+        if self.is_recovery() {
+            None
+        } else if self.peak_load() > if has_burst { 0.7 } else { 0.9 } {
+            Some("overload")
+        } else if self.poll_share > 0.1 {
+            Some("polls")
+        } else {
+            (is_sparse && (self.weights != [1] || self.hosts * self.balancers > 32)).then_some("ties")
         }
     }
 }
@@ -91,7 +104,7 @@ impl Pool {
 }
 
 /// Checks both properties of [`Violation`].
-pub fn check(scenario: &Scenario, seed: u64) -> Result<(), Violation> {
+pub fn check(scenario: &Scenario, seed: u64) -> Verdict {
     let pools = |run| {
         [*scenario, Scenario { faults: &[], ..*scenario }].map(|scenario| Pool {
             scenario,
@@ -109,19 +122,20 @@ pub fn check(scenario: &Scenario, seed: u64) -> Result<(), Violation> {
     loop {
         let ours = ours.after(runs);
         let theirs = theirs.after(runs);
-        let verdict = if ours.whole.failed_percent() > theirs.whole.failed_percent() + 1.0 {
-            Err(Violation::Failures(ours.whole.failed_percent(), theirs.whole.failed_percent()))
+        let failed_percent = [ours.whole.failed_percent(), theirs.whole.failed_percent()];
+        let violation = if failed_percent[0] > failed_percent[1] + 1.0 {
+            Some(Violation::Failures(failed_percent[0], failed_percent[1]))
         } else if theirs.has_recovered(theirs_faultless.after(runs), 0.4)
             && !ours.has_recovered(ours_faultless.after(runs), 1.0)
         {
-            Err(Violation::Recovery(ours.late_figures(), ours_faultless.late_figures()))
+            Some(Violation::Recovery(ours.late_figures(), ours_faultless.late_figures()))
         } else {
-            Ok(())
+            None
         };
 
-        let (min_runs, min_requests) = if verdict.is_ok() { (1, MIN_REQUESTS) } else { CONFIRMATION };
+        let (min_runs, min_requests) = if violation.is_none() { (1, MIN_REQUESTS) } else { CONFIRMATION };
         if runs >= min_runs && ours.whole.requests >= min_requests {
-            return verdict;
+            return Verdict { failed_percent, violation };
         }
         runs *= 2;
     }

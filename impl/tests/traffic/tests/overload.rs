@@ -140,9 +140,11 @@ fn quick_client_errors_leave_a_host_its_share_and_eject_nobody() {
 }
 
 /// In the first two, a quiet host recovers. In the third, copies of reads could prolong a backlog that delays probes.
+/// In the fourth, seven balancers must each notice the end of a restart.
 #[test]
 fn drawn_scenarios_that_need_a_particular_rule_pass() {
-    for seed in [3_794_268_381, 3_794_268_481, 10_636] {
-        finder::check(&Scenario::draw(seed), seed).unwrap_or_else(|violation| panic!("{seed}: {violation}"));
+    for seed in [3_794_268_381, 3_794_268_481, 10_636, 996] {
+        let verdict = finder::check(&Scenario::draw(seed), seed);
+        assert!(verdict.violation.is_none(), "{seed}: {verdict:?}");
     }
 }
