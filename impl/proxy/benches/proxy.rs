@@ -1,6 +1,7 @@
 //! The proxy beside HAProxy and nginx, on the same three backends. `docs/contributing/benchmarks.md` describes the method.
 //!
 //! With `--summary` it measures for about two minutes, and otherwise runs each part briefly.
+//! `QUORATE_PROGRAM` names another `quorated` to measure.
 
 use std::{
     fs,
@@ -67,17 +68,19 @@ fn backends(folder: &Path) -> [Server; 3] {
     [0, 1, 2].map(|number| nginx(folder, "1", number, "", &format!("return 200 {};", "x".repeat(100))))
 }
 
-/// All have one thread, two choices, three attempts, and add the same headers.
+/// All have one thread, least connections, three attempts, and add the same headers.
 fn proxy(folder: &Path, which: usize) -> Server {
     let ([a, b, c], listen) = ([0, 1, 2].map(address), address(3 + which));
     if which == 0 {
         let flags = format!(
-            "--threads 1 --policy two-choices --admin 127.0.0.1:0 --listen {listen} --check-path / --instances {a},{b},{c}"
+            "--threads 1 --admin 127.0.0.1:0 --listen {listen} --check-path / --instances {a},{b},{c}"
         );
-        Server::start(pinned("0", env!("CARGO_BIN_EXE_quorate-proxy")).args(flags.split(' ')), 3)
+        let quorated = std::env::var("QUORATE_PROGRAM").ok();
+        let mut command = pinned("0", quorated.as_deref().unwrap_or(env!("CARGO_BIN_EXE_quorate-proxy")));
+        Server::start(command.args(quorated.map(|_| "proxy")).args(flags.split(' ')), 3)
     } else if which == 1 {
         let config = format!(
-            "global\n nbthread 1\n maxconn 400\nlisten proxy\n bind {listen}\n mode http\n balance random(2)
+            "global\n nbthread 1\n maxconn 400\nlisten proxy\n bind {listen}\n mode http\n balance leastconn
              timeout connect 2s\n timeout server 5s\n timeout client 75s\n http-reuse always
              retries 2\n option redispatch 1\n retry-on all-retryable-errors\n option httpchk\n option forwardfor
              http-request set-header X-Forwarded-Proto http\n http-request add-header Via \"1.1 haproxy\"
@@ -87,7 +90,7 @@ fn proxy(folder: &Path, which: usize) -> Server {
         Server::start(pinned("0", "haproxy").arg("-f").arg(folder.join("haproxy.cfg")), 4)
     } else {
         let upstream = format!(
-            "upstream all {{ random two least_conn; server {a}; server {b}; server {c};
+            "upstream all {{ least_conn; server {a}; server {b}; server {c};
              keepalive 192; keepalive_requests 100000000; }}"
         );
         let location = "proxy_pass http://all; proxy_http_version 1.1; proxy_set_header Connection '';
