@@ -84,7 +84,12 @@ fn main() {
     }
 
     if is_selected("tls") {
-        every_tls_setup_keeps_its_quorum(&release("QUORATE_TLS_RELEASE", ANY_CERTIFICATE));
+        let old = release("QUORATE_TLS_RELEASE", ANY_CERTIFICATE);
+        roll_under_load(&old);
+        old_directories_and_backups_open(&old);
+        println!("A rolling upgrade from version 0.1.6 has kept its writes and sessions");
+
+        every_tls_setup_keeps_its_quorum(&old);
     }
 }
 
