@@ -30,12 +30,12 @@ fn seeds(is_wanted: fn(&Scenario) -> bool, divisor: usize) -> Vec<u64> {
     (first..).filter(is_selected).take(count.unwrap_or(36) as usize / divisor).collect()
 }
 
-/// Panics at a violation outside the classes.
+/// Panics at a violation that no class excuses.
 fn judge(seed: u64) -> Verdict {
     let scenario = Scenario::draw(seed);
     let verdict = check(&scenario, seed);
     let Some(violation) = verdict.violation else { return verdict };
-    let Some(class) = scenario.class() else {
+    let Some(class) = violation.excuse(&scenario) else {
         let short = shorten(scenario, |scenario| check(scenario, seed).violation.is_some());
         panic!(
             "QUORATE_SEED={seed} QUORATE_SCENARIOS=1: {violation}. This simpler one fails too: {short:#?}"

@@ -46,7 +46,7 @@ impl Scenario {
             [Fault { symptom: Symptom::Slow(_), from_ms, until_ms, .. }] => until_ms - from_ms <= 3_000,
             _ if has_polls => false,
             [Fault { symptom: Symptom::Hangs(..0.2), .. }] => self.has_probes,
-            all => all.iter().all(|it| matches!(it.symptom, Symptom::Restarts | Symptom::Status(500, _))),
+            all => all.iter().all(is_outage),
         };
         let is_plain = self.balancers == 1 && self.weights == [1] && self.hosts <= 5 && !self.do_probes_wait;
         has_their_faults && is_plain && self.phases.len() == 1 && self.load() <= 0.7
@@ -67,6 +67,26 @@ impl Scenario {
             (is_sparse && (self.weights != [1] || self.hosts * self.balancers > 32)).then_some("ties")
         }
     }
+}
+
+impl Violation {
+    /// The scenario's class, if it excuses this violation. None excuses failed requests in a plain outage.
+    pub fn excuse(self, scenario: &Scenario) -> Option<&'static str> {
+        let Scenario { faults, balancers, phases, poll_share, has_probes, do_probes_wait, .. } = *scenario;
+        let is_plain_outage = faults.iter().all(is_outage)
+            && faults.len() <= 5
+            && balancers == 1
+            && !(phases.len() > 1 || poll_share > 0.1 || (has_probes && do_probes_wait));
+
+        scenario.class().filter(|class| match self {
+            Violation::Failures(..) => !is_plain_outage,
+            Violation::Recovery(..) => *class != "ties",
+        })
+    }
+}
+
+fn is_outage(fault: &Fault) -> bool {
+    matches!(fault.symptom, Symptom::Restarts | Symptom::Status(500, _))
 }
 
 /// The pooled runs of one balancer in one scenario.
