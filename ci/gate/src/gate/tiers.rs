@@ -16,6 +16,9 @@ const DOC_TESTS: &str = "doc";
 /// The test programs that only run registered checks. The step `check` runs those.
 const CHECK_RUNNERS: [&str; 2] = ["quick", "other-quick"];
 
+/// The package whose tests are not optimised otherwise, but compute for so long at the full tier that it pays.
+const OPTIMISED: &str = "quorate-harness-tests";
+
 /// `full` for the full tier, and `PROTOCOL/deep/SCOPE` for each scope of the deep tier. The full tier is not split by
 /// protocol, because the name of a protocol also selects some checks of the node.
 pub(super) fn check_parts(job: &mut Job<'_>) -> Result<Vec<String>> {
@@ -70,7 +73,11 @@ pub(super) fn test(job: &mut Job<'_>, part: &str) -> Result<()> {
         package => ("--tests", format!("$CARGO_PKG_NAME != {package} || {runs_checks}")),
     };
     let runner = ["bash", "-c", &format!(r#"[[ {is_other_part} ]] || exec "$0" "$@""#)];
-    let config = quote(format!(r#"target."cfg(all())".runner = {runner:?}"#))?;
+    let mut config = quote(format!(r#"target."cfg(all())".runner = {runner:?}"#))?;
+    if part == OPTIMISED {
+        config += &format!(" --config profile.dev.package.{part}.opt-level=1");
+    }
+
     let output = job.run(&format!(
         "QUORATE_TIER=full cargo test --workspace --locked --no-fail-fast {targets} --config {config}"
     ))?;
