@@ -46,9 +46,14 @@ impl Draw {
         Draw { rng, round: 0, index: None }
     }
 
+    /// Makes later calls name other keys.
+    pub(super) fn change_keys(&mut self) {
+        self.round += 1;
+    }
+
     /// The calls that remove everything.
     pub(super) fn reset(&mut self) -> Vec<Call> {
-        self.round += 1;
+        self.change_keys();
         let mut calls = vec![call("DELETE", "kv/?recurse", "")];
         calls.extend(SERVICES.map(|(id, _)| call("PUT", &format!("agent/service/deregister/{id}"), "")));
         calls.extend(

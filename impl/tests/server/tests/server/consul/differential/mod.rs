@@ -59,6 +59,14 @@ impl Side {
         json!({"status": response.status, "headers": headers(&response), "body": body})
     }
 
+    /// Whether a key is held by a session of a node that the drawn transactions change.
+    fn has_holder_on_drawn_node(&mut self) -> bool {
+        let keys = self.client.call("GET", "kv/?recurse", "").body;
+        let sessions = self.client.get("session/list");
+        let mut on_drawn_nodes = sessions.as_array().unwrap().iter().filter(|it| it["Node"] != "server-1");
+        on_drawn_nodes.any(|session| keys.contains(session["ID"].as_str().unwrap()))
+    }
+
     /// The newest session has the alias 0.
     fn aliases(&self) -> impl Iterator<Item = (String, &String)> {
         self.sessions.iter().rev().enumerate().map(|(age, id)| (draw::session_alias(age), id))
@@ -162,6 +170,11 @@ fn random_calls_get_consuls_responses() {
             if let Some(difference) = difference(&ours, &theirs) {
                 differences.push(format!("{} {} {}\n    {difference}", call.method, call.path, call.body));
                 break;
+            }
+
+            // When Consul rolls back the end of a session, it keeps the lock-delays of the session's keys.
+            if theirs["status"] == 409 && sides[1].has_holder_on_drawn_node() {
+                draw.change_keys();
             }
         }
         let reset = draw.reset();
