@@ -212,7 +212,8 @@ async fn main() {
         (true, _) => &scenarios::ALL,
         _ => &[scenarios::SLOW_GET],
     };
-    println!("| scenario | failed requests | with HAProxy | p99, ms | with HAProxy |\n|---|--:|--:|--:|--:|");
+    println!("| scenario | our failures | HAProxy's failures | our p99, ms | HAProxy's p99, ms |");
+    println!("|---|--:|--:|--:|--:|");
     for batch in scenarios.chunks(CONCURRENT) {
         let rows: Vec<_> = batch.iter().map(|scenario| tokio::spawn(compare(*scenario, seed))).collect();
         for row in rows {
