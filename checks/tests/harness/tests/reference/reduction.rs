@@ -70,10 +70,13 @@ fn model(case: &Case, reader: Reader, reduced: bool) -> Drawn {
 
 /// Searches as if the search were already large enough for the reduction.
 fn searched(model: &Drawn) -> Report<Drawn> {
+    // On FIFO links the reduction can add a few states, because it keeps the dead messages that mark a crash.
+    let states = if model.scope().reduced { 2 * MAX_STATES } else { MAX_STATES };
+
     model.try_reduction(100_000);
     search(
         model,
-        &Options { limits: Limits { states: Some(MAX_STATES), ..Limits::default() }, ..Options::single() },
+        &Options { limits: Limits { states: Some(states), ..Limits::default() }, ..Options::single() },
     )
 }
 
