@@ -1,4 +1,5 @@
 //! Tests of Consul's filter language.
 
 mod consul;
-mod random;
+mod language_properties;
+mod limits;

@@ -1,8 +1,8 @@
-//! Random and hostile input: printed filters parse back, and no input crashes or stalls the parser.
+//! Property tests: printed filters parse back, and filters evaluate as documented.
 
 use proptest::prelude::*;
-use quorate_core::balance::filter::{Comparison, Filter, Invalid, Operator, Part, Selector};
-use quorate_filter::{Reason, parse};
+use quorate_core::balance::filter::{Comparison, Filter, Operator, Part, Selector};
+use quorate_filter::parse;
 use regex_automata::{Anchored, Input, dfa::Automaton, dfa::dense};
 
 /// Valid tokens of the filter language, and slightly wrong ones.
@@ -104,6 +104,32 @@ fn pieces() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
+    fn a_filter_combines_its_comparisons_like_a_stack_machine(filter in filter()) {
+        let mut stack = Vec::new();
+        for part in filter.parts() {
+            let mut pop = || -> bool { stack.pop().unwrap() };
+            let value = match part {
+                Part::Test(comparison) => comparison.is_negated,
+                Part::Not => !pop(),
+                Part::And => pop() & pop(),
+                Part::Or => pop() | pop(),
+            };
+            stack.push(value);
+        }
+        prop_assert_eq!(vec![filter.holds(|comparison| comparison.is_negated)], stack);
+    }
+
+    #[test]
+    fn operators_compare_whole_texts_substrings_and_numbers(field in 0..13_u32, value in 0..13_u32) {
+        let (text, part) = (field.to_string(), value.to_string());
+        let [equals, contains] = [Operator::Equals, Operator::Contains].map(|new| new(part.clone()));
+
+        prop_assert_eq!(equals.holds(&text), field == value);
+        prop_assert_eq!(equals.holds_for_number(field), field == value);
+        prop_assert_eq!(contains.holds(&text), text.starts_with(&part) || text.ends_with(&part));
+    }
+
+    #[test]
     fn a_filter_round_trips_through_text_and_json(filter in filter()) {
         let text = filter.to_string();
         prop_assert_eq!(parse(&text), Ok(filter.clone()), "{}", text);
@@ -128,70 +154,4 @@ proptest! {
         let holds = filter.holds(|comparison| comparison.operator.holds(&text));
         prop_assert_eq!(holds, wanted.is_some(), "pattern {} on the text {:?}", pattern, text);
     }
-}
-
-/// The inputs have 300,000 repetitions. A recursive parser would overflow the stack on them, and a
-/// backtracking parser would never finish.
-#[test]
-fn very_deep_and_very_long_filters_are_handled_safely() {
-    let many = 300_000;
-    let test = "Service.ID == 1";
-    let reason = |text: &str| parse(text).map_err(|error| error.reason);
-    assert_eq!(reason(&"(".repeat(many)), Err(Reason::Deep));
-    assert_eq!(reason(&"not (".repeat(many)), Err(Reason::Deep));
-    assert_eq!(reason(&format!("{}{test}", "not ".repeat(many))), reason(test));
-    assert_eq!(reason(&format!("{}{test}{}", "(".repeat(64), ")".repeat(64))), reason(test));
-    assert_eq!(reason(&vec![test; 65].join(" or ")), Err(Reason::Invalid(Invalid::Many)));
-    assert_eq!(reason(&vec![test; many].join(" and ")), Err(Reason::Invalid(Invalid::Many)));
-    assert_eq!(reason(&format!("Service.ID == {}", "1".repeat(many))), Err(Reason::Invalid(Invalid::Long)));
-    // The next filters fail quickly, because a limit stops the parser before it has compiled all their
-    // regular expressions.
-    let long = format!("Service.ID matches `{}`", "(a|b)?".repeat(many));
-    assert_eq!(reason(&long), Err(Reason::Invalid(Invalid::Long)));
-    let slow = vec!["Service.ID matches `(a|b)*a(a|b){4}`"; many].join(" or ");
-    assert_eq!(reason(&slow), Err(Reason::Invalid(Invalid::Many)));
-    let class = format!("{}^a]{}", "[".repeat(100), "b]".repeat(99));
-    let slow = vec![format!("Service.ID matches `(?i){class}`"); 64].join(" or ");
-    assert!(matches!(reason(&slow), Err(Reason::Pattern(_))));
-    let all = parse(&vec![test; 64].join(" or ")).expect("expected 64 comparisons to be allowed");
-    assert!(all.holds(|_| true) && !all.holds(|_| false));
-}
-
-/// A short regular expression can have a huge automaton.
-#[test]
-fn an_expression_with_too_many_states_is_refused() {
-    for pattern in ["(a|b)*a(a|b){20}", "((a{100}){100}){100}", "[^a]{400}b"] {
-        let error = parse(&format!("Service.ID matches `{pattern}`"))
-            .expect_err("expected the automaton to be too large");
-        assert_eq!(
-            error.to_string(),
-            "column 20: invalid regular expression: it has too many states",
-            "{pattern}"
-        );
-    }
-}
-
-/// A message from the network may contain anything, so an invalid filter must fail to deserialise.
-#[test]
-fn a_deserialised_filter_is_validated() {
-    let read = |json: &str| serde_json::from_str::<Filter>(json).map_err(|error| error.to_string());
-    let test = r#"{"Test":{"selector":"Checks","operator":"IsEmpty","is_negated":false}}"#;
-    assert!(read(&format!("[{test}]")).is_ok());
-    for operands in [format!("[{test},{test}]"), format!("[{test},\"And\"]"), "[\"Not\"]".to_owned()] {
-        assert!(read(&operands).is_err_and(|error| error.contains("operand")), "{operands}");
-    }
-    let text = test.replace("\"Checks\"", "\"Id\"");
-    assert!(read(&format!("[{text}]")).is_err_and(|error| error.contains("does not support this operator")));
-    let deep = format!("[{test}{}]", ",\"Not\"".repeat(100_001));
-    assert_eq!(read(&deep).map(|filter| filter.to_string()), Ok("not Checks is empty".to_owned()));
-}
-
-#[test]
-fn the_expressions_of_a_filter_share_room_for_length_limits() {
-    let [label, name] = [63, 255].map(|length| format!("Service.ID matches `^.{{1,{length}}}$`"));
-    for (text, length) in [(&label, 63), (&name, 255)] {
-        let keeps = |length| parse(text).unwrap().holds(|test| test.operator.holds(&"é".repeat(length)));
-        assert_eq!([0, 1, length, length + 1].map(keeps), [false, true, true, false]);
-    }
-    assert!(parse(&[name.as_str(); 4].join(" or ")).is_err_and(|error| error.column > name.len()));
 }
