@@ -9,6 +9,7 @@
 //! | `sharing` | the pages of a tree that has snapshots | a plain paged map |
 //! | `single_client` | one client | the replies and events that the test sends |
 //! | `values` | weights, error codes and invariants | their documentation |
+//! | `watches` | the changes that a persistent watch has missed | the history of writes |
 //!
 //! `QUORATE_SEED` repeats a run, and `PROPTEST_CASES` sets the number of cases of each test. A failure prints the property and the
 //! transcript of a shrunk run. A test also fails if it never reaches one of the variants that `kinds.rs` lists for it.
@@ -17,3 +18,4 @@ mod service;
 mod sharing;
 mod single_client;
 mod values;
+mod watches;

@@ -7,8 +7,8 @@ use quorate_core::pages::{Key, Pages};
 use quorate_core_tests::runner::{Draw, check, ensure};
 use quorate_machine::Replicated;
 
-/// Applies an operation to a node below the root: a deletion, or else a creation or a change of its data.
-fn write(tree: &mut Tree, path: String, data: Option<Data>) {
+/// Applies the log entry `index` to a node: a deletion, or else a creation or a change of its data.
+pub(super) fn write(tree: &mut Tree, index: u64, path: String, data: Option<Data>) {
     let operation = match data {
         None => Operation::Delete { path, expected: None },
         Some(data) if tree.node(&path).is_some() => Operation::Set { path, data, expected: None },
@@ -19,7 +19,7 @@ fn write(tree: &mut Tree, path: String, data: Option<Data>) {
     };
 
     let caller = Caller { session: SessionId(1), connection: 0, identities: Vec::new() };
-    tree.apply(1, &Command::Write { caller, at_ms: 0, operations: Operations::One(operation) });
+    tree.apply(index, &Command::Write { caller, at_ms: 0, operations: Operations::One(operation) });
 }
 
 /// The chunks after the head and the one page of sessions.
@@ -56,7 +56,7 @@ fn a_tree_with_snapshots_has_the_pages_of_a_plain_map() {
             let mut draw = Draw::new(step);
             let path = Path::try_from(format!("/{}", draw.below(12))).unwrap();
             let length = draw.pick(&[Some(0), Some(9), Some(30_000), Some(150_000), None]);
-            write(&mut tree, path.as_str().to_owned(), length.map(|length| bytes.part(0..length)));
+            write(&mut tree, 1, path.as_str().to_owned(), length.map(|length| bytes.part(0..length)));
 
             let old_pages = plain.pages();
             plain.insert(root.clone(), tree.node("/").unwrap().clone());
