@@ -6,6 +6,7 @@
 //! | `requests` | reads, writes, watches and timers, with partitions, elections and restarts | the chosen log, in `cluster` |
 //! | `probes` | thresholds, damping, back-off and late results | the history of results |
 //! | `members` | joining, server failure, and clusters with an older release | the disks, and the servers' checks |
+//! | `hosts` | a host's failure and removal, while others take its name | the owner of the name |
 //! | `quota` | writes and deletes of keys near the quota | the lengths of their values |
 //! | `restarts` | stale reads at a restarted server without a quorum | what it showed before |
 //!
@@ -13,6 +14,7 @@
 
 mod cluster;
 mod generate;
+mod hosts;
 mod members;
 mod model;
 mod probes;
