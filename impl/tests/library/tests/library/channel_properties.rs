@@ -4,6 +4,7 @@ use quorate_core::channel::{Handle, Outcome, Receiver, Sound, Status, SubmitErro
 use quorate_core_tests::runner::{Draw, Record, check, variant, words};
 use quorate_machine::RequestId;
 use std::collections::BTreeMap;
+use std::task::{Context, Poll, Waker};
 
 #[derive(Clone, Copy, PartialEq, Debug)]
 struct Words([u64; 2]);
@@ -62,7 +63,13 @@ impl Run {
             *phase = Phase::Taken;
             expected.push((RequestId(*id), *id));
         }
-        if (self.is_open && expected.is_empty()) || draw.one_in(2) {
+
+        let would_block = self.is_open && expected.is_empty();
+        if draw.one_in(3) {
+            let ready = Poll::Ready((!expected.is_empty()).then(|| expected.into()));
+            let found = receiver.poll_take(&mut Context::from_waker(Waker::noop()));
+            assert_eq!(found, if would_block { Poll::Pending } else { ready });
+        } else if would_block || draw.one_in(2) {
             assert_eq!(
                 receiver.take(),
                 expected,
@@ -88,8 +95,17 @@ impl Run {
 
     fn wait_or_cancel(&mut self, record: &Record, draw: &mut Draw<'_>) {
         let Some(id) = draw.among(self.tickets.keys().copied()) else { return };
-        match (draw.below(3), self.tickets.remove(&id).expect("the ticket exists")) {
+        match (draw.below(4), self.tickets.remove(&id).expect("the ticket exists")) {
             (0, _) => {}
+            (3, (mut ticket, phase)) => {
+                let found = ticket.poll_wait(&mut Context::from_waker(Waker::noop()));
+                if let Phase::Ended(outcome) = phase {
+                    assert_eq!(found, Poll::Ready(outcome));
+                } else {
+                    assert_eq!(found, Poll::Pending);
+                    self.tickets.insert(id, (ticket, phase));
+                }
+            }
             (way, (ticket, Phase::Ended(outcome))) => {
                 record.reach(&variant(&outcome), true);
                 assert_eq!(
