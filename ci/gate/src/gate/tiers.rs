@@ -16,7 +16,7 @@ const DOC_TESTS: &str = "doc";
 /// The test programs that only run registered checks. The step `check` runs those.
 const CHECK_RUNNERS: [&str; 2] = ["quick", "other-quick"];
 
-/// The package whose tests are not optimised otherwise, but compute for so long at the full tier that it pays.
+/// The package whose tests are optimised at the full tier, where they would otherwise approach the time limit.
 const OPTIMISED: &str = "quorate-harness-tests";
 
 /// `full` for the full tier, and `PROTOCOL/deep/SCOPE` for each scope of the deep tier. The full tier is not split by

@@ -70,7 +70,7 @@ fn model(case: &Case, reader: Reader, reduced: bool) -> Drawn {
 
 /// Searches as if the search were already large enough for the reduction.
 fn searched(model: &Drawn) -> Report<Drawn> {
-    // On FIFO links the reduction can add a few states, because it keeps the dead messages that mark a crash.
+    // On FIFO links with crashes, a reduced search can have a few more states than the unreduced one.
     let states = if model.scope().reduced { 2 * MAX_STATES } else { MAX_STATES };
 
     model.try_reduction(100_000);

@@ -1,4 +1,5 @@
-//! A silent host fails and is later removed, but never a server, or a node that has taken its name since the failure.
+//! A silent host fails, and is later removed. Its timers must not affect a server with the same name, or a node that
+//! was registered under that name after the failure.
 
 use quorate_core::balance::health::Status;
 use quorate_core::catalog::{
@@ -9,7 +10,7 @@ use quorate_machine::{NodeId, Replicated};
 
 const NAME: &str = "shared";
 
-/// Who has the name.
+/// The current owner of the node name.
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
 enum Owner {
     #[default]
@@ -57,7 +58,7 @@ impl Run {
         host.id = id.into();
         let stamp = self.catalog.host_status(NAME, id).map_or(0, |status| status.stamp);
         let operation = Operation::SyncHost(Inventory::new(host.into(), Vec::new(), 1).into(), stamp);
-        same("a host gets exactly a free name", self.accepts(operation), is_free)
+        same("an inventory is accepted if and only if its name is free", self.accepts(operation), is_free)
     }
 
     /// Ends the host's running timer, and returns whether it was the one for its removal.

@@ -121,8 +121,10 @@ proptest! {
 
     #[test]
     fn operators_compare_whole_texts_substrings_and_numbers(field in 0..13_u32, value in 0..13_u32) {
-        let (text, part) = (field.to_string(), value.to_string());
-        let [equals, contains] = [Operator::Equals, Operator::Contains].map(|new| new(part.clone()));
+        let text = field.to_string();
+        let part = value.to_string();
+        let equals = Operator::Equals(part.clone());
+        let contains = Operator::Contains(part.clone());
 
         prop_assert_eq!(equals.holds(&text), field == value);
         prop_assert_eq!(equals.holds_for_number(field), field == value);

@@ -60,7 +60,9 @@ fn a_persistent_watch_learns_what_it_has_missed() {
 
             for path in PATHS {
                 let found = missed(&tree, path, Interest::Lasting, Zxid(seen_entries));
-                found.iter().for_each(|change| record.reach(&variant(change), true));
+                for change in &found {
+                    record.reach(&variant(change), true);
+                }
                 same("the missed changes are those of the history", found, expected(&tree, path, &history))?;
             }
         }
