@@ -63,12 +63,14 @@ async fn retries_hide_servers_that_hang_fail_or_refuse_connections() {
         std::future::pending::<&str>().await
     }));
     let fails = Router::new().fallback(any(|| async { StatusCode::SERVICE_UNAVAILABLE }));
-    let gone = TcpListener::bind("127.0.0.1:0").await.and_then(|listener| listener.local_addr());
+    // A bound socket that does not listen keeps the other servers off its port.
+    let gone = tokio::net::TcpSocket::new_v4().expect("expected a socket");
+    gone.bind(([127, 0, 0, 1], 0).into()).expect("expected a free port");
     let addresses = [
         server(says("well")).await,
         server(hangs).await,
         server(fails).await,
-        gone.expect("expected the listener to have an address"),
+        gone.local_addr().expect("expected the socket to have an address"),
     ];
 
     let mut config = Config::default();
