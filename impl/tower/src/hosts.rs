@@ -34,6 +34,8 @@ pub struct HostStatus {
     pub failures: u64,
     /// How often the host was ejected.
     pub ejections: u64,
+    /// Whether the host was recently ejected, and has not answered since it returned. See [`Hosts::on_ejection`].
+    pub is_recently_ejected: bool,
     /// The attempts whose clients gave up after an unusually long wait. They are not among the failures.
     pub abandoned: u64,
     /// Those of them since the host's latest answer.
@@ -155,6 +157,7 @@ impl<S> Hosts<S> {
                 answers: host.answers,
                 failures: host.failures,
                 ejections: host.ejections,
+                is_recently_ejected: host.series.is_some(),
                 abandoned: host.abandoned,
                 abandoned_since_answer: host.abandoned_since_answer,
                 failure_share: host.failure_share,

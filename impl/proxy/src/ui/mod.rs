@@ -163,6 +163,8 @@ fn state_in_use(route: &Route, host: &HostStatus) -> (Severity, String) {
 
     if fails_throughout(route, host) {
         (Severity::Critical, failing())
+    } else if host.is_recently_ejected {
+        (Severity::Warning, "on trial after an ejection".to_owned())
     } else if host.failure_share >= WARNING_FAILURE_SHARE {
         (Severity::Warning, failing())
     } else if host.abandoned_since_answer >= WARNING_ABANDONED {

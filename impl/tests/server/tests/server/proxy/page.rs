@@ -44,6 +44,23 @@ fn the_last_instance_is_shown_failing_until_it_recovers() {
 }
 
 #[test]
+fn an_instance_that_returns_from_an_ejection_is_on_trial_until_it_answers() {
+    let instance = Instance::start("a");
+    let proxy = Process::proxy(&(route(&[&instance.address, &named("b")]) + "eject_s = 1"));
+    wait_for(|| !proxy.get().is_empty() && instance.count("GET") > 50);
+    assert_shows(&proxy, &["No problems"]);
+
+    instance.set(Mode::Status(503));
+    wait_for(|| !proxy.get().is_empty() && proxy.read("log").contains("ejected"));
+    wait_for(|| page(&proxy).contains("on trial"));
+    assert_shows(&proxy, &["1 route is degraded"]);
+
+    instance.set(Mode::Well);
+    wait_for(|| proxy.get() == "a");
+    assert!(!page(&proxy).contains("on trial"));
+}
+
+#[test]
 fn one_bad_url_leaves_the_instances_serving() {
     let (instances, config) = Instance::three();
     let proxy = Process::proxy(&config);
