@@ -6,9 +6,10 @@
 
 use quorate::registry::Registry;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use socket2::SockRef;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::time::{Duration, Instant};
 
 /// The first bytes on a connection. They and the two digests after them must stay the same in all releases.
@@ -100,7 +101,7 @@ impl Build {
     pub(crate) fn call(&self, address: &str, caller: &Caller, deadline: Instant) -> io::Result<TcpStream> {
         let left = || deadline.saturating_duration_since(Instant::now()).max(RETRY);
         for (attempt, target) in address.to_socket_addrs()?.cycle().enumerate() {
-            match TcpStream::connect_timeout(&target, left()) {
+            match connect(target, left()) {
                 Ok(socket) => {
                     self.compare(&socket, left())?;
                     return send(&socket, caller).map(|()| socket);
@@ -116,6 +117,22 @@ impl Build {
         }
         Err(io::Error::other("its name has no address"))
     }
+}
+
+/// Opens a connection to another process.
+///
+/// If nothing listens on a local port, the kernel may choose that port as the source. The socket then connects to
+/// itself, and would accept its own handshake.
+fn connect(target: SocketAddr, timeout: Duration) -> io::Result<TcpStream> {
+    let socket = TcpStream::connect_timeout(&target, timeout)?;
+
+    if socket.local_addr()? == socket.peer_addr()? {
+        // An orderly close would hold the worker's port in TIME_WAIT.
+        SockRef::from(&socket).set_linger(Some(Duration::ZERO))?;
+        return Err(ErrorKind::ConnectionRefused.into());
+    }
+
+    Ok(socket)
 }
 
 pub(crate) fn send(mut socket: &TcpStream, message: &impl Serialize) -> io::Result<()> {

@@ -3,6 +3,7 @@
 use crate::config::{RouteTls, Tls};
 use anyhow::{Context, Result, bail, ensure};
 use http::Version;
+use quorate_net::tcp;
 use quorate_net::tls::{self, Pem};
 use rustls::{ClientConfig, client::Resumption, pki_types::ServerName};
 use std::{fs, io, path::Path, sync::Arc};
@@ -33,7 +34,7 @@ pub(crate) fn registry_config(ca_file: &Path) -> Result<Arc<ClientConfig>> {
 
 /// Connects to `host:port`.
 pub(crate) async fn connect(config: Arc<ClientConfig>, address: String) -> io::Result<TlsStream<TcpStream>> {
-    let stream = TcpStream::connect(&address).await?;
+    let stream = tcp::connect(&address).await?;
     tls::connect(config, host_of(&address), stream).await
 }
 

@@ -20,11 +20,11 @@ use http::{Request, StatusCode, header::HOST};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use quorate_core::balance::Condition;
 use quorate_net::client::{self, Transport};
+use quorate_net::tcp;
 use serde::Deserialize;
 use std::{collections::BTreeMap, fmt, io, net::Ipv6Addr, pin::Pin, time::Duration};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
-    net::TcpStream,
     time::{Instant, sleep_until, timeout},
 };
 use tower::BoxError;
@@ -195,7 +195,7 @@ impl Watch {
     async fn query(&self, server: &str, consistency: &str) -> Result<Listing, BoxError> {
         let stream = match &self.connect {
             Some(connect) => connect(server.to_owned()).await?,
-            None => Box::new(TcpStream::connect(server).await?),
+            None => Box::new(tcp::connect(server).await?),
         };
 
         let mut request =

@@ -91,6 +91,34 @@ fn the_coordinator_says_that_it_waits_for_a_worker_that_is_not_started() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_coordinator_that_connects_to_itself_keeps_waiting_and_leaves_the_port_to_the_worker() {
+    let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let library = folder.path().join("self_connect.so");
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/distributed/self_connect.c");
+    assert!(
+        Command::new("cc").args(["-shared", "-fPIC", source, "-o"]).arg(&library).status().unwrap().success()
+    );
+
+    // No other process uses this loopback address.
+    let [_, high, middle, low] = std::process::id().to_be_bytes();
+    let address = format!("127.{}.{middle}.{low}:17800", high + 1);
+    std::fs::write(folder.path().join("hosts"), &address).unwrap();
+
+    let output = Command::new(FIXTURE)
+        .args(["check", "models", "--hosts", "hosts", "--peer-timeout", "1"])
+        .env("LD_PRELOAD", &library)
+        .current_dir(&folder)
+        .output()
+        .unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(errors.contains("connecting to itself") && errors.contains("nothing listens there"), "{errors}");
+
+    let _worker = Worker::of(&mut Command::new(FIXTURE), &["--listen", &address]);
+    check_on(&address, PLANTED).assert(0, "2 processes");
+}
+
+#[test]
 fn invalid_usage_is_rejected_with_the_cause() {
     let worker = Worker::start();
     check_on(&format!("{0}\n{0}", worker.address), "models").assert(2, "is listed twice");

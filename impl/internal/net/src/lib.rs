@@ -14,5 +14,6 @@ pub mod metrics;
 #[cfg(feature = "probe")]
 pub mod probe;
 pub mod systemd;
+pub mod tcp;
 #[cfg(feature = "tls")]
 pub mod tls;

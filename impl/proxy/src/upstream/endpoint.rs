@@ -3,9 +3,10 @@
 use crate::tls::{InstanceTls, host_of};
 use http::Version;
 use quorate_net::client::Transport;
+use quorate_net::tcp;
 use quorate_tower::Unsent;
 use std::time::Duration;
-use tokio::{net::TcpStream, time::timeout};
+use tokio::time::timeout;
 use tower::BoxError;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -32,7 +33,7 @@ impl Endpoint {
     }
 
     pub(super) async fn connect(&self, version: Version) -> Result<Box<dyn Transport>, BoxError> {
-        let Ok(socket) = timeout(CONNECT_TIMEOUT, TcpStream::connect(&self.target)).await else {
+        let Ok(socket) = timeout(CONNECT_TIMEOUT, tcp::connect(&self.target)).await else {
             return Err(format!("no connection within {CONNECT_TIMEOUT:?}").into());
         };
         let socket = socket?;

@@ -9,6 +9,7 @@ use quorate_core::lock::{Error, SessionId};
 use quorate_core::node::{ClientRequest, ConnectRequest, ConnectResponse, Message};
 use quorate_machine::Connection;
 use quorate_net::address::Address;
+use quorate_net::tcp;
 use quorate_net::tls;
 use quorate_wire::zookeeper::{Connect, Connected, Header, Operation, Reply, Response, frame, open};
 use rustls::ClientConfig;
@@ -16,7 +17,6 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
@@ -116,7 +116,7 @@ impl Drop for Link {
 impl Dial {
     async fn connect(&self) -> Result<Stream> {
         let Address { host, port } = &self.address;
-        let stream = TcpStream::connect((host.as_str(), *port)).await?;
+        let stream = tcp::connect((host.as_str(), *port)).await?;
         stream.set_nodelay(true)?;
 
         Ok(match &self.tls {

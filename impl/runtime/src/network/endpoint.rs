@@ -8,6 +8,7 @@ use crate::error::{Error, ErrorKind};
 use crate::identity::Identity;
 use quorate_machine::NodeId;
 use quorate_net::address::Address;
+use quorate_net::tcp;
 use quorate_net::tls::{self, Pem, finish_handshake};
 use rustls::{ClientConfig, pki_types::CertificateDer};
 use serde::{Deserialize, Serialize};
@@ -86,7 +87,7 @@ impl Endpoint {
 
     pub(super) async fn dial(&self, to: NodeId) -> io::Result<Stream> {
         let address = &self.members[usize::from(to.0)];
-        let socket = TcpStream::connect(&address.resolve().await?[..]).await?;
+        let socket = tcp::connect(&address.resolve().await?[..]).await?;
         socket.set_nodelay(true)?;
         let mut stream: Stream = match &self.tls {
             Some((client, _)) => {

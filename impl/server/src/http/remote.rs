@@ -3,6 +3,7 @@
 use crate::system::tls::{self, Stream, read_pem};
 use anyhow::{Result, anyhow, bail};
 use quorate_net::address::Address;
+use quorate_net::tcp;
 use quorate_net::tls::{client_config, identity, system_authorities};
 use rustls::ClientConfig;
 use std::error::Error;
@@ -93,7 +94,7 @@ impl Remote {
     async fn connect_tcp(&self) -> std::io::Result<TcpStream> {
         let Address { host, port } = self.address();
         let Some((index, count)) = self.share else {
-            return TcpStream::connect((host.as_str(), *port)).await;
+            return tcp::connect((host.as_str(), *port)).await;
         };
 
         // The name may have gained addresses. In a fixed order, a silent one would hide those after it.
@@ -101,7 +102,7 @@ impl Remote {
         all.sort();
         let mut own: Vec<_> = all[index % all.len()..].iter().copied().step_by(count).collect();
         fastrand::shuffle(&mut own);
-        TcpStream::connect(&own[..]).await
+        tcp::connect(&own[..]).await
     }
 
     /// Opens a connection to the server, with TLS if that is configured.

@@ -2,17 +2,16 @@
 
 use super::options::Options;
 use crate::address::Address;
-use crate::{client::Transport, tls};
+use crate::{client::Transport, tcp, tls};
 use quorate_core::catalog::Definition;
 use rustls::ClientConfig;
 use std::{io, sync::LazyLock};
-use tokio::net::TcpStream;
 
 /// Shared by all probes, so that the system's authorities are read only once.
 static TLS: LazyLock<ClientConfig> = LazyLock::new(|| tls::client_config(tls::system_authorities(), None));
 
 pub(super) async fn connect_plain(address: &Address) -> io::Result<Box<dyn Transport>> {
-    let stream = TcpStream::connect((address.host.as_str(), address.port)).await?;
+    let stream = tcp::connect((address.host.as_str(), address.port)).await?;
     Ok(Box::new(stream))
 }
 
@@ -23,7 +22,7 @@ pub(super) async fn connect_tls(
     options: &Options,
     protocol: Option<&str>,
 ) -> io::Result<Box<dyn Transport>> {
-    let stream = TcpStream::connect((address.host.as_str(), address.port)).await?;
+    let stream = tcp::connect((address.host.as_str(), address.port)).await?;
 
     let mut config = options.tls.as_deref().unwrap_or_else(|| &TLS).clone();
     config.alpn_protocols = protocol.into_iter().map(Vec::from).collect();

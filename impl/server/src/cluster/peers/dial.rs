@@ -12,6 +12,7 @@ use crate::system::tls::Stream;
 use quorate_core::node::Callers;
 use quorate_core::node::timed::peers::{CONNECT_TIMEOUT_MS, FIRST_BACKOFF_MS, MAX_BACKOFF_MS};
 use quorate_net::address::Address;
+use quorate_net::tcp;
 use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
@@ -211,7 +212,7 @@ async fn open_with(
 pub(super) async fn connect_to(address: &Address, settings: &Settings) -> io::Result<TcpStream> {
     let mut first_error = None;
     for address in settings.resolver.resolve(address).await? {
-        match timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
+        match timeout(CONNECT_TIMEOUT, tcp::connect(address)).await {
             Ok(Ok(stream)) => return Ok(stream),
             Ok(Err(error)) => first_error.get_or_insert(error),
             Err(_) => first_error.get_or_insert(io::ErrorKind::TimedOut.into()),

@@ -1,4 +1,6 @@
-//! Runs `quorated` with the names and the wildcards of `network.c`.
+//! Runs `quorated` with the names, the wildcards and the source ports of `network.c`.
+
+mod self_connect;
 
 use quorate_server_fixtures::cluster::{Server, program};
 use quorate_server_fixtures::operator::run;

@@ -1,4 +1,5 @@
-/* Preloaded into a process, this gives it a name with several addresses, and keeps its wildcard ports on loopback. */
+/* Preloaded into a process, this gives it a name with several addresses, keeps its wildcard ports on loopback,
+ * and can make its sockets connect to themselves. */
 
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -44,4 +45,15 @@ int bind(int descriptor, const struct sockaddr *address, socklen_t length) {
         inet_pton(AF_INET6, getenv("WILDCARD"), &six->sin6_addr);
     }
     return syscall(SYS_bind, descriptor, &copy, length);
+}
+
+/* A connection to the host $SELF_CONNECT gets its destination as its source, unless that port is in use. */
+int connect(int descriptor, const struct sockaddr *address, socklen_t length) {
+    const char *host = getenv("SELF_CONNECT");
+    const struct sockaddr_in *four = (const struct sockaddr_in *)address;
+
+    if (host && address->sa_family == AF_INET && four->sin_addr.s_addr == inet_addr(host)) {
+        bind(descriptor, address, length);
+    }
+    return syscall(SYS_connect, descriptor, address, length);
 }
