@@ -63,15 +63,15 @@ async fn retries_hide_servers_that_hang_fail_or_refuse_connections() {
         std::future::pending::<&str>().await
     }));
     let fails = Router::new().fallback(any(|| async { StatusCode::SERVICE_UNAVAILABLE }));
-    // A bound socket that does not listen keeps the other servers off its port.
-    let gone = tokio::net::TcpSocket::new_v4().expect("expected a socket");
-    gone.bind(([127, 0, 0, 1], 0).into()).expect("expected a free port");
-    let addresses = [
-        server(says("well")).await,
-        server(hangs).await,
-        server(fails).await,
-        gone.local_addr().expect("expected the socket to have an address"),
-    ];
+
+    // An accepted connection keeps the other servers off the port after its listener has closed.
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("expected a free port");
+    let gone = listener.local_addr().expect("expected the listener to have an address");
+    let _client = tokio::net::TcpStream::connect(gone).await.expect("expected a connection");
+    let _accepted = listener.accept().await.expect("expected a connection");
+    drop(listener);
+
+    let addresses = [server(says("well")).await, server(hangs).await, server(fails).await, gone];
 
     let mut config = Config::default();
     config.balancer.retries = Retries { burst: 1_000, percent: 0 };
