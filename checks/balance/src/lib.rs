@@ -63,7 +63,7 @@ pub fn register_shipped(registry: &mut Registry) {
     outages::register(registry);
     health::register_shipped(registry);
     requests::register(registry);
-    refine::drawn::register(registry);
+    refine::proptest::register(registry);
 }
 
 #[doc(hidden)]

@@ -1,5 +1,6 @@
-//! Refinement checks on runs that proptest generates. They are defined in this crate so that tests reuse the
-//! code that is already compiled for the searches.
+//! Functions that run a refinement on a caller's [`Choices`], in a fixed scope.
+//!
+//! The property tests that `cargo test` runs are in `proptest.rs`, and do not use these functions.
 
 pub use crate::legacy::lockstep::{keys, queries, registry};
 

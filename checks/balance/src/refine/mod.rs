@@ -11,15 +11,17 @@
 //! | `choose/handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
 //! | `choose/choice.rs` | what each policy promises about one of these picks |
 //! | `dispatch.rs` | the dispatcher refines the model `dispatch` |
-//! | `lockstep.rs` | long runs of the refinements, for tests |
+//! | `overload.rs` | the dispatcher refines the model `overload` |
+//! | `proptest.rs` | the property tests of picks, health checks, retries, the dispatcher and the catalog |
+//! | `lockstep.rs` | released functions for long random runs of some refinements |
 //! | `schedule/claim.rs` | the schedule of smooth round robin refines the model `schedule` |
 
 pub(crate) mod catalog;
 pub mod choose;
 pub(crate) mod dispatch;
-pub(crate) mod drawn;
 pub mod lockstep;
 pub(crate) mod overload;
+pub(crate) mod proptest;
 pub mod schedule;
 
 pub use crate::health::refine as health;

@@ -5,14 +5,14 @@
 //! | `refine/` | the mapping to the model `recipe` |
 //! | `versions.rs`, `traffic.rs`, `watches.rs` | the tree after each entry, and the replies and events that follow from it |
 //! | `reaping.rs` | the scopes and properties of containers and TTL nodes |
-//! | `drawn.rs` | property tests |
+//! | `proptest.rs` | property tests |
 //! | `rules.rs`, `property.rs` | the properties |
 //! | `prelude.rs`, `lock_scopes.rs`, `watch_scopes.rs`, `runs.rs` | the complete searches, and the share of random runs |
 
-mod drawn;
 mod lock_scopes;
 mod prelude;
 mod property;
+mod proptest;
 pub(crate) mod reaping;
 mod refine;
 mod rules;
@@ -31,7 +31,7 @@ use quorate::trace::Form;
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
     register_locks(registry);
-    drawn::register(registry);
+    proptest::register(registry);
 
     for (tier, scope) in watch_scopes::TIERED {
         let checked = scope();

@@ -15,7 +15,7 @@
 //! | `defects.rs` | which scope catches which planted defect, in how many steps |
 //! | `livelocks.rs` | liveness under fairness: scopes whose timers fire without limit, and their planted livelocks |
 //! | `random.rs` | random runs, and the core in lockstep with its specification |
-//! | `drawn.rs` | property tests |
+//! | `proptest.rs` | property tests |
 //! | `diagram.rs` | the intervals of a run, for the explorer |
 //! | `demonstration.rs` | a run that shows every fault at once |
 
@@ -24,12 +24,12 @@ pub mod dead;
 pub mod defects;
 pub mod demonstration;
 pub mod diagram;
-mod drawn;
 pub mod history;
 pub mod livelocks;
 pub mod machine;
 pub mod planted;
 pub mod property;
+mod proptest;
 pub mod random;
 pub(crate) mod refine;
 pub mod scopes;
@@ -48,7 +48,7 @@ pub fn register(registry: &mut Registry) {
     register_searches(registry);
     livelocks::register(registry);
     random::register(registry);
-    drawn::register(registry);
+    proptest::register(registry);
 }
 
 /// Adds the exhaustive searches of the core: every scope, and the planted defects.
