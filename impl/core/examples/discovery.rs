@@ -2,6 +2,10 @@
 //!
 //! One server holds the registry, and one client watches it. Messages and writes stay in memory here; a real
 //! program would use a network and a disk.
+//!
+//! **This example runs on deprecated code**: the superseded registry and its blocking queries, which `quorated`
+//! does not run. A new program registers with `quorated`, and follows it with `quorate-tower`, as
+//! `docs/libraries/balancing.md` shows.
 
 #![allow(deprecated, reason = "this example runs on superseded modules")]
 

@@ -3,6 +3,9 @@
 //! The tasks are sequential nodes. A worker takes the lock, lists the tasks, and deletes the first one with a
 //! write that succeeds only while it holds the lock. If its connection breaks before the response, the worker
 //! waits to learn that it still holds the lock, and lists the tasks again. No other worker can have taken the task.
+//!
+//! **The server in this example is deprecated code**: the superseded `frontend`, which `quorated` does not run.
+//! A new program takes its locks from `quorated` with `quorate-runtime`, as `docs/libraries/locks.md` shows.
 
 #![allow(deprecated, reason = "this example runs on superseded modules")]
 

@@ -3,6 +3,9 @@
 //! A disconnected client may still hold the lock, or may have just lost it. It cannot know until it
 //! reconnects. So the program stops work that needs the lock, or continues only where every write is checked
 //! against the fencing token.
+//!
+//! **The server in this example is deprecated code**: the superseded `frontend`, which `quorated` does not run.
+//! A new program takes its locks from `quorated` with `quorate-runtime`, as `docs/libraries/locks.md` shows.
 
 #![allow(deprecated, reason = "this example runs on superseded modules")]
 
