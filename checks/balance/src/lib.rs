@@ -1,5 +1,24 @@
 //! Checks that the production code of the catalog and the load balancer agrees with its models.
 //!
+//! # Where the shipped code is checked
+//!
+//! This crate checks the balancer that the proxy and the tower layer run, and the catalog and the health
+//! checks of `quorated`. Begin with the pick of a host. Paths begin at the root of the repository.
+//!
+//! | what | where |
+//! |---|---|
+//! | the code | `impl/core/src/balance` |
+//! | the model | `model/src/balance/choose` |
+//! | the mapping | `checks/balance/src/refine/choose/claim.rs` |
+//! | proptest | `checks/balance/src/refine/proptest.rs` |
+//! | loom | `checks/tests/loom/tests/refine/balance.rs` |
+//! | the bench | `benches/benches/balance.rs` |
+//!
+//! The server's blocking queries, probes and TTLs are a part of its node, and are checked in
+//! `checks/node/src/agent`.
+//!
+//! # Subjects
+//!
 //! | subject | kind | what it is |
 //! |---|---|---|
 //! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/loom/tests/balance.rs` |

@@ -1,5 +1,23 @@
 //! Checks that the production code of the lock service agrees with its models.
 //!
+//! # Where the shipped code is checked
+//!
+//! **The lock that `quorated` serves is checked in `checks/node`**, because it needs the server's sessions and
+//! watches. Of the shipped code, this crate checks only the data tree. The rest of it checks the library's
+//! native locks, and superseded code. Paths begin at the root of the repository.
+//!
+//! | what | the lock | the data tree |
+//! |---|---|---|
+//! | the code | `impl/core/src/lock/client/recipe.rs`, `impl/core/src/node` | `impl/core/src/lock` |
+//! | the model | `model/src/lock/recipe` | `model/src/lock/tree` |
+//! | the mapping | `checks/node/src/locks/refine` | `checks/lock/src/refine/tree.rs` |
+//! | the scopes that are searched | `checks/node/src/locks/lock_scopes.rs` | `checks/lock/src/tree/scopes.rs` |
+//! | proptest | `checks/node/src/locks/proptest.rs` | `checks/lock/src/tree/mod.rs` |
+//! | loom, for the Rust client | `checks/tests/loom-lock/tests/refine/lock_client.rs` | |
+//! | the bench | `benches/benches/lock.rs` | the same |
+//!
+//! # Subjects
+//!
 //! | subject | kind | what it is |
 //! |---|---|---|
 //! | `tree` | replicated | the data tree (`data tree` in results), access lists and the session table; refines the model `tree` |

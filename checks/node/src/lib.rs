@@ -3,6 +3,9 @@
 //! A history executes the chosen entries, judges every reply by them, and maps each step to the actions of the node's models.
 //! `docs/assurance/node.md` lists the scopes and the properties.
 //!
+//! The shipped lock is checked here, in `locks/`. So are the registry's blocking queries and health checks, in
+//! `agent/`, and the membership changes of Paxos, in `members/`.
+//!
 //! | file | what it holds |
 //! |---|---|
 //! | `server/`, `disk.rs` | the production node, which also announces what the history needs; a disk that deletes what a checkpoint allows |

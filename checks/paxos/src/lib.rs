@@ -1,5 +1,23 @@
 //! Checks that the production Paxos code agrees with its models.
 //!
+//! # Where the shipped code is checked
+//!
+//! `quorated` runs `quorate_core::paxos::Replica`, and this crate checks it against the model `log`. Paths
+//! begin at the root of the repository.
+//!
+//! | what | where |
+//! |---|---|
+//! | the code | `impl/core/src/paxos` |
+//! | the model | `model/src/paxos/log` |
+//! | the mapping, and the scopes that are searched | `checks/paxos/src/log/refine/mapping.rs`, `checks/paxos/src/log/scopes.rs` |
+//! | proptest | `checks/paxos/src/log/proptest.rs` |
+//! | loom, for the libraries' server and its channel | `checks/tests/loom/tests/refine/paxos.rs` |
+//! | the bench | `benches/benches/paxos.rs` |
+//!
+//! `checks/node` checks the replica again as a part of the server's node, with membership changes.
+//!
+//! # Subjects
+//!
 //! | subject | kind | what it is |
 //! |---|---|---|
 //! | `log` | machine | the bare core, called `core` in results, which agrees on a log; it refines the model `log` |
