@@ -26,7 +26,10 @@ mod summary;
 mod timed;
 mod written;
 
-pub use regression::{replay, replay_by_place, replay_by_text, replay_in};
+pub use regression::replay;
+// Only exported tests call these.
+#[doc(hidden)]
+pub use regression::{replay_by_place, replay_by_text, replay_in};
 pub use runner::{main, main_except};
 pub use timed::timed_runs;
 pub(crate) use written::Written;
@@ -117,7 +120,7 @@ where
 }
 
 /// Like [`complete`], but accepts a search of only the runs that leave a default order at most `deviations` times: see
-/// [`search_within_deviations`](crate::engine::search_within_deviations). Even a passing test prints the bound.
+/// [`Spec::default_order`]. Even a passing test prints the bound.
 ///
 /// For other limits or an expected violation, pass a search with
 /// [`Search::deviations`](crate::registry::Search::deviations) to [`check`].

@@ -8,7 +8,6 @@
 //!   [`Verdict::Vacuous`].
 //! * If the model has liveness claims, the search also records its steps, and looks for fair loops among them.
 //! * A search that any limit stops early is [`Ended::Bounded`].
-//! * [`search_within_deviations`] examines only the runs that stay close to a default order, and is bounded too.
 //! * A search tests its own assumptions on a sample: `Hash` and `Eq` agree, the model is deterministic, and a
 //!   canonical form merges only equivalent states. If one of them fails, the verdict is [`Verdict::Unsound`].
 //!
@@ -22,6 +21,11 @@
 //! assert_eq!(report.unique_states, 8);
 //! assert_eq!(report.findings[0].verdict.run().map(|run| run.len()), Some(7));
 //! ```
+//!
+//! [`search()`] is the one entry that a tool needs. For symmetry or a bound on deviations, build a
+//! [`Search`](crate::registry::Search), and for a plain stateright model an [`Adapter`](crate::adapter::Adapter).
+//! Variants that store states in other ways, or resume from a checkpoint, are supported but hidden here. Their
+//! documentation is in `engine/entry.rs` and `engine/checkpoint`.
 //!
 //! [`Verdict::Vacuous`]: crate::verdict::Verdict::Vacuous
 //! [`Verdict::Unsound`]: crate::verdict::Verdict::Unsound
@@ -48,15 +52,19 @@ mod subject;
 pub(crate) use crate::fingerprint::Fingerprinter;
 pub use crate::fingerprint::fingerprint;
 pub use crate::threads::ThreadBudget;
+#[doc(hidden)]
 pub use checkpoint::format::CheckpointError;
+#[doc(hidden)]
 pub use checkpoint::{Checkpoint, search_resumable};
-pub use entry::{
-    search, search_encoded, search_model, search_packed, search_symmetric, search_typed,
-    search_within_deviations,
-};
+pub use entry::search;
 pub(crate) use entry::{search_as, search_symmetric_as, search_with};
+#[doc(hidden)]
+pub use entry::{
+    search_encoded, search_model, search_packed, search_symmetric, search_typed, search_within_deviations,
+};
 pub(crate) use erased::Watch;
 pub(crate) use erased::deviations::deviation_limit;
+#[doc(hidden)]
 pub use expand::representation::Packed;
 pub use graph::{Edge, Graph, graph};
 pub use hash_audit::Audit;

@@ -136,8 +136,8 @@ where
         self
     }
 
-    /// Searches one state of each symmetry class, as [`search_symmetric`](crate::engine::search_symmetric)
-    /// does. For a world, pass [`Symmetry::of_roles`]. The check fails if the model or a claim distinguishes
+    /// Searches one state of each symmetry class. The reported runs are still runs of the unreduced
+    /// model. For a world, pass [`Symmetry::of_roles`]. The check fails if the model or a claim distinguishes
     /// two states of one class. A model with a liveness claim is searched without the reduction.
     pub fn symmetric<C: Hash + 'static>(self, symmetry: Symmetry<M, C>) -> Self {
         self.symmetric_with(symmetry, false)
@@ -167,8 +167,8 @@ where
         self
     }
 
-    /// Searches only the runs that leave a default order at most `deviations` times, as
-    /// [`search_within_deviations`](crate::engine::search_within_deviations) does. A property that holds in all of them
+    /// Searches only the runs that leave a default order at most `deviations` times. The order is
+    /// [`Spec::default_order`], and every fault is a deviation. A property that holds in all of them
     /// is bounded, and meets its expectation. Any other limit leaves the check undecided, even in the deep tier.
     pub fn deviations(mut self, deviations: u8) -> Self {
         self.terms.set_deviations(deviations);
