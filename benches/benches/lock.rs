@@ -1,8 +1,9 @@
 //! The cost of the lock service. Measures writes, child listings and snapshots on trees of a thousand and a
 //! million nodes, and acquire-release cycles on one state machine and through three Paxos servers.
 //!
-//! `cargo bench --bench lock -- --summary` prints the tables of `docs/reference/performance.md`,
-//! including memory per node. Without `--summary` criterion runs the benches, and `-- --test` runs each once.
+//! `cargo bench --bench lock -- --brief` prints only the hand-overs of a lock on the nodes that `quorated` runs.
+//! `-- --summary` prints the tables of `docs/reference/performance.md`, including memory per node.
+//! Otherwise criterion runs the benches, and `-- --test` runs each once.
 
 use criterion::{BenchmarkId, Criterion, Throughput};
 use quorate_benches::rounding::rounded;
@@ -20,6 +21,12 @@ const CHILDREN: u64 = 100;
 
 /// The size of each node's data, in bytes.
 const DATA: usize = 16;
+
+/// The numbers of locks that are handed over at once, with their names.
+const LOCKS: [(&str, usize); 2] = [("one lock", 1), ("64 locks", 64)];
+
+/// The number of hand-overs in each row of `--brief`.
+const BRIEF_HAND_OVERS: usize = 64_000;
 
 /// The lock service's node tree, and the index of the next log entry to apply to it.
 struct Log {
@@ -166,6 +173,25 @@ fn each(count: u64, mut run: impl FnMut(u64)) -> f64 {
     time.as_secs_f64() * 1e9 / count as f64
 }
 
+/// Prints the throughput and the latency of hand-overs.
+fn brief() {
+    println!("Three nodes in one thread pass locks from holder to waiter, without a network or a disk.");
+    println!("The latency is that of a round, in which each lock is handed over once.\n");
+    println!("| | hand-overs per second | p50, µs | p99, µs |\n|---|--:|--:|--:|");
+
+    for (name, locks) in LOCKS {
+        let mut cluster = node::Cluster::start();
+        let mut round = node::hand_overs(&mut cluster, locks);
+        let rounds = BRIEF_HAND_OVERS / locks;
+        let mut times = Vec::from_iter((0..rounds).map(|_| round(&mut cluster).as_secs_f64()));
+        times.sort_by(f64::total_cmp);
+
+        let rate = rounded((rounds * locks) as f64 / times.iter().sum::<f64>());
+        let [p50, p99] = [50, 99].map(|percent| times[rounds * percent / 100] * 1e6);
+        println!("| {name} | {rate:.0} | {p50:.1} | {p99:.1} |");
+    }
+}
+
 fn summary() {
     println!(
         "| nodes | create and delete | set | list {CHILDREN} children | snapshot | slowest of 1,000 writes after a snapshot | restore | memory per node, excluding path and data |"
@@ -239,7 +265,7 @@ fn locks(criterion: &mut Criterion) {
 
 /// ZooKeeper's recipe on the nodes that `quorated` runs.
 fn hand_overs(criterion: &mut Criterion) {
-    for (name, locks) in [("one lock", 1), ("64 locks", 64)] {
+    for (name, locks) in LOCKS {
         let mut cluster = node::Cluster::start();
         let mut round = node::hand_overs(&mut cluster, locks);
         shipped::measure(criterion, "lock", name, locks as u64, || round(&mut cluster));
@@ -247,6 +273,9 @@ fn hand_overs(criterion: &mut Criterion) {
 }
 
 fn main() {
+    if std::env::args().any(|argument| argument == "--brief") {
+        return brief();
+    }
     if std::env::args().any(|argument| argument == "--summary") {
         return summary();
     }

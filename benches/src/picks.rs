@@ -5,7 +5,10 @@ use quorate_core::balance::{Change, Config, Host, Outcome, PickRequest, Picker, 
 use std::hint::black_box;
 
 /// The balancing policies to measure, as pairs of a name and a policy.
-pub const POLICIES: [(&str, Policy); 7] = [
+///
+/// `adaptive` is the default of the tower layer and the proxy.
+pub const POLICIES: [(&str, Policy); 8] = [
+    ("adaptive (default)", Policy::ADAPTIVE),
     ("random", Policy::Random),
     ("round robin", Policy::RoundRobin),
     ("smooth round robin", Policy::SmoothRoundRobin),

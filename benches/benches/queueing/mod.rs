@@ -158,8 +158,10 @@ pub(crate) fn summary(policies: &[(&'static str, Policy)]) {
     println!("| policy | {} |", heads.join(" | "));
     println!("|---|--:|--:|--:|--:|--:|");
     let mut lines: Vec<Line> = Vec::new();
-    // All hosts have the same weight, so smooth round robin would equal round robin.
-    for (name, policy) in policies.iter().filter(|(name, _)| *name != "smooth round robin") {
+    // All hosts have the same weight, so smooth round robin would equal round robin. There is no
+    // `Dispatcher` here, so the adaptive policy would equal least requests.
+    let repeats_another = [Policy::SmoothRoundRobin, Policy::ADAPTIVE];
+    for (name, policy) in policies.iter().filter(|(_, policy)| !repeats_another.contains(policy)) {
         let all = latencies(*policy, HOSTS);
         let at = |share: f64| all[((all.len() as f64 * share) as usize).min(all.len() - 1)];
         println!("| {name} | {} |", row(at));
