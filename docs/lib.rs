@@ -43,6 +43,10 @@ struct ModelToBench;
 struct Properties;
 
 #[cfg(doctest)]
+#[doc = include_str!("check/refines.md")]
+struct Refines;
+
+#[cfg(doctest)]
 #[doc = include_str!("check/time.md")]
 struct Time;
 
@@ -120,13 +124,17 @@ mod tests {
         assert!(page.contains(include_str!("../checks/harness/snippets/seats_model.rs")));
     }
 
-    /// The tutorial prints this code once, and its later steps include the file.
+    /// The tutorial prints the server, the guide to `Refines` prints the ghost, and later listings include the file.
     #[test]
-    fn the_tutorial_shows_the_server_that_its_examples_include() {
-        let server = include_str!("../checks/harness/snippets/tickets.rs");
-        assert!(
-            include_str!("check/tutorial.md").contains(server),
-            "expected a copy of tickets.rs in the tutorial"
-        );
+    fn the_tutorial_and_the_guide_to_refines_show_the_code_that_their_examples_include() {
+        let tutorial = include_str!("check/tutorial.md");
+        let guide = include_str!("check/refines.md");
+        let tickets = include_str!("../checks/harness/snippets/tickets.rs");
+        let (server, ghost) = tickets.split_at(tickets.find("/// Ghost state").unwrap());
+
+        assert!(tutorial.contains(server));
+        assert!(tutorial.contains(include_str!("../checks/harness/snippets/tickets_model.rs")));
+        assert!(guide.contains(ghost));
+        assert!(guide.contains(include_str!("../checks/harness/snippets/mapping.rs")));
     }
 }
