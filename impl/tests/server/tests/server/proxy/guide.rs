@@ -6,12 +6,12 @@ use quorate_skip::require;
 use std::process::Command;
 
 #[test]
-fn the_readmes_walk_through_kills_an_instance_without_a_failed_request() {
+fn the_guides_walk_through_kills_an_instance_without_a_failed_request() {
     if !["curl", "python3"].iter().all(|program| require(succeeds(program, &["--version"]), program)) {
         return;
     }
-    let readme = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../README.md")).unwrap();
-    let (_, section) = readme.split_once("## Balancing traffic").expect("the README has this section");
+    let guide = include_str!("../../../../../../docs/server/proxy.md");
+    let (_, section) = guide.split_once("## Try a failover").expect("the proxy's guide has this section");
     let (_, script) = section.split("```").nth(1).unwrap().split_once('\n').unwrap();
     let (cluster, ports) = (Cluster::start(1), [(); 4].map(|()| Port::reserve()));
     let (server, [first, second, listen, admin]) = (&cluster.servers[0], ports.each_ref().map(Port::addr));
@@ -22,7 +22,7 @@ fn the_readmes_walk_through_kills_an_instance_without_a_failed_request() {
         ("127.0.0.1:8080", listen.to_string()),
         ("127.0.0.1:8404", admin.to_string()),
         (
-            "target/debug/quorated proxy",
+            "quorated proxy",
             format!("'{}' proxy --registry {registry} --listen {listen} --admin {admin}", program()),
         ),
     ] {
