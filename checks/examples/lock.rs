@@ -10,6 +10,7 @@
 //! The planted defect: the server sends a grant before it has synced the grant to disk.
 
 use quorate::prelude::*;
+use quorate::refine::{ByAction, Followed};
 use quorate::registry::Check;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -255,73 +256,42 @@ impl Model for Lock {
 }
 
 impl Spec for Lock {
-    fn kinds(&self) -> Vec<Kind> {
-        vec![Kind("Take"), Kind("Return")]
-    }
-
-    fn kind(&self, step: &Move) -> Kind {
-        match step {
-            Move::Take(_) => Kind("Take"),
-            Move::Return(_) => Kind("Return"),
-        }
-    }
+    kinds!(Take, Return);
 
     fn claims(&self, claims: &mut Claims<Self>) {
         claims.sometimes("used", "a client holds the lock", |_, holder| holder.is_some());
     }
 }
 
-#[derive(Clone, Debug)]
-struct RefinesLock;
-
-impl Refines for RefinesLock {
-    type Machine = Party;
-    type Ghost = Holders;
-    type Abstract = Lock;
-
-    fn specification(&self) -> &Lock {
-        &Lock
-    }
-
-    fn abstraction(&self, _: &[&Disk], holders: &Holders) -> Option<u16> {
-        holders.0.first().map(|client| client.0)
-    }
-
-    fn witness(&self, node: NodeId, seen: &Observation<Party>, _: &Holders, walk: &mut Walk<'_, Lock>) {
+impl Describes<Party> for Lock {
+    fn action(&self, node: NodeId, seen: &Observation<Party>) -> Option<Move> {
         match seen {
-            Observation::Published(Notice::Holds) => walk.take(Move::Take(node.0)),
-            Observation::Published(Notice::GivesBack) => walk.take(Move::Return(node.0)),
-            _ => {}
+            Observation::Published(Notice::Holds) => Some(Move::Take(node.0)),
+            Observation::Published(Notice::GivesBack) => Some(Move::Return(node.0)),
+            _ => None,
         }
-    }
-
-    fn same(&self, wanted: &Move, named: &Move) -> bool {
-        wanted == named
     }
 }
 
-fn refinement(scope: Scope<Party, Holders>) -> Refinement<OnWorld<RefinesLock>> {
-    Refinement::new(world(scope), OnWorld(RefinesLock))
+fn refinement(is_hasty: bool, uses: u8) -> Followed<Party, Lock> {
+    scope(is_hasty, uses).following(Lock)
 }
 
 // ---- Random runs, for scopes that are too large to search. ---------------------------------------------------------
 
-fn random_runs(is_hasty: bool) -> Sampling<Refinement<OnWorld<RefinesLock>>> {
-    Sampling::new("lock", "server", refinement(scope(is_hasty, 12)), Form::serde()).scope("many", "12 uses")
+fn random_runs(is_hasty: bool) -> Sampling<Followed<Party, Lock>> {
+    Sampling::new("lock", "server", refinement(is_hasty, 12), Form::serde()).scope("many", "12 uses")
 }
 
 /// Random runs that proptest generates and shrinks.
-fn proptest_runs(is_hasty: bool) -> ProptestCheck<Refinement<OnWorld<RefinesLock>>> {
-    ProptestCheck::new("lock", "server", refinement(scope(is_hasty, 4)), Form::serde()).scope("few", "4 uses")
+fn proptest_runs(is_hasty: bool) -> ProptestCheck<Followed<Party, Lock>> {
+    ProptestCheck::new("lock", "server", refinement(is_hasty, 4), Form::serde()).scope("few", "4 uses")
 }
 
 // ---- Lockstep: the code must be able to take each step of the model. -----------------------------------------------
 
-fn lockstep() -> LockstepTest<OnWorld<RefinesLock>> {
-    LockstepTest::new("lock", "server", refinement(scope(false, 4)))
-        .scope("walks", "4 uses")
-        .seeds(0..20)
-        .steps(4)
+fn lockstep() -> LockstepTest<OnWorld<ByAction<Party, Lock>>> {
+    LockstepTest::new("lock", "server", refinement(false, 4)).scope("walks", "4 uses").seeds(0..20).steps(4)
 }
 
 // ---- Linearizability: the clients' replies must match a lock that serves them one at a time. -----------------------
@@ -356,23 +326,29 @@ fn history(is_hasty: bool) -> WorldModel<Party, Calls<UseIt, Answer>> {
 
 const BOUNDS: &str = "two clients use the lock twice in all, and the server crashes once";
 
-/// Expects the planted defect to violate two properties, each in seven steps.
+/// Expects the planted defect to violate mutual exclusion in seven steps.
 fn hasty() -> Check {
-    Search::refinement("lock", "server", world(scope(true, 2)), RefinesLock)
+    Search::new("lock", "server", world(scope(true, 2)), Form::serde())
         .scope("hasty", BOUNDS)
         .planted("hasty")
         .waive("sync", "nothing waits for the disk")
         .violated("exclusion", 7)
-        .violated("refines", 7)
         .into()
+}
+
+/// Searches every run of the code, and compares it with the model.
+fn refinement_search(is_hasty: bool) -> Search<Followed<Party, Lock>> {
+    Search::new("lock", "server", refinement(is_hasty, 2), Form::serde().beside_specification())
+        .kind("refinement")
 }
 
 /// Registers each kind of check for the correct server (`is_hasty` is false), and one search for
 /// the planted defect.
 fn main() -> ExitCode {
     let mut registry = Registry::new("lock", "A lock server and its clients");
-    let search = Search::refinement("lock", "server", world(scope(false, 2)), RefinesLock);
-    registry.add(search.scope("one-crash", BOUNDS));
+    registry
+        .add(Search::new("lock", "server", world(scope(false, 2)), Form::serde()).scope("holders", BOUNDS));
+    registry.add(refinement_search(false).scope("one-crash", BOUNDS));
     registry.add(random_runs(false)).add(proptest_runs(false)).add(lockstep());
     registry.add(Search::new("lock", "server", history(false), Form::serde()).scope("history", BOUNDS));
     registry.add(hasty());
@@ -390,8 +366,10 @@ fn two_clients_hold_the_lock_if_the_server_forgets_a_grant() {
 }
 
 #[test]
-fn the_code_refines_the_model() {
-    quorate::test::refines(world(scope(false, 2)), RefinesLock);
+fn the_code_refines_the_model_unless_the_server_forgets_a_grant() {
+    quorate::test::complete(refinement(false, 2));
+    let hasty = refinement_search(true).planted("hasty").waive("sync", "nothing waits for the disk");
+    quorate::test::check(hasty.violated("refines", 7));
 }
 
 #[test]

@@ -31,6 +31,8 @@
 ///
 /// The macro does not compile unless it lists every declared variant. A check therefore also reports a variant that the
 /// model never offers, such as `Acquire` above.
+///
+/// If the actions implement `PartialEq`, the macro also makes [`Spec::is_same_action`](crate::Spec::is_same_action) use it.
 #[macro_export]
 macro_rules! kinds {
     ($($variant:ident),+ $(,)?) => {
@@ -43,5 +45,38 @@ macro_rules! kinds {
                 $(Self::Action::$variant { .. } => $crate::Kind(::std::stringify!($variant)),)+
             }
         }
+
+        fn actions_equal(&self, one: &Self::Action, other: &Self::Action) -> ::std::option::Option<bool> {
+            #[allow(unused_imports, reason = "only one of the two traits applies")]
+            use $crate::equality::{WithEq as _, WithoutEq as _};
+            let pair = &(one, other);
+            pair.quorate_equal()
+        }
     };
+}
+
+/// Lets [`kinds!`] use `==` without requiring it. Method lookup tries [`WithEq`](equality::WithEq) first, because the other
+/// trait needs one more reference.
+pub mod equality {
+    /// A pair of actions that have `==`.
+    pub trait WithEq {
+        /// The result of `==`.
+        fn quorate_equal(&self) -> Option<bool>;
+    }
+
+    impl<A: PartialEq> WithEq for (&A, &A) {
+        fn quorate_equal(&self) -> Option<bool> {
+            Some(self.0 == self.1)
+        }
+    }
+
+    /// Any other pair of actions.
+    pub trait WithoutEq {
+        /// There is no result.
+        fn quorate_equal(&self) -> Option<bool> {
+            None
+        }
+    }
+
+    impl<A> WithoutEq for &(&A, &A) {}
 }

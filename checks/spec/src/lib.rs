@@ -55,6 +55,8 @@ pub use claim::{Claim, Claims, Liveness, Shape, Trigger, Truth};
 pub use closure::ClosureAnswer;
 pub use diagram::{Actor, Diagram, DiagramMessage, short};
 pub use fairness::Fairness;
+#[doc(hidden)]
+pub use kinds::equality;
 pub use named::{AddedClaim, NamedClaim};
 pub use predicate::{Answer, OfState, OfStep, StateAtFn, StateFn, StepAtFn, StepFn};
 pub use reason::Reason;
@@ -297,6 +299,24 @@ pub trait Spec: Model + Sized {
     /// bound its own search.
     fn is_guarded(&self) -> bool {
         false
+    }
+
+    /// Whether two actions are the same. Refinement checks, oracles and lockstep tests use this to find an action of the
+    /// code among those of the model.
+    ///
+    /// By default the `Debug` texts are compared, which is wrong for an action that holds a `HashSet`. [`kinds!`] changes
+    /// the default to `==` if the actions have that. Without the macro, implement this as `one == other`.
+    fn is_same_action(&self, one: &Self::Action, other: &Self::Action) -> bool
+    where
+        Self::Action: std::fmt::Debug,
+    {
+        self.actions_equal(one, other).unwrap_or_else(|| format!("{one:?}") == format!("{other:?}"))
+    }
+
+    /// The result of `==`, if [`kinds!`] has found that the actions have it.
+    #[doc(hidden)]
+    fn actions_equal(&self, _one: &Self::Action, _other: &Self::Action) -> Option<bool> {
+        None
     }
 
     /// Whether a cheap test shows that `after` equals `before`. If so, a search skips hashing and looking up

@@ -122,24 +122,29 @@ fn lasts(change: &Change, lasting: &[Change]) -> bool {
 
 /// Describes one difference between the state that the specification expects and the code's abstract state.
 fn describe_expected(change: &Change) -> String {
-    let path = &change.path;
+    let path = subject(change);
     match (change.before.as_deref().map(truncated), change.after.as_deref().map(truncated)) {
         (Some(expected), Some(found)) => format!("{path} should be {expected}, but is {found}"),
         (Some(expected), None) => format!("{path} should contain {expected}, but does not"),
         (None, Some(found)) => format!("{path} should not contain {found}, but does"),
-        (None, None) => path.clone(),
+        (None, None) => path.to_owned(),
     }
 }
 
 /// Describes one change of a state: a value is replaced, or a collection loses or gains an element.
 fn describe_change(change: &Change) -> String {
-    let path = &change.path;
+    let path = subject(change);
     match (change.before.as_deref().map(truncated), change.after.as_deref().map(truncated)) {
         (Some(before), Some(after)) => format!("{path} changes from {before} to {after}"),
         (Some(before), None) => format!("{path} loses {before}"),
         (None, Some(after)) => format!("{path} gets {after}"),
-        (None, None) => path.clone(),
+        (None, None) => path.to_owned(),
     }
+}
+
+/// The part of the state that changes. A state that is a single value has no path.
+fn subject(change: &Change) -> &str {
+    if change.path.is_empty() { "the state" } else { &change.path }
 }
 
 fn truncated(text: &str) -> String {
@@ -153,6 +158,12 @@ fn truncated(text: &str) -> String {
 mod tests {
     use super::*;
     use std::collections::{BTreeMap, BTreeSet};
+
+    #[test]
+    fn a_state_that_is_one_number_is_named() {
+        let text = disabling_changes(2, [0, 1, 1].map(Value::from));
+        assert_eq!(text, "this action was allowed until step 2, in which the state changes from 0 to 1");
+    }
 
     #[derive(Debug)]
     struct Promise;

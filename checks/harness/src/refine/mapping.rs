@@ -63,18 +63,24 @@ pub trait Mapping: Sync {
         false
     }
 
+    /// Whether the mapping can read the events and the network of a world. Its searches then omit no delivery.
+    #[doc(hidden)]
+    fn sees_events(&self) -> bool {
+        true
+    }
+
     /// Prepares a world for the liveness claims of the specification.
     #[doc(hidden)]
     fn keep_cycles(&self, _concrete: &mut Self::Concrete) {}
 
     /// Used by lockstep tests: whether the action `named`, which the code performed, is accepted in place of
-    /// the action `wanted`, which the test picked. By default their `Debug` texts must be equal.
+    /// the action `wanted`, which the test picked. By default [`Spec::is_same_action`] decides.
     fn same(
         &self,
         wanted: &<Self::Abstract as Model>::Action,
         named: &<Self::Abstract as Model>::Action,
     ) -> bool {
-        format!("{wanted:?}") == format!("{named:?}")
+        self.specification().is_same_action(wanted, named)
     }
 
     /// Rewrites a reason that the specification gives in the terms of the code, for a mapping that renames or

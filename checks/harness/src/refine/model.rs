@@ -69,6 +69,8 @@ pub struct Refinement<R: Mapping> {
     mapping: R,
     claims: Claims<Abstract<R>>,
     concrete_claims: Claims<R::Concrete>,
+    /// Whether a liveness claim of the specification is evaluated.
+    pub(super) has_liveness: bool,
     kinds: Vec<Kind>,
     images: Memo<Image<AbstractState<R>>>,
     /// The view and the image of the state that is being expanded.
@@ -108,7 +110,9 @@ impl<R: Mapping> Refinement<R> {
         mapping.prepare_concrete(&mut concrete);
         let claims = stated::claims(mapping.specification());
         let is_evaluated = |id: &str| mapping.unevaluated().iter().all(|(other, _)| *other != id);
-        if claims.as_slice().iter().any(|claim| claim.liveness().is_some() && is_evaluated(claim.id())) {
+        let has_liveness =
+            claims.as_slice().iter().any(|claim| claim.liveness().is_some() && is_evaluated(claim.id()));
+        if has_liveness {
             mapping.keep_cycles(&mut concrete);
         }
 
@@ -134,6 +138,7 @@ impl<R: Mapping> Refinement<R> {
             mapping,
             claims,
             concrete_claims,
+            has_liveness,
             kinds,
             images: Memo::default(),
             current: PerState::default(),

@@ -6,7 +6,7 @@
 
 use super::{Mapping, Waiver, Walk};
 use crate::world::{Checkable, Event, Ghost, Observation, World, WorldModel, mix};
-use quorate_machine::{Machine, NodeId};
+use quorate_machine::{Input, Machine, NodeId};
 use quorate_spec::Spec;
 use stateright::Model;
 use std::{borrow::Cow, fmt::Debug, hash::Hash, time::Duration};
@@ -63,13 +63,24 @@ pub trait Refines: Sync {
     );
 
     /// Used by lockstep tests: whether the action `named`, which the code performed, is accepted in place of
-    /// the action `wanted`, which the test picked. By default their `Debug` texts must be equal.
+    /// the action `wanted`, which the test picked. By default [`Spec::is_same_action`] decides.
     fn same(
         &self,
         wanted: &<Self::Abstract as Model>::Action,
         named: &<Self::Abstract as Model>::Action,
     ) -> bool {
-        format!("{wanted:?}") == format!("{named:?}")
+        self.specification().is_same_action(wanted, named)
+    }
+
+    /// Like [`Refines::witness`], for the message or timer with which a step begins, if the world shows those.
+    #[doc(hidden)]
+    fn witness_input(
+        &self,
+        _at: NodeId,
+        _input: &Input<Self::Machine>,
+        _ghost: &Self::Ghost,
+        _walk: &mut Walk<'_, Self::Abstract>,
+    ) {
     }
 
     /// Like [`Refines::witness`], for a tick after which the clock of replica `at` reads `now`. By default a tick is a
@@ -165,6 +176,11 @@ impl<R: Refines> Mapping for OnWorld<R> {
                 ghost.insert(R::Ghost::clone(before.ghost())).observe_rollback(node, old, new);
             }
 
+            if let Some(input) = &outputs.input {
+                self.0.witness_input(node, input, before.ghost(), walk);
+                ghost.insert(R::Ghost::clone(before.ghost())).observe_input(node, input);
+            }
+
             let observations = &outputs.seen;
             for (index, seen) in observations.iter().enumerate() {
                 if index > 0 {
@@ -209,6 +225,10 @@ impl<R: Refines> Mapping for OnWorld<R> {
 
     fn prepare_concrete(&self, concrete: &mut Self::Concrete) {
         self.0.prepare_world(concrete);
+    }
+
+    fn sees_events(&self) -> bool {
+        false
     }
 
     fn keep_cycles(&self, concrete: &mut Self::Concrete) {

@@ -214,6 +214,16 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.sharpen()
     }
 
+    /// The world has its own exclusions, among them a ghost that sees deliveries. It does not know the liveness claims of
+    /// the specification.
+    fn try_reduction(&self, transitions: u64) -> bool {
+        !self.mapping().sees_events() && !self.has_liveness && self.concrete.try_reduction(transitions)
+    }
+
+    fn omitted(&self, state: &Self::State, next: Option<&Self::Action>) -> Option<Self::Action> {
+        self.concrete.omitted(state, next)
+    }
+
     fn is_fault(&self, action: &Self::Action) -> bool {
         self.concrete.is_fault(action)
     }

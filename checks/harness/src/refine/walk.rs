@@ -30,6 +30,8 @@ pub struct Walk<'m, S: Spec<State: Clone>> {
     refused: Option<(S::Action, String)>,
     /// Where the mapping took the refused action, or else the last one.
     pub(super) place: Option<&'static Location<'static>>,
+    /// Whether a method of [`Describes`](super::Describes) that the mapping does not override has had this walk.
+    pub(super) met_default: bool,
 }
 
 impl<'m, S: Spec> Walk<'m, S>
@@ -39,7 +41,7 @@ where
 {
     /// A walk that starts in `state`. The step claims among `claims` are checked along the way.
     pub fn new(model: &'m S, claims: &'m [Claim<S>], state: Cow<'m, S::State>) -> Self {
-        Walk { model, claims, state, taken: Vec::new(), refused: None, place: None }
+        Walk { model, claims, state, taken: Vec::new(), refused: None, place: None, met_default: false }
     }
 
     /// The specification.
@@ -108,11 +110,9 @@ where
         self.taken.push(action);
     }
 
-    /// Whether the specification lists the action as enabled. Actions are compared by `Debug` text, since
-    /// they need not be `PartialEq`.
+    /// Whether the specification lists the action as enabled.
     fn is_offered(&self, action: &S::Action) -> bool {
-        let wanted = format!("{action:?}");
-        steps::offers(self.model, &*self.state).iter().any(|offer| format!("{offer:?}") == wanted)
+        steps::offers(self.model, &*self.state).iter().any(|offer| self.model.is_same_action(offer, action))
     }
 
     /// The actions taken so far.

@@ -128,6 +128,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     fn becomes_idle(&self, world: &World<M, G>) -> bool {
         let mut world = world.clone();
         for _ in 0..MAX_DRAINING_STEPS {
+            // A monotone network may list deliveries that only the ghost sees. They never run out.
+            if self.scope().shows_inputs() && self.is_idle(&world) {
+                return true;
+            }
+
             let mut events = Vec::new();
             self.push_events(&world, &mut events);
             let drains = |event: &&Event<M>| {

@@ -161,6 +161,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.first_start.orders.take();
     }
 
+    /// Lets the ghost see deliveries and timers. No message is dead then, since any delivery may change the ghost.
+    pub(crate) fn show_inputs(&mut self) {
+        self.scope.streams.get_or_insert_with(Streams::none).shows_inputs = true;
+        // The cached steps lack their inputs.
+        self.forget();
+    }
+
     /// The ghost with which every run begins.
     pub(super) fn first_ghost(&self) -> G {
         self.first_ghost.as_deref().cloned().unwrap_or_else(self.scope.past)

@@ -270,7 +270,13 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     fn allows_reduction(&self) -> bool {
-        self.reduced && !self.has_connections() && !self.resets_matter()
+        self.reduced && !self.has_connections() && !self.resets_matter() && !self.shows_inputs()
+    }
+
+    /// Whether the ghost sees deliveries and timers.
+    #[inline]
+    pub(super) fn shows_inputs(&self) -> bool {
+        self.streams.as_ref().is_some_and(|streams| streams.shows_inputs)
     }
 
     /// Whether replicas crash but no crash can lose a write. A missing barrier then has no effect.

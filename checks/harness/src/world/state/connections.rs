@@ -44,6 +44,8 @@ pub struct Streams<M: Machine> {
     pub(crate) is_after_start: bool,
     /// Whether a liveness claim is checked on a monotone network, whose copies can reset a timer forever.
     pub(crate) has_liveness: bool,
+    /// Whether the ghost sees deliveries and timers. A delivery is then a step even if its receiver ignores it.
+    pub(crate) shows_inputs: bool,
 }
 
 impl<M: Machine> Streams<M> {
@@ -58,6 +60,7 @@ impl<M: Machine> Streams<M> {
             paces: Default::default(),
             is_after_start: false,
             has_liveness: false,
+            shows_inputs: false,
         }
     }
 }

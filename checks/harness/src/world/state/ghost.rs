@@ -1,7 +1,7 @@
 //! Ghost variables: a record of past events that the protocol's own state does not keep.
 
 use crate::world::{Observation, Renaming};
-use quorate_machine::{Machine, NodeId};
+use quorate_machine::{Input, Machine, NodeId};
 use serde::Serialize;
 use std::{fmt::Debug, hash::Hash, time::Duration};
 
@@ -12,6 +12,10 @@ use std::{fmt::Debug, hash::Hash, time::Duration};
 pub trait Ghost<M: Machine>: Clone + Eq + Hash + Debug + Default + Serialize + Send + Sync + 'static {
     /// Records the observation `seen` of replica `at`.
     fn observe(&mut self, at: NodeId, seen: &Observation<M>);
+
+    /// Records the message or timer with which a step of replica `at` begins, if the world shows those.
+    #[doc(hidden)]
+    fn observe_input(&mut self, _at: NodeId, _input: &Input<M>) {}
 
     /// Renames the node ids in the history. Only a [symmetric](crate::world::Symmetric) search needs this.
     fn rename(&mut self, _ids: &Renaming) {}

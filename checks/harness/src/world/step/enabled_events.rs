@@ -53,7 +53,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Finding this out requires performing the delivery. A search caches the result. Random runs take only one of
     /// many events, so they skip the test and may offer a duplicate without effect.
     fn hides_duplicate(&self, world: &World<M, G>, envelope: &Shared<Envelope<M::Message>>) -> bool {
-        self.steps.is_some() && self.idle_delivery(world, envelope)
+        self.steps.is_some() && !self.scope().shows_inputs() && self.idle_delivery(world, envelope)
     }
 
     /// Translates an event from another run to the equivalent event in `world`. A request is renumbered,
@@ -101,7 +101,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return self.push_crashes(world, events);
         }
 
-        self.push_deliveries(world, events);
+        if self.scope().network == NetworkKind::Monotone && self.scope().shows_inputs() {
+            self.push_all_deliveries(world, events);
+        } else {
+            self.push_deliveries(world, events);
+        }
         self.push_streams(world, events);
         for id in self.ids() {
             self.push_local_events(world, id, events);
@@ -142,6 +146,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         if node.next_sync().is_some() {
             events.push(Event::Sync { node: id });
+        }
+    }
+
+    /// Lists the deliveries on a monotone network, including those that the receiver ignores.
+    pub(crate) fn push_all_deliveries(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
+        for envelope in world.network.messages() {
+            let event = Event::Deliver(envelope.clone());
+            if self.possible(world, &event) {
+                events.push(event);
+            }
         }
     }
 

@@ -16,7 +16,7 @@ use crate::world::state::node::incarnation::Incarnation;
 use crate::world::state::node::inputs::{NodeInputs, Supply};
 use crate::world::state::node::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
 use crate::world::{Codec, Envelope, Observation, Persistence, RestartPolicy, Scope, Shared};
-use quorate_machine::{Driver, Machine, NodeId, Output};
+use quorate_machine::{Driver, Input, Machine, NodeId, Output};
 use std::{collections::VecDeque, sync::atomic::AtomicBool};
 
 /// A replica that is down, with its first disk.
@@ -63,9 +63,13 @@ pub(crate) fn perform<'s, M: Checkable, G>(
         Step::Restart => stage.restart(),
         Step::Sync => stage.sync(),
         Step::Message(envelope) => {
+            stage.show(|| Input::Message { from: envelope.from, message: envelope.message.clone() });
             stage.drive(|driver, out| driver.message(envelope.from, envelope.message.clone(), out));
         }
-        Step::Timer(kind) => stage.drive(|driver, out| driver.timer(*kind, out)),
+        Step::Timer(kind) => {
+            stage.show(|| Input::Timer(*kind));
+            stage.drive(|driver, out| driver.timer(*kind, out));
+        }
         Step::Request { id, request } => {
             stage.seen.push(Observation::Requested { id: *id, request: request.clone() });
             stage.drive(|driver, out| driver.request(*id, request.clone(), out));
@@ -95,6 +99,7 @@ pub(crate) struct Stage<'s, M: Machine, G> {
     pub(crate) set: Vec<M::TimerKind>,
     supply: Supply,
     pub(crate) rollback: Option<[SharedDisk<M>; 2]>,
+    pub(crate) input: Option<Box<Input<M>>>,
 }
 
 impl<'s, M: Checkable, G> Stage<'s, M, G> {
@@ -123,6 +128,14 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             is_early: false,
             set: Vec::new(),
             rollback: None,
+            input: None,
+        }
+    }
+
+    /// Keeps the input for a ghost that sees inputs. A replica that is down gets none.
+    fn show(&mut self, input: impl FnOnce() -> Input<M>) {
+        if self.scope.shows_inputs() && self.node.driver.is_some() {
+            self.input = Some(Box::new(input()));
         }
     }
 
@@ -422,6 +435,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             replies,
             uses_connections,
             rollback: self.rollback,
+            input: self.input,
         };
         let outputs = if interner.is_active() {
             interner.share(Part::Outputs, outputs)

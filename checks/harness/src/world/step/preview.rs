@@ -104,7 +104,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let network = fingerprint(&origin.network_sum.wrapping_add(change.gain(self.scope().is_fifo())?));
 
         let ghost = match step {
-            Some(step) if !step.seen.is_empty() && size_of::<G>() > 0 => {
+            Some(step) if step.is_observed() && size_of::<G>() > 0 => {
                 self.cached_ghost(&world.ghost, step)?.digest()
             }
             _ => world.ghost.digest(),

@@ -23,6 +23,9 @@ use std::sync::Arc;
 /// What an event consumes, and the step of a replica that it causes.
 type Prepared<M> = (Spent<M>, Option<Arc<Transition<M>>>);
 
+/// The world after an event, and the step of a replica that the event has caused.
+type Applied<M, G> = (World<M, G>, Option<Arc<Transition<M>>>);
+
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// The world after `event`; `None` if it violates the scope's custom bound. If the dead-message reduction
     /// is on, this also drops dead messages and checks the reduction's assumptions.
@@ -106,9 +109,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// The world after `event`, ignoring the custom bound; `None` if it is not enabled, or changes nothing.
     pub(crate) fn outcome(&self, world: &World<M, G>, event: &Event<M>) -> Option<World<M, G>> {
+        self.outcome_with_step(world, event).map(|(next, _)| next)
+    }
+
+    /// Like [`WorldModel::outcome`], with the step of the replica that handles `event`.
+    pub(crate) fn outcome_with_step(&self, world: &World<M, G>, event: &Event<M>) -> Option<Applied<M, G>> {
         let (spent, step) = self.prepare(world, event)?;
-        let change = self.change(world, &spent, step.as_deref());
-        Some(self.apply(world, event, &spent, step.as_deref(), &change))
+        let next =
+            self.apply(world, event, &spent, step.as_deref(), &self.change(world, &spent, step.as_deref()));
+        Some((next, step))
     }
 
     /// `None` if `event` is not enabled, or changes nothing.
@@ -124,7 +133,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         // An event that has no effect and consumes nothing is not a step.
         let keeps_network = spent.network.is_none() && spent.taken.is_none();
         let is_free = || keeps_network && spent.connections.is_none() && spent.left == world.left;
-        if step.as_ref().is_some_and(|step| step.idle && is_free()) {
+        if step.as_ref().is_some_and(|step| step.idle && step.input.is_none() && is_free()) {
             return None;
         }
         Some((spent, step))
@@ -239,7 +248,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// The ghost after the observations of `step`. Returns the same allocation if the ghost did not change.
     fn ghost_after(&self, ghost: &Shared<G>, step: &Transition<M>) -> Shared<G> {
-        if step.seen.is_empty() || size_of::<G>() == 0 {
+        if !step.is_observed() || size_of::<G>() == 0 {
             return ghost.clone();
         }
 
@@ -248,6 +257,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             let mut next = G::clone(ghost);
             if let Some([before, after]) = &step.rollback {
                 next.observe_rollback(step.id, before, after);
+            }
+            if let Some(input) = &step.input {
+                next.observe_input(step.id, input);
             }
             for seen in &step.seen {
                 next.observe(step.id, seen);

@@ -54,11 +54,15 @@ pub(super) fn apply<M: Checkable, G: Ghost<M>>(
     if let Some([before, after]) = &stage.rollback {
         ghost.observe_rollback(id, before, after);
     }
+    if let Some(input) = &stage.input {
+        ghost.observe_input(id, input);
+    }
     for seen in &stage.seen {
         ghost.observe(id, seen);
     }
 
-    let is_idle = stage.seen.iter().all(|seen| matches!(seen, Observation::Sent { .. }));
+    let only_sends = stage.seen.iter().all(|seen| matches!(seen, Observation::Sent { .. }));
+    let is_idle = only_sends && stage.input.is_none();
     Consequences { sent: send(model, world, id, stage.seen), timers: stage.set, is_idle }
 }
 

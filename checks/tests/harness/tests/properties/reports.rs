@@ -191,58 +191,24 @@ impl Machine for Server {
     }
 }
 
-/// The number of requests and replies so far.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-struct Progress(u8);
-
-impl Ghost<Server> for Progress {
-    fn observe(&mut self, _: NodeId, seen: &Observation<Server>) {
-        self.0 += u8::from(matches!(seen, Observation::Requested { .. } | Observation::Replied { .. }));
-    }
-}
-
-fn servers(request: Request) -> Scope<Server, Progress> {
-    World::of::<Server>(2).ghost::<Progress>().requests([request]).lossy(0, 0)
+fn servers(request: Request) -> Scope<Server> {
+    World::of::<Server>(2).requests([request]).lossy(0, 0)
 }
 
 /// Maps a request and its reply to the steps `0→1→2`. A further step needs a served request.
-struct Served(Graph);
-
-impl Refines for Served {
-    type Machine = Server;
-    type Ghost = Progress;
-    type Abstract = Graph;
-
-    fn specification(&self) -> &Graph {
-        &self.0
-    }
-
-    fn abstraction(&self, _: &[&()], progress: &Progress) -> u8 {
-        progress.0
-    }
-
-    fn witness(
-        &self,
-        _: NodeId,
-        seen: &Observation<Server>,
-        progress: &Progress,
-        walk: &mut Walk<'_, Graph>,
-    ) {
+impl Describes<Server> for Graph {
+    fn map_observation(&self, _: NodeId, seen: &Observation<Server>, walk: &mut Walk<'_, Graph>) {
         if matches!(seen, Observation::Requested { .. } | Observation::Replied { .. }) {
-            walk.take(progress.0 + 1);
+            walk.take(walk.state() + 1);
         }
-    }
-
-    fn same(&self, wanted: &u8, named: &u8) -> bool {
-        wanted == named
     }
 }
 
 #[test]
 fn lockstep_chooses_among_matching_events_by_the_seed() {
     let specification = Graph { edges: &[(0, 1), (1, 2), (2, 3), (3, 4)], ..LINE };
-    let world = servers(Request::Serve).requests([Request::Serve, Request::Serve]).world();
-    let test = LockstepTest::new("p", "m", Refinement::new(world, OnWorld(Served(specification))));
+    let world = servers(Request::Serve).requests([Request::Serve, Request::Serve]).ghost().world();
+    let test = LockstepTest::new("p", "m", world.following(specification));
     // Only a walk that first asks node 1 can follow the step to 3 by its second request.
     let lines = run(test).lines;
     let never =
@@ -274,7 +240,7 @@ fn a_failed_assertion_of_production_code_names_the_code() {
             claims.always("any", "anything goes", |_, _| true);
         })
     };
-    let lockstep = LockstepTest::new("p", "m", Refinement::new(world(), OnWorld(Served(LINE))));
+    let lockstep = LockstepTest::new("p", "m", servers(Request::Fail).following(LINE));
     let messages = [
         panic_of(|| quorate::test::complete(world())),
         panic_of(|| quorate::test::check(Search::new("p", "m", world(), Form::serde()))),

@@ -2,6 +2,7 @@
 
 use quorate::foreign::caught;
 use quorate::prelude::*;
+use quorate::refine::ByAction;
 use quorate::registry::TimedRuns;
 use quorate::trace::Trace;
 use quorate::world::Clock;
@@ -65,10 +66,14 @@ impl Ghost<Server> for Stopwatch {
 }
 
 fn server(delay_ms: u64) -> Scope<Server, Stopwatch> {
+    server_with_ghost(delay_ms)
+}
+
+fn server_with_ghost<G: Ghost<Server>>(delay_ms: u64) -> Scope<Server, G> {
     Scope::new("server", 1, delay_ms)
 }
 
-fn timed(world: WorldModel<Server, Stopwatch>) -> Timed<Server, Stopwatch> {
+fn timed<G: Ghost<Server>>(world: WorldModel<Server, G>) -> Timed<Server, G> {
     Timed::new(world).timers(|server, (), _| ms(server.delay_ms))
 }
 
@@ -211,42 +216,27 @@ impl Spec for Punctual {
     fn claims(&self, _: &mut Claims<Self>) {}
 }
 
-impl Refines for Punctual {
-    type Machine = Server;
-    type Ghost = Stopwatch;
-    type Abstract = Punctual;
-
-    fn specification(&self) -> &Punctual {
-        self
-    }
-
-    fn abstraction(&self, _: &[&()], ghost: &Stopwatch) -> (u64, Option<u64>) {
-        (ghost.now.as_secs(), ghost.asked_at.map(|asked| asked.as_secs()))
-    }
-
-    fn witness(&self, _: NodeId, seen: &Observation<Server>, _: &Stopwatch, walk: &mut Walk<'_, Punctual>) {
-        match seen {
-            Observation::Requested { .. } => walk.take(Act::Ask),
-            Observation::Replied { .. } => walk.take(Act::Answer),
+/// The server answers when its timer fires.
+impl Describes<Server> for Punctual {
+    fn map_input(&self, _: NodeId, input: &Input<Server>, walk: &mut Walk<'_, Punctual>) {
+        match input {
+            Input::Request { .. } => walk.take(Act::Ask),
+            Input::Timer(()) => walk.take(Act::Answer),
             _ => {}
         }
     }
 
-    fn witness_tick(&self, _: NodeId, _: Duration, _: &Stopwatch, walk: &mut Walk<'_, Punctual>) {
-        walk.take(Act::Tick);
-    }
-
-    fn same(&self, wanted: &Act, named: &Act) -> bool {
-        wanted == named
+    fn tick_action(&self, _: NodeId, _: Duration) -> Option<Act> {
+        Some(Act::Tick)
     }
 }
 
 #[test]
 fn one_mapping_with_a_clock_serves_a_search_and_timed_runs() {
-    let searched = server(0).requests([()]).timer((), 1).clock(Clock::new(1, ms(1_000)));
-    quorate::test::complete(searched.refining(Punctual));
+    let searched = server_with_ghost(0).requests([()]).timer((), 1).clock(Clock::new(1, ms(1_000)));
+    quorate::test::complete(searched.refining(ByAction::new(Punctual)));
 
-    let refining = |delay_ms| timed(server(delay_ms).world()).refining(Punctual);
+    let refining = |delay_ms| timed(server_with_ghost(delay_ms).world()).refining(ByAction::new(Punctual));
     let plan = request_at(1_500);
     quorate::test::timed_runs(&refining(900).ticks(ms(1_000)), [plan.clone()]);
     quorate::test::timed_runs(&refining(900).ticks(ms(1_000)).polling(ms(NEVER)), [plan.clone()]);

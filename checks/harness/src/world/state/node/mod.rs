@@ -13,7 +13,7 @@ use crate::world::{Codec, Observation, Renaming, Shared, Symmetric};
 use earlier_disks::{DiskPast, SharedDisk};
 use incarnation::Incarnation;
 use inputs::NodeInputs;
-use quorate_machine::{Driver, Effect, Machine, NodeId, RequestId};
+use quorate_machine::{Driver, Effect, Input, Machine, NodeId, RequestId};
 use std::{
     collections::VecDeque,
     fmt::Debug,
@@ -249,4 +249,14 @@ pub(crate) struct Outputs<M: Machine> {
     pub(crate) uses_connections: bool,
     /// The disk before and after the rollback with which the step begins.
     pub(crate) rollback: Option<[SharedDisk<M>; 2]>,
+    /// The message or timer with which the step begins, if the world shows those to its ghost.
+    pub(crate) input: Option<Box<Input<M>>>,
+}
+
+impl<M: Machine> Outputs<M> {
+    /// Whether a ghost sees anything of the step.
+    #[inline]
+    pub(crate) fn is_observed(&self) -> bool {
+        !self.seen.is_empty() || self.input.is_some()
+    }
 }
