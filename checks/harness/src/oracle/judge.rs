@@ -21,6 +21,8 @@ const MAX_SHOWN: usize = 1_000;
 /// The number of reasons that a failure gives for a step with many alternatives.
 const MAX_REASONS: usize = 3;
 
+const IMPURE: &str = "the model is not a function of its state: it refuses a step that it has allowed";
+
 #[derive(Clone, Copy)]
 pub(super) enum Timing {
     RealTime,
@@ -120,9 +122,12 @@ pub(super) fn judge<S: Specification>(
 
     rules.note_start(&path[0].state, taken);
     for pair in path.windows(2) {
-        if let Some(action) = &pair[1].action {
-            rules.note_step(&pair[0].state, action, &pair[1].state, taken);
+        let Some((last, earlier)) = pair[1].actions.split_last() else { continue };
+        let mut state = pair[0].state.clone();
+        for action in earlier {
+            rules.take(&mut state, action.clone(), taken).expect(IMPURE);
         }
+        rules.note_step(&state, last, &pair[1].state, taken);
     }
     Ok(())
 }
@@ -215,7 +220,7 @@ impl<S: Specification> Sequential for Ordered<'_, S> {
 fn replay<S: Specification>(rules: &Rules<S>, log: &Log<S>, order: &[usize]) -> Vec<Allowed<S>> {
     // Each level has the states after one more entry, each with the index of its parent in the level before.
     let initial =
-        rules.model.init_states().into_iter().map(|state| (0, Allowed::<S> { action: None, state }));
+        rules.model.init_states().into_iter().map(|state| (0, Allowed::<S> { actions: Vec::new(), state }));
     let mut levels = vec![Vec::from_iter(initial)];
     for (depth, index) in order.iter().enumerate() {
         let mut level: Vec<(usize, Allowed<S>)> = Vec::new();
@@ -226,10 +231,7 @@ fn replay<S: Specification>(rules: &Rules<S>, log: &Log<S>, order: &[usize]) -> 
                 }
             }
         }
-        assert!(
-            !level.is_empty(),
-            "the model is not a function of its state: it refuses a step that it has allowed"
-        );
+        assert!(!level.is_empty(), "{IMPURE}");
         levels.push(level);
     }
 
@@ -269,10 +271,10 @@ fn refusal<S: Specification>(
     }
 
     let variables = |state| Form::<S>::debug().vars(&rules.model, state);
-    let show = |entry: &Entry<S>, action: Option<&S::Action>, state| Shown {
+    let show = |entry: &Entry<S>, actions: &[S::Action], state| Shown {
         caller: entry.caller.clone(),
-        kind: action.map_or("read", |action| rules.model.kind(action).0),
-        label: entry.witness.label(action),
+        kind: actions.last().map_or("read", |action| rules.model.kind(action).0),
+        label: entry.witness.label(actions),
         state: variables(state),
         place: crate::source::place(entry.place.file(), entry.place.line()),
         overlaps: log.overlapping(entry).map(|other| other.caller.clone()).collect(),
@@ -283,13 +285,14 @@ fn refusal<S: Specification>(
     let mut steps = vec![Shown { kind: "init", state, ..Shown::default() }];
     for (index, step) in order.iter().zip(&path[1..]).skip(first) {
         let entry = &log.entries[*index];
-        if step.action.is_some() || entry.witness.has_results() {
-            steps.push(show(entry, step.action.as_ref(), &step.state));
+        if !step.actions.is_empty() || entry.witness.has_results() {
+            steps.push(show(entry, &step.actions, &step.state));
         }
     }
-    steps.push(show(refused, refused.witness.first_action(), last));
+    let actions = refused.witness.first_actions(rules, last);
+    steps.push(show(refused, &actions, last));
 
-    let label = refused.witness.label(refused.witness.first_action());
+    let label = refused.witness.label(&actions);
     let reason = format!("the model refuses `{label}` of {}: {}", refused.caller, reasons.join("; or "));
     Failure::Refused { steps, reason }
 }

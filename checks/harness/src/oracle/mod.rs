@@ -29,47 +29,61 @@
 //!
 //! | the code | report it with | the oracle requires |
 //! |---|---|---|
-//! | acts in a known order | [`Run::take`], [`Run::outputs`], [`Run::observe`] | that order |
+//! | acts in a known order | [`Run::take`]; for a machine, [`Run::input`] and [`Run::synced`] | that order |
 //! | promises linearizable calls | [`Run::call`] | some order in which each call takes effect before it returns |
 //! | may return stale results | [`Run::relaxed_call`] | some order that keeps each caller's own order |
 //!
 //! The oracle synchronises only through the standard library, which loom cannot see, so it hides no race from loom.
 //!
+//! A runtime may swallow the panic of a task. So dropping the oracle repeats a failure, unless the test is already
+//! panicking, a simulation has reported the failure, or the test has called [`Oracle::acknowledge`].
+//!
 //! A failure writes a trace, and a page that shows it. Both are named after the test, so under proptest they end up
 //! holding the last failing case, which is the shrunk one.
 
+mod call;
 mod judge;
+mod mapped;
+mod observer;
+mod receipt;
 mod report;
 mod run;
 mod witness;
 
-pub use run::{Call, Run};
+pub use call::Call;
+#[doc(hidden)]
+pub use receipt::Receipt;
+pub use run::Run;
 pub use witness::Witness;
 
 use crate::refine::Specification;
 use crate::registry::Identity;
 use crate::validate::Rules;
 use report::Totals;
-use std::cell::Cell;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-
-thread_local! {
-    static STAYS_ON_THREAD: Cell<bool> = const { Cell::new(false) };
-}
+use run::Shared;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::thread;
 
 /// Makes oracles on this thread start no thread and write no file. A simulation that records its own trace calls this.
 #[doc(hidden)]
 pub fn stay_on_thread() {
-    STAYS_ON_THREAD.set(true);
+    Receipt::default().enter();
 }
 
 /// Judges all runs of one test by the model `S`. [The module](self) has an example.
+///
+/// Dropping the oracle judges the runs that still exist, and panics if a run has failed and nobody has received that
+/// failure.
 ///
 /// When the oracle and its runs have been dropped, it prints the claims and the kinds of action that no run has exercised.
 /// It panics then if no run has taken any action.
 pub struct Oracle<S: Specification> {
     rules: Arc<Rules<S>>,
     totals: Arc<Mutex<Totals>>,
+    /// The runs that may still exist. Only the clones of the oracle share this list.
+    runs: Arc<Mutex<Vec<Weak<Shared<S>>>>>,
+    /// A clone may be dropped last within a task, which could swallow its panic.
+    is_original: bool,
 }
 
 impl<S: Specification> Oracle<S> {
@@ -77,7 +91,12 @@ impl<S: Specification> Oracle<S> {
     pub fn new(model: S) -> Self {
         crate::guard::hush();
         let totals = Totals::new(crate::test::short_name::<S>(), model.kinds());
-        Oracle { rules: Arc::new(Rules::new(model)), totals: Arc::new(Mutex::new(totals)) }
+        Oracle {
+            rules: Arc::new(Rules::new(model)),
+            totals: Arc::new(Mutex::new(totals)),
+            runs: Arc::default(),
+            is_original: true,
+        }
     }
 
     /// Stores the result of the test under this name, so that the explorer's overview lists it among the checks.
@@ -89,18 +108,67 @@ impl<S: Specification> Oracle<S> {
 
     /// Starts a run in the model's initial state. If there are several, the run may begin in any of them.
     pub fn start(&self) -> Run<S> {
-        Run::new(Arc::clone(&self.rules), Arc::clone(&self.totals))
+        self.start_by(Arc::clone(&self.rules))
     }
 
     /// Like [`Oracle::start`], for a run in which the model has other parameters.
     pub fn start_with(&self, model: S) -> Run<S> {
-        Run::new(Arc::new(Rules::new(model)), Arc::clone(&self.totals))
+        self.start_by(Arc::new(Rules::new(model)))
+    }
+
+    /// Receives the failures so far, so that dropping the oracle does not repeat them. Returns the message of the latest,
+    /// if there is one. Call this in a test that catches the panic of a run, or that examines the result of a proptest
+    /// runner.
+    pub fn acknowledge(&self) -> Option<String> {
+        lock(&self.totals).receive()
+    }
+
+    /// The lines that will say what the runs so far leave open.
+    #[doc(hidden)]
+    pub fn caveats(&self) -> Vec<String> {
+        lock(&self.totals).gaps()
+    }
+
+    fn start_by(&self, rules: Arc<Rules<S>>) -> Run<S> {
+        let run = Run::new(rules, Arc::clone(&self.totals));
+        let mut runs = lock(&self.runs);
+        // Pruning only a full list keeps the cost of a start constant on average.
+        if runs.len() == runs.capacity() {
+            runs.retain(|run| run.strong_count() > 0);
+        }
+        runs.push(run.downgrade());
+        run
     }
 }
 
 impl<S: Specification> Clone for Oracle<S> {
     fn clone(&self) -> Self {
-        Oracle { rules: Arc::clone(&self.rules), totals: Arc::clone(&self.totals) }
+        Oracle {
+            rules: Arc::clone(&self.rules),
+            totals: Arc::clone(&self.totals),
+            runs: Arc::clone(&self.runs),
+            is_original: false,
+        }
+    }
+}
+
+impl<S: Specification> Drop for Oracle<S> {
+    fn drop(&mut self) {
+        let is_last = Arc::strong_count(&self.runs) == 1;
+        if !self.is_original && !is_last {
+            return;
+        }
+
+        if !thread::panicking() {
+            let runs = Vec::from_iter(lock(&self.runs).iter().filter_map(Weak::upgrade));
+            // The holder of another clone may still be in the middle of a call.
+            for run in runs.iter().filter(|run| is_last || !run.has_open_calls()) {
+                run.judge_quietly();
+            }
+        }
+
+        let failure = lock(&self.totals).receive();
+        report::repeat(failure);
     }
 }
 

@@ -1,6 +1,8 @@
 //! What an oracle reports: the trace of a failure, and at the end of the test what no run has exercised.
 
 use super::judge::{Failure, Shown};
+use super::observer::Reported;
+use super::receipt::Receipt;
 use crate::escape::{file_name, visible};
 use crate::plural::plural;
 use crate::refine::REFINES;
@@ -33,7 +35,10 @@ pub(super) struct Totals {
     listed: Option<Check>,
     pub(super) runs: u64,
     pub(super) taken: Taken,
+    pub(super) reported: Reported,
     failure: Option<String>,
+    /// The messages of the failures that may not have been received, each with the receipt of its simulation.
+    unreceived: Vec<(String, Option<Receipt>)>,
     trace: Option<PathBuf>,
 }
 
@@ -48,7 +53,9 @@ impl Totals {
             listed: None,
             runs: 0,
             taken,
+            reported: Reported::default(),
             failure: None,
+            unreceived: Vec::new(),
             trace: None,
         }
     }
@@ -67,6 +74,28 @@ impl Totals {
     /// Records a failure, and returns its message.
     pub(super) fn fail(&mut self, reason: String) -> String {
         visible(self.failure.insert(reason)).into_owned()
+    }
+
+    /// Keeps the message of a failure until it is received.
+    pub(super) fn keep(&mut self, message: String, receipt: Option<Receipt>) {
+        // A later failure replaces one that no simulation can still report.
+        self.unreceived.retain(|(_, earlier)| match earlier {
+            Some(earlier) => !earlier.is_signed(),
+            None => receipt.is_some(),
+        });
+        self.unreceived.push((message, receipt));
+    }
+
+    /// Whether a failure is waiting to be received.
+    pub(super) fn has_unreceived(&self) -> bool {
+        self.unreceived.iter().any(|(_, receipt)| !receipt.as_ref().is_some_and(Receipt::is_signed))
+    }
+
+    /// Takes the failures that nobody has received, and returns the latest.
+    pub(super) fn receive(&mut self) -> Option<String> {
+        let mut failures = std::mem::take(&mut self.unreceived);
+        failures.retain(|(_, receipt)| !receipt.as_ref().is_some_and(Receipt::is_signed));
+        failures.pop().map(|(message, _)| message)
     }
 
     /// Like [`Totals::fail`], with the steps of the run and the path of its page.
@@ -129,7 +158,7 @@ impl Totals {
     }
 
     /// The caveats of a pass.
-    fn gaps(&self) -> Vec<String> {
+    pub(super) fn gaps(&self) -> Vec<String> {
         let Taken { kinds, unevaluated, is_triggered, .. } = &self.taken;
         let untaken = self.kinds.iter().filter(|kind| !kinds.contains(kind)).map(|kind| kind.0);
         let idle = is_triggered.iter().filter(|(_, is_triggered)| !**is_triggered).map(|(id, _)| *id);
@@ -139,7 +168,8 @@ impl Totals {
             (Vec::from_iter(idle), "no run triggered these claims"),
             (Vec::from_iter(unevaluated.iter().copied()), "an oracle checks only invariants and step claims"),
         ];
-        gaps.iter().filter_map(|(names, why)| stated::not_evaluated(names, why)).collect()
+        let gaps = gaps.iter().filter_map(|(names, why)| stated::not_evaluated(names, why));
+        gaps.chain(self.reported.gaps()).collect()
     }
 
     fn outcome(&self, identity: &Identity) -> Outcome {
@@ -169,7 +199,9 @@ impl Drop for Totals {
         if let Some(check) = &self.listed {
             store(check, &self.outcome(check.identity()));
         }
-        assert!(!is_vacuous, "{NO_ACTION}");
+        let omissions = self.reported.omissions();
+        assert!(!is_vacuous, "{NO_ACTION}{}", hint(&omissions));
+        repeat(self.receive());
 
         if self.failure.is_none() {
             let actions = plural(self.taken.count, "action");
@@ -177,6 +209,20 @@ impl Drop for Totals {
             caveats::show(&self.gaps());
         }
     }
+}
+
+/// Panics with a failure that nobody has received, unless the test fails anyway.
+pub(super) fn repeat(failure: Option<String>) {
+    if let Some(message) = failure.filter(|_| !thread::panicking()) {
+        panic!(
+            "a run has failed, but the test went on: {message}\n  If the test expects this, call `Oracle::acknowledge`."
+        );
+    }
+}
+
+/// The end of a failure's message, if the test has left out steps for which the mapping names actions.
+pub(super) fn hint(omissions: &[&str]) -> String {
+    omissions.iter().map(|omission| format!("\n  The oracle has not seen {omission}.")).collect()
 }
 
 fn store(check: &Check, outcome: &Outcome) {

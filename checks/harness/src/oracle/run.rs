@@ -1,42 +1,50 @@
 //! Records what the code does in one run.
 
+use super::call::Call;
 use super::judge::{Entry, Log, Timing, judge};
-use super::report::Totals;
+use super::lock;
+use super::observer::{Observer, visible, writes};
+use super::receipt::Receipt;
+use super::report::{Totals, hint};
 use super::witness::Witness;
-use super::{STAYS_ON_THREAD, lock};
+use crate::guard::panic_message;
 use crate::refine::{Describes, Specification};
 use crate::validate::Rules;
 use crate::world::Observation;
-use quorate_machine::{Machine, NodeId, Output, RequestId};
+use quorate_machine::{Input, Machine, NodeId, Output};
 use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::sync::{Arc, Mutex};
-use std::{panic, thread};
+use std::panic::{self, AssertUnwindSafe};
+use std::sync::{Arc, Mutex, Weak};
+use std::thread;
 
 /// One execution of the code under an [`Oracle`](super::Oracle). Clone it for each thread.
-pub struct Run<S: Specification>(Arc<Shared<S>>);
+pub struct Run<S: Specification>(pub(super) Arc<Shared<S>>);
 
-struct Shared<S: Specification> {
+pub(super) struct Shared<S: Specification> {
     rules: Arc<Rules<S>>,
     totals: Arc<Mutex<Totals>>,
-    recording: Mutex<Recording<S>>,
+    /// Set if the run is part of a simulation.
+    receipt: Option<Receipt>,
+    observer: Mutex<Observer>,
+    pub(super) recording: Mutex<Recording<S>>,
 }
 
-struct Recording<S: Specification> {
-    log: Log<S>,
+pub(super) struct Recording<S: Specification> {
+    pub(super) log: Log<S>,
     clock: u64,
     /// The states that the model may be in. They are unknown from the first call on, because the order is then open.
     states: Option<Vec<S::State>>,
     /// The index of the last entry that each caller has completed.
-    latest: BTreeMap<String, usize>,
+    pub(super) latest: BTreeMap<String, usize>,
     /// The callers of the calls that have no outcome yet, by their start times.
-    open: BTreeMap<u64, String>,
+    pub(super) open: BTreeMap<u64, String>,
     /// The time of the last judgement.
     judged: Option<u64>,
 }
 
 impl<S: Specification> Recording<S> {
-    fn tick(&mut self) -> u64 {
+    pub(super) fn tick(&mut self) -> u64 {
         self.clock += 1;
         self.clock
     }
@@ -53,7 +61,18 @@ impl<S: Specification> Run<S> {
             open: BTreeMap::new(),
             judged: None,
         };
-        Run(Arc::new(Shared { rules, totals, recording: Mutex::new(recording) }))
+        let receipt = Receipt::current();
+        Run(Arc::new(Shared {
+            rules,
+            totals,
+            receipt,
+            observer: Mutex::default(),
+            recording: Mutex::new(recording),
+        }))
+    }
+
+    pub(super) fn downgrade(&self) -> Weak<Shared<S>> {
+        Arc::downgrade(&self.0)
     }
 
     /// Reports that the code takes `action` now.
@@ -62,50 +81,68 @@ impl<S: Specification> Run<S> {
     /// If the model refuses the action, or a claim breaks. In a run that has calls, [`Run::finish`] panics instead.
     #[track_caller]
     pub fn take(&self, action: S::Action) {
-        self.take_as("the code", action);
+        self.take_as("the code", Witness::new(action));
     }
 
-    /// Like [`Run::take`], for the action that the mapping names for `seen`, if any.
+    /// Like [`Run::take`], for the actions that the mapping names for `seen`, if any.
     #[track_caller]
     pub fn observe<M: Machine>(&self, at: NodeId, seen: &Observation<M>)
     where
         S: Describes<M>,
     {
-        if let Some(action) = self.0.rules.model.action(at, seen) {
-            self.take_as(format_args!("node {at}"), action);
+        if let Some(step) = self.0.observing(|observer, model| observer.observation(model, at, seen)) {
+            self.take_as(format_args!("node {at}"), step);
         }
     }
 
-    /// Observes the messages, replies and notices among the `outputs` of a driver. Requests, syncs and crashes are not
-    /// outputs, so pass those to [`Run::observe`] if the mapping uses them.
+    /// Like [`Run::observe`], for an input that node `at` is about to handle. Only a mapping that reads inputs or
+    /// requests needs this.
+    #[track_caller]
+    pub fn input<M: Machine>(&self, at: NodeId, input: &Input<M>)
+    where
+        S: Describes<M>,
+    {
+        if let Some(step) = self.0.observing(|observer, model| observer.input(model, at, input)) {
+            self.take_as(format_args!("node {at}"), step);
+        }
+    }
+
+    /// Observes the messages, replies and notices among the `outputs` of a driver. It skips their writes, which are not
+    /// durable yet: see [`Run::synced`]. Pass inputs to [`Run::input`], and crashes to [`Run::observe`].
     #[track_caller]
     pub fn outputs<M: Machine>(&self, at: NodeId, outputs: &[Output<M>])
     where
         S: Describes<M>,
     {
-        for output in outputs {
-            let seen = match output {
-                Output::Send { to, message } => Observation::Sent { to: *to, message: message.clone() },
-                Output::Reply { id, response } => {
-                    Observation::Replied { id: *id, response: response.clone() }
-                }
-                Output::Publish(notice) => Observation::Published(notice.clone()),
-                Output::Write(_) | Output::SetTimer(_) | Output::CancelTimer(_) => continue,
-            };
+        self.0.observing(|observer, model| observer.skip_writes(model, at, outputs));
+        for seen in visible(outputs) {
+            self.observe(at, &seen);
+        }
+    }
+
+    /// Like [`Run::outputs`], and then reports that the writes among `outputs` are synced.
+    ///
+    /// Call this before [`Driver::persisted`](quorate_machine::Driver::persisted), and again with the outputs which that
+    /// releases. A reply that does not wait for its write is then observed before the write.
+    #[track_caller]
+    pub fn synced<M: Machine>(&self, at: NodeId, outputs: &[Output<M>])
+    where
+        S: Describes<M>,
+    {
+        for seen in visible(outputs).chain(writes(outputs)) {
             self.observe(at, &seen);
         }
     }
 
     /// Reports that `caller` begins a call that promises to take effect between now and its return.
     pub fn call(&self, caller: impl Display) -> Call<S> {
-        lock(&self.0.recording).states = None;
         self.begin(caller.to_string(), Timing::RealTime)
     }
 
     /// Reports that `caller` begins a call that promises no real-time order, such as a read of an atomic variable. It is
     /// ordered only with the other calls of the same caller, and by [`Run::joined`].
     pub fn relaxed_call(&self, caller: impl Display) -> Call<S> {
-        Call { timing: Timing::Relaxed, ..self.call(caller) }
+        self.begin(caller.to_string(), Timing::Relaxed)
     }
 
     /// Reports that all threads have synchronised, as by a join. Every call that has returned precedes every later one.
@@ -127,21 +164,21 @@ impl<S: Specification> Run<S> {
 
     fn begin(&self, caller: String, timing: Timing) -> Call<S> {
         let mut recording = lock(&self.0.recording);
+        recording.states = None;
         let start = recording.tick();
         let after = recording.latest.get(&caller).copied();
         recording.open.insert(start, caller.clone());
-        Call { run: self.clone(), caller, start, after, timing }
+        Call { run: self.clone(), caller, start, after, timing, steps: Vec::new() }
     }
 
     #[track_caller]
-    fn take_as(&self, actor: impl Display, action: S::Action) {
-        let witness = Witness::new(action);
+    fn take_as(&self, actor: impl Display, witness: Witness<S>) {
         let mut recording = lock(&self.0.recording);
 
         let mut is_refused = false;
         if let Some(states) = &mut recording.states {
             let allowed = states.iter().flat_map(|state| witness.attempts(&self.0.rules, state)).flatten();
-            *states = allowed.map(|allowed| allowed.state).collect();
+            *states = self.0.keeping_panics(|| allowed.map(|allowed| allowed.state).collect());
             is_refused = states.is_empty();
         }
 
@@ -172,109 +209,88 @@ impl<S: Specification> Clone for Run<S> {
 }
 
 impl<S: Specification> Shared<S> {
+    /// Calls the mapping through the observer.
+    pub(super) fn observing<T>(&self, observe: impl FnOnce(&mut Observer, &S) -> T) -> T {
+        self.keeping_panics(|| observe(&mut lock(&self.observer), &self.rules.model))
+    }
+
+    /// Calls the model or the mapping. If that panics, the run cannot be judged, which is a failure.
+    fn keeping_panics<T>(&self, call: impl FnOnce() -> T) -> T {
+        panic::catch_unwind(AssertUnwindSafe(call)).unwrap_or_else(|payload| {
+            let mut totals = lock(&self.totals);
+            let message =
+                totals.fail(format!("the model or its mapping panics: {}", panic_message(&*payload)));
+            totals.keep(message, self.receipt.clone());
+            drop(totals);
+            panic::resume_unwind(payload)
+        })
+    }
+
+    pub(super) fn has_open_calls(&self) -> bool {
+        !lock(&self.recording).open.is_empty()
+    }
+
+    fn is_judged(&self) -> bool {
+        let recording = lock(&self.recording);
+        recording.judged == Some(recording.clock)
+    }
+
     #[track_caller]
     fn finish(&self) {
-        let verdict = if STAYS_ON_THREAD.get() {
-            self.verdict(false)
-        } else {
-            // The stack of a loom thread is too small for a search and a trace.
-            let joined = thread::scope(|scope| scope.spawn(|| self.verdict(true)).join());
-            joined.unwrap_or_else(|payload| panic::resume_unwind(payload))
-        };
-
-        if let Err(message) = verdict {
+        if let Err(message) = self.keeping_panics(|| self.verdict()) {
             panic!("{message}");
         }
     }
 
-    fn verdict(&self, writes_trace: bool) -> Result<(), String> {
+    /// Judges the run where a panic would abort or be lost. The oracle keeps a failure.
+    pub(super) fn judge_quietly(&self) {
+        // An earlier failure usually is the cause of this one, and must not be replaced by it.
+        let has_failed =
+            self.receipt.as_ref().is_some_and(Receipt::is_signed) || lock(&self.totals).has_unreceived();
+        if !has_failed && !self.is_judged() {
+            let _ = panic::catch_unwind(AssertUnwindSafe(|| self.keeping_panics(|| self.verdict())));
+        }
+    }
+
+    fn verdict(&self) -> Result<(), String> {
+        if self.receipt.is_some() || Receipt::current().is_some() {
+            return self.judge(false);
+        }
+
+        // The stack of a loom thread is too small for a search and a trace.
+        let joined = thread::scope(|scope| scope.spawn(|| self.judge(true)).join());
+        joined.unwrap_or_else(|payload| panic::resume_unwind(payload))
+    }
+
+    fn judge(&self, writes_trace: bool) -> Result<(), String> {
+        let reported = lock(&self.observer).reported;
         let mut recording = lock(&self.recording);
         let mut totals = lock(&self.totals);
         recording.judged = Some(recording.clock);
+        totals.reported.add(reported);
 
-        if let Some(caller) = recording.open.values().next() {
-            return Err(totals
-                .fail(format!("a call of {caller} has no outcome: end it with `returned` or `abandoned`")));
-        }
-        judge(&self.rules, &recording.log, &mut totals.taken)
-            .map_err(|failure| totals.report(failure, writes_trace))
+        let message = if let Some(caller) = recording.open.values().next() {
+            totals.fail(format!("a call of {caller} has no outcome: end it with `returned` or `abandoned`"))
+        } else if let Err(failure) = judge(&self.rules, &recording.log, &mut totals.taken) {
+            totals.report(failure, writes_trace) + &hint(&totals.reported.omissions())
+        } else {
+            return Ok(());
+        };
+
+        totals.keep(message.clone(), self.receipt.clone());
+        Err(message)
     }
 }
 
 impl<S: Specification> Drop for Shared<S> {
     fn drop(&mut self) {
-        let recording = lock(&self.recording);
-        let is_judged = recording.judged == Some(recording.clock);
-        drop(recording);
-
-        if !is_judged && !thread::panicking() {
+        if thread::panicking() {
+            self.judge_quietly();
+        } else if !self.is_judged() {
             self.finish();
         }
-    }
-}
-
-/// A call that has begun: see [`Run::call`]. Report its outcome as soon as it has returned.
-#[must_use = "a call without an outcome fails the run"]
-pub struct Call<S: Specification> {
-    run: Run<S>,
-    caller: String,
-    start: u64,
-    after: Option<usize>,
-    timing: Timing,
-}
-
-impl<S: Specification> Call<S> {
-    /// The call has returned, and stands for `action`. Build the action from the result that the code returned.
-    #[track_caller]
-    pub fn returned(self, action: S::Action) {
-        self.returned_as([Witness::new(action)]);
-    }
-
-    /// The call has returned the `response` of node `at`, and stands for the action that the mapping names for that reply.
-    #[track_caller]
-    pub fn replied<M: Machine>(self, at: NodeId, id: RequestId, response: M::Response)
-    where
-        S: Describes<M>,
-    {
-        let action = self.run.0.rules.model.action(at, &Observation::Replied { id, response });
-        self.returned_as(action.map(Witness::new));
-    }
-
-    /// The call has returned, and stands for these steps in this order. Steps of other calls may come between them.
-    #[track_caller]
-    pub fn returned_as(self, steps: impl IntoIterator<Item = Witness<S>>) {
-        self.end(Vec::from_iter(steps), true);
-    }
-
-    /// The caller has given up. Any prefix of these steps may have taken effect, or may do so later.
-    #[track_caller]
-    pub fn abandoned(self, steps: impl IntoIterator<Item = Witness<S>>) {
-        self.end(Vec::from_iter(steps), false);
-    }
-
-    #[track_caller]
-    fn end(self, steps: Vec<Witness<S>>, has_returned: bool) {
-        let Call { run, caller, start, mut after, timing } = self;
-        let mut recording = lock(&run.0.recording);
-        recording.open.remove(&start);
-        let end = has_returned.then_some(recording.tick());
-
-        let place = panic::Location::caller();
-        for witness in steps {
-            let index = recording.log.entries.len();
-            recording.log.entries.push(Entry {
-                caller: caller.clone(),
-                witness,
-                start,
-                end,
-                after,
-                timing,
-                place,
-            });
-            after = Some(index);
-            if has_returned {
-                recording.latest.insert(caller.clone(), index);
-            }
-        }
+        // Outputs for which the mapping names nothing leave a run judged, but may have skipped a write.
+        let reported = lock(&self.observer).reported;
+        lock(&self.totals).reported.add(reported);
     }
 }

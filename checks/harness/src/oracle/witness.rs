@@ -1,7 +1,9 @@
 //! One step of the model that a call stands for.
 
+use super::mapped::Mapped;
 use crate::refine::Specification;
 use crate::validate::Rules;
+use std::borrow::Cow;
 use std::fmt::Debug;
 
 /// Says why a state of the model contradicts a result of the code.
@@ -23,15 +25,30 @@ type Contradiction<State> = Box<dyn Fn(&State) -> Option<String> + Send + Sync>;
 /// ```
 #[must_use]
 pub struct Witness<S: Specification> {
-    /// The alternatives. `None` leaves the state as it is.
-    actions: Vec<Option<S::Action>>,
+    alternatives: Vec<Alternative<S>>,
     /// Each result of the code as text, with its test.
     results: Vec<(String, Contradiction<S::State>)>,
 }
 
+enum Alternative<S: Specification> {
+    /// These actions, in order. An empty list leaves the state as it is.
+    Fixed(Vec<S::Action>),
+    /// The actions that a mapping names, which depend on the model's state.
+    Mapped(Mapped<S>),
+}
+
+impl<S: Specification> Alternative<S> {
+    fn actions(&self, rules: &Rules<S>, state: &S::State) -> Vec<S::Action> {
+        match self {
+            Alternative::Fixed(actions) => actions.clone(),
+            Alternative::Mapped(mapped) => mapped.actions(&rules.model, state),
+        }
+    }
+}
+
 /// An alternative that the model allows, and the state after it.
 pub(super) struct Allowed<S: Specification> {
-    pub(super) action: Option<S::Action>,
+    pub(super) actions: Vec<S::Action>,
     pub(super) state: S::State,
 }
 
@@ -47,19 +64,24 @@ impl<S: Specification> Witness<S> {
     /// If there is no action.
     #[track_caller]
     pub fn one_of(actions: impl IntoIterator<Item = S::Action>) -> Self {
-        let actions: Vec<_> = actions.into_iter().map(Some).collect();
-        assert!(!actions.is_empty(), "expected at least one action");
-        Witness { actions, results: Vec::new() }
+        let alternatives: Vec<_> =
+            actions.into_iter().map(|action| Alternative::Fixed(vec![action])).collect();
+        assert!(!alternatives.is_empty(), "expected at least one action");
+        Witness { alternatives, results: Vec::new() }
     }
 
     /// The model takes no action. With [`Witness::returning`], this stands for a read.
     pub fn stutter() -> Self {
-        Witness { actions: vec![None], results: Vec::new() }
+        Witness { alternatives: vec![Alternative::Fixed(Vec::new())], results: Vec::new() }
+    }
+
+    pub(super) fn mapped(mapped: Mapped<S>) -> Self {
+        Witness { alternatives: vec![Alternative::Mapped(mapped)], results: Vec::new() }
     }
 
     /// Also allows the model to skip this step.
     pub fn optional(mut self) -> Self {
-        self.actions.push(None);
+        self.alternatives.push(Alternative::Fixed(Vec::new()));
         self
     }
 
@@ -88,14 +110,17 @@ impl<S: Specification> Witness<S> {
         rules: &'a Rules<S>,
         state: &'a S::State,
     ) -> impl Iterator<Item = Result<Allowed<S>, String>> {
-        self.actions.iter().map(move |action| {
-            let state = match action {
-                Some(action) => rules.next(state, action)?,
-                None => state.clone(),
-            };
+        self.alternatives.iter().map(move |alternative| {
+            let actions = alternative.actions(rules, state);
+            let mut last = Cow::Borrowed(state);
+            for action in &actions {
+                last = Cow::Owned(rules.next(&last, action)?);
+            }
+
+            let state = last.into_owned();
             match self.results.iter().find_map(|(_, contradiction)| contradiction(&state)) {
                 Some(reason) => Err(reason),
-                None => Ok(Allowed { action: action.clone(), state }),
+                None => Ok(Allowed { actions, state }),
             }
         })
     }
@@ -104,13 +129,15 @@ impl<S: Specification> Witness<S> {
         !self.results.is_empty()
     }
 
-    pub(super) fn first_action(&self) -> Option<&S::Action> {
-        self.actions[0].as_ref()
+    /// The actions of the first alternative in `state`, up to one that the model refuses.
+    pub(super) fn first_actions(&self, rules: &Rules<S>, state: &S::State) -> Vec<S::Action> {
+        self.alternatives[0].actions(rules, state)
     }
 
-    /// The text of this step, if it takes `action`.
-    pub(super) fn label(&self, action: Option<&S::Action>) -> String {
-        let mut label = action.map_or_else(|| "a read".to_owned(), |action| format!("{action:?}"));
+    /// The text of this step, if it takes `actions`.
+    pub(super) fn label(&self, actions: &[S::Action]) -> String {
+        let texts = Vec::from_iter(actions.iter().map(|action| format!("{action:?}")));
+        let mut label = if texts.is_empty() { "a read".to_owned() } else { texts.join(", then ") };
         for (result, _) in &self.results {
             label += &format!(" returns {result}");
         }

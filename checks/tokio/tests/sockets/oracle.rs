@@ -1,8 +1,9 @@
 //! An oracle ties a simulation to a model.
 
 use crate::programs::{SECOND, call_once, pause, serve};
+use quorate::oracle::Run;
 use quorate::prelude::*;
-use quorate_tokio::{Simulation, folder};
+use quorate_tokio::{Setup, Simulation, folder};
 use std::fs;
 
 /// Tickets rise, and a crash may skip some.
@@ -43,6 +44,10 @@ impl Spec for Tickets {
 }
 
 fn simulation(recovers: bool) -> Simulation {
+    finishing(recovers, |sim, run| sim.at_end(move || run.finish()))
+}
+
+fn finishing(recovers: bool, finish: fn(&mut Setup, Run<Tickets>)) -> Simulation {
     let oracle = Oracle::new(Tickets);
     let simulation = Simulation::new(move |sim| {
         sim.host("db", move || {
@@ -68,7 +73,7 @@ fn simulation(recovers: bool) -> Simulation {
                 }
             });
         }
-        sim.at_end(move || run.finish());
+        finish(sim, run);
     });
     simulation.deviations(1).kills(1)
 }
@@ -77,4 +82,41 @@ fn simulation(recovers: bool) -> Simulation {
 fn the_model_refuses_a_server_that_forgets_its_tickets() {
     simulation(true).check();
     simulation(false).fails_with("Issue(1)").check();
+}
+
+#[test]
+fn a_run_that_the_simulation_never_finishes_is_judged_with_the_oracle() {
+    finishing(true, |_, run| std::mem::forget(run)).check();
+
+    let forgetful = || finishing(false, |_, run| std::mem::forget(run)).check();
+    let message = *std::panic::catch_unwind(forgetful).unwrap_err().downcast::<String>().unwrap();
+    assert!(message.contains("the model refuses `Issue(1)`"), "{message}");
+}
+
+/// Issues ticket 1, and then `second`, in a task whose handle the test ignores. The task may outlive the oracle.
+fn issue_in_a_task(second: u8, stays: bool) {
+    tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(async {
+        let oracle = Oracle::new(Tickets);
+        let run = oracle.start();
+        tokio::spawn(async move {
+            run.take(Issue(1));
+            if stays {
+                run.call("client").returned(Issue(second));
+                std::future::pending::<()>().await;
+            }
+            run.take(Issue(second));
+        });
+        tokio::task::yield_now().await;
+    });
+}
+
+#[test]
+fn a_refusal_within_a_task_fails_the_test() {
+    for stays in [false, true] {
+        issue_in_a_task(2, stays);
+
+        let panic = std::panic::catch_unwind(|| issue_in_a_task(1, stays)).unwrap_err();
+        let message = panic.downcast::<String>().unwrap();
+        assert!(message.contains("the test went on: the model refuses `Issue(1)`"), "{message}");
+    }
 }

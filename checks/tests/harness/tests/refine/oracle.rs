@@ -65,10 +65,87 @@ fn under_proptest_the_trace_is_that_of_the_shrunk_case() {
     });
 
     let message = failed.unwrap_err().to_string();
+    assert!(oracle.acknowledge().unwrap().starts_with("the model refuses `Odd(7)`"));
     let (stem, _) = message.split_once("browser: ").unwrap().1.split_once(".html").unwrap();
     let trace = Trace::load(Path::new(&format!("{stem}.itf.json"))).unwrap();
     let labels = Vec::from_iter(trace.harness.unwrap().steps.into_iter().skip(1).map(|step| step.label));
     assert_eq!(labels, ["the code: Odd(7)"]);
+}
+
+/// The message with which dropping the oracle fails, after `act` has swallowed its own panic.
+fn after_swallowing(act: impl FnOnce(&Oracle<Rising>)) -> Option<String> {
+    let oracle = Oracle::new(RISING);
+    oracle.start().take(reach(1));
+    let _ = catch_unwind(AssertUnwindSafe(|| act(&oracle)));
+    Some(*catch_unwind(AssertUnwindSafe(|| drop(oracle))).err()?.downcast::<String>().unwrap())
+}
+
+#[test]
+fn a_failure_that_nobody_has_received_fails_the_drop_of_the_oracle() {
+    type Act = fn(&Oracle<Rising>);
+    let acts: [(Act, &str); 5] = [
+        (|oracle| oracle.start().take(reach(2)), "the model refuses"),
+        (|oracle| std::mem::forget(oracle.start().call("client")), "a call of client has no outcome"),
+        (
+            |oracle| {
+                let run = oracle.start();
+                run.call("client").returned(reach(2));
+                panic!("the task fails for another reason");
+            },
+            "the model refuses",
+        ),
+        (
+            |oracle| {
+                let read = Witness::stutter().returning(0, |_: &u32| panic!("a faulty reader"));
+                oracle.start().call("client").returned_as([read]);
+            },
+            "the model or its mapping panics: a faulty reader",
+        ),
+        (
+            |oracle| {
+                std::mem::forget(oracle.clone());
+                oracle.start().take(reach(2));
+            },
+            "the model refuses",
+        ),
+    ];
+    for (act, reason) in acts {
+        let message = after_swallowing(act).expect(reason);
+        assert!(message.starts_with("a run has failed, but") && message.contains(reason), "{message}");
+    }
+}
+
+#[test]
+fn the_drop_of_an_oracle_fails_for_nothing_else() {
+    let acknowledged = after_swallowing(|oracle| {
+        let _ = catch_unwind(AssertUnwindSafe(|| oracle.start().take(reach(2))));
+        assert!(oracle.acknowledge().is_some() && oracle.acknowledge().is_none());
+    });
+    assert_eq!(acknowledged, None);
+
+    let unrelated = after_swallowing(|oracle| {
+        let run = oracle.start();
+        run.call("client").returned(reach(1));
+        panic!("the test plays a crash");
+    });
+    assert_eq!(unrelated, None);
+
+    // A worker with its own clone may be within a call.
+    let oracle = Oracle::new(RISING);
+    let workers = oracle.clone();
+    let call = workers.start().call("worker");
+    drop(oracle);
+    call.returned(reach(1));
+}
+
+#[test]
+fn a_later_failure_is_not_covered_by_an_acknowledgement() {
+    let message = after_swallowing(|oracle| {
+        let _ = catch_unwind(AssertUnwindSafe(|| oracle.start().take(reach(2))));
+        oracle.acknowledge();
+        oracle.start().take(reach(3));
+    });
+    assert!(message.unwrap().contains("the model refuses `Odd(3)`"));
 }
 
 /// A call of the reference: it raises the sum to `sum`, or reads that value.

@@ -23,7 +23,6 @@ thread_local! {
 pub(super) fn enter(shared: Shared, seed: u64) {
     panics::record_on_this_thread();
     system::enter(seed, 0);
-    quorate::oracle::stay_on_thread();
     LOGGING.set(Some(Box::new(lock(&shared).journal.logs.enter())));
     // Destructors of thread-local values run in reverse order, so those of the program still meet the guards.
     KERNEL.set(Some(shared));

@@ -7,6 +7,7 @@ use super::process::Process;
 use crate::panics;
 use crate::simulation::run::{Choice, Detail, Failure, HostId, Run};
 use crate::simulation::setup::{Definition, Setup, Subject};
+use quorate::oracle::Receipt;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -16,6 +17,16 @@ use std::sync::{Arc, Mutex};
 const STACK_BYTES: usize = 8 << 20;
 
 pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail) -> Run {
+    let receipt = Receipt::default();
+    let run = supervise(subject, plan, detail, receipt.clone());
+    if run.failure.is_some() {
+        receipt.sign();
+    }
+    run
+}
+
+/// Starts the thread of a run, and waits until it ends or stalls.
+fn supervise(subject: &Subject, plan: &[Choice], detail: Detail, receipt: Receipt) -> Run {
     let shared = Arc::new(Mutex::new(Kernel::new(subject.settings.clone(), plan, detail)));
     let (running, ended) = mpsc::channel::<()>();
     let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn({
@@ -23,6 +34,7 @@ pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail) -> Run
         let shared = Arc::clone(&shared);
         move || {
             let _running = running;
+            receipt.enter();
             run(&subject, &shared);
         }
     });

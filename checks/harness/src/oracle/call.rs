@@ -1,0 +1,97 @@
+//! Records one call of a run.
+
+use super::judge::{Entry, Timing};
+use super::observer::{visible, writes};
+use super::{Run, Witness, lock};
+use crate::refine::{Describes, Specification};
+use crate::world::Observation;
+use quorate_machine::{Input, Machine, NodeId, Output, RequestId};
+use std::panic;
+
+/// A call that has begun: see [`Run::call`]. Report its outcome as soon as it has returned.
+#[must_use = "a call without an outcome fails the run"]
+pub struct Call<S: Specification> {
+    pub(super) run: Run<S>,
+    pub(super) caller: String,
+    pub(super) start: u64,
+    pub(super) after: Option<usize>,
+    pub(super) timing: Timing,
+    /// The steps that precede those of the outcome.
+    pub(super) steps: Vec<Witness<S>>,
+}
+
+impl<S: Specification> Call<S> {
+    /// Like [`Run::input`], for an input that this call gives to node `at`.
+    pub fn input<M: Machine>(&mut self, at: NodeId, input: &Input<M>)
+    where
+        S: Describes<M>,
+    {
+        self.steps.extend(self.run.0.observing(|observer, model| observer.input(model, at, input)));
+    }
+
+    /// Like [`Run::synced`], for outputs that this call has caused. If its reply is among them, end the call with
+    /// `returned_as([])`.
+    pub fn synced<M: Machine>(&mut self, at: NodeId, outputs: &[Output<M>])
+    where
+        S: Describes<M>,
+    {
+        for seen in visible(outputs).chain(writes(outputs)) {
+            self.steps.extend(self.run.0.observing(|observer, model| observer.observation(model, at, &seen)));
+        }
+    }
+
+    /// The call has returned, and stands for `action`. Build the action from the result that the code returned.
+    #[track_caller]
+    pub fn returned(self, action: S::Action) {
+        self.returned_as([Witness::new(action)]);
+    }
+
+    /// The call has returned the `response` of node `at`, and stands for the actions that the mapping names for that reply.
+    #[track_caller]
+    pub fn replied<M: Machine>(self, at: NodeId, id: RequestId, response: M::Response)
+    where
+        S: Describes<M>,
+    {
+        let seen = Observation::Replied { id, response };
+        let step = self.run.0.observing(|observer, model| observer.observation(model, at, &seen));
+        self.returned_as(step);
+    }
+
+    /// The call has returned, and stands for these steps in this order. Steps of other calls may come between them.
+    #[track_caller]
+    pub fn returned_as(self, steps: impl IntoIterator<Item = Witness<S>>) {
+        self.end(Vec::from_iter(steps), true);
+    }
+
+    /// The caller has given up. Any prefix of these steps may have taken effect, or may do so later.
+    #[track_caller]
+    pub fn abandoned(self, steps: impl IntoIterator<Item = Witness<S>>) {
+        self.end(Vec::from_iter(steps), false);
+    }
+
+    #[track_caller]
+    fn end(self, last_steps: Vec<Witness<S>>, has_returned: bool) {
+        let Call { run, caller, start, mut after, timing, steps } = self;
+        let mut recording = lock(&run.0.recording);
+        recording.open.remove(&start);
+        let end = has_returned.then_some(recording.tick());
+
+        let place = panic::Location::caller();
+        for witness in steps.into_iter().chain(last_steps) {
+            let index = recording.log.entries.len();
+            recording.log.entries.push(Entry {
+                caller: caller.clone(),
+                witness,
+                start,
+                end,
+                after,
+                timing,
+                place,
+            });
+            after = Some(index);
+            if has_returned {
+                recording.latest.insert(caller.clone(), index);
+            }
+        }
+    }
+}
