@@ -94,6 +94,7 @@ mod expansion;
 pub mod explorer;
 mod fingerprint;
 pub mod foreign;
+mod graph_limit;
 mod guard;
 pub mod linear;
 pub mod lockstep;

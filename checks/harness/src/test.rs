@@ -21,15 +21,18 @@
 
 mod explore;
 mod regression;
+mod rerun;
 mod runner;
 mod summary;
 mod timed;
 mod written;
 
-pub use regression::replay;
+pub use regression::{replay, replay_or_search};
 // Only exported tests call these.
 #[doc(hidden)]
-pub use regression::{replay_by_place, replay_by_text, replay_in};
+pub use regression::{replay_by_place, replay_by_text};
+#[doc(hidden)]
+pub use rerun::{redraw_in, replay_in};
 pub use runner::{main, main_except};
 pub use timed::timed_runs;
 pub(crate) use written::Written;
@@ -38,6 +41,7 @@ use crate::caveats;
 use crate::engine::{Ended, Limits, Options, Report, Stop, search_with};
 use crate::escape::{file_name, visible};
 use crate::explorer;
+use crate::graph_limit::POSTPONED;
 use crate::guard::hush;
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
@@ -152,8 +156,9 @@ where
     let lend = |runs: &[&Run<M>], borrower: &mut dyn FnMut(&Lent)| {
         Lent::during((&model, form), [&name, &test_name().unwrap_or_default()], runs, borrower);
     };
-    if let Some(replay) = regression::wanted(&turn) {
-        lend(&[], &mut |lent| replay.run(&lent.check()));
+    let rerun = rerun::wanted(&turn);
+    if let Some(rerun) = &rerun {
+        lend(&[], &mut |lent| rerun.replay(&lent.check()));
     }
 
     let report = search_until_violated(&model, limits, deviations);
@@ -167,6 +172,9 @@ where
     }
     if failures.is_empty() {
         caveats::show(&report.remarks.lines);
+        if rerun.is_some() {
+            rerun::end(None);
+        }
         if turn.serves_pass() {
             lend(&[], &mut |lent| turn.serve_pass(Some(lent.check()), None));
         }
@@ -228,7 +236,9 @@ where
 {
     let options = Options { limits, progress: stderr().is_terminal(), ..Options::single() };
     let first = search_with(model, deviations, &Options { stop: Stop::FirstViolation, ..options.clone() });
-    if !matches!(first.ended, Ended::Stopped) || first.unique_states >= SMALL {
+    // A longer search would build the large local graph that this one has avoided.
+    let has_large_graph = first.remarks.lines.iter().any(|line| line == POSTPONED);
+    if !matches!(first.ended, Ended::Stopped) || first.unique_states >= SMALL || has_large_graph {
         return first;
     }
     let limits = Limits { states: Some(limits.states.map_or(SMALL, |states| states.min(SMALL))), ..limits };
@@ -280,13 +290,15 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     hush();
     let check = check.into();
     let turn = Turn::next();
-    if let Some(replay) = regression::wanted(&turn) {
-        replay.run(&check);
+    let rerun = rerun::wanted(&turn);
+    if let Some(rerun) = &rerun {
+        rerun.replay(&check);
     }
 
     let own = check.identity();
     let stem = file_name(&[&own.protocol, &own.model, &own.kind, &own.scope]);
-    let context = Context { progress: stderr().is_terminal(), ..context() };
+    let seeds = rerun.as_ref().and_then(rerun::Rerun::seeds);
+    let context = Context { progress: stderr().is_terminal(), seeds, ..context() };
     let file = test_name().map_or_else(|| stem.clone(), |test| file_name(&[&test, &stem]));
     let has_runs = check.live().is_some() || check.is_sampled();
     let mut origin = turn.origin();
@@ -301,6 +313,11 @@ pub fn check(check: impl Into<Check>) -> Outcome {
 
     let stem = stem.trim_end_matches('-');
     eprintln!("quorate: {stem}: {}", searched(&outcome));
+    if let Some(rerun) = rerun {
+        let failure = failure(&rerun.rejudged(outcome), DETAILED);
+        rerun::end(failure.map(|failure| format!("{stem}: {failure}")));
+    }
+
     let Some(failure) = failure(&outcome, DETAILED) else {
         caveats::show(&outcome.lines);
         if has_runs && turn.serves_pass() {

@@ -2,16 +2,18 @@
 
 use super::cases::{Family, MergedRemarks, Value, nothing};
 use super::choice_walk::{Halt, Walker, begin, is_about_ends};
+use super::kind_counts::KindCounts;
 use crate::caveats;
 use crate::escape::visible;
 use crate::guard::{culprit, quietly};
 use crate::plural::plural;
+use crate::registry::faults_among;
 use crate::stated;
 use crate::steps::{self, Same};
 use crate::verdict::Run;
 use proptest::strategy::{SBoxedStrategy, Strategy};
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
-use quorate_spec::{Claim, Spec};
+use quorate_spec::{Claim, Remarks, Spec};
 use std::cell::RefCell;
 use std::fmt;
 
@@ -71,9 +73,10 @@ where
     M::Action: Clone + fmt::Debug,
 {
     let _silence = crate::logs::silence();
-    let trial = Trial { model, family: None, choices, rare: None, is_same: steps::incomparable };
+    let trial =
+        Trial { model, family: None, choices, rare: None, exercised: None, is_same: steps::incomparable };
     let passed = trial.run(demanded, &|_| false).map_err(|failure| failure.text)?;
-    caveats::show(&[stated::unsampled(model), passed.lines].concat());
+    caveats::show(&passed.lines);
     Ok(())
 }
 
@@ -99,7 +102,7 @@ pub(crate) struct Passed {
     pub(crate) faults: u64,
     /// How often each claim was triggered or reached.
     pub(crate) triggers: Vec<(&'static str, u64)>,
-    /// The remarks that the model makes about the runs.
+    /// The caveats, and the remarks that the model makes about the runs.
     pub(crate) lines: Vec<String>,
 }
 
@@ -109,8 +112,11 @@ pub(crate) struct Trial<'a, M: Spec> {
     pub(crate) model: &'a M,
     pub(crate) family: Option<&'a Family<M>>,
     pub(crate) choices: Choices,
-    /// The kinds of step that are chosen rarely; `None` for an even choice among all successors.
+    /// The kinds of step that are chosen rarely. By default those are the faults of each drawn case, and a fixed model
+    /// chooses evenly among all successors.
     pub(crate) rare: Option<&'static [&'static str]>,
+    /// The kinds of step that must occur. By default those are all kinds of drawn cases, and none of a fixed model.
+    pub(crate) exercised: Option<&'static [&'static str]>,
     pub(crate) is_same: Same<M::State>,
 }
 
@@ -125,6 +131,7 @@ struct Counted {
 #[derive(Default)]
 struct Totals {
     claims: Vec<Counted>,
+    kinds: KindCounts,
     steps: u64,
     faults: u64,
     cut: u64,
@@ -132,6 +139,13 @@ struct Totals {
 }
 
 impl Totals {
+    fn must_know(&self, ids: &[&str]) -> Result<(), String> {
+        match ids.iter().find(|id| self.claims.iter().all(|claim| claim.id != **id)) {
+            Some(unknown) => Err(format!("the model has no property {unknown}")),
+            None => Ok(()),
+        }
+    }
+
     fn count<M: Spec>(&mut self, claim: &Claim<M>, triggers: u64) {
         match self.claims.iter_mut().find(|known| known.id == claim.id()) {
             Some(known) => known.triggers += triggers,
@@ -149,16 +163,18 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
     /// Runs the cases. They must trigger the `demanded` claims, and each safety claim for which `also` holds.
     pub(crate) fn run(&self, demanded: &[&str], also: &dyn Fn(&str) -> bool) -> Result<Passed, Failure<M>> {
         let mut totals = Totals::default();
-        for claim in stated::claims(self.model).as_slice() {
-            totals.count(claim, 0);
+        if self.family.is_none() {
+            for claim in stated::claims(self.model).as_slice() {
+                totals.count(claim, 0);
+            }
+            totals.must_know(demanded)?;
+            begin(self.model, &[]).ok_or_else(|| NO_START.to_owned())?;
         }
-        if let Some(unknown) = demanded.iter().find(|id| totals.claims.iter().all(|claim| claim.id != **id)) {
-            return Err(format!("the model has no property {unknown}").into());
-        }
-        let Some(Run { init, .. }) = begin(self.model, &[]) else { return Err(NO_START.to_owned().into()) };
 
         self.model.before_runs();
         self.try_cases(1, &mut totals)?;
+        // Drawn models may differ in their claims, so only now are all of them known.
+        totals.must_know(demanded)?;
 
         let is_demanded =
             |claim: &&Counted| demanded.contains(&claim.id) || (!claim.is_liveness && also(claim.id));
@@ -174,12 +190,18 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
         let mut missing = untested(&Vec::from_iter(idle.map(|claim| (claim.id, claim.is_liveness))));
         if let Some(failure) = unfinished(&ends, totals.cut, self.choices) {
             missing.push(failure);
-            if !steps::is_self_loop(self.model, &init, &init, self.is_same) {
+            let sees_loops =
+                |run: Run<M>| steps::is_self_loop(self.model, &run.init, &run.init, self.is_same);
+            if !begin(self.model, &[]).is_none_or(sees_loops) {
                 missing.push(steps::SELF_LOOP_ADVICE.to_owned());
             }
         }
 
-        let remarks = if self.family.is_some() { totals.remarks.finish() } else { self.model.after_runs() };
+        let mut remarks =
+            if self.family.is_some() { totals.remarks.finish() } else { remarks_of(self.model) };
+        let required = self.exercised.or(self.family.is_none().then_some(&[]));
+        missing.extend(totals.kinds.failures(required, self.rare.unwrap_or_default()));
+        remarks.lines.extend(totals.kinds.caveat());
         missing.extend(remarks.failures);
         if !missing.is_empty() {
             return Err(format!("seed {}: {}", self.choices.seed, missing.join("; ")).into());
@@ -220,23 +242,32 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             let model = built.as_ref().unwrap_or(self.model);
             let run = started.insert(begin(model, list).expect(NO_START));
 
-            let mut walker = Walker::new(model, self.rare, self.is_same);
+            let kinds = Vec::from_iter(model.kinds().iter().map(|kind| kind.0));
+            let rare = self.rare.or_else(|| built.is_some().then(|| faults_among(&kinds)));
+            let mut walker = Walker::new(model, rare, self.is_same);
             let halt = walker.walk(list, run);
             for (claim, triggers) in walker.triggers() {
                 totals.count(claim, *triggers);
             }
+            totals.kinds.add(&kinds, &mut run.actions().map(|action| model.kind(action).0));
             totals.steps += run.len() as u64;
             totals.faults += run.actions().filter(|action| model.is_fault(action)).count() as u64;
             totals.cut += u64::from(halt == Halt::Cut);
 
             match &built {
-                Some(built) => totals.remarks.add(built.after_runs()),
+                Some(built) => totals.remarks.add(remarks_of(built)),
                 None => model.forget(),
             }
             halt.broken()
         });
         (started, halt.map_err(|message| format!("{} panics: {message}", culprit(self.model.runs_code()))))
     }
+}
+
+/// The remarks of `model` on its runs, after the claims that runs cannot evaluate.
+fn remarks_of<M: Spec>(model: &M) -> Remarks {
+    let remarks = model.after_runs();
+    Remarks { lines: [stated::unsampled(model), remarks.lines].concat(), ..remarks }
 }
 
 /// One model of `family`, which is the same in every process.

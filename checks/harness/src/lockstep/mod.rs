@@ -23,6 +23,7 @@ mod cases;
 mod choice_walk;
 mod choices;
 mod claims;
+mod kind_counts;
 mod model_driven;
 
 pub(crate) use cases::Family;

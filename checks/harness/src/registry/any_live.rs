@@ -10,10 +10,9 @@ use super::stateright;
 use super::untyped::Untyped;
 use crate::guard::quietly;
 use crate::steps;
-use crate::trace::export::{ExportError, RustModel, to_rust, to_rust_by_place};
+use crate::trace::export::RustModel;
 use crate::trace::{
-    Alternative, CheckInfo, Divergence, Form, Origin, Recorder, Trace, Verified, is_named_by_value, replay,
-    verify,
+    Alternative, CheckInfo, Divergence, Form, Origin, Recorder, Trace, Verified, replay, verify,
 };
 use crate::validate::Validator;
 use crate::verdict::Run;
@@ -191,13 +190,6 @@ impl LiveModel for AnyLive {
 
     fn rust(&self) -> Option<&RustModel> {
         self.rust.as_ref()
-    }
-
-    fn to_rust(&self, trace: &Trace) -> Result<String, ExportError> {
-        if !is_named_by_value(&self.model, &self.form, trace) {
-            return to_rust_by_place(trace, self.rust());
-        }
-        to_rust(trace, self.rust())
     }
 
     fn falsify(&self, claims: &[&str], steps: u64) -> Vec<String> {

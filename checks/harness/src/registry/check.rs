@@ -87,6 +87,8 @@ pub struct Check {
     pub(super) is_deferred: bool,
     pub(super) also_in: Option<&'static str>,
     pub(super) sampled: bool,
+    /// Whether each case has a model of its own, of which `live` is only an example.
+    pub(super) draws_models: bool,
     /// The reason why the check cannot be split among processes, if it cannot.
     pub(super) unsplit: Option<&'static str>,
     pub(super) live: Option<Arc<dyn LiveModel>>,
@@ -113,11 +115,16 @@ impl Check {
             is_deferred: false,
             also_in: None,
             sampled: false,
+            draws_models: false,
             unsplit,
             live: None,
             run,
             with_deviations: None,
         }
+    }
+
+    pub(crate) fn draws_models(&self) -> bool {
+        self.draws_models
     }
 
     /// Sets the tier. The default is the quick tier.

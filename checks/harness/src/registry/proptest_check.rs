@@ -6,11 +6,11 @@ use super::identity::Identity;
 use super::live::Live;
 use super::naming::{must_declare, naming_methods};
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
-use super::sampling::{FAULTS, faults_among};
+use super::sampling::FAULTS;
 use crate::guard::quietly;
 use crate::lockstep::{Choices, Failure, Family, Passed, Trial, example};
-use crate::stated;
 use crate::steps::same_hash;
+use crate::trace::export::SHRUNK;
 use crate::trace::{CheckInfo, Form};
 use proptest::strategy::Strategy;
 use quorate_spec::{Spec, Tier};
@@ -47,6 +47,7 @@ pub struct ProptestCheck<M: Spec> {
     model: M,
     family: AssertUnwindSafe<Option<Family<M>>>,
     rare: Option<&'static [&'static str]>,
+    exercised: Option<&'static [&'static str]>,
     form: Form<M>,
     choices: Choices,
     property: Option<&'static str>,
@@ -66,6 +67,7 @@ impl<M: Spec> ProptestCheck<M> {
             model,
             family: AssertUnwindSafe(None),
             rare: None,
+            exercised: None,
             form,
             choices,
             property: None,
@@ -77,7 +79,8 @@ impl<M: Spec> ProptestCheck<M> {
     /// Like [`ProptestCheck::new`], with a model for each case, which `build` makes from a value of `strategy`. The value
     /// can hold the requests and the configuration, and shrinks with the run.
     ///
-    /// Triggers and actions count over all cases. Faults are [rare](ProptestCheck::rare). The trace of a failure opens in
+    /// As in [`Sampling`](super::Sampling), the runs must trigger every claim and take every kind of action, but they count
+    /// over all cases together. The faults of each case are [rare](ProptestCheck::rare). The trace of a failure opens in
     /// the explorer, but cannot be continued there, because its model is not registered.
     ///
     /// # Panics
@@ -94,9 +97,6 @@ impl<M: Spec> ProptestCheck<M> {
         // The bounds of the example are not those of the other cases.
         check.identity.bounds.clear();
         *check.family = Some(family);
-
-        let kinds = Vec::from_iter(check.model.kinds().iter().map(|kind| kind.0));
-        check.rare = Some(faults_among(&kinds));
         check
     }
 
@@ -106,12 +106,22 @@ impl<M: Spec> ProptestCheck<M> {
     /// or `request` if those would crowd out the messages.
     ///
     /// # Panics
-    /// If a name is neither one of the model's kinds nor one of a world's faults.
+    /// If a name is neither one of the model's kinds nor one of a world's faults. With drawn models, the check fails
+    /// instead, if no case has that kind.
     pub fn rare(mut self, kinds: &'static [&'static str]) -> Self {
-        for kind in kinds.iter().filter(|kind| !FAULTS.contains(kind)) {
-            must_declare(&self.model, kind);
+        if self.family.is_none() {
+            for kind in kinds.iter().filter(|kind| !FAULTS.contains(kind)) {
+                must_declare(&self.model, kind);
+            }
         }
         self.rare = Some(kinds);
+        self
+    }
+
+    /// Requires the runs to take only these kinds of action. The result names the others that they did not take. By
+    /// default, drawn cases must take every kind, and the runs of a fixed model none.
+    pub fn exercised(mut self, kinds: &'static [&'static str]) -> Self {
+        self.exercised = Some(kinds);
         self
     }
 
@@ -162,8 +172,9 @@ where
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
     fn from(check: ProptestCheck<M>) -> Check {
-        let ProptestCheck { identity, tier, model, family, rare, form, choices, property, expect, untested } =
-            check;
+        let ProptestCheck { identity, tier, model, family, form, choices, property, expect, .. } = check;
+        let ProptestCheck { rare, exercised, untested, .. } = check;
+        let draws_models = family.is_some();
         let identity = identity
             .bound("cases", choices.cases)
             .bound("steps", choices.longest)
@@ -185,12 +196,13 @@ where
             result.bounds.insert("seed".to_owned(), choices.seed.into());
             result.bounds.insert("cases".to_owned(), choices.cases.into());
 
+            let model = live.model();
             let trial =
-                Trial { model: live.model(), family: family.as_ref(), choices, rare, is_same: same_hash };
+                Trial { model, family: family.as_ref(), choices, rare, exercised, is_same: same_hash };
             let tried = trial.run(&[&listed.id], &is_tested);
             result.wall_seconds = start.elapsed().as_secs_f64();
             result.cpu_seconds = result.wall_seconds;
-            let mut lines = stated::unsampled(live.model());
+            let mut lines = Vec::new();
             let result = match tried {
                 Ok(Passed { steps, faults, triggers, lines: remarks }) => {
                     lines.extend(remarks);
@@ -206,7 +218,7 @@ where
                         let case = format!("the shrunk case is {value:?}");
                         let own = Identity { bounds: result.bounds.clone(), ..live.identity().clone() };
                         // Under the check's own name, the trace would be replayed on the model of another case.
-                        let own = own.scope(format!("{} shrunk", live.identity().scope).trim(), &case);
+                        let own = own.scope(format!("{} {SHRUNK}", live.identity().scope).trim(), &case);
                         let shrunk = Live::new(Arc::new(family.build(&value)), form, own);
 
                         let mut result = failed(&shrunk, failure, result, context, stem);
@@ -223,7 +235,8 @@ where
             lines.extend(untested.iter().map(|(id, why)| format!("{id} need not be triggered: {why}")));
             Outcome { results: vec![result], lines, ..Outcome::default() }
         };
-        Check { tier, covered, ..Check::custom(identity, properties, run).replays_in(replays).sampled() }
+        let check = Check::custom(identity, properties, run).replays_in(replays).sampled();
+        Check { tier, covered, draws_models, ..check }
     }
 }
 

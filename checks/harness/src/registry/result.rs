@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 use std::path::PathBuf;
 
 /// The id of the property that a panic violates.
-pub(super) const NO_PANIC: &str = "no-panic";
+pub(crate) const NO_PANIC: &str = "no-panic";
 
 /// The name of the bound on deviations.
 pub(super) const DEVIATIONS: &str = "deviations";

@@ -16,13 +16,14 @@ use crate::stated;
 use crate::trace::Form;
 use quorate_spec::{Claim, Remarks, Spec, Tier};
 use runs::{Demands, Runs};
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// The kinds of world events that count as faults.
-pub(super) const FAULTS: [&str; 12] = [
+pub(crate) const FAULTS: [&str; 12] = [
     "crash",
     "crash-during",
     "wipe",
@@ -242,9 +243,19 @@ where
     }
 }
 
-/// Keeps those of `kinds` that are faults. The returned list is leaked, which happens once per check.
-pub(super) fn faults_among(kinds: &[&str]) -> &'static [&'static str] {
-    FAULTS.into_iter().filter(|fault| kinds.contains(fault)).collect::<Vec<_>>().leak()
+/// Keeps those of `kinds` that are faults. Each distinct list is leaked once.
+pub(crate) fn faults_among(kinds: &[&str]) -> &'static [&'static str] {
+    static LISTS: Mutex<BTreeSet<&[&str]>> = Mutex::new(BTreeSet::new());
+
+    let faults = Vec::from_iter(FAULTS.into_iter().filter(|fault| kinds.contains(fault)));
+    let mut lists = LISTS.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(known) = lists.get(&faults[..]) {
+        return known;
+    }
+
+    let list = faults.leak();
+    lists.insert(list);
+    list
 }
 
 /// The claim that the runs are expected to break, if there is one.

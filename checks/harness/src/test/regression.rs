@@ -1,21 +1,90 @@
-//! The functions that exported regression tests call to replay a run.
+//! Regression tests that replay a run on a model that they build.
 
-use super::explore::{CHECKS, Turn};
-use super::{about, steps_of};
+use super::{LIMITS, about, steps_of};
+use crate::engine::{Ended, Options, Stop, search};
 use crate::escape::visible;
-use crate::registry::Check;
+use crate::registry::NO_PANIC;
 use crate::steps;
 use crate::trace::{CheckInfo, Form, Named, Recorder, offered};
-use crate::verdict::Run;
-use quorate_spec::Spec;
+use crate::verdict::{Run, Verdict};
+use quorate_spec::{Shape, Spec};
 use serde::Serialize;
-use std::cell::RefCell;
 use std::fmt::Debug;
 use std::hash::Hash;
-use std::panic::{catch_unwind, resume_unwind};
 
 /// Replays the events of an exported trace, and panics if `property` fails. Exported regression tests call this. `init`
-/// is the index of the initial state; each event is the JSON of an action.
+/// is the index of the initial state. Each event is the printed text of an action, and the action's index among the
+/// enabled actions with that text.
+///
+/// A run that can no longer happen does not show that the defect is gone: a message may just have a new name. So this then
+/// searches the model for another violation of `property`, within [`LIMITS`]. It also searches if one run without a
+/// violation says too little, as for a liveness claim or a panic.
+///
+/// # Panics
+/// If the property fails, the search does not decide it, or the model has no such property.
+#[track_caller]
+pub fn replay_or_search<M>(model: &M, property: &str, init: usize, events: &[(&str, usize)])
+where
+    M: Spec + Sync,
+    M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
+    M::Action: Clone + Debug + Send + Sync + 'static,
+{
+    let form = Form::debug();
+    if property != NO_PANIC && steps::initial_at(model, init).is_some() {
+        let find = |state: &M::State, (text, ordinal): &(&str, usize)| {
+            offered(model, &form, state, &Named { event: None, text, ordinal: *ordinal })
+        };
+        if replay_with(model, form, property, init, events, find) && is_invariant(model, property) {
+            return;
+        }
+    }
+
+    eprintln!("the run does not decide {property}, so the model is searched");
+    search_for(model, form, property);
+}
+
+/// Whether `property` must hold in every state or over every step.
+fn is_invariant<M: Spec>(model: &M, property: &str) -> bool {
+    crate::stated::claims(model).as_slice().iter().any(|claim| {
+        let is_always = matches!(claim.shape(), Shape::Always(_) | Shape::AlwaysStep(_));
+        claim.id() == property && is_always && claim.liveness().is_none()
+    })
+}
+
+/// Panics unless a search shows that `property` holds.
+#[track_caller]
+fn search_for<M>(model: &M, form: Form<M>, property: &str)
+where
+    M: Spec + Sync,
+    M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
+    M::Action: Clone + Debug + Send + Sync + 'static,
+{
+    let until = |stop| search(model, &Options { limits: LIMITS, stop, ..Options::single() });
+    let mut report = until(Stop::FirstViolation);
+    let is_decided = report.finding(property).is_some_and(|finding| finding.verdict.run().is_some());
+    if matches!(report.ended, Ended::Stopped) && !is_decided {
+        // Another claim has stopped the search.
+        report = until(Stop::Exhausted);
+    }
+
+    if let Ended::Panicked { message, .. } = &report.ended {
+        panic!("the search for {property} meets a panic: {}", visible(message));
+    }
+    match report.finding(property).map(|finding| &finding.verdict) {
+        Some(Verdict::Violated(run)) => fail(&Recorder::new(model, form), property, run),
+        Some(verdict) if verdict.is_green() => {}
+        None if property == NO_PANIC && report.ended.is_complete() => {}
+        None if property != NO_PANIC => panic!("the model has no property {property}"),
+        _ => panic!(
+            "neither the exported run nor a search decides {property}: {}\n  run the check, and export its trace \
+             again or delete this test",
+            visible(&report.summary())
+        ),
+    }
+}
+
+/// Replays events, and panics if `property` fails. `init` is the index of the initial state; each event is the JSON of an
+/// action. Prefer [`replay_or_search`], which does not pass just because an action has changed.
 ///
 /// If the model no longer offers one of the events, the run can no longer happen, and the test passes. A liveness
 /// claim fails only while the events still form a fair loop that misses its goal.
@@ -71,6 +140,7 @@ where
     replay_with(model, form, property, init, events, find);
 }
 
+/// Returns whether it has taken every event.
 fn replay_with<M, E>(
     model: &M,
     form: Form<M>,
@@ -78,7 +148,8 @@ fn replay_with<M, E>(
     init: usize,
     events: &[E],
     find: impl Fn(&M::State, &E) -> Option<M::Action>,
-) where
+) -> bool
+where
     M: Spec,
     M::State: Clone + Hash,
     M::Action: Clone + Debug,
@@ -101,66 +172,19 @@ fn replay_with<M, E>(
         }
     }
     if recorder.found_at(property, &run.init, &run.steps).is_some() {
-        let about = CheckInfo { property: property.to_owned(), ..about::<M>() };
-        let trace = recorder.trace(&run.init, &run.steps, about);
-        panic!("{}{}", visible(&trace.description), steps_of(&trace, usize::MAX));
+        fail(&recorder, property, &run);
     }
+    run.len() == events.len()
 }
 
-thread_local! {
-    static WANTED: RefCell<Option<Replay>> = const { RefCell::new(None) };
-}
-
-/// A run that takes the place of a test's search.
-pub(super) struct Replay {
-    earlier: usize,
-    property: String,
-    tokens: Vec<String>,
-}
-
-/// Unwinds the rest of the test, since a replay has no report to return to it. It holds the failure, if there is one.
-struct Replayed(Option<String>);
-
-/// Like [`replay`], with the model that the function `test` passes to [`complete`](super::complete),
-/// [`refines`](super::refines) or [`check`](super::check) after `earlier` other checks. `test` ends there, without that
-/// search. `steps` are the tokens of a trace.
-///
-/// # Panics
-/// If the property fails, or `test` has no such check or property.
 #[track_caller]
-pub fn replay_in<T>(test: fn() -> T, earlier: usize, property: &str, steps: &[&str]) {
-    let tokens = steps.iter().copied().map(str::to_owned).collect();
-    WANTED.set(Some(Replay { earlier: CHECKS.get() + earlier, property: property.to_owned(), tokens }));
-    let ending = catch_unwind(test);
-    WANTED.take();
-
-    let Err(payload) = ending else { panic!("expected the test to run more than {earlier} checks") };
-    let Replayed(failure) = *payload.downcast().unwrap_or_else(|panic| resume_unwind(panic));
-    if let Some(failure) = failure {
-        panic!("{failure}");
-    }
-}
-
-/// The replay that [`replay_in`] wants in place of this check.
-pub(super) fn wanted(turn: &Turn) -> Option<Replay> {
-    WANTED.with_borrow_mut(|wanted| wanted.take_if(|replay| replay.earlier == turn.earlier))
-}
-
-impl Replay {
-    pub(super) fn run(&self, check: &Check) -> ! {
-        let Replay { property, tokens, .. } = self;
-        let walk = check.live().expect("expected a check with a model").walk(tokens);
-        if walk.followed < tokens.len() {
-            eprintln!("the run can no longer happen: step {} is not enabled", walk.followed);
-        }
-
-        let mut rows = walk.trace.harness.iter().flat_map(|harness| &harness.properties);
-        let row = rows.find(|row| row.name == *property);
-        let row = row.unwrap_or_else(|| panic!("the model has no property {property}"));
-        let failure = row.values.find('F').map(|at| {
-            let why = visible(row.why.get(&at).unwrap_or(&row.text));
-            format!("{property} is broken at step {at}: {why}{}", steps_of(&walk.trace, usize::MAX))
-        });
-        resume_unwind(Box::new(Replayed(failure)))
-    }
+fn fail<M>(recorder: &Recorder<'_, M>, property: &str, run: &Run<M>) -> !
+where
+    M: Spec,
+    M::State: Clone + Hash,
+    M::Action: Clone + Debug,
+{
+    let about = CheckInfo { property: property.to_owned(), ..about::<M>() };
+    let trace = recorder.trace(&run.init, &run.steps, about);
+    panic!("{}{}", visible(&trace.description), steps_of(&trace, usize::MAX));
 }

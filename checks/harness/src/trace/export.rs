@@ -12,11 +12,12 @@
 //! assert!(export::to_markdown(&trace).contains("the number is below 7"));
 //! ```
 
-use super::format::{Harness, Step, Trace};
+use super::format::{CheckInfo, Harness, Trace};
 use super::lasso::{ending, loop_heading};
 use super::markdown::{markdown, one_line};
 use super::origin::Origin;
 use crate::escape::visible;
+use crate::registry::NO_PANIC;
 use std::fmt::Write;
 
 /// The Rust source code that constructs a model in a generated test.
@@ -44,42 +45,14 @@ pub enum ExportError {
 }
 
 /// Generates a complete Rust test file that replays the run. The test fails as long as the model has the
-/// defect. Without `model`, the trace of a test gives a function to put beside that test.
+/// defect: if the run can no longer happen, it searches for another. Without `model`, the trace of a test gives a function to put beside that test.
 ///
 /// # Errors
 /// [`ExportError`] says what is missing.
 pub fn to_rust(trace: &Trace, model: Option<&RustModel>) -> Result<String, ExportError> {
-    let by_value = trace
-        .harness
-        .iter()
-        .flat_map(|harness| harness.steps.iter().skip(1))
-        .all(|step| step.event.is_some());
-    let event = |step: &Step| match (&step.event, by_value) {
-        (Some(event), true) => literal(&event.to_string()),
-        _ => literal(&step.action),
-    };
-    write_test(trace, model, if by_value { "replay" } else { "replay_by_text" }, event)
-}
-
-/// Like [`to_rust`], for runs in which several enabled actions have the same text. Each action is identified by
-/// its text and its index among the actions with that text.
-///
-/// # Errors
-/// [`ExportError`] says what is missing.
-pub fn to_rust_by_place(trace: &Trace, model: Option<&RustModel>) -> Result<String, ExportError> {
-    let event = |step: &Step| format!("({}, {})", literal(&step.action), super::ordinal(&step.token));
-    write_test(trace, model, "replay_by_place", event)
-}
-
-fn write_test(
-    trace: &Trace,
-    model: Option<&RustModel>,
-    replay: &str,
-    event: impl Fn(&Step) -> String,
-) -> Result<String, ExportError> {
     let harness = trace.harness.as_ref().ok_or(ExportError::Foreign)?;
     let check = &harness.check;
-    if check.verdict != "violated" {
+    if check.verdict != "violated" && check.panic.is_none() {
         return Err(ExportError::NothingBroken);
     }
     let Some(model) = model else {
@@ -92,7 +65,8 @@ fn write_test(
     let _ =
         writeln!(out, "//!\n//! Generated from trace {} of model {}.\n", trace.id(), one_line(&check.model));
     let _ = writeln!(out, "{}\n", model.uses.trim());
-    let name = format!("{}_does_not_break_{}", check.model, check.property);
+    let property = property_of(check);
+    let name = format!("{}_does_not_break_{property}", check.model);
     let _ = writeln!(out, "#[test]\nfn {}() {{", identifier(&name));
     let _ = writeln!(out, "    let model = {};", model.expression);
     let _ = writeln!(out, "    let events = [");
@@ -101,28 +75,56 @@ fn write_test(
             let _ = writeln!(out, "        // {heading}");
         }
         let _ = writeln!(out, "        // {index}. {}", one_line(&step.label));
-        let _ = writeln!(out, "        {},", event(step));
+        let _ = writeln!(out, "        ({}, {}),", literal(&step.action), super::ordinal(&step.token));
     }
     for line in ending(trace) {
         let _ = writeln!(out, "        // {}", one_line(&line));
     }
     let _ = writeln!(out, "    ];");
-    let _ = writeln!(out, "    quorate::test::{replay}(&model, {:?}, {init}, &events);\n}}", check.property);
+    let _ = writeln!(out, "    quorate::test::replay_or_search(&model, {property:?}, {init}, &events);\n}}");
     Ok(out)
+}
+
+/// The same as [`to_rust`].
+///
+/// # Errors
+/// [`ExportError`] says what is missing.
+#[doc(hidden)]
+pub fn to_rust_by_place(trace: &Trace, model: Option<&RustModel>) -> Result<String, ExportError> {
+    to_rust(trace, model)
+}
+
+fn property_of(check: &CheckInfo) -> &str {
+    if check.panic.is_some() { NO_PANIC } else { &check.property }
 }
 
 /// A test that gets its model from the function that has found the run.
 fn test_beside((function, earlier): (String, usize), harness: &Harness) -> String {
     let function = function.replace(|c: char| !c.is_alphanumeric() && c != '#', "_");
-    let property = &harness.check.property;
+    let property = property_of(&harness.check);
     let name = identifier(&format!("{function}_does_not_break_{property}"));
 
     let mut out = format!("// Put this test beside `{function}`, which builds the model.\n");
-    let _ = writeln!(out, "#[test]\nfn {name}() {{\n    let steps = [");
+    let _ = writeln!(out, "#[test]\nfn {name}() {{");
+    if let Some(seed) = seed_of_drawn_model(&harness.check) {
+        let _ = writeln!(out, "    // With this seed, {}.", one_line(&harness.check.says));
+        return out
+            + &format!("    quorate::test::redraw_in({function}, {earlier}, {property:?}, {seed});\n}}\n");
+    }
+
+    let _ = writeln!(out, "    let steps = [");
     for (index, step) in harness.steps.iter().enumerate() {
         let _ = writeln!(out, "        {:?}, // {index}. {}", step.token, one_line(&harness.caption(step)));
     }
     out + &format!("    ];\n    quorate::test::replay_in({function}, {earlier}, {property:?}, &steps);\n}}\n")
+}
+
+/// The last word in the scope of a trace whose model proptest has drawn and shrunk.
+pub(crate) const SHRUNK: &str = "shrunk";
+
+fn seed_of_drawn_model(check: &CheckInfo) -> Option<u64> {
+    let is_drawn = check.engine == "proptest" && check.scope.ends_with(SHRUNK);
+    check.config.get("seed")?.as_u64().filter(|_| is_drawn)
 }
 
 /// The run as Markdown: the finding, a Mermaid sequence diagram if there are actors, and the steps with their changes.

@@ -109,7 +109,7 @@ pub(crate) use tokens::{init_index, init_token, named, ordinal, tokens};
 pub(crate) use tree::to_itf_with;
 pub use tree::{canonical, to_itf};
 pub use verify::{Divergence, Verified, replay, verify};
-pub(crate) use verify::{Named, is_named_by_value, offered};
+pub(crate) use verify::{Named, offered};
 pub(crate) use write::digest;
 
 #[doc(hidden)]

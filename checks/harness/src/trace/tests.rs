@@ -347,8 +347,8 @@ fn a_trace_exports_as_a_rust_test_and_as_markdown() {
     let model = export::RustModel { uses: "use toy::Toy;".to_owned(), expression: format!("{TOY:?}") };
     let source = export::to_rust(&violation(), Some(&model)).unwrap();
     assert!(source.contains("fn toy_does_not_break_t_s1()"), "{source}");
-    assert!(source.contains(r##"r#"{"Grant":{"client":0}}"#"##), "{source}");
-    assert!(source.contains(r#"quorate::test::replay(&model, "T-S1", 0, &events);"#), "{source}");
+    assert!(source.contains(r##"(r#"Grant { client: 0 }"#, 0),"##), "{source}");
+    assert!(source.contains(r#"quorate::test::replay_or_search(&model, "T-S1", 0, &events);"#), "{source}");
     assert_eq!(
         export::to_rust(&violation(), None).unwrap_err(),
         export::ExportError::NoSource("toy".to_owned())

@@ -138,29 +138,6 @@ where
     by_text.or_else(by_event)
 }
 
-/// Whether every action of `trace` can be identified by its serde value alone, or by its text alone if the
-/// trace has no serde values. Also returns `true` if the trace does not replay.
-pub(crate) fn is_named_by_value<M>(model: &M, form: &Form<M>, trace: &Trace) -> bool
-where
-    M: Spec,
-    M::State: Clone,
-    M::Action: Clone + Debug,
-{
-    let (Ok(run), Some(harness)) = (replay(model, form, trace), &trace.harness) else { return true };
-    let steps = &harness.steps;
-    let by_event = steps.iter().skip(1).all(|step| step.event.is_some());
-    run.states().zip(steps.iter().skip(1)).all(|(before, step)| {
-        let actions = steps::offers(model, before);
-        let (event, text) = (step.event.as_ref(), step.action.as_str());
-        let full = Named { event, text, ordinal: ordinal(&step.token) };
-        let short = match by_event {
-            true => Named { event, text: "", ordinal: 0 },
-            false => Named { event: None, text, ordinal: 0 },
-        };
-        index_of(model, form, &actions, &full) == index_of(model, form, &actions, &short)
-    })
-}
-
 /// Replays `trace` and compares all of its contents: states, steps, messages, properties, alternatives, verdict.
 ///
 /// # Errors

@@ -150,15 +150,17 @@ fn conclude(result: PropertyResult, conclusion: Conclusion) -> PropertyResult {
     PropertyResult { conclusion, ..result }.judge(false)
 }
 
+/// Returns whether the run can still happen.
 #[track_caller]
-pub(super) fn replay(subject: &Subject, file: &Path) {
+pub(super) fn replay(subject: &Subject, file: &Path) -> bool {
     let name = file.display();
     let trace = Trace::load(file).unwrap_or_else(|error| panic!("cannot read the trace {name}: {error}"));
     let Some(deviations) = deviations_in(&trace) else { panic!("{name} is not the trace of a simulation") };
     let Some(plan) = follow(subject, &deviations) else {
         // libtest captures `eprintln!`, but not a write to the stream itself.
-        let _ = writeln!(std::io::stderr(), "quorate: the run of {name} can no longer happen");
-        return;
+        let _ =
+            writeln!(std::io::stderr(), "quorate: the run of {name} can no longer happen, so the check runs");
+        return false;
     };
 
     let run = describe(subject, &plan);
@@ -166,4 +168,5 @@ pub(super) fn replay(subject: &Subject, file: &Path) {
         let steps: Vec<&str> = run.steps.iter().map(|step| step.diagram.label.as_str()).collect();
         panic!("{}\n  {}", failure.text(), steps.join("\n  "));
     }
+    true
 }

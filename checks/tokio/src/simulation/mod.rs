@@ -268,18 +268,18 @@ impl Simulation {
     }
 
     /// Repeats the deviations of a saved trace, without a search. If the program has changed so that one of
-    /// them is no longer possible, it says so and passes.
+    /// them is no longer possible, it searches for another run that fails.
     ///
     /// # Panics
-    /// If the run fails, or `trace` is not the trace of a simulation.
+    /// If a run fails, or `trace` is not the trace of a simulation.
     #[track_caller]
     pub fn replay(self, trace: impl AsRef<Path>) {
-        if !platform::skips() {
-            check::replay(&self.subject, trace.as_ref());
+        if !platform::skips() && !check::replay(&self.subject, trace.as_ref()) {
+            Simulation { expectations: Expectations::default(), ..self }.check();
         }
     }
 
-    /// The runs as a model, for the regression tests that the explorer exports.
+    /// The runs as a model, for [`quorate::test::replay`].
     pub fn model(
         self,
     ) -> impl Spec<State: Clone + Debug + Hash + Serialize, Action: Clone + Debug + Serialize> {

@@ -21,18 +21,20 @@ use crate::engine::expand::representation::{Flaws, Keep};
 use crate::engine::expand::retrace::{Retraced, Retracer};
 use crate::engine::hash_audit::Audit;
 use crate::engine::liveness::{Cycles, Replayer};
-use crate::engine::options::Options;
+use crate::engine::options::{Options, Stop};
 use crate::engine::report::{Ended, Finding, Report};
 use crate::engine::soundness::determinism::{Examiner, Impurity, Initial, Purity};
 use crate::engine::store::visited::Table;
 use crate::engine::subject::Subject;
 use crate::expansion::Expansion;
+use crate::graph_limit::{GraphLimit, POSTPONED, STAGES};
 use crate::guard::culprit;
 use crate::unreduced::Unreduced;
 use crate::verdict::{PANIC, Run, Verdict};
 use quorate_spec::{Claim, Remarks, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::Ordering::Relaxed;
 
 /// The maximum number of attempts at a search. A search restarts whenever the model reports that its reduction
 /// was unsound.
@@ -58,7 +60,9 @@ where
     let mut wall_seconds = 0.0;
     let mut settle = |options: &Options| {
         let mut searches = 1;
+        let mut stage = 0;
         loop {
+            let _limit = GraphLimit::set(STAGES[stage]);
             // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
             // sample.
             let claims = subject.claims(model);
@@ -67,6 +71,13 @@ where
             cpu_seconds += report.cpu_seconds;
             wall_seconds += report.wall_seconds;
 
+            if GraphLimit::is_postponed() && !report.remarks.again {
+                if needs_reduction(&report, options) {
+                    stage += 1;
+                    continue;
+                }
+                report.remarks.lines.push(POSTPONED.to_owned());
+            }
             if !report.remarks.again {
                 return report;
             }
@@ -85,6 +96,23 @@ where
         report = restore(model, subject, options, report, &mut settle);
     }
     Report { cpu_seconds, wall_seconds, ..report }
+}
+
+/// Whether an unreduced search has ended for its size, so that a reduced one may get further.
+fn needs_reduction<M: Model>(report: &Report<M>, options: &Options) -> bool {
+    let verdicts = || report.findings.iter().map(|finding| &finding.verdict);
+    match (&report.ended, options.stop) {
+        (Ended::Stopped, Stop::FirstViolation) => {
+            !verdicts().any(|verdict| matches!(verdict, Verdict::Violated(_)))
+        }
+        (Ended::Stopped, Stop::AllDecided) => !verdicts().all(|verdict| verdict.run().is_some()),
+        (Ended::Stopped, Stop::Exhausted) => true,
+        _ => {
+            let is_interrupted = options.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed));
+            let has_time = options.limits.seconds.is_none_or(|seconds| report.wall_seconds < seconds);
+            report.is_too_large() && has_time && !is_interrupted
+        }
+    }
 }
 
 fn names(remarks: &Remarks, reduction: &str) -> bool {

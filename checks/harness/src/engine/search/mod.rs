@@ -37,6 +37,7 @@ use super::store::unstored_states::Policy;
 use super::store::visited::{Ids, LinkRule, Seen, Table};
 use super::subject::Subject;
 use crate::expansion::Expansion;
+use crate::graph_limit::GraphLimit;
 use crate::guard::panic_message;
 use crate::threads::{ThreadBudget, Work, at_once};
 use crate::verdict::PANIC;
@@ -219,8 +220,13 @@ where
         }
     }
 
-    /// Lets the model prepare a reduction that omits steps. A limit on the depth counts every step, so it excludes that.
+    /// Whether the search should start again with a reduction: one that was postponed, or one that omits steps. A limit on
+    /// the depth counts every step, so it excludes the latter.
     fn starts_again_reduced(&self, transitions: u64) -> bool {
+        if GraphLimit::is_outgrown(transitions) {
+            return true;
+        }
+
         let _expansion = (!self.keep.is_exact()).then(|| Expansion::of(&()));
         self.options.limits.depth.is_none() && self.subject.try_reduction(self.model, transitions)
     }

@@ -3,7 +3,7 @@
 //! * A message is *dead* if its delivery can never have an effect again. The search drops it from the network.
 //! * A *local state* is the state of one replica, with the number of crashes that it may still suffer.
 //! * The *local graph* holds the local states of each replica and the steps between them. It is built before the
-//!   search, and tells which messages are dead. A scope may instead *state* that, with its `dead` predicate.
+//!   search unless it is large (`graph_limit.rs`), and tells which messages are dead. A scope may instead *state* that, with its `dead` predicate.
 //! * A *label* is a fixed-size record of the timer firings, crashes and requests that must precede a local state or a
 //!   message. The graph omits steps whose labels exceed the scope's budgets.
 //! * A step is *missing* if the search meets it but the graph lacks it. The search then restarts with a graph that has
@@ -11,6 +11,7 @@
 
 use super::node_input::step_of;
 use crate::engine::OMITTED;
+use crate::graph_limit::GraphLimit;
 use crate::guard::quietly;
 use crate::plural::plural;
 use crate::unreduced::Unreduced;
@@ -69,8 +70,22 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         self.reducing.set(match self.scope().dead {
             Some(dead) => Some(Reducer::Stated(Checked::new(dead, kept))),
-            None => self.local_graph(self.max_local_steps).map(Reducer::Graph),
+            None => self.affordable_graph().map(Reducer::Graph),
         });
+    }
+
+    /// The local graph, unless it is too large for this stage of the search.
+    fn affordable_graph(&self) -> Option<Reduction<M>> {
+        let Some(limit) = GraphLimit::steps().filter(|limit| *limit < self.max_local_steps) else {
+            return self.local_graph(self.max_local_steps);
+        };
+
+        let graph = self.build_graph(limit, self.max_local_steps)?;
+        if !graph.is_whole() {
+            GraphLimit::postpone();
+            return None;
+        }
+        Some(graph)
     }
 
     /// Turns the reduction off, and returns its statistics and failures as remarks. After missing steps or a refuted
@@ -126,6 +141,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Builds the local graph; `None` if the scope's budgets do not fit into a label, or it has no initial state.
     pub(crate) fn local_graph(&self, max_steps: usize) -> Option<Reduction<M>> {
+        self.build_graph(max_steps, max_steps)
+    }
+
+    /// Only a graph that is whole within `max_shallow_steps` may grow by its deferred steps, up to `max_steps`.
+    fn build_graph(&self, max_shallow_steps: usize, max_steps: usize) -> Option<Reduction<M>> {
         let scope = self.scope();
         let learned = self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let requests = self.requests(&learned);
@@ -180,7 +200,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
 
         // Closing explores everything that is reachable from these, up to the step limit.
-        Some(builder.close())
+        Some(builder.close(max_shallow_steps))
     }
 
     /// The possible requests: the script, and those that clients sent in an earlier search.

@@ -157,8 +157,8 @@ impl<'a, M: Checkable> Builder<'a, M> {
     }
 
     /// Explores until the graph reaches a fixed point or its step limit.
-    pub(crate) fn close(mut self) -> Reduction<M> {
-        let shallow = self.explore(self.max_steps);
+    pub(crate) fn close(mut self, max_shallow_steps: usize) -> Reduction<M> {
+        let shallow = self.explore(max_shallow_steps);
         if !shallow.is_shallow || !shallow.is_whole() {
             return shallow;
         }
