@@ -53,8 +53,10 @@ impl Program {
 }
 
 /// The events that an exported test lists.
-pub(super) fn events(test: &str) -> Vec<&str> {
-    test.lines().filter_map(|line| line.trim().strip_prefix("r#\"")?.strip_suffix("\"#,")).collect()
+pub(crate) fn events(test: &str) -> Vec<(&str, usize)> {
+    let events = test.lines().filter_map(|line| line.trim().strip_prefix("(r#\"")?.strip_suffix("),"));
+    let events = events.map(|event| event.rsplit_once("\"#, ").unwrap());
+    events.map(|(text, ordinal)| (text, ordinal.parse().unwrap())).collect()
 }
 
 #[test]
@@ -66,13 +68,25 @@ fn the_counterexample_of_an_actor_model_replays_and_exports_a_test() {
     program.run(&["trace", "verify", &program.trace("kept")], 0);
     let test = program.test("kept");
     assert!(test.contains("let model = quorate::adapter::Adapter::actors(model());"), "{test}");
-    assert!(test.contains(r#"replay_by_text(&model, "signed parcels are kept", 0, &events)"#), "{test}");
+    assert!(test.contains(r#"replay_or_search(&model, "signed parcels are kept", 0, &events)"#), "{test}");
     let replay = |is_durable| {
         let model = Adapter::actors(model(is_durable));
-        quorate::test::replay_by_text(&model, "signed parcels are kept", 0, &events(&test));
+        quorate::test::replay_or_search(&model, "signed parcels are kept", 0, &events(&test));
     };
     assert!(panic_of(|| replay(false)).contains("is broken at step 5"));
     replay(true);
+
+    let texts = Vec::from_iter(events(&test).into_iter().map(|(text, _)| text));
+    let by_text = |is_durable| {
+        quorate::test::replay_by_text(
+            &Adapter::actors(model(is_durable)),
+            "signed parcels are kept",
+            0,
+            &texts,
+        );
+    };
+    assert!(panic_of(|| by_text(false)).contains("is broken at step 5"));
+    by_text(true);
 }
 
 #[test]
@@ -114,7 +128,7 @@ impl Model for Vote {
 fn an_action_with_a_hash_set_replays() {
     let program = Program::new(Adapter::new(Vote));
     program.run(&["trace", "verify", &program.trace("nobody")], 0);
-    assert_eq!(events(&program.test("nobody")), ["{0, 1, 2, 3, 4, 5, 6, 7, 8}"]);
+    assert_eq!(events(&program.test("nobody")), [("{0, 1, 2, 3, 4, 5, 6, 7, 8}", 0)]);
 }
 
 #[test]

@@ -163,7 +163,7 @@ fn the_test_exported_from_a_loop_passes_once_the_loop_is_unfair() {
     let program = Program::new(Adapter::actors(lossy()));
     program.run(&["trace", "verify", &program.trace("finishes")], 0);
     let test = program.test("finishes");
-    let replay = |adapter| quorate::test::replay_by_text(&adapter, "finishes", 0, &events(&test));
+    let replay = |adapter| quorate::test::replay_or_search(&adapter, "finishes", 0, &events(&test));
     assert!(panic_of(|| replay(Adapter::actors(lossy()))).contains("repeat forever"), "{test}");
     replay(Adapter::actors(lossy()).fair());
     let test = Program::new(Adapter::actors(lossy().max_crashes(1)).fair()).test("finishes");

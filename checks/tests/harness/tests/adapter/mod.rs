@@ -1,7 +1,7 @@
 //! stateright models in the adapter: their counts and verdicts beside stateright's, their traces, and their commands.
 
 mod bridge;
-mod commands;
+pub(crate) mod commands;
 mod compare;
 mod courier;
 mod diagrams;

@@ -7,5 +7,5 @@ mod live;
 mod lock;
 mod overview;
 mod requests;
-mod steps;
+pub(crate) mod steps;
 mod stored;

@@ -87,7 +87,7 @@ fn four_orders() -> WorldModel<Shop> {
 }
 
 /// The message with which `test` fails, and its trace.
-pub(super) fn failure<T>(test: impl FnOnce() -> T) -> (String, Trace) {
+pub(crate) fn failure<T>(test: impl FnOnce() -> T) -> (String, Trace) {
     let message = caught(|| drop(test())).unwrap_err();
     let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
     let file = format!("{}.itf.json", page.split_once(".html").unwrap().0);

@@ -50,9 +50,8 @@ fn an_exported_test_shows_the_loop_and_fails_until_the_livelock_is_fixed() {
     let source = check.live().unwrap().to_rust(&trace).unwrap();
     assert!(source.contains("// the loop:\n        // 3. replica 0: Retry timer fires"), "{source}");
     assert!(export::to_markdown(&trace).contains("**the loop:**\n\n3. "));
-    let events = source.lines().filter_map(|line| line.trim().strip_prefix("r#\"")?.strip_suffix("\"#,"));
-    let events: Vec<&str> = events.collect();
-    let message = panic_of(|| quorate::test::replay(&world(Defect::AcksOnce), "acked", 0, &events));
+    let events = crate::adapter::commands::events(&source);
+    let message = panic_of(|| quorate::test::replay_or_search(&world(Defect::AcksOnce), "acked", 0, &events));
     assert!(message.contains("steps 3 to 4 repeat forever"), "{message}");
-    quorate::test::replay(&world(Defect::None), "acked", 0, &events);
+    quorate::test::replay_or_search(&world(Defect::None), "acked", 0, &events);
 }

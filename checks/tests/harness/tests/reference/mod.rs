@@ -3,13 +3,16 @@
 //! Each run draws a fresh seed. `QUORATE_SEED` repeats one, and `QUORATE_TIER=full` draws 20,000 machines.
 
 mod case;
+mod checkers;
 mod deviations;
 mod expected;
 mod fairness;
 mod findings;
+mod learned;
 mod network;
 mod rare;
 mod reduction;
+mod settling;
 mod simulator;
 mod subject;
 
@@ -241,6 +244,14 @@ fn draw<S: Strategy, T: Send>(
     inputs: fn() -> S,
     test: fn(S::Value) -> Result<T, TestCaseError>,
 ) -> Vec<T> {
+    draw_up_to([quick, 20_000], inputs, test)
+}
+
+fn draw_up_to<S: Strategy, T: Send>(
+    [quick, full]: [u32; 2],
+    inputs: fn() -> S,
+    test: fn(S::Value) -> Result<T, TestCaseError>,
+) -> Vec<T> {
     let seed: u64 = match std::env::var("QUORATE_SEED") {
         Ok(seed) => seed.parse().expect("expected QUORATE_SEED to be a number"),
         Err(_) => RandomState::new().hash_one(0),
@@ -267,7 +278,7 @@ fn draw<S: Strategy, T: Send>(
         results.into_inner()
     };
 
-    let batches: &[u32] = if quorate::test::tier() == Tier::Quick { &[quick] } else { &[2_500; 8] };
+    let batches: &[u32] = if quorate::test::tier() == Tier::Quick { &[quick] } else { &[full / 8; 8] };
     std::thread::scope(|scope| {
         let threads: Vec<_> =
             (0..).zip(batches).map(|(batch, &cases)| scope.spawn(move || run(batch, cases))).collect();

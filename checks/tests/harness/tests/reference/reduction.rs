@@ -129,7 +129,7 @@ fn agrees(case: &Case, reader: Reader) -> Result<bool, TestCaseError> {
 }
 
 /// Plain worlds on lossy and FIFO networks, whose nodes often ignore a message.
-fn reducible_cases() -> impl Strategy<Value = Case> {
+pub(super) fn reducible_cases() -> impl Strategy<Value = Case> {
     (cases(), any::<u64>()).prop_map(|(mut case, mut ignored)| {
         case.net = if case.net == Net::Lossy { Net::Lossy } else { Net::Fifo };
         case.paces = case.paces.map(|pace| if pace == Pace::Optional { pace } else { Pace::Budget });

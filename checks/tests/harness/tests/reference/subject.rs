@@ -104,7 +104,7 @@ impl fmt::Debug for Setup {
 pub(super) struct Tabled {
     setup: Setup,
     id: NodeId,
-    phase: u8,
+    pub(super) phase: u8,
 }
 
 impl Machine for Tabled {
@@ -283,9 +283,13 @@ fn role(setup: &Setup, id: NodeId) -> Role {
 }
 
 pub(super) fn scope(case: &Case) -> Scope<Tabled, History> {
+    scope_with_ghost(case)
+}
+
+pub(super) fn scope_with_ghost<G: Ghost<Tabled>>(case: &Case) -> Scope<Tabled, G> {
     let budgets = case.budgets;
     let setup = Setup { case: Arc::new(case.clone()), visited: Arc::default() };
-    let mut scope = Scope::<Tabled, History>::new("drawn", case.nodes() as u16, setup)
+    let mut scope = Scope::<Tabled, G>::new("drawn", case.nodes() as u16, setup)
         .roles(role)
         .requests(vec![(); budgets.requests.into()])
         .crashes(budgets.crashes)

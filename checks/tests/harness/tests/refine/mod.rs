@@ -2,9 +2,13 @@
 //! searches, random runs and lockstep.
 
 mod by_action;
+mod drawn;
+mod lamport;
 mod many;
 mod oracle;
 mod premises;
+mod regressions;
+mod store;
 
 use quorate::engine::{Limits, Options, Stop, search};
 use quorate::lockstep::{Choices, Reach, choice_driven, model_driven};

@@ -182,7 +182,7 @@ fn an_exported_test_takes_the_actions_of_the_trace() {
     let check = Check::from(search);
     let live = check.live().unwrap();
     let text = live.to_rust(&trace(Form::serde(), &SHUT, "shut")).unwrap();
-    assert!(text.contains("quorate::test::replay_by_place(&model, \"shut\", 0, &events);"), "{text}");
+    assert!(text.contains("quorate::test::replay_or_search(&model, \"shut\", 0, &events);"), "{text}");
     assert!(text.contains("(r#\"Turn\"#, 3),"), "the second door is pulled: {text}");
     let events = [("Turn", 5), ("Turn", 5)];
     let broken = std::panic::catch_unwind(|| quorate::test::replay_by_place(&Doors, "shut", 0, &events));
