@@ -10,7 +10,7 @@ use super::{
     machine::Setup,
     planted::{Defect, P31, P33, P35, P37, P43},
     property::fair,
-    scopes::{ask, call, planted},
+    scopes::{ask, call, new_beside_others, planted},
 };
 use crate::PROTOCOL;
 use quorate::registry::{Registry, Search};
@@ -101,6 +101,11 @@ pub fn fair_one_way() -> Scope {
         })
 }
 
+/// Replica 1 joins two established replicas with a new disk. One message may be lost, such as its request to vote.
+pub fn fair_admission() -> Scope {
+    Scope { disk: new_beside_others, ..elections("fair-admission").lossy(1, 0) }
+}
+
 /// A planted livelock, and each property that it violates, with the length of its lasso.
 type Livelock = (&'static dyn Defect, &'static [(&'static str, u32)]);
 
@@ -120,6 +125,8 @@ pub fn register(registry: &mut Registry) {
     add(registry, Quick, fair_failover(), says, &[(&P43, &[("PX-L5-fair", 22), ("LK-L3", 22)])]);
     let says = "the replicas settle on a leader, although a link works in only one direction";
     add(registry, Full, fair_one_way(), says, &[]);
+    let says = "a replica with a new disk gets its vote, although a leader's heartbeats keep coming";
+    add(registry, Quick, fair_admission(), says, &[]);
 }
 
 #[inline]

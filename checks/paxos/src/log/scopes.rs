@@ -9,6 +9,7 @@ mod mechanisms;
 mod properties;
 
 pub use deep::deep;
+pub(super) use disks::new_beside_others;
 pub use disks::*;
 pub use mechanisms::*;
 

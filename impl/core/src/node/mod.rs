@@ -513,13 +513,6 @@ impl Node {
                 self.replica.record_chosen(&mut self.from_log);
             }
         }
-
-        // A replica with a new disk asks to be admitted as a voter when its election timer fires. Each
-        // heartbeat of a leader resets that timer, so the timer might never fire by itself. Fire the timer at
-        // every tick instead.
-        if !self.replica.is_admitted() {
-            self.replica.handle(Input::Timer(paxos::TimerKind::Election), &mut self.from_log);
-        }
     }
 
     /// Dispatches a message from a peer, a client or an operator.

@@ -60,6 +60,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if epoch == self.durable.epoch {
             self.known_by.add(from);
             self.admit_if_known(effects);
+
+            // Heartbeats have not restarted the timer so far, so it could expire before the next one arrives.
+            if self.is_admitted() {
+                self.restart_election_timer(effects);
+            }
         } else if !self.refused {
             self.refused = true;
             effects.publish(Notice::Refused { by: from, epoch });

@@ -33,7 +33,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         self.note_leader();
-        if self.standing() == ReplicaRole::Follower {
+        // Until the replica is admitted, the timer repeats its request to vote, which heartbeats must not hold off.
+        if self.standing() == ReplicaRole::Follower && self.is_admitted() {
             self.restart_election_timer(effects);
         }
 

@@ -236,7 +236,8 @@
 //! to the others in `Message::Introduce` (`admission.rs`, `Replica::introduce`). Each of them records the first epoch
 //! that it hears from a replica, and replies with that epoch behind a **barrier** (`Replica::introduced`). The replica
 //! may vote once enough of the others know this disk as its first (`Replica::admit_if_known`); with up to five
-//! replicas, that is a majority of them. Until then `step.rs`, `Replica::receive` ignores every request for a vote.
+//! replicas, that is a majority of them. Until then `step.rs`, `Replica::receive` ignores every request for a vote, and
+//! each election timeout repeats the introduction. No heartbeat restarts that timer meanwhile.
 
 mod acceptor;
 mod admission;

@@ -30,6 +30,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Handles an election timeout without campaigning. The replica grants others' pre-votes from now on.
     pub(crate) fn abstain(&mut self, effects: &mut Effects<Self>) {
+        if !self.is_admitted() {
+            return self.introduce(effects);
+        }
+
         self.suspects_leader = self.config.pre_vote;
         self.restart_election_timer(effects);
     }

@@ -2,8 +2,8 @@
 //! numbers the commands, and answers each query once a later read barrier has been applied.
 
 use super::state::{Entry, State};
-use quorate_core::paxos::forwarder::{Execution, Forwarder, ForwarderMessage, Propose, Timer};
-use quorate_core::paxos::{Message, ReplicaRole, TimerKind, server};
+use quorate_core::paxos::forwarder::{Execution, Forwarder, Propose, Timer};
+use quorate_core::paxos::{ReplicaRole, server};
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
 use serde::{Deserialize, Serialize};
 use std::mem;
@@ -91,7 +91,7 @@ impl<A: Replicated> Machine for Service<A> {
                 }
                 self.drive(Input::Start, effects);
             }
-            Input::Message { from, message } => self.receive(from, message, effects),
+            Input::Message { from, message } => self.drive(Input::Message { from, message }, effects),
             Input::Timer(kind) => self.drive(Input::Timer(kind), effects),
             Input::Request { id, request } => self.request(id, request, effects),
         }
@@ -114,16 +114,6 @@ impl<A: Replicated> Machine for Service<A> {
 }
 
 impl<A: Replicated> Service<A> {
-    fn receive(&mut self, from: NodeId, message: <Self as Machine>::Message, effects: &mut Effects<Self>) {
-        let is_heartbeat = matches!(message, ForwarderMessage::Log(Message::Commit { .. }));
-        self.drive(Input::Message { from, message }, effects);
-
-        // A new disk repeats its request to vote when the election timer fires, but each heartbeat restarts that timer.
-        if is_heartbeat && !self.log.server().replica().is_admitted() {
-            self.drive(Input::Timer(Timer::Log(TimerKind::Election)), effects);
-        }
-    }
-
     fn request(
         &mut self,
         id: RequestId,

@@ -1,8 +1,10 @@
 //! Liveness under fairness, for the scopes of `livelocks.rs`. Their timers fire without limit, so each claim covers
 //! endless runs.
 
+use super::liveness::fault_free;
 use super::{AddClaims, Claims, Core, Model, QUORUM, World, execution, replica};
 use quorate_core::paxos::{ReplicaRole, Request};
+use quorate_machine::NodeId;
 use quorate_spec::Violation;
 use quorate_spec::words::{list, named, plural};
 
@@ -10,12 +12,13 @@ use quorate_spec::words::{list, named, plural};
 pub(in crate::log) fn claims(mut model: Model) -> Model {
     let scope = model.scope();
     let submits = scope.requests.iter().any(|request| matches!(request, Request::Submit(_)));
-    let wanted: [(bool, AddClaims); 5] = [
+    let wanted: [(bool, AddClaims); 6] = [
         (submits && scope.config.core.resend, commands_are_chosen),
         (submits && scope.config.core.heartbeats, replicas_catch_up),
         (scope.config.chunks > 0, transfers_finish),
         (scope.requests.contains(&Request::Confirm), reads_are_answered),
         (scope.config.core.pre_vote, a_leader_is_elected),
+        ((scope.disk)(NodeId(0), 0).epoch > 0, new_disks_are_admitted),
     ];
     for (_, claims) in wanted.into_iter().filter(|(is_wanted, _)| *is_wanted) {
         model = model.claim(claims);
@@ -80,6 +83,27 @@ fn a_leader_is_elected(claims: &mut Claims<Model>) {
         .because(why_not_led)
         .eventually_always("LK-L3", "a stable quorum settles on one leader", is_settled)
         .because(why_not_led);
+}
+
+/// The second claim follows one schedule from each state, so it also suits scopes without fairness.
+fn new_disks_are_admitted(claims: &mut Claims<Model>) {
+    claims
+        .eventually("joins-fair", "a replica with a new disk is eventually admitted", all_are_admitted)
+        .because(why_not_admitted)
+        .always("joins-end", "once faults end, a replica with a new disk is admitted", |model, world| {
+            model.settles(world, &fault_free(all_are_admitted))
+        })
+        .because(why_not_admitted)
+        .when(|model, world| !all_are_admitted(model, world));
+}
+
+fn all_are_admitted(model: &Model, world: &World) -> bool {
+    cores(model, world).all(Core::is_admitted)
+}
+
+fn why_not_admitted(run: &Violation<Model>) -> Option<String> {
+    let core = cores(run.model, run.last).find(|core| !core.is_admitted())?;
+    Some(format!("replica {} never hears that the others have recorded its disk", core.id()))
 }
 
 fn leaders<'w>(model: &Model, world: &'w World) -> impl Iterator<Item = &'w Core> + use<'w> {

@@ -59,7 +59,7 @@ fn is_terminal_after_a_request(model: &Model, world: &World) -> bool {
 }
 
 /// The settings for continuing a run without new faults. Links that have already failed stay down.
-fn fault_free(is_settled: fn(&Model, &World) -> bool) -> LivenessTimers<Wrapped, History> {
+pub(super) fn fault_free(is_settled: fn(&Model, &World) -> bool) -> LivenessTimers<Wrapped, History> {
     LivenessTimers { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: true, is_settled }
 }
 

@@ -30,7 +30,7 @@ fn heard<'e>(before: &World, event: &'e Event) -> Option<&'e Envelope<Message<u8
         return None;
     };
     let core = replica(before, envelope.to)?;
-    let may_lead = !core.is_stopped() && !core.is_observer();
+    let may_lead = core.is_admitted() && !core.is_stopped() && !core.is_observer();
     let follows = core.standing() == ReplicaRole::Follower || *ballot > core.promised();
     (may_lead && follows && *ballot >= core.promised()).then_some(envelope)
 }

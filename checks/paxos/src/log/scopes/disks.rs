@@ -22,7 +22,7 @@ fn new_disk(id: NodeId, lost: u8) -> Durable<u8, Part> {
 }
 
 /// Like `new_disk`, but every replica except replica 1 starts with a disk that is already admitted.
-fn new_beside_others(id: NodeId, lost: u8) -> Durable<u8, Part> {
+pub(in crate::log) fn new_beside_others(id: NodeId, lost: u8) -> Durable<u8, Part> {
     let mut disk = new_disk(id, lost);
     if lost == 0 && id != NodeId(1) {
         disk.apply(&Write::Admitted(epoch(id, 0)));
