@@ -186,7 +186,7 @@ impl Api {
     /// Answers a read, which blocks if it has the parameter `index`.
     pub(super) async fn read(&self, call: &Call, mut query: Query, render: Render) -> Answer {
         let consistency = call.consistency()?;
-        let Blocking { seen, wait } = call.blocking()?;
+        let blocking = call.blocking()?;
         call.scope.check_query(&query, View::Catalog)?;
         let concealed = call.scope.conceal(&mut query);
 
@@ -195,7 +195,7 @@ impl Api {
             query == Query::Services && call.value("filter").is_none() && !call.has("node-meta");
         let view = if lists_names { View::Names } else { View::Catalog };
         let read = Read { api: self, call, view, render };
-        let fetched = read.run(BlockingRead::new(query, consistency, seen), wait).await?;
+        let fetched = read.run_for_client(query, consistency, blocking).await?;
 
         let mut reply = self.with_leader(fetched.reply, consistency).with(INDEX, fetched.index);
         if let Some(denial) = concealed {
@@ -258,6 +258,27 @@ impl Api {
 }
 
 impl Read<'_> {
+    /// Returns at once only if the result is certainly newer than the client's. Otherwise it waits for a change.
+    async fn run_for_client(
+        &self,
+        query: Query,
+        consistency: Consistency,
+        Blocking { seen, seen_at_most, wait }: Blocking,
+    ) -> Result<Fetched, Reply> {
+        let mut read = BlockingRead::new(query.clone(), consistency, seen);
+        if seen < seen_at_most {
+            // The box keeps the futures of other queries small.
+            let current = Box::pin(self.run(read.clone(), Duration::ZERO)).await?;
+            if current.index > seen_at_most || current.reply.is_server_error() {
+                return Ok(current);
+            }
+
+            read = BlockingRead::new(query, consistency, current.index);
+            read.receive(current.index, current.reply);
+        }
+        self.run(read, wait).await
+    }
+
     /// Passes the requests of a read to the node, and the encoded results back, until the read returns or its wait is over.
     async fn run(&self, mut read: BlockingRead<Reply>, wait: Duration) -> Result<Fetched, Reply> {
         // The jitter keeps clients that began together from returning together.

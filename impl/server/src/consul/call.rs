@@ -4,6 +4,7 @@ use super::cache::CacheKey;
 use super::duration;
 use super::input::{NO_PEERING, require_default_tenant};
 use super::reply::{Answer, Reply, ensure};
+use super::rounded;
 use super::settings::Settings;
 use crate::access::{Access, Denial, Level, Resource, Scope};
 use axum::http::{Method, Uri, request::Parts};
@@ -16,6 +17,8 @@ use std::time::Duration;
 
 const DEFAULT_WAIT: Duration = Duration::from_secs(300);
 const MAX_WAIT: Duration = Duration::from_secs(600);
+/// A client with a rounded index may have missed a change already. With the jitter, it waits for a second at most.
+const MAX_ROUNDED_WAIT: Duration = Duration::from_millis(940);
 
 #[derive(Clone)]
 pub(crate) struct Call {
@@ -38,8 +41,11 @@ pub(crate) struct Call {
 
 /// The parameters of a blocking query.
 pub(super) struct Blocking {
-    /// The index of the result that the client has; 0 if it has none.
+    /// The index of the result that the client has; 0 if it has none. If the client has rounded it, the lowest one
+    /// that it may be.
     pub(super) seen: u64,
+    /// The highest one that it may be.
+    pub(super) seen_at_most: u64,
     /// The longest wait for a newer result.
     pub(super) wait: Duration,
 }
@@ -265,11 +271,21 @@ impl Call {
             Some(Ok(_)) | None => DEFAULT_WAIT,
             Some(Err(_)) => return Err(Reply::text(400, "Invalid wait time")),
         };
-        let seen = match self.value("index") {
-            Some(text) => text.parse().map_err(|_| Reply::text(400, "Invalid index"))?,
-            None => 0,
-        };
-        Ok(Blocking { seen, wait })
+        let index = self.value("index").unwrap_or("0");
+        if let Ok(seen) = index.parse() {
+            return Ok(Blocking { seen, seen_at_most: seen, wait });
+        }
+
+        let range = rounded::range(index).ok_or_else(|| Reply::text(400, "Invalid index"))?;
+        Ok(Blocking { seen: *range.start(), seen_at_most: *range.end(), wait: wait.min(MAX_ROUNDED_WAIT) })
+    }
+
+    /// The parameter `cas`, which is the index on which a write depends.
+    pub(super) fn cas(&self) -> Result<Option<u64>, Reply> {
+        match self.get("cas") {
+            Some(text) if rounded::range(text).is_some() => Err(rounded::refusal("cas", text)),
+            _ => self.number("cas"),
+        }
     }
 
     pub(super) fn cache_key(&self) -> CacheKey {

@@ -2,6 +2,7 @@
 
 use super::duration;
 use super::reply::{Reply, ensure};
+use super::rounded;
 use quorate_core::catalog::{Name, Pairs};
 use serde_json::Value;
 
@@ -152,6 +153,15 @@ impl<'v> Input<'v> {
         let field = self.field(name)?;
         let integer = field.value.as_number().and_then(|number| number.as_i128());
         field.expect(what, integer.and_then(|integer| T::try_from(integer).ok()))
+    }
+
+    /// An index, which the client may have rounded unless it decides a write. A rounded one counts as 0.
+    pub(super) fn index(self, name: &'static str, is_condition: bool) -> Result<u64, Reply> {
+        match self.field(name)?.value {
+            value if !value.is_f64() => self.number(name),
+            value if is_condition => Err(rounded::refusal(name, value)),
+            _ => Ok(0),
+        }
     }
 
     /// A duration in nanoseconds, from a text or a number. A negative one counts as 0.

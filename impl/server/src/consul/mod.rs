@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `settings.rs`, `call.rs`, `reply.rs`, `refusal.rs` | the settings; a request with its parameters; a response; errors |
 //! | `input.rs`, `duration.rs`, `definitions.rs` | reading JSON bodies into the catalog's records |
+//! | `rounded.rs` | indexes that a client has printed with an exponent |
 //! | `extras.rs` | the fields that are stored as metadata |
 //! | `object.rs`, `render.rs`, `selectors.rs` | writing records as JSON, and filtering them |
 //! | `api.rs`, `cache.rs` | transactions, reads and blocking queries; encoded results |
@@ -25,6 +26,7 @@ mod object;
 mod refusal;
 pub(crate) mod render;
 mod reply;
+mod rounded;
 mod selectors;
 mod settings;
 pub(crate) mod uplink;

@@ -75,7 +75,7 @@ pub(super) async fn put(api: &Api, call: &Call) -> Answer {
         (Some(session), _) => Operation::Acquire(entry.into(), session.into()),
         (_, Some("")) => return Err(Reply::text(500, "missing session")),
         (_, Some(session)) => Operation::Release(entry.into(), session.into()),
-        _ => Operation::Put(entry.into(), call.number("cas")?.map_or(Condition::Always, Condition::Index)),
+        _ => Operation::Put(entry.into(), call.cas()?.map_or(Condition::Always, Condition::Index)),
     };
     write(api, call, operation).await
 }
@@ -89,7 +89,7 @@ pub(super) async fn delete(api: &Api, call: &Call) -> Answer {
     }
 
     let target = Target::Entry(call.required_name("key name")?);
-    write(api, call, Operation::Delete(target, call.number("cas")?)).await
+    write(api, call, Operation::Delete(target, call.cas()?)).await
 }
 
 /// Executes a write. A failed compare-and-set or lock is no error, but the answer `false`.

@@ -178,14 +178,13 @@ impl Step {
                 _ => read_entry(outer)?.into(),
             };
 
-            let index = if kind == "KV" { outer.number("Index")? } else { inner.number("ModifyIndex")? };
-            return Ok(Some(Step {
-                kind,
-                verb: outer.text("Verb")?,
-                record,
-                index,
-                session: outer.text("Session")?,
-            }));
+            let verb = outer.text("Verb")?;
+            let is_condition = matches!(verb.as_str(), "cas" | "delete-cas" | "check-index");
+            let index = match kind {
+                "KV" => outer.index("Index", is_condition)?,
+                _ => inner.index("ModifyIndex", is_condition)?,
+            };
+            return Ok(Some(Step { kind, verb, record, index, session: outer.text("Session")? }));
         }
 
         // No known kind is present, so any field with a value is unknown.

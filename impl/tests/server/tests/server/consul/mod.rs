@@ -8,6 +8,7 @@ mod guards;
 mod haproxy;
 mod parameters;
 mod recovery;
+mod rounded;
 mod stock;
 pub(crate) mod ui;
 
