@@ -4,7 +4,7 @@ use crate::config::{RouteTls, Tls};
 use anyhow::{Context, Result, bail, ensure};
 use http::Version;
 use quorate_net::tcp;
-use quorate_net::tls::{self, Pem};
+use quorate_net::tls::{self, Identity, Pem, Role};
 use rustls::{ClientConfig, client::Resumption, pki_types::ServerName};
 use std::{fs, io, path::Path, sync::Arc};
 use tokio::net::TcpStream;
@@ -15,12 +15,20 @@ fn read_pem(path: &Path) -> Result<Pem> {
     Ok(Pem::new(path, contents))
 }
 
+/// Warns if the other side will refuse the certificate.
+fn read_identity(cert: &Path, key: &Path, role: Role) -> Result<Identity> {
+    let cert = read_pem(cert)?;
+    let identity = tls::identity(&cert, &read_pem(key)?)?;
+    for flaw in tls::flaws_for_anybody(&cert.certificates()?, role) {
+        tracing::warn!("{}", cert.error(flaw));
+    }
+    Ok(identity)
+}
+
 /// Accepts any client, for HTTP/2 or HTTP/1.1.
 pub(crate) fn acceptor(files: &Tls) -> Result<TlsAcceptor> {
-    let cert = read_pem(&files.cert_file)?;
-    let key = read_pem(&files.key_file)?;
-
-    let mut config = tls::server_config(tls::identity(&cert, &key)?, tls::client_verifier(None)?);
+    let identity = read_identity(&files.cert_file, &files.key_file, Role::Server)?;
+    let mut config = tls::server_config(identity, tls::client_verifier(None)?);
     config.alpn_protocols = vec![b"h2".into(), b"http/1.1".into()];
     Ok(Arc::new(config).into())
 }
@@ -68,7 +76,7 @@ impl InstanceTls {
         }
 
         let identity = match (&settings.cert_file, &settings.key_file) {
-            (Some(cert), Some(key)) => Some(tls::identity(&read_pem(cert)?, &read_pem(key)?)?),
+            (Some(cert), Some(key)) => Some(read_identity(cert, key, Role::Client)?),
             (None, None) => None,
             _ => bail!("expected both `cert_file` and `key_file`, or neither"),
         };

@@ -55,6 +55,32 @@ fn first_zxid(time_us: u64, least: u64) -> u64 {
     time_us.saturating_add(eras.saturating_mul(ERA_US))
 }
 
+/// Why a new cluster's fencing tokens may be lower than those of another cluster, earlier or later.
+fn token_warnings(time_us: u64, zxid: u64) -> Vec<&'static str> {
+    let mut warnings = Vec::new();
+    if time_us <= EARLIEST_TIME_US {
+        warnings.push(
+            "the first server's clock is not set, so fencing tokens may be lower than those of an earlier restore, import \
+             or recovery; set the clock, and restore again",
+        );
+    }
+    if zxid > time_us {
+        warnings
+            .push("the new zxid is ahead of the clock; a later restore of older data may need --zxid-jump");
+    }
+    warnings
+}
+
+/// A data directory that was written.
+pub(super) struct Written {
+    /// The id for the other servers.
+    pub(super) id: SeedId,
+    /// Describes the new cluster.
+    pub(super) summary: String,
+    /// These have been logged.
+    pub(super) warnings: Vec<&'static str>,
+}
+
 /// The server whose data directory is to be written.
 pub(crate) struct Target {
     pub(super) data_dir: PathBuf,
@@ -78,7 +104,8 @@ impl Target {
         generation: Generation,
         build: impl FnOnce(u64) -> Result<Seed, SeedError>,
     ) -> Result<String> {
-        let (SeedId { time_us, nonce, check }, summary) = self.write(last, generation, build)?;
+        let Written { id, summary, .. } = self.write(last, generation, build)?;
+        let SeedId { time_us, nonce, check } = id;
 
         let mut report = format!("data directory: {}\n{summary}", self.data_dir.display());
         if self.id.is_none() && self.identity.members.len() > 1 {
@@ -89,13 +116,13 @@ impl Target {
         Ok(report)
     }
 
-    /// Like [`Target::seed`]. Returns the id for the other servers, and a summary of the new cluster.
+    /// Like [`Target::seed`], but leaves the output to the caller.
     pub(super) fn write(
         &self,
         last: Zxid,
         generation: Generation,
         build: impl FnOnce(u64) -> Result<Seed, SeedError>,
-    ) -> Result<(SeedId, String)> {
+    ) -> Result<Written> {
         let mut identity = self.identity.clone();
         // The first server draws the time and the nonce. The others take them from its seed id, so
         // that all write the same state.
@@ -111,10 +138,9 @@ impl Target {
         let least = last.0.saturating_add(self.jump);
         let zxid = first_zxid(time_us, least);
         let seed = build(zxid - last.0)?;
-        if zxid > time_us {
-            tracing::warn!(
-                "the new zxid is ahead of the clock; a later restore of older data may need --zxid-jump"
-            );
+        let warnings = token_warnings(time_us, zxid);
+        for warning in &warnings {
+            tracing::warn!("{warning}");
         }
 
         // The hash supplies the second half of the cluster id, and then the check of the seed id.
@@ -140,7 +166,7 @@ impl Target {
             seed.state().tree().node_count(),
             seed.state().zxid().0
         );
-        Ok((SeedId { time_us, nonce, check }, summary))
+        Ok(Written { id: SeedId { time_us, nonce, check }, summary, warnings })
     }
 }
 

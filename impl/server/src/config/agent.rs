@@ -11,6 +11,8 @@ use quorate_core::node::timed::SERVER_TIMEOUT_MS;
 use quorate_net::address::Address;
 use std::time::Duration;
 
+pub(super) const DEFAULT_DATACENTER: &str = "dc1";
+
 /// A leader that is cut off notices that within 2 s, and must not report the others as failed before.
 const MIN_SERVER_TIMEOUT_MS: u32 = 3_000;
 
@@ -27,7 +29,7 @@ pub(super) fn settings(
     this_server.address = advertised_address(options, &this_server.address, http)?;
 
     let node = options.node_name.clone().unwrap_or_else(|| format!("server-{}", this_server.id));
-    let datacenter = options.datacenter.as_deref().unwrap_or("dc1").to_ascii_lowercase();
+    let datacenter = options.datacenter.as_deref().unwrap_or(DEFAULT_DATACENTER).to_ascii_lowercase();
     check_dns_name("node_name", &node, "-_.")?;
     check_dns_name("datacenter", &datacenter, "-_")?;
 

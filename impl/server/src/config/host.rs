@@ -13,6 +13,8 @@ use anyhow::{Context, Result, bail, ensure};
 use consul_keys::Keys;
 use quorate_core::catalog::Pairs;
 use quorate_net::address::Address;
+use quorate_net::tls::{Role, flaws_for_anybody};
+use rustls::pki_types::ServerName;
 use std::path::PathBuf;
 
 #[derive(clap::Args, Clone, Debug)]
@@ -81,6 +83,9 @@ pub(crate) struct HostFlags {
     pub(crate) node_meta: Pairs,
     #[arg(skip)]
     pub(crate) discards_check_output: bool,
+    /// The name in the certificates of Consul's servers, if Consul's settings ask for TLS.
+    #[arg(skip)]
+    server_alias: Option<ServerName<'static>>,
 }
 
 impl HostFlags {
@@ -127,8 +132,18 @@ impl HostFlags {
         self.servers
             .iter()
             .map(|url| Remote::new(url.trim(), tls_files.clone(), connect_timeout_ms))
+            .map(|remote| Ok(remote?.with_alias(self.server_alias.clone())))
             .collect::<Result<_>>()
             .context("cannot use --servers, the servers' HTTP ports (usually 8500)")
+    }
+
+    /// Logs why the servers will refuse this agent's certificate.
+    pub(crate) fn warn_of_flaws(&self) -> Result<()> {
+        let Some(path) = &self.cert_file else { return Ok(()) };
+        for flaw in flaws_for_anybody(&tls::read_pem(path)?.certificates()?, Role::Client) {
+            tracing::warn!("{}: {flaw}", path.display());
+        }
+        Ok(())
     }
 
     /// The settings of the API, which are those of a lone server with this address.

@@ -121,6 +121,7 @@ fn configure_port(settings: &mut peers::Settings, options: &Options, own_address
     let listen = options.peer_addr.as_ref().unwrap_or(own_address);
 
     settings.advertised = Address::new(host, own_address.port).context("advertise_addr")?;
+    settings.tls.set_address(&settings.advertised);
     settings.listen = Some(listen.clone());
     settings.secrets = options.peer_secret_file.as_deref().map(read_secrets).transpose()?.unwrap_or_default();
     settings.is_insecure = options.insecure_peers;

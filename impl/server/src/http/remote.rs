@@ -5,7 +5,7 @@ use anyhow::{Result, anyhow, bail};
 use quorate_net::address::Address;
 use quorate_net::tcp;
 use quorate_net::tls::{client_config, identity, system_authorities};
-use rustls::ClientConfig;
+use rustls::{ClientConfig, pki_types::ServerName};
 use std::error::Error;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -40,6 +40,9 @@ pub(crate) struct Remote {
     /// For one of several servers behind a name: its index, and their number.
     #[arg(skip)]
     share: Option<(usize, usize)>,
+    /// A name that the server's certificate may have instead of its host.
+    #[arg(skip)]
+    alias: Option<ServerName<'static>>,
 }
 
 #[derive(Clone, Debug)]
@@ -69,9 +72,14 @@ impl Remote {
             key_file,
             timeout_ms: Some(timeout_ms),
             share: None,
+            alias: None,
         };
         remote.tls_config()?;
         Ok(remote)
+    }
+
+    pub(crate) fn with_alias(self, alias: Option<ServerName<'static>>) -> Remote {
+        Remote { alias, ..self }
     }
 
     pub(crate) fn address(&self) -> &Address {
@@ -127,10 +135,11 @@ impl Remote {
             return Ok(None);
         }
 
-        let authorities = match &ca {
+        let mut authorities = match &ca {
             Some(ca) => ca.authorities()?,
             None => system_authorities(),
         };
+        authorities.server_alias = self.alias.clone();
         let identity = match &cert {
             Some(cert) => Some(identity(cert, key.as_ref().unwrap_or(cert))?),
             None => None,

@@ -2,6 +2,7 @@
 
 use der::asn1::{AnyRef, GeneralizedTime, UtcTime};
 use der::{Decode, SliceReader, Tag, Tagged};
+use std::ops::RangeInclusive;
 
 /// The object identifier 2.5.29.19.
 const BASIC_CONSTRAINTS: [u8; 3] = [0x55, 0x1d, 0x13];
@@ -32,14 +33,18 @@ pub(super) fn public_key(certificate: &[u8]) -> Option<AnyRef<'_>> {
     sequences(certificate)?.nth(4)
 }
 
-/// Reads `tbsCertificate.validity.notAfter` (RFC 5280, section 4.1), as a Unix time.
-pub(super) fn not_after(certificate: &[u8]) -> Option<u64> {
-    let validity = sequences(certificate)?.nth(2)?;
-    let not_after = fields(validity).nth(1)?;
+/// Reads `tbsCertificate.validity` (RFC 5280, section 4.1), in Unix time. A start before 1970 counts as 0.
+pub(super) fn validity(certificate: &[u8]) -> Option<RangeInclusive<u64>> {
+    let mut times = fields(sequences(certificate)?.nth(2)?).map(unix_time);
+    let not_before = times.next()?.unwrap_or(0);
+    let not_after = times.next()??;
+    Some(not_before..=not_after)
+}
 
-    let since_epoch = match not_after.tag() {
-        Tag::UtcTime => not_after.decode_as::<UtcTime>().ok()?.to_unix_duration(),
-        _ => not_after.decode_as::<GeneralizedTime>().ok()?.to_unix_duration(),
+fn unix_time(time: AnyRef<'_>) -> Option<u64> {
+    let since_epoch = match time.tag() {
+        Tag::UtcTime => time.decode_as::<UtcTime>().ok()?.to_unix_duration(),
+        _ => time.decode_as::<GeneralizedTime>().ok()?.to_unix_duration(),
     };
     Some(since_epoch.as_secs())
 }

@@ -1,11 +1,13 @@
 //! The TLS set-up of every client and server: rustls with ring, and certificates from PEM files.
 
 mod certificate;
+mod own;
 mod pem;
 mod remedy;
 mod trust;
 mod unverified;
 
+pub use own::{Flaw, FlawKind, Role, can_serve, flaws_for_anybody, flaws_for_peers};
 pub use pem::{Pem, PemError};
 pub use remedy::explain;
 pub use trust::TrustStore;
@@ -53,9 +55,13 @@ pub fn identity(cert: &Pem, key: &Pem) -> Result<Identity, PemError> {
 
 /// Whether a name or an IP address is among the certificate's subject alternative names.
 pub fn is_for_host(certificate: &CertificateDer, host: &str) -> bool {
-    let without_zone = host.split_once('%').map_or(host, |(ip, _zone)| ip);
-    let Ok(name) = ServerName::try_from(without_zone) else { return false };
+    let Ok(name) = ServerName::try_from(without_zone(host)) else { return false };
     ParsedCertificate::try_from(certificate).is_ok_and(|parsed| verify_server_name(&parsed, &name).is_ok())
+}
+
+/// A certificate names an IPv6 address without its zone.
+fn without_zone(host: &str) -> &str {
+    host.split_once('%').map_or(host, |(ip, _zone)| ip)
 }
 
 /// The system's authorities, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
@@ -114,8 +120,7 @@ pub async fn connect(
     host: &str,
     stream: TcpStream,
 ) -> io::Result<TlsStream<TcpStream>> {
-    let without_zone = host.split_once('%').map_or(host, |(ip, _zone)| ip);
-    let name = ServerName::try_from(without_zone.to_owned())
+    let name = ServerName::try_from(without_zone(host).to_owned())
         .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
 
     // The box keeps the large state of the handshake out of the caller's future.

@@ -1,6 +1,6 @@
 //! Parses certificates and keys.
 
-use super::certificate::not_after;
+use super::certificate::validity;
 use super::remedy::explain;
 use super::trust::TrustStore;
 use rustls::RootCertStore;
@@ -67,8 +67,8 @@ impl Pem {
     pub fn expiry(&self) -> Result<u64, PemError> {
         let mut earliest = u64::MAX;
         for certificate in self.certificates()? {
-            let expiry = not_after(&certificate).ok_or_else(|| self.error("a certificate is malformed"))?;
-            earliest = earliest.min(expiry);
+            let period = validity(&certificate).ok_or_else(|| self.error("a certificate is malformed"))?;
+            earliest = earliest.min(*period.end());
         }
         Ok(earliest)
     }

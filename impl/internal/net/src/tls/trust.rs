@@ -28,6 +28,8 @@ pub struct TrustStore {
     pub is_certificate_optional: bool,
     /// Whether a listed client is admitted even if its issuer is not listed, as in Java.
     pub trusts_listed_clients: bool,
+    /// A name that a server's certificate may have instead of the one that was dialed.
+    pub server_alias: Option<ServerName<'static>>,
 }
 
 impl TrustStore {
@@ -44,6 +46,7 @@ impl TrustStore {
             leaves,
             is_certificate_optional: false,
             trusts_listed_clients: false,
+            server_alias: None,
         }
     }
 
@@ -94,7 +97,13 @@ impl ServerCertVerifier for TrustStore {
         let issuers = self.issuers_of(certificate);
         // Building fails only without issuers.
         let verifier = WebPkiServerVerifier::builder_with_provider(issuers, self.provider.clone()).build();
-        verifier.or(Err(UNKNOWN_ISSUER))?.verify_server_cert(certificate, intermediates, name, ocsp, now)
+        let verifier = verifier.or(Err(UNKNOWN_ISSUER))?;
+        let verify = |name| verifier.verify_server_cert(certificate, intermediates, name, ocsp, now);
+
+        match (verify(name), &self.server_alias) {
+            (Err(_), Some(alias)) => verify(alias),
+            (verdict, _) => verdict,
+        }
     }
 
     verify_signatures!(verify_tls12_signature, verify_tls13_signature);

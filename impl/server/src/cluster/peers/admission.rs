@@ -23,11 +23,15 @@ pub(super) async fn accept(
 ) -> Result<(Hello, Stream, Inbox), LinkError> {
     let ip = stream.peer_addr()?.ip().to_canonical();
     let mut stream = settings.tls.accept(stream).await?;
-    let certificate = stream.peer_certificate().filter(|_| settings.admits_by_host()).cloned();
+    let caller = stream.peer_certificate().filter(|_| settings.admits_by_host()).map(|certificate| Caller {
+        certificate: certificate.clone(),
+        can_serve: settings.tls.can_serve(&stream),
+        ip,
+    });
 
     let answer = |theirs: Hello| async move {
-        match certificate {
-            Some(certificate) if !admits(&certificate, ip, &theirs, settings, links).await => {
+        match caller {
+            Some(caller) if !caller.is_admitted(&theirs, settings, links).await => {
                 let ours = Hello::outsider(settings.own_id(), theirs.from);
                 Some(Hello { terms: ours.terms.with_flag(Flag::RefusesCertificate, true), ..ours })
             }
@@ -38,38 +42,75 @@ pub(super) async fn accept(
     Ok((theirs, stream, inbox))
 }
 
-async fn admits(
-    certificate: &CertificateDer<'static>,
+/// The other side of a connection, with a certificate from a trusted authority.
+struct Caller {
+    certificate: CertificateDer<'static>,
+    /// False if the certificate is only for clients.
+    can_serve: bool,
     ip: IpAddr,
-    theirs: &Hello,
-    settings: &Settings,
-    links: Option<&Links>,
-) -> bool {
-    let is_for = |address: &Address| !address.is_wildcard() && is_for_host(certificate, &address.host);
-    // A server that lists itself as 0.0.0.0 knows its own certificate, but not its host.
-    let is_member = settings.tls.is_own(certificate)
-        || is_for(&settings.advertised)
-        || settings.members.iter().any(|member| is_for(&member.address))
-        || links.is_some_and(|links| links.stored_addresses().iter().any(is_for));
-    if theirs.terms.has_flag(Flag::Recovers) {
-        return is_member;
-    }
-    if is_member || theirs.is_joining() || is_for_host(certificate, &ip.to_string()) {
-        return true;
-    }
+}
 
-    // This server may have missed the change that added or moved the caller. An address is the caller's own if its
-    // certificate answers there. Unlike a reverse lookup, that also works with NAT and with several interfaces.
-    let Some(Place::Member { node, address, membership }) = &theirs.place else { return false };
-    let stored = membership.by_node(*node).map(|member| &member.server.peer_addr);
-    for claimed in [stored.unwrap_or(address), address] {
-        if let Some(address) = claimed.parse().ok().filter(is_for)
-            && let Ok(stream) = dial::connect_to(&address, settings).await
-            && let Ok(stream) = settings.tls.dial(stream, &address.host).await
-            && stream.peer_certificate() == Some(certificate)
-        {
+impl Caller {
+    async fn is_admitted(&self, theirs: &Hello, settings: &Settings, links: Option<&Links>) -> bool {
+        // A server that lists itself as 0.0.0.0 knows its own certificate, but not its host.
+        if settings.tls.is_own(&self.certificate) {
             return true;
         }
+
+        let mut members = member_addresses(settings, links);
+        members.retain(|address| self.is_for(address));
+
+        // A recovery replaces all data. A member's name is not enough, since applications on its host may have it too.
+        if theirs.terms.has_flag(Flag::Recovers) {
+            return self.is_served_at_any(&members, settings).await;
+        }
+        if theirs.is_joining() {
+            return true;
+        }
+        if !self.can_serve {
+            return false;
+        }
+        if !members.is_empty() || is_for_host(&self.certificate, &self.ip.to_string()) {
+            return true;
+        }
+
+        // This server may have missed the change that added or moved the caller.
+        let Some(Place::Member { node, address, membership }) = &theirs.place else { return false };
+        let stored = membership.by_node(*node).map(|member| &member.server.peer_addr);
+        let claimed = stored.into_iter().chain([address]).filter_map(|address| address.parse().ok());
+        let claimed: Vec<Address> = claimed.filter(|address| self.is_for(address)).collect();
+        self.is_served_at_any(&claimed, settings).await
     }
-    false
+
+    fn is_for(&self, address: &Address) -> bool {
+        !address.is_wildcard() && is_for_host(&self.certificate, &address.host)
+    }
+
+    /// Whether the caller's certificate answers at one of these addresses. Unlike a reverse lookup, that also works
+    /// with NAT and with several interfaces.
+    async fn is_served_at_any(&self, addresses: &[Address], settings: &Settings) -> bool {
+        for address in addresses {
+            if let Ok(stream) = dial::connect_to(address, settings).await
+                && let Ok(stream) = settings.tls.dial(stream, &address.host).await
+                && stream.peer_certificate() == Some(&self.certificate)
+            {
+                return true;
+            }
+        }
+        false
+    }
+}
+
+/// The configured addresses come first, because a recovery needs all of those to answer anyway.
+fn member_addresses(settings: &Settings, links: Option<&Links>) -> Vec<Address> {
+    let configured = settings.members.iter().map(|member| member.address.clone());
+    let stored = links.map(Links::stored_addresses).unwrap_or_default();
+
+    let mut addresses = Vec::new();
+    for address in configured.chain([settings.advertised.clone()]).chain(stored) {
+        if !addresses.contains(&address) {
+            addresses.push(address);
+        }
+    }
+    addresses
 }

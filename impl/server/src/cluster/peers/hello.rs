@@ -56,8 +56,10 @@ const STRICT: &str = "strict";
 
 const OTHER_CLUSTER: &str = "the data directories belong to different clusters. A server that is new to this cluster needs a new one and --join";
 
-const FOREIGN_CERTIFICATE: &str = "the caller's certificate is not for a member's host. Use a server's certificate, or list \
-                                   the caller in the configuration of the server that refuses it";
+const FOREIGN_CERTIFICATE: &str = "the caller's certificate is not for a member's host, or is only for clients. Use a \
+                                   server's certificate, or list the caller in the configuration of the server that refuses it";
+const UNSERVED_CERTIFICATE: &str = "no member serves the caller's certificate. Run `quorated recover` with the \
+                                    certificate and key of a running member";
 
 /// Each server opens two connections to each peer, so that snapshots do not delay heartbeats.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -255,7 +257,9 @@ impl Hello {
     /// Compares the hellos of both sides, and fails with all mismatches. Both sides come to the same verdict.
     pub(super) fn agree(&self, theirs: &Hello) -> Result<(), Refusal> {
         if self.terms.has_flag(Flag::RefusesCertificate) || theirs.terms.has_flag(Flag::RefusesCertificate) {
-            return Err(Refusal(FOREIGN_CERTIFICATE.to_owned()));
+            let recovers = self.terms.has_flag(Flag::Recovers) || theirs.terms.has_flag(Flag::Recovers);
+            let reason = if recovers { UNSERVED_CERTIFICATE } else { FOREIGN_CERTIFICATE };
+            return Err(Refusal(reason.to_owned()));
         }
 
         let mut reasons = Vec::new();

@@ -48,6 +48,7 @@ const NETWORK_TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) async fn run(given: HostFlags) -> Result<()> {
     let (flags, loaded) = given.load()?;
     let names = flags.remotes()?;
+    flags.warn_of_flaws()?;
     let listed: Vec<String> = names.iter().map(|name| name.address().to_string()).collect();
     info!("the servers are {}", listed.join(", "));
 

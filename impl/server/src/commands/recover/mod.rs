@@ -1,15 +1,17 @@
 //! `quorated recover`: takes a backup of the servers' history, or reads one, and restores it on all of them.
 //!
-//! No server changes before every one has written the new files, and has consented. The command only passes
-//! the backup on, because it may share a memory limit with a server.
+//! No server changes before every one has written the new files, and has consented. The command may share a memory
+//! limit with a server, so it holds no data while the servers write those files.
 //!
 //! | file | what it holds |
 //! |---|---|
 //! | `plan.rs` | whether to recover, and from which history |
+//! | `source.rs` | the backup that `--backup` names |
 //! | `wire.rs`, `responder.rs` | the requests, and a server's side |
 
 mod plan;
 mod responder;
+mod source;
 mod wire;
 
 pub(super) use responder::Responder;
@@ -18,17 +20,16 @@ use super::seeding::SeedId;
 use crate::cluster::peers::{self, Settings};
 use crate::config::{CommandLine, Config};
 use crate::storage::origin::Generation;
-use crate::system::tls::Stream;
+use crate::system::tls::{RELOAD_INTERVAL, Stream};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use plan::Plan;
 use serde::de::DeserializeOwned;
-use std::fs::File;
-use std::io::{self, IsTerminal, Read, Write};
-use std::path::{Path, PathBuf};
+use source::Source;
+use std::io::{self, IsTerminal, Write};
+use std::path::PathBuf;
 use std::time::Duration;
 use wire::{Named, Request, Standing, Summary};
 
-const PIECE_BYTES: u64 = 1 << 20;
 /// The longest wait for one reply, which may follow the transfer and the writing of all data.
 const TIMEOUT: Duration = Duration::from_secs(600);
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
@@ -48,6 +49,9 @@ pub(crate) struct Recover {
     /// Replace the data of all servers by this backup, even if they serve; - is standard input
     #[arg(long, value_name = "FILE", conflicts_with = "from")]
     backup: Option<PathBuf>,
+    /// With --backup: go on although most voters are not listed, because they are stopped for good
+    #[arg(long, requires = "backup")]
+    unlisted_are_stopped: bool,
     #[command(flatten)]
     server: CommandLine,
 }
@@ -60,12 +64,13 @@ impl Recover {
             "expected the configuration of a cluster: pass the flags with which one of its servers runs, such as --config FILE --id 1"
         );
 
-        let mut servers = connect(&settings).await?;
+        let source = self.backup.as_deref().map(|path| Source::open(path, !self.yes)).transpose()?;
+        let mut servers = connect_despite_renewal(&settings).await?;
         let summaries = inspect(&mut servers).await?;
         print(&plan::describe(&summaries))?;
 
-        let report = if let Some(path) = &self.backup {
-            self.restore(path, &mut servers, &summaries).await?
+        let report = if let Some(source) = source {
+            self.restore(source, &mut servers, &summaries).await?
         } else {
             let plan = Plan::new(&summaries, self.from)?;
             if plan.strays.is_empty() {
@@ -111,32 +116,32 @@ impl Recover {
     }
 
     /// Founds a new cluster on a backup.
-    async fn restore(&self, path: &Path, servers: &mut [Server], summaries: &[Summary]) -> Result<String> {
-        let unreadable = || format!("cannot read {}", path.display());
-        let mut input: Box<dyn Read> = if path == "-" {
-            Box::new(io::stdin())
-        } else {
-            Box::new(File::open(path).with_context(unreadable)?)
-        };
-        let consequences = plan::consequences(summaries);
+    async fn restore(&self, source: Source, servers: &mut [Server], summaries: &[Summary]) -> Result<String> {
+        self.require_voters_examined(summaries)?;
         self.confirm(&format!(
-            "\nThe cluster resumes from the backup.\nLost: every write that it lacks.\n{consequences}"
+            "\nThe cluster resumes from {}.\nLost: every write that it lacks.\n{}",
+            source.describe(),
+            plan::consequences(summaries)
         ))?;
 
-        let next_piece = async || {
-            let mut piece = Vec::new();
-            input.by_ref().take(PIECE_BYTES).read_to_end(&mut piece).with_context(unreadable)?;
-            Ok(piece)
-        };
+        let mut pieces = source.into_pieces();
+        let next_piece = async move || pieces.next().unwrap_or(Ok(Vec::new()));
         load(servers, next_piece).await.context(UNCHANGED)?;
         let report = stage(servers, summaries, None).await.context(UNCHANGED)?;
-        prepare(servers, Named::Backup).await?;
+
+        // The members may have changed meanwhile.
+        let latest = prepare(servers, Named::Backup).await?;
+        self.require_voters_examined(&latest)?;
 
         // `--from` can name the backup's history only once a server has it.
         commit(&mut servers[..1]).await.context(REPEAT)?;
         let incomplete = announce_commit(servers[0].id)?;
         commit(&mut servers[1..]).await.context(incomplete)?;
         Ok(report)
+    }
+
+    fn require_voters_examined(&self, summaries: &[Summary]) -> Result<()> {
+        if self.unlisted_are_stopped { Ok(()) } else { plan::require_all_histories_examined(summaries) }
     }
 
     /// Lets the remaining servers join a history that already serves. Founding it anew would lose writes.
@@ -176,6 +181,7 @@ async fn wait_until_serving(settings: &Settings) {
         |summary: &Summary| summary.data.as_ref().is_some_and(|data| data.standing == Standing::Serving);
     loop {
         tokio::time::sleep(READY_POLL).await;
+        reload_certificate(settings);
         if let Ok(mut servers) = connect(settings).await
             && let Ok(summaries) = inspect(&mut servers).await
             && summaries.iter().take(settings.voters.into()).all(serves)
@@ -196,6 +202,26 @@ fn announce_commit(first: u64) -> io::Result<String> {
         format!("start every server, and run `quorated recover --from {first}` with the same configuration");
     print(&format!("\nReplacing the files. If this is interrupted, {advice}.\n"))?;
     Ok(format!("the recovery is incomplete; {advice}"))
+}
+
+/// The servers may admit only a certificate that a member serves. Just after a renewal, this command may have read
+/// the new files before that member has.
+async fn connect_despite_renewal(settings: &Settings) -> Result<Vec<Server>> {
+    match connect(settings).await {
+        Err(_) if settings.admits_by_host() => {
+            tokio::time::sleep(2 * RELOAD_INTERVAL).await;
+            reload_certificate(settings);
+            connect(settings).await
+        }
+        result => result,
+    }
+}
+
+/// Follows a renewal while the command runs.
+fn reload_certificate(settings: &Settings) {
+    if let Some(credentials) = settings.tls.credentials() {
+        credentials.reload();
+    }
 }
 
 /// Every member must answer: one that does not might have newer data, or go on with the old cluster.

@@ -71,6 +71,32 @@ pub(super) fn consequences(servers: &[Summary]) -> String {
     text + "All sessions and locks end. Each server keeps its present files in `aside-TIME`, within its data directory.\n"
 }
 
+/// Fails if the cluster of any history may still serve elsewhere. A backup replaces them all.
+pub(super) fn require_all_histories_examined(servers: &[Summary]) -> Result<()> {
+    for server in servers {
+        // A server that lags may not know the present members.
+        let is_outdated = server.data.as_ref().is_some_and(|data| {
+            holders(servers)
+                .any(|(_, other)| !data.differs_from(other) && other.survivor.zxid() > data.survivor.zxid())
+        });
+        if !is_outdated {
+            require_voters_examined(server, "--unlisted-are-stopped")?;
+        }
+    }
+    Ok(())
+}
+
+/// Fails if the voters that this server knows, and the configuration does not list, are a majority.
+fn require_voters_examined(Summary { data, unlisted, .. }: &Summary, overriding_flag: &str) -> Result<()> {
+    let voters = data.as_ref().map_or(0, |data| data.voters.len());
+    ensure!(
+        unlisted.len() * 2 <= voters,
+        "most voters were not examined, so nothing was changed: the configuration omits servers {unlisted:?}, or lists them at \
+         other addresses. If they are stopped for good, pass {overriding_flag}"
+    );
+    Ok(())
+}
+
 impl<'s> Plan<'s> {
     /// Chooses the newest continuation of the only history, or of that of the server `from`.
     pub(super) fn new(servers: &'s [Summary], from: Option<u64>) -> Result<Plan<'s>> {
@@ -122,13 +148,9 @@ impl<'s> Plan<'s> {
     fn require_lost_quorum(&self) -> Result<()> {
         let Plan { servers, source, data, .. } = *self;
         let sound = ids_where(servers, |other| other.standing == Standing::Voting);
-        let unlisted = &servers.iter().find(|server| server.id == source).context("no source")?.unlisted;
+        let summary = servers.iter().find(|server| server.id == source).context("no source")?;
 
-        ensure!(
-            unlisted.len() * 2 <= data.voters.len(),
-            "most voters were not examined, so nothing was changed: the configuration omits servers {unlisted:?}, or lists them at \
-             other addresses. If they are stopped for good, pass --from {source}"
-        );
+        require_voters_examined(summary, &format!("--from {source}"))?;
         ensure!(
             sound.len() * 2 <= data.voters.len(),
             "servers {sound:?} are a sound majority, so nothing was changed; `quorated status` says what they wait for. \

@@ -2,7 +2,7 @@
 
 use super::wire::{self, Contents, Data, Named, Request, Standing, Summary};
 use crate::cluster::peers::{Operators, Settings};
-use crate::commands::seeding::{SeedId, Target};
+use crate::commands::seeding::{SeedId, Target, Written};
 use crate::config::Config;
 use crate::engine::Handle;
 use crate::storage::backup::{Backup, offline};
@@ -243,12 +243,18 @@ impl Server {
 
         let last = backup.state.zxid();
         let jump = above.0.saturating_sub(last.0).saturating_add(1);
+        // A recovery gives the generation, and has no backup that the operator knows.
+        let origin =
+            if generation.is_none() { format!("restored: {}\n", backup.headline()) } else { String::new() };
         let generation = generation.unwrap_or(backup.generation);
         let target = Target { data_dir: files.dir(), identity: self.identity.clone(), id, jump };
-        let seeded = target.write(last, generation, move |jump| Seed::restored(&backup.state, jump))?;
+        let Written { id, summary, warnings } =
+            target.write(last, generation, move |jump| Seed::restored(&backup.state, jump))?;
 
+        // The operator does not see this server's log.
+        let warnings: String = warnings.iter().map(|warning| format!("warning: {warning}\n")).collect();
         progress.staged = Some(files);
-        Ok(seeded)
+        Ok((id, origin + &summary + &warnings))
     }
 }
 

@@ -14,7 +14,7 @@ pub(crate) fn check(config: &Config) -> Result<()> {
     log_refusals(config);
     check_ports(config)?;
     check_data_dir(config)?;
-    config.peers.tls.check_own_name(&config.peers.advertised)?;
+    config.peers.tls.check()?;
 
     // The server creates its data directory first.
     if let Some(path) = config.trace_events.as_ref().filter(|path| path.parent() != Some(&config.data_dir)) {
@@ -27,7 +27,7 @@ pub(crate) fn check(config: &Config) -> Result<()> {
 fn log_refusals(config: &Config) {
     if config.peers.admits_by_host() {
         info!(
-            "a peer needs a certificate for a member's host or its own address, and `recover` one for a member's host"
+            "a peer needs a certificate for a member's host or its own address, and `recover` one that a member serves"
         );
     }
     let Some(port) = config.security.metrics_port else { return };

@@ -32,7 +32,7 @@ use std::sync::Arc;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tracing::{info, warn};
+use tracing::info;
 use waiting::Waiting;
 
 /// The most batches of peer messages that wait for the engine. While the queue is full, the peers' sockets are not read.
@@ -43,10 +43,7 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
     // SIGHUP asks for a reload, and must not end a server that has nothing to reload.
     let _hangup = signal(SignalKind::hangup())?;
 
-    // The peers may know this server by another name.
-    if let Err(error) = config.peers.tls.check_own_name(&config.peers.advertised) {
-        warn!("{error:#}");
-    }
+    config.peers.tls.warn_of_flaws();
 
     // The configuration depends on the files.
     if replace::finish(&config.data_dir)? {

@@ -1,6 +1,7 @@
 //! Translates the settings of Consul's agent, as in `consul.hcl`. A nested key is named by its path, such as `ports.http`.
 
 use super::HostFlags;
+use crate::config::agent::DEFAULT_DATACENTER;
 use crate::consul::hosts::Item;
 use crate::system::text;
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -243,6 +244,11 @@ impl Keys {
                 server.trim().trim_start_matches("http://").trim_start_matches("https://")
             );
         }
+
+        // `consul tls cert create -server` writes this name, and not the server's host.
+        let datacenter = flags.datacenter.as_deref().unwrap_or(DEFAULT_DATACENTER);
+        flags.server_alias = format!("server.{datacenter}.consul").try_into().ok();
+
         if flags.cert_file.is_none() {
             flags.cert_file = self.get("cert_file")?;
             flags.key_file = self.get("key_file")?;

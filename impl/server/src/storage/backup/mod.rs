@@ -81,6 +81,21 @@ impl Backup {
         })
     }
 
+    /// A phrase by which an operator recognises the backup.
+    pub(crate) fn headline(&self) -> String {
+        let date = self.date().map_or_else(|| "an unknown date".to_owned(), |date| date.to_string());
+        format!(
+            "the backup of {date}, at zxid {:#x}, with {} znodes and {} Consul keys",
+            self.state.zxid().0,
+            self.state.tree().node_count(),
+            self.state.catalog().entries("").count()
+        )
+    }
+
+    fn date(&self) -> Option<der::DateTime> {
+        der::DateTime::from_unix_duration(std::time::Duration::from_secs(self.unix_time)).ok()
+    }
+
     /// Reads and verifies a whole file.
     pub(crate) fn read(path: &Path) -> Result<Backup> {
         let context = || path.display().to_string();
@@ -176,7 +191,7 @@ impl fmt::Display for Backup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let tree = self.state.tree();
         let catalog = self.state.catalog();
-        if let Ok(time) = der::DateTime::from_unix_duration(std::time::Duration::from_secs(self.unix_time)) {
+        if let Some(time) = self.date() {
             writeln!(f, "taken: {time}")?;
         }
 

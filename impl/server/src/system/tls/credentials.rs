@@ -1,13 +1,16 @@
-//! The certificates of one port. They are replaced when their files change, if the new ones are valid.
+//! The certificates of one port. They are replaced when their files change.
+//!
+//! `--check`, the start and a reload share one test: would the other side accept this certificate? A reload refuses
+//! only a flaw that the certificate in use does not have, because the test cannot know every name of this host.
 
 use super::pem::log_leaves;
 use super::store::{Password, Source};
 use super::suites;
-use anyhow::Result;
-use quorate_net::tls::{self, Pem, PemError};
-use rustls::pki_types::{CertificateDer, UnixTime};
-use rustls::server::{NoServerSessionStorage, danger::ClientCertVerifier};
-use rustls::{CertificateError, ClientConfig, Error, ServerConfig};
+use anyhow::{Result, bail};
+use quorate_net::tls::{self, Flaw, FlawKind, Role, TrustStore};
+use rustls::pki_types::CertificateDer;
+use rustls::server::NoServerSessionStorage;
+use rustls::{ClientConfig, ServerConfig};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -15,7 +18,7 @@ use std::{fmt, io};
 use tokio::signal::unix::{SignalKind, signal};
 use tracing::{info, warn};
 
-const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
+pub(crate) const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Purpose {
@@ -65,7 +68,9 @@ impl Paths {
 
 struct Loaded {
     files: Files,
-    certificate: CertificateDer<'static>,
+    chain: Vec<CertificateDer<'static>>,
+    /// The authorities, on the port for peers. They judge this server's own certificate too.
+    peer_authorities: Option<Arc<TrustStore>>,
     server: Arc<ServerConfig>,
     /// Only peers and checks open connections.
     client: Option<Arc<ClientConfig>>,
@@ -76,21 +81,14 @@ struct Loaded {
 
 impl Loaded {
     /// Validates the files, and builds the port's configurations from them.
-    fn new(purpose: Purpose, files: Files, options: &PortOptions, is_first: bool) -> Result<Loaded> {
+    fn new(purpose: Purpose, files: Files, options: &PortOptions) -> Result<Loaded> {
         let cert = &files.cert.identity()?;
         let key = &files.key.key()?;
         let ca = &files.ca.as_ref().map(Source::authorities).transpose()?;
 
         let identity = tls::identity(cert, key)?;
-        let expiry = cert.expiry()?;
-        if expiry < UnixTime::now().as_secs() {
-            return Err(cert
-                .error(format_args!("a certificate has expired, at Unix time {expiry}; renew it"))
-                .into());
-        }
-
         let mut verifier = tls::client_verifier(None)?;
-        let mut expiries = vec![("cert", expiry)];
+        let mut expiries = vec![("cert", cert.expiry()?)];
         if let Some(ca) = ca {
             log_leaves(ca)?;
             let mut trusted = ca.authorities()?;
@@ -101,9 +99,10 @@ impl Loaded {
         }
 
         let mut client = None;
+        let mut peer_authorities = None;
         if purpose == Purpose::Peers {
             let ca = ca.as_ref().expect("the configuration requires peer_ca_file");
-            check_peers_accept(cert, &*verifier, is_first)?;
+            peer_authorities = Some(Arc::new(ca.authorities()?));
             client = Some(tls::client_config(ca.authorities()?, Some(Arc::clone(&identity))).into());
         } else if purpose == Purpose::Checks {
             let authorities = match ca {
@@ -122,39 +121,9 @@ impl Loaded {
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
 
-        let certificate = cert.certificates()?.swap_remove(0);
-        Ok(Loaded { files, certificate, server: server.into(), client, expiries, reload_error: None })
-    }
-}
-
-/// Verifies this server's own certificate as its peers will when it dials them.
-fn check_peers_accept(cert: &Pem, verifier: &dyn ClientCertVerifier, is_first: bool) -> Result<(), PemError> {
-    let chain = cert.certificates()?;
-    let verify = |time| verifier.verify_client_cert(&chain[0], &chain[1..], time);
-
-    // The clock may not be set yet. A running server keeps its previous certificate instead.
-    let mut verdict = verify(UnixTime::now());
-    for _ in chain.iter().filter(|_| is_first) {
-        if let Err(Error::InvalidCertificate(CertificateError::NotValidYetContext { not_before, .. })) =
-            verdict
-        {
-            let time = not_before.as_secs();
-            warn!(
-                "{}",
-                cert.error(format_args!(
-                    "not valid yet: peers connect from Unix time {time} on; check this host's clock"
-                ))
-            );
-            verdict = verify(not_before);
-        }
-    }
-
-    match verdict {
-        Ok(_) => Ok(()),
-        Err(error) => Err(cert.error(format_args!(
-            "expected a certificate of an authority in peer_ca_file, for serverAuth and clientAuth: {}",
-            tls::explain(&error)
-        ))),
+        let chain = cert.certificates()?;
+        let server = server.into();
+        Ok(Loaded { files, chain, peer_authorities, server, client, expiries, reload_error: None })
     }
 }
 
@@ -164,6 +133,8 @@ pub(crate) struct Credentials {
     purpose: Purpose,
     paths: Arc<Paths>,
     options: Arc<PortOptions>,
+    /// The name or address that peers expect in the certificate, if it is known.
+    pub(super) host: Option<String>,
     loaded: Arc<Mutex<Loaded>>,
 }
 
@@ -172,14 +143,60 @@ impl Credentials {
         Credentials::load_with(purpose, paths, PortOptions::default())
     }
 
+    /// Warns of flaws, except on the port for peers, whose host is not known yet.
     pub(crate) fn load_with(purpose: Purpose, paths: Paths, options: PortOptions) -> Result<Credentials> {
-        let loaded = Loaded::new(purpose, paths.read(&options)?, &options, true)?;
-        Ok(Credentials {
+        let loaded = Loaded::new(purpose, paths.read(&options)?, &options)?;
+        let credentials = Credentials {
             purpose,
             paths: Arc::new(paths),
             options: Arc::new(options),
+            host: None,
             loaded: Arc::new(Mutex::new(loaded)),
-        })
+        };
+
+        for flaw in credentials.flaws() {
+            match flaw.kind {
+                _ if purpose != Purpose::Peers => credentials.warn_of(&flaw),
+                // Such a server could reach no peer under any name, at any later time.
+                FlawKind::Expired | FlawKind::Refused(Role::Client) => bail!(credentials.describe(&flaw)),
+                _ => {}
+            }
+        }
+        Ok(credentials)
+    }
+
+    /// Why the other side will refuse the certificate in use.
+    pub(super) fn flaws(&self) -> Vec<Flaw> {
+        self.flaws_of(&self.loaded())
+    }
+
+    fn flaws_of(&self, Loaded { chain, peer_authorities, .. }: &Loaded) -> Vec<Flaw> {
+        match peer_authorities {
+            Some(trusted) => tls::flaws_for_peers(chain, trusted, self.host.as_deref()),
+            None if self.purpose == Purpose::Checks => tls::flaws_for_anybody(chain, Role::Client),
+            None => tls::flaws_for_anybody(chain, Role::Server),
+        }
+    }
+
+    pub(super) fn describe(&self, flaw: &Flaw) -> String {
+        let context = match (self.purpose, flaw.kind) {
+            (Purpose::Peers, FlawKind::Refused(_)) => {
+                "expected a certificate of an authority in peer_ca_file, for serverAuth and clientAuth, but "
+            }
+            (Purpose::Peers, _) => "the peers will refuse this server's certificate: ",
+            _ => "",
+        };
+        format!("{}: {context}{flaw}", self.paths.cert.display())
+    }
+
+    pub(super) fn warn_of(&self, flaw: &Flaw) {
+        warn!(port = %self.port(), "{}", self.describe(flaw));
+    }
+
+    /// Whether this server would accept the chain from a peer that it dials, apart from the name.
+    pub(super) fn can_serve(&self, chain: &[CertificateDer]) -> bool {
+        let trusted = self.loaded().peer_authorities.clone();
+        trusted.is_some_and(|trusted| tls::can_serve(chain, &trusted))
     }
 
     fn loaded(&self) -> MutexGuard<'_, Loaded> {
@@ -187,7 +204,7 @@ impl Credentials {
     }
 
     pub(super) fn certificate(&self) -> CertificateDer<'static> {
-        self.loaded().certificate.clone()
+        self.loaded().chain[0].clone()
     }
 
     pub(super) fn server(&self) -> Arc<ServerConfig> {
@@ -218,12 +235,15 @@ impl Credentials {
     }
 
     /// Adopts the files on disk if they are valid. An error that persists is logged once.
-    fn reload(&self) {
+    pub(crate) fn reload(&self) {
         match self.load_if_changed() {
             Ok(None) => self.loaded().reload_error = None,
             Ok(Some(loaded)) => {
                 *self.loaded() = loaded;
                 info!(port = %self.port(), "reloaded the certificates");
+                for flaw in self.flaws() {
+                    self.warn_of(&flaw);
+                }
             }
             Err(error) => {
                 let message = format!("{error:#}");
@@ -240,8 +260,21 @@ impl Credentials {
         if files == self.loaded().files {
             return Ok(None);
         }
-        Ok(Some(Loaded::new(self.purpose, files, &self.options, false)?))
+
+        let renewed = Loaded::new(self.purpose, files, &self.options)?;
+        let present = self.flaws();
+        let is_new = |flaw: &Flaw| !present.iter().any(|known| is_same_requirement(known.kind, flaw.kind));
+        match self.flaws_of(&renewed).into_iter().find(is_new) {
+            Some(flaw) => bail!(self.describe(&flaw)),
+            None => Ok(Some(renewed)),
+        }
     }
+}
+
+/// An expired certificate fails the test of its dates, so it gives way to one that is not valid yet. The reverse
+/// would replace a certificate that heals with the clock by one that never does.
+fn is_same_requirement(present: FlawKind, renewed: FlawKind) -> bool {
+    present == renewed || (present, renewed) == (FlawKind::Expired, FlawKind::NotValidYet)
 }
 
 impl fmt::Debug for Credentials {

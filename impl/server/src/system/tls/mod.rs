@@ -16,7 +16,7 @@ mod store;
 mod stream;
 mod suites;
 
-pub(crate) use credentials::{Credentials, Paths, PortOptions, Purpose, reloader};
+pub(crate) use credentials::{Credentials, Paths, PortOptions, Purpose, RELOAD_INTERVAL, reloader};
 pub(crate) use handshake::{Acceptor, connect};
 pub(crate) use peers::{PeerMode, Peers};
 pub(crate) use pem::{log_leaves, read_pem};

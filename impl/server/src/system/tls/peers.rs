@@ -5,7 +5,7 @@ use super::handshake::{Acceptor, connect, refusal};
 use super::stream::Stream;
 use anyhow::bail;
 use quorate_net::address::Address;
-use rustls::CertificateError;
+use quorate_net::tls::FlawKind;
 use rustls::client::verify_server_name;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::ParsedCertificate;
@@ -32,15 +32,32 @@ pub(crate) struct Peers {
     dials_tls: bool,
     /// The name that every server's certificate has. Without it, the side that dials expects the host that it has dialed.
     name: Option<ServerName<'static>>,
+    has_port: bool,
 }
 
 impl Peers {
-    pub(crate) fn new(credentials: Credentials, mode: PeerMode, name: Option<ServerName<'static>>) -> Peers {
+    pub(crate) fn new(
+        mut credentials: Credentials,
+        mode: PeerMode,
+        name: Option<ServerName<'static>>,
+    ) -> Peers {
+        credentials.host = name.as_ref().map(|name| name.to_str().into_owned());
         let acceptor = match mode {
             PeerMode::Accept | PeerMode::Dial => Acceptor::Either(credentials),
             PeerMode::Require => Acceptor::Tls(credentials),
         };
-        Peers { acceptor, dials_tls: mode != PeerMode::Accept, name }
+        Peers { acceptor, dials_tls: mode != PeerMode::Accept, name, has_port: false }
+    }
+
+    /// Records where the peers dial this server. Only they know the host of a server that lists itself as 0.0.0.0.
+    pub(crate) fn set_address(&mut self, address: &Address) {
+        self.has_port = address.port != 0;
+        if let Acceptor::Either(credentials) | Acceptor::Tls(credentials) = &mut self.acceptor
+            && self.name.is_none()
+            && !address.is_wildcard()
+        {
+            credentials.host = Some(address.host.clone());
+        }
     }
 
     /// Whether every peer must show a certificate.
@@ -60,28 +77,28 @@ impl Peers {
         self.acceptor.credentials()
     }
 
-    /// Verifies this server's certificate as a peer will that dials `address`.
-    pub(crate) fn check_own_name(&self, address: &Address) -> anyhow::Result<()> {
-        let Some(credentials) = self.credentials().filter(|_| self.dials_tls && address.port != 0) else {
-            return Ok(());
-        };
-        let Some(name) = self.name.clone().or_else(|| address.host.clone().try_into().ok()) else {
-            return Ok(());
-        };
+    /// Whether the caller's certificate is also valid for a server. A member needs that, since its peers dial it.
+    pub(crate) fn can_serve(&self, caller: &Stream) -> bool {
+        self.credentials().is_some_and(|credentials| credentials.can_serve(caller.peer_chain()))
+    }
 
-        let certificate = credentials.certificate();
-        match verify_server_name(&ParsedCertificate::try_from(&certificate)?, &name) {
-            Ok(()) => Ok(()),
-            // Only the peers know the name of a server that lists itself as 0.0.0.0.
-            Err(rustls::Error::InvalidCertificate(CertificateError::NotValidForNameContext {
-                presented,
-                ..
-            })) if self.name.is_none() && address.is_wildcard() && !presented.is_empty() => Ok(()),
-            Err(error) => bail!(
-                "the peers will refuse this server's certificate: {}",
-                quorate_net::tls::explain(&error)
-            ),
+    /// Logs why the peers will refuse this server's certificate. They may know it by another name, so it starts anyway.
+    pub(crate) fn warn_of_flaws(&self) {
+        let Some(credentials) = self.credentials().filter(|_| self.has_port) else { return };
+        for flaw in credentials.flaws() {
+            credentials.warn_of(&flaw);
         }
+    }
+
+    /// Like [`Peers::warn_of_flaws`], but fails if the certificate is in use and time will not repair it.
+    pub(crate) fn check(&self) -> anyhow::Result<()> {
+        if let Some(credentials) = self.credentials().filter(|_| self.dials_tls && self.has_port)
+            && let Some(flaw) = credentials.flaws().iter().find(|flaw| flaw.kind != FlawKind::NotValidYet)
+        {
+            bail!(credentials.describe(flaw));
+        }
+        self.warn_of_flaws();
+        Ok(())
     }
 
     /// Starts TLS on a connection to `host`, if the mode asks for it.

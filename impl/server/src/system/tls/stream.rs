@@ -31,9 +31,14 @@ impl Stream {
     }
 
     pub(crate) fn peer_certificate(&self) -> Option<&CertificateDer<'static>> {
-        let Stream::Tls { stream, .. } = self else { return None };
+        self.peer_chain().first()
+    }
+
+    /// The other side's certificate with its intermediates; empty if it has shown none.
+    pub(super) fn peer_chain(&self) -> &[CertificateDer<'static>] {
+        let Stream::Tls { stream, .. } = self else { return &[] };
         let (_socket, session) = stream.get_ref();
-        session.peer_certificates()?.first()
+        session.peer_certificates().unwrap_or_default()
     }
 }
 

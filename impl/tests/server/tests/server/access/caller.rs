@@ -11,6 +11,7 @@ use tokio::runtime::Runtime;
 pub(super) const HOST: &str = "127.0.0.2";
 pub(super) const PEER_SECRET: &str = "a secret of the cluster";
 const MEMBER_NAMES: &str = "IP:127.0.0.2,DNS:peer.test";
+const CLIENT_ONLY: &str = "app";
 
 #[derive(Clone, Copy)]
 pub(super) struct Caller {
@@ -27,7 +28,7 @@ pub(super) struct Caller {
 const NOBODY: Caller =
     Caller { name: "nobody", certificate: None, login: None, token: None, peer_secret: "a guess" };
 
-pub(super) const CALLERS: [Caller; 8] = [
+pub(super) const CALLERS: [Caller; 10] = [
     NOBODY,
     Caller {
         name: "wrong",
@@ -47,9 +48,18 @@ pub(super) const CALLERS: [Caller; 8] = [
         ..NOBODY
     },
     Caller { name: "neighbour", certificate: Some(["neighbour", "ca", "IP:127.0.0.1"]), ..NOBODY },
+    // Its certificate is only for client use, but names a member's host.
+    Caller { name: "app", certificate: Some([CLIENT_ONLY, "ca", "IP:127.0.0.2"]), ..NOBODY },
+    // No member serves this certificate, but all serve the next one.
     Caller {
         name: "member",
         certificate: Some(["member", "ca", MEMBER_NAMES]),
+        peer_secret: PEER_SECRET,
+        ..NOBODY
+    },
+    Caller {
+        name: "server",
+        certificate: Some(["server", "ca", MEMBER_NAMES]),
         peer_secret: PEER_SECRET,
         ..NOBODY
     },
@@ -62,11 +72,11 @@ pub(super) const CALLERS: [Caller; 8] = [
     },
 ];
 
-/// Issues the callers' certificates, and `server`.
+/// Issues the callers' certificates. The servers use `server`.
 pub(super) fn issue_all(certificates: &Certificates) {
-    let callers = CALLERS.iter().filter_map(|caller| caller.certificate);
-    for [name, issuer, hosts] in callers.chain([["server", "ca", MEMBER_NAMES]]) {
-        certificates.issue(name, issuer, &format!("{LEAF} subjectAltName={hosts}"));
+    for [name, issuer, hosts] in CALLERS.iter().filter_map(|caller| caller.certificate) {
+        let purpose = if name == CLIENT_ONLY { "extendedKeyUsage=clientAuth" } else { "" };
+        certificates.issue(name, issuer, &format!("{LEAF} subjectAltName={hosts} {purpose}"));
     }
 }
 

@@ -1,13 +1,16 @@
 //! Which certificates may issue others, and which count as a server's.
 
 use super::certificates;
-use quorate_server_fixtures::certificates::{CA, LEAF};
+use crate::forgetting::rest;
+use quorate_server_fixtures::certificates::{CA, Certificates, LEAF};
 use quorate_server_fixtures::cluster::{Cluster, Port, program};
 use quorate_server_fixtures::operator::{assert_fails, quorated, run};
 use quorate_server_fixtures::tls_upgrade::{Setup, roll};
 
 const LOOPBACK: &str = "subjectAltName=IP:127.0.0.1";
 const PEER_FILES: &str = "peer_cert_file = 'own.pem'\npeer_key_file = 'own.pem'\npeer_ca_file = 'ca.pem'";
+const RESTORE: &str = "recover --yes --backup backup --config quorated.toml";
+const UNSERVED: &str = "no member serves the caller's certificate";
 
 #[test]
 fn only_an_authority_issues_certificates_to_clients_and_to_servers() {
@@ -88,7 +91,53 @@ fn a_clients_certificate_is_refused_with_the_reason_as_a_peer_and_in_a_recovery(
     for server in &cluster.servers {
         server.wait_for_log(REASON);
     }
-    assert_fails(quorated(cluster[1].dir(), "recover --yes --config quorated.toml"), REASON);
+    assert_fails(quorated(cluster[1].dir(), "recover --yes --config quorated.toml"), UNSERVED);
+}
+
+/// Two servers, each with a certificate of its own. Their key `age` is `old` in the file `backup`, and then `new`.
+fn start_with_backup(certificates: &Certificates) -> Cluster {
+    let mut cluster = Cluster::configure(2, 0, PEER_FILES);
+    for server in &cluster.servers {
+        certificates.issue("own", "ca", LOOPBACK);
+        server.write("own.pem", certificates.read("own"));
+        server.write("ca.pem", certificates.read("ca"));
+    }
+    cluster.start_all();
+
+    rest(&cluster[0]).put("kv/age", "old");
+    quorated(cluster[0].dir(), &format!("snapshot save backup --addr {}", cluster[0].http_addr())).unwrap();
+    rest(&cluster[0]).put("kv/age", "new");
+    cluster
+}
+
+#[test]
+fn an_applications_certificate_for_a_members_host_replaces_no_data() {
+    let Some(certificates) = certificates() else { return };
+    let cluster = start_with_backup(&certificates);
+
+    for purpose in ["clientAuth", "clientAuth,serverAuth"] {
+        certificates.issue("app", "ca", &format!("{LOOPBACK} extendedKeyUsage={purpose}"));
+        cluster[0].write("app.pem", certificates.read("app"));
+        let command = format!("{RESTORE} --peer-cert-file app.pem --peer-key-file app.pem");
+        assert_fails(quorated(cluster[0].dir(), &command), UNSERVED);
+    }
+    assert_eq!(rest(&cluster[1]).get("kv/age?raw"), "new");
+}
+
+#[test]
+fn a_members_certificate_recovers_just_after_its_renewal() {
+    let Some(certificates) = certificates() else { return };
+    let cluster = start_with_backup(&certificates);
+    certificates.issue("first", "ca", LOOPBACK);
+    certificates.issue("second", "ca", LOOPBACK);
+
+    // The server reads its files again only a second after this reload.
+    cluster[0].write("own.pem", certificates.read("first"));
+    cluster[0].wait_for_log("reloaded the certificates");
+    cluster[0].write("own.pem", certificates.read("second"));
+
+    quorated(cluster[0].dir(), RESTORE).unwrap();
+    assert_eq!(rest(&cluster[1]).get("kv/age?raw"), "old");
 }
 
 #[test]

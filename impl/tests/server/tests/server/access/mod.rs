@@ -7,7 +7,7 @@ mod table;
 
 use quorate_server_fixtures::certificates::Certificates;
 
-fn certificates() -> Option<Certificates> {
+pub(crate) fn certificates() -> Option<Certificates> {
     let certificates = Certificates::new();
     quorate_skip::require(certificates.is_some(), "openssl").then_some(certificates?)
 }

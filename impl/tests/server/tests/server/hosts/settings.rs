@@ -1,6 +1,7 @@
 //! The token, TLS, and the errors of a wrong set-up.
 
 use super::{REGISTER, addresses, agent_of, passing, start_agent};
+use crate::reference;
 use crate::tls::authority::{Authority, LOOPBACK};
 use quorate_server_fixtures::cluster::{Cluster, Port, wait_until};
 use quorate_server_fixtures::operator::{assert_fails, quorated};
@@ -37,6 +38,57 @@ fn an_agent_uses_the_token_and_the_certificates() {
     client.headers = format!("X-Consul-Token: {TOKEN}\r\n");
     client.put(REGISTER, json!({"Name": "web"}));
     wait_until("the instance", || passing(&mut client, "web") == 1);
+}
+
+#[test]
+fn an_agent_with_consuls_tls_settings_accepts_the_name_of_consuls_servers() {
+    if !quorate_skip::require(reference::version().is_some(), "consul") {
+        return;
+    }
+
+    // Consul's certificates are all valid for 127.0.0.1.
+    let port = Port::reserve();
+    let address = format!("127.0.0.2:{}", port.addr().port());
+    let files = "tls_cert_file = 'own.pem'\ntls_key_file = 'own.pem'\ndatacenter = 'east'";
+    let mut cluster = Cluster::configure(1, 0, &format!("https_addr = '{address}'\n{files}"));
+
+    let dir = cluster[0].dir().to_owned();
+    for args in [
+        "ca create",
+        "cert create -server -dc east",
+        "cert create -server -dc west",
+        "cert create -client -dc east",
+    ] {
+        let output =
+            reference::program().current_dir(&dir).arg("tls").args(args.split(' ')).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+    let read = |name: &str| std::fs::read_to_string(dir.join(format!("{name}.pem"))).unwrap();
+
+    for (id, name, setting, is_accepted) in [
+        (1, "east-server", "verify_server_hostname", true),
+        (2, "east-server", "verify_outgoing", true),
+        (3, "west-server", "verify_server_hostname", false),
+        (4, "east-client", "verify_server_hostname", false),
+    ] {
+        cluster[0].kill();
+        cluster[0]
+            .write("own.pem", read(&format!("{name}-consul-0")) + &read(&format!("{name}-consul-0-key")));
+        cluster.start_all();
+
+        let mut agent = agent_of(&address, id, "");
+        agent.write("ca.pem", read("consul-agent-ca"));
+        agent.write(
+            "conf/consul.hcl",
+            format!("datacenter = \"east\"\n{setting} = true\nca_file = \"ca.pem\""),
+        );
+        agent.start();
+        if is_accepted {
+            agent.wait_until_ready();
+        } else {
+            agent.wait_until_unready_with("not valid for name \"server.east.consul\"");
+        }
+    }
 }
 
 #[test]

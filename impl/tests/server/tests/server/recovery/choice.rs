@@ -7,7 +7,7 @@ use crate::zookeeper::installed::succeeds;
 use quorate_server_fixtures::client::{Client, EPHEMERAL, create, exists};
 use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_until};
 use quorate_server_fixtures::network::{Cut, Network};
-use quorate_server_fixtures::operator::{assert_fails, member, quorated, seed};
+use quorate_server_fixtures::operator::{assert_fails, member, quorated, run, seed};
 use std::fs::{self, File};
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -80,6 +80,64 @@ fn removed_servers_found_no_second_cluster() {
 }
 
 #[test]
+fn a_backup_founds_no_second_cluster_on_removed_servers() {
+    let (mut cluster, _) = start("");
+    back_up_and_write(&cluster[0]);
+    for id in 4..=6 {
+        add(&mut cluster, id, "");
+    }
+    member(&cluster[3], "remove 1 2 3").unwrap();
+    for server in &cluster.servers[..3] {
+        server.wait_until_unready_with("removed");
+    }
+
+    let refusal = recover(&cluster[0], "--yes --backup backup");
+    assert_fails(refusal.clone(), "omits servers [4, 5, 6]");
+    assert_fails(refusal, "pass --unlisted-are-stopped");
+    assert!(cluster.servers.iter().all(|server| aside(server).is_none()));
+
+    cluster.servers.truncate(3);
+    recover_all(&mut cluster, "--backup backup --unlisted-are-stopped");
+    assert_eq!(rest(&cluster[2]).get("kv/age?raw"), "old");
+}
+
+#[test]
+fn a_backup_needs_no_flag_for_a_minority_that_is_not_listed_or_for_diverged_servers() {
+    let (mut cluster, _) = start("");
+    back_up_and_write(&cluster[0]);
+    add(&mut cluster, 4, "");
+    cluster.servers.truncate(3);
+    assert!(recover_all(&mut cluster, "--backup backup").contains("Not examined: server 4"));
+
+    restore_alone(&mut cluster[0]);
+    assert!(recover_all(&mut cluster, "--backup backup").contains("its history differs"));
+}
+
+#[test]
+fn a_backup_is_read_and_shown_before_the_question() {
+    if !quorate_skip::require(succeeds("script", &["--version"]), "util-linux") {
+        return;
+    }
+    let cluster = Cluster::start(2);
+    back_up_and_write(&cluster[0]);
+    let inspected = quorated(cluster[0].dir(), "snapshot inspect backup").unwrap();
+    let date = inspected.lines().find_map(|line| line.strip_prefix("taken: ")).unwrap();
+
+    let answer_yes = |file: &str| {
+        let command = format!("'{}' recover --config quorated.toml --backup {file}", program());
+        cluster[0].write("terminal.sh", format!("echo yes | script -qec \"{command}\" /dev/null; true"));
+        run("sh", cluster[0].dir(), "terminal.sh").unwrap()
+    };
+    let screen = answer_yes("quorated.toml");
+    assert!(screen.contains("is not a backup") && !screen.contains("Type yes"), "{screen}");
+
+    let screen = answer_yes("backup");
+    let (proposal, _) = screen.split_once("Type yes").unwrap();
+    assert!(proposal.contains(date) && proposal.contains("znodes and 1 Consul keys"), "{screen}");
+    assert_eq!(rest(&cluster[1]).get("kv/age?raw"), "old");
+}
+
+#[test]
 fn servers_at_former_addresses_do_not_count_as_their_successors() {
     let (mut cluster, _) = start("");
     let mut former = Vec::new();
@@ -142,7 +200,8 @@ fn a_named_backup_replaces_a_serving_cluster_unless_it_is_damaged() {
     assert_fails(recover_in_shell(&cluster[0], "head -c -1 backup |", "--backup -"), "truncated");
     assert_eq!(rest(&cluster[0]).get("kv/age?raw"), "new");
 
-    recover_in_shell(&cluster[0], "cat backup |", "--backup -").unwrap();
+    let report = recover_in_shell(&cluster[0], "cat backup |", "--backup -").unwrap();
+    assert!(report.contains("restored: the backup of 2") && !report.contains("warning"), "{report}");
     cluster.start_all();
     assert_eq!(rest(&cluster[2]).get("kv/age?raw"), "old");
 }

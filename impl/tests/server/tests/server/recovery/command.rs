@@ -205,4 +205,8 @@ fn the_command_holds_no_copy_of_the_data_and_a_server_one_more() {
 
     println!("with {data_kib} KiB of data, the server grew from {before} to {peak} KiB");
     assert!(peak < before + data_kib * 3 / 2);
+
+    // This is how a backup is restored in a pod.
+    quorated(cluster[0].dir(), &format!("snapshot save backup --addr {}", cluster[0].http_addr())).unwrap();
+    recover_in_shell(&cluster[0], "ulimit -d 40000; cat backup | TMPDIR=/nowhere", "--backup -").unwrap();
 }

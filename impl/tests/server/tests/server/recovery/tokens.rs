@@ -5,6 +5,7 @@ use crate::environment::{is_full_tier, seeded};
 use crate::forgetting::revert;
 use quorate_server_fixtures::client::{Client, EPHEMERAL, create};
 use quorate_server_fixtures::cluster::{Cluster, Server};
+use quorate_server_fixtures::host::Host;
 use quorate_server_fixtures::operator::{files, quorated, seed};
 use std::time::UNIX_EPOCH;
 
@@ -87,4 +88,33 @@ fn tokens_rise_in_any_order_and_exceed_those_of_earlier_releases() {
 #[test]
 fn tokens_rise_from_a_source_that_is_ahead_of_the_clock() {
     assert_tokens_rise(1 << 52, 1 << 52);
+}
+
+#[test]
+fn a_clock_that_is_not_set_causes_a_warning() {
+    const WARNING: &str = "clock is not set, so fencing tokens may be lower";
+    let host = Host::new();
+    let mut cluster = Cluster::start(2);
+    quorated(cluster[0].dir(), &format!("snapshot save backup --addr {}", cluster[0].http_addr())).unwrap();
+    let import = zookeeper_at(7, &cluster[0]);
+
+    for is_1970 in [true, false] {
+        host.set_1970(is_1970);
+        for command in ["snapshot restore backup", &import] {
+            cluster[0].wipe();
+            let args = format!("{command} --config quorated.toml");
+            let output = host.command().current_dir(cluster[0].dir()).args(args.split(' ')).output().unwrap();
+            assert!(output.status.success());
+            assert_eq!(String::from_utf8_lossy(&output.stderr).contains(WARNING), is_1970, "{command}");
+        }
+    }
+
+    // Here the servers read the clock, and the command must pass their warning on.
+    host.set_1970(true);
+    for server in &mut cluster.servers {
+        server.wipe();
+        host.spawn(server);
+    }
+    cluster.start_all();
+    assert!(recover_all(&mut cluster, "--backup backup").contains(WARNING));
 }

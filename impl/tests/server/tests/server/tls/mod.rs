@@ -2,4 +2,5 @@
 
 pub(crate) mod authority;
 mod clients;
+mod own;
 mod peers;
