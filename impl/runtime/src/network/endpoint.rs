@@ -9,7 +9,7 @@ use crate::identity::Identity;
 use quorate_machine::NodeId;
 use quorate_net::address::Address;
 use quorate_net::tcp;
-use quorate_net::tls::{self, Pem, finish_handshake};
+use quorate_net::tls::{self, FlawKind, Pem, finish_handshake};
 use rustls::{ClientConfig, pki_types::CertificateDer};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
@@ -170,16 +170,20 @@ fn load_tls(files: &TlsFiles, host: &str) -> Result<(Arc<ClientConfig>, TlsAccep
         Err(error) => Err(Error::in_file(ErrorKind::Invalid, path, error)),
     };
     let certificate = read(&files.certificate)?;
-    if !tls::is_for_host(&certificate.certificates().map_err(Error::invalid)?[0], host) {
-        return Err(Error::invalid(
-            certificate.error(format_args!("the certificate is not valid for {host}")),
-        ));
-    }
-
     let identity = tls::identity(&certificate, &read(&files.key)?).map_err(Error::invalid)?;
     let authority = read(&files.authority)?;
-    let client =
-        tls::client_config(authority.authorities().map_err(Error::invalid)?, Some(Arc::clone(&identity)));
+    let trusted = authority.authorities().map_err(Error::invalid)?;
+
+    let chain = certificate.certificates().map_err(Error::invalid)?;
+    for flaw in tls::flaws_for_peers(&chain, &trusted, Some(host)) {
+        // The peers may trust other authorities, and this clock may be wrong. But all have the same list of members.
+        if flaw.kind == FlawKind::Name {
+            return Err(Error::invalid(certificate.error(flaw)));
+        }
+        tracing::warn!("the peers will refuse this node: {}", certificate.error(flaw));
+    }
+
+    let client = tls::client_config(trusted, Some(Arc::clone(&identity)));
     let server =
         tls::tls13_server_config(identity, tls::client_verifier(Some(&authority)).map_err(Error::invalid)?);
     Ok((Arc::new(client), Arc::new(server).into()))
