@@ -1,5 +1,6 @@
 //! `Expect: 100-continue`. hyper sends `100 Continue` to the client when the request's body is first read, so the
-//! body is not read until the instance has agreed.
+//! body is not read until the instance has agreed. Over HTTP/2, hyper cannot send that response, so such a client must
+//! send its body unasked.
 
 use crate::upload::Upload;
 use bytes::Bytes;

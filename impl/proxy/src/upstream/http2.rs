@@ -1,6 +1,9 @@
 //! The HTTP/2 connections to an instance. A request never queues behind another: if no connection has room for
 //! its stream, a new one is opened.
 //!
+//! A connection can go silent while new ones work, for example when a firewall forgets it. So once an attempt has
+//! been given up without a sign of life, its connection gets no request until it shows one.
+//!
 //! This module uses `h2` directly. hyper's client hides blocked uploads, `100 Continue`, and some of the streams
 //! that an instance has not processed.
 
@@ -8,6 +11,7 @@ use super::{
     endpoint::{Endpoint, set_up},
     expect::{self, Gated},
     inbound::Inbound,
+    liveness::Liveness,
 };
 use crate::{UNPOISONED, client::MAX_HEAD_BYTES, upload::Upload};
 use bytes::Bytes;
@@ -52,6 +56,7 @@ struct Connection {
     streams: Counter,
     /// The uploads that wait for the instance. They may have used up its window for the whole connection.
     blocked_uploads: Arc<Counter>,
+    liveness: Arc<Liveness>,
     last_used: Instant,
 }
 
@@ -76,6 +81,7 @@ struct Slot {
     sender: SendRequest<Bytes>,
     token: Token,
     blocked_uploads: Arc<Counter>,
+    liveness: Arc<Liveness>,
 }
 
 impl Connection {
@@ -84,9 +90,14 @@ impl Connection {
         matches!(self.sender.poll_ready(&mut Context::from_waker(Waker::noop())), Poll::Ready(Ok(())))
     }
 
+    /// A silent connection without streams has nothing left by which to show life.
+    fn is_given_up(&self) -> bool {
+        self.liveness.is_silent() && self.streams.count() == 0
+    }
+
     fn has_room(&self) -> bool {
         let limit = self.sender.current_max_send_streams().min(MAX_STREAMS as usize);
-        self.streams.count() < limit && self.blocked_uploads.count() == 0
+        self.streams.count() < limit && self.blocked_uploads.count() == 0 && !self.liveness.is_silent()
     }
 
     fn reserve(&mut self) -> Slot {
@@ -95,6 +106,7 @@ impl Connection {
             sender: self.sender.clone(),
             token: self.streams.issue(),
             blocked_uploads: Arc::clone(&self.blocked_uploads),
+            liveness: Arc::clone(&self.liveness),
         }
     }
 }
@@ -110,7 +122,7 @@ impl Pool {
     /// Prefers the oldest connection, so that the others become idle after a burst.
     fn reserve(&self) -> Option<Slot> {
         let mut connections = self.connections.lock().expect(UNPOISONED);
-        connections.retain_mut(Connection::is_open);
+        connections.retain_mut(|connection| connection.is_open() && !connection.is_given_up());
         connections.iter_mut().find(|connection| connection.has_room()).map(Connection::reserve)
     }
 
@@ -131,7 +143,7 @@ impl Pool {
         endpoint: &Endpoint,
         request: Request<Replay<Upload>>,
     ) -> Result<Response<Stream>, BoxError> {
-        let Slot { mut sender, token, blocked_uploads } = match self.reserve() {
+        let Slot { mut sender, token, blocked_uploads, liveness } = match self.reserve() {
             Some(slot) => slot,
             None => Box::pin(set_up(self.grow(endpoint))).await?,
         };
@@ -142,12 +154,14 @@ impl Pool {
         let (response, outbound) =
             sender.send_request(Request::from_parts(head, ()), is_uploaded).map_err(Unsent::unprocessed)?;
 
+        // A timeout, or a client that leaves, drops this future.
+        let _waiting = liveness.wait();
         let mut uploading = Box::pin(upload(body, outbound, blocked_uploads));
         let mut receiving = pin!(receive_head(response, continued));
         let response = loop {
             tokio::select! {
                 biased;
-                response = &mut receiving => break response.map_err(mark_if_unprocessed)?,
+                response = &mut receiving => break response,
                 result = &mut uploading, if !is_uploaded => {
                     result?;
                     is_uploaded = true;
@@ -155,9 +169,12 @@ impl Pool {
             }
         };
 
+        liveness.record_frame();
+        let response = response.map_err(mark_if_unprocessed)?;
+
         let upload_task = (!is_uploaded).then(|| JoinSet::from_iter([uploading]));
-        Ok(response.map(Inbound::start).map(|inbound| Stream {
-            inbound,
+        Ok(response.map(|body| Stream {
+            inbound: Inbound::start(body, Arc::clone(&liveness)),
             _upload_task: upload_task,
             _token: token,
         }))
@@ -197,6 +214,7 @@ async fn connect(endpoint: &Endpoint) -> Result<Connection, BoxError> {
         sender,
         streams: Counter::default(),
         blocked_uploads: Arc::default(),
+        liveness: Arc::default(),
         last_used: Instant::now(),
     })
 }

@@ -3,9 +3,11 @@
 //! Flow control counts only data, but `h2` needs about 256 bytes for each frame that it holds. Merging the frames
 //! keeps the memory of a stream of small messages near its window.
 
+use super::liveness::Liveness;
 use bytes::{Bytes, BytesMut};
 use h2::{Reason, RecvStream};
 use hyper::body::Frame;
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use tokio::{sync::mpsc, task::JoinHandle};
 
@@ -22,10 +24,10 @@ pub(super) struct Inbound {
 }
 
 impl Inbound {
-    pub(super) fn start(stream: RecvStream) -> Inbound {
+    pub(super) fn start(stream: RecvStream, liveness: Arc<Liveness>) -> Inbound {
         let has_ended = stream.is_end_stream();
         let (sender, frames) = mpsc::channel(2);
-        Inbound { frames, task: tokio::spawn(merge(stream, sender)), has_ended }
+        Inbound { frames, task: tokio::spawn(merge(stream, sender, liveness)), has_ended }
     }
 
     pub(super) fn poll_frame(&mut self, context: &mut Context<'_>) -> Poll<Next> {
@@ -47,13 +49,16 @@ impl Drop for Inbound {
 }
 
 /// The window reopens only for data that is passed on, which bounds the buffer.
-async fn merge(mut stream: RecvStream, frames: mpsc::Sender<Next>) {
+async fn merge(mut stream: RecvStream, frames: mpsc::Sender<Next>, liveness: Arc<Liveness>) {
     let mut buffer = BytesMut::new();
     let last = loop {
         tokio::select! {
             biased;
             data = stream.data() => match data {
-                Some(Ok(data)) => buffer.extend_from_slice(&data),
+                Some(Ok(data)) => {
+                    liveness.record_frame();
+                    buffer.extend_from_slice(&data);
+                }
                 Some(Err(error)) => break Err(error),
                 None => break stream.trailers().await,
             },

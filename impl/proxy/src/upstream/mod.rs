@@ -5,6 +5,7 @@ mod expect;
 mod http1;
 mod http2;
 mod inbound;
+mod liveness;
 mod pools;
 
 pub(crate) use endpoint::Endpoint;

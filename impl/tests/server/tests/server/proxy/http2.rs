@@ -149,6 +149,21 @@ fn a_request_beyond_the_limit_on_streams_gets_another_connection() {
     }
 }
 
+/// The manual states this limit of hyper.
+#[test]
+fn an_http2_client_gets_no_100_continue_but_may_send_its_body_unasked() {
+    let server = Scripted::start(100);
+    let client = Client::connect(&server.proxy.address);
+    let mut response = client.upload(Request::post("http://test/").header("expect", "100-continue"), "pay");
+
+    let (mut request, mut respond) = server.accept();
+    respond.send_informational(Response::builder().status(100).body(()).unwrap()).unwrap();
+    answer(&mut respond, client.wait(request.body_mut().data()).unwrap().unwrap());
+
+    assert!(client.wait(std::future::poll_fn(|context| response.poll_informational(context))).is_none());
+    assert_eq!(client.read(client.wait(response).unwrap().body_mut()).unwrap(), b"pay");
+}
+
 #[test]
 fn a_post_is_sent_again_only_if_it_was_not_processed() {
     let server = Scripted::start(100);

@@ -31,6 +31,14 @@ impl Client {
         response
     }
 
+    /// Sends a request, and its body without waiting for an interim response.
+    pub(super) fn upload(&self, request: request::Builder, body: &'static str) -> ResponseFuture {
+        let (response, mut stream) =
+            self.sender.clone().send_request(request.body(()).unwrap(), false).unwrap();
+        stream.send_data(body.into(), true).unwrap();
+        response
+    }
+
     #[track_caller]
     pub(super) fn wait<F: Future>(&self, future: F) -> F::Output {
         self.runtime.block_on(async { timeout(PATIENCE, future).await }).unwrap()

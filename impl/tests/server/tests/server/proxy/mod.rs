@@ -11,4 +11,5 @@ mod messages;
 mod page;
 mod readme;
 mod settings;
+mod silence;
 mod slow;
