@@ -1,7 +1,9 @@
-//! Counts the requests of a route that got no complete response from an instance, and notes which path gets status 500.
+//! Counts the requests of a route that got no complete response from an instance, and notes which path gets
+//! internal errors.
 
 use crate::UNPOISONED;
 use http::{StatusCode, Uri};
+use quorate_core::balance::Ending;
 use std::{
     sync::{
         Mutex,
@@ -22,7 +24,7 @@ pub(crate) struct Errors {
     internal: Mutex<Option<InternalError>>,
 }
 
-/// The latest response with status 500.
+/// The latest response that [is an internal error](is_internal_error).
 struct InternalError {
     path: String,
     time: Instant,
@@ -42,7 +44,7 @@ impl Errors {
         self.record(&self.broken_responses);
     }
 
-    /// Notes that an instance has answered a request for `target` with status 500.
+    /// Notes that an instance has answered a request for `target` with an internal error.
     pub(crate) fn record_internal(&self, target: &Uri) {
         let mut internal = self.internal.lock().expect(UNPOISONED);
         let other_time = match &*internal {
@@ -53,7 +55,7 @@ impl Errors {
         *internal = Some(InternalError { path: target.path().to_owned(), time: Instant::now(), other_time });
     }
 
-    /// The path that last got status 500, unless another got it shortly before.
+    /// The path that last got an internal error, unless another got one shortly before.
     pub(crate) fn only_failing_path(&self) -> Option<String> {
         let internal = self.internal.lock().expect(UNPOISONED);
         let last = internal.as_ref()?;
@@ -76,4 +78,9 @@ impl Errors {
     pub(crate) fn has_recent(&self) -> bool {
         self.latest.lock().expect(UNPOISONED).is_some_and(|latest| latest.elapsed() < RECENT)
     }
+}
+
+/// Whether the balancer treats this status like 500.
+pub(crate) fn is_internal_error(status: u16) -> bool {
+    Ending::of_http_status(status) == Ending::InternalError
 }

@@ -5,6 +5,7 @@ use crate::{
     backend::Backend,
     body::{Content, Outgoing},
     client::Exchange,
+    errors::is_internal_error,
     grpc,
     headers::{self, Refusal},
     routes::{Proxy, Route, Table},
@@ -64,7 +65,7 @@ pub(crate) async fn forward(
             };
 
             match &result {
-                Ok(response) if response.status() == StatusCode::INTERNAL_SERVER_ERROR => {
+                Ok(response) if is_internal_error(response.status().as_u16()) => {
                     backend.errors.record_internal(&target)
                 }
                 Ok(_) => {}

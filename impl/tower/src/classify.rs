@@ -79,8 +79,9 @@ pub trait Classify<Request, Response, Error> {
 }
 
 /// The classifier for HTTP. Idempotent methods may be retried (RFC 9110, section 9.2.2). Statuses 502, 503
-/// and 504 count as host failures; if the last attempt gets one, the client receives that response. Status
-/// 500 counts too, but is not retried. The request extensions [`Repeat`] and [`HashKey`] override the defaults.
+/// and 504 count as host failures; if the last attempt gets one, the client receives that response. Other
+/// 5xx statuses count too, except 501 and 505, but are not retried. The request extensions [`Repeat`] and [`HashKey`]
+/// override the defaults.
 /// PUT and DELETE are not retried after a timeout or status 504. A gRPC status counts like its HTTP equivalent.
 ///
 /// A request whose connection is refused has not reached its host, so even a POST is then retried. That is

@@ -55,10 +55,12 @@ impl Ending {
     pub fn of_http_status(status: u16) -> Ending {
         match status {
             429 => Ending::Throttled,
-            400..500 => Ending::Rejected,
-            500 => Ending::InternalError,
+            // Any client can provoke 501 and 505, with an unknown method or version.
+            400..500 | 501 | 505 => Ending::Rejected,
             502 | 503 => Ending::ServerError,
             504 => Ending::GatewayTimeout,
+            // An invalid status counts as a server error (RFC 9110, section 15).
+            500.. => Ending::InternalError,
             _ => Ending::Answered,
         }
     }
@@ -66,17 +68,17 @@ impl Ending {
     /// The ending of a call with this gRPC status code.
     pub fn of_grpc_status(code: u32) -> Ending {
         match code {
-            // UNKNOWN, INTERNAL and DATA_LOSS.
-            2 | 13 | 15 => Ending::InternalError,
+            0 => Ending::Answered,
+            // UNKNOWN, INTERNAL, DATA_LOSS, and the codes that gRPC does not define.
+            2 | 13 | 15 | 17.. => Ending::InternalError,
             // DEADLINE_EXCEEDED: the client has chosen the deadline.
             4 => Ending::Abandoned,
             // RESOURCE_EXHAUSTED.
             8 => Ending::Throttled,
             // The codes that correspond to a 4xx status, and UNIMPLEMENTED.
-            3 | 5..=7 | 9..=12 | 16 => Ending::Rejected,
+            1 | 3 | 5..=7 | 9..=12 | 16 => Ending::Rejected,
             // UNAVAILABLE.
             14 => Ending::ServerError,
-            _ => Ending::Answered,
         }
     }
 

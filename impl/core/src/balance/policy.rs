@@ -3,7 +3,8 @@
 //! The policies that compare loads draw a first host in proportion to the weights, and move the request to a
 //! less loaded rival. Between hosts of different weights, the move has a probability that makes both directions
 //! equally frequent at equal latencies, as in the Metropolis algorithm. An unconditional move would give an idle
-//! host of weight 1 every request that finds a host of weight 99 busy.
+//! host of weight 1 every request that finds a host of weight 99 busy. The move is certain only if the rival,
+//! even with the new request, has no more requests for its weight: a draw would keep feeding a heavy host that is slow.
 //!
 //! A host's *factor* is inversely proportional to its weight, so that multiplying by it replaces a division. Its
 //! *rank* is its cost, counting the new request, times its factor. `Scored` pairs an index into `hosts` with a cost
@@ -263,7 +264,8 @@ fn chance(random: u64) -> u64 {
 /// is its cost times its factor.
 ///
 /// The rival wins with the probability `difference × lighter² / weight of the first`, where `difference` is that
-/// of their requests per weight, and `lighter` is the lower weight. With equal weights, that is 0 or at least 1.
+/// of their requests per weight, and `lighter` is the lower weight. With equal weights, that is 0 or at least 1. It
+/// always wins if its lead is *clear*: with the new request, it has no more requests per weight than the first has now.
 #[inline(always)]
 fn contest<L>(hosts: &[Candidate<L>], mut first: Scored, mut rival: Scored, random: u64) -> Scored {
     let first_factor = u64::from(hosts[first.index].factor);
@@ -278,19 +280,22 @@ fn contest<L>(hosts: &[Candidate<L>], mut first: Scored, mut rival: Scored, rand
     let lighter_factor = first_factor.max(rival_factor);
     let lead = u128::from(difference) * u128::from(first_factor << 16);
     let threshold = u128::from(chance(random)) * u128::from(lighter_factor.pow(2));
-    select_unpredictable(lead > threshold, rival, first)
+    let is_clear = difference >= rival_factor;
+    select_unpredictable(is_clear | (lead > threshold), rival, first)
 }
 
 /// Like [`contest`], for any weights and latencies. The winner's score is its cost.
 ///
 /// A host's expected latency is `latency × (1 + requests × lighter weight / weight)`: a host of twice the weight
 /// counts as two hosts that share its requests. The rival wins if its expected latency is lower by a margin,
-/// which is random if the weights differ, and otherwise 0.
+/// which is 0 if the weights are equal or its lead in requests is clear, and otherwise random.
 #[inline(always)]
 fn timed_contest<L>(hosts: &[Candidate<L>], first: Timed, rival: Timed, random: u64) -> Scored {
     let first_weight = hosts[first.index].weight;
     let rival_weight = hosts[rival.index].weight;
-    let margin_chance = select_unpredictable(first_weight == rival_weight, 0, chance(random));
+    let is_clear = u128::from(rival.load.requests + 1) * u128::from(first_weight)
+        <= u128::from(first.load.requests) * u128::from(rival_weight);
+    let margin_chance = select_unpredictable(is_clear | (first_weight == rival_weight), 0, chance(random));
     // Dividing by 2^16 turns the chance into a fraction below 1.
     let margin = to_f64(margin_chance * rival.load.latency) / 65_536.0;
 

@@ -2,7 +2,7 @@
 
 use crate::{
     backend::critical_cause,
-    errors::Errors,
+    errors::{Errors, is_internal_error},
     routes::{Proxy, Route},
 };
 use quorate_net::console::{self, File};
@@ -122,10 +122,10 @@ fn route_section(route: &Route) -> Section {
         html += &format!("<p class='note warning'>{warning}: {}</p>\n", escape(error));
     }
     html += &error_notes(&backend.errors, &hosts);
-    if let Some(path) = hosts.iter().find_map(|host| bad_path(route, host)) {
+    if let Some((path, status)) = hosts.iter().find_map(|host| bad_path(route, host)) {
         let path = escape(&format!("{path:.MAX_PATH_CHARS$}"));
         html += &format!(
-            "<p class='note warning cause'>The recent responses with status 500 are all for {path}</p>\n"
+            "<p class='note warning cause'>The recent responses with status {status} are all for {path}</p>\n"
         );
     }
 
@@ -185,12 +185,14 @@ fn fails_throughout(route: &Route, host: &HostStatus) -> bool {
     host.failure_share >= CRITICAL_FAILURE_SHARE && bad_path(route, host).is_none()
 }
 
-/// The one path that explains the failures of an instance that works otherwise. On a quiet route, it may be all the traffic.
-fn bad_path(route: &Route, host: &HostStatus) -> Option<String> {
-    let fails_with_500 =
-        host.failure_share >= WARNING_FAILURE_SHARE && host.last_failure.as_deref() == Some("status 500");
+/// The one path that explains the failures of an instance that works otherwise, and their latest status. On a quiet
+/// route, that path may be all the traffic.
+fn bad_path(route: &Route, host: &HostStatus) -> Option<(String, u16)> {
+    let status = host.last_failure.as_deref()?.strip_prefix("status ")?.parse().ok()?;
+    let fails_internally = host.failure_share >= WARNING_FAILURE_SHARE && is_internal_error(status);
     let works_otherwise = !is_unproven(route, host) && critical_cause(host).is_none();
-    route.backend.errors.only_failing_path().filter(|_| fails_with_500 && works_otherwise)
+    let path = route.backend.errors.only_failing_path().filter(|_| fails_internally && works_otherwise)?;
+    Some((path, status))
 }
 
 fn error_notes(errors: &Errors, hosts: &[HostStatus]) -> String {

@@ -75,7 +75,8 @@ impl Host {
     pub fn all(scenario: &Scenario, seed: u64) -> Vec<Arc<Host>> {
         let mut random = Rng::with_seed(seed);
         let host = |number| {
-            let workers = scenario.workers * scenario.weight(number) as usize;
+            let size = if scenario.are_hosts_equal { 1 } else { scenario.weight(number) };
+            let workers = scenario.workers * size as usize;
             Host {
                 faults: scenario.faults.iter().filter(|fault| fault.host == number).copied().collect(),
                 do_probes_wait: scenario.do_probes_wait,

@@ -55,6 +55,8 @@ pub struct Scenario {
     pub(crate) weights: &'static [u32],
     /// The workers of a host, for each unit of its weight.
     pub(crate) workers: usize,
+    /// Whether each host has just `workers`, whatever its weight. Only fixed scenarios set it.
+    pub(crate) are_hosts_equal: bool,
     /// The number of waiting requests beyond which a host answers 503.
     pub(crate) queue: usize,
     /// Whether a probe needs a worker.
@@ -97,6 +99,7 @@ pub(crate) const FIVE_HOSTS: Scenario = Scenario {
     hosts: 5,
     weights: &[1],
     workers: 4,
+    are_hosts_equal: false,
     queue: 10_000,
     do_probes_wait: false,
     faults: &[],
@@ -304,6 +307,23 @@ pub const REJECTING_CANARY: Scenario = Scenario {
     ..LOADED
 };
 
+/// The weights only steer the traffic. The canary's machine could carry all of it, and the slow host cannot.
+pub const SLOW_HEAVY_HOST: Scenario = Scenario {
+    name: "the host beside a canary of 5 % is 10 times slower",
+    hosts: 2,
+    weights: &[19, 1],
+    workers: 8,
+    are_hosts_equal: true,
+    work_ms: 20.0,
+    phases: &[(30.0, 100.0)],
+    faults: &[Symptom::Slow(10).on(0, 5_000, NEVER_MS)],
+    timeout_ms: 2_000,
+    ..LOADED
+};
+
+/// The same hosts without the fault.
+pub const SOUND_CANARY: Scenario = Scenario { name: "a canary of 5 %", faults: &[], ..SLOW_HEAVY_HOST };
+
 /// Three requests a second leave both hosts mostly idle.
 pub const REJECTING_HOST: Scenario = Scenario {
     name: "one quiet host of two answers 404",
@@ -316,6 +336,15 @@ pub const REJECTING_HOST: Scenario = Scenario {
 /// Few requests must be enough to keep a host out.
 pub const QUIET_BROKEN_HOST: Scenario =
     Scenario { name: "one quiet host of two answers 500", faults: &[BROKEN.always()], ..REJECTING_HOST };
+
+/// Its quick errors must not attract requests.
+pub const FULL_HOST: Scenario = Scenario {
+    name: "one host of two answers 507",
+    hosts: 2,
+    phases: &[(60.0, 20.0)],
+    faults: &[Symptom::Status(507, 1.0).always()],
+    ..FIVE_HOSTS
+};
 
 /// The scenarios in which the balancer's own safeguards could outlast or hide a fault.
 pub const RECOVERIES: [Scenario; 5] = [RESTART, STAGGERED_RECOVERY, ROLLING_ERRORS, LONG_POLLS, PARTLY_HUNG];

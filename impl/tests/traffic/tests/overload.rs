@@ -103,6 +103,26 @@ fn a_host_that_answers_500_costs_under_two_percent() {
 }
 
 #[test]
+fn a_host_that_answers_507_costs_under_two_percent() {
+    assert!(by_default(scenarios::FULL_HOST).results.failed_percent() < 2.0);
+}
+
+#[test]
+fn a_light_host_relieves_a_slow_heavy_one() {
+    let plain = least_connections(&scenarios::SLOW_HEAVY_HOST, seed()).failed_percent();
+    for policy in [Policy::ADAPTIVE, Policy::TwoChoices, PEAK_EWMA] {
+        let failed = under(policy, scenarios::SLOW_HEAVY_HOST).results.failed_percent();
+        assert!(failed <= plain + 1.0, "{policy:?}, against {plain} % with the reference");
+    }
+}
+
+#[test]
+fn a_canary_beside_a_sound_host_keeps_its_share() {
+    let percent = 50.0 * shares(&by_default(scenarios::SOUND_CANARY), 0)[1];
+    assert!((3.5..6.5).contains(&percent), "{percent} %");
+}
+
+#[test]
 fn a_host_that_fails_some_requests_gets_under_half_its_share() {
     assert!(shares(&by_default(scenarios::FLAKY_HOST), 0)[0] < 0.5);
 }

@@ -135,6 +135,27 @@ async fn a_host_that_answers_500_is_ejected_and_its_requests_are_not_retried() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn other_server_errors_count_like_500_unless_any_client_can_provoke_them() {
+    for (status, is_failure) in [("507", true), ("520", true), ("999", true), ("501", false), ("505", false)]
+    {
+        let (balance, hosts) = over(&["a", "b", status], |_| {});
+        let responses = load(&balance, 1, 200).await[status];
+        let failures: u64 = hosts.status().iter().map(|host| host.failures).sum();
+
+        assert_eq!(failures, if is_failure { responses as u64 } else { 0 }, "status {status}");
+        assert!(responses <= if is_failure { 5 } else { 80 }, "{responses} responses with status {status}");
+    }
+}
+
+#[test]
+fn only_ok_is_a_success_in_grpc() {
+    assert_eq!(
+        Vec::from_iter((0..100).filter(|code| core::Ending::of_grpc_status(*code) == core::Ending::Answered)),
+        [0]
+    );
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_explicit_number_of_failures_ejects_at_exactly_that_number() {
     for failures in [2, 20] {
         let (balance, hosts) = over(&["a", "b", "500"], |_| {});

@@ -63,16 +63,14 @@ fn rival(candidates: &[Candidate]) -> Option<&Candidate> {
 
 /// Whether the rival's lead is so small that chance decides. That cannot happen with equal weights.
 ///
-/// The lead is the difference in load per weight. It is small if it is below `weight(first) / min_weight²`.
+/// The lead is the difference in load per weight. It is small if the new request would more than use it up.
 pub(super) fn is_close(candidates: &[Candidate]) -> bool {
     let Some(rival) = rival(candidates) else { return false };
     let first = &candidates[0];
-    let min_weight = weight(first).min(weight(rival));
 
-    // Both sides are multiplied by the product of the weights, to stay within the integers.
-    let scale = weight(first) * weight(rival);
-    let scaled_lead = load(first) * weight(rival) - load(rival) * weight(first);
-    scaled_lead > 0 && scaled_lead * min_weight.pow(2) < weight(first) * scale
+    // The loads per weight are compared by cross-multiplication.
+    let first_load = load(first) * weight(rival);
+    load(rival) * weight(first) < first_load && first_load < (load(rival) + 1) * weight(first)
 }
 
 /// The index of the next candidate whose load must be read. A single candidate is chosen without reading its

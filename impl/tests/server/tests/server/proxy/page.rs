@@ -77,6 +77,24 @@ fn one_bad_url_leaves_the_instances_serving() {
 }
 
 #[test]
+fn a_url_with_another_server_error_is_named_too() {
+    let instance = server(|mut wire| {
+        loop {
+            match wire.message() {
+                request if request.is_empty() => break,
+                request if request.contains("/full") => wire.answer_status(507),
+                _ => wire.answer("ok"),
+            }
+        }
+    });
+    let proxy = Process::proxy(&route(&[&instance]));
+    assert_eq!(proxy.get(), "ok");
+
+    assert_eq!(proxy.outcomes(&GET.replacen('/', "/full", 1), 50), ["507"]);
+    assert_shows(&proxy, &["1 route is degraded", "status 507 are all for /full<"]);
+}
+
+#[test]
 fn an_instance_that_has_only_ever_answered_500_is_down() {
     let instance = Instance::start("a");
     instance.set(Mode::Status(500));
