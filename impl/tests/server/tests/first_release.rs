@@ -1,11 +1,11 @@
 //! Rolling upgrades from the release that introduced the data directory, from the last one without sync marks, and from the
 //! releases that introduced the cluster formats 1, 2 and 3. With TLS, also from the last one
-//! that took any trusted certificate for a peer's.
+//! that took any trusted certificate for a peer's, and from the last one that took a client's certificate for a member's host.
 //!
 //! This is a program of its own, which only `cargo test --workspace --test first_release` builds. It builds those releases' `quorated`
 //! from the git history, unless `QUORATE_FIRST_RELEASE`, `QUORATE_UNMARKED_RELEASE` or `QUORATE_FORMAT_1_RELEASE` (likewise 2 and 3)
 //! gives a path. The argument `first`, `unmarked`, `format-1`, `format-2` or `format-3` selects one release.
-//! For the last one, they are `QUORATE_TLS_RELEASE` and `tls`.
+//! For the last two, they are `QUORATE_TLS_RELEASE` and `tls`, and `QUORATE_TLS_ROLES_RELEASE` and `tls-roles`.
 
 use quorate_server_fixtures::certificates::Certificates;
 use quorate_server_fixtures::client::{Client, set};
@@ -24,6 +24,7 @@ const FORMAT_1: &str = "473da84db6edfa741e9caec42743dc9e7849f40c";
 const FORMAT_2: &str = "3603b1d441574af90d9b87a0d31e8a888c119ccc";
 const FORMAT_3: &str = "566ad80f248fc8545e346b15aa75ee0926af4df4";
 const ANY_CERTIFICATE: &str = "173b268826e63dbb9e0758fa52526d0fdc5eb9fe";
+const ANY_ROLE: &str = "0288d0b4a16b5b2272158333f2f034da0ae468d6";
 
 const REFUSED_BY_PEER: &str = "it runs a release that cannot read this cluster's log";
 
@@ -90,6 +91,11 @@ fn main() {
         println!("A rolling upgrade from version 0.1.6 has kept its writes and sessions");
 
         every_tls_setup_keeps_its_quorum(&old);
+        roll_with_tls(Setup::UnmarkedAuthority, &old);
+    }
+
+    if is_selected("tls-roles") {
+        every_tls_setup_keeps_its_quorum(&release("QUORATE_TLS_ROLES_RELEASE", ANY_ROLE));
     }
 }
 
@@ -101,12 +107,15 @@ fn every_tls_setup_keeps_its_quorum(old: &Path) {
         Setup::Authority("peer_secret_file = 'secret'\npeer_tls = 'dial'"),
         Setup::SharedName,
         Setup::SelfSignedStores,
-        Setup::UnmarkedAuthority,
         Setup::Wildcards,
     ] {
-        tls_upgrade::roll(&Certificates::new().expect("this test needs openssl"), setup, old);
-        println!("A rolling upgrade with TLS has kept its quorum: {setup:?}");
+        roll_with_tls(setup, old);
     }
+}
+
+fn roll_with_tls(setup: Setup, old: &Path) {
+    tls_upgrade::roll(&Certificates::new().expect("this test needs openssl"), setup, old);
+    println!("A rolling upgrade with TLS has kept its quorum: {setup:?}");
 }
 
 /// The program that the environment variable names, or else that of the commit.
