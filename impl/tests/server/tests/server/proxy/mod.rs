@@ -11,4 +11,5 @@ mod http2_client;
 mod messages;
 mod page;
 mod settings;
+mod silence;
 mod slow;
