@@ -35,6 +35,10 @@ struct LargeSearches;
 struct Liveness;
 
 #[cfg(doctest)]
+#[doc = include_str!("check/mappings.md")]
+struct Mappings;
+
+#[cfg(doctest)]
 #[doc = include_str!("check/model-to-bench.md")]
 struct ModelToBench;
 
