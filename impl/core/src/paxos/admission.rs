@@ -61,8 +61,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.known_by.add(from);
             self.admit_if_known(effects);
 
-            // Heartbeats have not restarted the timer so far, so it could expire before the next one arrives.
-            if self.is_admitted() {
+            // The leader's heartbeats have not restarted the timer so far, so it could expire before the next one.
+            if self.is_admitted() && self.leader().is_some() {
                 self.restart_election_timer(effects);
             }
         } else if !self.refused {

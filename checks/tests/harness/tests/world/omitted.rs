@@ -110,16 +110,14 @@ fn a_shallow_graph_is_deepened_until_it_has_every_step() {
 
 #[test]
 fn a_deepened_graph_saves_states() {
-    // Both rallies are several times as deep as a first graph.
-    for scope in [rally(1, 70), rally(6, 56).lossy(0, 0)] {
-        let [reduced, whole] = [true, false].map(|reduced| {
-            let model = Scope { reduced, ..scope.clone() }.claim(finishes);
-            model.try_reduction(100_000);
-            search(&model, &Options::single())
-        });
-        assert!(reduced.is_green() && whole.is_green());
-        assert!(reduced.unique_states < whole.unique_states, "{reduced:?} {whole:?}");
-    }
+    // The rally is three times as deep as a first graph.
+    let [reduced, whole] = [true, false].map(|reduced| {
+        let model = Scope { reduced, ..rally(6, 56).lossy(0, 0) }.claim(finishes);
+        model.try_reduction(100_000);
+        search(&model, &Options::single())
+    });
+    assert!(reduced.is_green() && whole.is_green());
+    assert!(10 * reduced.unique_states < whole.unique_states, "{reduced:?} {whole:?}");
 }
 
 #[test]

@@ -66,14 +66,10 @@ impl Ghost<Server> for Stopwatch {
 }
 
 fn server(delay_ms: u64) -> Scope<Server, Stopwatch> {
-    server_with_ghost(delay_ms)
-}
-
-fn server_with_ghost<G: Ghost<Server>>(delay_ms: u64) -> Scope<Server, G> {
     Scope::new("server", 1, delay_ms)
 }
 
-fn timed<G: Ghost<Server>>(world: WorldModel<Server, G>) -> Timed<Server, G> {
+fn timed(world: WorldModel<Server, Stopwatch>) -> Timed<Server, Stopwatch> {
     Timed::new(world).timers(|server, (), _| ms(server.delay_ms))
 }
 
@@ -216,6 +212,36 @@ impl Spec for Punctual {
     fn claims(&self, _: &mut Claims<Self>) {}
 }
 
+impl Refines for Punctual {
+    type Machine = Server;
+    type Ghost = Stopwatch;
+    type Abstract = Punctual;
+
+    fn specification(&self) -> &Punctual {
+        self
+    }
+
+    fn abstraction(&self, _: &[&()], ghost: &Stopwatch) -> (u64, Option<u64>) {
+        (ghost.now.as_secs(), ghost.asked_at.map(|asked| asked.as_secs()))
+    }
+
+    fn witness(&self, _: NodeId, seen: &Observation<Server>, _: &Stopwatch, walk: &mut Walk<'_, Punctual>) {
+        match seen {
+            Observation::Requested { .. } => walk.take(Act::Ask),
+            Observation::Replied { .. } => walk.take(Act::Answer),
+            _ => {}
+        }
+    }
+
+    fn witness_tick(&self, _: NodeId, _: Duration, _: &Stopwatch, walk: &mut Walk<'_, Punctual>) {
+        walk.take(Act::Tick);
+    }
+
+    fn same(&self, wanted: &Act, named: &Act) -> bool {
+        wanted == named
+    }
+}
+
 /// The server answers when its timer fires.
 impl Describes<Server> for Punctual {
     fn map_input(&self, _: NodeId, input: &Input<Server>, walk: &mut Walk<'_, Punctual>) {
@@ -232,11 +258,25 @@ impl Describes<Server> for Punctual {
 }
 
 #[test]
-fn one_mapping_with_a_clock_serves_a_search_and_timed_runs() {
-    let searched = server_with_ghost(0).requests([()]).timer((), 1).clock(Clock::new(1, ms(1_000)));
-    quorate::test::complete(searched.refining(ByAction::new(Punctual)));
+fn a_mapping_sees_the_inputs_of_a_world_with_a_clock_and_of_a_timed_run() {
+    let scope = |delay_ms| Scope::new("server", 1, delay_ms);
+    let searched = scope(0).requests([()]).timer((), 1).clock(Clock::new(1, ms(1_000)));
+    quorate::test::complete(searched.refining(ByAction::<Server, _>::new(Punctual)));
 
-    let refining = |delay_ms| timed(server_with_ghost(delay_ms).world()).refining(ByAction::new(Punctual));
+    let failures = |delay_ms| {
+        let timed = Timed::new(scope(delay_ms).world()).timers(|server: &Server, (), _| ms(server.delay_ms));
+        timed.refining(ByAction::new(Punctual)).ticks(ms(1_000)).run(&request_at(1_500)).failures
+    };
+    assert!(failures(900).is_empty());
+    assert_eq!(failures(2_000)[0].at, ms(3_000));
+}
+
+#[test]
+fn one_mapping_with_a_clock_serves_a_search_and_timed_runs() {
+    let searched = server(0).requests([()]).timer((), 1).clock(Clock::new(1, ms(1_000)));
+    quorate::test::complete(searched.refining(Punctual));
+
+    let refining = |delay_ms| timed(server(delay_ms).world()).refining(Punctual);
     let plan = request_at(1_500);
     quorate::test::timed_runs(&refining(900).ticks(ms(1_000)), [plan.clone()]);
     quorate::test::timed_runs(&refining(900).ticks(ms(1_000)).polling(ms(NEVER)), [plan.clone()]);

@@ -2,7 +2,8 @@
 
 use super::cluster::{Servers, settings};
 use quorate_core::catalog::{Condition, Entry, Inventory, Node, Operation, Query, Record, Refusal, Service};
-use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Request};
+use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Request, Timer};
+use quorate_core::paxos::TimerKind;
 use quorate_core_tests::runner::{Draw, check, ensure, same};
 use quorate_machine::{NodeId, Replicated};
 use std::collections::BTreeMap;
@@ -27,6 +28,11 @@ fn servers_with_quota() -> Servers {
 
     // The servers audit each other before they vote.
     servers.tick(3);
+    // An election timeout repeats the introduction of a new disk.
+    for server in 0..3 {
+        servers.cluster.timer(server, Timer::Log(TimerKind::Election));
+    }
+    servers.settle();
     servers.elect(0);
     servers.tick(3);
     servers.write(0, Vec::new());

@@ -19,7 +19,7 @@ fn a_node_whose_introduction_was_lost_is_admitted_under_a_leader() {
     assert_eq!(cluster.machine(2).state().leader(), Some(NodeId(0)));
     assert!(!cluster.machine(2).replica().is_admitted());
 
-    cluster.timer(2, Timer::Tick);
+    cluster.timer(2, Timer::Log(TimerKind::Election));
     cluster.deliver_all();
     assert!(cluster.machine(2).replica().is_admitted());
 }

@@ -97,7 +97,7 @@ impl Fleet {
         Edit::Add(voter(node))
     }
 
-    /// Lets time pass. A follower's election timer fires only while no leader reaches it.
+    /// Lets time pass. An admitted follower's election timer fires only while no leader reaches it.
     pub(crate) fn run(&mut self, ticks: u16) {
         for _ in 0..ticks {
             self.ticks += 1;
@@ -106,7 +106,8 @@ impl Fleet {
                     self.inner.timer(node, timer);
                 }
                 self.flush();
-                if (self.ticks + node).is_multiple_of(ELECTION_TICKS) && !self.follows_another(node) {
+                let is_held_off = self.node(node).replica().is_admitted() && self.follows_another(node);
+                if (self.ticks + node).is_multiple_of(ELECTION_TICKS) && !is_held_off {
                     self.inner.timer(node, Timer::Log(TimerKind::Election));
                     self.flush();
                 }

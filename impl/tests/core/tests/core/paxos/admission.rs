@@ -5,7 +5,7 @@ use quorate_core::paxos::{
     Config, Durable, Message, Replica, ReplicaRole, Request, Response, Slot, TimerKind, Write,
 };
 use quorate_core_tests::paxos::cluster::{Cluster, Envelope, ballot, command, commands, with_commits};
-use quorate_machine::NodeId;
+use quorate_machine::{NodeId, Output};
 
 /// A cluster on new disks, whose epochs (disk ids) are 10, 11, and so on. No replica knows another's epoch yet.
 fn fresh(config: Config) -> Cluster {
@@ -274,4 +274,29 @@ fn a_disk_that_never_voted_can_be_replaced_if_few_peers_recorded_its_epoch() {
         "the new disk must be admitted, because three of four peers recorded it first"
     );
     let _: &Replica<u32> = cluster.replica(1);
+}
+
+/// Whether `message` restarts the election timer of replica 1, as it is now.
+fn restarts_timer(cluster: &Cluster, from: u16, message: Message<u32>) -> bool {
+    let mut outputs = Vec::new();
+    cluster.driver(1).clone().message(NodeId(from), message, &mut outputs);
+    outputs.contains(&Output::SetTimer(TimerKind::Election))
+}
+
+#[test]
+fn heartbeats_restart_the_election_timer_only_from_the_admission_on() {
+    let mut cluster = fresh(of(3));
+    cluster.lose_all();
+    let heartbeat = Message::Commit { ballot: ballot(1, 0), chosen: Slot(0) };
+    let known = Message::Known { epoch: 11 };
+
+    cluster.deliver((NodeId(0), NodeId(1), known.clone()));
+    assert!(!restarts_timer(&cluster, 2, known.clone()), "without a leader, an election is due soon");
+    assert!(!restarts_timer(&cluster, 0, heartbeat.clone()));
+
+    cluster.deliver((NodeId(0), NodeId(1), heartbeat.clone()));
+    assert!(restarts_timer(&cluster, 2, known.clone()), "the new voter must not depose its leader");
+
+    cluster.deliver((NodeId(2), NodeId(1), known));
+    assert!(restarts_timer(&cluster, 0, heartbeat));
 }
