@@ -103,7 +103,7 @@ pub(crate) enum Snapshot {
         #[arg(long, value_name = "DIR", conflicts_with = "addr")]
         data_dir: Option<PathBuf>,
         #[command(flatten)]
-        remote: Remote,
+        remote: Box<Remote>,
     },
     /// Write one server's data directory for a new cluster, from a backup. The old cluster must be stopped
     Restore {
