@@ -8,7 +8,6 @@ mod guards;
 mod haproxy;
 mod parameters;
 mod recovery;
-mod rounded;
 mod stock;
 pub(crate) mod ui;
 

@@ -2,5 +2,4 @@
 
 pub(crate) mod authority;
 mod clients;
-mod own;
 mod peers;

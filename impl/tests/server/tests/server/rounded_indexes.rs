@@ -1,6 +1,5 @@
 //! Clients that print an index with an exponent, as Lua does from 15 digits on.
 
-use super::{REGISTER, start};
 use crate::hosts::start_agent;
 use quorate_server_fixtures::cluster::{Cluster, wait_for, wait_until};
 use quorate_server_fixtures::operator::{quorated, seed};
@@ -12,8 +11,8 @@ const SHORTEST_WAIT: Duration = Duration::from_millis(900);
 
 /// A restored server, whose indexes have 16 digits, and a client of it.
 fn restored() -> (Cluster, Rest) {
-    let (mut cluster, mut client) = start(1, "");
-    client.put("kv/k", "backed up");
+    let mut cluster = Cluster::start(1);
+    Rest::new(cluster[0].http_addr()).put("kv/k", "backed up");
     quorated(cluster[0].dir(), &format!("snapshot save backup --addr {}", cluster[0].http_addr())).unwrap();
     cluster[0].wipe();
     seed(&cluster.servers, "snapshot restore backup");
@@ -42,7 +41,7 @@ fn a_client_sees_every_change_at_a_server_and_at_an_agent() {
 
         // Each change comes before the query, and nearly always falls within the rounding.
         for service in [format!("{name}1"), format!("{name}2")] {
-            writer.put(REGISTER, json!({"Name": service}));
+            writer.put("agent/service/register", json!({"Name": service}));
             let path = format!("catalog/services?wait=10m&index={}", as_in_lua(index).replace('+', plus));
             let response = client.call("GET", &path, "");
             assert!(response.json().get(&service).is_some(), "{response:?}");
