@@ -97,7 +97,7 @@ pub(crate) fn copy(model: &Model, world: &State) -> Cluster<Server> {
     Cluster::on(setup, disks)
 }
 
-/// A follower's election timer fires only while its configuration has no leader.
+/// An admitted follower's election timer fires only while its configuration has no leader.
 pub(crate) fn tick(cluster: &mut Cluster<Server>, phase: u16) {
     for server in cluster.nodes() {
         for timer in [Timer::Log(TimerKind::Heartbeat), Timer::Log(TimerKind::Resend), Timer::Tick] {
@@ -108,7 +108,8 @@ pub(crate) fn tick(cluster: &mut Cluster<Server>, phase: u16) {
         let mut others = cluster.nodes().filter(|it| *it != server).map(|it| cluster.machine(it).node());
         let is_led = others
             .any(|it| it.replica().standing() == ReplicaRole::Leader && it.progress().configuration == own);
-        if server % ELECTION_TICKS == phase && !is_led {
+        let is_held_off = is_led && cluster.machine(server).node().replica().is_admitted();
+        if server % ELECTION_TICKS == phase && !is_held_off {
             cluster.timer(server, Timer::Log(TimerKind::Election));
             cluster.deliver_all();
         }
