@@ -242,9 +242,14 @@ async fn connect(settings: &Settings) -> Result<Vec<Server>> {
     }
 
     if !absent.is_empty() {
+        let certificate = if settings.admits_by_host() {
+            ". If all are running, use the certificate of one of them"
+        } else {
+            ""
+        };
         bail!(
             "cannot reach {}. Start every member, those with data first, and run the command again. One that has lost its data \
-             starts with an empty directory",
+             starts with an empty directory{certificate}",
             absent.join(", ")
         );
     }
