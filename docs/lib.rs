@@ -71,6 +71,10 @@ struct Locks;
 struct Paxos;
 
 #[cfg(doctest)]
+#[doc = include_str!("libraries/replicas.md")]
+struct Replicas;
+
+#[cfg(doctest)]
 #[doc = include_str!("libraries/runtime.md")]
 struct Runtime;
 

@@ -30,8 +30,8 @@ pub struct Config {
     /// Whether a checkpoint is decoded once, before it becomes the only copy of the state.
     pub(crate) verifies_checkpoints: bool,
     pub(crate) max_message_bytes: u32,
-    cluster: String,
-    versions: RangeInclusive<u32>,
+    pub(crate) cluster: String,
+    pub(crate) versions: RangeInclusive<u32>,
     fixed: BTreeMap<String, String>,
 }
 

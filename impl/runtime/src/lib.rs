@@ -26,4 +26,4 @@ pub use config::Config;
 pub use error::{Error, ErrorKind};
 pub use node::{Node, NodeBuilder};
 pub use quorate_machine as machine;
-pub use replica::{Replica, ReplicaBuilder, Status};
+pub use replica::{Export, Replica, ReplicaBuilder, Status};

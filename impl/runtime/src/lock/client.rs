@@ -14,6 +14,7 @@ use std::future::pending;
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 const MAX_TEXT_BYTES: usize = 4096;
@@ -29,14 +30,16 @@ pub struct Client {
 
 impl Client {
     /// A client of these ZooKeeper ports, such as `a.example:2181,b.example:2181`. It connects when it takes
-    /// a lock, and tries the servers in this order.
+    /// a lock, and tries the servers in this order. A later call, also of a clone, skips the servers that
+    /// have not answered, until it has tried the others.
     ///
     /// # Errors
     /// If an address is not `HOST:PORT`.
     pub fn new(servers: &str) -> Result<Client, Error> {
         let servers = servers.split(',').map(|server| server.trim().parse().map_err(Error::invalid));
+        let servers = servers.collect::<Result<_, _>>()?;
         Ok(Client {
-            settings: Settings { servers: servers.collect::<Result<_, _>>()?, tls: None, login: None },
+            settings: Settings { servers, first: Arc::default(), tls: None, login: None },
             session_timeout: Duration::from_millis(LOCK_SESSION_MS.into()),
             label: format!("process {}", std::process::id()),
         })
@@ -158,8 +161,9 @@ impl Client {
         let servers = u16::try_from(self.settings.servers.len())
             .map_err(|_| Error::invalid("expected at most 65,535 servers"))?;
 
+        let first = self.settings.first.load(Ordering::Relaxed);
         Ok(Config {
-            servers: (0..servers).map(NodeId).collect(),
+            servers: (first..servers).chain(0..first).map(NodeId).collect(),
             timeout_ms: timeout_ms as u32,
             password: Password::default(),
             lock: Lock::Queue {

@@ -13,6 +13,7 @@ use rustix::time::{ClockId, clock_gettime};
 use rustls::ClientConfig;
 use std::future::poll_fn;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -26,6 +27,8 @@ const CLOCK: ClockId = ClockId::Monotonic;
 #[derive(Clone, Debug)]
 pub(super) struct Settings {
     pub(super) servers: Vec<Address>,
+    /// The server at which the next call begins. The clones of a client share it.
+    pub(super) first: Arc<AtomicU16>,
     pub(super) tls: Option<Arc<ClientConfig>>,
     pub(super) login: Option<Login>,
 }
@@ -38,6 +41,9 @@ pub(super) struct Session {
     timeout_ms: u32,
     /// The servers, by node id.
     servers: Vec<Server>,
+    first: Arc<AtomicU16>,
+    /// The server that was dialed last, until it answers.
+    awaited: Option<NodeId>,
     tls: Option<Arc<ClientConfig>>,
     login: Option<Login>,
     /// Why a server has ended the last connection, if it was for the credentials.
@@ -69,6 +75,8 @@ impl Session {
             wait,
             timeout_ms: config.timeout_ms,
             servers: settings.servers.into_iter().map(server).collect(),
+            first: settings.first,
+            awaited: None,
             tls: settings.tls,
             login: settings.login,
             denial: None,
@@ -96,8 +104,17 @@ impl Session {
             }
         };
 
+        self.skip_silent_server();
         self.close().await;
         failure
+    }
+
+    /// Makes later calls begin after a server that has not answered, unless another call has done so.
+    fn skip_silent_server(&mut self) {
+        if let Some(NodeId(silent)) = self.awaited.take() {
+            let next = (silent + 1) % self.servers.len() as u16;
+            let _ = self.first.compare_exchange(silent, next, Ordering::Relaxed, Ordering::Relaxed);
+        }
     }
 
     /// Why the client has no connection.
@@ -200,6 +217,7 @@ impl Session {
         let message = match incoming {
             Incoming::Password(password) => {
                 self.password = password;
+                self.awaited = None;
                 return;
             }
             Incoming::Message(message) => message,
@@ -221,6 +239,11 @@ impl Session {
     }
 
     fn send(&mut self, server: NodeId, message: Message) {
+        if let Message::Connect(..) = message {
+            self.skip_silent_server();
+            self.awaited = Some(server);
+        }
+
         match (message, &self.link) {
             (Message::Connect(on, request), _) => {
                 let address = self.servers[usize::from(server.0)].address.clone();

@@ -7,16 +7,16 @@ mod timers;
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::network::{Endpoint, Link, Network};
-use crate::storage::Storage;
+use crate::storage::Recovered;
 use quorate_core::channel::{self, Outcome};
-use quorate_machine::{Machine, NodeId};
-use shell::{Durations, NoStatus, OnNotice, SystemShell};
+use quorate_machine::{Machine, NodeId, Output};
+use shell::{CheckNotice, Durations, NoStatus, OnNotice, SystemShell, no_duration};
 use std::fmt;
 use std::future::poll_fn;
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use task::{EndGuard, Shared, Task};
+use task::{EndGuard, Shared, Started, Task};
 use timers::Timers;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
@@ -74,7 +74,8 @@ impl<M: Machine> Node<M> {
             settings,
             initial: M::Durable::default(),
             durations: None,
-            on_notice: Box::new(|_| Ok(())),
+            on_notice: Box::new(|_| {}),
+            check_notice: Box::new(|_| Ok(())),
         }
     }
 
@@ -162,6 +163,7 @@ pub struct NodeBuilder<M: Machine> {
     initial: M::Durable,
     durations: Option<Durations<M::TimerKind>>,
     on_notice: OnNotice<M::Notice>,
+    check_notice: CheckNotice<M::Notice>,
 }
 
 impl<M: Machine + Send + 'static> NodeBuilder<M> {
@@ -181,18 +183,16 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
     }
 
     /// Receives the machine's notices in order. The node waits for the callback, so it must not block.
-    pub fn on_notice(self, mut callback: impl FnMut(M::Notice) + Send + 'static) -> Self {
-        self.try_on_notice(move |notice| {
-            callback(notice);
-            Ok(())
-        })
+    pub fn on_notice(mut self, callback: impl FnMut(M::Notice) + Send + 'static) -> Self {
+        self.on_notice = Box::new(callback);
+        self
     }
 
-    pub(crate) fn try_on_notice(
+    pub(crate) fn check_notice(
         mut self,
-        callback: impl FnMut(M::Notice) -> Result<(), Error> + Send + 'static,
+        check: impl Fn(&M::Notice) -> Result<(), Error> + Send + 'static,
     ) -> Self {
-        self.on_notice = Box::new(callback);
+        self.check_notice = Box::new(check);
         self
     }
 
@@ -201,11 +201,23 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
     /// # Errors
     /// If a setting is invalid, the port is taken, or the directory is refused. A refused directory stays as it was.
     pub async fn start(self, config: Config) -> Result<Node<M>, Error> {
-        let NodeBuilder { settings, initial, durations, on_notice } = self;
+        let NodeBuilder { settings, initial, durations, on_notice, check_notice } = self;
         let endpoint = Endpoint::new(&config)?;
         // A port that is taken often means a wrong id, which a new directory must not store.
         let listener = endpoint.bind().await?;
-        let (storage, durable) = Storage::open(&config, initial).await?;
+        let recovered = Recovered::<M>::read(&config, initial).await?;
+
+        // The directory changes only once the machine has accepted it, so that the previous program still opens it.
+        let started = Started::<M>::new(&settings, config.id, recovered.durable())?;
+        for output in &started.outputs {
+            match output {
+                Output::Publish(notice) => check_notice(notice)?,
+                Output::SetTimer(kind) if durations.is_none() => return Err(no_duration(kind)),
+                _ => {}
+            }
+        }
+        let storage = recovered.open(&config).await?;
+
         let network = Network::start(endpoint, listener);
         let links = network.links();
 
@@ -217,9 +229,10 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
             timers: Timers::new(),
             durations,
             on_notice,
+            check_notice,
             failure: None,
         };
-        let task = Task::<M>::start(settings, config.id, durable, shell).await?;
+        let task = Task::start(started, shell).await?;
 
         let shared = Arc::new(Shared {
             window: Semaphore::new(WINDOW),

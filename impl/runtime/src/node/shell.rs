@@ -3,16 +3,19 @@
 use super::timers::Timers;
 use crate::error::Error;
 use crate::network::Network;
-use crate::storage::{Storage, checked_size};
+use crate::storage::{Storage, round_trip};
 use quorate_core::channel::{Receiver, Status};
-use quorate_machine::{Machine, NodeId, RequestId, Shell};
+use quorate_machine::{Machine, NodeId, Output, RequestId, Shell};
+use std::fmt::Debug;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 pub(super) type Durations<K> = Box<dyn FnMut(K) -> RangeInclusive<Duration> + Send>;
 
-/// An error stops the node.
-pub(super) type OnNotice<N> = Box<dyn FnMut(N) -> Result<(), Error> + Send>;
+pub(super) type OnNotice<N> = Box<dyn FnMut(N) + Send>;
+
+/// An error stops the node, or refuses its start.
+pub(super) type CheckNotice<N> = Box<dyn Fn(&N) -> Result<(), Error> + Send>;
 
 pub(super) struct SystemShell<M: Machine> {
     pub(super) storage: Storage<M>,
@@ -21,8 +24,22 @@ pub(super) struct SystemShell<M: Machine> {
     pub(super) timers: Timers<M::TimerKind>,
     pub(super) durations: Option<Durations<M::TimerKind>>,
     pub(super) on_notice: OnNotice<M::Notice>,
+    pub(super) check_notice: CheckNotice<M::Notice>,
     /// Once this is set, nothing more is committed.
     pub(super) failure: Option<Error>,
+}
+
+impl<M: Machine> SystemShell<M> {
+    pub(super) fn perform(&mut self, output: Output<M>) {
+        match output {
+            Output::Send { to, message } => self.send(to, message),
+            Output::Write(write) => self.write(write),
+            Output::Reply { id, response } => self.reply(id, response),
+            Output::Publish(notice) => self.publish(notice),
+            Output::SetTimer(kind) => self.set_timer(kind),
+            Output::CancelTimer(kind) => self.cancel_timer(kind),
+        }
+    }
 }
 
 impl<M: Machine> Shell<M> for SystemShell<M> {
@@ -32,7 +49,7 @@ impl<M: Machine> Shell<M> for SystemShell<M> {
 
     fn write(&mut self, write: M::Write) {
         // A type that cannot be decoded would otherwise show only at the next start.
-        match checked_size(&write) {
+        match round_trip(&write) {
             Ok(_) => self.storage.push(write),
             Err(error) => self.failure = Some(error),
         }
@@ -43,8 +60,9 @@ impl<M: Machine> Shell<M> for SystemShell<M> {
     }
 
     fn publish(&mut self, notice: M::Notice) {
-        if let Err(error) = (self.on_notice)(notice) {
-            self.failure = Some(error);
+        match (self.check_notice)(&notice) {
+            Ok(()) => (self.on_notice)(notice),
+            Err(error) => self.failure = Some(error),
         }
     }
 
@@ -52,14 +70,17 @@ impl<M: Machine> Shell<M> for SystemShell<M> {
         if let Some(durations) = &mut self.durations {
             self.timers.set(kind, durations(kind));
         } else {
-            let message = format!("the timer {kind:?} has no duration: call `NodeBuilder::timers`");
-            self.failure = Some(Error::invalid(message));
+            self.failure = Some(no_duration(kind));
         }
     }
 
     fn cancel_timer(&mut self, kind: M::TimerKind) {
         self.timers.cancel(kind);
     }
+}
+
+pub(super) fn no_duration(kind: impl Debug) -> Error {
+    Error::invalid(format_args!("the timer {kind:?} has no duration: call `NodeBuilder::timers`"))
 }
 
 #[derive(Clone, Copy)]

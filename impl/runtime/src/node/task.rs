@@ -4,7 +4,7 @@ use super::shell::SystemShell;
 use crate::error::{Error, ErrorKind};
 use crate::system::System;
 use quorate_machine::environment::{self, Environment};
-use quorate_machine::{Driver, Machine, NodeId};
+use quorate_machine::{Driver, Machine, NodeId, Output};
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, OnceLock};
@@ -34,6 +34,22 @@ impl Drop for EndGuard {
     }
 }
 
+/// A machine that has started, but whose outputs are not yet performed.
+pub(super) struct Started<M: Machine> {
+    driver: Driver<M>,
+    environment: Arc<dyn Environment>,
+    pub(super) outputs: Vec<Output<M>>,
+}
+
+impl<M: Machine> Started<M> {
+    pub(super) fn new(config: &M::Config, id: NodeId, durable: &M::Durable) -> Result<Self, Error> {
+        let environment: Arc<dyn Environment> = Arc::new(System::new());
+        let mut outputs = Vec::new();
+        let driver = guarded(Arc::clone(&environment), || Driver::start(config, id, durable, &mut outputs))?;
+        Ok(Started { driver, environment, outputs })
+    }
+}
+
 pub(super) struct Task<M: Machine> {
     driver: Driver<M>,
     shell: SystemShell<M>,
@@ -44,18 +60,16 @@ pub(super) struct Task<M: Machine> {
 }
 
 impl<M: Machine> Task<M> {
-    pub(super) async fn start(
-        config: M::Config,
-        id: NodeId,
-        durable: M::Durable,
-        mut shell: SystemShell<M>,
-    ) -> Result<Self, Error> {
-        let environment: Arc<dyn Environment> = Arc::new(System::new());
-        let started =
-            guarded(Arc::clone(&environment), || Driver::start_owned(&config, id, durable, &mut shell));
+    pub(super) async fn start(started: Started<M>, mut shell: SystemShell<M>) -> Result<Self, Error> {
+        let Started { driver, environment, outputs } = started;
+        let performed = guarded(Arc::clone(&environment), || {
+            for output in outputs {
+                shell.perform(output);
+            }
+        });
 
-        match (started, shell.failure.take()) {
-            (Ok(driver), None) => {
+        match (performed, shell.failure.take()) {
+            (Ok(()), None) => {
                 Ok(Task { driver, shell, environment, inputs_since_sync: 0, writes_until_stop: None })
             }
             (Err(error), _) | (_, Some(error)) => {

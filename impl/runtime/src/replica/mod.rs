@@ -1,23 +1,26 @@
 //! Replicates a state machine with Multi-Paxos: the handle that users hold, and its builder.
 
+mod export;
 mod service;
 mod state;
 
+pub use export::Export;
 pub use service::Status;
 
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::node::Node;
-use crate::storage::checked_size;
-use crate::system::random;
+use crate::storage::{blocking, round_trip};
+use export::unreadable_snapshot;
 use quorate_core::paxos::forwarder::Timer;
 use quorate_core::paxos::server::{self, Notice, clients::Limits};
-use quorate_core::paxos::{self, Durable, TimerKind};
+use quorate_core::paxos::{self, TimerKind};
 use quorate_machine::{Agreed, LogEvent, Replicated};
-use service::{Log, MAX_PENDING, Request, Response, Service};
+use service::{Log, MAX_PENDING, Read, Request, Response, Service};
 use state::Entry;
 use std::ops::RangeInclusive;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -46,6 +49,7 @@ const CLIENTS: Limits = Limits { residents: 0, sessions: 256, pipeline: 1024 };
 #[must_use = "the replica stops when its last handle is dropped"]
 pub struct Replica<A: Replicated> {
     node: Node<Service<A>>,
+    config: Arc<Config>,
     election_timeout: Duration,
 }
 
@@ -60,6 +64,7 @@ impl<A: Replicated> Replica<A> {
         ReplicaBuilder {
             election_timeout: Duration::from_millis(500),
             adjustments: Vec::new(),
+            export: None,
             on_change: Box::new(|_| {}),
         }
     }
@@ -71,7 +76,8 @@ impl<A: Replicated> Replica<A> {
     /// After [`ErrorKind::OutcomeUnknown`], the command may still take effect, so a second call could repeat it.
     /// After any other error it does not. A command that encodes to more than 1 MiB is [`ErrorKind::Invalid`].
     pub async fn execute(&self, command: A::Command) -> Result<A::Output, Error> {
-        let bytes = checked_size(&command)?;
+        // Every replica must execute the same value, and the others have only what survives the encoding.
+        let (command, bytes) = round_trip(&command)?;
         if bytes > MAX_COMMAND_BYTES as usize {
             return Err(Error::invalid(format_args!(
                 "expected a command of at most {MAX_COMMAND_BYTES} bytes, got {bytes}"
@@ -90,17 +96,50 @@ impl<A: Replicated> Replica<A> {
     /// # Errors
     /// [`ErrorKind::Unavailable`] if no quorum responds in time, or the replica stops.
     pub async fn query(&self, query: A::Query) -> Result<A::Answer, Error> {
-        match self.call(Request::Query(query)).await.map_err(Error::without_effect)? {
+        match self.call(Request::Read(Read::Query(query))).await.map_err(Error::without_effect)? {
             Response::Answer(answer) => Ok(answer),
             refusal => Err(refused(&refusal)),
         }
+    }
+
+    /// Writes the state to a new file, from which a cluster can be [founded](ReplicaBuilder::found_from). Like a
+    /// query, it includes every command that completed before this call. The replica keeps serving meanwhile.
+    ///
+    /// # Errors
+    /// If the file exists or cannot be written. [`ErrorKind::Unavailable`] without a quorum: stop the replica then,
+    /// and use [`Replica::export_directory`].
+    pub async fn export(&self, file: impl Into<PathBuf>) -> Result<Export, Error> {
+        let hinted = |error: Error| {
+            error.without_effect().with_hint("without a quorum, stop the replica and export its directory")
+        };
+        let (index, view) = match self.call(Request::Read(Read::View)).await.map_err(hinted)? {
+            Response::View(index, view) => (index, view),
+            refusal => return Err(refused(&refusal)),
+        };
+
+        let file = file.into();
+        let config = Arc::clone(&self.config);
+        blocking(move || export::write::<A>(&config, &file, Export { index, committed: index }, &view)).await
+    }
+
+    /// Writes the state in a stopped replica's directory to a new file, and changes nothing in the directory. Of
+    /// `config`, only the directory, the cluster's name and the versions matter.
+    ///
+    /// The state includes the commands that the replica had accepted without knowing them to be committed, because
+    /// their callers may have got a response. It lacks those that never reached this replica.
+    ///
+    /// # Errors
+    /// If the directory is missing, empty, in use or refused, or if the file exists or cannot be written.
+    pub async fn export_directory(config: Config, file: impl Into<PathBuf>) -> Result<Export, Error> {
+        let file = file.into();
+        blocking(move || export::of_directory::<A>(&config, &file)).await
     }
 
     /// Explains a failure, since even a majority that is running may lack the votes.
     async fn call(
         &self,
         request: Request<A::Command, A::Query>,
-    ) -> Result<Response<A::Output, A::Answer>, Error> {
+    ) -> Result<Response<A::Output, A::Answer, A::View>, Error> {
         let error = match self.node.call(request).await {
             Ok(response) => return Ok(response),
             Err(error) => error,
@@ -135,7 +174,7 @@ impl<A: Replicated> Replica<A> {
     }
 
     /// Hands over leadership and finishes the calls in flight, for up to two election timeouts. Then it stops as
-    /// [`Node::stop`] does.
+    /// [`Node::stop`] does. Commands and queries that begin meanwhile fail with [`ErrorKind::Unavailable`].
     pub async fn stop(&self) -> Result<(), Error> {
         // Without a quorum this fails, and the replica must stop all the same.
         let _ = timeout(self.election_timeout * 2, self.node.call(Request::Drain)).await;
@@ -151,12 +190,13 @@ impl<A: Replicated> Replica<A> {
     }
 }
 
-fn refused<O, R>(response: &Response<O, R>) -> Error {
+fn refused<O, R, V>(response: &Response<O, R, V>) -> Error {
     match response {
         Response::Full => Error::new(
             ErrorKind::Unavailable,
             format_args!("{MAX_PENDING} earlier calls still wait for a quorum"),
         ),
+        Response::Stopping => Error::new(ErrorKind::Unavailable, "the replica is stopping"),
         Response::Evicted => Error::outcome_unknown("the replica's session was evicted"),
         _ => unreachable!("a response has the kind of its request"),
     }
@@ -170,6 +210,7 @@ type OnChange<C> = Box<dyn FnMut(LogEvent<'_, C>) + Send>;
 pub struct ReplicaBuilder<A: Replicated> {
     election_timeout: Duration,
     adjustments: Vec<Adjustment>,
+    export: Option<PathBuf>,
     on_change: OnChange<A::Change>,
 }
 
@@ -195,12 +236,22 @@ impl<A: Replicated> ReplicaBuilder<A> {
         self
     }
 
+    /// Founds a new cluster, of any size, with the state in an [export](Replica::export). It needs a name of its
+    /// own, and its log continues above the export's index.
+    ///
+    /// Every member must start from the same file, and so must one that has lost its directory. A directory that
+    /// was founded from the file restarts with or without this setting. Any other that holds data is refused.
+    pub fn found_from(mut self, file: impl Into<PathBuf>) -> Self {
+        self.export = Some(file.into());
+        self
+    }
+
     /// Recovers the replica from its directory, and runs it on the current tokio runtime. Does not wait for peers.
     ///
     /// # Errors
     /// If a setting is invalid, the port is taken, or the directory is refused.
     pub async fn start(self, config: Config) -> Result<Replica<A>, Error> {
-        let ReplicaBuilder { election_timeout, adjustments, mut on_change } = self;
+        let ReplicaBuilder { election_timeout, adjustments, export, mut on_change } = self;
         if !(Duration::from_millis(10)..=Duration::from_hours(1)).contains(&election_timeout) {
             return Err(Error::invalid(format_args!(
                 "expected an election timeout from 10 ms to 1 h, got {election_timeout:?}"
@@ -208,33 +259,35 @@ impl<A: Replicated> ReplicaBuilder<A> {
         }
 
         let paxos = paxos_settings(&config, adjustments)?;
-        let mut config = config
+        let config = config
             .fixed("paxos.log.replicas", paxos.log.replicas)
             .fixed("paxos.log.quorums.prepare", paxos.log.quorums.prepare)
             .fixed("paxos.log.quorums.accept", paxos.log.quorums.accept)
             .fixed("paxos.clients.residents", paxos.clients.residents)
             .fixed("paxos.clients.sessions", paxos.clients.sessions)
             .fixed("paxos.clients.pipeline", paxos.clients.pipeline);
+        let (mut config, initial) = blocking(move || export::origin::<A>(config, export.as_deref())).await?;
         // Each of the user's values in a checkpoint was verified as part of a write.
         config.verifies_checkpoints = false;
 
         let directory = config.directory.clone();
         let builder = Node::<Service<A>>::builder(paxos)
-            .initial(Durable::blank(random().max(1)))
+            .initial(initial)
             .timers(move |timer| duration(timer, election_timeout))
-            .try_on_notice(move |notice| {
+            .check_notice(move |notice| check(notice, &directory))
+            .on_notice(move |notice| {
                 if let Some(event) = Log::<A>::news(&notice) {
                     on_change(event);
                 }
-                report(&notice, &directory)
+                report(&notice);
             });
-        let node = builder.start(config).await.map_err(|error| match error.kind() {
+        let node = builder.start(config.clone()).await.map_err(|error| match error.kind() {
             ErrorKind::Damaged => error.with_hint(
                 "if a quorum of the others is intact, move the directory away to rejoin without a vote",
             ),
             _ => error,
         })?;
-        Ok(Replica { node, election_timeout })
+        Ok(Replica { node, config: Arc::new(config), election_timeout })
     }
 }
 
@@ -274,18 +327,21 @@ fn duration(timer: Timer, election_timeout: Duration) -> RangeInclusive<Duration
     }
 }
 
-/// Logs what an operator should know. Fails if the replica cannot execute its log.
-fn report<C, D>(notice: &Notice<C, D>, directory: &Path) -> Result<(), Error> {
+/// Fails if the replica cannot execute its log.
+fn check<C, D>(notice: &Notice<C, D>, directory: &Path) -> Result<(), Error> {
+    match notice {
+        Notice::Unreadable(slot) => Err(unreadable_snapshot(directory, *slot)),
+        _ => Ok(()),
+    }
+}
+
+/// Logs what an operator should know.
+fn report<C, D>(notice: &Notice<C, D>) {
     match notice {
         Notice::Log(paxos::Notice::Role(role)) => tracing::info!(?role, "the replica's role has changed"),
         Notice::Log(paxos::Notice::Refused { by, .. }) => {
             tracing::error!("this replica does not vote, because node {by} knows an earlier disk of it");
         }
-        Notice::Unreadable(slot) => {
-            let message = format!("`Replicated::restore` rejects the snapshot at index {slot}");
-            return Err(Error::in_file(ErrorKind::Mismatch, directory, message));
-        }
         _ => {}
     }
-    Ok(())
 }

@@ -19,19 +19,29 @@ pub(super) type Log<A> = Forwarder<State<A>>;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Request<C, Q> {
     Execute(Entry<C>),
-    Query(Q),
+    Read(Read<Q>),
     Status,
-    /// Is answered once this replica does not lead, and has nothing pending.
+    /// Is answered once this replica does not lead, and has nothing pending. Later commands and reads are refused.
     Drain,
 }
 
+/// A request that is answered from a state with every command that completed before it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Response<O, R> {
+pub(super) enum Read<Q> {
+    Query(Q),
+    View,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(super) enum Response<O, R, V> {
     Output(O),
     Answer(R),
+    /// The state after the entries before this index.
+    View(u64, V),
     Status(Status),
     Drained,
     Full,
+    Stopping,
     Evicted,
 }
 
@@ -53,9 +63,10 @@ pub(super) struct Service<A: Replicated> {
     name: u64,
     next_sequence: u64,
     /// The queries that arrived before the read barrier in flight was proposed. Empty if none is in flight.
-    covered: Vec<(RequestId, A::Query)>,
+    covered: Vec<(RequestId, Read<A::Query>)>,
     /// The queries that wait for the next read barrier.
-    queued: Vec<(RequestId, A::Query)>,
+    queued: Vec<(RequestId, Read<A::Query>)>,
+    is_stopping: bool,
     draining: Vec<RequestId>,
     /// A reused buffer, which is empty between steps.
     log_effects: Effects<Log<A>>,
@@ -67,7 +78,7 @@ impl<A: Replicated> Machine for Service<A> {
     type Write = <Log<A> as Machine>::Write;
     type Durable = <Log<A> as Machine>::Durable;
     type Request = Request<A::Command, A::Query>;
-    type Response = Response<A::Output, A::Answer>;
+    type Response = Response<A::Output, A::Answer, A::View>;
     type Notice = <Log<A> as Machine>::Notice;
     type TimerKind = Timer;
 
@@ -78,6 +89,7 @@ impl<A: Replicated> Machine for Service<A> {
             next_sequence: 0,
             covered: Vec::new(),
             queued: Vec::new(),
+            is_stopping: false,
             draining: Vec::new(),
             log_effects: Effects::default(),
         }
@@ -132,13 +144,17 @@ impl<A: Replicated> Service<A> {
     ) {
         let pending = self.log.waiting() + self.covered.len() + self.queued.len();
         match request {
-            Request::Execute(_) | Request::Query(_) if pending >= MAX_PENDING => {
+            Request::Execute(_) | Request::Read(_) if self.is_stopping => {
+                effects.reply(id, Response::Stopping)
+            }
+            Request::Execute(_) | Request::Read(_) if pending >= MAX_PENDING => {
                 effects.reply(id, Response::Full)
             }
             Request::Execute(entry) => self.propose(id, entry, effects),
-            Request::Query(query) => self.queued.push((id, query)),
+            Request::Read(read) => self.queued.push((id, read)),
             Request::Status => effects.reply(id, Response::Status(self.status())),
             Request::Drain => {
+                self.is_stopping = true;
                 self.draining.push(id);
                 self.log.stop(&mut self.log_effects);
                 self.translate(effects);
@@ -181,8 +197,13 @@ impl<A: Replicated> Service<A> {
                         effects.reply(id, Response::Output(output))
                     }
                     Execution::Done { output: None, .. } => {
-                        for (id, query) in self.covered.drain(..) {
-                            effects.reply(id, Response::Answer(self.log.server().state().query(&query)));
+                        let server = self.log.server();
+                        for (id, read) in self.covered.drain(..) {
+                            let response = match read {
+                                Read::Query(query) => Response::Answer(server.state().query(&query)),
+                                Read::View => Response::View(server.applied().0, server.state().view()),
+                            };
+                            effects.reply(id, response);
                         }
                     }
                     // Unlike a command, a query is safe to repeat in a new session.

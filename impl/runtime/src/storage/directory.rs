@@ -20,12 +20,15 @@ impl Drop for Directory {
 }
 
 impl Directory {
+    pub(super) fn create_and_lock(path: &Path) -> Result<Directory, Error> {
+        DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(cannot_open(path))?;
+        Directory::lock(path)
+    }
+
     pub(super) fn lock(path: &Path) -> Result<Directory, Error> {
-        let failed =
-            |error| Error::in_file(ErrorKind::Io, path, format_args!("cannot open the directory: {error}"));
+        let failed = cannot_open(path);
         // The program may change its working directory later.
         let path = path::absolute(path).map_err(failed)?;
-        DirBuilder::new().recursive(true).mode(0o700).create(&path).map_err(failed)?;
 
         let handle = File::open(&path).map_err(failed)?;
         match handle.try_lock() {
@@ -72,4 +75,8 @@ impl Directory {
         fs::rename(self.path.join(from), self.path.join(to)).map_err(self.failed("rename", from))?;
         self.handle.sync_all().map_err(self.failed("sync", ""))
     }
+}
+
+fn cannot_open(path: &Path) -> impl Fn(io::Error) -> Error + Copy {
+    move |error| Error::in_file(ErrorKind::Io, path, format_args!("cannot open the directory: {error}"))
 }

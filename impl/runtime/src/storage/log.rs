@@ -110,14 +110,15 @@ impl Log {
     }
 }
 
-/// The encoded size of a value. Fails unless the encoding can be decoded again.
-pub(crate) fn checked_size<T: Plain>(value: &T) -> Result<usize, Error> {
-    match postcard::to_stdvec(value) {
-        Ok(bytes) if quorate_wire::decode::<T>(&bytes).is_some() => Ok(bytes.len()),
-        _ => Err(Error::invalid(format_args!(
+/// A value as a disk or a peer would give it back, and its encoded size. Fails unless the encoding can be decoded.
+pub(crate) fn round_trip<T: Plain>(value: &T) -> Result<(T, usize), Error> {
+    let bytes = postcard::to_stdvec(value).ok();
+    let decoded = bytes.and_then(|bytes| Some((quorate_wire::decode(&bytes)?, bytes.len())));
+    decoded.ok_or_else(|| {
+        Error::invalid(format_args!(
             "a value of {} cannot be stored: postcard does not support serde's `flatten`, `tag`, `untagged` \
              and `skip_serializing_if`",
             type_name::<T>()
-        ))),
-    }
+        ))
+    })
 }

@@ -7,11 +7,13 @@
 //! are then appended to the new log, and a rename replaces the old.
 
 mod directory;
+pub(crate) mod export;
 mod format;
 mod log;
 mod recover;
 
-pub(crate) use log::checked_size;
+pub(crate) use log::round_trip;
+pub(crate) use recover::{inspect, stored_identity};
 
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
@@ -56,34 +58,53 @@ pub(crate) struct Storage<M: Machine> {
     seal_timer: Option<Pin<Box<Sleep>>>,
 }
 
-impl<M: Machine> Storage<M> {
-    /// Locks and recovers the directory, and returns its state. A new one begins with `initial`.
-    pub(crate) async fn open(config: &Config, initial: M::Durable) -> Result<(Self, M::Durable), Error> {
+/// A directory that is locked and read, but still unchanged.
+pub(crate) struct Recovered<M: Machine> {
+    directory: Directory,
+    /// `None` if no machine has run on the directory.
+    header: Option<Header>,
+    identity: Identity,
+    durable: M::Durable,
+}
+
+impl<M: Machine + 'static> Recovered<M> {
+    /// A new directory has the state `initial`.
+    pub(crate) async fn read(config: &Config, initial: M::Durable) -> Result<Self, Error> {
         let path = config.directory.clone();
         let identity = config.identity()?;
+        blocking(move || {
+            let directory = Directory::create_and_lock(&path)?;
+            let (header, durable) = recover::read::<M>(&directory, &identity)?.unzip();
+            Ok(Recovered { directory, header, identity, durable: durable.unwrap_or(initial) })
+        })
+        .await
+    }
+
+    pub(crate) fn durable(&self) -> &M::Durable {
+        &self.durable
+    }
+
+    /// Writes a checkpoint. That drops a torn tail, and stores the current version. It also makes durable what was
+    /// read: after a failed sync, Linux keeps pages readable that it will never write.
+    pub(crate) async fn open(self, config: &Config) -> Result<Storage<M>, Error> {
+        let Recovered { directory, header, identity, durable } = self;
         let verifies_checkpoints = config.verifies_checkpoints;
-        let opening = spawn_blocking(move || {
-            let directory = Arc::new(Directory::lock(&path)?);
-            let (header, durable) = match recover::read::<M>(&directory, &identity)? {
-                Some((header, durable)) => (header.successor(), durable),
-                None => {
-                    directory.sync_ancestors()?;
-                    (Header::first(), initial)
-                }
-            };
+        let opening = blocking(move || {
+            if header.is_none() {
+                directory.sync_ancestors()?;
+            }
             if verifies_checkpoints {
-                checked_size(&durable)?;
+                round_trip(&durable)?;
             }
 
-            // Each start writes a checkpoint. That drops a torn tail, and stores the current version. It also makes durable
-            // what was read: after a failed sync, Linux keeps pages readable that it will never write.
-            let mut log = Log::create(directory, header, &identity, &durable)?;
+            let header = header.map_or_else(Header::first, Header::successor);
+            let mut log = Log::create(Arc::new(directory), header, &identity, &durable)?;
             log.publish()?;
             Ok((log, identity, durable))
         });
 
-        let (log, identity, durable) = opening.await.map_err(interrupted)??;
-        let storage = Storage {
+        let (log, identity, durable) = opening.await?;
+        Ok(Storage {
             identity,
             checkpoint_bytes: config.checkpoint_bytes,
             verifies_checkpoints,
@@ -91,14 +112,15 @@ impl<M: Machine> Storage<M> {
             job: None,
             batch: BatchBuffer::default(),
             batched_writes: 0,
-            durable: durable.clone(),
+            durable,
             checkpoint: None,
             backlog: Vec::new(),
             seal_timer: None,
-        };
-        Ok((storage, durable))
+        })
     }
+}
 
+impl<M: Machine> Storage<M> {
     pub(crate) fn push(&mut self, write: M::Write) {
         self.batch.push(&write);
         self.batched_writes += 1;
@@ -162,7 +184,7 @@ impl<M: Machine> Storage<M> {
 
         self.checkpoint = Some(spawn_blocking(move || {
             if verifies {
-                checked_size(&durable)?;
+                round_trip(&durable)?;
             }
             let log = Log::create(directory, header, &identity, &durable)?;
             // This leaves little for the later syncs, which commits wait for.
@@ -210,8 +232,15 @@ impl<M: Machine> Storage<M> {
             None => self.log,
         };
         let Some(mut log) = log else { return Ok(()) };
-        spawn_blocking(move || log.seal()).await.map_err(interrupted)?
+        blocking(move || log.seal()).await
     }
+}
+
+/// Runs work that blocks, and waits for it.
+pub(crate) async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, Error> + Send + 'static,
+) -> Result<T, Error> {
+    spawn_blocking(work).await.map_err(interrupted)?
 }
 
 /// Takes the result of a job that has ended. Without a job, it is pending.

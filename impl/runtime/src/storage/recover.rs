@@ -4,11 +4,35 @@ use super::directory::Directory;
 use super::format::{HEADER, Header, LOG, NEW_LOG, SEAL, unreadable};
 use crate::error::{Error, ErrorKind};
 use crate::identity::Identity;
-use quorate_log::{Batch, ReadError, Reader, decode};
+use quorate_log::{BATCH_HEADER, Batch, ReadError, Reader, decode};
 use quorate_machine::{Machine, Plain};
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
+
+/// An identity has at most this size, because it fits into a handshake.
+const MAX_IDENTITY_BYTES: u64 = 64 << 10;
+
+/// The identity in a directory, without reading the state behind it; `None` if no machine has run there, or it is
+/// damaged. No checksum is verified, so the result is only good for a later [`read`], which compares it.
+pub(crate) fn stored_identity(directory: &Path) -> Option<Identity> {
+    fs::metadata(directory.join(SEAL)).ok()?;
+    let mut file = File::open(directory.join(LOG)).ok()?;
+    file.seek(SeekFrom::Start((HEADER + BATCH_HEADER) as u64)).ok()?;
+
+    let mut bytes = Vec::new();
+    file.take(MAX_IDENTITY_BYTES).read_to_end(&mut bytes).ok()?;
+    let (record, _) = postcard::take_from_bytes::<&[u8]>(&bytes).ok()?;
+    postcard::from_bytes(record).ok()
+}
+
+/// The state of a directory on which no node is running.
+pub(crate) fn inspect<M: Machine>(path: &Path, identity: &Identity) -> Result<M::Durable, Error> {
+    match read::<M>(&Directory::lock(path)?, identity)? {
+        Some((_, durable)) => Ok(durable),
+        None => Err(Error::in_file(ErrorKind::Invalid, path, "the directory is empty")),
+    }
+}
 
 /// The header of the log, and the fold of its records; `None` if no machine has run on the directory.
 pub(super) fn read<M: Machine>(

@@ -1,6 +1,9 @@
 //! Tests of nodes and replicas on real files and sockets.
 
+mod cluster;
 mod directory;
+mod export;
+mod lock;
 mod node;
 mod replica;
 
