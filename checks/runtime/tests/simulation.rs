@@ -3,9 +3,12 @@
 //!
 //! A client is a task in the process of its node, as in a real program. After a crash, it repeats its unanswered call.
 
+mod scenarios;
+
 use quorate::linear::{History, Linearizability, Sequential, check};
 use quorate_runtime::machine::{Effects, Input, Machine, NodeId, Replicated};
 use quorate_runtime::{Config, Error, ErrorKind, Node, Replica};
+use quorate_spec::Tier;
 use quorate_tokio::{Setup, Simulation, address, folder, reached};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -18,6 +21,7 @@ include!("../../../impl/runtime/snippets/counter.rs");
 include!("../../../impl/runtime/snippets/sum.rs");
 
 const RESTARTED: &str = "a restart after a reply";
+const REPLACED: &str = "a vote with a new disk";
 
 /// An operation adds a number and returns the sum. Adding 0 is a read.
 struct Adder;
@@ -43,6 +47,8 @@ struct Clients {
     history: RefCell<History<u64, u64>>,
     answered: [Cell<usize>; 3],
     is_finished: [Cell<bool>; 3],
+    /// The number of disks that each replica has lost.
+    lost_disks: [Cell<u8>; 3],
 }
 
 impl Clients {
@@ -92,13 +98,13 @@ impl Clients {
     }
 }
 
-fn config(host: &str) -> Config {
-    Config::new("check", folder(host).join("data")).checkpoint_bytes(0)
+fn config(host: &str, disk: u8) -> Config {
+    Config::new("check", folder(host).join(format!("data-{disk}"))).checkpoint_bytes(0)
 }
 
 /// Reads the generation in the header of the log, which each start and each checkpoint raises.
-fn generation(host: &str) -> u8 {
-    std::fs::read(folder(host).join("data/log")).unwrap()[24]
+fn generation(host: &str, disk: u8) -> u8 {
+    std::fs::read(folder(host).join(format!("data-{disk}/log"))).unwrap()[24]
 }
 
 /// The full tier tries every single deviation, and adds random runs with up to nine.
@@ -117,11 +123,11 @@ fn one_node_keeps_what_it_has_acknowledged() {
         sim.host("node", move || {
             let clients = Rc::clone(&clients);
             async move {
-                let node = Node::<Sum>::builder(()).start(config("node")).await.unwrap();
-                let first = generation("node");
+                let node = Node::<Sum>::builder(()).start(config("node", 0)).await.unwrap();
+                let first = generation("node", 0);
                 let call = async |added| node.call(added).await;
                 tokio::join!(clients.run(0, "wwwwww", call), clients.run(1, "rwrwww", call));
-                if generation("node") > first {
+                if generation("node", 0) > first {
                     reached("a checkpoint");
                 }
                 node.stop().await.unwrap();
@@ -133,41 +139,74 @@ fn one_node_keeps_what_it_has_acknowledged() {
 
 const HOSTS: [&str; 3] = ["a", "b", "c"];
 
-async fn replica(id: usize, clients: Rc<Clients>) {
+/// If `is_wiped` is set, the replica loses its disk once every replica votes.
+async fn replica(id: usize, is_wiped: bool, clients: Rc<Clients>) {
+    let mut counter = serve(id, &clients).await;
+    if is_wiped && clients.lost_disks[id].get() == 0 {
+        while !counter.status().await.unwrap().peers.iter().all(|peer| peer.is_voter) {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        clients.lost_disks[id].set(1);
+        counter.stop().await.unwrap();
+        counter = serve(id, &clients).await;
+    }
+
+    clients.is_finished[id].set(true);
+    counter.stopped().await.unwrap();
+}
+
+/// Starts a replica, runs its client, and waits until it votes.
+async fn serve(id: usize, clients: &Clients) -> Replica<Counter> {
     let host = HOSTS[id];
-    let config = config(host).members(id as u16, HOSTS.map(|host| format!("{}:7000", address(host))));
+    let disk = clients.lost_disks[id].get();
+    let config = config(host, disk).members(id as u16, HOSTS.map(|host| format!("{}:7000", address(host))));
     let builder = Replica::<Counter>::builder().paxos(|paxos| {
         paxos.compact_every = 6;
         paxos.log.retain = 0;
     });
     let counter = builder.start(config.insecure_plaintext()).await.unwrap();
 
-    let first = generation(host);
+    let first = generation(host, disk);
     let call = async |added| if added == 0 { counter.query(()).await } else { counter.execute(added).await };
     clients.run(id, ["ww", "rw", "wr"][id], call).await;
-    if generation(host) > first {
+    if generation(host, disk) > first {
         reached("a checkpoint");
     }
 
     // A replica serves without a vote too, so this needs a check of its own.
     clients.is_finished[id].set(false);
-    while !counter.status().await.unwrap().is_voter {
-        tokio::time::sleep(Duration::from_millis(100)).await;
+    let mut status = counter.status().await.unwrap();
+    while !status.is_voter {
+        status = counter.changed(&status).await.unwrap();
     }
-    clients.is_finished[id].set(true);
-    counter.stopped().await.unwrap();
+    if disk > 0 {
+        reached(REPLACED);
+    }
+    counter
+}
+
+fn three_replicas(wiped: Option<usize>) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        let clients = Clients::add(sim, 3);
+        for (id, host) in HOSTS.into_iter().enumerate() {
+            let clients = Rc::clone(&clients);
+            sim.host(host, move || replica(id, wiped == Some(id), Rc::clone(&clients)));
+        }
+    });
+    simulation.resets(2).partitions(1).deviations(0)
 }
 
 #[test]
 fn three_replicas_are_linearizable() {
-    let simulation = Simulation::new(|sim| {
-        let clients = Clients::add(sim, 3);
-        for (id, host) in HOSTS.into_iter().enumerate() {
-            let clients = Rc::clone(&clients);
-            sim.host(host, move || replica(id, Rc::clone(&clients)));
-        }
-    });
-    check_with_crashes(simulation.resets(2).partitions(1).deviations(0).random_runs(0..3));
+    check_with_crashes(three_replicas(None).random_runs(0..3));
+}
+
+/// These runs are too long to try every deviation.
+#[test]
+fn three_replicas_are_linearizable_while_a_disk_is_replaced() {
+    let runs = if quorate::test::tier() == Tier::Quick { 2 } else { 15 };
+    let simulation = three_replicas(Some(2)).kills(2).power_cuts(2).max_delay(Duration::from_secs(2));
+    simulation.random_runs(0..runs).sometimes(REPLACED).check();
 }
 
 /// In virtual time, only a timer takes any time.

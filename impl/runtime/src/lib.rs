@@ -8,7 +8,8 @@
 //!
 //! # Tests
 //!
-//! To test this crate, run `cargo test --workspace --test runtime --test runtime-simulation` in the repository.
+//! To test this crate, run `cargo test --workspace --test runtime --test runtime-simulation
+//! --test runtime-refinement` in the repository.
 
 #![cfg(unix)]
 
@@ -26,4 +27,4 @@ pub use config::Config;
 pub use error::{Error, ErrorKind};
 pub use node::{Node, NodeBuilder};
 pub use quorate_machine as machine;
-pub use replica::{Export, Replica, ReplicaBuilder, Status};
+pub use replica::{Export, PeerStatus, Replica, ReplicaBuilder, Status};

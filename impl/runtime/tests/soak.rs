@@ -1,4 +1,5 @@
-//! Three processes under kills and pauses, and under a million commands. The program starts copies of itself.
+//! Three processes under kills, pauses and lost disks, and under a million commands.
+//! The program starts copies of itself.
 //!
 //! Each writer has a key of its own, and one command in flight. So the key's version must equal the writer's count.
 
@@ -15,11 +16,14 @@ include!("../examples/kv/store.rs");
 
 const ELECTION_TIMEOUT: Duration = Duration::from_millis(150);
 
+/// A process prints this, with its incarnation, once it has seen every replica vote.
+const ALL_VOTE: &str = "all vote at ";
+
 fn main() {
     if let Ok(role) = env::var("QUORATE_SOAK_REPLICA") {
         return write(&role.split('\n').collect::<Vec<_>>());
     }
-    kills_and_pauses_lose_and_repeat_no_command();
+    faults_lose_and_repeat_no_command();
     disk_and_memory_level_off();
 }
 
@@ -41,6 +45,7 @@ async fn write(role: &[&str]) {
 
     let store = builder.start(config).await.unwrap();
     let mut tasks = tokio::task::JoinSet::new();
+    tasks.spawn(report_votes(store.clone(), incarnation.to_string()));
     for writer in 0..writers {
         let store = store.clone();
         let put = Put { key: format!("{incarnation}-{writer}"), value: "x".repeat(32) };
@@ -56,6 +61,16 @@ async fn write(role: &[&str]) {
         });
     }
     tasks.join_all().await;
+}
+
+async fn report_votes(store: Replica<Store>, incarnation: String) {
+    loop {
+        let status = store.status().await.unwrap();
+        if status.is_voter && status.peers.iter().all(|peer| peer.is_voter) {
+            return println!("{ALL_VOTE}{incarnation}");
+        }
+        tokio::time::sleep(ELECTION_TIMEOUT / 2).await;
+    }
 }
 
 struct Process(Child);
@@ -77,6 +92,10 @@ struct Cluster {
     sender: Sender<String>,
     receiver: Receiver<String>,
     acknowledged: BTreeMap<String, u64>,
+    /// The latest incarnation that has seen every replica vote.
+    all_voted: u32,
+    /// The latest incarnation that began with an empty directory.
+    wiped: u32,
 }
 
 impl Cluster {
@@ -91,6 +110,8 @@ impl Cluster {
             sender,
             receiver,
             acknowledged: BTreeMap::new(),
+            all_voted: 0,
+            wiped: 1,
         };
         cluster.start_missing();
         cluster
@@ -123,19 +144,36 @@ impl Cluster {
     /// Waits for this many further acknowledgements.
     fn advance(&mut self, commands: usize) {
         let further = (0..commands).map(|_| self.receiver.recv_timeout(DEADLINE).expect("expected progress"));
-        for key in self.receiver.try_iter().chain(further) {
-            *self.acknowledged.entry(key).or_default() += 1;
+        for line in self.receiver.try_iter().chain(further) {
+            match line.strip_prefix(ALL_VOTE) {
+                Some(incarnation) => self.all_voted = self.all_voted.max(incarnation.parse().unwrap()),
+                None => *self.acknowledged.entry(line).or_default() += 1,
+            }
         }
         for Process(child) in self.processes.iter_mut().flatten() {
             assert_eq!(child.try_wait().unwrap(), None, "a replica has failed");
         }
     }
 
+    /// Waits until the cluster tolerates a lost disk again, and then empties a replica's directory.
+    fn wipe(&mut self, id: usize) {
+        let started = Instant::now();
+        while self.all_voted < self.wiped {
+            assert!(started.elapsed() < DEADLINE, "expected every replica to vote");
+            self.advance(20);
+        }
+
+        self.processes[id] = None;
+        self.directories[id] = TempDir::new().unwrap();
+        self.start_missing();
+        self.wiped = self.incarnations;
+    }
+
     /// Kills all processes, and compares the state of each directory with what was acknowledged.
     #[tokio::main(flavor = "current_thread")]
     async fn verify(mut self) {
         drop((self.processes, self.sender));
-        for key in self.receiver {
+        for key in self.receiver.into_iter().filter(|line| !line.starts_with(ALL_VOTE)) {
             *self.acknowledged.entry(key).or_default() += 1;
         }
 
@@ -165,28 +203,35 @@ impl Cluster {
     }
 }
 
-fn kills_and_pauses_lose_and_repeat_no_command() {
+fn faults_lose_and_repeat_no_command() {
     let seed = env::var("QUORATE_SEED").map_or_else(|_| fastrand::u64(..), |seed| seed.parse().unwrap());
     println!("QUORATE_SEED={seed}");
     let mut random = fastrand::Rng::with_seed(seed);
     let mut cluster = Cluster::start("faults");
 
-    for _ in 0..200 {
+    // Each disk is lost ten times, and seven other faults follow each loss.
+    for fault in 0..210 {
+        if fault % 7 == 0 {
+            cluster.wipe(fault / 7 % 3);
+        }
         cluster.advance(random.usize(20..200));
         let victim = random.usize(..3);
+        // Until the lost disk is replaced, the others are the only quorum.
+        let keeps_quorum = cluster.all_voted >= cluster.wiped || victim == fault / 7 % 3;
         match random.u8(..10) {
             0 => cluster.processes = [None, None, None],
             1..4 => {
                 cluster.signal(victim, "-STOP");
                 let paused = Instant::now();
                 while paused.elapsed() < ELECTION_TIMEOUT * 2 {
-                    cluster.advance(20);
+                    cluster.advance(if keeps_quorum { 20 } else { 0 });
+                    thread::yield_now();
                 }
                 cluster.signal(victim, "-CONT");
             }
             _ => {
                 cluster.processes[victim] = None;
-                cluster.advance(random.usize(..200));
+                cluster.advance(if keeps_quorum { random.usize(..200) } else { 0 });
             }
         }
         cluster.start_missing();

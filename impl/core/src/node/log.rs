@@ -113,7 +113,7 @@ impl Node {
             // Waiting would let later entries arrive first. The observer would discard those because of the
             // gap in its log. `send_once` could then suppress their retransmission, because it would consider
             // them still in transit. So bypass `send_once` too.
-            Effect::Send { to, message } if self.is_push_to_observer(to, &message) => {
+            Effect::Send { to, message } if self.replica.is_push_to_observer(to, &message) => {
                 effects.send(self.cluster.node_of(to), self.tag_paxos(message));
             }
             Effect::Send { to, message } => self.send_once(to, message),
@@ -260,8 +260,12 @@ impl Node {
     /// Begins a snapshot if the log has grown enough since the last one. The threshold is proportional to the
     /// size of the state, which keeps the amortized snapshot cost per entry constant as the state grows.
     pub(super) fn capture_if_due(&mut self) {
-        let proportional = self.state.weight() / 100 * u64::from(self.config.snapshot_percent);
-        let mut threshold = self.capture_threshold(proportional.max(self.config.snapshot_bytes).max(1));
+        let usual = paxos::snapshot_threshold(
+            self.state.weight(),
+            self.config.snapshot_percent,
+            self.config.snapshot_bytes,
+        );
+        let mut threshold = self.capture_threshold(usual);
         if self.capture.is_none() && self.unsnapshotted >= threshold && !self.has_room_for_snapshot() {
             threshold = u64::MAX;
         }

@@ -7,6 +7,12 @@ use super::message::{Chunk, Payload, Slot};
 use super::state::{Replica, Snapshot, Write};
 use quorate_machine::Effects;
 
+/// The growth of the log, in bytes, that calls for a snapshot: a percentage of the state's size, and at least `least`.
+/// That keeps the amortized cost of snapshots for each entry constant as the state grows.
+pub(crate) fn snapshot_threshold(state_bytes: u64, percent: u32, least: u64) -> u64 {
+    (state_bytes / 100 * u64::from(percent)).max(least).max(1)
+}
+
 impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Replaces the snapshot in memory by a newer one of chosen slots. The old one is dropped before `take_snapshot`
     /// runs, so that the caller's state shares no memory with it then.

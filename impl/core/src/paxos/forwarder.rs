@@ -134,7 +134,7 @@ struct Asked {
 type MessageOf<A> = ForwarderMessage<<Server<A> as Machine>::Message, <A as Replicated>::Command>;
 
 /// The request id for requests whose responses the forwarder ignores, because it reads their outcome from its own log.
-const IGNORED: RequestId = RequestId(u64::MAX);
+pub(super) const IGNORED: RequestId = RequestId(u64::MAX);
 
 /// While the log makes no progress, requests are sent again after at most this many expiries of the retry timer.
 const MAX_BACKOFF: u8 = 8;
@@ -176,7 +176,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
             }
         }
 
-        while self.forward_next(effects) {}
+        self.forward_all(effects);
     }
 
     fn persist(durable: &mut Self::Durable, write: &Self::Write) {
@@ -203,6 +203,40 @@ impl<A: Replicated> Forwarder<A> {
     /// calls this before a shutdown.
     pub fn stop(&mut self, effects: &mut Effects<Self>) {
         self.drive(Input::Request { id: IGNORED, request: Request::Stop }, effects);
+    }
+
+    pub(super) fn server_mut(&mut self) -> &mut Server<A> {
+        &mut self.server
+    }
+
+    /// Continues in the next instance of Paxos, which knows nothing of what was sent to the last.
+    pub(super) fn start_over(&mut self, effects: &mut Effects<Self>) {
+        // A server that halts at a stop entry looks blind, so its last notices may have settled nothing.
+        for (id, response) in self.settle_installed(self.server.applied()) {
+            effects.reply(id, response);
+        }
+        self.sent = Asked::default();
+    }
+
+    /// Whether the current leader is known to have the oldest pending command, so that a retry would only repeat it.
+    pub(super) fn is_oldest_proposed(&self) -> bool {
+        let Some(&oldest) = self.pending.keys().next() else { return false };
+        let is_oldest = |value: &Value<_>| match value {
+            Value::Command(Command::Execute { stamp, .. }) => {
+                Some(stamp.client) == self.session && stamp.sequence == Sequence(oldest)
+            }
+            _ => false,
+        };
+
+        let replica = self.server.replica();
+        let mut unchosen = replica.durable().log.iter_from(replica.chosen().0).filter_map(|(_, held)| held);
+        unchosen.any(|(ballot, value)| ballot == replica.follows() && is_oldest(value))
+            || replica.leading().is_some_and(|leader| leader.queue.iter().any(is_oldest))
+    }
+
+    /// Sends the leader every request that has become ready.
+    pub(super) fn forward_all(&mut self, effects: &mut Effects<Self>) {
+        while self.forward_next(effects) {}
     }
 
     /// Handles the retry timer. A retry forgets what was sent, so that `forward_next` sends it again.
@@ -306,7 +340,10 @@ impl<A: Replicated> Forwarder<A> {
     fn drive(&mut self, input: Input<Server<A>>, effects: &mut Effects<Self>) {
         let mut server_effects = Effects::default();
         self.server.handle(input, &mut server_effects);
+        self.translate(&mut server_effects, effects);
+    }
 
+    pub(super) fn translate(&mut self, server_effects: &mut Effects<Server<A>>, effects: &mut Effects<Self>) {
         for effect in server_effects.drain() {
             match effect {
                 Effect::Send { to, message } => effects.send(to, ForwarderMessage::Log(message)),

@@ -71,9 +71,11 @@
 //! | `reader.rs` | linearizable reads (read index) |
 //! | `transfer.rs` | leadership transfer, and stopping |
 //! | `succession.rs` | ending an instance of Paxos and beginning the next, for membership changes |
+//! | `transit.rs` | suppressing retransmissions of data that is still in transit |
 //! | `step.rs` | the dispatch of every input to its handler |
 //! | `server.rs` | the replicated state machine: exactly-once commands, reads, and snapshots |
 //! | `forwarder.rs` | a server that forwards proposals to the leader |
+//! | `member/` | a forwarder that replaces lost disks and paces large data; the package quorate-runtime runs it |
 //! | `counters.rs` | metrics |
 //! | `status.rs` | the status that other threads can read |
 //! | `log.rs` | a growing sequence of numbered slots with holes |
@@ -240,7 +242,7 @@
 
 mod acceptor;
 mod admission;
-#[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
+#[allow(dead_code, reason = "only `node` uses all of it, and the build for loom omits that module")]
 mod compaction;
 mod contact;
 pub mod counters;
@@ -250,6 +252,8 @@ pub mod forwarder;
 mod leader;
 mod learner;
 pub mod log;
+#[doc(hidden)]
+pub mod member;
 mod message;
 mod pins;
 mod prevote;
@@ -261,10 +265,12 @@ mod snapshot;
 mod state;
 mod status;
 mod step;
-#[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
-mod succession;
+#[allow(dead_code, reason = "only `node` uses all of it, and the build for loom omits that module")]
+pub(crate) mod succession;
 mod transfer;
+pub(crate) mod transit;
 
+pub(crate) use compaction::snapshot_threshold;
 pub use counters::Counters;
 pub use error::ConfigError;
 pub use message::{

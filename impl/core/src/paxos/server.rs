@@ -13,6 +13,7 @@
 //! | `command.rs` | log entries, and the server's requests, responses and notices |
 //! | `executor.rs` | the replicated state, and the capture of a snapshot of it |
 //! | `snapshots.rs` | when a snapshot is taken |
+//! | `succession.rs` | halting at a stop entry, and continuing in the next instance of Paxos |
 //! | `waiters.rs` | which request waits for which slot |
 //!
 //! # What a server guarantees
@@ -34,6 +35,7 @@ pub mod clients;
 mod command;
 mod executor;
 mod snapshots;
+mod succession;
 mod waiters;
 
 pub use command::{Command, Config, Notice, Request, Response, ServerChunk};
@@ -99,22 +101,7 @@ impl<A: Replicated> Machine for Server<A> {
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
-        match input {
-            Input::Start => {
-                self.note_unreadable(effects);
-                self.replica.handle(Input::Start, &mut self.effects);
-            }
-            // A server that could not restore its snapshot must not become leader, because it cannot serve clients.
-            Input::Message { message, .. } if self.is_blind() && message.makes_leader() => {}
-            Input::Message { from, message } => {
-                self.replica.handle(Input::Message { from, message }, &mut self.effects);
-            }
-            Input::Timer(TimerKind::Capture) => self.capture(effects),
-            Input::Timer(TimerKind::Election) if self.is_blind() => self.replica.abstain(&mut self.effects),
-            Input::Timer(kind) => self.replica.handle(Input::Timer(kind), &mut self.effects),
-            Input::Request { id, request } => self.handle_request(id, request, effects),
-        }
-
+        self.dispatch(input, effects);
         self.perform(effects);
     }
 
@@ -190,6 +177,24 @@ impl<A: Replicated> Server<A> {
 
 // Input handling.
 impl<A: Replicated> Server<A> {
+    /// Handles an input, but leaves the replica's effects for `perform`.
+    #[inline(always)]
+    pub(super) fn dispatch(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        match input {
+            Input::Start => {
+                self.note_unreadable(effects);
+                self.drive(Input::Start);
+            }
+            // A server that could not restore its snapshot must not become leader, because it cannot serve clients.
+            Input::Message { message, .. } if self.is_blind() && message.makes_leader() => {}
+            Input::Message { from, message } => self.drive(Input::Message { from, message }),
+            Input::Timer(TimerKind::Capture) => self.capture(effects),
+            Input::Timer(TimerKind::Election) if self.is_blind() => self.replica.abstain(&mut self.effects),
+            Input::Timer(kind) => self.drive(Input::Timer(kind)),
+            Input::Request { id, request } => self.handle_request(id, request, effects),
+        }
+    }
+
     /// Publishes [`Notice::Unreadable`] if the state machine could not be restored from the snapshot on disk.
     fn note_unreadable(&mut self, effects: &mut Effects<Self>) {
         let snapshot = self.replica.durable().snapshot_upto();
@@ -202,8 +207,8 @@ impl<A: Replicated> Server<A> {
     #[inline(always)]
     fn handle_request(&mut self, id: RequestId, request: RequestOf<A>, effects: &mut Effects<Self>) {
         match request {
-            Request::Transfer { to } => self.drive(id, message::Request::Transfer { to }),
-            Request::Stop => self.drive(id, message::Request::Stop),
+            Request::Transfer { to } => self.ask_replica(id, message::Request::Transfer { to }),
+            Request::Stop => self.ask_replica(id, message::Request::Stop),
             // The snapshot is unreadable, so the state is outdated. Send the client to another server.
             _ if self.is_blind() => effects.reply(id, Response::NotLeader { leader: None }),
             Request::Execute { stamp, command } => match self.known(&stamp) {
@@ -214,14 +219,20 @@ impl<A: Replicated> Server<A> {
             Request::Open => self.submit(id, Command::Open, effects),
             Request::Read { query } => {
                 self.reads.insert(id, query);
-                self.drive(id, message::Request::Confirm);
+                self.ask_replica(id, message::Request::Confirm);
             }
         }
     }
 
+    /// Passes an input to the replica.
+    #[inline(always)]
+    fn drive(&mut self, input: Input<LogOf<A>>) {
+        self.replica.handle(input, &mut self.effects);
+    }
+
     /// Passes a request to the replica.
-    fn drive(&mut self, id: RequestId, request: message::Request<Command<A::Command>>) {
-        self.replica.handle(Input::Request { id, request }, &mut self.effects);
+    fn ask_replica(&mut self, id: RequestId, request: message::Request<Command<A::Command>>) {
+        self.drive(Input::Request { id, request });
     }
 
     /// Proposes a command. The request is registered as waiting first, so that it cannot miss the command's outcome.

@@ -1,5 +1,6 @@
 //! Support for a layer above the log that changes the membership: it ends one instance of Paxos at a chosen slot, and begins another
-//! there. The instances share nothing but the chosen prefix.
+//! there. The instances share nothing but the chosen prefix. `node` and `member` are such layers. Each numbers its
+//! *configurations*, and tags every message with the number of its own.
 //!
 //! `upto` is an exclusive slot bound, and `admitted` says whether the disk may vote in the next instance. A *run*
 //! is a stored batch of consecutive slots, and the log's *offset* is its first slot that is not compacted.
@@ -7,7 +8,8 @@
 use super::log::Log;
 use super::message::{Ballot, Chunk, Message, Notice, Payload, ReplicaRole, Slot, TimerKind};
 use super::state::{Config, Durable, Replica, Write};
-use quorate_machine::{Effects, Machine, NodeId, Plain};
+use quorate_machine::{Effects, Machine, NodeId, Plain, RequestId};
+use serde::{Deserialize, Serialize};
 
 impl<C: Plain, S: Plain> Durable<C, S> {
     /// The disk of the next instance. It has the values before `upto`, which must be chosen, and no vote or promise.
@@ -27,7 +29,8 @@ impl<C: Plain, S: Plain> Durable<C, S> {
 }
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// Becomes a follower of the next instance. The chosen prefix is not announced again.
+    /// Becomes a follower of the next instance. The chosen prefix is not announced again. A replica that was asked to
+    /// stop is asked again, and the response has the highest request id.
     pub(crate) fn succeed(
         &mut self,
         config: &Config,
@@ -39,11 +42,16 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             effects.publish(Notice::Role(ReplicaRole::Follower));
         }
 
+        let was_stopped = self.stopped;
         *self = Replica::recover(config, id, disk);
         for timer in [TimerKind::Election, TimerKind::Heartbeat, TimerKind::Resend] {
             effects.cancel_timer(timer);
         }
         self.restart_election_timer(effects);
+
+        if was_stopped {
+            self.stop(RequestId(u64::MAX), effects);
+        }
     }
 
     /// Asks a replica of a later instance for the chosen values that this one lacks.
@@ -88,11 +96,87 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 }
 
 impl<C, S> Message<C, S> {
-    pub(crate) fn requests_catch_up(&self) -> bool {
+    fn requests_catch_up(&self) -> bool {
         matches!(self, Message::CatchUp { .. } | Message::Fetch { .. })
     }
 
-    pub(crate) fn answers_catch_up(&self) -> bool {
+    fn answers_catch_up(&self) -> bool {
         matches!(self, Message::Learn { .. } | Message::Snapshot { .. })
+    }
+}
+
+/// What becomes of a Paxos message.
+pub(crate) enum Route {
+    /// The sender is in the same configuration, so the replica handles the message.
+    Within,
+    /// The message is catch-up between two configurations, for [`Replica::receive_across`].
+    Across,
+    /// The message is dropped. The two sides should exchange their progress, so that the older one catches up.
+    Dropped,
+}
+
+/// The catch-up of a replica that has missed a stop entry.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct CatchUp(Option<Source>);
+
+/// The peer in a later configuration from which a replica catches up.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+struct Source {
+    node: NodeId,
+    configuration: u64,
+    /// The number of ticks since the source last sent entries or snapshot chunks.
+    silence: u32,
+}
+
+impl CatchUp {
+    pub(crate) fn is_running(&self) -> bool {
+        self.0.is_some()
+    }
+
+    pub(crate) fn begin(&mut self, node: NodeId, configuration: u64) {
+        self.0 = Some(Source { node, configuration, silence: 0 });
+    }
+
+    pub(crate) fn end(&mut self) {
+        self.0 = None;
+    }
+
+    /// The peer to ask for more entries. Ends the catch-up if `current` has reached that peer's configuration.
+    pub(crate) fn source(&mut self, current: u64) -> Option<NodeId> {
+        self.0.take_if(|source| source.configuration <= current);
+        self.0.map(|source| source.node)
+    }
+
+    /// Counts one more tick without data from the source, and gives up on it after the timeout.
+    pub(crate) fn tick(&mut self, timeout_ticks: u32) {
+        self.0.take_if(|source| {
+            source.silence += 1;
+            source.silence > timeout_ticks
+        });
+    }
+
+    /// Routes a message that `sender` has sent in `configuration`, to a replica in the configuration `current`.
+    pub(crate) fn route<C, S>(
+        &mut self,
+        current: u64,
+        sender: NodeId,
+        configuration: u64,
+        message: &Message<C, S>,
+    ) -> Route {
+        if configuration == current {
+            return Route::Within;
+        }
+        if configuration < current {
+            return if message.requests_catch_up() { Route::Across } else { Route::Dropped };
+        }
+
+        match &mut self.0 {
+            Some(source) if source.node == sender && message.answers_catch_up() => {
+                source.silence = 0;
+                Route::Across
+            }
+            _ => Route::Dropped,
+        }
     }
 }

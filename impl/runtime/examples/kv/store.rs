@@ -1,12 +1,15 @@
 use quorate_runtime::machine::{Replicated, Weigh};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 const KEYS_PER_CHUNK: usize = 32;
 
-/// The replicated state: a map whose values have versions.
+/// The replicated state: a map whose values have versions. Snapshots share the values, so taking one copies only keys.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Store(BTreeMap<String, Versioned>);
+pub(crate) struct Store(BTreeMap<String, Shared>);
+
+pub(crate) type Shared = Arc<Versioned>;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Versioned {
@@ -29,22 +32,21 @@ impl Replicated for Store {
     type Output = u64;
     type Query = String;
     type Answer = Option<Versioned>;
-    type View = Vec<(String, Versioned)>;
-    type Chunk = Vec<(String, Versioned)>;
+    type View = Vec<(String, Shared)>;
+    type Chunk = Vec<(String, Shared)>;
     type Change = ();
 
     fn apply(&mut self, _index: u64, Put { key, value }: &Put) -> u64 {
         let entry = self.0.entry(key.clone()).or_default();
-        entry.value.clone_from(value);
-        entry.version += 1;
+        *entry = Shared::new(Versioned { value: value.clone(), version: entry.version + 1 });
         entry.version
     }
 
     fn query(&self, key: &String) -> Option<Versioned> {
-        self.0.get(key).cloned()
+        self.0.get(key).map(|shared| Versioned::clone(shared))
     }
 
-    // A large store would share its pages with the view, instead of copying them.
+    // A store of millions of keys would share whole pages with the view.
     fn view(&self) -> Self::View {
         self.0.clone().into_iter().collect()
     }

@@ -7,13 +7,14 @@ mod timers;
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::network::{Endpoint, Link, Network};
-use crate::storage::Recovered;
+use crate::storage::{Layout, Recovered};
 use quorate_core::channel::{self, Outcome};
 use quorate_machine::{Machine, NodeId, Output};
 use shell::{CheckNotice, Durations, NoStatus, OnNotice, SystemShell, no_duration};
 use std::fmt;
 use std::future::poll_fn;
 use std::ops::RangeInclusive;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use task::{EndGuard, Shared, Started, Task};
@@ -45,6 +46,7 @@ struct Inner<M: Machine> {
     channel: channel::Handle<NoStatus, M::Request, M::Response>,
     shared: Arc<Shared>,
     links: Vec<Arc<Link>>,
+    log_bytes: Arc<AtomicU64>,
     timeout: Duration,
     runtime: tokio::runtime::Handle,
 }
@@ -73,6 +75,7 @@ impl<M: Machine> Node<M> {
         NodeBuilder {
             settings,
             initial: M::Durable::default(),
+            layout: Layout::plain(),
             durations: None,
             on_notice: Box::new(|_| {}),
             check_notice: Box::new(|_| Ok(())),
@@ -142,6 +145,10 @@ impl<M: Machine> Node<M> {
         })
     }
 
+    pub(crate) fn log_bytes(&self) -> u64 {
+        self.inner.log_bytes.load(Ordering::Relaxed)
+    }
+
     fn stop_reason(&self) -> String {
         match self.inner.shared.result.get() {
             Some(Err(error)) => format!("the node has stopped: {error}"),
@@ -161,6 +168,7 @@ impl<M: Machine> Node<M> {
 pub struct NodeBuilder<M: Machine> {
     settings: M::Config,
     initial: M::Durable,
+    layout: Layout<M>,
     durations: Option<Durations<M::TimerKind>>,
     on_notice: OnNotice<M::Notice>,
     check_notice: CheckNotice<M::Notice>,
@@ -188,6 +196,11 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
         self
     }
 
+    pub(crate) fn layout(mut self, layout: Layout<M>) -> Self {
+        self.layout = layout;
+        self
+    }
+
     pub(crate) fn check_notice(
         mut self,
         check: impl Fn(&M::Notice) -> Result<(), Error> + Send + 'static,
@@ -201,11 +214,11 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
     /// # Errors
     /// If a setting is invalid, the port is taken, or the directory is refused. A refused directory stays as it was.
     pub async fn start(self, config: Config) -> Result<Node<M>, Error> {
-        let NodeBuilder { settings, initial, durations, on_notice, check_notice } = self;
+        let NodeBuilder { settings, initial, layout, durations, on_notice, check_notice } = self;
         let endpoint = Endpoint::new(&config)?;
         // A port that is taken often means a wrong id, which a new directory must not store.
         let listener = endpoint.bind().await?;
-        let recovered = Recovered::<M>::read(&config, initial).await?;
+        let recovered = Recovered::read(&config, initial, layout).await?;
 
         // The directory changes only once the machine has accepted it, so that the previous program still opens it.
         let started = Started::<M>::new(&settings, config.id, recovered.durable())?;
@@ -217,6 +230,7 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
             }
         }
         let storage = recovered.open(&config).await?;
+        let log_bytes = Arc::clone(&storage.log_bytes);
 
         let network = Network::start(endpoint, listener);
         let links = network.links();
@@ -242,7 +256,8 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
         let runtime = tokio::runtime::Handle::current();
         runtime.spawn(task.run(EndGuard(Arc::clone(&shared))));
 
-        let inner = Inner { id: config.id, channel, shared, links, timeout: config.timeout, runtime };
+        let inner =
+            Inner { id: config.id, channel, shared, links, log_bytes, timeout: config.timeout, runtime };
         Ok(Node { inner: Arc::new(inner) })
     }
 }

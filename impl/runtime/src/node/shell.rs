@@ -3,7 +3,7 @@
 use super::timers::Timers;
 use crate::error::Error;
 use crate::network::Network;
-use crate::storage::{Storage, round_trip};
+use crate::storage::Storage;
 use quorate_core::channel::{Receiver, Status};
 use quorate_machine::{Machine, NodeId, Output, RequestId, Shell};
 use std::fmt::Debug;
@@ -29,7 +29,7 @@ pub(super) struct SystemShell<M: Machine> {
     pub(super) failure: Option<Error>,
 }
 
-impl<M: Machine> SystemShell<M> {
+impl<M: Machine + 'static> SystemShell<M> {
     pub(super) fn perform(&mut self, output: Output<M>) {
         match output {
             Output::Send { to, message } => self.send(to, message),
@@ -42,16 +42,14 @@ impl<M: Machine> SystemShell<M> {
     }
 }
 
-impl<M: Machine> Shell<M> for SystemShell<M> {
+impl<M: Machine + 'static> Shell<M> for SystemShell<M> {
     fn send(&mut self, to: NodeId, message: M::Message) {
         self.network.send(to, &message);
     }
 
     fn write(&mut self, write: M::Write) {
-        // A type that cannot be decoded would otherwise show only at the next start.
-        match round_trip(&write) {
-            Ok(_) => self.storage.push(write),
-            Err(error) => self.failure = Some(error),
+        if let Err(error) = self.storage.push(write) {
+            self.failure = Some(error);
         }
     }
 

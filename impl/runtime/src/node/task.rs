@@ -59,7 +59,7 @@ pub(super) struct Task<M: Machine> {
     writes_until_stop: Option<usize>,
 }
 
-impl<M: Machine> Task<M> {
+impl<M: Machine + 'static> Task<M> {
     pub(super) async fn start(started: Started<M>, mut shell: SystemShell<M>) -> Result<Self, Error> {
         let Started { driver, environment, outputs } = started;
         let performed = guarded(Arc::clone(&environment), || {

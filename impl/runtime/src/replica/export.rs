@@ -1,6 +1,6 @@
 //! Exports a replica's state, and founds a cluster from an export.
 
-use super::service::Service;
+use super::layout::layout;
 use super::state::State;
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
@@ -53,7 +53,7 @@ pub(super) fn of_directory<A: Replicated>(config: &Config, file: &Path) -> Resul
         fixed.insert("cluster".to_owned(), config.cluster.clone());
         identity = Identity { node, fixed, ..identity };
     }
-    let mut disk = inspect::<Service<A>>(directory, &identity)?;
+    let mut disk = inspect(directory, &identity, layout::<A>())?.log;
     let Some(clients) = client_limits(&identity) else {
         return Err(Error::in_file(ErrorKind::Mismatch, directory, "the directory is not that of a replica"));
     };
@@ -86,6 +86,11 @@ fn client_limits(identity: &Identity) -> Option<Limits> {
 pub(super) fn unreadable_snapshot(path: &Path, upto: Slot) -> Error {
     let message = format!("`Replicated::restore` rejects the snapshot at index {upto}");
     Error::in_file(ErrorKind::Mismatch, path, message)
+}
+
+/// The slot at which the log of a cluster with this identity begins.
+pub(super) fn first_slot(identity: &Identity) -> Slot {
+    Slot(identity.fixed.get(EXPORT_INDEX).and_then(|index| index.parse().ok()).unwrap_or(0))
 }
 
 /// Adds the export from which the cluster was founded, if any, to the fixed settings. Also returns the state with

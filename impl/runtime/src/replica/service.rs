@@ -1,12 +1,16 @@
-//! The sans-IO machine of a replica. The core's [`Forwarder`] opens the session, forwards and retries. This machine
+//! The sans-IO machine of a replica. The core's [`Member`] forwards, retries and replaces lost disks. This machine
 //! numbers the commands, and answers each query once a later read barrier has been applied.
 
 use super::state::{Entry, State};
-use quorate_core::paxos::forwarder::{Execution, Forwarder, ForwarderMessage, Propose, Timer};
-use quorate_core::paxos::{Message, ReplicaRole, TimerKind, server};
+use super::status::{PeerStatus, Status};
+use quorate_core::paxos::forwarder::{Execution, Propose};
+use quorate_core::paxos::member::{self, Member, Message as ForwarderMessage, Settings, Timer};
+use quorate_core::paxos::{Message, ReplicaRole, Slot, TimerKind};
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::mem;
+use std::time::Duration;
 
 /// The limit on unanswered commands and queries. It includes those whose callers have given up.
 pub(super) const MAX_PENDING: usize = 4096;
@@ -14,7 +18,7 @@ pub(super) const MAX_PENDING: usize = 4096;
 /// The channel counts its ids from 0, and never reaches this one.
 const READ_BARRIER: RequestId = RequestId(u64::MAX);
 
-pub(super) type Log<A> = Forwarder<State<A>>;
+type Log<A> = Member<State<A>>;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Request<C, Q> {
@@ -45,16 +49,20 @@ pub(super) enum Response<O, R, V> {
     Evicted,
 }
 
-/// What one replica knows about itself and its cluster.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Status {
-    /// The id of the last known leader. It may be out of date, so do not use it as a lock.
-    pub leader: Option<u16>,
-    /// The number of log entries that this replica has applied.
-    pub applied: u64,
-    /// Whether this replica votes. It does not before its peers have first met it, nor after it has lost its disk.
-    pub is_voter: bool,
+#[serde(bound = "")]
+pub(super) enum Notice<A: Replicated> {
+    Member(<Log<A> as Machine>::Notice),
+    /// The known leader has changed, or whether this replica votes.
+    LeaderOrRole,
+}
+
+/// What was last heard from a peer.
+#[derive(Default)]
+struct Contact {
+    time: Option<Duration>,
+    /// The end of the entries that it had applied, and of those that this replica knew to be committed then.
+    progress: Option<(Slot, Slot)>,
 }
 
 pub(super) struct Service<A: Replicated> {
@@ -66,6 +74,9 @@ pub(super) struct Service<A: Replicated> {
     covered: Vec<(RequestId, Read<A::Query>)>,
     /// The queries that wait for the next read barrier.
     queued: Vec<(RequestId, Read<A::Query>)>,
+    contacts: BTreeMap<NodeId, Contact>,
+    /// The leader, and whether this replica votes, as last published.
+    published: (Option<NodeId>, bool),
     is_stopping: bool,
     draining: Vec<RequestId>,
     /// A reused buffer, which is empty between steps.
@@ -73,22 +84,26 @@ pub(super) struct Service<A: Replicated> {
 }
 
 impl<A: Replicated> Machine for Service<A> {
-    type Config = server::Config;
+    type Config = Settings;
     type Message = <Log<A> as Machine>::Message;
     type Write = <Log<A> as Machine>::Write;
     type Durable = <Log<A> as Machine>::Durable;
     type Request = Request<A::Command, A::Query>;
     type Response = Response<A::Output, A::Answer, A::View>;
-    type Notice = <Log<A> as Machine>::Notice;
+    type Notice = Notice<A>;
     type TimerKind = Timer;
 
-    fn recover(config: &server::Config, id: NodeId, durable: &Self::Durable) -> Self {
+    fn recover(settings: &Settings, id: NodeId, durable: &Self::Durable) -> Self {
+        let members = settings.server.log.members();
+        let peers = members.voters().chain(members.observers()).filter(|peer| *peer != id);
         Service {
-            log: Forwarder::recover(config, id, durable),
+            log: Member::recover(settings, id, durable),
             name: id.0.into(),
             next_sequence: 0,
             covered: Vec::new(),
             queued: Vec::new(),
+            contacts: peers.map(|peer| (peer, Contact::default())).collect(),
+            published: (None, false),
             is_stopping: false,
             draining: Vec::new(),
             log_effects: Effects::default(),
@@ -103,7 +118,12 @@ impl<A: Replicated> Machine for Service<A> {
                 }
                 self.drive(Input::Start, effects);
             }
-            Input::Message { from, message } => self.receive(from, message, effects),
+            Input::Message { from, message } => {
+                let may_report =
+                    matches!(message, member::Message::Report(_) | member::Message::Opened { .. });
+                self.receive(from, message, effects);
+                self.note_contact(from, may_report, effects.now());
+            }
             Input::Timer(kind) => self.drive(Input::Timer(kind), effects),
             Input::Request { id, request } => self.request(id, request, effects),
         }
@@ -111,6 +131,11 @@ impl<A: Replicated> Machine for Service<A> {
         if self.covered.is_empty() && !self.queued.is_empty() {
             mem::swap(&mut self.covered, &mut self.queued);
             self.propose(READ_BARRIER, Entry::ReadBarrier, effects);
+        }
+
+        let current = (self.log.server().replica().leader(), self.is_voter());
+        if mem::replace(&mut self.published, current) != current {
+            effects.publish(Notice::LeaderOrRole);
         }
 
         if self.log.waiting() == 0 && self.log.server().replica().standing() != ReplicaRole::Leader {
@@ -152,7 +177,7 @@ impl<A: Replicated> Service<A> {
             }
             Request::Execute(entry) => self.propose(id, entry, effects),
             Request::Read(read) => self.queued.push((id, read)),
-            Request::Status => effects.reply(id, Response::Status(self.status())),
+            Request::Status => effects.reply(id, Response::Status(self.status(effects.now()))),
             Request::Drain => {
                 self.is_stopping = true;
                 self.draining.push(id);
@@ -162,13 +187,47 @@ impl<A: Replicated> Service<A> {
         }
     }
 
-    fn status(&self) -> Status {
+    fn note_contact(&mut self, peer: NodeId, may_have_reported: bool, now: Duration) {
+        let Some(contact) = self.contacts.get_mut(&peer) else { return };
+        contact.time = Some(now);
+        if may_have_reported && let Some(report) = self.log.report_of(peer) {
+            contact.progress = Some((report.applied, self.log.server().replica().chosen()));
+        }
+    }
+
+    fn is_voter(&self) -> bool {
+        let replica = self.log.server().replica();
+        replica.is_admitted() && !replica.is_observer()
+    }
+
+    /// The status, except for what only the shell knows.
+    fn status(&self, now: Duration) -> Status {
         let server = self.log.server();
         let replica = server.replica();
+        let peers = self.contacts.iter().map(|(peer, contact)| {
+            let report = self.log.report_of(*peer);
+            // A peer that keeps reporting has also applied entries since its last report.
+            let lag = |(applied, committed_then): (Slot, Slot)| match report {
+                Some(_) => committed_then.since(applied),
+                None => replica.chosen().since(applied),
+            };
+            PeerStatus {
+                id: peer.0,
+                last_contact: contact.time.map(|time| now.saturating_sub(time)),
+                lag: contact.progress.map(lag),
+                is_voter: report.is_some_and(|report| report.votes),
+            }
+        });
+
+        let log = &replica.durable().log;
         Status {
             leader: replica.leader().map(|leader| leader.0),
             applied: server.applied().0,
-            is_voter: replica.is_admitted() && !replica.is_observer(),
+            is_voter: self.is_voter(),
+            committed: replica.chosen().0,
+            log_entries: log.end() - log.offset(),
+            log_bytes: 0,
+            peers: peers.collect(),
         }
     }
 
@@ -189,7 +248,7 @@ impl<A: Replicated> Service<A> {
                 Effect::Send { to, message } => effects.send(to, message),
                 Effect::Persist(write) => effects.persist(write),
                 Effect::Barrier => effects.barrier(),
-                Effect::Publish(notice) => effects.publish(notice),
+                Effect::Publish(notice) => effects.publish(Notice::Member(notice)),
                 Effect::SetTimer(kind) => effects.set_timer(kind),
                 Effect::CancelTimer(kind) => effects.cancel_timer(kind),
                 Effect::Reply { id, response } => match response {

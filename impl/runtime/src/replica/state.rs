@@ -1,5 +1,6 @@
 //! The entries of a replica's log, and their effect on the user's state. These types are stored.
 
+use quorate_core::paxos::member::{Configuration, Stop};
 use quorate_machine::{Replicated, Weigh};
 use serde::{Deserialize, Serialize};
 
@@ -9,13 +10,26 @@ pub(super) enum Entry<C> {
     Command { bytes: u32, command: C },
     /// Has no effect. A replica that has applied it has applied every command that completed before it was proposed.
     ReadBarrier,
+    /// Ends a configuration, and is never applied. It belongs to format 2: a release of format 1 must be unable to
+    /// decode it, because it would execute the entries that follow.
+    Stop(Box<Configuration>),
+}
+
+impl<C> Stop for Entry<C> {
+    fn stop(next: Configuration) -> Self {
+        Entry::Stop(Box::new(next))
+    }
+
+    fn next(&self) -> Option<&Configuration> {
+        if let Entry::Stop(next) = self { Some(next) } else { None }
+    }
 }
 
 impl<C> Weigh for Entry<C> {
     fn weight(&self) -> u64 {
         match self {
             Entry::Command { bytes, .. } => u64::from(*bytes),
-            Entry::ReadBarrier => 1,
+            Entry::ReadBarrier | Entry::Stop(_) => 1,
         }
     }
 }
@@ -45,7 +59,7 @@ impl<A: Replicated> Replicated for State<A> {
     ) -> Self::Output {
         match entry {
             Entry::Command { command, .. } => Some(self.0.apply_noting(index, command, changes)),
-            Entry::ReadBarrier => None,
+            Entry::ReadBarrier | Entry::Stop(_) => None,
         }
     }
 

@@ -1,7 +1,8 @@
-//! The files of a directory: format version 1. Every later release must read it.
+//! The files of a directory: format versions 1 and 2. Every later release must read them.
 //!
 //! `log` is a header followed by [batches](quorate_log), which are numbered from 1. The first batch has two records: the
 //! node's `Identity`, and a `Machine::Durable` as the checkpoint. Each later record is a `Machine::Write`. A mark and zeros may follow.
+//! Only a replica uses version 2, which has further kinds of records: see `replica/layout.rs`.
 //!
 //! `seal` is only a header: that of the log, with a later seal. It reveals a log that was truncated or deleted.
 //!
@@ -32,10 +33,11 @@ pub(super) const NEW_SEAL: &str = "seal.tmp";
 pub(super) const HEADER: usize = 52;
 const PREAMBLE: usize = 16;
 const MAGIC: &[u8] = b"qruntime";
-const VERSION: u32 = 1;
+const NEWEST_VERSION: u32 = 2;
 
 #[derive(Clone, Copy)]
 pub(super) struct Header {
+    pub(super) version: u32,
     pub(super) directory: u64,
     pub(super) generation: u64,
     pub(super) salt: u64,
@@ -45,7 +47,7 @@ pub(super) struct Header {
 impl Header {
     /// A log gets its name only once its checkpoint is durable, so batch 1 is always sealed.
     pub(super) fn first() -> Header {
-        Header { directory: random(), generation: 1, salt: random(), sealed: 2 }
+        Header { version: 1, directory: random(), generation: 1, salt: random(), sealed: 2 }
     }
 
     pub(super) fn successor(self) -> Header {
@@ -53,7 +55,7 @@ impl Header {
     }
 
     pub(super) fn encode(self) -> Vec<u8> {
-        let mut bytes = [MAGIC, &VERSION.to_le_bytes()].concat();
+        let mut bytes = [MAGIC, &self.version.to_le_bytes()].concat();
         bytes.extend(crc32fast::hash(&bytes).to_le_bytes());
         for field in [self.directory, self.generation, self.salt, self.sealed] {
             bytes.extend(field.to_le_bytes());
@@ -77,16 +79,17 @@ impl Header {
 
         check(0..PREAMBLE)?;
         let version = u32::from_le_bytes(field(&bytes, 8));
-        if version != VERSION {
-            let message =
-                format!("the file has format version {version}, but this release reads only {VERSION}");
+        if !(1..=NEWEST_VERSION).contains(&version) {
+            let message = format!(
+                "the file has format version {version}, but this release reads only 1 to {NEWEST_VERSION}"
+            );
             return Err(Error::in_file(ErrorKind::Mismatch, path, message));
         }
 
         check(PREAMBLE..HEADER)?;
         let [directory, generation, salt, sealed] =
             [16, 24, 32, 40].map(|offset| u64::from_le_bytes(field(&bytes, offset)));
-        Ok(Header { directory, generation, salt, sealed })
+        Ok(Header { version, directory, generation, salt, sealed })
     }
 }
 

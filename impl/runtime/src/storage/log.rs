@@ -2,10 +2,11 @@
 
 use super::directory::Directory;
 use super::format::{HEADER, Header, LOG, NEW_LOG, NEW_SEAL, SEAL};
+use super::layout::Layout;
 use crate::error::Error;
 use crate::identity::Identity;
 use quorate_log::{BATCH_HEADER, BatchBuffer, mark};
-use quorate_machine::Plain;
+use quorate_machine::{Machine, Plain};
 use std::any::type_name;
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -15,8 +16,14 @@ use std::sync::Arc;
 /// The most zeros that are written ahead of the log. A sync of written space is faster, as it updates no metadata.
 const PREALLOCATE: u64 = 256 << 10;
 
+/// Linux caches a larger write in larger units, and each later commit would dirty a whole unit.
+static ZEROS: [u8; 8 << 10] = [0; _];
+
 /// A batch of this size gains less from preallocation than the zeros cost.
 const LARGE_BATCH: usize = 32 << 10;
+
+/// Large data is synced in pieces of this size, since a commit may have to wait for any sync on its file system.
+const PIECE: usize = 4 << 20;
 
 pub(super) struct Log {
     pub(super) directory: Arc<Directory>,
@@ -32,14 +39,16 @@ pub(super) struct Log {
 
 impl Log {
     /// Writes a checkpoint to a temporary file.
-    pub(super) fn create(
+    pub(super) fn create<M: Machine>(
         directory: Arc<Directory>,
         header: Header,
         identity: &Identity,
-        durable: &impl Plain,
+        durable: &M::Durable,
+        layout: Layout<M>,
     ) -> Result<Log, Error> {
         let mut checkpoint = BatchBuffer::of(identity);
-        checkpoint.push(durable);
+        (layout.push_state)(durable, &mut checkpoint);
+        let header = Header { version: (layout.version)(durable), ..header };
 
         let file = directory.create(NEW_LOG)?;
         let end = (HEADER + checkpoint.len()) as u64;
@@ -54,7 +63,7 @@ impl Log {
             name: NEW_LOG,
         };
         log.write_at(0, &header.encode())?;
-        log.write_at(HEADER as u64, checkpoint.finish(header.salt, 1))?;
+        log.write_in_pieces(HEADER as u64, checkpoint.finish(header.salt, 1))?;
         Ok(log)
     }
 
@@ -68,13 +77,15 @@ impl Log {
 
     /// One group commit.
     pub(super) fn commit(&mut self, mut batch: BatchBuffer) -> Result<(), Error> {
-        self.write_at(self.end, batch.finish(self.header.salt, self.next_batch))?;
+        self.write_in_pieces(self.end, batch.finish(self.header.salt, self.next_batch))?;
         self.end += batch.len() as u64;
         self.next_batch += 1;
 
         if self.end + BATCH_HEADER as u64 > self.allocated && batch.len() < LARGE_BATCH {
             let zeros = self.end.min(PREALLOCATE);
-            self.write_at(self.end, &vec![0; zeros as usize])?;
+            for offset in (0..zeros).step_by(ZEROS.len()) {
+                self.write_at(self.end + offset, &ZEROS[..ZEROS.len().min((zeros - offset) as usize)])?;
+            }
             self.allocated = self.end + zeros;
         }
 
@@ -103,6 +114,17 @@ impl Log {
 
     pub(super) fn sync(&self) -> Result<(), Error> {
         self.file.sync_data().map_err(self.directory.failed("sync", self.name))
+    }
+
+    /// Leaves the last piece unsynced.
+    fn write_in_pieces(&self, offset: u64, bytes: &[u8]) -> Result<(), Error> {
+        for (index, piece) in bytes.chunks(PIECE).enumerate() {
+            if index > 0 {
+                self.sync()?;
+            }
+            self.write_at(offset + (index * PIECE) as u64, piece)?;
+        }
+        Ok(())
     }
 
     fn write_at(&self, offset: u64, bytes: &[u8]) -> Result<(), Error> {

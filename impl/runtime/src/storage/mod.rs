@@ -9,9 +9,11 @@
 mod directory;
 pub(crate) mod export;
 mod format;
+mod layout;
 mod log;
 mod recover;
 
+pub(crate) use layout::Layout;
 pub(crate) use log::round_trip;
 pub(crate) use recover::{inspect, stored_identity};
 
@@ -26,6 +28,7 @@ use quorate_machine::Machine;
 use std::mem;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::task::{JoinError, JoinHandle, spawn_blocking};
@@ -37,10 +40,16 @@ const SEAL_DELAY: Duration = Duration::from_secs(1);
 /// The node takes no input while this much waits for the disk.
 const MAX_BATCH_BYTES: usize = 16 << 20;
 
+/// Commits wait while the last writes are appended to a new log, so a larger backlog is first reduced beside them.
+const MAX_FINAL_BACKLOG_BYTES: usize = 4 << 20;
+
 type Job<T> = Option<JoinHandle<Result<T, Error>>>;
 
 pub(crate) struct Storage<M: Machine> {
     identity: Identity,
+    layout: Layout<M>,
+    /// The size of the log after the last job.
+    pub(crate) log_bytes: Arc<AtomicU64>,
     checkpoint_bytes: u64,
     verifies_checkpoints: bool,
     /// `None` while `job` has it, and after a failure.
@@ -52,8 +61,11 @@ pub(crate) struct Storage<M: Machine> {
     /// The fold of all writes, except while `checkpoint` has it.
     durable: M::Durable,
     checkpoint: Job<(Log, M::Durable)>,
-    /// The writes since `checkpoint` began.
+    /// The writes that `checkpoint` lacks, and the size of their records.
     backlog: Vec<M::Write>,
+    backlog_bytes: usize,
+    /// The size of the backlog that `checkpoint` was last given.
+    appended_bytes: usize,
     /// `None` if every commit is sealed.
     seal_timer: Option<Pin<Box<Sleep>>>,
 }
@@ -64,18 +76,19 @@ pub(crate) struct Recovered<M: Machine> {
     /// `None` if no machine has run on the directory.
     header: Option<Header>,
     identity: Identity,
+    layout: Layout<M>,
     durable: M::Durable,
 }
 
 impl<M: Machine + 'static> Recovered<M> {
     /// A new directory has the state `initial`.
-    pub(crate) async fn read(config: &Config, initial: M::Durable) -> Result<Self, Error> {
+    pub(crate) async fn read(config: &Config, initial: M::Durable, layout: Layout<M>) -> Result<Self, Error> {
         let path = config.directory.clone();
         let identity = config.identity()?;
         blocking(move || {
             let directory = Directory::create_and_lock(&path)?;
-            let (header, durable) = recover::read::<M>(&directory, &identity)?.unzip();
-            Ok(Recovered { directory, header, identity, durable: durable.unwrap_or(initial) })
+            let (header, durable) = recover::read(&directory, &identity, layout)?.unzip();
+            Ok(Recovered { directory, header, identity, layout, durable: durable.unwrap_or(initial) })
         })
         .await
     }
@@ -87,7 +100,7 @@ impl<M: Machine + 'static> Recovered<M> {
     /// Writes a checkpoint. That drops a torn tail, and stores the current version. It also makes durable what was
     /// read: after a failed sync, Linux keeps pages readable that it will never write.
     pub(crate) async fn open(self, config: &Config) -> Result<Storage<M>, Error> {
-        let Recovered { directory, header, identity, durable } = self;
+        let Recovered { directory, header, identity, layout, durable } = self;
         let verifies_checkpoints = config.verifies_checkpoints;
         let opening = blocking(move || {
             if header.is_none() {
@@ -98,7 +111,7 @@ impl<M: Machine + 'static> Recovered<M> {
             }
 
             let header = header.map_or_else(Header::first, Header::successor);
-            let mut log = Log::create(Arc::new(directory), header, &identity, &durable)?;
+            let mut log = Log::create(Arc::new(directory), header, &identity, &durable, layout)?;
             log.publish()?;
             Ok((log, identity, durable))
         });
@@ -106,6 +119,8 @@ impl<M: Machine + 'static> Recovered<M> {
         let (log, identity, durable) = opening.await?;
         Ok(Storage {
             identity,
+            layout,
+            log_bytes: Arc::new(AtomicU64::new(log.end)),
             checkpoint_bytes: config.checkpoint_bytes,
             verifies_checkpoints,
             log: Some(log),
@@ -115,20 +130,30 @@ impl<M: Machine + 'static> Recovered<M> {
             durable,
             checkpoint: None,
             backlog: Vec::new(),
+            backlog_bytes: 0,
+            appended_bytes: 0,
             seal_timer: None,
         })
     }
 }
 
-impl<M: Machine> Storage<M> {
-    pub(crate) fn push(&mut self, write: M::Write) {
-        self.batch.push(&write);
+impl<M: Machine + 'static> Storage<M> {
+    pub(crate) fn push(&mut self, write: M::Write) -> Result<(), Error> {
+        // A type that cannot be decoded would otherwise show only at the next start.
+        if (self.layout.is_unverified)(&write) {
+            round_trip(&write)?;
+        }
+
+        let before = self.batch.len();
+        (self.layout.push_write)(&write, &mut self.batch);
         self.batched_writes += 1;
         if self.checkpoint.is_some() {
             self.backlog.push(write);
+            self.backlog_bytes += self.batch.len() - before;
         } else {
             M::persist(&mut self.durable, &write);
         }
+        Ok(())
     }
 
     pub(crate) fn is_full(&self) -> bool {
@@ -140,16 +165,26 @@ impl<M: Machine> Storage<M> {
         if let Some(log) = self.log.take() {
             self.dispatch(log, context)?;
         }
+        if self.job.is_none() && self.batch.is_empty() && self.batched_writes > 0 {
+            // These writes have no records.
+            return Poll::Ready(Ok(mem::take(&mut self.batched_writes)));
+        }
+
         let (log, writes) = ready!(poll_job(&mut self.job, context))?;
+        self.log_bytes.store(log.end, Ordering::Relaxed);
         self.log = Some(log);
         Poll::Ready(Ok(writes))
     }
 
     fn dispatch(&mut self, log: Log, context: &mut Context<'_>) -> Result<(), Error> {
-        if let Poll::Ready((new_log, durable)) = poll_job(&mut self.checkpoint, context)? {
-            self.durable = durable;
-            self.replace(log, new_log);
-            return Ok(());
+        while let Poll::Ready((new_log, durable)) = poll_job(&mut self.checkpoint, context)? {
+            let is_shrinking = self.backlog_bytes < self.appended_bytes;
+            if self.backlog_bytes <= MAX_FINAL_BACKLOG_BYTES || !is_shrinking {
+                self.durable = durable;
+                self.replace(log, new_log);
+                return Ok(());
+            }
+            self.append_backlog(new_log, durable);
         }
         if self.seal_timer.take_if(|timer| timer.as_mut().poll(context).is_ready()).is_some() {
             self.start(log, 0, Log::seal);
@@ -165,7 +200,9 @@ impl<M: Machine> Storage<M> {
             return Ok(());
         }
 
-        if self.checkpoint.is_none() && growth >= threshold {
+        if self.checkpoint.is_none()
+            && (growth >= threshold || (self.layout.version)(&self.durable) > log.header.version)
+        {
             self.begin_checkpoint(&log);
         }
         self.seal_timer.get_or_insert_with(|| Box::pin(sleep(SEAL_DELAY)));
@@ -181,27 +218,37 @@ impl<M: Machine> Storage<M> {
         let identity = self.identity.clone();
         let durable = mem::take(&mut self.durable);
         let verifies = self.verifies_checkpoints;
+        let layout = self.layout;
 
+        self.appended_bytes = usize::MAX;
         self.checkpoint = Some(spawn_blocking(move || {
             if verifies {
                 round_trip(&durable)?;
             }
-            let log = Log::create(directory, header, &identity, &durable)?;
+            let log = Log::create(directory, header, &identity, &durable, layout)?;
             // This leaves little for the later syncs, which commits wait for.
             log.sync()?;
             Ok((log, durable))
         }));
     }
 
+    /// Brings the log of a checkpoint closer to the current one, while commits continue.
+    fn append_backlog(&mut self, mut new_log: Log, mut durable: M::Durable) {
+        let layout = self.layout;
+        let backlog = mem::take(&mut self.backlog);
+        self.appended_bytes = mem::take(&mut self.backlog_bytes);
+        self.checkpoint = Some(spawn_blocking(move || {
+            new_log.commit(fold(backlog, &mut durable, layout))?;
+            Ok((new_log, durable))
+        }));
+    }
+
     /// Continues on the log of a finished checkpoint.
     fn replace(&mut self, old_log: Log, new_log: Log) {
-        let mut batch = BatchBuffer::default();
-        for write in mem::take(&mut self.backlog) {
-            batch.push(&write);
-            M::persist(&mut self.durable, &write);
-        }
+        let batch = fold(mem::take(&mut self.backlog), &mut self.durable, self.layout);
+        self.backlog_bytes = 0;
 
-        // The backlog includes the writes that wait for a commit.
+        // The new log also gets the writes that wait for a commit.
         self.batch.clear();
         let writes = mem::take(&mut self.batched_writes);
         self.seal_timer = None;
@@ -234,6 +281,16 @@ impl<M: Machine> Storage<M> {
         let Some(mut log) = log else { return Ok(()) };
         blocking(move || log.seal()).await
     }
+}
+
+/// Applies writes to a state, and returns their records.
+fn fold<M: Machine>(writes: Vec<M::Write>, durable: &mut M::Durable, layout: Layout<M>) -> BatchBuffer {
+    let mut batch = BatchBuffer::default();
+    for write in writes {
+        (layout.push_write)(&write, &mut batch);
+        M::persist(durable, &write);
+    }
+    batch
 }
 
 /// Runs work that blocks, and waits for it.

@@ -2,10 +2,11 @@
 
 use super::directory::Directory;
 use super::format::{HEADER, Header, LOG, NEW_LOG, SEAL, unreadable};
+use super::layout::Layout;
 use crate::error::{Error, ErrorKind};
 use crate::identity::Identity;
 use quorate_log::{BATCH_HEADER, Batch, ReadError, Reader, decode};
-use quorate_machine::{Machine, Plain};
+use quorate_machine::Machine;
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
@@ -27,8 +28,12 @@ pub(crate) fn stored_identity(directory: &Path) -> Option<Identity> {
 }
 
 /// The state of a directory on which no node is running.
-pub(crate) fn inspect<M: Machine>(path: &Path, identity: &Identity) -> Result<M::Durable, Error> {
-    match read::<M>(&Directory::lock(path)?, identity)? {
+pub(crate) fn inspect<M: Machine>(
+    path: &Path,
+    identity: &Identity,
+    layout: Layout<M>,
+) -> Result<M::Durable, Error> {
+    match read(&Directory::lock(path)?, identity, layout)? {
         Some((_, durable)) => Ok(durable),
         None => Err(Error::in_file(ErrorKind::Invalid, path, "the directory is empty")),
     }
@@ -38,6 +43,7 @@ pub(crate) fn inspect<M: Machine>(path: &Path, identity: &Identity) -> Result<M:
 pub(super) fn read<M: Machine>(
     directory: &Directory,
     identity: &Identity,
+    layout: Layout<M>,
 ) -> Result<Option<(Header, M::Durable)>, Error> {
     let lost = |name, what| Error::in_file(ErrorKind::Damaged, &directory.path.join(name), what);
     let seal = open(directory, SEAL)?.map(|(seal, _)| seal);
@@ -67,13 +73,13 @@ pub(super) fn read<M: Machine>(
         )));
     };
 
-    let mut durable = read_checkpoint(&path, checkpoint, identity)?;
+    let mut durable = read_checkpoint(&path, checkpoint, identity, layout)?;
     while let Some(batch) = reader.next_batch().map_err(failed)? {
-        let fold = |_, write| {
-            M::persist(&mut durable, &write);
+        let fold = |offset, record| {
+            M::persist(&mut durable, &(layout.decode_write)((offset, record))?);
             Ok(())
         };
-        batch.for_each(fold).map_err(failed)?;
+        batch.for_each_encoded(fold).map_err(failed)?;
     }
     let end = reader.finish(sealed).map_err(failed)?;
 
@@ -98,7 +104,12 @@ fn open(directory: &Directory, name: &'static str) -> Result<Option<(Header, Fil
 }
 
 /// Checks the identity before it decodes the state, whose type depends on it.
-fn read_checkpoint<D: Plain>(path: &Path, batch: Batch, identity: &Identity) -> Result<D, Error> {
+fn read_checkpoint<M: Machine>(
+    path: &Path,
+    batch: Batch,
+    identity: &Identity,
+    layout: Layout<M>,
+) -> Result<M::Durable, Error> {
     let failed = |error| unreadable(path, error);
     let mut records = Vec::new();
     let collect = |offset, record| {
@@ -106,7 +117,7 @@ fn read_checkpoint<D: Plain>(path: &Path, batch: Batch, identity: &Identity) -> 
         Ok(())
     };
     batch.for_each_encoded(collect).map_err(failed)?;
-    let [(identity_offset, stored), (state_offset, state)] = records[..] else {
+    let [(identity_offset, stored), state, ref further @ ..] = records[..] else {
         return Err(failed(ReadError::UnknownRecord { offset: batch.offset }));
     };
 
@@ -119,7 +130,7 @@ fn read_checkpoint<D: Plain>(path: &Path, batch: Batch, identity: &Identity) -> 
             stored.node, identity.node
         )));
     }
-    decode(state_offset, state).map_err(failed)
+    (layout.decode_state)(state, further).map_err(failed)
 }
 
 fn check_empty(directory: &Directory) -> Result<(), Error> {

@@ -80,3 +80,10 @@ pub(crate) async fn write(replica: &Replica<Store>, commands: u64) {
         replica.execute(put(1)).await.unwrap();
     }
 }
+
+pub(crate) async fn wait_for_vote<A: Replicated>(replica: &Replica<A>) {
+    let mut status = replica.status().await.unwrap();
+    while !status.is_voter {
+        status = tokio::time::timeout(DEADLINE, replica.changed(&status)).await.unwrap().unwrap();
+    }
+}

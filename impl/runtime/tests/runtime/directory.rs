@@ -2,6 +2,8 @@
 
 use crate::{Counter, assert_fails, start_sum};
 use quorate_core::batch::Batch;
+use quorate_core::paxos::member::{Configuration, Data, Message, Report};
+use quorate_core::paxos::quorum::Quorums;
 use quorate_core::paxos::{Ballot, Durable, Slot, Value, Write};
 use quorate_runtime::ErrorKind::{Damaged, Io, Locked, Mismatch, Unavailable};
 use quorate_runtime::{Config, Error, Replica, machine::NodeId};
@@ -182,6 +184,45 @@ async fn a_replica_opens_format_1_with_the_default_settings_only() {
 
     let counter = builder().start(config).await.unwrap();
     assert_eq!(counter.query(()).await.unwrap(), (1..=14).sum::<u64>());
+}
+
+/// Never rewrite these files. They belong to replica 0 of three. The checkpoint has configuration 1, and the writes
+/// after it replace the disk of replica 2.
+#[tokio::test]
+async fn a_replica_opens_format_2() {
+    let (directory, config) = restore(include_bytes!("format-2/log"), include_bytes!("format-2/seal"));
+    let export = directory.path().join(".export");
+    Replica::<Counter>::export_directory(config.clone(), &export).await.unwrap();
+    let ports = [(); 3].map(|()| Port::reserve());
+    let replica = Replica::<Counter>::start(config.members(0, ports.iter().map(Port::addr))).await.unwrap();
+    assert!(replica.status().await.unwrap().is_voter);
+
+    let builder = Replica::<Counter>::builder().election_timeout(Duration::from_millis(50));
+    let counter = builder.found_from(export).start(Config::new("new", directory.path().join(".new"))).await;
+    assert_eq!(counter.unwrap().query(()).await.unwrap(), (1..=14).sum::<u64>());
+}
+
+#[test]
+fn the_messages_of_format_2_keep_their_encoding() {
+    let configuration = Configuration {
+        cluster: 20,
+        number: 21,
+        disks: vec![Some(22), None],
+        quorums: Quorums { prepare: 23, accept: 24 },
+    };
+    let report =
+        Report { cluster: 20, configuration: 21, disk: 22, votes: true, has_data: false, applied: Slot(23) };
+    let messages: [(Message<u8, u8>, &[u8]); 6] = [
+        (Message::Tagged { cluster: 20, configuration: 21, message: 22 }, &[4, 20, 21, 22]),
+        (Message::Report(report), &[5, 20, 21, 22, 1, 0, 23]),
+        (Message::Configurations(vec![(Slot(19), configuration)]), &[6, 1, 19, 20, 21, 2, 1, 22, 0, 23, 24]),
+        (Message::Marker(Data::Entries, 20), &[7, 0, 20]),
+        (Message::Marker(Data::Chunks, 20), &[7, 1, 20]),
+        (Message::MarkerReply(Data::Commands, 20), &[8, 2, 20]),
+    ];
+    for (message, sent) in messages {
+        assert_eq!(postcard::to_stdvec(&message).unwrap(), sent);
+    }
 }
 
 #[test]

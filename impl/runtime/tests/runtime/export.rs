@@ -1,6 +1,6 @@
 //! Exports, and the clusters that are founded from them.
 
-use crate::cluster::{Cluster, Store, builder, put, version, write};
+use crate::cluster::{Cluster, Store, builder, put, version, wait_for_vote, write};
 use crate::{Counter, assert_fails};
 use quorate_runtime::ErrorKind::{Damaged, Invalid, Io, Locked, Mismatch, Unavailable};
 use quorate_runtime::{Config, Replica};
@@ -41,6 +41,11 @@ async fn the_backup_of_three_replicas_founds_a_cluster_of_five() {
     assert_eq!(version(&restarted).await, 21);
     restarted.stop().await.unwrap();
     assert_eq!(version(&new.start(0).await).await, 21);
+
+    new.wipe(&replicas, 1).await;
+    let emptied = builder().found_from(&file).start(new.config(1)).await.unwrap();
+    wait_for_vote(&emptied).await;
+    assert_eq!(version(&emptied).await, 21);
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! Three replicas in one process.
 
 use crate::assert_fails;
-use crate::cluster::{Cluster, Store, builder, put, version, write};
+use crate::cluster::{Cluster, Store, builder, put, version, wait_for_vote, write};
 use quorate_runtime::ErrorKind::{Invalid, Mismatch, OutcomeUnknown, Unavailable};
 use quorate_runtime::machine::{Replicated, Weigh};
 use quorate_server_fixtures::cluster::DEADLINE;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 
 #[tokio::test]
-async fn a_replica_that_lost_its_disk_catches_up_and_serves_but_does_not_vote() {
+async fn a_replica_that_lost_its_disk_catches_up_and_votes_again() {
     let cluster = Cluster::new("test", 3);
     let replicas = cluster.start_all(builder).await;
     for round in 1..=20 {
@@ -23,7 +23,9 @@ async fn a_replica_that_lost_its_disk_catches_up_and_serves_but_does_not_vote() 
 
     let emptied = cluster.start(leader).await;
     assert_eq!(emptied.execute(put(200_000)).await.unwrap(), 21);
-    assert!(!emptied.status().await.unwrap().is_voter);
+    wait_for_vote(&emptied).await;
+    replicas[(usize::from(leader) + 1) % 3].stop().await.unwrap();
+    assert_eq!(version(&emptied).await, 21);
     assert_fails(emptied.execute(put(1 << 20)).await, Invalid, "at most 1048576 bytes");
 }
 

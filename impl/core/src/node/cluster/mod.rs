@@ -32,6 +32,7 @@ use super::message::{LogMessage, Message, Notice, Peer};
 use super::report::Progress;
 use super::{Chunk, Config, Entry, Node};
 use crate::paxos;
+use crate::paxos::succession::{CatchUp, Route};
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -55,7 +56,7 @@ pub(super) struct Cluster {
     /// The peers that `poll_once` has asked for their progress since the last tick. This limits such polls to
     /// one per peer and tick.
     alerted: BTreeSet<NodeId>,
-    source: Option<poll::Source>,
+    source: CatchUp,
     /// Each peer's latest reply to a progress poll, with the tick at which the poll was sent. Replies are
     /// kept only while a membership request needs them.
     replies: BTreeMap<NodeId, (u64, Progress)>,
@@ -170,7 +171,6 @@ impl Node {
         self.cluster.membership = Some(Arc::clone(&membership));
 
         let upto = self.state.applied();
-        let was_stopped = self.replica.is_stopped();
         let old_disk = self.replica.durable();
         let log_config = self.cluster.log_config(&self.config);
         let replica_id = self.cluster.own_replica(&self.config, self.id(), old_disk);
@@ -189,11 +189,7 @@ impl Node {
         self.deferred.persist(record);
 
         self.replica.succeed(&log_config, replica_id, &disk, &mut self.from_log);
-        // If the old replica was asked to stop because the server is shutting down, ask the new replica to
-        // stop too.
-        if was_stopped {
-            self.request_from_replica(paxos::Request::Stop);
-        } else if first_candidate == Some(self.id()) && self.may_elect(self.id()) {
+        if first_candidate == Some(self.id()) && self.may_elect(self.id()) {
             self.replica.campaign(&mut self.from_log);
         }
         self.term = None;
@@ -257,24 +253,14 @@ impl Node {
 
         let from = self.cluster.replica_of(&self.config, sender);
         let current = self.cluster.configuration();
-        if configuration == current {
-            self.witness(sender, &message);
-            self.resume_at_gap(sender, &message);
-            self.replica.handle(Input::Message { from, message }, &mut self.from_log);
-            return;
-        }
-
-        let is_catch_up = if configuration < current {
-            message.requests_catch_up()
-        } else {
-            message.answers_catch_up() && self.note_catch_up_from(sender)
-        };
-        if is_catch_up {
-            self.replica.receive_across(from, message, &mut self.from_log);
-        } else {
-            // Drop the message, and exchange progress reports with its sender. From those reports, the node
-            // in the older configuration learns that it must catch up.
-            self.poll_once(sender, effects);
+        match self.cluster.source.route(current, sender, configuration, &message) {
+            Route::Within => {
+                self.witness(sender, &message);
+                self.resume_at_gap(sender, &message);
+                self.replica.handle(Input::Message { from, message }, &mut self.from_log);
+            }
+            Route::Across => self.replica.receive_across(from, message, &mut self.from_log),
+            Route::Dropped => self.poll_once(sender, effects),
         }
     }
 }

@@ -12,16 +12,6 @@ use crate::node::Node;
 use crate::node::message::{Notice, Peer};
 use crate::node::report::{Progress, Report};
 use quorate_machine::{Effects, NodeId};
-use serde::{Deserialize, Serialize};
-
-/// The peer in a later configuration from which this node catches up.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) struct Source {
-    node: NodeId,
-    configuration: u64,
-    /// The number of ticks since the source last sent entries or snapshot chunks.
-    silence: u32,
-}
 
 impl Node {
     /// The progress of this node.
@@ -37,7 +27,7 @@ impl Node {
 
     /// Whether this node is catching up with a later configuration.
     pub(in crate::node) fn is_behind(&self) -> bool {
-        self.cluster.source.is_some()
+        self.cluster.source.is_running()
     }
 
     /// Continues any catch-up, and asks the members for their progress while a membership request needs that
@@ -57,41 +47,22 @@ impl Node {
     /// Counts one more tick without data from the peer that this node is catching up from, and gives up on
     /// that peer after a timeout.
     fn expire_silent_source(&mut self) {
-        let Some(source) = &mut self.cluster.source else { return };
-
         // Allow more time during a snapshot transfer. A chunk takes longer to send than entries do, and
         // another source would have to restart the transfer.
         let has_chunks = self.replica.durable().partial.is_some();
         let timeout_ticks = if has_chunks { self.config.ready_ticks } else { self.config.retry_ticks };
-
-        source.silence += 1;
-        if source.silence > timeout_ticks {
-            self.cluster.source = None;
-        }
+        self.cluster.source.tick(timeout_ticks);
     }
 
     /// Requests the next missing entries from the catch-up source. Ends the catch-up once this node has
     /// reached the source's configuration, or was removed.
     pub(super) fn continue_catch_up(&mut self) {
-        let Some(source) = self.cluster.source else { return };
-
-        if source.configuration <= self.cluster.configuration() || self.is_removed() {
-            self.cluster.source = None;
-        } else {
-            let replica = self.cluster.replica_of(&self.config, source.node);
-            self.replica.ask_successor(replica, &mut self.from_log);
+        if self.is_removed() {
+            self.cluster.source.end();
         }
-    }
-
-    /// Returns whether `peer`, which has just sent entries or chunks, is the peer that this node is catching
-    /// up from. If so, restarts the timeout for that peer.
-    pub(super) fn note_catch_up_from(&mut self, peer: NodeId) -> bool {
-        match &mut self.cluster.source {
-            Some(source) if source.node == peer => {
-                source.silence = 0;
-                true
-            }
-            _ => false,
+        if let Some(source) = self.cluster.source.source(self.cluster.configuration()) {
+            let replica = self.cluster.replica_of(&self.config, source);
+            self.replica.ask_successor(replica, &mut self.from_log);
         }
     }
 
@@ -160,8 +131,7 @@ impl Node {
                 self.release(effects);
             }
         } else if progress.configuration > local.configuration && !self.is_behind() {
-            self.cluster.source =
-                Some(Source { node: from, configuration: progress.configuration, silence: 0 });
+            self.cluster.source.begin(from, progress.configuration);
             self.continue_catch_up();
         }
     }

@@ -3,7 +3,7 @@
 //! A snapshot covers the slots before `upto`. `at` is a chunk's index, and `of` the number of chunks. `partial` is
 //! the incomplete snapshot on disk.
 
-use super::{Capture, Notice, Server, TimerKind, ValueOf};
+use super::{Capture, Config, Notice, Server, TimerKind, ValueOf};
 use crate::paxos::{self, Slot};
 use quorate_machine::{Effects, Replicated, Weigh};
 
@@ -17,6 +17,18 @@ impl<A: Replicated> Server<A> {
 
         let intervals_passed = self.executor.applied.0 / interval;
         Some(Slot((intervals_passed + 1).saturating_mul(interval)))
+    }
+
+    /// Takes snapshots as `config` says, except that none begins before the log since the last has this weight.
+    pub(in crate::paxos) fn defer_snapshots(&mut self, config: &Config, weight: u64) {
+        // Without these limits, the log is not weighed.
+        if config.compact_every == 0 || config.log.log_bytes == 0 {
+            return;
+        }
+
+        let weight = u32::try_from(weight).unwrap_or(u32::MAX);
+        self.config.log.log_bytes = config.log.log_bytes.max(weight);
+        self.config.compact_every = if self.weight < weight.into() { u32::MAX } else { config.compact_every };
     }
 
     /// Takes a copy-on-write view of the state, and starts to capture a snapshot from it. The disk may

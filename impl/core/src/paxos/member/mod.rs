@@ -1,0 +1,369 @@
+//! A [`Forwarder`] that replaces lost disks, and paces large data. It is the machine of the package quorate-runtime,
+//! and no promised interface.
+//!
+//! The members and their ids never change, but the disks with which they vote do. Each *configuration* is an instance of
+//! Paxos. A *stop entry* in the log ends one, and names the disks of the next, which begins without promises or votes.
+//! A member enters a configuration once it has executed that entry, and votes only if its disk is named. So an empty
+//! disk catches up without a vote, until the leader proposes a stop entry that names it.
+//!
+//! In configuration 0, disks are admitted as `../admission.rs` describes, and a member sends and stores nothing that a
+//! plain forwarder could not read. The first stop entry ends that, once every member has shown that it is no plain
+//! forwarder.
+//!
+//! The specification is `model/src/paxos/reconfiguration`. Source: Lamport, Malkhi & Zhou, *Reconfiguring a State
+//! Machine* (2010).
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `mod.rs` | the machine, and the routing of its inputs |
+//! | `change.rs` | proposing and entering configurations; catching up with a later one |
+//! | `survey.rs` | the reports of the members, and when a disk may get a vote |
+//! | `output.rs`, `pacing.rs` | tagging messages; limits on the data in transit; when a snapshot is due |
+//! | `message.rs`, `durable.rs` | what is sent, and what is stored |
+
+mod change;
+mod durable;
+mod message;
+mod output;
+mod pacing;
+mod survey;
+
+pub use durable::{Configuration, Durable, History, Stop, Succession, Write};
+pub use message::{Data, Message, Report};
+
+use super::forwarder::{self, Execution, Forwarder, ForwarderMessage, Propose};
+use super::quorum::Quorums;
+use super::server::{self, Command, LogOf, Server, ServerChunk};
+use super::succession::{CatchUp, Route};
+use super::{Ballot, Slot, TimerKind};
+use crate::paxos;
+use pacing::{Transit, Window};
+use quorate_flat::Set;
+use quorate_machine::{Effects, Input, Machine, NodeId, Replicated, Weigh};
+use serde::{Deserialize, Serialize};
+use survey::Survey;
+
+type LogMessage<A> = <Server<A> as Machine>::Message;
+
+/// A proposal of this weight can delay the heartbeats behind it, so it counts as one.
+const HEAVY: u64 = 16 << 10;
+
+/// The settings of a member.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
+pub struct Settings {
+    /// The settings of the server. Its quorums are those of configuration 0, and a cluster with a log keeps them.
+    pub server: server::Config,
+    /// The quorums of a cluster whose first entry is a stop entry.
+    pub new_quorums: Quorums,
+    /// The slot at which the cluster's log begins.
+    pub origin: Slot,
+    /// A voting disk may be replaced after this many ticks without its report; `None` for never.
+    pub replace_ticks: Option<u32>,
+    /// For how many ticks a new disk waits for the members that it has not heard, since they may have data.
+    pub founding_ticks: u32,
+    /// No snapshot begins until the log has grown by this percentage of the last one.
+    pub snapshot_percent: u32,
+}
+
+/// A timer of a [`Member`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub enum Timer {
+    /// A timer of the replicated log.
+    Log(TimerKind),
+    /// The forwarder's retry timer.
+    Retry,
+    /// Sends reports and markers, and lets a leader propose a stop entry. Its period should be a few round trips.
+    Tick,
+}
+
+/// A notice of a [`Member`]. `N` is one of its server.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub enum Notice<N> {
+    /// A notice of the server.
+    Server(N),
+    /// The member has entered this configuration.
+    Entered(Configuration),
+    /// The peers belong to another cluster than this disk. The member ignores all further input.
+    OtherCluster,
+}
+
+/// One member of a cluster.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+#[serde(bound = "")]
+pub struct Member<A: Replicated> {
+    settings: Settings,
+    forwarder: Forwarder<A>,
+    history: History,
+    survey: Survey,
+    catch_up: CatchUp,
+    /// The peers that were sent a report since the last tick, because they are in another configuration.
+    alerted: Set<NodeId>,
+    /// The ballot with which this member has proposed a stop entry in its configuration.
+    stopping_ballot: Option<Ballot>,
+    /// The peers whose last report came from another cluster.
+    strangers: Set<NodeId>,
+    has_failed: bool,
+    /// By node id.
+    transit: Vec<Transit>,
+    window: Window<A::Command>,
+    /// The encoded size of the newest snapshot, as far as that is written.
+    snapshot_bytes: u64,
+    /// A reused buffer, which is empty between steps.
+    #[serde(skip)]
+    effects: Effects<Forwarder<A>>,
+}
+
+impl<A: Replicated<Command: Stop>> Machine for Member<A> {
+    type Config = Settings;
+    type Message = Message<LogMessage<A>, A::Command>;
+    type Write = Write<Command<A::Command>, ServerChunk<A::Output, A::Chunk>>;
+    type Durable = Durable<Command<A::Command>, ServerChunk<A::Output, A::Chunk>>;
+    type Request = Propose<A::Command>;
+    type Response = Execution<A::Output>;
+    type Notice = Notice<<Server<A> as Machine>::Notice>;
+    type TimerKind = Timer;
+
+    fn recover(settings: &Settings, id: NodeId, durable: &Self::Durable) -> Self {
+        let mut config = settings.server;
+        if let Some(current) = durable.history.current() {
+            config.log.quorums = current.quorums;
+        }
+
+        let survey = Survey::new(settings, durable.log.chosen);
+        Member {
+            settings: *settings,
+            forwarder: Forwarder::recover(&config, id, &durable.log),
+            history: durable.history.clone(),
+            transit: survey.nodes().map(|_| Transit::default()).collect(),
+            survey,
+            catch_up: CatchUp::default(),
+            alerted: Set::new(),
+            stopping_ballot: None,
+            strangers: Set::new(),
+            has_failed: false,
+            window: Window::new(config.log.message_bytes),
+            snapshot_bytes: durable.log.snapshot.as_ref().map_or(0, output::encoded_size),
+            effects: Effects::default(),
+        }
+    }
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        if self.has_failed {
+            return;
+        }
+        self.space_snapshots();
+        let was_leader = self.replica().leading().is_some();
+
+        match input {
+            Input::Start => self.start(effects),
+            Input::Message { from, message } => self.receive(from, message, effects),
+            Input::Timer(timer) => self.expire(timer, effects),
+            Input::Request { id, request } => self.window.push(id, request),
+        }
+
+        // This comes before any command, so that the first leader of a new cluster finds the log empty.
+        if !was_leader {
+            self.propose_change(effects);
+        }
+
+        self.forwarder.forward_all(&mut self.effects);
+        self.translate(false, effects);
+        while let Some((id, request)) = self.window.pop() {
+            self.drive(Input::Request { id, request }, effects);
+        }
+    }
+
+    fn persist(durable: &mut Self::Durable, write: &Self::Write) {
+        durable.apply(write);
+    }
+
+    fn check_invariants(&self) {
+        self.forwarder.check_invariants();
+    }
+}
+
+impl<A: Replicated<Command: Stop>> Member<A> {
+    /// The embedded server.
+    pub fn server(&self) -> &Server<A> {
+        self.forwarder.server()
+    }
+
+    /// The number of commands that have no response yet.
+    pub fn waiting(&self) -> usize {
+        self.forwarder.waiting() + self.window.queued()
+    }
+
+    /// The report that a peer has sent within the last few ticks, if any. A vote in an
+    /// earlier configuration does not count.
+    pub fn report_of(&self, peer: NodeId) -> Option<Report> {
+        let report = self.survey.recent(peer)?;
+        Some(Report { votes: report.votes && report.configuration >= self.history.entered, ..report })
+    }
+
+    /// Makes a leader hand over, before a shutdown.
+    pub fn stop(&mut self, effects: &mut Effects<Self>) {
+        self.forwarder.stop(&mut self.effects);
+        self.translate(false, effects);
+    }
+
+    fn replica(&self) -> &LogOf<A> {
+        self.server().replica()
+    }
+
+    fn id(&self) -> NodeId {
+        self.replica().id()
+    }
+
+    fn is_alone(&self) -> bool {
+        self.transit.len() == 1
+    }
+
+    fn start(&mut self, effects: &mut Effects<Self>) {
+        self.survey.note_message(self.id());
+        self.drive_server(Input::Start, effects);
+        if !self.is_alone() {
+            self.report_to_all(effects);
+            effects.set_timer(Timer::Tick);
+        }
+    }
+
+    fn expire(&mut self, timer: Timer, effects: &mut Effects<Self>) {
+        match timer {
+            Timer::Log(TimerKind::Election) if self.must_not_found() => {
+                self.drive_replica(|replica, effects| replica.abstain(effects), effects);
+            }
+            Timer::Log(kind) => self.drive_server(Input::Timer(kind), effects),
+            Timer::Retry if self.forwarder.is_oldest_proposed() => effects.set_timer(Timer::Retry),
+            Timer::Retry => self.drive(Input::Timer(forwarder::Timer::Retry), effects),
+            Timer::Tick => self.tick(effects),
+        }
+    }
+
+    /// Whether a new disk may take a vote in configuration 0.
+    fn may_join(&self) -> bool {
+        self.history.chosen.is_empty()
+            && !self.replica().is_refused()
+            && self.survey.may_join(&self.settings, self.report().has_data)
+    }
+
+    /// A sole voter admits its own disk, so it is kept from leading instead.
+    fn must_not_found(&self) -> bool {
+        self.settings.server.log.replicas == 1 && !self.report().has_data && !self.may_join()
+    }
+
+    fn receive(&mut self, from: NodeId, message: <Self as Machine>::Message, effects: &mut Effects<Self>) {
+        if !self.settings.server.log.members().contains(from) {
+            return;
+        }
+        self.survey.note_message(from);
+
+        let mut forward = |message| self.drive(Input::Message { from, message }, effects);
+        match message {
+            Message::Open(name) => forward(ForwarderMessage::Open(name)),
+            Message::Forward { stamp, command } => forward(ForwarderMessage::Forward { stamp, command }),
+            Message::Opened { name, session } => match Report::in_opened(name, session) {
+                Some(report) => self.receive_report(from, report, effects),
+                None => forward(ForwarderMessage::Opened { name, session }),
+            },
+            Message::Log(message) => self.route(from, 0, message, effects),
+            Message::Tagged { cluster, .. } if self.history.is_foreign(cluster) => {}
+            Message::Tagged { configuration, message, .. } => {
+                self.route(from, configuration, message, effects)
+            }
+            Message::Report(report) => self.receive_report(from, report, effects),
+            Message::Configurations(all) => self.receive_configurations(from, all, effects),
+            Message::Marker(data, number) => {
+                // The acknowledgements of the data wait for the disk, and the reply must follow them.
+                effects.barrier();
+                effects.send(from, Message::MarkerReply(data, number));
+            }
+            Message::MarkerReply(data, number) => self.transit[usize::from(from.0)].lane(data).settle(number),
+        }
+    }
+
+    fn route(
+        &mut self,
+        from: NodeId,
+        configuration: u64,
+        message: LogMessage<A>,
+        effects: &mut Effects<Self>,
+    ) {
+        match self.catch_up.route(self.history.entered, from, configuration, &message) {
+            Route::Within => self.receive_log(from, message, effects),
+            // The source may have moved on since it sent its configurations.
+            Route::Across if configuration <= self.history.chosen.len() as u64 => {
+                self.drive_replica(
+                    |replica, effects| replica.receive_across(from, message, effects),
+                    effects,
+                );
+            }
+            Route::Across | Route::Dropped => {
+                if from != self.id() && self.alerted.insert(from) {
+                    effects.send(from, self.report().message());
+                }
+            }
+        }
+    }
+
+    /// Handles a message of this member's instance of Paxos.
+    fn receive_log(&mut self, from: NodeId, message: LogMessage<A>, effects: &mut Effects<Self>) {
+        match &message {
+            paxos::Message::Known { epoch } if *epoch == self.report().disk && !self.may_join() => return,
+            paxos::Message::Commit { .. } => self.survey.note_heartbeat(),
+            paxos::Message::Accept { ballot, values, .. }
+                if *ballot == self.replica().promised()
+                    && values.iter().map(Weigh::weight).sum::<u64>() >= HEAVY =>
+            {
+                self.drive_replica(|replica, effects| replica.restart_election_timer(effects), effects);
+            }
+            // With nothing in transit, the peer has a gap, and can acknowledge no later proposal until that is filled.
+            paxos::Message::CatchUp { .. }
+                if self.history.entered > 0 && self.transit[usize::from(from.0)].log.entries.is_empty() =>
+            {
+                self.drive_replica(|replica, _| replica.rewind(from), effects);
+            }
+            _ => {}
+        }
+        self.drive_server(Input::Message { from, message }, effects);
+    }
+
+    /// Passes the forwarder an input that chooses no entry.
+    fn drive(&mut self, input: Input<Forwarder<A>>, effects: &mut Effects<Self>) {
+        self.forwarder.handle(input, &mut self.effects);
+        self.translate(false, effects);
+    }
+
+    fn drive_server(&mut self, input: Input<Server<A>>, effects: &mut Effects<Self>) {
+        let is_capture = matches!(input, Input::Timer(TimerKind::Capture));
+        let mut server_effects = Effects::default();
+        self.forwarder.server_mut().dispatch(input, &mut server_effects);
+        self.execute(server_effects, is_capture, effects);
+    }
+
+    fn drive_replica(
+        &mut self,
+        act: impl FnOnce(&mut LogOf<A>, &mut Effects<LogOf<A>>),
+        effects: &mut Effects<Self>,
+    ) {
+        let (replica, replica_effects) = self.forwarder.server_mut().replica_mut();
+        act(replica, replica_effects);
+        self.execute(Effects::default(), false, effects);
+    }
+
+    /// Executes what the replica has chosen, up to the stop entry of its configuration, and then enters the next.
+    fn execute(
+        &mut self,
+        mut server_effects: Effects<Server<A>>,
+        is_capture: bool,
+        effects: &mut Effects<Self>,
+    ) {
+        // A restart executes the stop entries of earlier configurations again.
+        let next_number = self.history.entered + 1;
+        let stop = |command: &A::Command| command.next().filter(|next| next.number == next_number).cloned();
+        let stop = self.forwarder.server_mut().perform_until(stop, &mut server_effects);
+
+        self.forwarder.translate(&mut server_effects, &mut self.effects);
+        self.translate(is_capture, effects);
+        self.enter_if_due(stop, effects);
+    }
+}

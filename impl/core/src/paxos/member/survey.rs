@@ -1,0 +1,190 @@
+//! What a member has heard from the others, and the two decisions that follow from it: whether a new disk may join
+//! configuration 0, and which configuration a leader proposes.
+//!
+//! Any stop entry is safe. The rules for proposing one protect availability.
+
+use super::Settings;
+use super::durable::Configuration;
+use super::message::Report;
+use crate::paxos::Slot;
+use quorate_machine::NodeId;
+use serde::Serialize;
+
+/// A report or a heartbeat counts as recent for this many ticks.
+const RECENT_TICKS: u32 = 2;
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
+struct Heard {
+    report: Report,
+    /// The ticks since it arrived.
+    age: u32,
+}
+
+/// Two processes may claim one id, so the reports of the disk that has the vote are kept apart from any other's.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+struct Peer {
+    voter: Option<Heard>,
+    other: Option<Heard>,
+    /// Whether any message has arrived. A plain forwarder sends messages, but no reports.
+    is_heard: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+pub(super) struct Survey {
+    /// By node id. It includes this member, which records its own reports.
+    peers: Vec<Peer>,
+    /// For how many ticks this member has listened in its configuration, as far as that matters.
+    ticks: u32,
+    /// What this member had executed at the last ticks, oldest first. A peer has caught up if it has the first.
+    applied: [Slot; RECENT_TICKS as usize + 1],
+    /// The ticks since the last heartbeat, while that is recent.
+    heartbeat_age: Option<u32>,
+    /// Whether any member has reported data. It is never cleared, since the data outlasts that member's process.
+    has_seen_data: bool,
+}
+
+impl Survey {
+    pub(super) fn new(settings: &Settings, applied: Slot) -> Survey {
+        let log = &settings.server.log;
+        Survey {
+            peers: vec![Peer::default(); usize::from(log.replicas) + usize::from(log.observers)],
+            ticks: 0,
+            applied: [applied; _],
+            heartbeat_age: None,
+            has_seen_data: false,
+        }
+    }
+
+    pub(super) fn tick(&mut self, settings: &Settings, applied: Slot) {
+        self.ticks = (self.ticks + 1).min(settings.replace_ticks.unwrap_or(0).max(settings.founding_ticks));
+        self.applied.rotate_left(1);
+        self.applied[RECENT_TICKS as usize] = applied;
+        self.heartbeat_age = self.heartbeat_age.map(|age| age + 1).filter(|age| *age <= RECENT_TICKS);
+
+        let aged = |heard: Option<Heard>, limit| {
+            heard.map(|heard| Heard { age: heard.age + 1, ..heard }).filter(|heard| heard.age <= limit)
+        };
+        let voter_ticks = settings.replace_ticks.unwrap_or(RECENT_TICKS);
+        for peer in &mut self.peers {
+            peer.voter = aged(peer.voter, voter_ticks);
+            peer.other = aged(peer.other, RECENT_TICKS);
+        }
+    }
+
+    pub(super) fn note_message(&mut self, from: NodeId) {
+        self.peers[usize::from(from.0)].is_heard = true;
+    }
+
+    pub(super) fn note_heartbeat(&mut self) {
+        self.heartbeat_age = Some(0);
+    }
+
+    /// `current` is this member's configuration, unless that is the first.
+    pub(super) fn note_report(&mut self, from: NodeId, report: Report, current: Option<&Configuration>) {
+        self.has_seen_data |= report.has_data;
+
+        let peer = &mut self.peers[usize::from(from.0)];
+        peer.is_heard = true;
+        if current.map_or(report.votes, |current| current.admits(from, report.disk)) {
+            peer.voter = Some(Heard { report, age: 0 });
+        } else {
+            peer.other = Some(Heard { report, age: 0 });
+        }
+    }
+
+    /// A member's recent report. That of its voting disk takes precedence.
+    pub(super) fn recent(&self, node: NodeId) -> Option<Report> {
+        let peer = self.peers.get(usize::from(node.0))?;
+        let mut both = peer.voter.iter().chain(&peer.other);
+        both.find(|heard| heard.age <= RECENT_TICKS).map(|heard| heard.report)
+    }
+
+    /// Whether a new disk may take a vote in configuration 0. Enough empty disks would admit each other, and then
+    /// serve an empty state. So beside data, a disk joins only a cluster that works, and from which it has learned.
+    pub(super) fn may_join(&self, settings: &Settings, has_data: bool) -> bool {
+        if has_data || self.has_seen_data {
+            return has_data && self.heartbeat_age.is_some();
+        }
+        self.peers.iter().all(|peer| peer.is_heard) || self.ticks >= settings.founding_ticks
+    }
+
+    /// The first configuration after 0, once every member understands stop entries. It replaces no disk:
+    /// `first_disk` gives the one that a member has introduced itself with.
+    pub(super) fn upgrade(
+        &self,
+        settings: &Settings,
+        cluster: u64,
+        first_disk: impl Fn(NodeId) -> Option<u64>,
+    ) -> Option<Configuration> {
+        if self.nodes().any(|node| self.recent(node).is_none()) {
+            return None;
+        }
+
+        let log = &settings.server.log;
+        let disks = log.members().voters().map(|node| self.voting_disk(node).or_else(|| first_disk(node)));
+        self.if_it_works(Configuration { cluster, number: 1, disks: disks.collect(), quorums: log.quorums })
+    }
+
+    /// The first configuration after 0 of a cluster whose log is empty. It need not wait for an absent member, which
+    /// has no data to keep readable. Such a member keeps its vote if it has introduced a disk.
+    pub(super) fn founding(
+        &self,
+        settings: &Settings,
+        cluster: u64,
+        first_disk: impl Fn(NodeId) -> Option<u64>,
+    ) -> Option<Configuration> {
+        if self.nodes().any(|node| self.peers[usize::from(node.0)].is_heard && self.recent(node).is_none()) {
+            return None;
+        }
+
+        let disks = settings
+            .server
+            .log
+            .members()
+            .voters()
+            .map(|node| self.recent(node).map(|report| report.disk).or_else(|| first_disk(node)));
+        self.if_it_works(Configuration {
+            cluster,
+            number: 1,
+            disks: disks.collect(),
+            quorums: settings.new_quorums,
+        })
+    }
+
+    /// The configuration that gives a vote to each disk that may have one now, if there is such a disk.
+    pub(super) fn replacement(&self, settings: &Settings, current: &Configuration) -> Option<Configuration> {
+        let has_listened = settings.replace_ticks.is_some_and(|ticks| self.ticks >= ticks);
+        let mut next = Configuration { number: current.number + 1, ..current.clone() };
+
+        for (node, disk) in self.nodes().zip(&mut next.disks) {
+            let is_vacant = disk.is_none() || (has_listened && self.voting_disk(node).is_none());
+            if is_vacant && let Some(report) = self.caught_up(node, current.number) {
+                *disk = Some(report.disk);
+            }
+        }
+        if next.disks == current.disks { None } else { self.if_it_works(next) }
+    }
+
+    /// A configuration without working quorums could never be changed again.
+    fn if_it_works(&self, next: Configuration) -> Option<Configuration> {
+        let is_available = |node: &NodeId| {
+            self.caught_up(*node, next.number - 1).is_some_and(|report| next.admits(*node, report.disk))
+        };
+        let needed = next.quorums.prepare.max(next.quorums.accept);
+        (self.nodes().filter(is_available).count() >= needed.into()).then_some(next)
+    }
+
+    fn caught_up(&self, node: NodeId, configuration: u64) -> Option<Report> {
+        self.recent(node)
+            .filter(|report| report.configuration == configuration && report.applied >= self.applied[0])
+    }
+
+    /// The disk that has the member's vote, if it still answers.
+    fn voting_disk(&self, node: NodeId) -> Option<u64> {
+        self.peers[usize::from(node.0)].voter.map(|heard| heard.report.disk)
+    }
+
+    pub(super) fn nodes(&self) -> impl Iterator<Item = NodeId> + use<> {
+        (0..self.peers.len() as u16).map(NodeId)
+    }
+}

@@ -1,0 +1,162 @@
+//! Starts a replica.
+
+use super::Replica;
+use super::export::{self, unreadable_snapshot};
+use super::layout::layout;
+use super::service::{Notice, Service};
+use super::settings::{self, Adjustment};
+use super::state::State;
+use crate::config::Config;
+use crate::error::{Error, ErrorKind};
+use crate::node::Node;
+use crate::storage::blocking;
+use quorate_core::paxos::forwarder::Forwarder;
+use quorate_core::paxos::{self, member, server};
+use quorate_machine::{Agreed, LogEvent, Replicated};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Notify;
+
+type OnChange<C> = Box<dyn FnMut(LogEvent<'_, C>) + Send>;
+
+/// The settings of a [`Replica`].
+#[must_use]
+pub struct ReplicaBuilder<A: Replicated> {
+    election_timeout: Duration,
+    adjustments: Vec<Adjustment>,
+    replaces_lost_disks: bool,
+    export: Option<PathBuf>,
+    on_change: OnChange<A::Change>,
+}
+
+impl<A: Replicated> ReplicaBuilder<A> {
+    pub(super) fn new() -> Self {
+        ReplicaBuilder {
+            election_timeout: Duration::from_millis(500),
+            adjustments: Vec::new(),
+            replaces_lost_disks: true,
+            export: None,
+            on_change: Box::new(|_| {}),
+        }
+    }
+
+    /// A replica campaigns after one to two times this long without a leader. The default is 500 ms. It must be well
+    /// above a round trip and a sync. The other timers are fractions of it.
+    pub fn election_timeout(mut self, timeout: Duration) -> Self {
+        self.election_timeout = timeout;
+        self
+    }
+
+    /// Adjusts the settings of Paxos, as in `.paxos(|paxos| paxos.compact_every = 10_000)`. The number of voters, the
+    /// quorums and `clients` are unsafe to change, so a directory or a peer with other values is refused. Quorums that
+    /// are left as they were become majorities of the voters, in a new cluster.
+    pub fn paxos(mut self, adjust: impl FnOnce(&mut server::Config) + Send + 'static) -> Self {
+        self.adjustments.push(Box::new(adjust));
+        self
+    }
+
+    /// Receives the changes that [`Replicated::apply_noting`] reports, in log order. A restart repeats those since
+    /// the last snapshot on disk. The replica waits for the callback, so it must not block.
+    pub fn on_change(mut self, callback: impl FnMut(LogEvent<'_, A::Change>) + Send + 'static) -> Self {
+        self.on_change = Box::new(callback);
+        self
+    }
+
+    /// Founds a new cluster, of any size, with the state in an [export](Replica::export). It needs a name of its
+    /// own, and its log continues above the export's index.
+    ///
+    /// Every member must start from the same file, and so must one that has lost its directory. A directory that
+    /// was founded from the file restarts with or without this setting. Any other that holds data is refused.
+    pub fn found_from(mut self, file: impl Into<PathBuf>) -> Self {
+        self.export = Some(file.into());
+        self
+    }
+
+    /// Whether a replica that has lost its directory gets its vote back, once it has caught up and its earlier
+    /// directory has been silent for four election timeouts. The default is `true`. The leader's setting decides, so
+    /// use the same on every replica.
+    pub fn replace_lost_disks(mut self, replaces: bool) -> Self {
+        self.replaces_lost_disks = replaces;
+        self
+    }
+
+    /// Recovers the replica from its directory, and runs it on the current tokio runtime. Does not wait for peers.
+    ///
+    /// # Errors
+    /// If a setting is invalid, the port is taken, or the directory is refused.
+    pub async fn start(self, config: Config) -> Result<Replica<A>, Error> {
+        let ReplicaBuilder { election_timeout, adjustments, replaces_lost_disks, export, mut on_change } =
+            self;
+        if !(Duration::from_millis(10)..=Duration::from_hours(1)).contains(&election_timeout) {
+            return Err(Error::invalid(format_args!(
+                "expected an election timeout from 10 ms to 1 h, got {election_timeout:?}"
+            )));
+        }
+
+        let mut settings = settings::settings(&config, adjustments, replaces_lost_disks)?;
+        let config = settings::with_fixed(config, &settings.server);
+        let (mut config, initial) = blocking(move || export::origin::<A>(config, export.as_deref())).await?;
+        settings.origin = export::first_slot(&config.identity()?);
+        // Each of the user's values in a checkpoint was verified before.
+        config.verifies_checkpoints = false;
+
+        let directory = config.directory.clone();
+        let changes = Arc::new(Notify::new());
+        let changed = Arc::clone(&changes);
+        let builder = Node::<Service<A>>::builder(settings)
+            .layout(layout())
+            .initial(initial.into())
+            .timers(move |timer| settings::duration(timer, election_timeout))
+            .check_notice(move |notice| check::<A>(notice, &directory))
+            .on_notice(move |notice| match notice {
+                Notice::LeaderOrRole => changed.notify_waiters(),
+                Notice::Member(member::Notice::Server(notice)) => {
+                    if let Some(event) = Forwarder::<State<A>>::news(&notice) {
+                        on_change(event);
+                    }
+                    report(&notice);
+                }
+                Notice::Member(member::Notice::Entered(next)) => {
+                    tracing::info!(next.number, ?next.disks, "the replica has entered a configuration");
+                }
+                Notice::Member(member::Notice::OtherCluster) => {}
+            });
+
+        let node = builder.start(config.clone()).await.map_err(|error| match error.kind() {
+            ErrorKind::Damaged => error
+                .with_hint("if a quorum of the others is intact, move the directory away and start again"),
+            _ => error,
+        })?;
+        Ok(Replica { node, config: Arc::new(config), changes, election_timeout })
+    }
+}
+
+/// Fails if the replica cannot execute its cluster's log.
+fn check<A: Replicated>(notice: &Notice<A>, directory: &Path) -> Result<(), Error> {
+    match notice {
+        Notice::Member(member::Notice::Server(server::Notice::Unreadable(slot))) => {
+            Err(unreadable_snapshot(directory, *slot))
+        }
+        Notice::Member(member::Notice::OtherCluster) => Err(Error::in_file(
+            ErrorKind::Mismatch,
+            directory,
+            "the peers belong to another cluster of this name, and one of the two was formed by empty replicas; \
+             export the directories of the cluster that you want to keep",
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Logs what an operator should know.
+fn report<C, D>(notice: &server::Notice<C, D>) {
+    match notice {
+        server::Notice::Log(paxos::Notice::Role(role)) => {
+            tracing::info!(?role, "the replica's role has changed")
+        }
+        server::Notice::Log(paxos::Notice::Refused { by, .. }) => {
+            tracing::warn!("this replica has no vote for now, because node {by} knows an earlier disk of it");
+        }
+        _ => {}
+    }
+}

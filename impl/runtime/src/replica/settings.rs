@@ -1,0 +1,99 @@
+//! Turns the builder's options into the settings of the core, and gives the durations of its timers.
+
+use crate::config::Config;
+use crate::error::Error;
+use quorate_core::paxos::member::{Settings, Timer};
+use quorate_core::paxos::quorum::Quorums;
+use quorate_core::paxos::server::{self, clients::Limits};
+use quorate_core::paxos::{Slot, TimerKind};
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+pub(super) const MAX_COMMAND_BYTES: u32 = 1 << 20;
+
+/// Every directory stores these limits, so a change here would refuse all that were created with the defaults.
+const CLIENTS: Limits = Limits { residents: 0, sessions: 256, pipeline: 1024 };
+
+/// A tick is half an election timeout.
+const REPLACE_TICKS: u32 = 8;
+const FOUNDING_TICKS: u32 = 24;
+
+pub(super) type Adjustment = Box<dyn FnOnce(&mut server::Config) + Send>;
+
+/// The settings of a cluster that was not founded from an export.
+pub(super) fn settings(
+    config: &Config,
+    adjustments: Vec<Adjustment>,
+    replaces: bool,
+) -> Result<Settings, Error> {
+    let members = config.member_count()?;
+    let mut defaults = server::Config { clients: CLIENTS, ..server::Config::new(members) };
+    // Each checkpoint rewrites the log that Paxos retains.
+    defaults.log.log_bytes = 32 << 20;
+    let mut server = defaults;
+    for adjust in adjustments {
+        adjust(&mut server);
+    }
+
+    // The default quorums of configuration 0 count the observers. Directories and handshakes have them, so only the
+    // first stop entry of a new cluster can correct them.
+    let mut new_quorums = server.log.quorums;
+    if new_quorums == defaults.log.quorums {
+        new_quorums = Quorums::majority(server.log.replicas);
+        if !server.log.quorums.intersect(server.log.replicas) {
+            server.log.quorums = new_quorums;
+        }
+    }
+    validate(config, &server)?;
+
+    let snapshot_limits = |server: &server::Config| (server.compact_every, server.log.log_bytes);
+    Ok(Settings {
+        server,
+        new_quorums,
+        origin: Slot(0),
+        replace_ticks: replaces.then_some(REPLACE_TICKS),
+        founding_ticks: FOUNDING_TICKS,
+        snapshot_percent: if snapshot_limits(&server) == snapshot_limits(&defaults) { 100 } else { 0 },
+    })
+}
+
+fn validate(config: &Config, paxos: &server::Config) -> Result<(), Error> {
+    let members = config.member_count()?;
+    paxos.validate().map_err(Error::invalid)?;
+    if paxos.log.replicas + paxos.log.observers != members || paxos.clients.sessions < members.into() {
+        return Err(Error::invalid(format_args!(
+            "expected {members} replicas and observers, and a session for each"
+        )));
+    }
+
+    // The factor leaves room for the ids and ballots around the commands.
+    let needed = paxos.log.message_bytes.max(MAX_COMMAND_BYTES).saturating_mul(2);
+    if config.max_message_bytes < needed {
+        let found = config.max_message_bytes;
+        return Err(Error::invalid(format_args!(
+            "expected `max_message_bytes` of at least {needed}, got {found}"
+        )));
+    }
+    Ok(())
+}
+
+/// Adds the settings that a directory and every peer must share.
+pub(super) fn with_fixed(config: Config, paxos: &server::Config) -> Config {
+    config
+        .fixed("paxos.log.replicas", paxos.log.replicas)
+        .fixed("paxos.log.quorums.prepare", paxos.log.quorums.prepare)
+        .fixed("paxos.log.quorums.accept", paxos.log.quorums.accept)
+        .fixed("paxos.clients.residents", paxos.clients.residents)
+        .fixed("paxos.clients.sessions", paxos.clients.sessions)
+        .fixed("paxos.clients.pipeline", paxos.clients.pipeline)
+}
+
+pub(super) fn duration(timer: Timer, election_timeout: Duration) -> RangeInclusive<Duration> {
+    let exactly = |duration| duration..=duration;
+    match timer {
+        Timer::Log(TimerKind::Election) => election_timeout..=election_timeout * 2,
+        Timer::Log(TimerKind::Heartbeat) => exactly(election_timeout / 5),
+        Timer::Log(TimerKind::Resend) | Timer::Retry | Timer::Tick => exactly(election_timeout / 2),
+        Timer::Log(TimerKind::Capture) => exactly(Duration::ZERO),
+    }
+}
