@@ -1,12 +1,16 @@
-//! The sans-IO machine of a replica. The core's [`Forwarder`] opens the session, forwards and retries. This machine
+//! The sans-IO machine of a replica. The core's [`Member`] forwards, retries and replaces lost disks. This machine
 //! numbers the commands, and answers each query once a later read barrier has been applied.
 
 use super::state::{Entry, State};
-use quorate_core::paxos::forwarder::{Execution, Forwarder, Propose, Timer};
-use quorate_core::paxos::{ReplicaRole, server};
+use super::status::{PeerStatus, Status};
+use quorate_core::paxos::forwarder::{Execution, Propose};
+use quorate_core::paxos::member::{self, Member, Settings, Timer};
+use quorate_core::paxos::{ReplicaRole, Slot};
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::mem;
+use std::time::Duration;
 
 /// The limit on unanswered commands and queries. It includes those whose callers have given up.
 pub(super) const MAX_PENDING: usize = 4096;
@@ -14,37 +18,51 @@ pub(super) const MAX_PENDING: usize = 4096;
 /// The channel counts its ids from 0, and never reaches this one.
 const READ_BARRIER: RequestId = RequestId(u64::MAX);
 
-pub(super) type Log<A> = Forwarder<State<A>>;
+type Log<A> = Member<State<A>>;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Request<C, Q> {
     Execute(Entry<C>),
-    Query(Q),
+    Read(Read<Q>),
     Status,
-    /// Is answered once this replica does not lead, and has nothing pending.
+    /// Is answered once this replica does not lead, and has nothing pending. Later commands and reads are refused.
     Drain,
 }
 
+/// A request that is answered from a state with every command that completed before it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Response<O, R> {
+pub(super) enum Read<Q> {
+    Query(Q),
+    View,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(super) enum Response<O, R, V> {
     Output(O),
     Answer(R),
+    /// The state after the entries before this index.
+    View(u64, V),
     Status(Status),
     Drained,
     Full,
+    Stopping,
     Evicted,
 }
 
-/// What one replica knows about itself and its cluster.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Status {
-    /// The id of the last known leader. It may be out of date, so do not use it as a lock.
-    pub leader: Option<u16>,
-    /// The number of log entries that this replica has applied.
-    pub applied: u64,
-    /// Whether this replica votes. It does not before its peers have first met it, nor after it has lost its disk.
-    pub is_voter: bool,
+#[serde(bound = "")]
+pub(super) enum Notice<A: Replicated> {
+    Member(<Log<A> as Machine>::Notice),
+    /// The known leader has changed, or whether this replica votes.
+    LeaderOrRole,
+}
+
+/// What was last heard from a peer.
+#[derive(Default)]
+struct Contact {
+    time: Option<Duration>,
+    /// The end of the entries that it had applied, and of those that this replica knew to be committed then.
+    progress: Option<(Slot, Slot)>,
 }
 
 pub(super) struct Service<A: Replicated> {
@@ -53,31 +71,40 @@ pub(super) struct Service<A: Replicated> {
     name: u64,
     next_sequence: u64,
     /// The queries that arrived before the read barrier in flight was proposed. Empty if none is in flight.
-    covered: Vec<(RequestId, A::Query)>,
+    covered: Vec<(RequestId, Read<A::Query>)>,
     /// The queries that wait for the next read barrier.
-    queued: Vec<(RequestId, A::Query)>,
+    queued: Vec<(RequestId, Read<A::Query>)>,
+    contacts: BTreeMap<NodeId, Contact>,
+    /// The leader, and whether this replica votes, as last published.
+    published: (Option<NodeId>, bool),
+    is_stopping: bool,
     draining: Vec<RequestId>,
     /// A reused buffer, which is empty between steps.
     log_effects: Effects<Log<A>>,
 }
 
 impl<A: Replicated> Machine for Service<A> {
-    type Config = server::Config;
+    type Config = Settings;
     type Message = <Log<A> as Machine>::Message;
     type Write = <Log<A> as Machine>::Write;
     type Durable = <Log<A> as Machine>::Durable;
     type Request = Request<A::Command, A::Query>;
-    type Response = Response<A::Output, A::Answer>;
-    type Notice = <Log<A> as Machine>::Notice;
+    type Response = Response<A::Output, A::Answer, A::View>;
+    type Notice = Notice<A>;
     type TimerKind = Timer;
 
-    fn recover(config: &server::Config, id: NodeId, durable: &Self::Durable) -> Self {
+    fn recover(settings: &Settings, id: NodeId, durable: &Self::Durable) -> Self {
+        let members = settings.server.log.members();
+        let peers = members.voters().chain(members.observers()).filter(|peer| *peer != id);
         Service {
-            log: Forwarder::recover(config, id, durable),
+            log: Member::recover(settings, id, durable),
             name: id.0.into(),
             next_sequence: 0,
             covered: Vec::new(),
             queued: Vec::new(),
+            contacts: peers.map(|peer| (peer, Contact::default())).collect(),
+            published: (None, false),
+            is_stopping: false,
             draining: Vec::new(),
             log_effects: Effects::default(),
         }
@@ -91,7 +118,12 @@ impl<A: Replicated> Machine for Service<A> {
                 }
                 self.drive(Input::Start, effects);
             }
-            Input::Message { from, message } => self.drive(Input::Message { from, message }, effects),
+            Input::Message { from, message } => {
+                let may_report =
+                    matches!(message, member::Message::Report(_) | member::Message::Opened { .. });
+                self.drive(Input::Message { from, message }, effects);
+                self.note_contact(from, may_report, effects.now());
+            }
             Input::Timer(kind) => self.drive(Input::Timer(kind), effects),
             Input::Request { id, request } => self.request(id, request, effects),
         }
@@ -99,6 +131,11 @@ impl<A: Replicated> Machine for Service<A> {
         if self.covered.is_empty() && !self.queued.is_empty() {
             mem::swap(&mut self.covered, &mut self.queued);
             self.propose(READ_BARRIER, Entry::ReadBarrier, effects);
+        }
+
+        let current = (self.log.server().replica().leader(), self.is_voter());
+        if mem::replace(&mut self.published, current) != current {
+            effects.publish(Notice::LeaderOrRole);
         }
 
         if self.log.waiting() == 0 && self.log.server().replica().standing() != ReplicaRole::Leader {
@@ -122,13 +159,17 @@ impl<A: Replicated> Service<A> {
     ) {
         let pending = self.log.waiting() + self.covered.len() + self.queued.len();
         match request {
-            Request::Execute(_) | Request::Query(_) if pending >= MAX_PENDING => {
+            Request::Execute(_) | Request::Read(_) if self.is_stopping => {
+                effects.reply(id, Response::Stopping)
+            }
+            Request::Execute(_) | Request::Read(_) if pending >= MAX_PENDING => {
                 effects.reply(id, Response::Full)
             }
             Request::Execute(entry) => self.propose(id, entry, effects),
-            Request::Query(query) => self.queued.push((id, query)),
-            Request::Status => effects.reply(id, Response::Status(self.status())),
+            Request::Read(read) => self.queued.push((id, read)),
+            Request::Status => effects.reply(id, Response::Status(self.status(effects.now()))),
             Request::Drain => {
+                self.is_stopping = true;
                 self.draining.push(id);
                 self.log.stop(&mut self.log_effects);
                 self.translate(effects);
@@ -136,13 +177,47 @@ impl<A: Replicated> Service<A> {
         }
     }
 
-    fn status(&self) -> Status {
+    fn note_contact(&mut self, peer: NodeId, may_have_reported: bool, now: Duration) {
+        let Some(contact) = self.contacts.get_mut(&peer) else { return };
+        contact.time = Some(now);
+        if may_have_reported && let Some(report) = self.log.report_of(peer) {
+            contact.progress = Some((report.applied, self.log.server().replica().chosen()));
+        }
+    }
+
+    fn is_voter(&self) -> bool {
+        let replica = self.log.server().replica();
+        replica.is_admitted() && !replica.is_observer()
+    }
+
+    /// The status, except for what only the shell knows.
+    fn status(&self, now: Duration) -> Status {
         let server = self.log.server();
         let replica = server.replica();
+        let peers = self.contacts.iter().map(|(peer, contact)| {
+            let report = self.log.report_of(*peer);
+            // A peer that keeps reporting has also applied entries since its last report.
+            let lag = |(applied, committed_then): (Slot, Slot)| match report {
+                Some(_) => committed_then.since(applied),
+                None => replica.chosen().since(applied),
+            };
+            PeerStatus {
+                id: peer.0,
+                last_contact: contact.time.map(|time| now.saturating_sub(time)),
+                lag: contact.progress.map(lag),
+                is_voter: report.is_some_and(|report| report.votes),
+            }
+        });
+
+        let log = &replica.durable().log;
         Status {
             leader: replica.leader().map(|leader| leader.0),
             applied: server.applied().0,
-            is_voter: replica.is_admitted() && !replica.is_observer(),
+            is_voter: self.is_voter(),
+            committed: replica.chosen().0,
+            log_entries: log.end() - log.offset(),
+            log_bytes: 0,
+            peers: peers.collect(),
         }
     }
 
@@ -163,7 +238,7 @@ impl<A: Replicated> Service<A> {
                 Effect::Send { to, message } => effects.send(to, message),
                 Effect::Persist(write) => effects.persist(write),
                 Effect::Barrier => effects.barrier(),
-                Effect::Publish(notice) => effects.publish(notice),
+                Effect::Publish(notice) => effects.publish(Notice::Member(notice)),
                 Effect::SetTimer(kind) => effects.set_timer(kind),
                 Effect::CancelTimer(kind) => effects.cancel_timer(kind),
                 Effect::Reply { id, response } => match response {
@@ -171,8 +246,13 @@ impl<A: Replicated> Service<A> {
                         effects.reply(id, Response::Output(output))
                     }
                     Execution::Done { output: None, .. } => {
-                        for (id, query) in self.covered.drain(..) {
-                            effects.reply(id, Response::Answer(self.log.server().state().query(&query)));
+                        let server = self.log.server();
+                        for (id, read) in self.covered.drain(..) {
+                            let response = match read {
+                                Read::Query(query) => Response::Answer(server.state().query(&query)),
+                                Read::View => Response::View(server.applied().0, server.state().view()),
+                            };
+                            effects.reply(id, response);
                         }
                     }
                     // Unlike a command, a query is safe to repeat in a new session.

@@ -2,18 +2,48 @@
 
 use super::directory::Directory;
 use super::format::{HEADER, Header, LOG, NEW_LOG, SEAL, unreadable};
+use super::layout::Layout;
 use crate::error::{Error, ErrorKind};
 use crate::identity::Identity;
-use quorate_log::{Batch, ReadError, Reader, decode};
-use quorate_machine::{Machine, Plain};
+use quorate_log::{BATCH_HEADER, Batch, ReadError, Reader, decode};
+use quorate_machine::Machine;
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
+
+/// An identity has at most this size, because it fits into a handshake.
+const MAX_IDENTITY_BYTES: u64 = 64 << 10;
+
+/// The identity in a directory, without reading the state behind it; `None` if no machine has run there, or it is
+/// damaged. No checksum is verified, so the result is only good for a later [`read`], which compares it.
+pub(crate) fn stored_identity(directory: &Path) -> Option<Identity> {
+    fs::metadata(directory.join(SEAL)).ok()?;
+    let mut file = File::open(directory.join(LOG)).ok()?;
+    file.seek(SeekFrom::Start((HEADER + BATCH_HEADER) as u64)).ok()?;
+
+    let mut bytes = Vec::new();
+    file.take(MAX_IDENTITY_BYTES).read_to_end(&mut bytes).ok()?;
+    let (record, _) = postcard::take_from_bytes::<&[u8]>(&bytes).ok()?;
+    postcard::from_bytes(record).ok()
+}
+
+/// The state of a directory on which no node is running.
+pub(crate) fn inspect<M: Machine>(
+    path: &Path,
+    identity: &Identity,
+    layout: Layout<M>,
+) -> Result<M::Durable, Error> {
+    match read(&Directory::lock(path)?, identity, layout)? {
+        Some((_, durable)) => Ok(durable),
+        None => Err(Error::in_file(ErrorKind::Invalid, path, "the directory is empty")),
+    }
+}
 
 /// The header of the log, and the fold of its records; `None` if no machine has run on the directory.
 pub(super) fn read<M: Machine>(
     directory: &Directory,
     identity: &Identity,
+    layout: Layout<M>,
 ) -> Result<Option<(Header, M::Durable)>, Error> {
     let lost = |name, what| Error::in_file(ErrorKind::Damaged, &directory.path.join(name), what);
     let seal = open(directory, SEAL)?.map(|(seal, _)| seal);
@@ -43,13 +73,13 @@ pub(super) fn read<M: Machine>(
         )));
     };
 
-    let mut durable = read_checkpoint(&path, checkpoint, identity)?;
+    let mut durable = read_checkpoint(&path, checkpoint, identity, layout)?;
     while let Some(batch) = reader.next_batch().map_err(failed)? {
-        let fold = |_, write| {
-            M::persist(&mut durable, &write);
+        let fold = |offset, record| {
+            M::persist(&mut durable, &(layout.decode_write)((offset, record))?);
             Ok(())
         };
-        batch.for_each(fold).map_err(failed)?;
+        batch.for_each_encoded(fold).map_err(failed)?;
     }
     let end = reader.finish(sealed).map_err(failed)?;
 
@@ -74,7 +104,12 @@ fn open(directory: &Directory, name: &'static str) -> Result<Option<(Header, Fil
 }
 
 /// Checks the identity before it decodes the state, whose type depends on it.
-fn read_checkpoint<D: Plain>(path: &Path, batch: Batch, identity: &Identity) -> Result<D, Error> {
+fn read_checkpoint<M: Machine>(
+    path: &Path,
+    batch: Batch,
+    identity: &Identity,
+    layout: Layout<M>,
+) -> Result<M::Durable, Error> {
     let failed = |error| unreadable(path, error);
     let mut records = Vec::new();
     let collect = |offset, record| {
@@ -82,7 +117,7 @@ fn read_checkpoint<D: Plain>(path: &Path, batch: Batch, identity: &Identity) -> 
         Ok(())
     };
     batch.for_each_encoded(collect).map_err(failed)?;
-    let [(identity_offset, stored), (state_offset, state)] = records[..] else {
+    let [(identity_offset, stored), state, ref further @ ..] = records[..] else {
         return Err(failed(ReadError::UnknownRecord { offset: batch.offset }));
     };
 
@@ -95,7 +130,7 @@ fn read_checkpoint<D: Plain>(path: &Path, batch: Batch, identity: &Identity) -> 
             stored.node, identity.node
         )));
     }
-    decode(state_offset, state).map_err(failed)
+    (layout.decode_state)(state, further).map_err(failed)
 }
 
 fn check_empty(directory: &Directory) -> Result<(), Error> {
