@@ -36,6 +36,8 @@ fn the_checked_in_exports_match_the_exporters_output() {
         ("naive-n6", "PX-S2", include_str!("exported/naive.rs")),
         ("calibration/planted/two-phase-commit/7-managers", "2PC-1", include_str!("exported/planted.rs")),
     ];
+
+    let mut outdated = String::new();
     for (model, property, compiled) in tests {
         let exported = exported(model, property);
         // An exported test must not use this package's other dependencies, which a user may not have.
@@ -43,9 +45,9 @@ fn the_checked_in_exports_match_the_exporters_output() {
             ["should_panic", "serde", "stateright"].iter().all(|word| !exported.contains(word)),
             "{exported}"
         );
-        assert!(
-            code(&exported) == code(compiled),
-            "the test of {model} in `exported/` differs from the exporter's output:\n{exported}"
-        );
+        if code(&exported) != code(compiled) {
+            outdated += &exported;
+        }
     }
+    assert!(outdated.is_empty(), "`exported/` differs from the exporter's output:\n{outdated}");
 }
