@@ -49,7 +49,7 @@ pub(crate) enum Command {
     },
     /// Run every bench once, without measuring.
     BenchSmoke,
-    /// Rewrite ci/expected-results.tsv from the results of the full tier, and print what changed.
+    /// Rewrite ci/expected-results.tsv from the results of the full tier and ci/expected-properties.tsv from `quorate list`, and print what changed.
     Pin {
         /// The output of `quorate check --json`. The step `check` writes the default file.
         #[arg(default_value = CHECK_JSON)]
@@ -76,6 +76,9 @@ pub(crate) enum Command {
         /// Build nothing, and keep the finished runs of the last measurement.
         #[arg(long)]
         resume: bool,
+        /// Measure only the checks that plain `cargo test` runs, and leave the manual as it is.
+        #[arg(long, conflicts_with_all = ["quick", "resume"])]
+        plain: bool,
     },
 }
 

@@ -5,6 +5,7 @@
 //! | `gate` | the steps of `fast` and `deep`, and their scheduling |
 //! | `tidy` | the design rules that clippy cannot express |
 //! | `results` | the pinned verdicts and state counts of the full tier |
+//! | `sentences` | the pinned sentences of the properties |
 //! | `mutants` | defects patched into a copy of the core, each of which a search must detect |
 //! | `coverage` | the lines and branches of the core that checks and tests execute |
 //! | [`interface`] | the comparison of the public interface with the released one |
@@ -21,6 +22,7 @@ mod job;
 mod listing;
 mod mutants;
 mod results;
+mod sentences;
 mod tidy;
 mod tree;
 
@@ -69,12 +71,16 @@ fn run(root: &Path, command: Command) -> Result<()> {
             mutants::run(&Job::new(root, "mutants"), &options.ids, options.trace, options.write)
         }
         Command::Claims { checks, write } => mutants::claims::run(&Job::new(root, "claims"), &checks, write),
-        Command::Pin { results } => results::pin(root, &results),
+        Command::Pin { results } => {
+            results::pin(root, &results)?;
+            sentences::pin(root, &sentences::current(&mut Job::new(root, "pin"))?)
+        }
         Command::Performance { measure, http } => {
             let page = if http { docs::performance::HTTP } else { docs::performance::MAIN };
             docs::performance::write(root, &page, measure)
         }
-        Command::Coverage { quick, resume } => coverage::write(root, quick, resume),
+        Command::Coverage { plain: true, .. } => coverage::report_plain(root),
+        Command::Coverage { quick, resume, .. } => coverage::write(root, quick, resume),
         Command::GeneratedMutants { .. } => bail!(
             "`generated-mutants` is replaced by `quorate-ci mutants`, which runs the patches in checks/mutants.\n\
              For generated mutants, use cargo-mutants itself: \

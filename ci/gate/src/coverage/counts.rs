@@ -43,6 +43,10 @@ pub(super) fn read(job: &Job<'_>, tools: &Tools, plan: &Plan) -> Result<Coverage
             coverage.add(evidence, &export(&mut job, tools, &runs)?, &baseline, baselines as u64);
         }
     }
+    ensure!(
+        coverage.lines.values().any(|evidence| *evidence == Evidence::Exhaustive),
+        "the profiles show no line of {CORE} that an exhaustive check executes"
+    );
     Ok(coverage)
 }
 
@@ -54,6 +58,12 @@ impl Coverage {
             lines: program.lines.keys().map(|line| (line.clone(), Evidence::Nothing)).collect(),
             branches: program.branches.keys().map(|branch| (branch.clone(), Evidence::Nothing)).collect(),
         }
+    }
+
+    /// Leaves out the files whose paths begin with `prefix`.
+    pub(super) fn remove(&mut self, prefix: &str) {
+        self.lines.retain(|(file, _), _| !file.starts_with(prefix));
+        self.branches.retain(|branch, _| !branch.line.0.starts_with(prefix));
     }
 
     /// Adds `evidence` for whatever has `counts` above `times` the `baseline`. Each run of `quorate` begins by building

@@ -23,7 +23,7 @@ mod variants;
 
 use crate::job::{Job, fail_on, print};
 use crate::{docs, tree};
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use programs::Programs;
 use std::fs;
 use std::path::Path;
@@ -40,12 +40,18 @@ const RUNS: &str = "target/coverage/runs";
 
 const PAGE: &str = "docs/assurance/overview.md";
 const REPORT: &str = "target/quorate/coverage.md";
+const PLAIN_REPORT: &str = "target/quorate/coverage-plain.md";
+
+/// The native locks, which neither the server nor the runtime runs.
+const LIBRARY: &str = "lock/native";
 
 /// What executes a line or a branch, strongest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Evidence {
     Exhaustive,
+    /// Random runs, lockstep tests, and the property tests that are registered as checks.
     Sampled,
+    /// A property test in `impl/tests`, which follows no model.
     PropertyTest,
     OtherTest,
     Nothing,
@@ -76,6 +82,25 @@ pub(crate) fn write(root: &Path, is_quick: bool, resume: bool) -> Result<()> {
     let summary = measure(&Job::new(root, "coverage"), &Tools::find()?, is_quick, resume)?;
     print(&format!("{summary}\nThe gaps are listed in {REPORT}."));
     docs::replace(root, PAGE, [("coverage", summary.as_str())])
+}
+
+/// The command `coverage --plain`: measures what the checks of plain `cargo test` execute of the shipped code.
+pub(crate) fn report_plain(root: &Path) -> Result<()> {
+    let job = Job::new(root, "coverage");
+    let tools = Tools::find()?;
+    let plan = runs::Plan::plain(&job, &tools, &programs::build_quick_test(&job)?)?;
+    plan.run(&job, &tools)?;
+
+    let mut coverage = counts::read(&job, &tools, &plan)?;
+    coverage.remove(LIBRARY);
+
+    let sources = sources(root)?;
+    let reasons = reasons::parse(&fs::read_to_string(root.join(reasons::FILE))?)?;
+    let gaps = report::gaps(&report::lines(&coverage, &sources, &reasons)?, &coverage);
+    let summary = report::of_checks(&coverage);
+    fs::write(root.join(PLAIN_REPORT), format!("# Coverage of the core\n\n{summary}\n{gaps}"))?;
+    print(&format!("{summary}\nThe gaps are listed in {PLAIN_REPORT}."));
+    Ok(())
 }
 
 /// The coverage tools. Without them the step is skipped, unless `QUORATE_REQUIRE_ALL` is set.
@@ -143,10 +168,6 @@ fn measure(job: &Job<'_>, tools: &Tools, is_quick: bool, resume: bool) -> Result
     let plan = runs::Plan::new(job, tools, &programs, is_quick)?;
     plan.run(job, tools)?;
     let coverage = counts::read(job, tools, &plan)?;
-    ensure!(
-        coverage.lines.values().any(|evidence| *evidence == Evidence::Exhaustive),
-        "the profiles show no line of {CORE} that an exhaustive check executes"
-    );
     let lines = report::lines(&coverage, &sources, &reasons)?;
     let summary = report::summary(&coverage, is_quick);
     let sections = [

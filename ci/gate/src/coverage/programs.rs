@@ -51,22 +51,12 @@ impl Programs {
         print(&format!("building in {DIRECTORY}"));
         let mut job = job.child("coverage/build");
         job.run(&format!("rm -rf {RUNS} {DIRECTORY}/programs.json && mkdir -p {RUNS}"))?;
-        fs::write(root.join(DIRECTORY).join("rustc-wrapper"), WRAPPER)?;
-        job.run(&format!("chmod +x {DIRECTORY}/rustc-wrapper"))?;
-        let mut cargo = |command: &str, is_test: bool| -> Result<Vec<Program>> {
-            let messages = format!("{DIRECTORY}/cargo.json");
-            job.run(&format!(
-                "RUSTC_WORKSPACE_WRAPPER=\"$PWD/{DIRECTORY}/rustc-wrapper\" cargo {command} --locked \
-                 --target-dir {DIRECTORY} --message-format json-render-diagnostics > {messages}"
-            ))?;
-            Ok(executables(root, &fs::read(root.join(messages))?, is_test))
-        };
         let mut build = |name: &str| {
-            cargo(&format!("build --bin {name}"), false)?.pop().context("cargo built no program")
+            cargo(&mut job, &format!("build --bin {name}"), false)?.pop().context("cargo built no program")
         };
         let quorate = build("quorate")?;
         let deployment = build("quorate-deployment")?;
-        let tests = cargo(&format!("test --no-run {TEST_PACKAGES}"), true)?;
+        let tests = cargo(&mut job, &format!("test --no-run {TEST_PACKAGES}"), true)?;
         let programs = Programs { checksum: checksum(sources), quorate, deployment, tests };
         fs::write(root.join(DIRECTORY).join("programs.json"), serde_json::to_string_pretty(&programs)?)?;
         Ok(programs)
@@ -80,6 +70,27 @@ impl Programs {
         ensure!(programs.checksum == checksum(sources), "cannot resume: {CORE} has changed since the build");
         Ok(programs)
     }
+}
+
+/// Builds the test program that runs the checks of plain `cargo test`.
+pub(super) fn build_quick_test(job: &Job<'_>) -> Result<Program> {
+    print(&format!("building in {DIRECTORY}"));
+    let mut job = job.child("coverage/build");
+    job.run(&format!("mkdir -p {RUNS}"))?;
+    cargo(&mut job, "test --no-run --test quick", true)?.pop().context("cargo built no test program")
+}
+
+/// Runs a cargo command with counters in the core, and returns the programs or the tests that it builds.
+fn cargo(job: &mut Job<'_>, command: &str, is_test: bool) -> Result<Vec<Program>> {
+    fs::write(job.root.join(DIRECTORY).join("rustc-wrapper"), WRAPPER)?;
+    job.run(&format!("chmod +x {DIRECTORY}/rustc-wrapper"))?;
+
+    let messages = format!("{DIRECTORY}/cargo.json");
+    job.run(&format!(
+        "RUSTC_WORKSPACE_WRAPPER=\"$PWD/{DIRECTORY}/rustc-wrapper\" cargo {command} --locked \
+         --target-dir {DIRECTORY} --message-format json-render-diagnostics > {messages}"
+    ))?;
+    Ok(executables(job.root, &fs::read(job.root.join(messages))?, is_test))
 }
 
 fn executables(root: &Path, messages: &[u8], is_test: bool) -> Vec<Program> {

@@ -7,11 +7,12 @@ use super::{CORE, Evidence, PAGE, SourceLine};
 use crate::tree::Files;
 use anyhow::{Context, Result};
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 const CORES: [&str; 4] = ["paxos", "lock", "balance", "node"];
 
 const HEADER: &str = "\
-| code | number | exhaustive | sampled | property tests | **these three** | other tests | nothing |
+| code | number | exhaustive | sampled | property tests without a model | **these three** | other tests | nothing |
 |---|--:|--:|--:|--:|--:|--:|--:|
 ";
 
@@ -59,21 +60,45 @@ fn core_of(file: &str) -> &str {
     file.split('/').next().filter(|directory| CORES.contains(directory)).unwrap_or("shared")
 }
 
-fn table(coverage: &Coverage, row_of: impl Fn(&str) -> String) -> String {
-    let mut rows: BTreeMap<String, [[usize; 5]; 2]> = BTreeMap::new();
+/// For lines and for branches, how many have each kind of [`Evidence`].
+type Row = [[usize; 5]; 2];
+
+fn rows(coverage: &Coverage, row_of: impl Fn(&str) -> String) -> BTreeMap<String, Row> {
+    let mut rows: BTreeMap<String, Row> = BTreeMap::new();
     let lines = coverage.lines.iter().map(|(line, evidence)| (0, line, evidence));
     let branches = coverage.branches.iter().map(|(branch, evidence)| (1, &branch.line, evidence));
     for (unit, (file, _), evidence) in lines.chain(branches) {
         rows.entry(row_of(file)).or_default()[unit][*evidence as usize] += 1;
     }
+    rows
+}
+
+/// The share of a row's lines and branches that have the evidence in `columns`.
+fn cell(row: &Row, columns: Range<usize>) -> String {
+    let share = |counts: &[usize; 5]| percent(counts[columns.clone()].iter().sum(), counts.iter().sum());
+    format!("{} / {}", share(&row[0]), share(&row[1]))
+}
+
+/// The table of a measurement without tests, with a row for each core.
+pub(super) fn of_checks(coverage: &Coverage) -> String {
+    let mut table =
+        "Each cell is lines / branches, in percent. The checks are those of plain `cargo test`.\n\n\
+                     | code | number | exhaustive | sampled | **both** |\n|---|--:|--:|--:|--:|\n"
+            .to_owned();
+    for (name, counts) in rows(coverage, |file| core_of(file).to_owned()) {
+        let [lines, branches] = counts.map(|counts| counts.iter().sum::<usize>());
+        let [exhaustive, sampled, both] = [0..1, 1..2, 0..2].map(|columns| cell(&counts, columns));
+        table += &format!("| {name} | {lines} / {branches} | {exhaustive} | {sampled} | **{both}** |\n");
+    }
+    table
+}
+
+fn table(coverage: &Coverage, row_of: impl Fn(&str) -> String) -> String {
     let mut table = HEADER.to_owned();
-    for (name, counts) in rows {
+    for (name, counts) in rows(coverage, row_of) {
         let [lines, branches] = counts.map(|counts| counts.iter().sum::<usize>());
         let [exhaustive, sampled, properties, together, tests, nothing] =
-            [0..1, 1..2, 2..3, 0..3, 3..4, 4..5].map(|columns| {
-                let share = |unit: usize, total| percent(counts[unit][columns.clone()].iter().sum(), total);
-                format!("{} / {}", share(0, lines), share(1, branches))
-            });
+            [0..1, 1..2, 2..3, 0..3, 3..4, 4..5].map(|columns| cell(&counts, columns));
         table += &format!(
             "| {name} | {lines} / {branches} | {exhaustive} | {sampled} | {properties} | **{together}** | {tests} | {nothing} |\n"
         );

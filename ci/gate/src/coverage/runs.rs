@@ -5,8 +5,8 @@ use super::tools::Tools;
 use super::{Evidence, RUNS};
 use crate::job::{Job, fail_on, print, quote};
 use crate::listing::{self, Check};
-use anyhow::{Result, ensure};
-use std::collections::BTreeMap;
+use anyhow::{Result, bail, ensure};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Mutex;
 use std::time::Instant;
@@ -79,6 +79,24 @@ impl Plan {
         Ok(Plan { baseline, runs, notes })
     }
 
+    /// The runs of the test program `quick`: one for each kind of check. Earlier profiles of that program are deleted.
+    pub(super) fn plain(job: &Job<'_>, tools: &Tools, quick: &Program) -> Result<Plan> {
+        job.child("coverage/plain").run(&format!("rm -f {RUNS}/plain-*"))?;
+        let run = |name: &str, evidence, arguments| Run {
+            name: format!("plain-{name}"),
+            evidence,
+            program: quick.path.clone(),
+            directory: quick.package.clone(),
+            arguments,
+        };
+
+        let baseline = run("list", Evidence::Nothing, "--list".to_owned());
+        baseline.run(job, tools)?;
+        let list = fs::read_to_string(job.root.join(baseline.output()))?;
+        let of_kind = |kind| run(kind, evidence_of(kind), format!("--test-threads 1 ::{kind}::"));
+        Ok(Plan { runs: kinds(&list)?.into_iter().map(of_kind).collect(), baseline, notes: Vec::new() })
+    }
+
     /// Performs the runs that have no profile yet, one on each core. A failed test or check is an error.
     pub(super) fn run(&self, job: &Job<'_>, tools: &Tools) -> Result<()> {
         let (queue, problems) = (Mutex::new(self.runs.iter()), Mutex::new(Vec::new()));
@@ -103,7 +121,7 @@ impl Plan {
 }
 
 impl Run {
-    /// One run for the program's property tests, and one for its other tests.
+    /// One run for the program's property tests, which follow no model, and one for its other tests.
     fn of_test(test: &Program) -> [Run; 2] {
         let run = |part: &str, evidence, filter: &str| Run {
             name: format!("test-{}-{}-{part}", test.package, test.name),
@@ -160,16 +178,34 @@ impl Run {
     }
 }
 
+fn evidence_of(kind: &str) -> Evidence {
+    match kind {
+        "planted" => Evidence::Nothing,
+        kind if EXHAUSTIVE.contains(&kind) => Evidence::Exhaustive,
+        _ => Evidence::Sampled,
+    }
+}
+
+/// The kinds of check in a test program's `--list`, except planted defects.
+pub(super) fn kinds(list: &str) -> Result<BTreeSet<&str>> {
+    let mut kinds = BTreeSet::new();
+    for name in list.lines().filter_map(|line| line.strip_suffix(": test")) {
+        let parts = Vec::from_iter(name.split("::"));
+        let [_, _, kind, _] = parts[..] else { bail!("expected protocol::model::kind::scope, got {name:?}") };
+        if evidence_of(kind) != Evidence::Nothing {
+            kinds.insert(kind);
+        }
+    }
+    ensure!(!kinds.is_empty(), "the test program lists no check");
+    Ok(kinds)
+}
+
 /// The scopes to run, from the output of `quorate list`, and notes on them. A scope counts as the weakest of its
 /// checks, and not at all if one has a planted defect.
 pub(super) fn scopes(list: &str, is_quick: bool) -> Result<(Vec<Scope>, Vec<String>)> {
     let mut checks: BTreeMap<(&str, String), Vec<(Evidence, bool)>> = BTreeMap::new();
     for Check { protocol, kind, scope, tier } in listing::checks(list)? {
-        let evidence = match kind {
-            "planted" => Evidence::Nothing,
-            kind if EXHAUSTIVE.contains(&kind) => Evidence::Exhaustive,
-            _ => Evidence::Sampled,
-        };
+        let evidence = evidence_of(kind);
         if tier != "deep" && !WITHOUT_CORE.contains(&protocol) {
             // `--scope` ignores case.
             let is_wanted = tier == "quick" || !is_quick;

@@ -1,5 +1,5 @@
 use super::counts::{self, Counts, Coverage};
-use super::runs::scopes;
+use super::runs::{kinds, scopes};
 use super::{Evidence, reasons, report, tools, variants};
 use crate::fixture::{assert_fails, repository};
 use crate::tree::Files;
@@ -48,6 +48,37 @@ fn a_line_counts_for_its_strongest_evidence_and_building_the_scopes_is_none() {
     let row = "| lock | 5 / 2 | 20.0 / 0.0 | 20.0 / 50.0 | 20.0 / 0.0 | **60.0 / 50.0** | 20.0 / 0.0 | 20.0 / 50.0 |\n";
     assert!(report::summary(&coverage, false).ends_with(row), "{}", report::summary(&coverage, false));
     assert!(report::modules(&coverage).contains("| lock/tree | 5 / 2 |"));
+}
+
+#[test]
+fn the_table_of_plain_cargo_test_counts_only_checks_and_shipped_files() {
+    let mut coverage = coverage();
+    coverage.lines.insert(("lock/native/queue.rs".to_owned(), 1), Evidence::Nothing);
+    coverage.remove(super::LIBRARY);
+
+    let table = report::of_checks(&coverage);
+    assert!(table.ends_with("| lock | 5 / 2 | 20.0 / 0.0 | 20.0 / 50.0 | **40.0 / 50.0** |\n"), "{table}");
+}
+
+#[test]
+fn plain_cargo_test_is_measured_by_kind_without_planted_defects() {
+    let list = "\
+paxos::core::refinement::duel: test
+paxos::core::planted::p09: test
+balance::handles::exhaustive::random: test
+lock::data-tree::proptest::lock-tree: test
+node::locks::refinement::lock-two: test
+";
+    assert_eq!(Vec::from_iter(kinds(list).unwrap()), ["exhaustive", "proptest", "refinement"]);
+    assert_fails(kinds("paxos::core::random: test\n"), "expected protocol::model::kind::scope");
+    assert_fails(kinds("paxos::core::planted::p09: test\n"), "lists no check");
+}
+
+#[test]
+fn the_table_in_the_manual_has_the_columns_of_the_report() {
+    let page = std::fs::read_to_string(repository().join(super::PAGE)).unwrap();
+    let summary = report::summary(&coverage(), false);
+    assert_eq!(report::losses(&page, &summary.replace("60.0 / 50.0", "100.0 / 100.0")), [""; 0]);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::cli::CHECK_JSON;
 use crate::job::Job;
-use crate::results;
+use crate::{results, sentences};
 use anyhow::Result;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
@@ -22,7 +22,7 @@ pub(super) fn test(job: &mut Job<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Runs the checks that the tests have not run, and compares all results with the pinned ones. The program links the
+/// Runs the checks that the tests have not run, and compares all results and sentences with the pinned ones. The program links the
 /// libraries that the tests built, which have overflow checks.
 pub(super) fn full_tier(job: &mut Job<'_>) -> Result<()> {
     let check =
@@ -33,5 +33,7 @@ pub(super) fn full_tier(job: &mut Job<'_>) -> Result<()> {
         job.run(&check)?;
     }
 
-    results::compare(job.root, CHECK_JSON.as_ref())
+    results::compare(job.root, CHECK_JSON.as_ref())?;
+    let found = sentences::current(job)?;
+    sentences::compare(job.root, &found)
 }
