@@ -34,7 +34,7 @@
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
 //! `checks/registry/src/lib.rs`).
 //!
-//! No model has request limits or zones. `fleets` and `outages` state their claims directly on
+//! No model has request limits, zones or costs. `fleets`, `outages` and `sickness` state their claims directly on
 //! the code, and loom races two threads for a host's last permit. No model has reloads either:
 //! `handles` searches reloads of the policy and the limit, loom races a reload with a request, and
 //! `impl/tests/core/tests/core/balance/reload.rs` tests the other settings.
@@ -55,6 +55,7 @@ pub mod outages;
 pub mod refine;
 mod renamed;
 pub mod requests;
+mod sickness;
 
 pub use legacy::{keys, queries, registry, registry_on_paxos};
 pub use quorate_model_checks::balance::PROTOCOL;
@@ -83,6 +84,7 @@ pub fn register_shipped(registry: &mut Registry) {
     health::register_shipped(registry);
     requests::register(registry);
     refine::proptest::register(registry);
+    sickness::register(registry);
 }
 
 #[doc(hidden)]

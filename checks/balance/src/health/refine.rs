@@ -101,7 +101,8 @@ impl Refines for RefinesCheck {
     }
 
     fn unevaluated(&self) -> Vec<(&'static str, &'static str)> {
-        vec![("RB-L4", "the scope bounds the timers; the model `registered` checks it on the code")]
+        let why = "the scope bounds the timers; on shipped code it is only sampled, as a part of ND-L10";
+        vec![("RB-L4", why)]
     }
 }
 

@@ -11,8 +11,8 @@ use quorate::{
     trace::Form,
 };
 use quorate_core::catalog::{
-    self as code, Catalog, Check, Condition, Definition, Entry, Name, Node, Record, Service, Session, Status,
-    Target, Transaction,
+    self as code, Catalog, Check, Condition, Definition, Entry, Name, Node, Record, Requirement, Service,
+    Session, Status, Target, Transaction,
 };
 use quorate_machine::Replicated;
 use quorate_model::balance::catalog::{
@@ -46,9 +46,22 @@ pub(crate) fn register(registry: &mut Registry) {
 
 /// The catalog, with the claim that it refines `model` in that model's transactions.
 pub(super) fn refining(model: model::Catalog) -> Refinement<RefinesCatalog> {
+    let offer = if model.has_pairs { offer::<true> } else { offer::<false> };
+    refining_in(model, offer)
+}
+
+/// Like [`refining`], with single operations and the conditional writes that the model has no operation for.
+pub(super) fn with_conditions(model: model::Catalog) -> Refinement<RefinesCatalog> {
+    refining_in(model, |applied| [offer::<false>(applied), conditional_writes(applied)].concat())
+}
+
+fn refining_in(
+    model: model::Catalog,
+    offer: fn(&Applied<Catalog>) -> Vec<Transaction>,
+) -> Refinement<RefinesCatalog> {
     let sequences = Sequences {
         begin: vec![transaction(action::setup())],
-        offer: if model.has_pairs { offer::<true> } else { offer::<false> },
+        offer,
         longest: model.longest,
         kinds: model.kinds(),
         kind: |transaction| abstract_operation(&transaction.operations[0]).kind(),
@@ -60,6 +73,26 @@ pub(super) fn refining(model: model::Catalog) -> Refinement<RefinesCatalog> {
 
 fn offer<const HAS_PAIRS: bool>(applied: &Applied<Catalog>) -> Vec<Transaction> {
     action::offered(&abstract_state(applied), HAS_PAIRS).into_iter().map(transaction).collect()
+}
+
+/// Deletions of a key under each condition. The model states a condition as a write that is refused in the same cases, and
+/// whose effect the deletion hides.
+fn conditional_writes(applied: &Applied<Catalog>) -> Vec<Transaction> {
+    let mut transactions = Vec::new();
+    for key in 0..2 {
+        let delete = |index| code::Operation::Delete(target(Id::Key(key)), index);
+        let index = applied.machine.index(&query(Query::Key(key)));
+        transactions.extend([0, index - 1, index, index + 1].map(|index| vec![delete(Some(index))]));
+
+        let mut requirements = vec![Requirement::Holder(name(0)), Requirement::Holder(name(1))];
+        requirements.extend([index, index + 1].map(Requirement::Index));
+        let guarded = |requirement| vec![code::Operation::Require(name(key), requirement), delete(None)];
+        transactions.extend(requirements.into_iter().map(guarded));
+
+        let create = code::Operation::put(Entry::new(&name(key), &[1]));
+        transactions.push(vec![code::Operation::Require(name(key), Requirement::Missing), create]);
+    }
+    transactions.into_iter().map(Transaction::from).collect()
 }
 
 impl Mapping for RefinesCatalog {
@@ -86,7 +119,15 @@ impl Mapping for RefinesCatalog {
         _: &Applied<Catalog>,
         walk: &mut Walk<'_, model::Catalog>,
     ) {
-        walk.take(transaction.operations.iter().map(abstract_operation).collect());
+        let mut action: Action = transaction.operations.iter().map(abstract_operation).collect();
+
+        // A missing key passes the test of its index.
+        if let [code::Operation::Delete(Target::Entry(key), Some(index))] = &transaction.operations[..]
+            && walk.state().records.contains_key(&Id::Key(number(key)))
+        {
+            action.insert(0, Operation::Set(number(key), Some(*index)));
+        }
+        walk.take(action);
     }
 
     fn same(&self, wanted: &Action, named: &Action) -> bool {
@@ -253,6 +294,9 @@ fn abstract_operation(operation: &code::Operation) -> Operation {
         Code::Renew(session) => Operation::Renew(number(session)),
         Code::Acquire(it, session) => Operation::Acquire(number(&it.key), number(session)),
         Code::Release(it, session) => Operation::Release(number(&it.key), number(session)),
+        Code::Require(key, Requirement::Index(index)) => Operation::Set(number(key), Some(*index)),
+        Code::Require(key, Requirement::Missing) => Operation::Set(number(key), Some(0)),
+        Code::Require(key, Requirement::Holder(session)) => Operation::Release(number(key), number(session)),
         Code::Delete(target, _) => Operation::Delete(abstract_id(target)),
         Code::DeleteTree(_) => Operation::DeleteTree,
         Code::Elapse(timer, since) => Operation::Elapse(abstract_timer(timer), *since),

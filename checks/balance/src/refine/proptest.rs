@@ -1,16 +1,17 @@
 //! Property tests of picks, health checks, retries and the catalog against their models, with settings that proptest draws.
 
-use super::{catalog, choose, overload};
+use super::{catalog, choose, dispatch, overload};
 use crate::{PROTOCOL, health, requests};
 use quorate::proptest::collection::vec;
 use quorate::proptest::prelude::{Strategy, any};
 use quorate::proptest::sample::select;
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::trace::Form;
-use quorate_core::balance::Retries;
 use quorate_core::balance::health::Config;
+use quorate_core::balance::{self, Retries};
 use quorate_model::balance::catalog::Catalog;
 use quorate_model::balance::choose::{Choose, Panic, Policy};
+use quorate_model::balance::dispatch::{Dispatch, scopes::Focus};
 use quorate_model::balance::overload::{Overload, scopes::Traffic};
 
 const MAX_TRANSACTIONS: usize = 60;
@@ -20,9 +21,13 @@ const MAX_INPUTS: u8 = 30;
 
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
-    let picks = |model| choose::claim::refining(model, None);
-    let check =
-        ProptestCheck::drawn(PROTOCOL, "picks", balancers(), picks, Form::serde().beside_specification());
+    let check = ProptestCheck::drawn(
+        PROTOCOL,
+        "picks",
+        (balancers(), any::<bool>()),
+        picks,
+        Form::serde().beside_specification(),
+    );
     let says =
         "8 requests to 2 to 5 weighted hosts, with changes of health, ejections, slow start and panic mode";
     registry.add(check.scope("balance-picks", says).steps(100).rare(&["Look", "Health", "Drain", "Tick"]));
@@ -47,10 +52,27 @@ pub(crate) fn register(registry: &mut Registry) {
     let says = "under the default policy, bad requests among good ones eject hosts, which return";
     registry.add(check.kind("proptest").scope("balance-outliers", says).steps(MAX_INPUTS.into()).rare(&[]));
 
-    let records = catalog::refining(Catalog::new(MAX_TRANSACTIONS as u64, false, None));
+    let focuses = select(vec![Focus::Registry, Focus::Probes, Focus::Errors, Focus::Faults]);
+    let sick_hosts = |focus| dispatch::refining(Dispatch::new(focus, MAX_INPUTS, None));
+    let form = Form::serde().beside_specification();
+    let check = ProptestCheck::drawn(PROTOCOL, "dispatcher", focuses, sick_hosts, form);
+    let says = "under the default policy, hosts fail requests, probes and checks in every way, and recover";
+    registry.add(check.scope("balance-sick-hosts", says).cases(1_000).steps(MAX_INPUTS.into()));
+
+    let records = catalog::with_conditions(Catalog::new(MAX_TRANSACTIONS as u64, false, None));
     let check = ProptestCheck::new(PROTOCOL, "records", records, Form::serde().beside_specification());
-    let says = "long sequences of operations on two nodes, services, sessions and keys";
+    let says =
+        "long sequences of operations on two nodes, services, sessions and keys, with conditional writes";
     registry.add(check.kind("proptest").scope("balance-catalog", says).steps(MAX_TRANSACTIONS).rare(&[]));
+}
+
+/// Without a dispatcher's costs, the default policy must pick as least requests does.
+fn picks((model, is_default): (Choose, bool)) -> choose::claim::Refining {
+    if is_default && model.policy == Policy::LeastRequests {
+        choose::claim::refining_with(balance::Config::without_panic().policy, model, None)
+    } else {
+        choose::claim::refining(model, None)
+    }
 }
 
 fn balancers() -> impl Strategy<Value = Choose> {

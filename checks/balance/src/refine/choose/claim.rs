@@ -25,17 +25,23 @@ pub struct RefinesChoose(Choose);
 
 /// The claim that the production code refines this model.
 pub fn refining(model: Choose, planted: Option<planted::Defect>) -> Refining {
+    let policy = match model.policy {
+        choose::Policy::Random => Policy::Random,
+        choose::Policy::TwoChoices => Policy::TwoChoices,
+        choose::Policy::LeastRequests => Policy::LeastRequests,
+    };
+    refining_with(policy, model, planted)
+}
+
+/// Like [`refining`], for code with this policy.
+pub(crate) fn refining_with(policy: Policy, model: Choose, planted: Option<planted::Defect>) -> Refining {
     let ejection = Ejection {
         failures: model.failures.into(),
         ticks: Choose::EJECTION.into(),
         percent: model.ejected.into(),
     };
     let config = Config {
-        policy: match model.policy {
-            choose::Policy::Random => Policy::Random,
-            choose::Policy::TwoChoices => Policy::TwoChoices,
-            choose::Policy::LeastRequests => Policy::LeastRequests,
-        },
+        policy,
         panic_threshold: model.threshold.into(),
         panic: match model.panic {
             choose::Panic::Spread => quorate_core::balance::Panic::Spread,
