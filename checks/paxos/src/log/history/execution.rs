@@ -271,7 +271,12 @@ impl Execution {
             }
             Message::PreVote { .. } => self.of(at).misses = true,
             Message::PreGrant { ballot } => {
-                let misses = self.replica(at).is_some_and(|replica| replica.misses);
+                // A leader that has stepped down has no leader either, although it has requested no pre-votes.
+                let has_stepped_down = |replica: &Replica| {
+                    replica.promised != Ballot::ZERO && replica.promised.node == at && !replica.leads
+                };
+                let misses =
+                    self.replica(at).is_some_and(|replica| replica.misses || has_stepped_down(replica));
                 *self.granted.entry(*ballot).or_default().entry(at).or_default() |= misses;
             }
             Message::TimeoutNow { .. } => drop(self.successors.insert(to)),
