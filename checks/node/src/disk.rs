@@ -1,6 +1,6 @@
 //! A disk that deletes all that a checkpoint allows, beside one that ignores checkpoints.
 
-use quorate_core::node::{Chunk, Durable, Entry, Membership, Node, Write};
+use quorate_core::node::{Chunk, DiskSpace, Durable, Entry, Membership, Node, Write};
 use quorate_core::paxos::{self, Ballot, Slot};
 use quorate_machine::{Machine, NodeId};
 use serde::{Deserialize, Serialize};
@@ -11,6 +11,11 @@ const EPOCH_STEP: u64 = 100;
 /// The voters of a configuration, each with the [number](Disk::number) of the disk that may vote.
 pub(crate) fn voters(membership: &Membership) -> impl Iterator<Item = (NodeId, u8)> {
     membership.voters().map(|member| (member.node, member.disk.map_or(0, |epoch| (epoch / EPOCH_STEP) as u8)))
+}
+
+/// The measurement of a disk that no run can fill.
+pub(crate) fn ample() -> DiskSpace {
+    DiskSpace::new(0, 1 << 30)
 }
 
 /// The disk of a server.

@@ -21,7 +21,7 @@
 //! | `forgetting/` | the scopes, runs and properties with disks that forget |
 //! | `agent/` | the catalog's agent; the mappings to `watchers`, `health` and `clock` |
 //! | `operator.rs`, `members/` | changes of the membership: their requests, scopes and properties |
-//! | `whole/` | random runs of all features, against all models |
+//! | `whole/` | random runs and property tests of all features, against all models; backups and small disks |
 //! | `hosts/` | the agent of an application host, while servers fail |
 //!
 //! To test this crate, run `cargo test --workspace --test quick --test other-quick node::` in the repository.
@@ -76,7 +76,7 @@ pub fn register(registry: &mut Registry) {
     deviations::register(registry);
 }
 
-/// Adds the complete searches, and the refutation of the lease without its assumption.
+/// Adds the complete searches, the property tests, and the refutation of the lease without its assumption.
 #[inline]
 pub fn register_searches(registry: &mut Registry) {
     // The clients of these scopes use either ZooKeeper's sessions and tree, or Consul's catalog.
@@ -87,6 +87,7 @@ pub fn register_searches(registry: &mut Registry) {
         }
     }
     locks::register(registry);
+    whole::proptest::register(registry);
     let refuted = search(scopes::paused()).only(&["ND-S9"]).violated("ND-S9", 5);
     registry.add(Check::from(refuted.stop(Stop::FirstViolation).in_tier(Tier::Quick)).also_in("lock"));
     sessions::register(registry);

@@ -16,7 +16,7 @@ use quorate_core::paxos::{self, ReplicaRole, TimerKind};
 use quorate_machine::NodeId;
 use quorate_spec::{Spec, Tier};
 
-const FOUNDERS: u16 = 3;
+pub(crate) const FOUNDERS: u16 = 3;
 const CLIENTS: usize = 3;
 
 /// A batch of random runs.
@@ -78,7 +78,11 @@ pub(crate) fn model(scope: Bounds) -> Model {
 
 /// Settings so small that windows and queues fill up, sessions end over several entries, and a server that lags needs a snapshot.
 pub(crate) fn settings() -> Config {
-    let mut config = Config::new(FOUNDERS);
+    cramped(Config::new(FOUNDERS))
+}
+
+/// `config` with the sizes and times of [`settings`].
+pub(crate) fn cramped(mut config: Config) -> Config {
     config.log =
         paxos::Config { window: 4, batch: 2, queue: 4, retain: 2, chunks: 2, chosen_every: 4, ..config.log };
     (config.tick_ms, config.min_session_ms, config.max_session_ms) = (1, 8, 8);
@@ -139,12 +143,23 @@ fn pick(model: &Refining, world: &State, random: &mut Random) -> Option<Event<Pa
 }
 
 /// Draws one of the enabled events, by their weights.
-pub(crate) fn draw<M: Spec>(
+pub(crate) fn draw<M: Spec<Action: Clone>>(
     model: &M,
     world: &M::State,
     random: &mut Random,
     weight: &dyn Fn(&M::Action) -> usize,
 ) -> Option<M::Action> {
+    draw_many(model, world, random, weight, 1).pop()
+}
+
+/// Makes `count` independent draws. The result is empty if no event has a weight.
+pub(crate) fn draw_many<M: Spec<Action: Clone>>(
+    model: &M,
+    world: &M::State,
+    random: &mut Random,
+    weight: &dyn Fn(&M::Action) -> usize,
+    count: usize,
+) -> Vec<M::Action> {
     let mut events = Vec::new();
     model.actions(world, &mut events);
 
@@ -155,8 +170,8 @@ pub(crate) fn draw<M: Spec>(
         ends.push(total);
     }
 
-    let drawn = random.below(total.max(1));
-    ends.iter().position(|end| drawn < *end).map(|index| events.swap_remove(index))
+    let draws = (0..count).map(|_| random.below(total.max(1)));
+    draws.filter_map(|drawn| events.get(ends.partition_point(|end| *end <= drawn)).cloned()).collect()
 }
 
 pub(crate) fn weight(world: &State, event: &Event<Party>) -> usize {
@@ -176,6 +191,7 @@ pub(crate) fn weight(world: &State, event: &Event<Party>) -> usize {
             }
             _ if *node == members::OPERATOR => 0,
             (Some(Member::Client(client)), Member::Client(action)) => weight_of_action(client, *action),
+            (Some(Member::Server(_)), Member::Server(Request::DiskSpace(_))) => 12,
             (Some(Member::Server(_)), Member::Server(_)) => 2,
             _ => 0,
         },

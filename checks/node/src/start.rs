@@ -65,6 +65,11 @@ pub(crate) fn servers(world: &State) -> u16 {
 /// Ready servers, led by server 0.
 pub(crate) fn elected(nodes: Vec<node::Config>) -> Cluster<Server> {
     let disks = (0..nodes.len() as u16).map(NodeId).map(Disk::blank).collect();
+    elected_on(nodes, disks)
+}
+
+/// Like [`elected`], on these disks.
+pub(crate) fn elected_on(nodes: Vec<node::Config>, disks: Vec<Disk>) -> Cluster<Server> {
     let wiring = Wiring {
         dead_link: None,
         reaches_clients: true,

@@ -10,7 +10,7 @@
 //! | the code | `impl/core/src/paxos` |
 //! | the model | `model/src/paxos/log` |
 //! | the mapping, and the scopes that are searched | `checks/paxos/src/log/refine/mapping.rs`, `checks/paxos/src/log/scopes.rs` |
-//! | proptest | `checks/paxos/src/log/proptest.rs` |
+//! | proptest | `checks/paxos/src/log/proptest.rs`, with the cases of `checks/paxos/src/cases.rs` |
 //! | loom, for the libraries' server and its channel | `checks/tests/loom/tests/refine/paxos.rs` |
 //! | the bench | `benches/benches/paxos.rs` |
 //!
@@ -33,6 +33,7 @@
 //!
 //! To test this crate, run `cargo test --workspace --test quick --test other-quick --test checks paxos::` in the repository.
 
+mod cases;
 pub mod log;
 pub mod refine;
 mod renamed;
@@ -55,10 +56,11 @@ pub fn register(registry: &mut Registry) {
     log::demonstration::register(registry);
 }
 
-/// Registers only the checks of shipped code: those of the replica.
+/// Registers only the checks of shipped code: those of the replica, and the property test of the server.
 #[inline]
 pub fn register_shipped(registry: &mut Registry) {
     log::register(registry);
+    server::proptest::register(registry);
 }
 
 #[doc(hidden)]

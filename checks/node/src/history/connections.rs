@@ -3,7 +3,7 @@
 use super::log::Log;
 use super::verdicts::{Mechanism, Rule, Verdicts};
 use crate::client::{PING, REGISTER, WriteId};
-use quorate_core::lock::{Operation, Outcome, SessionId, Zxid};
+use quorate_core::lock::{Error, Operation, Outcome, SessionId, Zxid};
 use quorate_core::node::{Body, ClientRequest, ConnectResponse, Message};
 use quorate_flat::Map;
 use quorate_machine::{Connection, NodeId};
@@ -15,6 +15,9 @@ pub(crate) struct Connections {
     all: Map<Connection, Traffic>,
     /// The newest write that was acknowledged to any client.
     pub(crate) acknowledged: Zxid,
+    /// Whether some server has been told that its disk is short of space.
+    #[serde(skip)]
+    pub(super) may_lack_room: bool,
 }
 
 /// The traffic of one connection.
@@ -116,6 +119,9 @@ impl Connections {
             }
             Message::Reply { on, xid, zxid, body, .. } => {
                 let reply = Reply { id: WriteId { on: *on, xid: *xid }, zxid: *zxid, body, log };
+                if is_out_of_room(body) && !self.may_lack_room {
+                    reply.judge(verdicts, Rule::Replies, false, "is a refusal, although every disk has room");
+                }
                 self.acknowledged =
                     self.acknowledged.max(traffic.reply(&reply, verdicts).unwrap_or_default());
             }
@@ -146,6 +152,11 @@ impl Connections {
             verdicts.note(Mechanism::Pipeline);
         }
     }
+}
+
+/// Whether the reply refuses a write for lack of space.
+pub(crate) fn is_out_of_room(body: &Body) -> bool {
+    matches!(body, Body::Refused(error) | Body::MultiFailed(_, error) if *error == Error::QuotaExceeded.into())
 }
 
 fn sets_register(operation: &impl AsRef<Operation>) -> bool {
@@ -199,6 +210,7 @@ impl Traffic {
         let at = self.unanswered.iter().position(|(xid, _)| *xid == reply.id.xid);
         reply.judge(verdicts, Rule::Replies, at == Some(0), "is not for the oldest unanswered request");
         match (self.unanswered.remove(at?)?.1, reply.body) {
+            (Request::Write, body) if is_out_of_room(body) => self.refused(reply, verdicts),
             (Request::Write, _) => return self.written(reply, verdicts),
             (Request::Read { watch }, Body::Data(Some(data), stat)) => {
                 self.read(reply, WriteId::decode(data).map(|write| (stat.changed, write)), verdicts);
@@ -217,7 +229,14 @@ impl Traffic {
         None
     }
 
-    /// No write of these clients can fail: a server closes a connection whose session has moved or ended.
+    /// A refused write has not taken effect, and [`Connections::take_effect`] fails if it does so later.
+    fn refused(&mut self, reply: &Reply, verdicts: &mut Verdicts) {
+        let is_unexecuted = self.unexecuted.pop_front() == Some(reply.id.xid);
+        reply.judge(verdicts, Rule::Replies, is_unexecuted, "refuses a write that has taken effect");
+        verdicts.note(Mechanism::Refusal);
+    }
+
+    /// No write of these clients can fail for another reason: a server closes a connection whose session has moved or ended.
     fn written(&mut self, reply: &Reply, verdicts: &mut Verdicts) -> Option<Zxid> {
         let outcome = match reply.body {
             Body::Written(outcome) => Some(outcome),

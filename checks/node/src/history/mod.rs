@@ -13,10 +13,12 @@ mod verdicts;
 
 pub(crate) use agents::{Agents, Pending};
 pub(crate) use changes::Changes;
+pub(crate) use connections::is_out_of_room;
 pub(crate) use observers::{Observer, StateOf};
 pub(crate) use verdicts::{Mechanism, Rule};
 
 use crate::client::Client;
+use crate::disk::ample;
 use crate::server::{Notice, Server};
 use clocks::Clocks;
 use connections::Connections;
@@ -24,7 +26,7 @@ use log::Log;
 use observers::AnyObserver;
 use quorate::world::{Ghost, Member, Observation, Shared};
 use quorate_core::lock::SessionId;
-use quorate_core::node::Write;
+use quorate_core::node::{Request, Write};
 use quorate_core::paxos::{self, Slot};
 use quorate_flat::Set;
 use quorate_machine::NodeId;
@@ -170,6 +172,9 @@ impl Ghost<Party> for History {
                 self.verdicts.note(Mechanism::Batch);
             }
             Observation::DiskLost(_) => self.changes.iter_mut().for_each(|changes| changes.wipe(at)),
+            Observation::Requested { request: Member::Server(Request::DiskSpace(space)), .. } => {
+                self.connections.may_lack_room |= *space != ample();
+            }
             Observation::Crashed => self.connections.crash(at),
             _ => return,
         }

@@ -47,6 +47,8 @@ pub(crate) enum Mechanism {
     Replacement,
     /// A change was refused, because another came first.
     Conflict,
+    /// A write was refused for lack of disk space.
+    Refusal,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]

@@ -23,6 +23,13 @@ pub(super) fn fencing(claims: &mut Claims<Model>) {
         .when(|_, world| locks(world).findings.was_applied(Rule::Fencing));
 }
 
+pub(crate) fn event_zxids(claims: &mut Claims<Model>) {
+    let text = "the zxid of a watch event is that of the entry that fired it";
+    claims
+        .always("ND-S91", text, |_, world| locks(world).findings.on(Rule::EventZxid))
+        .when(|_, world| locks(world).findings.was_applied(Rule::EventZxid));
+}
+
 pub(super) fn tokens_grow(claims: &mut Claims<Model>) {
     let text = "monotonic tokens: a later grant to an open session has a greater fencing token";
     claims

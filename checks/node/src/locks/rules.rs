@@ -15,6 +15,7 @@ pub(super) enum Rule {
     Watches,
     Monotonic,
     Results,
+    EventZxid,
 }
 
 /// The rules that were applied, each with its first violation.

@@ -16,6 +16,7 @@ use quorate_core::node::{Read, WatchKind};
 use quorate_machine::NodeId;
 
 pub(crate) use super::prelude::SET_UP;
+pub(crate) use super::property::event_zxids;
 
 pub(crate) const PROPERTIES: [Property; 11] = [
     property::fencing,

@@ -3,6 +3,7 @@
 use super::rules::{Findings, Rule};
 use super::versions::{Version, Versions, is_readable, parent};
 use super::watches::Watches;
+use crate::history::is_out_of_room;
 use quorate_core::lock::watches::Interest;
 use quorate_core::lock::{Change, Error, Operation, Outcome, SessionId, Tree, Zxid};
 use quorate_core::node::{Body, ClientRequest, ConnectResponse, Message, Read};
@@ -31,6 +32,8 @@ struct Stream {
     watches: Watches,
     /// The events that a `SetWatches` has caused. They are judged with its reply, which has the zxid.
     restored: Vec<Change>,
+    /// The zxid that the server has announced for the next event.
+    event_zxid: Option<Zxid>,
 }
 
 impl Traffic {
@@ -52,6 +55,7 @@ impl Traffic {
                     unanswered: VecDeque::new(),
                     watches: Watches::default(),
                     restored: Vec::new(),
+                    event_zxid: None,
                 };
                 self.open.insert(*on, stream);
             }
@@ -75,12 +79,14 @@ impl Traffic {
                 let why = || format!("{on} resumes session {}, which has ended", session.0);
                 findings.judge(Rule::EndedSession, !stream.is_too_late, why);
             }
+            Message::EventZxid(_, zxid) => stream.event_zxid = Some(*zxid),
             Message::Event(_, event) if stream.is_restoring() => stream.restored.push(event.clone()),
             Message::Event(on, event) => {
                 let is_due = stream.watches.take(event, versions, self.executed[&stream.server]);
                 let why =
                     || format!("{on} gets the event {event:?}, which is not the next one of its watches");
                 findings.judge(Rule::Watches, is_due, why);
+                stream.judge_event_zxid(findings);
             }
             Message::Reply { xid, zxid, body, .. } => stream.reply(*xid, *zxid, body, versions, findings),
             Message::Closed(on) => _ = self.open.remove(on),
@@ -105,6 +111,16 @@ impl Traffic {
 impl Stream {
     fn is_restoring(&self) -> bool {
         matches!(self.unanswered.front(), Some((_, ClientRequest::SetWatches(..))))
+    }
+
+    /// All servers have the same settings, so once one event has had a zxid, all must.
+    fn judge_event_zxid(&mut self, findings: &mut Findings) {
+        let found = self.event_zxid.take();
+        if found.is_some() || findings.was_applied(Rule::EventZxid) {
+            let expected = self.watches.fired_upto;
+            let why = || format!("{} gets an event of zxid {} with {found:?}", self.on, expected.0);
+            findings.judge(Rule::EventZxid, found == Some(expected), why);
+        }
     }
 
     fn reply(&mut self, xid: i32, zxid: Zxid, body: &Body, versions: &Versions, findings: &mut Findings) {
@@ -193,6 +209,8 @@ fn is_result(request: &ClientRequest, body: &Body, version: &Version) -> bool {
                     .zip(outcomes)
                     .all(|(it, outcome)| is_outcome(it.as_ref(), outcome, version))
         }
+        // Such a multi has no entry. ND-S3 judges whether it may be refused.
+        (ClientRequest::Multi(_), Body::MultiFailed(..)) if is_out_of_room(body) => true,
         (ClientRequest::Multi(_), Body::MultiFailed(..)) => version.changes.is_empty(),
         (ClientRequest::Write(_) | ClientRequest::Multi(_), _) => matches!(body, Body::Refused(_)),
         _ => true,

@@ -10,7 +10,7 @@ use quorate_flat::Set;
 pub(super) struct Watches {
     armed: Set<(String, Interest)>,
     /// The entries up to this one have fired their watches.
-    fired_upto: Zxid,
+    pub(super) fired_upto: Zxid,
     /// The events of that entry that are not yet sent. They may come in any order, except that a node's deletion precedes its creation.
     due: Vec<Change>,
 }

@@ -1,12 +1,12 @@
 //! Bounded liveness in random runs: a copy of the world goes on without faults, until every member has taken a write.
 
 use crate::client::{Action, Client};
-use crate::disk::{Disk, voters};
+use crate::disk::{Disk, ample, voters};
 use crate::history::Party;
-use crate::server::Server;
+use crate::server::{Server, connected};
 use crate::start::{Model, State};
 use quorate::world::{Event, Member};
-use quorate_core::node::{Body, Membership, Message, Node, Timer};
+use quorate_core::node::{Body, Membership, Message, Node, Request, Timer};
 use quorate_core::paxos::{ReplicaRole, TimerKind};
 use quorate_flat::Set;
 use quorate_machine::{Effect, Machine, NodeId, cluster::Cluster};
@@ -93,8 +93,23 @@ pub(crate) fn copy(model: &Model, world: &State) -> Cluster<Server> {
         disks.push(Disk::blank(id));
     }
 
+    let has_measured_disks = setup.nodes[0].disk_space.is_some();
     setup.prepared = prepared;
-    Cluster::on(setup, disks)
+    let mut cluster = Cluster::on(setup, disks);
+    if has_measured_disks {
+        make_room(&mut cluster);
+    }
+    cluster
+}
+
+/// A lack of disk space ends with the other faults. A new connection makes a server report its space at once.
+fn make_room(cluster: &mut Cluster<Server>) {
+    for server in cluster.nodes() {
+        cluster.ask(server, Request::DiskSpace(ample()));
+        for peer in cluster.nodes().filter(|peer| *peer != server) {
+            cluster.ask(server, connected(NodeId(peer)));
+        }
+    }
 }
 
 /// A follower's election timer fires only while its configuration has no leader.
@@ -116,16 +131,26 @@ pub(crate) fn tick(cluster: &mut Cluster<Server>, phase: u16) {
 }
 
 fn takes_write(cluster: &mut Cluster<Server>, server: NodeId, attempt: u16) -> bool {
+    matches!(reply_to(cluster, server, attempt, Action::Write), Some(Body::Written(_)))
+}
+
+/// The reply that a new client gets at once. Each attempt at one server needs a number of its own.
+pub(crate) fn reply_to(
+    cluster: &mut Cluster<Server>,
+    server: NodeId,
+    attempt: u16,
+    action: Action,
+) -> Option<Body> {
     let id = NodeId(100 + attempt);
     let mut client = Client::new(id, 0);
     cluster.sent.clear();
-    for (to, message) in [Action::Connect(server), Action::Write].into_iter().filter_map(|it| client.act(it))
-    {
+    for (to, message) in [Action::Connect(server), action].into_iter().filter_map(|it| client.act(it)) {
         cluster.deliver((id, to, message));
     }
     cluster.deliver_all();
-    cluster
-        .sent
-        .iter()
-        .any(|(_, to, message)| *to == id && matches!(message, Message::Reply { body: Body::Written(_), .. }))
+
+    cluster.sent.iter().find_map(|(_, to, message)| match message {
+        Message::Reply { body, .. } if *to == id => Some(body.clone()),
+        _ => None,
+    })
 }

@@ -9,7 +9,7 @@ use crate::operator::founders;
 use quorate_core::batch::Batch;
 use quorate_core::lock::SessionId;
 use quorate_core::node::{
-    self, Callers, Entry, MembershipRequest, Message, Node, Request, Timer, Write, inspect,
+    self, Body, Callers, Entry, MembershipRequest, Message, Node, Request, Timer, Write, inspect,
 };
 use quorate_core::paxos::{self, Slot, Value};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Labelled, Machine, NodeId, RequestId};
@@ -257,7 +257,8 @@ impl Server {
 
     fn pass_on(&self, effect: Effect<Node>, effects: &mut Effects<Server>) {
         match effect {
-            Effect::Send { to, message } if message.connection().is_some() => {
+            Effect::Send { to, mut message } if message.connection().is_some() => {
+                unpack_listing(&mut message);
                 effects.publish(Notice::Answered(message.clone()));
                 if self.wiring.reaches_clients {
                     effects.send(to, message);
@@ -275,6 +276,15 @@ impl Server {
             Effect::CancelTimer(kind) => effects.cancel_timer(kind),
             Effect::Reply { .. } | Effect::Publish(_) => {}
         }
+    }
+}
+
+/// On the wire, a packed list of children is the same reply as a plain one.
+fn unpack_listing(message: &mut Message) {
+    if let Message::Reply { body, .. } = message
+        && let Body::Listing(names, stat) = body
+    {
+        *body = Body::Children(names.iter().map(String::from).collect(), *stat);
     }
 }
 

@@ -12,7 +12,7 @@ use quorate_core::lock::{Password, SessionId, Zxid};
 use quorate_core::node::{
     ClientRequest, Config, ConnectRequest, ConnectResponse, Message, Node, Operation, Read, Timer, inspect,
 };
-use quorate_core::paxos::Ballot;
+use quorate_core::paxos::{Ballot, TimerKind};
 use quorate_machine::{Connection, NodeId, cluster::Cluster};
 
 /// The ticks that an expiry may take beyond the timeout: one for the last heartbeat, and the leader's extra tick.
@@ -25,6 +25,9 @@ const PASSWORD: Password = [1; 16];
 
 /// Above the xids of a world's clients.
 const XID: i32 = 1 << 30;
+
+/// How often a client tries a handshake that snapshots interrupt.
+const MAX_HANDSHAKES: usize = 4;
 
 /// A client that repeats one request.
 struct User {
@@ -63,6 +66,11 @@ pub(super) fn isolated_servers_release(model: &Model, world: &State) -> Result<(
     once_settled(model, world, |_| {}, Calm::isolate_follower)
 }
 
+/// The leader stays, although the election timer of each member fires in turn.
+pub(super) fn leader_stays(model: &Model, world: &State) -> Result<(), String> {
+    once_settled(model, world, |_| {}, Calm::time_out_in_turn)
+}
+
 /// Calls `meanwhile` before each tick until the cluster has settled, and then `judge`.
 fn once_settled(
     model: &Model,
@@ -72,6 +80,7 @@ fn once_settled(
 ) -> Result<(), String> {
     let config = model.scope().config.server.nodes[0];
     let mut calm = Calm { cluster: copy(model, world), config, now: 0, connections: 0 };
+    let mut last_fault = None;
 
     while calm.now < 2 * TICKS {
         let was_settled = calm.is_settled();
@@ -85,13 +94,15 @@ fn once_settled(
             if verdict.is_ok() || calm.term() == term {
                 return verdict.map_err(|fault| format!("if faults stop here, {fault}"));
             }
+            last_fault = verdict.err();
         }
     }
 
     if has_lost_majority(world, calm.nodes()) {
         return Ok(());
     }
-    Err(format!("after {} ticks without faults, a member is not ready, or waits for a command", calm.now))
+    let fault = last_fault.as_deref().unwrap_or("a member is not ready, or waits for a command");
+    Err(format!("after {} ticks without faults, {fault}", calm.now))
 }
 
 impl Calm {
@@ -239,13 +250,14 @@ impl Calm {
         let mut users = self.readers();
         let servers: Vec<NodeId> = self.members().map(Node::id).collect();
         for &server in &servers {
-            users.push(self.moved_session(servers[0], server)?);
+            users.push(self.despite_snapshots(|calm| calm.moved_session(servers[0], server))?);
 
             let write = ClientRequest::Write(Operation::check(REGISTER.to_owned(), None));
             for (asked_ms, request) in
                 [(0, read()), (0, ClientRequest::Ping), (u32::MAX, write), (u32::MAX, ClientRequest::Sync)]
             {
-                users.push(User { request, ..self.connect(server, None, asked_ms)? });
+                let user = self.despite_snapshots(|calm| calm.connect(server, None, asked_ms))?;
+                users.push(User { request, ..user });
             }
         }
 
@@ -260,13 +272,31 @@ impl Calm {
             let notices = std::mem::take(&mut self.cluster.notices);
             for user in &mut users {
                 if notices.contains(&(user.server.0, Notice::Installed)) {
-                    self.reconnect(user)?;
+                    self.despite_snapshots(|calm| calm.reconnect(user))?;
                 } else if is_due(user) {
                     self.check_served(user)?;
                 }
             }
         }
         Ok(())
+    }
+
+    /// Repeats handshakes that fail while a server installs a snapshot, as a client would. Their own entries can cause that
+    /// snapshot, if the leader retains little of its log.
+    fn despite_snapshots<T>(
+        &mut self,
+        mut attempt: impl FnMut(&mut Calm) -> Result<T, String>,
+    ) -> Result<T, String> {
+        for _ in 1..MAX_HANDSHAKES {
+            let earlier = self.cluster.notices.len();
+            let result = attempt(self);
+            let has_installed =
+                self.cluster.notices[earlier..].iter().any(|(_, notice)| *notice == Notice::Installed);
+            if result.is_ok() || !has_installed {
+                return result;
+            }
+        }
+        attempt(self)
     }
 
     /// A server that installs a snapshot closes its connections. Their sessions must survive that.
@@ -310,6 +340,23 @@ impl Calm {
             "session {} {fault}, although its client {kind} at server {server} three times in each timeout",
             session.0
         ))
+    }
+
+    fn time_out_in_turn(&mut self) -> Result<(), String> {
+        let term = self.term();
+        let members: Vec<NodeId> = self.members().map(Node::id).collect();
+
+        for server in members {
+            self.cluster.timer(server.0, Timer::Log(TimerKind::Election));
+            self.cluster.deliver_all();
+            self.tick();
+            if self.term() != term {
+                return Err(format!(
+                    "one election timeout of server {server} ends the term of a healthy leader"
+                ));
+            }
+        }
+        Ok(())
     }
 
     fn stay_silent(&mut self) -> Result<(), String> {

@@ -18,6 +18,7 @@ mod silence;
 mod slowness;
 mod timeouts;
 
+pub(crate) use property::keeps_leader;
 pub(crate) use slowness::TIERED;
 
 use crate::history::History;

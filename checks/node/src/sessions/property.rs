@@ -1,6 +1,8 @@
 //! The properties of sessions that no model states.
 
-use super::calm::{isolated_servers_release, silent_clients_stay, silent_sessions_end, used_sessions_live};
+use super::calm::{
+    isolated_servers_release, leader_stays, silent_clients_stay, silent_sessions_end, used_sessions_live,
+};
 use super::refine::clock::Clock;
 use crate::history::Party;
 use crate::start::{Model, State};
@@ -71,8 +73,18 @@ pub(super) fn lives_and_ends_after_faults(claims: &mut Claims<Model>) {
         .when_step(is_critical);
 }
 
-fn is_critical(_: &Model, before: &State, event: &Event<Party>, after: &State) -> bool {
+pub(crate) fn keeps_leader(claims: &mut Claims<Model>) {
+    let text = "on one continuation: once faults end, no single election timeout replaces a healthy leader";
+    claims
+        .always_step("ND-L91", text, |model, _, _, after| leader_stays(model, after))
+        .when_step(follows_fault);
+}
+
+fn is_critical(model: &Model, before: &State, event: &Event<Party>, after: &State) -> bool {
+    follows_fault(model, before, event, after) && after.left().next_request.is_multiple_of(4)
+}
+
+fn follows_fault(_: &Model, before: &State, event: &Event<Party>, after: &State) -> bool {
     let leader = |world: &State| world.ghost().log.state.leader();
-    let is_fault = leader(before) != leader(after) || matches!(event, Event::Crash { .. } | Event::Heal);
-    is_fault && after.left().next_request.is_multiple_of(4)
+    leader(before) != leader(after) || matches!(event, Event::Crash { .. } | Event::Heal)
 }

@@ -7,10 +7,10 @@ use crate::client::Action;
 use crate::history::Party;
 use quorate::simulate::Random;
 use quorate::world::{Event, Member};
-use quorate_core::node::Timer;
+use quorate_core::node::{Request, Timer};
 
 /// What a run may leave out: first the features, and from `Transfers` on the faults.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Ingredient {
     Writes,
     Syncs,
@@ -34,6 +34,31 @@ pub(super) enum Ingredient {
 }
 
 impl Ingredient {
+    pub(super) const FEATURES: [Ingredient; 8] = [
+        Self::Writes,
+        Self::Syncs,
+        Self::Pings,
+        Self::Closes,
+        Self::Watches,
+        Self::Locks,
+        Self::Catalog,
+        Self::MemberChanges,
+    ];
+
+    pub(super) const FAULTS: [Ingredient; 11] = [
+        Self::Transfers,
+        Self::Losses,
+        Self::Duplicates,
+        Self::Crashes,
+        Self::LostDisks,
+        Self::CutConnections,
+        Self::OneWayLinks,
+        Self::Partitions,
+        Self::FastClocks,
+        Self::SlowDisks,
+        Self::StalledHolders,
+    ];
+
     fn bit(self) -> u64 {
         1 << self as u32
     }
@@ -49,6 +74,10 @@ impl Mix {
         let features = Ingredient::Transfers.bit() - 1;
         let mut random = Random::new(!seed);
         Mix(random.bits() | (random.bits() & features))
+    }
+
+    pub(super) fn with(ingredients: &[Ingredient]) -> Mix {
+        Mix(ingredients.iter().fold(0, |bits, ingredient| bits | ingredient.bit()))
     }
 
     pub(super) fn has(self, ingredient: Ingredient) -> bool {
@@ -71,7 +100,7 @@ impl Mix {
 /// `None` for an event that every run has.
 fn ingredient_of(event: &Event<Party>) -> Option<Ingredient> {
     Some(match event {
-        Event::Request { request: Member::Server(_), .. } => Ingredient::Transfers,
+        Event::Request { request: Member::Server(Request::Transfer(_)), .. } => Ingredient::Transfers,
         Event::Request { request: Member::Client(action), .. } => match action {
             Action::Write | Action::Create => Ingredient::Writes,
             Action::Sync => Ingredient::Syncs,

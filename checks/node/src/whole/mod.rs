@@ -4,13 +4,17 @@
 //! A world with one-way links has at most eight parties. They are the servers, then the lock clients, then a client of the tree,
 //! and last the operator, who also uses the catalog.
 
+mod backups;
 mod coverage;
 mod mix;
+pub(crate) mod proptest;
+mod room;
 
 use crate::BALLOT;
 use crate::client::{Action, Client};
 use crate::history::{History, Party};
 use crate::members::runs::{self as members, OPERATOR};
+use crate::property::Property;
 use crate::refine::{self, Refining};
 use crate::start::{self, Bounds, Model, State};
 use crate::{PROTOCOL, agent, forgetting, locks, property, random, sessions};
@@ -40,10 +44,11 @@ pub(crate) fn register(registry: &mut Registry) {
     ];
 
     for (tier, name, says, servers, seeds) in batches {
+        let scope = scope(name, settings(Config::new(random::FOUNDERS)), servers);
         let sampling = Sampling::new(
             PROTOCOL,
             "cluster",
-            model(name, servers, tier),
+            model(scope, &agent::runs::PROPERTIES, (tier != Tier::Deep).then_some(coverage::ACTIONS)),
             Form::serde().dotted(BALLOT).beside_specification(),
         )
         .scope(name, says)
@@ -58,12 +63,11 @@ pub(crate) fn register(registry: &mut Registry) {
     }
 }
 
-fn model(name: &'static str, servers: u16, tier: Tier) -> Refining {
-    let properties =
-        [&members::PROPERTIES[..], &sessions::PROPERTIES, &locks::runs::PROPERTIES, &agent::runs::PROPERTIES];
-    let model = random::model(scope(name, servers))
-        .claim(property::lease)
-        .claim(forgetting::property::no_false_accusation);
+/// The world with all models, the properties of ZooKeeper's side and of the membership, and the `further` ones. The
+/// runs must take the models' `actions`, or else all.
+fn model(scope: Bounds, further: &[Property], actions: Option<&'static [&'static str]>) -> Refining {
+    let properties = [&members::PROPERTIES[..], &sessions::PROPERTIES, &locks::runs::PROPERTIES, further];
+    let model = random::model(scope).claim(property::lease).claim(forgetting::property::no_false_accusation);
     let model = properties.concat().into_iter().fold(model, Model::claim);
 
     let mut layers = sessions::layers();
@@ -71,9 +75,8 @@ fn model(name: &'static str, servers: u16, tier: Tier) -> Refining {
     layers.extend(agent::runs::layers());
     // The guards of this model imply its state claims, whose cost grows with the square of the log.
     layers.push(refine::members::layer(None).only(&[]));
-    if tier != Tier::Deep {
-        layers =
-            layers.into_iter().map(|layer| layer.waive_all_but(coverage::ACTIONS, coverage::RARE)).collect();
+    if let Some(actions) = actions {
+        layers = layers.into_iter().map(|layer| layer.waive_all_but(actions, coverage::RARE)).collect();
     }
     refine::refining(model, layers)
 }
@@ -83,12 +86,16 @@ fn history() -> History {
     agent::runs::observing(locks::runs::observing(sessions::observing(history)))
 }
 
-fn settings(servers: u16) -> Vec<Config> {
-    let mut config = random::settings();
+fn settings(base: Config) -> Config {
+    let mut config = random::cramped(base);
     config.max_session_ms = 16;
     config.container_ms = 0;
     config.retry_ticks = 5;
+    config
+}
 
+/// The servers beyond the founders may join.
+fn nodes(config: Config, servers: u16) -> Vec<Config> {
     let mut nodes = vec![config; servers.into()];
     for joiner in &mut nodes[config.log.replicas.into()..] {
         joiner.has_joined = true;
@@ -96,8 +103,8 @@ fn settings(servers: u16) -> Vec<Config> {
     nodes
 }
 
-fn scope(name: &'static str, servers: u16) -> Bounds {
-    let mut cluster = start::elected(settings(servers));
+fn scope(name: &'static str, config: Config, servers: u16) -> Bounds {
+    let mut cluster = start::elected(nodes(config, servers));
     agent::runs::prepare(&mut cluster);
 
     // No two clients have the same timeout.
@@ -121,6 +128,7 @@ fn requests(world: &State, requests: &mut Vec<Member<Request, Action>>) {
     random::requests(world, requests);
     requests.extend(locks::runs::requests(world).into_iter().map(Member::Client));
     requests.extend(agent::runs::requests(world).into_iter().map(Member::Client));
+    requests.extend(room::requests(world).into_iter().map(Member::Server));
 }
 
 fn pick(model: &Refining, world: &State, random: &mut Random) -> Option<Event<Party>> {

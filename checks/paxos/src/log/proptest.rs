@@ -1,21 +1,50 @@
 //! Property tests of the replica against the model `log`, in clusters that proptest draws.
 
 use super::history::Scope;
-use super::refine::claim::{Refining, form, refining};
+use super::refine::claim::{Refining, executing, form, refining, refining_by};
+use super::refine::mapping::RefinesLog;
 use super::scopes;
 use crate::PROTOCOL;
+use crate::cases::{Case, cases};
 use quorate::proptest::prelude::{Strategy, any};
+use quorate::refine::Waiver;
 use quorate::registry::{ProptestCheck, Registry};
-use quorate_core::paxos::Config;
+use quorate::spec::Kind;
+use quorate_core::paxos::{Config, Request, TimerKind};
 
 /// The steps that would otherwise leave a leader no time to decide anything.
 const RARE: &[&str] = &["timer", "request", "crash", "drop", "duplicate"];
 
+/// Like [`RARE`], with further faults. A kind that is listed twice is twice as likely.
+const RARE_OF_MECHANISMS: &[&str] = &[
+    "timer",
+    "timer",
+    "request",
+    "request",
+    "request",
+    "crash",
+    "crash-during",
+    "drop",
+    "duplicate",
+    "partition",
+    "heal",
+];
+
+const INSTALLS: &str = "only a few cases install a snapshot; the scope `paxos-server` requires that";
+
+const UNTESTED_MECHANISMS: &[(&str, &str)] = &[
+    ("PX-R6", INSTALLS),
+    ("PX-R5", "too rare for proptest's runs; larger checks reach it"),
+    ("full", "too rare for proptest's runs; the scope `wild-mechanisms` reaches it"),
+    ("suffix-lost", "few cases crash with unsynced writes; the scope `paxos-voters` requires it"),
+    ("gives-up", "too rare for proptest's runs; the scope `transfer` reaches it"),
+];
+
 const UNTESTED: &[(&str, &str)] = &[
     ("PX-R5", "too rare for proptest's runs; larger checks reach it"),
     ("full", "too rare for proptest's runs; larger checks reach it"),
-    ("read-index", "proptest sends the replica no reads"),
-    ("PX-S20", "proptest sends the replica no reads"),
+    ("read-index", "this scope has no reads; the scope `paxos-mechanisms` has them"),
+    ("PX-S20", "this scope has no reads; the scope `paxos-mechanisms` has them"),
 ];
 
 #[derive(Clone, Debug)]
@@ -39,10 +68,39 @@ fn model(Cluster { voters, window, batch, has_pre_vote }: Cluster) -> Refining {
     refining(scope)
 }
 
+/// The scope `wild-mechanisms`, without what the case leaves out.
+fn with_mechanisms(case: Case) -> Refining {
+    let mut scope = scopes::wild_mechanisms(1);
+    scope.config.core = case.config(scope.config.core);
+    scope.replicas = scope.config.core.replicas + scope.config.core.observers;
+    // A replica needs a snapshot only after it has missed many messages.
+    scope = scope.partitions(if case.has_long_outages { 6 } else { 2 }).lossy(120, 12);
+    case.limit_faults(&mut scope);
+
+    scope.requests.retain(|request| match request {
+        Request::Submit(_) => true,
+        Request::Confirm => case.has_reads,
+        Request::Transfer { .. } => case.has_transfers,
+        Request::Stop => case.has_stop,
+    });
+    if !case.has_snapshots {
+        scope.timers.remove(&TimerKind::Capture);
+    }
+
+    let mapping = executing(&scope, RefinesLog::new(scope.replicas, scope.crashes)).without_clients();
+    refining_by(scope, mapping.waive(Waiver { kind: Kind("Install"), reason: INSTALLS }))
+}
+
 #[inline]
 pub(super) fn register(registry: &mut Registry) {
     let says =
         "3 to 5 voters, with up to 12 elections, 4 crashes, slow disks, and lost and repeated messages";
     let check = ProptestCheck::drawn(PROTOCOL, "core", clusters(), model, form());
     registry.add(check.scope("paxos-voters", says).cases(100).steps(400).rare(RARE).untested(UNTESTED));
+
+    let says =
+        "each case draws among reads, snapshots, transfers, a stop, an observer, small thresholds and faults";
+    let check = ProptestCheck::drawn(PROTOCOL, "core", cases(), with_mechanisms, form());
+    let check = check.scope("paxos-mechanisms", says).cases(200).steps(800);
+    registry.add(check.rare(RARE_OF_MECHANISMS).untested(UNTESTED_MECHANISMS));
 }

@@ -2,7 +2,7 @@
 //! how often each mechanism was exercised.
 
 mod clients;
-mod counts;
+pub(super) mod counts;
 mod reference;
 mod wrong;
 

@@ -20,6 +20,7 @@
 //! | `property.rs` | the claims |
 //! | `scopes.rs`, `limits.rs` | the bounds of a world of servers |
 //! | `steer.rs` | the choice of events in random runs |
+//! | `proptest.rs` | property tests |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs` | the intervals of a run, for the explorer |
 
@@ -31,6 +32,7 @@ mod limits;
 pub mod machine;
 pub mod planted;
 pub mod property;
+pub(crate) mod proptest;
 pub mod scopes;
 mod steer;
 pub mod workload;
@@ -91,6 +93,7 @@ pub fn register(registry: &mut Registry) {
         registry.add(complete(scope, "exhaustive", says).rust(USES, &model));
     }
     planted_checks(registry);
+    proptest::register(registry);
 }
 
 /// Random runs of servers, with events chosen by `steer`.

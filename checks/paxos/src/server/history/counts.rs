@@ -62,6 +62,11 @@ impl Counts {
         self.counts[mechanism as usize] += times;
     }
 
+    /// Whether `mechanism` was exercised.
+    pub(crate) fn has(&self, mechanism: Mechanism) -> bool {
+        self.counts.get(mechanism as usize).is_some_and(|count| *count > 0)
+    }
+
     /// The name and count of every mechanism.
     pub fn all(&self) -> Vec<(&'static str, u64)> {
         let count = |at: usize| self.counts.get(at).copied().unwrap_or(0).into();
