@@ -6,18 +6,41 @@ use super::{Run, Witness, lock};
 use crate::refine::{Describes, Specification};
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId, Output, RequestId};
+use std::fmt::Display;
 use std::panic;
 
 /// A call that has begun: see [`Run::call`]. Report its outcome as soon as it has returned.
 #[must_use = "a call without an outcome fails the run"]
 pub struct Call<S: Specification> {
-    pub(super) run: Run<S>,
-    pub(super) caller: String,
-    pub(super) start: u64,
-    pub(super) after: Option<usize>,
-    pub(super) timing: Timing,
+    run: Run<S>,
+    caller: String,
+    start: u64,
+    after: Option<usize>,
+    timing: Timing,
     /// The steps that precede those of the outcome.
-    pub(super) steps: Vec<Witness<S>>,
+    steps: Vec<Witness<S>>,
+}
+
+impl<S: Specification> Run<S> {
+    /// Reports that `caller` begins a call that promises to take effect between now and its return.
+    pub fn call(&self, caller: impl Display) -> Call<S> {
+        self.begin(caller.to_string(), Timing::RealTime)
+    }
+
+    /// Reports that `caller` begins a call that promises no real-time order, such as a read of an atomic variable. It is
+    /// ordered only with the other calls of the same caller, and by [`Run::joined`].
+    pub fn relaxed_call(&self, caller: impl Display) -> Call<S> {
+        self.begin(caller.to_string(), Timing::Relaxed)
+    }
+
+    fn begin(&self, caller: String, timing: Timing) -> Call<S> {
+        let mut recording = lock(&self.0.recording);
+        recording.states = None;
+        let start = recording.tick();
+        let after = recording.latest.get(&caller).copied();
+        recording.open.insert(start, caller.clone());
+        Call { run: self.clone(), caller, start, after, timing, steps: Vec::new() }
+    }
 }
 
 impl<S: Specification> Call<S> {

@@ -1,6 +1,5 @@
 //! Records what the code does in one run.
 
-use super::call::Call;
 use super::judge::{Entry, Log, Timing, judge};
 use super::lock;
 use super::observer::{Observer, visible, writes};
@@ -34,7 +33,7 @@ pub(super) struct Recording<S: Specification> {
     pub(super) log: Log<S>,
     clock: u64,
     /// The states that the model may be in. They are unknown from the first call on, because the order is then open.
-    states: Option<Vec<S::State>>,
+    pub(super) states: Option<Vec<S::State>>,
     /// The index of the last entry that each caller has completed.
     pub(super) latest: BTreeMap<String, usize>,
     /// The callers of the calls that have no outcome yet, by their start times.
@@ -134,17 +133,6 @@ impl<S: Specification> Run<S> {
         }
     }
 
-    /// Reports that `caller` begins a call that promises to take effect between now and its return.
-    pub fn call(&self, caller: impl Display) -> Call<S> {
-        self.begin(caller.to_string(), Timing::RealTime)
-    }
-
-    /// Reports that `caller` begins a call that promises no real-time order, such as a read of an atomic variable. It is
-    /// ordered only with the other calls of the same caller, and by [`Run::joined`].
-    pub fn relaxed_call(&self, caller: impl Display) -> Call<S> {
-        self.begin(caller.to_string(), Timing::Relaxed)
-    }
-
     /// Reports that all threads have synchronised, as by a join. Every call that has returned precedes every later one.
     pub fn joined(&self) {
         let mut recording = lock(&self.0.recording);
@@ -160,15 +148,6 @@ impl<S: Specification> Run<S> {
     #[track_caller]
     pub fn finish(&self) {
         self.0.finish();
-    }
-
-    fn begin(&self, caller: String, timing: Timing) -> Call<S> {
-        let mut recording = lock(&self.0.recording);
-        recording.states = None;
-        let start = recording.tick();
-        let after = recording.latest.get(&caller).copied();
-        recording.open.insert(start, caller.clone());
-        Call { run: self.clone(), caller, start, after, timing, steps: Vec::new() }
     }
 
     #[track_caller]

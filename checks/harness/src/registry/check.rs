@@ -3,8 +3,9 @@
 use super::context::Context;
 use super::identity::Identity;
 use super::live_model::{ClaimInfo, LiveModel};
-use super::result::{Conclusion, Expect, Judgement, NO_PANIC, PANICKED, PropertyResult};
+use super::result::{Conclusion, Expect, Judgement, PANICKED, PropertyResult};
 use crate::guard::{caught, culprit, quietly};
+use crate::trace::NO_PANIC;
 use crate::verdict::PANIC;
 use quorate_spec::Tier;
 use std::sync::Arc;

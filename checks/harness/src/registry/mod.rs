@@ -95,7 +95,6 @@ pub use live_model::{ClaimInfo, LiveModel, Walk};
 pub use lockstep_test::LockstepTest;
 pub use proptest_check::ProptestCheck;
 pub use recorded::Recorded;
-pub(crate) use result::NO_PANIC;
 pub use result::{Conclusion, Expect, Judgement, PropertyResult};
 pub use sampling::Sampling;
 pub(crate) use sampling::{FAULTS, faults_among};

@@ -4,13 +4,11 @@ use super::identity::Identity;
 use crate::engine::deviation_limit;
 use crate::guard::culprit;
 use crate::plural::plural;
+use crate::trace::NO_PANIC;
 use crate::verdict::PANIC;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::path::PathBuf;
-
-/// The id of the property that a panic violates.
-pub(crate) const NO_PANIC: &str = "no-panic";
 
 /// The name of the bound on deviations.
 pub(super) const DEVIATIONS: &str = "deviations";

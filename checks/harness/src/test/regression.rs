@@ -3,9 +3,8 @@
 use super::{LIMITS, about, steps_of};
 use crate::engine::{Ended, Options, Stop, search};
 use crate::escape::visible;
-use crate::registry::NO_PANIC;
 use crate::steps;
-use crate::trace::{CheckInfo, Form, Named, Recorder, offered};
+use crate::trace::{CheckInfo, Form, NO_PANIC, Named, Recorder, offered};
 use crate::verdict::{Run, Verdict};
 use quorate_spec::{Shape, Spec};
 use serde::Serialize;

@@ -3,7 +3,8 @@
 use super::explore::{CHECKS, Turn};
 use super::steps_of;
 use crate::escape::visible;
-use crate::registry::{Check, Expect, NO_PANIC, Outcome, PropertyResult};
+use crate::registry::{Check, Expect, Outcome, PropertyResult};
+use crate::trace::NO_PANIC;
 use std::cell::RefCell;
 use std::ops::Range;
 use std::panic::{catch_unwind, resume_unwind};

@@ -12,12 +12,11 @@
 //! assert!(export::to_markdown(&trace).contains("the number is below 7"));
 //! ```
 
-use super::format::{CheckInfo, Harness, Trace};
+use super::format::{CheckInfo, Harness, NO_PANIC, Trace};
 use super::lasso::{ending, loop_heading};
 use super::markdown::{markdown, one_line};
 use super::origin::Origin;
 use crate::escape::visible;
-use crate::registry::NO_PANIC;
 use std::fmt::Write;
 
 /// The Rust source code that constructs a model in a generated test.
@@ -45,7 +44,8 @@ pub enum ExportError {
 }
 
 /// Generates a complete Rust test file that replays the run. The test fails as long as the model has the
-/// defect: if the run can no longer happen, it searches for another. Without `model`, the trace of a test gives a function to put beside that test.
+/// defect: if the run can no longer happen, it searches for another. Without `model`, the trace of a
+/// test gives a function to put beside that test.
 ///
 /// # Errors
 /// [`ExportError`] says what is missing.

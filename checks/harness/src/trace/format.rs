@@ -37,6 +37,9 @@ pub(crate) const PLACE: &str = "src";
 /// The key in [`Harness::extra`] of the step that panics. It leads to no state, so it is not among the steps.
 pub(crate) const PANIC: &str = "panic";
 
+/// The id of the property that a panic violates.
+pub(crate) const NO_PANIC: &str = "no-panic";
+
 /// The key in [`Harness::extra`] of the source around each place of a step, a log line or a panic.
 pub(crate) const EXCERPTS: &str = "excerpts";
 

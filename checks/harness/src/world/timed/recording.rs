@@ -4,14 +4,12 @@ use super::report::{Failure, Tally};
 use super::selection::Weight;
 use crate::logs::{self, Line, Logs};
 use crate::plural::plural;
-use crate::trace::{CheckInfo, Form, Recorder, Trace};
+use crate::trace::{CheckInfo, Form, NO_PANIC, Recorder, Trace};
 use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Kind, OfState, Reason, Shape, Spec, Trigger};
 use serde_json::Value;
 use stateright::Model;
 use std::sync::Arc;
 use std::time::Duration;
-
-pub(super) const NO_PANIC: &str = "no-panic";
 
 /// The kind of a frame that stands for a stretch of omitted ones.
 pub(super) const GAP: Kind = Kind("omitted");

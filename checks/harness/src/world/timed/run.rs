@@ -2,13 +2,13 @@
 
 use super::clock::STEP_TIME;
 use super::judge::{Judge, Occasion, Violated};
-use super::recording::{Frame, GAP, NO_PANIC, Tape};
+use super::recording::{Frame, GAP, Tape};
 use super::scheduler::{Happening, Scheduler};
 use super::selection::Weight;
 use super::{Failure, Plan, Report, Timed};
 use crate::fingerprint::fingerprint;
 use crate::guard::{hush, quietly};
-use crate::trace::{from_debug, without_name};
+use crate::trace::{NO_PANIC, from_debug, without_name};
 use crate::world::scope::labels::diagram_message;
 use crate::world::{Checkable, Event, Ghost, World};
 use quorate_machine::NodeId;
