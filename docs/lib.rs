@@ -19,6 +19,10 @@ struct Readme;
 struct Async;
 
 #[cfg(doctest)]
+#[doc = include_str!("check/async-threads.md")]
+struct AsyncThreads;
+
+#[cfg(doctest)]
 #[doc = include_str!("check/async-nodes.md")]
 struct AsyncNodes;
 

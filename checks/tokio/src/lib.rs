@@ -1,7 +1,7 @@
 //! Model-checks ordinary async Rust on unpatched tokio.
 //!
-//! Start with [`Simulation`]. It runs a program as it is, with its own sockets and files, and tries every run near
-//! the default one. `docs/check/async.md` has a tutorial.
+//! Start with [`Simulation`]. It runs a program as it is, with its own sockets, files and threads, and tries every
+//! run near the default one. `docs/check/async.md` has a tutorial.
 //!
 //! # Complete searches
 //!
@@ -70,4 +70,5 @@ pub use packet::{Packet, Segment};
 pub use program::{Io, Program, Responder};
 #[doc(hidden)]
 pub use simulation::calls;
+pub use simulation::control::{cut_power, heal, kill, partition, restart};
 pub use simulation::{Setup, Simulation, address, folder, note, reached};

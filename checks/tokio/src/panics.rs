@@ -23,6 +23,14 @@ pub(crate) fn record_on_this_thread() {
     }
 }
 
+/// Like [`record_on_this_thread`], for a thread whose parent has just tested the hook.
+#[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only a simulation has such threads"))]
+pub(crate) fn record_on_child_thread() {
+    IS_RECORDING.set(true);
+    // This registers the record's destructor, which therefore runs after those of later thread-local values.
+    take();
+}
+
 /// The first panic since the last call. Later ones are usually its consequences.
 pub(crate) fn take() -> Option<String> {
     FIRST.take()

@@ -9,7 +9,7 @@ use std::cell::Cell;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// The reading of every clock at a node's first start.
-const FIRST_START: Duration = Duration::from_secs(1_700_000_000);
+pub(crate) const FIRST_START: Duration = Duration::from_secs(1_700_000_000);
 
 /// Each start is this much later than the one before, so that the wall clock does not go back.
 const RESTART_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
@@ -19,6 +19,9 @@ thread_local! {
     static STARTED: Cell<Option<Duration>> = const { Cell::new(None) };
     static UPTIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
     static RANDOM: Cell<u64> = const { Cell::new(0) };
+    /// Called whenever this thread reads a clock.
+    #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only a simulation sets it"))]
+    pub(crate) static ON_CLOCK: Cell<Option<fn()>> = const { Cell::new(None) };
 }
 
 /// Makes `HashMap`, `rand`, `std::time::Instant` and `SystemTime` deterministic in hosted nodes.
@@ -55,7 +58,12 @@ macro_rules! intercept_system {
 
 /// Makes the current thread that of a node.
 pub(crate) fn enter(seed: u64, incarnation: u16) {
-    STARTED.set(Some(FIRST_START + RESTART_INTERVAL * u32::from(incarnation)));
+    enter_at(seed, FIRST_START + RESTART_INTERVAL * u32::from(incarnation));
+}
+
+/// Like [`enter`], with the reading of the clocks at an uptime of zero.
+pub(crate) fn enter_at(seed: u64, start: Duration) {
+    STARTED.set(Some(start));
     RANDOM.set(seed);
 }
 
@@ -74,7 +82,7 @@ pub(crate) fn is_intercepted() -> bool {
 /// The bodies of the functions that the macro defines.
 #[cfg(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64"))]
 pub mod glibc {
-    use super::{RANDOM, STARTED, UPTIME};
+    use super::{ON_CLOCK, RANDOM, STARTED, UPTIME};
     use crate::history::hash;
     use std::ffi::{CStr, c_char, c_void};
     use std::mem::transmute;
@@ -134,6 +142,9 @@ pub mod glibc {
             };
         };
 
+        if let Some(hook) = ON_CLOCK.get() {
+            hook();
+        }
         let now = started + UPTIME.get();
         // SAFETY: on this target, a `timespec` is two 64-bit integers.
         unsafe { time.write([now.as_secs().cast_signed(), now.subsec_nanos().into()]) };

@@ -1,7 +1,8 @@
 //! Makes a verdict and a trace of a search.
 
 use super::model::{PROPERTY, PROPERTY_TEXT, Runs, deviations_in};
-use super::run::{Choice, Failure, plural};
+use super::platform::execute;
+use super::run::{Choice, Detail, Failure, plural};
 use super::search::{Counts, Search, Stop, describe, follow};
 use super::setup::Subject;
 use quorate::registry::{
@@ -15,6 +16,11 @@ use std::time::Instant;
 
 const GOAL_TEXT: &str = "some run reaches this goal";
 const REACHABLE: Expect = Expect::Reachable { steps: None };
+
+/// A trace repeats the run for each of its deviations. Beyond this many steps in all, there is none, and the
+/// message lists the last steps instead.
+const MAX_TRACE_COST: u64 = 50_000;
+const LISTED_STEPS: usize = 100;
 
 #[derive(Clone, Default)]
 pub(super) struct Expectations {
@@ -77,7 +83,7 @@ impl Checker {
             Ok(()) => {
                 let most = if counts.random_runs > 0 { "most " } else { "" };
                 lines.push(format!("not evaluated: {most}runs with more than {bound}"));
-                lines.extend(settings.untried().map(|untried| format!("not evaluated: {untried}")));
+                lines.extend(settings.untried().iter().map(|untried| format!("not evaluated: {untried}")));
                 let sentence =
                     self.expectations.failure.as_ref().map(|_| format!("no run fails within {bound}"));
                 conclude(
@@ -123,17 +129,20 @@ impl Checker {
         context: &Context,
         stem: &str,
     ) -> PropertyResult {
-        let path = self.live.model().path(plan);
-        let Some(Failure::Panic(message) | Failure::Unfinished(message)) = path.last().failure() else {
-            let why = format!("a run failed, but {}", Failure::nondeterminism().text());
-            return conclude(result, Conclusion::Unsound { why });
-        };
-
-        let mut result = conclude(result, Conclusion::Violated);
-        if let Some(wanted) = self.expectations.failure.as_ref().filter(|wanted| !message.contains(*wanted)) {
-            result.judgement = Judgement::Unmet(format!("expected a failure with {wanted:?}, found another"));
+        if seed.is_some() {
+            let _silence = quorate::logs::silence();
+            let run = execute(&self.subject, plan, Detail::Verdict);
+            if plan.len() as u64 * run.length > MAX_TRACE_COST {
+                return self.untraced_violation(result, plan, run.length);
+            }
         }
 
+        let path = self.live.model().path(plan);
+        let Some(Failure::Panic(message) | Failure::Unfinished(message)) = path.last().failure() else {
+            return unrepeatable(result);
+        };
+
+        let result = self.judge_violation(result, message);
         let about = CheckInfo {
             property: PROPERTY.to_owned(),
             expect: self.expect.word().to_owned(),
@@ -144,6 +153,35 @@ impl Checker {
         let (trace, sentence) = self.live.save(&path, about, context, stem, PROPERTY);
         PropertyResult { trace, trace_steps: Some(path.len()), sentence: Some(sentence), ..result }
     }
+
+    /// Lists the last steps of a run of this `length`.
+    fn untraced_violation(&self, result: PropertyResult, plan: &[Choice], length: u64) -> PropertyResult {
+        let run = execute(&self.subject, plan, Detail::Labels { last_step: u64::MAX });
+        let Some(Failure::Panic(message) | Failure::Unfinished(message)) = &run.failure else {
+            return unrepeatable(result);
+        };
+
+        let last = &run.steps[run.steps.len().saturating_sub(LISTED_STEPS)..];
+        let labels = Vec::from_iter(last.iter().map(|step| step.diagram.label.as_str()));
+        let sentence = format!(
+            "{message}\nthe run has {length} steps, and too many deviations for a trace. It ends:\n  {}",
+            labels.join("\n  ")
+        );
+        PropertyResult { sentence: Some(sentence), ..self.judge_violation(result, message) }
+    }
+
+    fn judge_violation(&self, result: PropertyResult, message: &str) -> PropertyResult {
+        let mut result = conclude(result, Conclusion::Violated);
+        if let Some(wanted) = self.expectations.failure.as_ref().filter(|wanted| !message.contains(*wanted)) {
+            result.judgement = Judgement::Unmet(format!("expected a failure with {wanted:?}, found another"));
+        }
+        result
+    }
+}
+
+fn unrepeatable(result: PropertyResult) -> PropertyResult {
+    let why = format!("a run failed, but {}", Failure::nondeterminism().text());
+    conclude(result, Conclusion::Unsound { why })
 }
 
 fn conclude(result: PropertyResult, conclusion: Conclusion) -> PropertyResult {

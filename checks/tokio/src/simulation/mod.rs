@@ -1,8 +1,8 @@
 //! Checks a program with its own sockets and files, on a simulated system below tokio.
 //!
 //! A run is a function of its plan, which is a list of deviations (`run`). `linux` executes one plan, and reports
-//! the choices that could extend it. `search` enumerates plans, `check` makes a verdict of them, and `model`
-//! presents runs to traces and the explorer.
+//! the choices that could extend it. `search` enumerates plans, a `guide` draws one while it is executed, and
+//! `shrink` shortens that. `check` makes a verdict, and `model` presents runs to traces and the explorer.
 
 #![cfg_attr(
     not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
@@ -10,11 +10,14 @@
 )]
 
 mod check;
+pub(crate) mod control;
+mod guide;
 mod model;
 mod run;
 mod search;
 mod settings;
 mod setup;
+mod shrink;
 
 #[cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod linux;
@@ -52,7 +55,7 @@ use std::hash::Hash;
 use std::net::IpAddr;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 /// Lets a [`Simulation`] replace the sockets, files, clocks and random numbers of its hosts.
 ///
@@ -73,7 +76,7 @@ macro_rules! intercept_io {
     };
 }
 
-/// A check of servers and clients that use `tokio::net`, files and timers as they do in production.
+/// A check of servers and clients that use sockets, files, timers and threads as they do in production.
 ///
 /// ```standalone_crate
 /// use quorate_tokio::Simulation;
@@ -99,7 +102,7 @@ macro_rules! intercept_io {
 /// ```
 ///
 /// In the default run, every packet arrives at once and nothing fails. A *deviation* reorders, delays or splits
-/// something, or is a fault. A run fails if a task panics or a client never finishes.
+/// something, or is a fault. A run fails if a task or thread panics, or a client never finishes.
 ///
 /// It needs Linux with glibc, on x86-64 or AArch64. Raw system calls escape, so it is no sandbox.
 #[derive(Clone)]
@@ -127,7 +130,8 @@ impl Simulation {
         self
     }
 
-    /// After the search, makes one random run for each seed, with up to 8 deviations more than the bound.
+    /// After the search, makes one random run for each seed. The seed decides which kinds of deviations occur,
+    /// and how often: from a few in a run to one for nearly every packet. A run that fails is shrunk.
     pub fn random_runs(mut self, seeds: Range<u64>) -> Self {
         self.subject.settings.random_runs = seeds;
         self
@@ -136,7 +140,9 @@ impl Simulation {
     /// Allows this many resets, losses, duplicates, partitions, kills and power cuts in a run, of each kind.
     /// The default is 0. Every fault also counts as a deviation.
     pub fn faults(mut self, max: u8) -> Self {
-        self.subject.settings.budgets.fill(max);
+        for fault in Fault::COMMON {
+            self = self.budget(fault, max);
+        }
         self
     }
 
@@ -170,6 +176,23 @@ impl Simulation {
         self.budget(Fault::PowerCut, max)
     }
 
+    /// Allows this many pauses of a server or a client, each as long as a delay. Its clock keeps running.
+    pub fn pauses(self, max: u8) -> Self {
+        self.budget(Fault::Pause, max)
+    }
+
+    /// Allows this many writes or syncs of a server to fail with `EIO`. A write may leave half of its bytes. As
+    /// on Linux, a later sync does not save the bytes of a failed one.
+    pub fn disk_errors(self, max: u8) -> Self {
+        self.budget(Fault::DiskError, max)
+    }
+
+    /// Allows a server's disk to fill up this many times, each as long as a delay. Meanwhile, a write that would
+    /// extend a file fails with `ENOSPC`.
+    pub fn full_disks(self, max: u8) -> Self {
+        self.budget(Fault::FullDisk, max)
+    }
+
     fn budget(mut self, fault: Fault, max: u8) -> Self {
         self.subject.settings.budgets[fault as usize] = max;
         self
@@ -195,7 +218,7 @@ impl Simulation {
         self
     }
 
-    /// Sets the real time for which one poll or blocking job may run. The default is 30 s.
+    /// Sets the real time for which one poll or one turn of a thread may run. The default is 30 s.
     pub fn stall_limit(mut self, limit: Duration) -> Self {
         self.subject.settings.stall_limit = limit;
         self
@@ -214,6 +237,27 @@ impl Simulation {
     pub fn window(mut self, bytes: usize) -> Self {
         assert!(bytes > 0, "the window must be at least 1 byte");
         self.subject.settings.window = bytes;
+        self
+    }
+
+    /// Sets the unit that a power cut keeps or loses whole. The default is 512 bytes, and 1 tears anywhere.
+    ///
+    /// # Panics
+    /// Unless `bytes` is a power of two, and at most 4,096.
+    pub fn sector_size(mut self, bytes: usize) -> Self {
+        assert!(bytes.is_power_of_two() && bytes <= 4096, "expected a power of two up to 4096, got {bytes}");
+        self.subject.settings.sector_size = bytes;
+        self
+    }
+
+    /// Sets the time at which every run starts, for example to make a certificate valid. The default is
+    /// 14 November 2023.
+    ///
+    /// # Panics
+    /// If `time` is before 1970.
+    pub fn start_time(mut self, time: SystemTime) -> Self {
+        let start = time.duration_since(SystemTime::UNIX_EPOCH);
+        self.subject.settings.start = start.expect("expected a start time from 1970 on");
         self
     }
 

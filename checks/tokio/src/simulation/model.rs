@@ -14,7 +14,7 @@ use quorate::verdict;
 use serde::{Serialize, Serializer};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 pub(super) const PROPERTY: &str = "assertions";
 pub(super) const PROPERTY_TEXT: &str = "no task panics, and every client finishes";
@@ -29,6 +29,33 @@ struct Branch {
     run: OnceLock<Run>,
     /// The same run with its logs. It is separate, so that logging cannot change the steps of a trace.
     logged: OnceLock<Run>,
+    /// The branches with one more deviation that are in use. To explain a trace, the harness walks it once for
+    /// each of its steps.
+    children: Mutex<Vec<Weak<Branch>>>,
+}
+
+impl Branch {
+    fn new(subject: Subject, plan: Vec<Choice>) -> Arc<Branch> {
+        Arc::new(Branch {
+            subject,
+            plan,
+            run: OnceLock::new(),
+            logged: OnceLock::new(),
+            children: Mutex::default(),
+        })
+    }
+
+    fn child(&self, choice: Choice) -> Arc<Branch> {
+        let mut children = self.children.lock().unwrap_or_else(PoisonError::into_inner);
+        children.retain(|child| child.strong_count() > 0);
+        let known =
+            children.iter().filter_map(Weak::upgrade).find(|child| child.plan.last() == Some(&choice));
+        known.unwrap_or_else(|| {
+            let child = Branch::new(self.subject.clone(), [&self.plan[..], &[choice]].concat());
+            children.push(Arc::downgrade(&child));
+            child
+        })
+    }
 }
 
 #[derive(Clone)]
@@ -100,7 +127,9 @@ impl State {
     fn offers(&self) -> &[Offer] {
         let Run { steps, offers, .. } = self.run();
         let Some(next) = steps.get(self.steps) else { return &[] };
-        let start = offers.partition_point(|offer| offer.choice.at.step < next.number);
+        // A random run may deviate in a step that is not recorded, because nothing happens in it by default.
+        let previous = steps[..self.steps].last().map_or(0, |step| step.number);
+        let start = offers.partition_point(|offer| offer.choice.at.step <= previous);
         &offers[start..offers.partition_point(|offer| offer.choice.at.step <= next.number)]
     }
 
@@ -115,13 +144,7 @@ impl State {
     }
 
     fn deviate(&self, choice: Choice) -> State {
-        let plan = [&self.branch.plan[..], &[choice]].concat();
-        let branch = Arc::new(Branch {
-            subject: self.branch.subject.clone(),
-            plan,
-            run: OnceLock::new(),
-            logged: OnceLock::new(),
-        });
+        let branch = self.branch.child(choice);
         // A deviation at point 0 replaces the step. A later one is announced before the step that it changes.
         State { branch, steps: self.steps + usize::from(choice.at.point == 0), has_just_deviated: true }
     }
@@ -147,8 +170,7 @@ impl Serialize for State {
 
 impl Runs {
     pub(super) fn new(subject: Subject) -> Runs {
-        let branch =
-            Arc::new(Branch { subject, plan: Vec::new(), run: OnceLock::new(), logged: OnceLock::new() });
+        let branch = Branch::new(subject, Vec::new());
         Runs { initial: State { branch, steps: 0, has_just_deviated: false } }
     }
 

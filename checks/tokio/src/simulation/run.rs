@@ -1,5 +1,6 @@
 //! A run as data: the deviations that define it, and what it did.
 
+use super::guide::{Cue, Sites};
 use quorate::logs::Line;
 use quorate::spec::{Actor, Diagram};
 use serde::Serialize;
@@ -28,11 +29,27 @@ pub(super) enum Fault {
     Partition,
     Kill,
     PowerCut,
+    Pause,
+    DiskError,
+    FullDisk,
 }
 
 impl Fault {
-    pub(super) const ALL: [Fault; 6] =
+    /// The faults that `Simulation::faults` allows.
+    pub(super) const COMMON: [Fault; 6] =
         [Fault::Reset, Fault::Loss, Fault::Duplicate, Fault::Partition, Fault::Kill, Fault::PowerCut];
+
+    pub(super) const ALL: [Fault; 9] = [
+        Fault::Reset,
+        Fault::Loss,
+        Fault::Duplicate,
+        Fault::Partition,
+        Fault::Kill,
+        Fault::PowerCut,
+        Fault::Pause,
+        Fault::DiskError,
+        Fault::FullDisk,
+    ];
 
     pub(super) fn plural(self) -> &'static str {
         match self {
@@ -42,6 +59,9 @@ impl Fault {
             Fault::Partition => "partitions",
             Fault::Kill => "kills",
             Fault::PowerCut => "power cuts",
+            Fault::Pause => "pauses",
+            Fault::DiskError => "disk errors",
+            Fault::FullDisk => "full disks",
         }
     }
 
@@ -53,6 +73,8 @@ impl Fault {
             Fault::Duplicate => "duplicate",
             Fault::Partition => "partition",
             Fault::Kill | Fault::PowerCut => "crash",
+            Fault::Pause => "pause",
+            Fault::DiskError | Fault::FullDisk => "disk",
         }
     }
 }
@@ -84,17 +106,45 @@ pub(super) enum Names {
     OnlyDeletions,
 }
 
-/// Which unsynced bytes of each file survive a power cut.
+/// Which unsynced changes of files survive a power cut. A `usize` is the index of a file among the changed ones.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Bytes {
     Kept,
     Lost,
-    FirstHalf,
-    SecondHalf,
-    AllButLast,
-    OnlyLength,
-    /// Lost in the changed file with this index, and kept in the others.
     LostIn(usize),
+    KeptIn(usize),
+    /// The other files keep their changes.
+    Torn(usize, Sectors, Length),
+}
+
+/// Which of a file's changed sectors reach the disk, by their indices.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum Sectors {
+    Before(usize),
+    From(usize),
+    Without(usize),
+    /// Those whose bit is set. The pattern repeats.
+    Mask(u16),
+}
+
+impl Sectors {
+    pub(super) fn contains(self, index: usize) -> bool {
+        match self {
+            Sectors::Before(end) => index < end,
+            Sectors::From(start) => index >= start,
+            Sectors::Without(lost) => index != lost,
+            Sectors::Mask(bits) => bits >> (index % 16) & 1 == 1,
+        }
+    }
+}
+
+/// The length of a file after a power cut.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum Length {
+    Current,
+    Synced,
+    /// A file that has grown ends with its last surviving sector.
+    LastSector,
 }
 
 /// A departure from the default run. Those without a host apply to the event or the poll that is next.
@@ -113,6 +163,17 @@ pub(super) enum Deviation {
     Partition(Cut, Millis),
     Kill(HostId),
     PowerCut(HostId, Names, Bytes),
+    /// A power cut that a client has caused leaves this, and not only what was synced.
+    Survive(Names, Bytes),
+    Pause(HostId, Millis),
+    /// The running thread waits for all other events.
+    Yield,
+    /// The write or sync fails without an effect.
+    FailCall,
+    /// Half of the write succeeds, and the next write fails.
+    FailHalf,
+    /// Half of the write succeeds, and then no file can grow for this long.
+    FillDisk(Millis),
     #[cfg(tokio_unstable)]
     Preempt {
         after: usize,
@@ -132,6 +193,9 @@ impl Deviation {
             Deviation::Partition(..) => Some(Fault::Partition),
             Deviation::Kill(_) => Some(Fault::Kill),
             Deviation::PowerCut(..) => Some(Fault::PowerCut),
+            Deviation::Pause(..) => Some(Fault::Pause),
+            Deviation::FailCall | Deviation::FailHalf => Some(Fault::DiskError),
+            Deviation::FillDisk(_) => Some(Fault::FullDisk),
             _ => None,
         }
     }
@@ -180,6 +244,8 @@ pub(super) struct View {
 pub(super) struct Step {
     /// As in [`Position::step`]. A step in which nothing happens has a number too, but is not recorded.
     pub(super) number: u64,
+    /// The digest of the run after the step.
+    pub(super) digest: u64,
     pub(super) diagram: Diagram,
     pub(super) after: View,
     pub(super) logs: Vec<Line>,
@@ -196,14 +262,17 @@ pub(super) enum Failure {
 
 impl Failure {
     pub(super) fn nondeterminism() -> Failure {
-        let mut text = "the program is not deterministic: a replay differs from the first run. Create all \
-                        state inside the closure of `Simulation::new`, and keep statics, task ids, memory \
-                        addresses and the path of `folder` out of packets and decisions"
-            .to_owned();
-        if !cfg!(tokio_unstable) {
-            text.push_str(". `watch`, and `select!` without `biased;`, need `--cfg tokio_unstable`");
-        }
-        Failure::Unsupported(text)
+        Failure::Unsupported(Failure::explain_nondeterminism("a replay differs from the first run"))
+    }
+
+    pub(super) fn explain_nondeterminism(symptom: &str) -> String {
+        format!(
+            "the program is not deterministic: {symptom}. Statics outlive a run, so create all state inside \
+             the closure of `Simulation::new`. Give a library a thread pool or a runtime of the host's own \
+             (for rayon, call it inside `ThreadPool::install`), and a fixed seed or explicit ids (for ahash, \
+             `RandomState::with_seeds`; for uuid, version 4). Keep task ids, memory addresses and the path of \
+             `folder` out of packets and decisions"
+        )
     }
 
     pub(super) fn text(&self) -> &str {
@@ -221,6 +290,11 @@ pub(super) struct Run {
     pub(super) length: u64,
     pub(super) digest: u64,
     pub(super) cpu_seconds: f64,
+    pub(super) sites: Sites,
+    /// The choices that a guide has made after those of the plan.
+    pub(super) guided: Vec<(Choice, Cue)>,
+    /// Whether a thread outside the simulation has influenced the run.
+    pub(super) is_disturbed: bool,
     /// This field and the following ones need [`Detail::Labels`].
     pub(super) steps: Vec<Step>,
     pub(super) actors: Vec<Actor>,

@@ -3,18 +3,19 @@
 //! The search deepens iteratively. It keeps the offers of one run for each deviation of the current plan, so its
 //! memory does not grow with the number of runs.
 
-use super::platform::execute;
-use super::run::{Choice, Detail, Failure, Offer, Position, Run, plural};
+use super::guide::{Guide, Sites};
+use super::platform::{execute, execute_guided, has_leaked_too_much};
+use super::run::{Choice, Detail, Failure, Position, Run, plural};
 use super::setup::Subject;
+use super::shrink::shrink;
 use quorate::registry::Context;
 use quorate::simulate::Random;
 use std::collections::BTreeMap;
 use std::io::Write;
-use std::mem::discriminant;
 use std::time::{Duration, Instant};
 
-/// A random run exceeds the bound by at most this many deviations.
-const EXTRA_DEVIATIONS: usize = 8;
+/// A random run has at most this many deviations of tasks. Each takes another pass.
+const TASK_DEVIATIONS: usize = 3;
 
 /// An endless run is described for this many steps after its last deviation.
 const ENDLESS_TAIL: u64 = 100;
@@ -52,11 +53,8 @@ impl<'a> Search<'a> {
     }
 
     pub(super) fn run(&mut self) -> Result<(), Stop> {
-        // The first run initialises lazy statics, which may take random numbers. So only later ones must agree.
         self.extend(&mut Vec::new(), 0)?;
-        if self.execute(&[], Detail::Verdict)?.digest != self.execute(&[], Detail::Verdict)?.digest {
-            return Err(Stop::Unsupported(Failure::nondeterminism().text().to_owned()));
-        }
+        let sites = self.repeat_default_run()?;
 
         let settings = &self.subject.settings;
         for deviations in 1..=settings.deviations {
@@ -65,14 +63,32 @@ impl<'a> Search<'a> {
 
         let chosen = self.context.seeds.as_ref().filter(|_| !settings.random_runs.is_empty());
         for seed in chosen.unwrap_or(&settings.random_runs).clone() {
-            self.random_run(seed).map_err(|stop| match stop {
-                Stop::Violated { plan, .. } => {
-                    Stop::Violated { plan: shrink(self.subject, plan), seed: Some(seed) }
-                }
-                other => other,
-            })?;
+            self.random_run(seed, sites)?;
         }
         Ok(())
+    }
+
+    /// Tests that runs are independent. The first one has initialised lazy statics, which may take random
+    /// numbers, so only later ones must agree in every packet.
+    fn repeat_default_run(&mut self) -> Result<Sites, Stop> {
+        let mut digests = [0; 2];
+        let mut sites = Sites::default();
+        for digest in &mut digests {
+            let run = execute(self.subject, &[], Detail::Verdict);
+            self.count(&run)?;
+            if let Some(failure) = run.failure {
+                let symptom =
+                    format!("the default run passes once, and then fails with {:?}", failure.text());
+                return Err(Stop::Unsupported(Failure::explain_nondeterminism(&symptom)));
+            }
+            *digest = run.digest;
+            sites = run.sites;
+        }
+
+        if digests[0] == digests[1] {
+            return Ok(sites);
+        }
+        Err(Stop::Unsupported(Failure::explain_nondeterminism(&first_difference(self.subject))))
     }
 
     /// Tries every plan that has exactly `more` deviations after those of `plan`.
@@ -90,23 +106,58 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    fn random_run(&mut self, seed: u64) -> Result<(), Stop> {
-        let mut random = Random::new(seed);
-        let length = usize::from(self.subject.settings.deviations) + 1 + random.below(EXTRA_DEVIATIONS);
-        self.check_limits(length)?;
+    fn random_run(&mut self, seed: u64, sites: Sites) -> Result<(), Stop> {
+        let settings = &self.subject.settings;
+        self.check_limits(usize::from(settings.deviations) + 1)?;
         self.counts.random_runs += 1;
 
+        let mut random = Random::new(seed);
+        let passes = if settings.steers_tasks && random.below(2) == 0 { 1 + TASK_DEVIATIONS } else { 1 };
         let mut plan = Vec::new();
-        while plan.len() < length {
-            let offers = self.execute(&plan, Detail::Offers)?.offers;
-            let Some(choice) = draw(&offers, length - plan.len(), &mut random) else { return Ok(()) };
-            plan.push(choice);
+        for pass in 1..=passes {
+            let guide = Guide::random(random.bits(), settings, sites, pass < passes);
+            let run = execute_guided(self.subject, &plan, &guide);
+            self.count(&run)?;
+            if run.failure.is_some() {
+                self.rule_out_earlier_runs(&run)?;
+                return Err(Stop::Violated { plan: shrink(self.subject, plan, run), seed: Some(seed) });
+            }
+
+            // What else a poll could have done is known only afterwards. So the next pass repeats this one up to
+            // such a poll, and deviates there.
+            let Some(offer) = run.offers.get(random.below(run.offers.len().max(1))) else { break };
+            let drawn = run.guided.iter().map(|(choice, _)| *choice);
+            plan.extend(drawn.take_while(|choice| choice.at < offer.choice.at));
+            plan.push(offer.choice);
         }
-        self.execute(&plan, Detail::Verdict).map(drop)
+        Ok(())
     }
 
     fn execute(&mut self, plan: &[Choice], detail: Detail) -> Result<Run, Stop> {
         let run = execute(self.subject, plan, detail);
+        self.count(&run)?;
+        if run.failure.is_none() {
+            return Ok(run);
+        }
+        if !plan.is_empty() {
+            self.rule_out_earlier_runs(&run)?;
+        }
+        Err(Stop::Violated { plan: plan.to_vec(), seed: None })
+    }
+
+    /// A thread that an earlier run has stopped may still hold a lock in a static. Then the default run hangs too.
+    fn rule_out_earlier_runs(&self, failed: &Run) -> Result<(), Stop> {
+        let is_stuck = |run: &Run| matches!(run.failure, Some(Failure::Unfinished(_)));
+        if is_stuck(failed) && is_stuck(&execute(self.subject, &[], Detail::Verdict)) {
+            let symptom =
+                "the default run no longer finishes, as if a stopped thread held a lock in a static";
+            return Err(Stop::Unsupported(Failure::explain_nondeterminism(symptom)));
+        }
+        Ok(())
+    }
+
+    /// Adds a run to the counts. Fails if it says nothing about the program.
+    fn count(&mut self, run: &Run) -> Result<(), Stop> {
         // A trace shows the failure as a step of its own.
         self.counts.steps += run.length + u64::from(run.failure.is_some());
         self.counts.cpu_seconds += run.cpu_seconds;
@@ -114,10 +165,9 @@ impl<'a> Search<'a> {
             *self.counts.reached.entry(goal.clone()).or_default() += 1;
         }
 
-        match run.failure {
-            None => Ok(run),
-            Some(Failure::Unsupported(why)) => Err(Stop::Unsupported(why)),
-            Some(_) => Err(Stop::Violated { plan: plan.to_vec(), seed: None }),
+        match &run.failure {
+            Some(Failure::Unsupported(why)) => Err(Stop::Unsupported(why.clone())),
+            _ => Ok(()),
         }
     }
 
@@ -135,6 +185,8 @@ impl<'a> Search<'a> {
             "`max_runs`"
         } else if self.context.limits.seconds.is_some_and(|max| self.started.elapsed().as_secs_f64() > max) {
             "the time limit"
+        } else if has_leaked_too_much() {
+            "the memory that stopped threads keep (divide the runs among several test programs)"
         } else {
             return Ok(());
         };
@@ -142,21 +194,17 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Draws the first of `left` deviations. Each kind is equally likely, or the many delays would crowd out the faults.
-fn draw(offers: &[Offer], left: usize, random: &mut Random) -> Option<Choice> {
-    let kind_of = |offer: &Offer| discriminant(&offer.choice.deviation);
-    let mut kinds = Vec::new();
-    for kind in offers.iter().map(kind_of) {
-        if !kinds.contains(&kind) {
-            kinds.push(kind);
-        }
+/// Says where two executions of the default run part.
+fn first_difference(subject: &Subject) -> String {
+    let [first, second] = [(); 2].map(|()| describe(subject, &[]).steps);
+    let mut pairs = first.iter().zip(&second).map(|(one, other)| (&one.diagram.label, &other.diagram.label));
+    match pairs.find(|(one, other)| one != other) {
+        Some((one, other)) => format!("one run has the step `{one}`, and the next has `{other}`"),
+        None => match first.iter().zip(&second).find(|(one, other)| one.digest != other.digest) {
+            Some((step, _)) => format!("the bytes that are sent differ in the step `{}`", step.diagram.label),
+            None => "a replay differs from the first run".to_owned(),
+        },
     }
-
-    let kind = *kinds.get(random.below(kinds.len().max(1)))?;
-    let alike: Vec<&Offer> = offers.iter().filter(|offer| kind_of(offer) == kind).collect();
-    // The earliest of several draws spreads the deviations evenly over the run.
-    let index = (0..left).map(|_| random.below(alike.len())).min()?;
-    Some(alike[index].choice)
 }
 
 /// Executes `plan` with labels.
@@ -185,24 +233,4 @@ pub(super) fn follow(subject: &Subject, wanted: &[(Position, String)]) -> Option
         }
     }
     Some(plan)
-}
-
-/// Removes the deviations without which the run fails alike.
-fn shrink(subject: &Subject, mut plan: Vec<Choice>) -> Vec<Choice> {
-    let failure = execute(subject, &plan, Detail::Verdict).failure;
-    let mut wanted = Vec::new();
-    for (index, choice) in plan.iter().enumerate() {
-        let offers = describe(subject, &plan[..index]).offers;
-        let Some(offer) = offers.into_iter().find(|offer| offer.choice == *choice) else { return plan };
-        wanted.push((choice.at, offer.label));
-    }
-
-    for index in (0..wanted.len()).rev() {
-        let removed = wanted.remove(index);
-        match follow(subject, &wanted) {
-            Some(shorter) if execute(subject, &shorter, Detail::Verdict).failure == failure => plan = shorter,
-            _ => wanted.insert(index, removed),
-        }
-    }
-    plan
 }

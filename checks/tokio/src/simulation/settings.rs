@@ -1,6 +1,7 @@
 //! The bounds of a simulation, and how a verdict states them.
 
-use super::run::{Fault, Millis, seconds};
+use super::run::{Fault, Millis, plural, seconds};
+use crate::system::FIRST_START;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -25,6 +26,9 @@ pub(super) struct Settings {
     pub(super) steers_tasks: bool,
     pub(super) select_branches: u8,
     pub(super) seed: u64,
+    pub(super) sector_size: usize,
+    /// The reading of the clocks at the start of a run.
+    pub(super) start: Duration,
 }
 
 impl Default for Settings {
@@ -42,6 +46,8 @@ impl Default for Settings {
             steers_tasks: cfg!(tokio_unstable),
             select_branches: 4,
             seed: 0,
+            sector_size: 512,
+            start: FIRST_START,
         }
     }
 }
@@ -73,10 +79,10 @@ impl Settings {
     }
 
     /// What no run tries, whatever the number of deviations.
-    pub(super) fn untried(&self) -> [String; 2] {
+    pub(super) fn untried(&self) -> Vec<String> {
         let absent = Fault::ALL.into_iter().filter(|fault| self.budget(*fault) == 0);
         let mut faults: Vec<&str> = absent.map(Fault::plural).collect();
-        faults.extend(["disk errors", "clock drift", "overlapping blocking jobs"]);
+        faults.push("clock drift");
 
         let tasks = if self.steers_tasks {
             format!(
@@ -88,6 +94,20 @@ impl Settings {
             let reason = if cfg!(tokio_unstable) { "turned off" } else { "they need `--cfg tokio_unstable`" };
             format!("other orders of tasks and choices of `select!` ({reason})")
         };
-        [format!("{}, most delays over {}", faults.join(", "), seconds(self.longest_delay())), tasks]
+        let threads = "races between plain statements or uncontended locks (threads switch only at intercepted \
+                       calls)";
+        let mut untried = vec![
+            format!("{}, most delays over {}", faults.join(", "), seconds(self.longest_delay())),
+            tasks,
+            threads.to_owned(),
+            "the loss of state in statics (they survive a simulated crash)".to_owned(),
+        ];
+        if self.budget(Fault::PowerCut) > 0 {
+            untried.push(format!(
+                "a tear inside a sector of {}; most combinations of over 4 unsynced sectors, or of torn files",
+                plural(self.sector_size, "byte")
+            ));
+        }
+        untried
     }
 }

@@ -1,5 +1,7 @@
 //! Stands in for `linux` on other platforms, where a simulation compiles and skips.
 
+use super::control::Command;
+use super::guide::Guide;
 use super::run::{Choice, Detail, Failure, Run};
 use super::setup::Subject;
 use std::io::{self, Write};
@@ -27,6 +29,18 @@ pub(super) fn skips() -> bool {
 
 pub(super) fn execute(_: &Subject, _: &[Choice], _: Detail) -> Run {
     Run::failed(Failure::Unsupported(REASON.to_owned()))
+}
+
+pub(super) fn execute_guided(subject: &Subject, plan: &[Choice], _: &Guide) -> Run {
+    execute(subject, plan, Detail::Verdict)
+}
+
+pub(super) fn has_leaked_too_much() -> bool {
+    false
+}
+
+pub(super) fn command(_: Command<&str>) -> Option<()> {
+    None
 }
 
 pub(super) fn address(_: &str) -> Option<IpAddr> {

@@ -7,6 +7,7 @@ use quorate_tokio::{Simulation, folder};
 use std::cell::Cell;
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::os::fd::AsRawFd;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
 use std::rc::Rc;
@@ -68,9 +69,83 @@ fn replace(disk: &Path, name: &str) -> io::Result<()> {
 }
 
 #[test]
-fn an_unsynced_tail_is_kept_lost_or_torn() {
-    let torn = ["log=ab", "log=ab0000", "log=ab00ef", "log=abcd", "log=abcde", "log=abcdef"];
-    assert_eq!(after_power_cut(|disk| append(disk, 0).map(drop)), torn);
+fn a_sector_is_whole_or_absent_unless_tearing_is_on() {
+    let appends = |disk: &Path| append(disk, 0).map(drop);
+    assert_eq!(after_power_cut(appends), ["log=ab", "log=ab0000", "log=abcdef"]);
+
+    let torn = disks(|it| it.power_cuts(1).sector_size(1), true, appends);
+    for disk in ["log=ab", "log=ab0000", "log=ab00ef", "log=abc0ef", "log=abcd", "log=abcde", "log=abcdef"] {
+        assert!(torn.contains(&disk.to_owned()), "{disk} is not in {torn:?}");
+    }
+}
+
+#[test]
+fn each_sector_is_kept_or_lost_with_any_length() {
+    let disks = disks(|it| it.power_cuts(1).sector_size(2), true, |disk| append(disk, 0).map(drop));
+    assert_eq!(disks, ["log=ab", "log=ab0000", "log=ab00ef", "log=abcd", "log=abcd00", "log=abcdef"]);
+}
+
+/// A record of three pages counts as whole if the file is long enough, and if the `checked` bytes are right.
+fn record(checked: fn(&[u8]) -> &[u8]) -> Simulation {
+    const RECORD: [u8; 3 * 4096] = [7; _];
+    let simulation = Simulation::new(move |sim| {
+        fs::write(folder("db").join("log"), "").unwrap();
+        sim.host("db", move || async move {
+            let log = fs::read(folder("db").join("log")).unwrap();
+            if log.len() == RECORD.len() && checked(&log).iter().all(|byte| *byte == 7) {
+                return assert!(log == RECORD, "a damaged record is accepted");
+            }
+            fs::write(folder("db").join("log"), RECORD).unwrap();
+        });
+        sim.client("app", pause(SECOND));
+    });
+    simulation.deviations(1).power_cuts(1)
+}
+
+#[test]
+fn a_record_of_full_length_may_lack_its_end_or_its_middle() {
+    record(|log| &log[..1]).fails_with("a damaged record").check();
+    record(|log| &log[log.len() - 1..]).fails_with("a damaged record").check();
+    record(|log| if log[0] == 7 { &log[log.len() - 1..] } else { log })
+        .fails_with("a damaged record")
+        .check();
+    record(|log| log).check();
+}
+
+#[test]
+fn a_rename_between_directories_is_one_change() {
+    fn moved(disk: &Path) -> io::Result<()> {
+        fs::create_dir(disk.join("sub"))?;
+        sync_dir(disk)?;
+        fs::rename(disk.join("log"), disk.join("sub/log"))
+    }
+    assert_eq!(after_power_cut(moved), ["log=ab sub=[]", "sub=[log=ab]"]);
+    assert_eq!(after_power_cut(|disk| moved(disk).and(sync_dir(disk))), ["sub=[log=ab]"]);
+    assert_eq!(after_power_cut(|disk| moved(disk).and(sync_dir(disk.join("sub")))), ["sub=[log=ab]"]);
+}
+
+#[test]
+fn rustix_and_tempfile_are_simulated() {
+    let disks = after_power_cut(|disk| {
+        let mut file = tempfile::NamedTempFile::new()?;
+        file.write_all(b"xy")?;
+        rustix::fs::fsync(&file)?;
+        file.persist(disk.join("log"))?;
+        Ok(rustix::fs::fsync(File::open(disk)?)?)
+    });
+    assert_eq!(disks, ["log=xy"]);
+}
+
+#[test]
+#[allow(unsafe_code, reason = "calls the C library's `sync_file_range`")]
+fn starting_a_write_back_saves_nothing() {
+    let disks = after_power_cut(|disk| {
+        let file = append(disk, 0)?;
+        // SAFETY: the call takes no pointer.
+        assert_eq!(unsafe { libc::sync_file_range(file.as_raw_fd(), 0, 0, libc::SYNC_FILE_RANGE_WRITE) }, 0);
+        Ok(())
+    });
+    assert!(disks.contains(&"log=ab".to_owned()), "{disks:?}");
 }
 
 #[test]
@@ -87,10 +162,7 @@ fn truncations_and_overwrites_need_a_sync() {
     }
     assert_eq!(after_power_cut(|disk| open(disk)?.set_len(1)), ["log=a", "log=ab"]);
     assert_eq!(after_power_cut(|disk| open(disk)?.set_len(1).and(open(disk)?.sync_data())), ["log=a"]);
-    assert_eq!(
-        after_power_cut(|disk| open(disk)?.write_all_at(b"xy", 0)),
-        ["log=ab", "log=ay", "log=xb", "log=xy"]
-    );
+    assert_eq!(after_power_cut(|disk| open(disk)?.write_all_at(b"xy", 0)), ["log=ab", "log=xy"]);
 }
 
 #[test]

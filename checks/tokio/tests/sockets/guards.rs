@@ -7,8 +7,10 @@ use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::sync::{Arc, Barrier};
+use tokio::signal::unix::{SignalKind, signal};
 
 /// The check stops although the program ignores the error, whether a task or a blocking job makes the call.
 #[track_caller]
@@ -41,7 +43,7 @@ fn a_host_does_not_reach_a_real_listener() {
     simulation.check();
     let real = UdpSocket::bind("127.0.0.1:0").unwrap();
     assert_refused("uses a real socket", move || real.send_to(b"x", udp));
-    assert_refused("waits in `connect` on a blocking socket", move || TcpStream::connect(tcp));
+    alone(move || async move { assert!(TcpStream::connect(tcp).is_err()) }).check();
 
     listener.set_nonblocking(true).unwrap();
     datagrams.set_nonblocking(true).unwrap();
@@ -77,7 +79,7 @@ fn a_change_outside_the_folder_is_refused_before_it_happens() {
     fs::write(&file, "kept").unwrap();
     let permissions = file.metadata().unwrap().permissions();
 
-    let changes: [fn(&Path) -> io::Result<()>; 11] = [
+    let changes: [fn(&Path) -> io::Result<()>; 14] = [
         |file| fs::write(file, "x"),
         |file| fs::write(file.with_extension("new"), "x"),
         |file| fs::write(folder("app").join("../".repeat(20)).join(file.strip_prefix("/").unwrap()), "x"),
@@ -89,6 +91,15 @@ fn a_change_outside_the_folder_is_refused_before_it_happens() {
         |file| fs::set_permissions(file, Permissions::from_mode(0o400)),
         |file| File::open(file)?.set_permissions(Permissions::from_mode(0o400)),
         |file| File::open(file)?.lock(),
+        // These go through rustix.
+        |file| Ok(drop(tempfile::NamedTempFile::new_in(folder("app"))?.persist(file)?)),
+        |file| {
+            Ok(drop(
+                tempfile::NamedTempFile::new_in(folder("app"))?
+                    .persist_noclobber(file.with_extension("new"))?,
+            ))
+        },
+        |file| Ok(rustix::fs::unlink(file)?),
     ];
     for change in changes {
         let file = file.clone();
@@ -110,10 +121,9 @@ fn a_change_outside_the_folder_is_refused_before_it_happens() {
 
 #[test]
 fn what_is_not_simulated_stops_the_check_with_its_name() {
-    assert_refused("app starts a thread with `pthread_create`: use", || std::thread::spawn(|| ()));
     assert_refused("`posix_spawnp`", || std::process::Command::new("true").status());
-    assert_refused("`epoll_create1`", || tokio::runtime::Builder::new_current_thread().enable_io().build());
-    assert_refused("Unix or raw socket", std::os::unix::net::UnixDatagram::unbound);
+    assert_refused("`execvp`", || std::process::Command::new("true").exec());
+    assert_refused("Unix datagrams", std::os::unix::net::UnixDatagram::unbound);
     assert_refused("setsockopt", || UdpSocket::bind("127.0.0.1:0")?.set_multicast_loop_v4(true));
     assert_refused("waits in `flock`", || {
         let files = [(); 2].map(|()| File::create(folder("app").join("lock")).unwrap());
@@ -122,34 +132,38 @@ fn what_is_not_simulated_stops_the_check_with_its_name() {
 }
 
 #[test]
-fn a_job_that_waits_for_a_task_is_reported() {
-    let simulation = alone(|| async {
-        let (_sender, receiver) = tokio::sync::oneshot::channel::<()>();
-        let _ = tokio::task::spawn_blocking(|| receiver.blocking_recv()).await;
+#[allow(unsafe_code, reason = "waits as C code does")]
+fn a_wait_that_the_simulation_cannot_see_is_named() {
+    assert_refused("waits in `pthread_cond_wait`", || {
+        let mut mutex = libc::PTHREAD_MUTEX_INITIALIZER;
+        let mut condition = libc::PTHREAD_COND_INITIALIZER;
+        // SAFETY: both are initialised, and the mutex is locked first.
+        unsafe {
+            libc::pthread_mutex_lock(&raw mut mutex)
+                + libc::pthread_cond_wait(&raw mut condition, &raw mut mutex)
+        }
+    });
+
+    // The limit is real time, so on a busy machine the check may stop before the host has come to its wait.
+    let (reader, _writer) = io::pipe().unwrap();
+    let reader = Arc::new(reader);
+    let simulation = alone(move || {
+        let reader = Arc::clone(&reader);
+        async move { drop((&*reader).read(&mut [0])) }
     });
     assert_stops(simulation.stall_limit(SECOND / 5), "blocks its thread");
 }
 
 #[test]
-fn a_host_that_awaits_ctrl_c_does_not_catch_the_real_signal() {
+fn a_host_that_awaits_a_signal_does_not_catch_the_real_one() {
     alone(|| async { assert!(tokio::time::timeout(SECOND, tokio::signal::ctrl_c()).await.is_err()) }).check();
+    alone(|| async { drop(signal(SignalKind::hangup()).unwrap()) }).check();
 
     let status = fs::read_to_string("/proc/self/status").unwrap();
     let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
-    assert_eq!(u64::from_str_radix(caught.trim(), 16).unwrap() & (1 << (libc::SIGINT - 1)), 0);
-}
-
-#[test]
-fn a_host_that_exits_fails_the_test_program() {
-    const IS_CHILD: &str = "QUORATE_TOKIO_TEST_EXIT";
-    if std::env::var_os(IS_CHILD).is_some() {
-        alone(|| async { std::process::exit(0) }).check();
-        return;
+    for signal in [libc::SIGINT, libc::SIGHUP] {
+        assert_eq!(u64::from_str_radix(caught.trim(), 16).unwrap() & (1 << (signal - 1)), 0);
     }
-    let mut child = std::process::Command::new(std::env::current_exe().unwrap());
-    let output = child.arg("a_host_that_exits").env(IS_CHILD, "1").output().unwrap();
-    assert_eq!(output.status.code(), Some(101));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("calls `exit(0)`"), "{output:?}");
 }
 
 #[test]

@@ -5,13 +5,19 @@
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 mod cases;
+mod election;
+mod faults;
 mod files;
 mod guards;
+mod long_runs;
 mod loopback;
 mod network;
 mod oracle;
+mod processes;
 mod programs;
+mod statics;
 mod system;
+mod threads;
 mod verdicts;
 
 use quorate::registry::{Check, Conclusion, Context, Outcome};

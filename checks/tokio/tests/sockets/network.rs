@@ -2,11 +2,11 @@
 
 use crate::programs::{SECOND, call, call_once, connect, echo, listen, pause};
 use crate::{Seen, results};
-use quorate_tokio::{Setup, Simulation, address};
+use quorate_tokio::{Setup, Simulation, address, cut_power, folder, restart};
 use std::io::ErrorKind;
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream, UdpSocket, lookup_host};
+use tokio::net::{TcpListener, TcpStream, UdpSocket, UnixListener, UnixStream, lookup_host};
 use tokio::time::timeout;
 
 #[test]
@@ -171,4 +171,89 @@ fn hosts_wake_each_other_through_a_shared_channel() {
         });
     });
     simulation.check();
+}
+
+#[test]
+fn unix_sockets_connect_by_their_path() {
+    let simulation = Simulation::new(|sim| {
+        sim.host("db", || async {
+            let path = folder("db").join("socket");
+            let _ = std::fs::remove_file(&path);
+            let listener = UnixListener::bind(&path).unwrap();
+            assert_eq!(UnixListener::bind(&path).unwrap_err().kind(), ErrorKind::AddrInUse);
+            assert_eq!(listener.local_addr().unwrap().as_pathname(), Some(&*path));
+            while let Ok((mut stream, _)) = listener.accept().await {
+                let _ = stream.write_all(b"hello").await;
+            }
+        });
+        sim.client("app", async {
+            let absent = UnixStream::connect(folder("db").join("absent")).await;
+            assert_eq!(absent.unwrap_err().kind(), ErrorKind::NotFound);
+
+            let (mut near, mut far) = UnixStream::pair().unwrap();
+            let mut stream = UnixStream::connect(folder("db").join("socket")).await.unwrap();
+            tokio::io::copy(&mut stream, &mut near).await.unwrap();
+            drop(near);
+            let mut text = String::new();
+            far.read_to_string(&mut text).await.unwrap();
+            assert_eq!(text, "hello");
+        });
+    });
+    simulation.deviations(1).resets(1).partitions(1).check();
+}
+
+#[test]
+fn the_clock_starts_where_the_test_says() {
+    let start = SystemTime::UNIX_EPOCH + 2_000_000_000 * SECOND;
+    let simulation = crate::alone(move || async move {
+        pause(SECOND).await;
+        std::thread::park_timeout(SECOND);
+        assert_eq!(SystemTime::now(), start + 2 * SECOND);
+    });
+    simulation.clone().start_time(start).check();
+    simulation.fails_with("left == right").check();
+}
+
+#[test]
+fn keepalive_ends_a_connection_even_if_it_is_set_after_the_power_cut() {
+    let simulation = |keeps_alive: bool| {
+        let simulation = Simulation::new(move |sim| {
+            sim.host("db", echo);
+            sim.client("app", async move {
+                let mut stream = connect().await.unwrap();
+                cut_power("db");
+                restart("db");
+                if keeps_alive {
+                    let keepalive = socket2::TcpKeepalive::new().with_time(10 * SECOND);
+                    socket2::SockRef::from(&stream).set_tcp_keepalive(&keepalive).unwrap();
+                }
+                assert_eq!(stream.read_u8().await.unwrap_err().kind(), ErrorKind::ConnectionReset);
+            });
+        });
+        simulation.deviations(1)
+    };
+    simulation(false).fails_with("never finishes").check();
+    simulation(true).check();
+}
+
+#[test]
+fn closing_with_unread_bytes_drops_what_was_not_sent() {
+    let simulation = |length: usize, reads_all: bool| {
+        let simulation = Simulation::new(move |sim| {
+            sim.host("db", move || async move {
+                let (mut stream, _) = listen().await.accept().await.unwrap();
+                stream.read_exact(&mut vec![0; 1 + usize::from(reads_all)]).await.unwrap();
+                stream.write_all(&vec![7; length]).await.unwrap();
+            });
+            sim.client("app", async move {
+                let mut stream = connect().await.unwrap();
+                stream.write_all(b"?\n").await.unwrap();
+                stream.read_exact(&mut vec![0; length]).await.expect("a truncated reply");
+            });
+        });
+        simulation.deviations(0)
+    };
+    simulation(1 << 20, false).fails_with("a truncated reply").check();
+    simulation(1 << 20, true).check();
+    simulation(100, false).check();
 }

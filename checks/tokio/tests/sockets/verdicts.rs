@@ -21,7 +21,7 @@ fn a_pass_is_bounded_and_names_what_was_not_tried() {
 
     let caveats = Vec::from_iter(outcome.caveats()).join("\n");
     let tasks = if cfg!(tokio_unstable) { "just before `lock()`" } else { "--cfg tokio_unstable" };
-    for part in ["more than 1 deviation", "kills, power cuts", tasks] {
+    for part in ["more than 1 deviation", "kills, power cuts", tasks, "threads switch only at"] {
         assert!(caveats.contains(part), "{caveats}");
     }
     assert!(!caveats.contains("partitions"), "{caveats}");

@@ -42,7 +42,8 @@ fn delivered_once(claims: &mut Claims<Replayed<Swarm>>) {
 /// A shortest run that violates the swarm's first claim.
 fn counterexample(swarm: Swarm) -> Vec<Event> {
     let report = search(&Replayed::new(swarm), &Options { stop: Stop::FirstViolation, ..Options::single() });
-    let run = report.findings[0].verdict.run().expect("the finding is gone: update docs/assurance/findings.md");
+    let run =
+        report.findings[0].verdict.run().expect("the finding is gone: update docs/assurance/findings.md");
     run.actions().copied().collect()
 }
 

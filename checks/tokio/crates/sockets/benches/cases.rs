@@ -1,6 +1,6 @@
 //! Common defects under a simulation and under turmoil, and the speed and memory of a simulation.
 //!
-//! Run it with `cargo test --bench cases`. An argument selects one part: `speed`, `quorate` or `turmoil`.
+//! Run it with `cargo test --bench cases`. An argument selects one part: `speed`, `election`, `quorate` or `turmoil`.
 
 #![allow(dead_code, reason = "each tool uses only a part of the included programs")]
 
@@ -13,6 +13,7 @@ use std::time::Duration;
 quorate_tokio::intercept_io!();
 
 const SEEDS: u64 = 100;
+const TRIALS: u64 = 9;
 
 mod ours {
     pub(crate) mod system {
@@ -21,13 +22,16 @@ mod ours {
     pub(crate) mod programs {
         include!("../../../tests/sockets/programs.rs");
     }
+    pub(crate) mod election {
+        include!("../../../tests/sockets/election.rs");
+    }
 }
 
 mod theirs {
     pub(crate) mod system {
         pub(crate) use turmoil::fs::shim::std::fs::{self, sync_dir};
         pub(crate) use turmoil::lookup as address;
-        pub(crate) use turmoil::net::{TcpListener, TcpStream};
+        pub(crate) use turmoil::net::{TcpListener, TcpStream, UdpSocket};
 
         pub(crate) struct Setup(pub(crate) turmoil::Sim<'static>);
 
@@ -56,6 +60,9 @@ mod theirs {
     }
     pub(crate) mod programs {
         include!("../../../tests/sockets/programs.rs");
+    }
+    pub(crate) mod election {
+        include!("../../../tests/sockets/election.rs");
     }
 }
 
@@ -146,9 +153,57 @@ fn under_turmoil() {
     }
 }
 
+/// The median of the CPU seconds in which `find` finds a defect, beginning at different seeds.
+fn median_seconds(find: impl Fn(u64)) -> f64 {
+    let mut times = Vec::from_iter((0..TRIALS).map(|trial| {
+        let start = cpu_seconds();
+        find(trial * 1_000_000);
+        cpu_seconds() - start
+    }));
+    times.sort_by(f64::total_cmp);
+    times[times.len() / 2]
+}
+
+/// The time until the first run with two leaders. turmoil does not shrink, so that is timed apart.
+fn election() {
+    let simulation = |first: u64| {
+        let simulation = Simulation::new(|sim| ours::election::election(sim, false));
+        simulation.deviations(0).random_runs(first..first + 1_000_000).fails_with("two leaders")
+    };
+    let mut searches = std::cell::RefCell::new(Vec::new());
+    let whole = median_seconds(|first| {
+        let (result, _) = run(simulation(first));
+        assert_eq!(result.judgement, Judgement::Met, "{result:?}");
+        searches.borrow_mut().push(result.cpu_seconds);
+    });
+    let searches = searches.get_mut();
+    searches.sort_by(f64::total_cmp);
+    println!("quorate: {:.2} s, and {whole:.2} s with shrinking and the trace", searches[searches.len() / 2]);
+
+    std::panic::set_hook(Box::new(|_| {}));
+    for latency in [3, 10].map(Duration::from_secs) {
+        let fails = |seed: u64| {
+            let mut builder = turmoil::Builder::new();
+            builder.rng_seed(seed).max_message_latency(latency).tick_duration(Duration::from_millis(50));
+            let mut setup =
+                theirs::system::Setup(builder.simulation_duration(Duration::from_secs(60)).build());
+            theirs::election::election(&mut setup, false);
+            catch_unwind(AssertUnwindSafe(|| setup.0.run().unwrap())).is_err()
+        };
+        let seconds = median_seconds(|first| drop((first..first + 2_000).find(|seed| fails(*seed))));
+        println!("turmoil, latency up to {latency:?}, at most 2,000 seeds: {seconds:.2} s");
+    }
+}
+
 fn main() {
     let wanted = std::env::args().skip(1).find(|argument| !argument.starts_with('-'));
-    for (name, part) in [("speed", speed as fn()), ("quorate", under_quorate), ("turmoil", under_turmoil)] {
+    let parts = [
+        ("speed", speed as fn()),
+        ("quorate", under_quorate),
+        ("election", election),
+        ("turmoil", under_turmoil),
+    ];
+    for (name, part) in parts {
         if wanted.as_ref().is_none_or(|wanted| wanted == name) {
             part();
         }

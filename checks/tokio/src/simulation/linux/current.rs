@@ -1,31 +1,106 @@
-//! The simulation that the current thread belongs to, if any.
+//! The simulation that the current thread belongs to, if any, and the passing of turns.
 
-use super::kernel::Kernel;
+use super::baton::Baton;
+use super::calls::thread_cpu_seconds;
+use super::kernel::{Kernel, TEST, ThreadId};
+use super::libraries;
 use crate::{panics, system};
+use quorate::oracle::Receipt;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 
-pub(super) type Shared = Arc<Mutex<Kernel>>;
+/// What the threads of a run have in common.
+pub(super) struct Shared {
+    kernel: Mutex<Kernel>,
+    pub(super) receipt: Receipt,
+    /// Whether no thread will run any more.
+    pub(super) is_over: Mutex<bool>,
+    pub(super) ending: Condvar,
+}
+
+/// A thread's place in a run. Dropping it ends the thread's last turn.
+struct Seat(Arc<Shared>);
 
 thread_local! {
     /// It has no destructor, so any thread may read it at any time, even inside an allocator.
     static IS_SIMULATED: Cell<bool> = const { Cell::new(false) };
-    static KERNEL: RefCell<Option<Shared>> = const { RefCell::new(None) };
+    static SEAT: RefCell<Option<Seat>> = const { RefCell::new(None) };
     /// The guard of the run's logs, which lasts as long as the thread.
     static LOGGING: Cell<Option<Box<dyn Any>>> = const { Cell::new(None) };
-    /// Wakes the future that supervises the running host.
+    /// Wakes the future that supervises this thread's runtime.
     pub(super) static SUPERVISOR: Cell<Option<Waker>> = const { Cell::new(None) };
 }
 
+impl Shared {
+    pub(super) fn new(kernel: Kernel) -> Shared {
+        Shared {
+            kernel: Mutex::new(kernel),
+            receipt: Receipt::default(),
+            is_over: Mutex::new(false),
+            ending: Condvar::new(),
+        }
+    }
+
+    pub(super) fn lock(&self) -> MutexGuard<'_, Kernel> {
+        self.kernel.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Lets the next thread run. Unless that is the caller, returns the caller's baton.
+    fn pass_turn(&self) -> Option<Arc<Baton>> {
+        let mut kernel = self.lock();
+        let caller = kernel.threads.running;
+        let next = kernel.next_thread();
+        if next == Some(caller) {
+            return None;
+        }
+        let own = Arc::clone(&kernel.threads.all[caller].baton);
+        let other = next.map(|next| Arc::clone(&kernel.threads.all[next].baton));
+        drop(kernel);
+
+        if let Some(other) = other {
+            other.give();
+        } else {
+            *self.is_over.lock().unwrap_or_else(PoisonError::into_inner) = true;
+            self.ending.notify_one();
+        }
+        Some(own)
+    }
+}
+
+impl Drop for Seat {
+    fn drop(&mut self) {
+        IS_SIMULATED.set(false);
+        system::ON_CLOCK.set(None);
+        let mut kernel = self.0.lock();
+        kernel.journal.run.cpu_seconds += thread_cpu_seconds();
+        kernel.end_thread();
+        drop(kernel);
+        self.0.pass_turn();
+    }
+}
+
 /// Takes over the current thread, which must be new: hash maps and `rand` keep their seeds in thread-local storage.
-pub(super) fn enter(shared: Shared, seed: u64) {
-    panics::record_on_this_thread();
-    system::enter(seed, 0);
-    LOGGING.set(Some(Box::new(lock(&shared).journal.logs.enter())));
-    // Destructors of thread-local values run in reverse order, so those of the program still meet the guards.
-    KERNEL.set(Some(shared));
+pub(super) fn enter(shared: Arc<Shared>, id: ThreadId) {
+    if id == TEST {
+        panics::record_on_this_thread();
+    } else {
+        panics::record_on_child_thread();
+    }
+    shared.receipt.enter();
+
+    let kernel = shared.lock();
+    let thread = &kernel.threads.all[id];
+    libraries::prepare_thread(thread.seed, thread.job, || {
+        system::enter_at(thread.seed, kernel.settings.start)
+    });
+    kernel.publish_time();
+    LOGGING.set(Some(Box::new(kernel.journal.logs.enter())));
+    drop(kernel);
+
+    // Destructors of thread-local values run in reverse order, so those of the program still have the turn.
+    SEAT.set(Some(Seat(shared)));
     IS_SIMULATED.set(true);
 }
 
@@ -33,12 +108,8 @@ pub(super) fn is_simulated() -> bool {
     IS_SIMULATED.get()
 }
 
-pub(super) fn lock(shared: &Shared) -> MutexGuard<'_, Kernel> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Calls `work` if this thread is simulated. The calls that `work` makes reach the real system.
-pub(super) fn try_kernel<T>(work: impl FnOnce(&mut Kernel) -> T) -> Option<T> {
+pub(super) fn unsimulated<T>(work: impl FnOnce(&Arc<Shared>) -> T) -> Option<T> {
     /// Restores the guards after a panic too, before the program's destructors run.
     struct Resume;
 
@@ -52,9 +123,38 @@ pub(super) fn try_kernel<T>(work: impl FnOnce(&mut Kernel) -> T) -> Option<T> {
         return None;
     }
     let _resume = Resume;
-    KERNEL.try_with(|shared| Some(work(&mut lock(shared.borrow().as_ref()?)))).ok()?
+    SEAT.try_with(|seat| Some(work(&seat.borrow().as_ref()?.0))).ok()?
+}
+
+/// Like [`unsimulated`], with the kernel.
+pub(super) fn try_kernel<T>(work: impl FnOnce(&mut Kernel) -> T) -> Option<T> {
+    unsimulated(|shared| work(&mut shared.lock()))
 }
 
 pub(super) fn kernel<T>(work: impl FnOnce(&mut Kernel) -> T) -> T {
     try_kernel(work).expect("expected a thread of a simulation")
+}
+
+/// Gives up the turn, and returns with the next one. The kernel must know what the thread waits for.
+pub(super) fn switch() {
+    unsimulated(|shared| {
+        if let Some(baton) = shared.pass_turn() {
+            baton.take();
+        }
+        shared.lock().publish_time();
+    });
+}
+
+/// Waits until the kernel has work for a runtime, or for the test.
+pub(super) fn rest() {
+    kernel(Kernel::rest);
+    switch();
+}
+
+/// Gives up the turn for good.
+pub(super) fn stop() -> ! {
+    loop {
+        kernel(Kernel::stop_thread);
+        switch();
+    }
 }

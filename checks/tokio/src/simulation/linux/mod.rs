@@ -1,18 +1,25 @@
 //! Executes one run.
 //!
 //! `kernel` is a safe model of the network, the disks and the clock. `calls` leads the C library's functions to
-//! it, on the threads that `current` marks. `scheduler` takes the kernel's events one at a time, and lets each
-//! host's `process` react. Only one thread of a run is awake at any moment.
+//! it, on the threads that `current` marks. These are real threads, which pass a `baton`, so only one is awake at any
+//! moment. Whichever gives up its turn takes the kernel's events until one needs a thread. `scheduler` starts and
+//! ends the run, and `process` is the main thread of a host.
 
+mod baton;
 pub mod calls;
 mod current;
 mod kernel;
+mod leaks;
+mod libraries;
+mod outsiders;
 mod process;
 mod scheduler;
 mod self_test;
 #[cfg(tokio_unstable)]
 mod tasks;
 
+use super::control::Command;
+use super::guide::Guide;
 use super::run::{Choice, Detail, Failure, Run};
 use super::setup::Subject;
 use current::try_kernel;
@@ -26,11 +33,33 @@ pub(super) fn skips() -> bool {
 }
 
 pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail) -> Run {
+    after_self_test(|| scheduler::execute(subject, plan, detail, None))
+}
+
+/// Executes `plan`, and then lets `guide` choose.
+pub(super) fn execute_guided(subject: &Subject, plan: &[Choice], guide: &Guide) -> Run {
+    after_self_test(|| scheduler::execute(subject, plan, Detail::Verdict, Some(guide)))
+}
+
+fn after_self_test(execute: impl FnOnce() -> Run) -> Run {
     static SELF_TEST: LazyLock<Result<(), String>> = LazyLock::new(self_test::run);
     match &*SELF_TEST {
-        Ok(()) => scheduler::execute(subject, plan, detail),
+        Ok(()) => execute(),
         Err(why) => Run::failed(Failure::Unsupported(why.clone())),
     }
+}
+
+pub(super) fn has_leaked_too_much() -> bool {
+    leaks::is_too_much()
+}
+
+pub(super) fn command(command: Command<&str>) -> Option<()> {
+    match try_kernel(|kernel| kernel.command(command))? {
+        Err(kernel::WAIT) => current::switch(),
+        Err(_) if !current::kernel(|kernel| kernel.may_pretend()) => current::stop(),
+        _ => {}
+    }
+    Some(())
 }
 
 pub(super) fn address(host: &str) -> Option<IpAddr> {

@@ -1,86 +1,112 @@
-//! The tokio runtime of one host, from a start to a crash.
+//! The main thread of one host, from a start to a crash.
 //!
-//! The runtime calls `epoll_wait` after every poll. That wakes a supervising future, which returns once the
-//! runtime would sleep.
-//!
-//! The blocking pool has one thread, which waits at a gate. So tokio tries to start another for each job, and that
-//! attempt, which fails, tells the kernel about the job. The supervisor then queues the next gate behind it.
+//! For an async host, it runs a tokio runtime, which calls `epoll_wait` after every poll. That wakes a supervising
+//! future, which returns once the runtime would sleep. The thread then rests until the kernel has an event for it.
 
-use super::calls::thread_cpu_seconds;
-use super::current::{self, SUPERVISOR, Shared, kernel, try_kernel};
-use super::kernel::Kernel;
+#![allow(unsafe_code, reason = "moves a host's code, which need not be `Send`, to the host's thread")]
+
+use super::current::{self, SUPERVISOR, kernel, try_kernel};
+use super::kernel::{Job, Kernel};
+use super::libraries;
 use crate::history::hash;
 use crate::runtime::seeded_builder;
-use crate::simulation::run::HostId;
-use crate::simulation::setup::Main;
-use std::cell::RefCell;
-use std::collections::BTreeMap;
+use crate::simulation::run::{Failure, HostId};
+use crate::simulation::setup::{Main, Program};
 use std::future::poll_fn;
-use std::sync::{Arc, Mutex, mpsc};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::ptr::NonNull;
 use std::task::Poll;
+use std::time::Duration;
 use tokio::runtime::Runtime;
 
-thread_local! {
-    /// The main futures need not be `Send`, so they stay here, and a task polls each by its host's id.
-    static MAINS: RefCell<BTreeMap<HostId, Main>> = const { RefCell::new(BTreeMap::new()) };
-}
+/// As for a main thread, since unoptimised futures are large.
+pub(super) const STACK_BYTES: usize = 8 << 20;
 
-/// The blocking thread's side of its hand-over with the scheduler.
-struct Gate {
-    opened: Mutex<mpsc::Receiver<()>>,
-    arrived: mpsc::Sender<()>,
-}
+/// A value that the threads of one run use in turn.
+struct InTurns<T>(T);
 
-impl Gate {
-    fn wait(&self) {
-        let _ = self.opened.lock().map(|opened| opened.recv());
-    }
+// SAFETY: only one thread of a run is awake at a time, and passing the turn orders their memory accesses. So for
+// values such as `Rc` and `RefCell`, they are one thread.
+unsafe impl<T> Send for InTurns<T> {}
 
-    fn arrive(&self) {
-        kernel(Kernel::collect_panic);
-        let _ = self.arrived.send(());
+impl<T> InTurns<T> {
+    /// A closure that names the field would capture only that.
+    fn get(&mut self) -> &mut T {
+        &mut self.0
     }
 }
 
-pub(super) struct Process {
+/// The code of a host, which each of its starts calls.
+pub(super) struct Image(NonNull<Program>);
+
+impl Image {
+    pub(super) fn new(program: Program) -> Image {
+        Image(NonNull::from(Box::leak(Box::new(program))))
+    }
+
+    /// Starts the host's main thread, which runs once the caller gives up its turn.
+    pub(super) fn start(&self, host: HostId) {
+        let mut program = InTurns(self.0);
+        let main = move || {
+            // SAFETY: a thread whose host has crashed, or whose run has ended, never continues inside `program`.
+            // So this is the only use, and it precedes the drop of the image.
+            let result = catch_unwind(AssertUnwindSafe(|| run(host, unsafe { program.get().as_mut() })));
+            kernel(|kernel| {
+                kernel.collect_panic();
+                // `resume_unwind` calls no hook.
+                if result.is_err() && kernel.alive().is_ok() {
+                    kernel.journal.fail(Failure::Panic("a main thread panics".to_owned()));
+                }
+            });
+        };
+        // If this fails, the kernel has stopped the check.
+        let _ = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(main);
+    }
+}
+
+impl Drop for Image {
+    fn drop(&mut self) {
+        // SAFETY: `new` has leaked this box, and no thread uses it any more.
+        drop(unsafe { Box::from_raw(self.0.as_ptr()) });
+    }
+}
+
+fn run(host: HostId, program: &mut Program) {
+    let main = match program {
+        Program::Async(main) => main,
+        Program::Blocking(main) => {
+            main();
+            return kernel(Kernel::leave_main);
+        }
+    };
+
+    let process = Process::new(host);
+    process.spawn_main(main);
+    while kernel(|kernel| kernel.alive().is_ok()) {
+        process.run_tasks();
+        current::rest();
+    }
+    // This drops the tasks. The calls of their destructors have no effect.
+    process.runtime.shutdown_background();
+}
+
+struct Process {
     host: HostId,
     runtime: Runtime,
     #[cfg(tokio_unstable)]
     steering: super::tasks::Steering,
-    gate: Arc<Gate>,
-    open: mpsc::Sender<()>,
-    arrivals: mpsc::Receiver<()>,
 }
 
 impl Process {
-    pub(super) fn new(host: HostId, shared: &Shared) -> Process {
+    fn new(host: HostId) -> Process {
         let seed = kernel(|kernel| hash(&(kernel.settings.seed, host, kernel.hosts[host].starts)));
-        let (open, opened) = mpsc::channel();
-        let (arrived, arrivals) = mpsc::channel();
-        let gate = Arc::new(Gate { opened: Mutex::new(opened), arrived });
-
         let mut builder = seeded_builder(seed);
         builder.enable_io().enable_time().event_interval(1).max_io_events_per_tick(64);
         builder.on_thread_park(|| kernel(|kernel| kernel.turns.is_parking = true));
-        builder.thread_name_fn(move || {
-            try_kernel(|kernel| kernel.announce_job(host));
+        // An idle thread of the pool would otherwise add a timer to the program's.
+        builder.thread_keep_alive(Duration::MAX).thread_name_fn(|| {
+            try_kernel(|kernel| kernel.threads.next_job = Job::Pool);
             "blocking".to_owned()
-        });
-        builder.on_thread_start({
-            let gate = Arc::clone(&gate);
-            let shared = Arc::clone(shared);
-            move || {
-                gate.wait();
-                current::enter(Arc::clone(&shared), seed);
-                kernel(|kernel| kernel.publish_time());
-            }
-        });
-        builder.on_thread_stop({
-            let gate = Arc::clone(&gate);
-            move || {
-                kernel(|kernel| kernel.journal.run.cpu_seconds += thread_cpu_seconds());
-                gate.arrive();
-            }
         });
         #[cfg(tokio_unstable)]
         let steering = super::tasks::Steering::install(&mut builder, host, seed);
@@ -94,26 +120,18 @@ impl Process {
             runtime,
             #[cfg(tokio_unstable)]
             steering,
-            gate,
-            open,
-            arrivals,
         }
     }
 
-    pub(super) fn spawn_main(&self, main: &mut dyn FnMut() -> Main) {
+    fn spawn_main(&self, main: &mut dyn FnMut() -> Main) {
         let host = self.host;
         let _context = self.runtime.enter();
-        let main = main();
-        MAINS.with_borrow_mut(|mains| mains.insert(host, main));
+        let mut main = InTurns(main());
 
         let task = self.runtime.spawn(poll_fn(move |context| {
-            let mut main =
-                MAINS.with_borrow_mut(|mains| mains.remove(&host)).expect("expected a main future");
-            let poll = main.as_mut().poll(context);
+            let poll = main.get().as_mut().poll(context);
             if poll.is_ready() {
                 kernel(|kernel| kernel.main_returns(host));
-            } else {
-                MAINS.with_borrow_mut(|mains| mains.insert(host, main));
             }
             poll
         }));
@@ -121,57 +139,22 @@ impl Process {
     }
 
     /// Runs the tasks until all of them wait.
-    pub(super) fn run_tasks(&self) {
+    fn run_tasks(&self) {
         #[cfg(tokio_unstable)]
         self.steering.predict_draws();
 
+        // With the compiler flag, tokio itself seeds its generator as we have asked.
+        let mut is_seeded = cfg!(tokio_unstable);
         self.runtime.block_on(poll_fn(|context| {
-            self.close_batch();
+            if !std::mem::replace(&mut is_seeded, true) {
+                libraries::reseed_tokio();
+            }
             if kernel(|kernel| kernel.has_settled(self.host)) {
                 return Poll::Ready(());
             }
             SUPERVISOR.set(Some(context.waker().clone()));
             Poll::Pending
         }));
-    }
-
-    /// Queues a gate behind the jobs that the last poll has spawned.
-    fn close_batch(&self) {
-        if !kernel(|kernel| kernel.hosts[self.host].process.has_new_jobs) {
-            return;
-        }
-        let gate = Arc::clone(&self.gate);
-        self.runtime.spawn_blocking(move || {
-            gate.arrive();
-            gate.wait();
-            kernel(|kernel| kernel.publish_time());
-        });
-        kernel(|kernel| kernel.queue_batch(self.host));
-    }
-
-    /// Lets the blocking thread run to its next gate.
-    pub(super) fn run_jobs(&self) {
-        let _ = self.open.send(());
-        let _ = self.arrivals.recv();
-        // A job may have slept.
-        kernel(|kernel| kernel.publish_time());
-    }
-
-    /// Frees a dead process. Its destructors and queued jobs still run, but the kernel fails all their calls.
-    pub(super) fn stop(self) {
-        let main = MAINS.with_borrow_mut(|mains| mains.remove(&self.host));
-        let context = self.runtime.enter();
-        let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| drop(main)));
-        drop(context);
-        self.runtime.shutdown_background();
-
-        let process = kernel(|kernel| std::mem::take(&mut kernel.hosts[self.host].process));
-        if process.has_thread {
-            drop(self.open);
-            // The thread reports at each remaining gate, and at its end.
-            for _ in 0..=process.batches.len() {
-                let _ = self.arrivals.recv();
-            }
-        }
+        SUPERVISOR.take();
     }
 }

@@ -1,137 +1,148 @@
-//! The thread of a run: it does what the kernel asks of the hosts' processes.
+//! The course of one run: the test's own thread, and its supervision from outside.
 
-use super::calls::thread_cpu_seconds;
-use super::current::{self, Shared, kernel, lock};
-use super::kernel::{Kernel, Work};
-use super::process::Process;
+use super::calls::{cpu_seconds_of, stay_on_this_processor, thread_id};
+use super::current::{self, Shared, kernel};
+use super::kernel::{Kernel, TEST};
+use super::process::{Image, STACK_BYTES};
+use super::{leaks, libraries, outsiders};
 use crate::panics;
+use crate::simulation::guide::Guide;
 use crate::simulation::run::{Choice, Detail, Failure, HostId, Run};
-use crate::simulation::setup::{Definition, Setup, Subject};
-use quorate::oracle::Receipt;
+use crate::simulation::setup::{Program, Setup, Subject};
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, PoisonError};
 
-/// As for a main thread, since unoptimised futures are large.
-const STACK_BYTES: usize = 8 << 20;
+/// A run that other threads of the test program disturb is attempted this often.
+const ATTEMPTS: usize = 4;
 
-pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail) -> Run {
-    let receipt = Receipt::default();
-    let run = supervise(subject, plan, detail, receipt.clone());
+pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail, guide: Option<&Guide>) -> Run {
+    let mut run = Run::default();
+    for _ in 0..ATTEMPTS {
+        let shared =
+            Arc::new(Shared::new(Kernel::new(subject.settings.clone(), plan, detail, guide.cloned())));
+        run = supervise(subject, &shared);
+        if run.failure.is_some() {
+            shared.receipt.sign();
+        }
+        if !run.is_disturbed {
+            return run;
+        }
+    }
+
     if run.failure.is_some() {
-        receipt.sign();
+        let why = "a host waits for a thread outside the simulation: start that thread, or its pool, inside the host";
+        run.failure = Some(Failure::Unsupported(why.to_owned()));
     }
     run
 }
 
-/// Starts the thread of a run, and waits until it ends or stalls.
-fn supervise(subject: &Subject, plan: &[Choice], detail: Detail, receipt: Receipt) -> Run {
-    let shared = Arc::new(Mutex::new(Kernel::new(subject.settings.clone(), plan, detail)));
-    let (running, ended) = mpsc::channel::<()>();
+/// Starts the test's thread, and waits until the run ends or stalls.
+fn supervise(subject: &Subject, shared: &Arc<Shared>) -> Run {
     let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn({
         let subject = subject.clone();
-        let shared = Arc::clone(&shared);
-        move || {
-            let _running = running;
-            receipt.enter();
-            run(&subject, &shared);
-        }
+        let shared = Arc::clone(shared);
+        move || run(&subject, shared)
     });
     let thread = thread.expect("expected to start the thread of a run");
 
+    let limit = subject.settings.stall_limit;
     let mut progress = 0;
-    while ended.recv_timeout(subject.settings.stall_limit) == Err(RecvTimeoutError::Timeout) {
-        let mut kernel = lock(&shared);
+    loop {
+        let is_over = shared.is_over.lock().unwrap_or_else(PoisonError::into_inner);
+        let waited = shared.ending.wait_timeout_while(is_over, limit, |is_over| !*is_over);
+        if *waited.unwrap_or_else(PoisonError::into_inner).0 {
+            break;
+        }
+
+        let mut kernel = shared.lock();
         if std::mem::replace(&mut progress, kernel.progress) == kernel.progress {
-            // A thread cannot be stopped. It stays behind, and all its further calls fail.
+            // A thread cannot be stopped from outside. It stays behind, up to its next call.
+            let deed = outsiders::describe_stall(kernel.threads.current().system_id);
             kernel.stop_check(
-                &format!("blocks its thread for more than {:?}", subject.settings.stall_limit),
-                "a poll or a blocking job must not wait for a task or for another job; if it only computes, \
-                 raise `stall_limit`",
+                &format!("blocks its thread for more than {limit:?}, {deed}"),
+                "use the locks, channels and sockets of Rust; if it only computes, raise `stall_limit`",
             );
             return kernel.take_run();
         }
     }
 
-    if thread.join().is_err() {
+    // Stopped threads keep `shared` alive, so the kernel is taken out of it.
+    let empty = Kernel::new(subject.settings.clone(), &[], Detail::Verdict, None);
+    let kernel = std::mem::replace(&mut *shared.lock(), empty);
+    if kernel.threads.all[TEST].has_ended() && thread.join().is_err() {
+        conclude(kernel);
         return Run::failed(Failure::Unsupported("a destructor panicked at the end of a run".to_owned()));
     }
-    lock(&shared).take_run()
+    conclude(kernel)
 }
 
-fn run(subject: &Subject, shared: &Shared) {
-    current::enter(Arc::clone(shared), subject.settings.seed);
-    let mut scheduler = Scheduler { shared, definitions: BTreeMap::new(), processes: BTreeMap::new() };
+/// Abandons the threads that have not ended, and frees what can be freed.
+fn conclude(mut kernel: Kernel) -> Run {
+    let mut abandoned = 0;
+    for thread in kernel.threads.all.iter().filter(|thread| !thread.has_ended()) {
+        kernel.journal.run.cpu_seconds += cpu_seconds_of(thread.system_id);
+        thread.baton.abandon();
+        abandoned += 1;
+    }
 
-    let result = catch_unwind(AssertUnwindSafe(|| scheduler.run(subject)));
+    let root = kernel.disks.root().map(ToOwned::to_owned);
+    let run = kernel.take_run();
+    if abandoned > 0 {
+        leaks::record(abandoned, root.as_deref());
+    }
+    run
+}
+
+fn run(subject: &Subject, shared: Arc<Shared>) {
+    stay_on_this_processor();
+    shared.lock().threads.all[TEST].system_id = thread_id();
+    current::enter(shared, TEST);
+    libraries::seed_fastrand();
+
+    let mut images = BTreeMap::new();
+    let result = catch_unwind(AssertUnwindSafe(|| play(subject, &mut images)));
     kernel(|kernel| {
         kernel.collect_panic();
         if result.is_err() {
             // `resume_unwind` calls no hook.
             kernel.journal.fail(Failure::Panic("the test panics".to_owned()));
         }
+        outsiders::detect_disturbance(kernel);
         kernel.end();
     });
-
-    for process in scheduler.processes.into_values() {
-        process.stop();
-    }
+    // The runtimes drop their tasks now.
+    current::rest();
 
     // The panics of dead processes do not count. But the test's own state may assert in its destructor.
-    panics::take();
-    let _ = catch_unwind(AssertUnwindSafe(|| drop(scheduler.definitions)));
+    let _ = catch_unwind(AssertUnwindSafe(|| drop(images)));
     kernel(|kernel| {
         if let Some(panic) = panics::take() {
             kernel.journal.fail(Failure::Panic(kernel.disks.without_root(&panic)));
         }
-        kernel.journal.run.cpu_seconds += thread_cpu_seconds();
     });
 }
 
-struct Scheduler<'a> {
-    shared: &'a Shared,
-    definitions: BTreeMap<HostId, Definition>,
-    processes: BTreeMap<HostId, Process>,
-}
+fn play(subject: &Subject, images: &mut BTreeMap<HostId, Image>) {
+    let mut setup = Setup { hosts: Vec::new(), at_end: Vec::new() };
+    (subject.setup)(&mut setup);
+    for definition in setup.hosts {
+        let is_blocking = matches!(definition.program, Program::Blocking(_));
+        let host = kernel(|kernel| kernel.define(&definition.name, definition.is_client, is_blocking));
+        images.insert(host, Image::new(definition.program));
+    }
+    kernel(Kernel::boot);
 
-impl Scheduler<'_> {
-    fn run(&mut self, subject: &Subject) {
-        let mut setup = Setup { hosts: Vec::new(), at_end: Vec::new() };
-        (subject.setup)(&mut setup);
-        for definition in setup.hosts {
-            let host = kernel(|kernel| kernel.define(&definition.name, definition.is_client));
-            self.definitions.insert(host, definition);
-        }
-        kernel(Kernel::boot);
-
-        while let Some(work) = kernel(Kernel::begin_step) {
-            self.perform(work);
-            kernel(Kernel::end_step);
-        }
-
-        if kernel(|kernel| kernel.alive().is_ok()) {
-            for assertions in setup.at_end {
-                assertions();
-            }
-        }
+    // The threads take the steps among themselves, and return here only to have a host started.
+    current::rest();
+    while let Some(host) = kernel(Kernel::host_to_start) {
+        images[&host].start(host);
+        current::rest();
     }
 
-    fn perform(&mut self, work: Work) {
-        match work {
-            Work::Nothing => {}
-            Work::Start(host) => {
-                let definition = self.definitions.get_mut(&host).expect("expected a defined host");
-                let process = self.processes.entry(host).or_insert(Process::new(host, self.shared));
-                process.spawn_main(&mut definition.main);
-                process.run_tasks();
-            }
-            Work::Tasks(host) => self.processes[&host].run_tasks(),
-            Work::Jobs(host) => {
-                self.processes[&host].run_jobs();
-                self.processes[&host].run_tasks();
-            }
-            Work::Stop(host) => self.processes.remove(&host).expect("expected a running host").stop(),
+    if kernel(|kernel| kernel.alive().is_ok()) {
+        for assertions in setup.at_end {
+            assertions();
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Tests each hook before the first run, because a release of tokio could disable one without an error.
 
 use super::current::kernel;
-use super::{calls, scheduler};
+use super::{calls, libraries, scheduler};
 use crate::simulation::run::Detail;
 use crate::simulation::setup::Subject;
 use std::collections::BTreeSet;
@@ -21,6 +21,9 @@ pub(super) fn run() -> Result<(), String> {
     if !matches!(first.join(), Ok(Ok(()))) {
         return Err("cannot build a tokio runtime".to_owned());
     }
+
+    libraries::find_tokio_generator();
+    libraries::reserve_parking_lot(128);
 
     expect("timers", timers, &["5s"])?;
     expect("sockets", sockets, &["true", "false"])?;
@@ -44,12 +47,12 @@ where
     let subject = Subject::new(move |sim| sim.client("probe", client()));
 
     let mut plans = vec![Vec::new()];
-    let offers = scheduler::execute(&subject, &[], Detail::Offers).offers;
+    let offers = scheduler::execute(&subject, &[], Detail::Offers, None).offers;
     plans.extend(offers.iter().map(|offer| vec![offer.choice]));
 
     let mut found = BTreeSet::new();
     for plan in plans {
-        let run = scheduler::execute(&subject, &plan, Detail::Verdict);
+        let run = scheduler::execute(&subject, &plan, Detail::Verdict, None);
         found.extend(run.reached);
         found.extend(run.failure.map(|failure| failure.text().to_owned()));
     }

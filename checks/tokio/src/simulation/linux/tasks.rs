@@ -6,7 +6,7 @@
 use super::current::kernel;
 use super::kernel::{Kernel, Place};
 use crate::runtime::seeded_builder;
-use crate::simulation::run::{Detail, Deviation, Failure, HostId, plural};
+use crate::simulation::run::{Deviation, Failure, HostId, plural};
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::task::{Context, Poll, Waker};
@@ -45,13 +45,13 @@ impl Steering {
     /// Must precede each `block_on`, because that seeds the generator anew.
     pub(super) fn predict_draws(&self) {
         let Some(twin) = &self.twin else { return };
-        if kernel(|kernel| kernel.journal.detail == Detail::Verdict) {
-            return;
-        }
         let count = kernel(|kernel| {
             let branches = usize::from(kernel.settings.select_branches);
             if kernel.journal.may_offer_in_step() { 512 + 16 * branches * branches } else { 0 }
         });
+        if count == 0 && !kernel(|kernel| kernel.journal.may_offer_later()) {
+            return DRAWS.with_borrow_mut(VecDeque::clear);
+        }
         DRAWS.set(twin.block_on(async { (0..count).map(|_| draw()).collect() }));
     }
 }

@@ -1,13 +1,17 @@
 //! The arguments of calls on files. `real` is the C library's own function.
 
-use super::{Reply, from_c, unmodelled};
-use crate::simulation::linux::kernel::{Errno, Kernel};
+use super::{Reply, done, from_c, or_pretend, unmodelled};
+use crate::simulation::linux::kernel::{DEAD, Errno, Kernel, path_of};
 use libc::{AT_FDCWD, c_char, c_int};
 use std::ffi::{CStr, OsStr};
 use std::fs::File;
-use std::os::fd::BorrowedFd;
+use std::os::fd::{BorrowedFd, IntoRawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+
+/// Every host has a volume of this many blocks. It is empty, unless a fault has filled it.
+const VOLUME_BLOCKS: u64 = 1 << 24;
+const BLOCK_BYTES: u64 = 4096;
 
 pub(super) fn may_change(flags: c_int) -> bool {
     flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0
@@ -27,19 +31,40 @@ pub(super) unsafe fn here(path: *const c_char) -> Result<PathBuf, Errno> {
     unsafe { at(AT_FDCWD, path) }
 }
 
-pub(super) fn open(kernel: &mut Kernel, path: PathBuf, real: &dyn Fn() -> Reply) -> Reply {
-    kernel.open_to_write(path)?;
-    real()
+pub(super) fn open(kernel: &mut Kernel, path: PathBuf, flags: c_int, real: &dyn Fn() -> Reply) -> Reply {
+    match kernel.open_to_write(path, flags & libc::O_TRUNC != 0) {
+        Ok(()) => real(),
+        Err(DEAD) if kernel.may_pretend() => {
+            let sink = File::options().read(true).write(true).open("/dev/null").map_err(|_| DEAD)?;
+            Ok(sink.into_raw_fd() as usize)
+        }
+        Err(errno) => Err(errno),
+    }
+}
+
+pub(super) fn create_directory(kernel: &mut Kernel, path: PathBuf, real: &dyn Fn() -> Reply) -> Reply {
+    or_pretend(kernel, 0, |kernel| kernel.create_directory(path).and_then(|()| real()))
 }
 
 /// A change of directory entries.
 pub(super) fn name(kernel: &mut Kernel, verb: &str, paths: &[PathBuf], real: &dyn Fn() -> Reply) -> Reply {
-    kernel.change(verb, paths)?;
-    real()
+    or_pretend(kernel, 0, |kernel| kernel.change(verb, paths).and_then(|()| real()))
 }
 
-/// A change of the length or the attributes of the file that `path` leads to.
-pub(super) fn alter(kernel: &mut Kernel, path: PathBuf, real: &dyn Fn() -> Reply) -> Reply {
+pub(super) fn rename(kernel: &mut Kernel, paths: [PathBuf; 2], real: &dyn Fn() -> Reply) -> Reply {
+    or_pretend(kernel, 0, |kernel| {
+        kernel.change("renames", &paths)?;
+        real().inspect(|_| kernel.record_rename(&paths[0], &paths[1]))
+    })
+}
+
+/// A change of the attributes of the file that `path` leads to, or of its length if there is a `new_length`.
+pub(super) fn alter(
+    kernel: &mut Kernel,
+    path: PathBuf,
+    new_length: Option<i64>,
+    real: &dyn Fn() -> Reply,
+) -> Reply {
     if path.is_symlink() {
         return unmodelled(
             kernel,
@@ -47,27 +72,118 @@ pub(super) fn alter(kernel: &mut Kernel, path: PathBuf, real: &dyn Fn() -> Reply
             "use the file's own path",
         );
     }
-    name(kernel, "alters", &[path], real)
+    or_pretend(kernel, 0, |kernel| {
+        kernel.change("alters", std::slice::from_ref(&path))?;
+        if let Some(length) = new_length {
+            kernel.discard_bytes(&path, length.cast_unsigned()..u64::MAX);
+        }
+        real()
+    })
 }
 
 pub(super) fn change(kernel: &mut Kernel, verb: &str, fd: c_int, real: &dyn Fn() -> Reply) -> Reply {
-    kernel.change_open_file(verb, fd)?;
-    real()
+    or_pretend(kernel, 0, |kernel| kernel.change_open_file(verb, fd).and_then(|()| real()))
 }
 
-pub(super) fn write(kernel: &mut Kernel, fd: c_int, real: &dyn Fn() -> Reply) -> Reply {
+pub(super) fn truncate(kernel: &mut Kernel, fd: c_int, length: i64, real: &dyn Fn() -> Reply) -> Reply {
+    or_pretend(kernel, 0, |kernel| {
+        kernel.change_open_file("resizes", fd)?;
+        kernel.discard_bytes(&path_of(fd), length.cast_unsigned()..u64::MAX);
+        real()
+    })
+}
+
+/// `fallocate`, which takes no real space.
+pub(super) fn allocate(kernel: &mut Kernel, fd: c_int, mode: c_int, offset: i64, length: i64) -> Reply {
+    let end = offset.checked_add(length).filter(|_| offset >= 0 && length > 0).ok_or(libc::EINVAL)?;
+    or_pretend(kernel, 0, |kernel| {
+        kernel.change_open_file("resizes", fd)?;
+        let size = path_of(fd).metadata().map_err(|_| libc::EBADF)?.len();
+        match mode & !libc::FALLOC_FL_KEEP_SIZE {
+            0 if kernel.has_full_disk() => Err(libc::ENOSPC),
+            // SAFETY: the call takes no pointer.
+            0 if mode == 0 && end.cast_unsigned() > size => {
+                from_c(unsafe { libc::ftruncate(fd, end) } as usize)
+            }
+            0 => Ok(0),
+            libc::FALLOC_FL_PUNCH_HOLE => {
+                kernel.discard_bytes(&path_of(fd), offset.cast_unsigned()..end.cast_unsigned());
+                // SAFETY: the call takes no pointer.
+                from_c(unsafe { libc::fallocate(fd, mode, offset, length) } as usize)
+            }
+            // Many file systems answer so.
+            _ => Err(libc::EOPNOTSUPP),
+        }
+    })
+}
+
+/// Writes up to `length` bytes at `offset`, or else at the descriptor's position. `real` writes so many.
+pub(super) fn write_with(
+    kernel: &mut Kernel,
+    fd: c_int,
+    offset: Option<i64>,
+    length: usize,
+    real: &dyn Fn(usize) -> isize,
+) -> Reply {
     if Kernel::is_simulated(fd) {
         return unmodelled(kernel, "sendfile, splice or pwrite on a socket", "use `write`");
     }
-    let written = change(kernel, "writes", fd, real)?;
-    // SAFETY: the call takes no pointer.
-    if unsafe { libc::fcntl(fd, libc::F_GETFL) } & libc::O_DSYNC != 0 {
-        kernel.sync(fd)?;
+    // SAFETY: the calls take no pointer.
+    let (flags, position) = unsafe { (libc::fcntl(fd, libc::F_GETFL), libc::lseek(fd, 0, libc::SEEK_CUR)) };
+    let start = u64::try_from(offset.unwrap_or(position)).ok().filter(|_| flags & libc::O_APPEND == 0);
+
+    or_pretend(kernel, length, |kernel| {
+        let written = from_c(real(kernel.write_file(fd, start, length)?).cast_unsigned())?;
+        if flags & libc::O_DSYNC != 0 {
+            kernel.sync(fd, true)?;
+        }
+        Ok(written)
+    })
+}
+
+pub(super) fn write(kernel: &mut Kernel, fd: c_int, offset: Option<i64>, bytes: &[u8]) -> Reply {
+    // SAFETY: the count does not exceed the buffer.
+    write_with(kernel, fd, offset, bytes.len(), &|count| unsafe {
+        match offset {
+            Some(offset) => libc::pwrite(fd, bytes.as_ptr().cast(), count, offset),
+            None => libc::write(fd, bytes.as_ptr().cast(), count),
+        }
+    })
+}
+
+/// How many of `count` bytes a copy from `source` can take. Callers often ask for far more than there are.
+pub(super) unsafe fn available(source: c_int, offset: *const i64, count: usize) -> usize {
+    // SAFETY: the caller passes an offset or null.
+    let start = unsafe { offset.as_ref().copied().unwrap_or_else(|| libc::lseek(source, 0, libc::SEEK_CUR)) };
+    match path_of(source).metadata() {
+        Ok(file) if file.is_file() => count.min(file.len().saturating_sub(start.cast_unsigned()) as usize),
+        _ => count.min(1 << 16),
     }
-    Ok(written)
+}
+
+pub(super) fn sync(kernel: &mut Kernel, fd: c_int) -> Reply {
+    or_pretend(kernel, 0, |kernel| kernel.sync(fd, false).map(done))
+}
+
+/// Replaces the sizes that `statvfs` has written to `volume`.
+pub(super) unsafe fn report_space(kernel: &Kernel, volume: *mut u8) -> usize {
+    // SAFETY: the real call has just filled the structure.
+    let volume = unsafe { &mut *volume.cast::<libc::statvfs>() };
+    volume.f_bsize = BLOCK_BYTES;
+    volume.f_frsize = BLOCK_BYTES;
+    volume.f_blocks = VOLUME_BLOCKS;
+    volume.f_bfree = if kernel.has_full_disk() { 0 } else { VOLUME_BLOCKS };
+    volume.f_bavail = volume.f_bfree;
+    volume.f_files = VOLUME_BLOCKS;
+    volume.f_ffree = VOLUME_BLOCKS;
+    volume.f_favail = VOLUME_BLOCKS;
+    0
 }
 
 pub(super) unsafe fn flock(kernel: &mut Kernel, fd: c_int, operation: c_int) -> Reply {
+    if kernel.alive().is_err() {
+        return or_pretend(kernel, 0, |_| Err(DEAD));
+    }
     // SAFETY: the caller passes an open descriptor.
     kernel.lock_file(fd, unsafe { BorrowedFd::borrow_raw(fd) }.try_clone_to_owned().map(File::from))?;
     // SAFETY: the call takes no pointer.

@@ -1,20 +1,29 @@
 //! The thin, unsafe layer between the C library's interface and the simulated kernel.
 //!
-//! `table` lists the functions that `intercept_io!` defines. `sockets` and `files` convert their arguments. Every
-//! `unsafe fn` here requires what the C function requires of the same arguments.
+//! `table` lists the functions that `intercept_io!` defines. `sockets`, `files`, `threads` and `process` convert
+//! their arguments. Every `unsafe fn` here requires what the C function requires of the same arguments.
 
 #![allow(unsafe_code, reason = "stands in for C functions, in a program that invokes `intercept_io!`")]
 
 mod files;
+mod process;
 mod sockets;
+mod system;
 pub mod table;
+mod threads;
 
 pub use libc;
 
-use super::current::try_kernel;
-use super::kernel::{Errno, Kernel};
+pub(super) use system::{
+    close_leaked, cpu_seconds_of, stay_on_this_processor, thread_cpu_seconds, thread_id, thread_local_words,
+};
+pub(super) use threads::futex_value;
+
+use super::current::{self, try_kernel};
+use super::kernel::{DEAD, Errno, Kernel, WAIT};
 use std::ffi::c_void;
 use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
+use system::{is_static, static_words};
 
 /// The return value of a C function, or its `errno`.
 type Reply = Result<usize, Errno>;
@@ -25,18 +34,18 @@ pub(super) fn are_intercepted() -> bool {
     unsafe { libc::fcntl(i32::MAX, libc::F_GETFD) != -1 }
 }
 
-pub(super) fn thread_cpu_seconds() -> f64 {
-    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
-    // SAFETY: `time` is writable. The function `clock_gettime` would return virtual time.
-    unsafe { libc::syscall(libc::SYS_clock_gettime, libc::CLOCK_THREAD_CPUTIME_ID, &raw mut time) };
-    time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
-}
-
 /// The C library's own function, whose `name` ends with a zero. It takes no lock, since an allocator may call.
 fn original(name: &str, cache: &AtomicPtr<c_void>) -> *mut c_void {
     if cache.load(Relaxed).is_null() {
         // SAFETY: the handle is valid, and the name ends with a zero.
-        let function = unsafe { libc::dlsym(libc::RTLD_NEXT, name.as_ptr().cast()) };
+        let mut function = unsafe { libc::dlsym(libc::RTLD_NEXT, name.as_ptr().cast()) };
+        // On x86-64, an older glibc finds the first version of these, whose condition variables differ.
+        if cfg!(target_arch = "x86_64") && matches!(name, "pthread_cond_wait\0" | "pthread_cond_timedwait\0")
+        {
+            // SAFETY: likewise.
+            function =
+                unsafe { libc::dlvsym(libc::RTLD_NEXT, name.as_ptr().cast(), c"GLIBC_2.3.2".as_ptr()) };
+        }
         assert!(!function.is_null(), "`intercept_io!` needs a dynamically linked glibc with {name}");
         cache.store(function, Relaxed);
     }
@@ -48,13 +57,34 @@ fn from_c(value: usize) -> Reply {
     if value == usize::MAX { Err(unsafe { *libc::__errno_location() }) } else { Ok(value) }
 }
 
-/// The result of `handler` as a C function returns it.
+/// The result of `handler` as a C function returns it. The handler is repeated after each wait.
 fn simulate(handler: &mut dyn FnMut(&mut Kernel) -> Reply) -> usize {
-    try_kernel(handler).unwrap_or(Err(libc::EIO)).unwrap_or_else(|errno| {
-        // SAFETY: every thread has an `errno`.
-        unsafe { *libc::__errno_location() = errno };
-        usize::MAX
-    })
+    let mut reply = try_kernel(|kernel| {
+        kernel.begin_call();
+        handler(kernel)
+    });
+    while reply == Some(Err(WAIT)) {
+        current::switch();
+        reply = try_kernel(&mut *handler);
+    }
+
+    match reply.unwrap_or(Err(libc::EIO)) {
+        Ok(value) => value,
+        Err(DEAD) => current::stop(),
+        Err(errno) => {
+            // SAFETY: every thread has an `errno`.
+            unsafe { *libc::__errno_location() = errno };
+            usize::MAX
+        }
+    }
+}
+
+/// The reply of `handler`; or `success`, without an effect, to a destructor of a dead process.
+fn or_pretend(kernel: &mut Kernel, success: usize, handler: impl FnOnce(&mut Kernel) -> Reply) -> Reply {
+    match handler(kernel) {
+        Err(DEAD) if kernel.may_pretend() => Ok(success),
+        reply => reply,
+    }
 }
 
 fn done((): ()) -> usize {

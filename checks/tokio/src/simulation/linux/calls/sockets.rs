@@ -1,10 +1,12 @@
 //! The arguments of calls on sockets.
 
-use super::{Reply, done, slice, unmodelled};
-use crate::simulation::linux::kernel::{Errno, Kernel};
+use super::{Reply, done, or_pretend, slice, unmodelled};
+use crate::simulation::linux::kernel::{Errno, Kernel, Object, SocketId};
 use libc::{AF_INET, AF_INET6, addrinfo, c_char, c_int, epoll_event, iovec, msghdr, pollfd};
-use std::ffi::CStr;
+use std::ffi::{CStr, OsStr};
 use std::net::{IpAddr, SocketAddr};
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
 
 /// Reads a `sockaddr_in` or a `sockaddr_in6`.
 pub(super) unsafe fn load(address: *const u8, length: u32) -> Result<SocketAddr, Errno> {
@@ -48,6 +50,108 @@ unsafe fn copy_out(bytes: &[u8], to: *mut u8, length: *mut u32) -> usize {
 pub(super) unsafe fn store(address: Option<SocketAddr>, to: *mut u8, length: *mut u32) -> usize {
     // SAFETY: the contract is the same.
     unsafe { copy_out(&address.map(encode).unwrap_or_default(), to, length) }
+}
+
+/// Stores the address of a socket, or of its peer.
+pub(super) unsafe fn store_name(
+    kernel: &Kernel,
+    id: SocketId,
+    of_peer: bool,
+    to: *mut u8,
+    length: *mut u32,
+) -> Reply {
+    let socket = &kernel.net.sockets[id];
+    let bytes = match &socket.unix_name {
+        Some(name) => {
+            [&(libc::AF_UNIX as u16).to_ne_bytes()[..], if of_peer { &[][..] } else { name }].concat()
+        }
+        None if of_peer => encode(socket.in_own_family(socket.route.ok_or(libc::ENOTCONN)?.destination)),
+        None => encode(socket.local_address()),
+    };
+    // SAFETY: the contract is the same.
+    Ok(unsafe { copy_out(&bytes, to, length) })
+}
+
+/// Reads a `sockaddr_un`: a name, and its located file unless it is abstract.
+unsafe fn load_unix(address: *const u8, length: u32) -> Result<(Vec<u8>, Option<PathBuf>), Errno> {
+    // SAFETY: the caller passes a readable buffer.
+    let name = unsafe { slice(address, length as usize) }.get(2..).ok_or(libc::EINVAL)?;
+    let path = name.split(|byte| *byte == 0).next().unwrap_or_default();
+    if path.is_empty() {
+        return if name.is_empty() { Err(libc::EINVAL) } else { Ok((name.to_vec(), None)) };
+    }
+    let path = Kernel::locate(libc::AT_FDCWD, Path::new(OsStr::from_bytes(path)))?;
+    Ok(([path.as_os_str().as_bytes(), &[0]].concat(), Some(path)))
+}
+
+pub(super) unsafe fn bind(kernel: &mut Kernel, fd: c_int, address: *const u8, length: u32) -> Reply {
+    let socket = kernel.socket(fd)?;
+    if kernel.net.sockets[socket].unix_name.is_none() {
+        // SAFETY: the contract is the same.
+        return kernel.net.bind(socket, unsafe { load(address, length) }?).map(done);
+    }
+
+    // SAFETY: the contract is the same.
+    let (name, path) = unsafe { load_unix(address, length) }?;
+    if let Some(path) = path {
+        // An empty file stands for the socket's. As on Linux, it stays until the program removes it.
+        kernel.change("binds", std::slice::from_ref(&path))?;
+        std::fs::File::create_new(path).map_err(|_| libc::EADDRINUSE)?;
+    } else if kernel.net.named(&name).is_some() {
+        return Err(libc::EADDRINUSE);
+    }
+    kernel.net.sockets[socket].unix_name = Some(name);
+    Ok(0)
+}
+
+pub(super) unsafe fn connect(kernel: &mut Kernel, fd: c_int, address: *const u8, length: u32) -> Reply {
+    let socket = kernel.socket(fd)?;
+    if kernel.net.sockets[socket].unix_name.is_none() {
+        // SAFETY: the contract is the same.
+        return kernel.connect(fd, unsafe { load(address, length) }?).map(done);
+    }
+    // SAFETY: the contract is the same.
+    match unsafe { load_unix(address, length) }? {
+        (_, Some(path)) if !path.exists() => Err(libc::ENOENT),
+        (name, _) => kernel.net.connect_unix(socket, &name).map(done),
+    }
+}
+
+pub(super) fn send(
+    kernel: &mut Kernel,
+    fd: c_int,
+    bytes: &[u8],
+    flags: c_int,
+    to: Option<SocketAddr>,
+) -> Reply {
+    or_pretend(kernel, bytes.len(), |kernel| kernel.send(fd, bytes, flags, to))
+}
+
+pub(super) fn shutdown(kernel: &mut Kernel, fd: c_int, how: c_int) -> Reply {
+    or_pretend(kernel, 0, |kernel| {
+        kernel.socket(fd).and_then(|socket| kernel.net.shutdown(socket, how)).map(done)
+    })
+}
+
+/// Whether `fcntl` would duplicate a real Unix socket, as each tokio runtime does with the signal pipe.
+pub(super) fn duplicates_unix_socket(fd: c_int, command: c_int) -> bool {
+    if fd <= libc::STDERR_FILENO || command != libc::F_DUPFD_CLOEXEC {
+        return false;
+    }
+    let mut family = 0;
+    let mut length = size_of::<c_int>() as u32;
+    // SAFETY: both results are writable. The function `getsockopt` would be ours.
+    unsafe {
+        libc::syscall(
+            libc::SYS_getsockopt,
+            fd,
+            libc::SOL_SOCKET,
+            libc::SO_DOMAIN,
+            &raw mut family,
+            &raw mut length,
+        )
+    };
+    family == libc::AF_UNIX
 }
 
 pub(super) unsafe fn gather(parts: *const iovec, count: usize) -> Vec<u8> {
@@ -108,7 +212,7 @@ pub(super) unsafe fn send_message(kernel: &mut Kernel, fd: c_int, message: &msgh
     // SAFETY: the header describes readable buffers.
     unsafe {
         let to = load_optional(message.msg_name.cast(), message.msg_namelen)?;
-        kernel.send(fd, &gather(message.msg_iov, message.msg_iovlen), flags, to)
+        send(kernel, fd, &gather(message.msg_iov, message.msg_iovlen), flags, to)
     }
 }
 
@@ -119,16 +223,16 @@ pub(super) unsafe fn accept(
     length: *mut u32,
     flags: c_int,
 ) -> Reply {
-    let (accepted, peer) = kernel.accept(fd, flags)?;
+    let (accepted, socket) = kernel.accept(fd, flags)?;
     // SAFETY: the contract is the same.
-    unsafe { store(peer, to, length) };
+    unsafe { store_name(kernel, socket, true, to, length) }?;
     Ok(accepted)
 }
 
 pub(super) fn set_option(kernel: &mut Kernel, fd: c_int, level: c_int, name: c_int, value: &[u8]) -> Reply {
     let socket = kernel.socket(fd)?;
     let value = value.as_chunks().0.iter().copied().map(i32::from_ne_bytes).collect();
-    match kernel.net.sockets[socket].set_option(level, name, value) {
+    match kernel.net.set_option(socket, level, name, value) {
         Some(()) => Ok(0),
         None => unmodelled(kernel, &format!("setsockopt({level}, {name})"), "leave this option unset"),
     }
@@ -156,6 +260,7 @@ pub(super) fn set_blocking(kernel: &mut Kernel, fd: c_int, is_blocking: bool) ->
 
 pub(super) fn fcntl(kernel: &mut Kernel, fd: c_int, command: c_int, value: usize) -> Reply {
     match command {
+        _ if !Kernel::is_simulated(fd) => Ok(kernel.issue(Object::Inert)),
         libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => kernel.duplicate(fd),
         libc::F_SETFD => Ok(0),
         libc::F_SETFL => set_blocking(kernel, fd, value as c_int & libc::O_NONBLOCK == 0),
@@ -184,19 +289,15 @@ pub(super) unsafe fn epoll_wait(
 }
 
 pub(super) unsafe fn poll(kernel: &mut Kernel, entries: *mut pollfd, count: usize, timeout: c_int) -> Reply {
-    let mut ready = 0;
-    for index in 0..count {
-        // SAFETY: the caller passes `count` entries.
-        let entry = unsafe { &mut *entries.add(index) };
-        let socket = kernel.socket(entry.fd)?;
-        entry.revents = kernel.net.readiness(socket) as i16 & (entry.events | libc::POLLERR | libc::POLLHUP);
-        ready += usize::from(entry.revents != 0);
+    // SAFETY: the caller passes `count` entries.
+    let wanted =
+        unsafe { slice(entries, count) }.iter().map(|entry| (entry.fd, entry.events.cast_unsigned().into()));
+    let found = kernel.poll(&Vec::from_iter(wanted), timeout)?;
+    for (index, bits) in found.iter().enumerate() {
+        // SAFETY: likewise.
+        unsafe { (*entries.add(index)).revents = *bits as i16 };
     }
-    if ready == 0 && timeout != 0 {
-        Err(kernel.refuse("waits in `poll`", "use `tokio::net`"))
-    } else {
-        Ok(ready)
-    }
+    Ok(found.iter().filter(|bits| **bits != 0).count())
 }
 
 /// Returns 0 or an `EAI_` code, as `getaddrinfo` does.

@@ -5,20 +5,19 @@
 //! of x86-64 and AArch64 Linux pass alike.
 
 use super::files::{self, at, here, is_writing_mode, may_change};
-use super::sockets::{self, gather, load, load_optional, one, receive, store};
-use super::{Reply, done, from_c, original, simulate, slice, unmodelled};
-use crate::simulation::linux::current::{SUPERVISOR, is_simulated};
-use crate::simulation::linux::kernel::Kernel;
-use crate::simulation::millis;
+use super::process::{self, NO_PROCESS};
+use super::sockets::{self, gather, load_optional, one, receive, store};
+use super::{Reply, done, from_c, or_pretend, original, simulate, slice, threads, unmodelled};
+use crate::simulation::linux::current::{SUPERVISOR, is_simulated, unsimulated};
+use crate::simulation::linux::kernel::{DEAD, Kernel, WAIT};
+use crate::simulation::linux::libraries::seed_fastrand;
 use libc::{addrinfo, c_char, epoll_event, iovec, msghdr, pollfd, timespec};
 use std::ffi::c_void;
-use std::io::Write;
+use std::ptr::{null, null_mut};
 use std::sync::atomic::AtomicPtr;
-use std::time::Duration;
 
 const USE_FS: &str = "use the regular files of `std::fs` or `tokio::fs`";
-const USE_NET: &str = "use TCP or UDP of `tokio::net`, and the timers of `tokio::time`";
-const NO_PROCESS: &str = "a host cannot start or signal a process, so run that code as another host";
+const USE_NET: &str = "use the sockets and timers of `std` or tokio";
 
 macro_rules! functions {
     ($kernel:ident, $real:ident, $call:ident; $(
@@ -41,7 +40,7 @@ macro_rules! functions {
         #[allow(unused_variables, reason = "few handlers need both `real` and `call`")]
         pub unsafe fn $name($($argument: $type),*) -> $result {
             type Function = unsafe extern "C" fn($($type),*) -> $result;
-            static ORIGINAL: AtomicPtr<c_void> = AtomicPtr::new(std::ptr::null_mut());
+            static ORIGINAL: AtomicPtr<c_void> = AtomicPtr::new(null_mut());
             $first
             // SAFETY: this is the function's signature, and the caller keeps its contract.
             unsafe {
@@ -79,55 +78,96 @@ macro_rules! functions {
 
 functions! { kernel, real, call;
     // The runtime.
-    [epoll_create, epoll_create1](flags: i32) -> i32 => kernel.open_poller(call);
-    [eventfd](value: u32, flags: i32) -> i32 => kernel.open_poller(call);
+    [epoll_create, epoll_create1](flags: i32) -> i32 => Ok(kernel.open_poller());
+    [eventfd](value: u32, flags: i32) -> i32 => kernel.open_counter(value, flags);
     [epoll_ctl](poller: i32, operation: i32, fd: i32, event: *mut epoll_event) -> i32 => {
         let wanted = (operation != libc::EPOLL_CTL_DEL).then(|| ((*event).events, (*event).u64));
         kernel.watch(poller, fd, wanted).map(done)
     };
     [epoll_wait](poller: i32, to: *mut epoll_event, max: i32, timeout: i32) -> i32, first {
         // A wake may call `write`, so it must not happen inside the kernel.
-        if is_simulated() && let Some(supervisor) = SUPERVISOR.take() {
+        if is_simulated() && let Ok(Some(supervisor)) = SUPERVISOR.try_with(std::cell::Cell::take) {
             supervisor.wake();
         }
     } => sockets::epoll_wait(kernel, poller, to, max, timeout);
-    [pthread_create](thread: *mut u8, attributes: *const u8, main: *const u8, argument: *mut u8) -> i32 =>
-        if kernel.admits_thread() { real() } else { Ok(libc::EAGAIN as usize) };
-    [nanosleep](time: *const timespec, left: *mut timespec) -> i32 => sleep(kernel, &*time);
+
+    // Threads.
+    [pthread_create](thread: *mut u8, attributes: *const u8, main: *const u8, argument: *mut u8) -> i32, first {
+        if is_simulated() {
+            // SAFETY: the contract is the same.
+            return unsafe { threads::create(thread, attributes, main, argument) };
+        }
+    }, if false => real();
+    [pthread_join](thread: u64, result: *mut u8) -> i32, first {
+        if is_simulated() {
+            simulate(&mut |kernel| kernel.join(thread).map(done));
+        }
+    }, if false => real();
+    // Rust calls this in each new thread, just before the thread's closure.
+    [sigaltstack](new: *const u8, old: *mut u8) -> i32, first {
+        if is_simulated() {
+            seed_fastrand();
+        }
+    }, if false => real();
+    [sched_yield]() -> i32 => kernel.spin().map(done);
+    [sched_getaffinity](process: i32, size: usize, set: *mut u8) -> i32 => threads::report_processors(size, set);
+    [nanosleep](time: *const timespec, left: *mut timespec) -> i32 => threads::sleep(kernel, &*time, false);
     [clock_nanosleep](clock: i32, flags: i32, time: *const timespec, left: *mut timespec) -> i32 =>
-        if flags == 0 { sleep(kernel, &*time) } else { as_code(unmodelled(kernel, call, USE_NET)) };
-    // A host's handler for a graceful shutdown is not installed, or Ctrl-C would no longer end the test.
-    [sigaction](signal: i32, new: *const u8, old: *mut u8) -> i32, if matches!(signal, libc::SIGINT | libc::SIGTERM) =>
-        from_c(libc::sigaction(signal, std::ptr::null(), old.cast()) as usize);
+        threads::sleep(kernel, &*time, flags == libc::TIMER_ABSTIME);
+    [usleep](micros: u32) -> i32 => {
+        let time = timespec { tv_sec: (micros / 1_000_000).into(), tv_nsec: (micros % 1_000_000 * 1_000).into() };
+        threads::sleep(kernel, &time, false)
+    };
+    [sleep](seconds: u32) -> u32 => threads::sleep(kernel, &timespec { tv_sec: seconds.into(), tv_nsec: 0 }, false);
+    // These wait inside the C library, where no other thread could get a turn.
+    [pthread_cond_wait, pthread_cond_timedwait, pthread_cond_clockwait, pthread_barrier_wait, sigwait]
+        (a: usize, b: usize, c: usize, d: usize) -> i32 => Err(threads::unseen_wait(kernel, call));
+
+    // The process.
+    [exit, _exit](status: i32) -> i32 => Err(process::exit(kernel, status));
+    [abort]() -> i32 => Err(kernel.abort());
+    [pause]() -> i32 => Err(process::pause(kernel));
+    [execv, execve, execvp](program: *const c_char, arguments: usize, environment: usize) -> i32 =>
+        process::execute(kernel, call, program);
+    [sigaction](signal: i32, new: *const u8, old: *mut u8) -> i32, if process::is_external(signal) =>
+        from_c(libc::sigaction(signal, null(), old.cast()) as usize);
+    [signal](signal: i32, handler: usize) -> usize, if process::is_external(signal) => Ok(libc::SIG_DFL);
+    [getrlimit, getrlimit64](resource: u32, old: *mut [u64; 2]) -> i32 => process::limit(kernel, resource, null(), old);
+    [setrlimit, setrlimit64](resource: u32, new: *const [u64; 2]) -> i32 =>
+        process::limit(kernel, resource, new, null_mut());
+    [prlimit, prlimit64](id: i32, resource: u32, new: *const [u64; 2], old: *mut [u64; 2]) -> i32 =>
+        process::limit(kernel, resource, new, old);
+    [getenv](name: *const c_char) -> usize, if process::is_tmpdir(name) => Ok(process::tmpdir(kernel));
 
     // Sockets.
     [socket](family: i32, kind: i32, protocol: i32) -> i32 => kernel.open_socket(family, kind, protocol);
-    [bind](fd: i32, address: *const u8, length: u32) -> i32 =>
-        kernel.socket(fd).and_then(|socket| kernel.net.bind(socket, load(address, length)?)).map(done);
+    [socketpair](family: i32, kind: i32, protocol: i32, to: *mut [i32; 2]) -> i32 =>
+        kernel.open_pair(family, kind, protocol).map(|pair| to.write(pair)).map(done);
+    [bind](fd: i32, address: *const u8, length: u32) -> i32 => sockets::bind(kernel, fd, address, length);
     [listen](fd: i32, backlog: i32) -> i32 =>
         kernel.socket(fd).and_then(|socket| kernel.net.listen(socket)).map(done);
-    [shutdown](fd: i32, how: i32) -> i32 =>
-        kernel.socket(fd).and_then(|socket| kernel.net.shutdown(socket, how)).map(done);
-    [connect](fd: i32, to: *const u8, length: u32) -> i32 => kernel.connect(fd, load(to, length)?).map(done);
+    [shutdown](fd: i32, how: i32) -> i32 => sockets::shutdown(kernel, fd, how);
+    [connect](fd: i32, to: *const u8, length: u32) -> i32 => sockets::connect(kernel, fd, to, length);
     [accept](fd: i32, to: *mut u8, length: *mut u32) -> i32 => sockets::accept(kernel, fd, to, length, 0);
     [accept4](fd: i32, to: *mut u8, length: *mut u32, flags: i32) -> i32 =>
         sockets::accept(kernel, fd, to, length, flags);
     [getsockname](fd: i32, to: *mut u8, length: *mut u32) -> i32 => {
         let socket = kernel.socket(fd)?;
-        Ok(store(Some(kernel.net.sockets[socket].local_address()), to, length))
+        sockets::store_name(kernel, socket, false, to, length)
     };
     [getpeername](fd: i32, to: *mut u8, length: *mut u32) -> i32 => {
         let socket = kernel.socket(fd)?;
-        Ok(store(Some(kernel.net.sockets[socket].peer_address()?), to, length))
+        kernel.net.sockets[socket].peer_address()?;
+        sockets::store_name(kernel, socket, true, to, length)
     };
     [setsockopt](fd: i32, level: i32, name: i32, value: *const u8, length: u32) -> i32 =>
-        sockets::set_option(kernel, fd, level, name, slice(value, length as usize));
+        or_pretend(kernel, 0, |kernel| sockets::set_option(kernel, fd, level, name, slice(value, length as usize)));
     [getsockopt](fd: i32, level: i32, name: i32, to: *mut u8, length: *mut u32) -> i32 =>
         sockets::get_option(kernel, fd, level, name, to, length);
     [send](fd: i32, from: *const u8, count: usize, flags: i32) -> isize =>
-        kernel.send(fd, slice(from, count), flags, None);
+        sockets::send(kernel, fd, slice(from, count), flags, None);
     [sendto](fd: i32, from: *const u8, count: usize, flags: i32, to: *const u8, length: u32) -> isize =>
-        kernel.send(fd, slice(from, count), flags, load_optional(to, length)?);
+        sockets::send(kernel, fd, slice(from, count), flags, load_optional(to, length)?);
     [sendmsg](fd: i32, message: *const msghdr, flags: i32) -> isize =>
         sockets::send_message(kernel, fd, &*message, flags);
     [recv](fd: i32, to: *mut u8, count: usize, flags: i32) -> isize =>
@@ -151,13 +191,13 @@ functions! { kernel, real, call;
         Ok(receive(kernel, fd, slice(parts, count as usize), 0)?.length);
     [write](fd: i32, from: *const u8, count: usize) -> isize, if fd > libc::STDERR_FILENO =>
         match Kernel::is_simulated(fd) {
-            true => kernel.send(fd, slice(from, count), 0, None),
-            false => files::write(kernel, fd, real),
+            true => sockets::send(kernel, fd, slice(from, count), 0, None),
+            false => files::write(kernel, fd, None, slice(from, count)),
         };
     [writev](fd: i32, parts: *const iovec, count: i32) -> isize, if fd > libc::STDERR_FILENO =>
         match Kernel::is_simulated(fd) {
-            true => kernel.send(fd, &gather(parts, count as usize), 0, None),
-            false => files::write(kernel, fd, real),
+            true => sockets::send(kernel, fd, &gather(parts, count as usize), 0, None),
+            false => files::write(kernel, fd, None, &gather(parts, count as usize)),
         };
     [close](fd: i32) -> i32 => files::close(kernel, fd, real);
     [dup](fd: i32) -> i32, if Kernel::is_simulated(fd) => kernel.duplicate(fd);
@@ -166,7 +206,8 @@ functions! { kernel, real, call;
         if Kernel::is_simulated(fd) && command == libc::F_GETFD {
             return libc::FD_CLOEXEC;
         }
-    }, if Kernel::is_simulated(fd) => sockets::fcntl(kernel, fd, command, value);
+    }, if (Kernel::is_simulated(fd) || sockets::duplicates_unix_socket(fd, command)) =>
+        sockets::fcntl(kernel, fd, command, value);
     [ioctl](fd: i32, request: u64, value: *mut i32) -> i32, if Kernel::is_simulated(fd) => match request {
         libc::FIONBIO => sockets::set_blocking(kernel, fd, *value == 0),
         _ => unmodelled(kernel, &format!("ioctl({request:#x})"), USE_NET),
@@ -174,54 +215,67 @@ functions! { kernel, real, call;
 
     // Files.
     [open, open64](path: *const c_char, flags: i32, mode: u32) -> i32, if may_change(flags) =>
-        files::open(kernel, here(path)?, real);
+        files::open(kernel, here(path)?, flags, real);
     [openat, openat64](base: i32, path: *const c_char, flags: i32, mode: u32) -> i32, if may_change(flags) =>
-        files::open(kernel, at(base, path)?, real);
-    [creat, creat64](path: *const c_char, mode: u32) -> i32 => files::open(kernel, here(path)?, real);
+        files::open(kernel, at(base, path)?, flags, real);
+    [creat, creat64](path: *const c_char, mode: u32) -> i32 => files::open(kernel, here(path)?, libc::O_TRUNC, real);
     [pwrite, pwrite64](fd: i32, from: *const u8, count: usize, offset: i64) -> isize =>
-        files::write(kernel, fd, real);
+        files::write(kernel, fd, Some(offset), slice(from, count));
     [pwritev, pwritev64](fd: i32, parts: *const iovec, count: i32, offset: i64) -> isize =>
-        files::write(kernel, fd, real);
-    [copy_file_range, splice](from: i32, a: *mut i64, fd: i32, b: *mut i64, count: usize, flags: u32) -> isize =>
-        files::write(kernel, fd, real);
+        files::write(kernel, fd, Some(offset), &gather(parts, count as usize));
+    [copy_file_range](from: i32, a: *mut i64, fd: i32, b: *mut i64, count: usize, flags: u32) -> isize =>
+        files::write_with(kernel, fd, b.as_ref().copied(), files::available(from, a, count), &|count| {
+            libc::copy_file_range(from, a, fd, b, count, flags)
+        });
+    [splice](from: i32, a: *mut i64, fd: i32, b: *mut i64, count: usize, flags: u32) -> isize =>
+        files::write_with(kernel, fd, b.as_ref().copied(), files::available(from, a, count), &|count| {
+            libc::splice(from, a, fd, b, count, flags)
+        });
     [sendfile, sendfile64](fd: i32, from: i32, offset: *mut i64, count: usize) -> isize =>
-        files::write(kernel, fd, real);
-    [fsync, fdatasync](fd: i32) -> i32 => kernel.sync(fd).map(done);
+        files::write_with(kernel, fd, None, files::available(from, offset, count), &|count| {
+            libc::sendfile(fd, from, offset, count)
+        });
+    [fsync, fdatasync](fd: i32) -> i32 => files::sync(kernel, fd);
+    // It only starts a write-back, and promises nothing about a power cut.
+    [sync_file_range](fd: i32, offset: i64, length: i64, flags: u32) -> i32 => Ok(0);
     [flock](fd: i32, operation: i32) -> i32, if fd >= 0 => files::flock(kernel, fd, operation);
-    [ftruncate, ftruncate64](fd: i32, length: i64) -> i32 => files::change(kernel, "resizes", fd, real);
+    [ftruncate, ftruncate64](fd: i32, length: i64) -> i32 => files::truncate(kernel, fd, length, real);
     [fallocate, fallocate64](fd: i32, mode: i32, offset: i64, length: i64) -> i32 =>
-        files::change(kernel, "resizes", fd, real);
+        files::allocate(kernel, fd, mode, offset, length);
     [posix_fallocate, posix_fallocate64](fd: i32, offset: i64, length: i64) -> i32 =>
-        as_code(files::change(kernel, "resizes", fd, real));
+        as_code(files::allocate(kernel, fd, 0, offset, length));
+    [statvfs, statvfs64](path: *const c_char, to: *mut u8) -> i32 => real().map(|_| files::report_space(kernel, to));
+    [fstatvfs, fstatvfs64](fd: i32, to: *mut u8) -> i32 => real().map(|_| files::report_space(kernel, to));
     [fchmod](fd: i32, mode: u32) -> i32 => files::change(kernel, "alters", fd, real);
     [fchown](fd: i32, user: u32, group: u32) -> i32 => files::change(kernel, "alters", fd, real);
     [futimens, futimes](fd: i32, times: *const u8) -> i32 => files::change(kernel, "alters", fd, real);
-    [truncate, truncate64](path: *const c_char, length: i64) -> i32 => files::alter(kernel, here(path)?, real);
-    [chmod](path: *const c_char, mode: u32) -> i32 => files::alter(kernel, here(path)?, real);
+    [truncate, truncate64](path: *const c_char, length: i64) -> i32 =>
+        files::alter(kernel, here(path)?, Some(length), real);
+    [chmod](path: *const c_char, mode: u32) -> i32 => files::alter(kernel, here(path)?, None, real);
     [chown, lchown](path: *const c_char, user: u32, group: u32) -> i32 =>
-        files::alter(kernel, here(path)?, real);
+        files::alter(kernel, here(path)?, None, real);
     [utime, utimes, lutimes](path: *const c_char, times: *const u8) -> i32 =>
-        files::alter(kernel, here(path)?, real);
+        files::alter(kernel, here(path)?, None, real);
     [fchmodat](base: i32, path: *const c_char, mode: u32, flags: i32) -> i32 =>
-        files::alter(kernel, at(base, path)?, real);
+        files::alter(kernel, at(base, path)?, None, real);
     [fchownat](base: i32, path: *const c_char, user: u32, group: u32, flags: i32) -> i32 =>
-        files::alter(kernel, at(base, path)?, real);
+        files::alter(kernel, at(base, path)?, None, real);
     [utimensat](base: i32, path: *const c_char, times: *const u8, flags: i32) -> i32 =>
-        files::alter(kernel, at(base, path)?, real);
+        files::alter(kernel, at(base, path)?, None, real);
 
     // Directories.
-    [mkdir](path: *const c_char, mode: u32) -> i32 => kernel.create_directory(here(path)?).and_then(|()| real());
+    [mkdir](path: *const c_char, mode: u32) -> i32 => files::create_directory(kernel, here(path)?, real);
     [mkdirat](base: i32, path: *const c_char, mode: u32) -> i32 =>
-        kernel.create_directory(at(base, path)?).and_then(|()| real());
+        files::create_directory(kernel, at(base, path)?, real);
     [unlink, rmdir, remove](path: *const c_char) -> i32 => files::name(kernel, "removes", &[here(path)?], real);
     [unlinkat](base: i32, path: *const c_char, flags: i32) -> i32 =>
         files::name(kernel, "removes", &[at(base, path)?], real);
     [rename](from: *const c_char, to: *const c_char) -> i32 =>
-        files::name(kernel, "renames", &[here(from)?, here(to)?], real);
+        files::rename(kernel, [here(from)?, here(to)?], real);
     [renameat](a: i32, from: *const c_char, b: i32, to: *const c_char) -> i32 =>
-        files::name(kernel, "renames", &[at(a, from)?, at(b, to)?], real);
+        files::rename(kernel, [at(a, from)?, at(b, to)?], real);
     [renameat2](a: i32, from: *const c_char, b: i32, to: *const c_char, flags: u32) -> i32 =>
-        files::name(kernel, "renames", &[at(a, from)?, at(b, to)?], real);
+        files::rename(kernel, [at(a, from)?, at(b, to)?], real);
     [link](from: *const c_char, to: *const c_char) -> i32 =>
         files::name(kernel, "links", &[here(from)?, here(to)?], real);
     [linkat](a: i32, from: *const c_char, b: i32, to: *const c_char, flags: i32) -> i32 =>
@@ -229,52 +283,63 @@ functions! { kernel, real, call;
 
     // Calls that stop the check. Six registers hold all their arguments.
     [symlink, symlinkat, mkfifo, mkfifoat, mknod, mknodat, mkstemp, mkstemp64, mkostemp, mkostemp64,
-        msync, sync, syncfs, sync_file_range, pwritev2, pwritev64v2, chdir, fchdir, chroot,
+        msync, sync, syncfs, pwritev2, pwritev64v2, chdir, fchdir, chroot,
         setxattr, lsetxattr, fsetxattr, removexattr, lremovexattr, fremovexattr]
         (a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => unmodelled(kernel, call, USE_FS);
     [fopen, fopen64](path: *const c_char, mode: *const c_char) -> usize, if is_writing_mode(mode) =>
         unmodelled(kernel, call, USE_FS).or(Ok(0));
-    [socketpair, sendmmsg, recvmmsg, select, pselect, ppoll, epoll_pwait, timerfd_create, getifaddrs]
+    [sendmmsg, recvmmsg, select, pselect, ppoll, epoll_pwait, timerfd_create, getifaddrs]
         (a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => unmodelled(kernel, call, USE_NET);
     [getnameinfo](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize, g: usize) -> i32 =>
         unmodelled(kernel, call, USE_NET);
     [gethostbyname, gethostbyname2, gethostbyaddr](a: usize, b: usize, c: usize) -> usize =>
         unmodelled(kernel, call, USE_NET).or(Ok(0));
-    [fork, execv, execve, execvp, system, kill, killpg](a: usize, b: usize, c: usize) -> i32 =>
+    [fork, system, kill, killpg](a: usize, b: usize, c: usize) -> i32 =>
         unmodelled(kernel, call, NO_PROCESS);
     [posix_spawn, posix_spawnp](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> i32 =>
         as_code(unmodelled(kernel, call, NO_PROCESS));
     [popen](a: usize, b: usize) -> usize => unmodelled(kernel, call, NO_PROCESS).or(Ok(0));
-    [exit](status: i32) -> i32 => {
-        // The caller cannot be resumed or unwound, and a status of 0 would look like a pass.
-        kernel.take_run();
-        let _ = writeln!(std::io::stderr(), "quorate: a simulated host calls `exit({status})`: return instead");
-        libc::exit(101)
-    };
-    [syscall](number: i64, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> i64,
-        if RAW_CALLS.contains(&number) => match number {
-        // Version 0.2 of the crate `getrandom` takes this way.
+    [syscall](number: i64, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> i64, first {
+        if number == libc::SYS_futex && is_simulated() {
+            // SAFETY: the contract is the same.
+            return unsafe {
+                let real = || unsimulated(|_| libc::syscall(number, a, b, c, d, e, f)).unwrap_or(0) as usize;
+                threads::futex(a, b as i32, c as u32, d as *const timespec, &real) as i64
+            };
+        }
+    }, if RAW_CALLS.contains(&number) => match number {
+        // Version 0.2 of the crate `getrandom` takes this way, and rustix takes the next ones.
         libc::SYS_getrandom => Ok(crate::system::glibc::getrandom(a as *mut u8, b, c as u32) as usize),
+        libc::SYS_eventfd2 => kernel.open_counter(a as u32, b as i32),
+        libc::SYS_renameat2 =>
+            files::rename(kernel, [at(a as i32, b as *const c_char)?, at(c as i32, d as *const c_char)?], real),
+        libc::SYS_openat2 => Err(libc::ENOSYS),
         _ => unmodelled(kernel, &format!("syscall({number})"), "use the C library's function, and no io_uring"),
     };
 }
 
-/// The numbers for which `syscall` is intercepted. Locks and allocators need many others.
-const RAW_CALLS: [i64; 6] = [
+/// The numbers for which `syscall` is intercepted, besides `futex`. Allocators need many others.
+const RAW_CALLS: [i64; 14] = [
     libc::SYS_getrandom,
+    libc::SYS_eventfd2,
+    libc::SYS_renameat2,
+    libc::SYS_openat2,
     libc::SYS_socket,
     libc::SYS_io_uring_setup,
     libc::SYS_clone,
     libc::SYS_clone3,
-    libc::SYS_renameat2,
+    libc::SYS_openat,
+    libc::SYS_copy_file_range,
+    libc::SYS_pwritev2,
+    libc::SYS_syncfs,
+    libc::SYS_fchmodat,
+    libc::SYS_fchownat,
 ];
 
 /// Some functions return their error number.
 fn as_code(reply: Reply) -> Reply {
-    reply.or_else(|errno| Ok(errno as usize))
-}
-
-fn sleep(kernel: &mut Kernel, time: &timespec) -> Reply {
-    kernel.sleep(millis(Duration::new(time.tv_sec.unsigned_abs(), time.tv_nsec as u32)));
-    Ok(0)
+    match reply {
+        Err(errno) if errno != WAIT && errno != DEAD => Ok(errno as usize),
+        reply => reply,
+    }
 }

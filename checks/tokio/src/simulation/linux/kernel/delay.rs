@@ -1,4 +1,4 @@
-//! When a packet, a blocking job or a restart is due.
+//! When a packet, a thread's turn or a restart is due.
 
 use crate::simulation::run::{Millis, Wait};
 

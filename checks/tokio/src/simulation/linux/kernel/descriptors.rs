@@ -1,9 +1,11 @@
-//! File descriptors of sockets, and edge-triggered `epoll`.
+//! The file descriptors of sockets, pollers and event counters, and the calls on sockets.
 
 use super::Kernel;
 use super::net::{Errno, SocketId};
+use super::polling::{Counter, Watch};
+use super::threads::Blocker;
 use crate::simulation::run::HostId;
-use libc::{EAGAIN, EBADF, EINPROGRESS, ENOTSOCK, EPOLLERR, EPOLLHUP};
+use libc::{EAGAIN, EALREADY, EBADF, EINPROGRESS, EISCONN, ENOTSOCK, EPOLLIN, EPOLLOUT};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::os::fd::RawFd;
@@ -14,25 +16,28 @@ const FIRST: RawFd = 1 << 30;
 #[derive(Default)]
 pub(super) struct Descriptors {
     open: BTreeMap<RawFd, Descriptor>,
-    watches: Vec<Watch>,
+    pub(super) watches: Vec<Watch>,
+    pub(super) counters: Vec<Counter>,
     issued: RawFd,
 }
 
 #[derive(Clone, Copy)]
 struct Descriptor {
-    host: HostId,
-    /// `None` for the `epoll` and the `eventfd` of a runtime.
-    socket: Option<SocketId>,
+    host: Option<HostId>,
+    object: Object,
 }
 
-struct Watch {
-    fd: RawFd,
-    host: HostId,
-    socket: SocketId,
-    interest: u32,
-    token: u64,
-    /// The socket's version at its last report.
-    reported: Option<u64>,
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Object {
+    Socket(SocketId),
+    /// An `epoll`, named by its first descriptor.
+    Poller(RawFd),
+    /// An `eventfd`.
+    Counter(usize),
+    /// The `eventfd` of the runtime that the simulation has built for this host.
+    Waker(HostId),
+    /// A copy of a real Unix socket, such as tokio's signal pipe. Nothing ever arrives on it.
+    Inert,
 }
 
 impl Kernel {
@@ -40,31 +45,34 @@ impl Kernel {
         fd >= FIRST
     }
 
-    fn issue(&mut self, descriptor: Descriptor) -> usize {
-        let fd = FIRST + self.descriptors.issued;
+    pub(super) fn next_descriptor(&self) -> RawFd {
+        FIRST + self.descriptors.issued
+    }
+
+    pub(crate) fn issue(&mut self, object: Object) -> usize {
+        let fd = self.next_descriptor();
         self.descriptors.issued += 1;
-        self.descriptors.open.insert(fd, descriptor);
+        self.descriptors.open.insert(fd, Descriptor { host: self.current, object });
         fd as usize
     }
 
-    fn descriptor(&mut self, fd: RawFd) -> Result<Descriptor, Errno> {
+    pub(crate) fn object(&mut self, fd: RawFd) -> Result<Object, Errno> {
         if !Kernel::is_simulated(fd) {
-            return Err(self.refuse("uses a real socket or pipe", "create every socket inside its host"));
+            return Err(self.refuse_real_socket());
         }
-        self.descriptors.open.get(&fd).copied().ok_or(EBADF)
+        self.descriptors.open.get(&fd).map(|descriptor| descriptor.object).ok_or(EBADF)
+    }
+
+    fn refuse_real_socket(&mut self) -> Errno {
+        self.refuse("uses a real socket or pipe", "create every socket inside its host")
     }
 
     pub(crate) fn socket(&mut self, fd: RawFd) -> Result<SocketId, Errno> {
         self.alive()?;
-        self.descriptor(fd)?.socket.ok_or(ENOTSOCK)
-    }
-
-    pub(crate) fn open_poller(&mut self, call: &str) -> Result<usize, Errno> {
-        match self.current.filter(|_| self.is_building_runtime) {
-            Some(host) => Ok(self.issue(Descriptor { host, socket: None })),
-            None => {
-                Err(self.refuse(&format!("calls `{call}`"), "use the host's runtime, and build no other"))
-            }
+        match self.object(fd)? {
+            Object::Socket(socket) => Ok(socket),
+            Object::Inert => Err(self.refuse_real_socket()),
+            _ => Err(ENOTSOCK),
         }
     }
 
@@ -73,47 +81,84 @@ impl Kernel {
         let Some(host) = self.current else {
             return Err(self.refuse("calls `socket` outside a host", "create every socket inside its host"));
         };
-        let is_udp = match (family, kind & 0xf, protocol) {
-            (libc::AF_INET | libc::AF_INET6, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => false,
-            (libc::AF_INET | libc::AF_INET6, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => true,
-            _ => return Err(self.refuse("calls `socket` for a Unix or raw socket", "use TCP or UDP")),
+        let is_v6 = family == libc::AF_INET6;
+        let socket = match (family, kind & 0xf, protocol) {
+            (libc::AF_INET | libc::AF_INET6, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => {
+                self.net.open(host, false, is_v6)
+            }
+            (libc::AF_INET | libc::AF_INET6, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => {
+                self.net.open(host, true, is_v6)
+            }
+            (libc::AF_UNIX, libc::SOCK_STREAM, 0) => self.net.open_unix(host),
+            _ => {
+                let deed = "calls `socket` for a raw socket or for Unix datagrams";
+                return Err(self.refuse(deed, "use TCP, UDP or a Unix stream"));
+            }
         };
-        let socket = self.net.open(host, is_udp, family == libc::AF_INET6);
         self.net.sockets[socket].is_blocking = kind & libc::SOCK_NONBLOCK == 0;
-        Ok(self.issue(Descriptor { host, socket: Some(socket) }))
+        Ok(self.issue(Object::Socket(socket)))
+    }
+
+    pub(crate) fn open_pair(&mut self, family: i32, kind: i32, protocol: i32) -> Result<[RawFd; 2], Errno> {
+        if family != libc::AF_UNIX {
+            return Err(libc::EOPNOTSUPP);
+        }
+        let one = self.open_socket(family, kind, protocol)? as RawFd;
+        let other = self.open_socket(family, kind, protocol)? as RawFd;
+        let sockets = [self.socket(one)?, self.socket(other)?];
+        self.net.link(sockets[0], sockets[1]);
+        Ok([one, other])
     }
 
     pub(crate) fn duplicate(&mut self, fd: RawFd) -> Result<usize, Errno> {
-        let descriptor = self.descriptor(fd)?;
-        Ok(self.issue(descriptor))
+        let object = self.object(fd)?;
+        Ok(self.issue(object))
     }
 
     pub(crate) fn close(&mut self, fd: RawFd) {
         self.descriptors.watches.retain(|watch| watch.fd != fd);
+        let Some(Descriptor { object, .. }) = self.descriptors.open.remove(&fd) else { return };
         // The sockets of a dying host are left to its crash.
-        if let Some(Descriptor { socket: Some(socket), .. }) = self.descriptors.open.remove(&fd)
-            && self.alive().is_ok()
-            && self.descriptors.open.values().all(|other| other.socket != Some(socket))
-        {
-            self.net.close(socket);
+        if self.alive().is_err() || self.descriptors.open.values().any(|other| other.object == object) {
+            return;
+        }
+        match object {
+            Object::Socket(socket) => self.net.close(socket),
+            Object::Poller(poller) => self.descriptors.watches.retain(|watch| watch.poller != poller),
+            _ => {}
         }
     }
 
+    /// Other hosts may still wake the dead runtimes of `host`, through a channel that they share.
     pub(super) fn forget_descriptors(&mut self, host: HostId) {
-        self.descriptors.open.retain(|_, descriptor| descriptor.host != host || descriptor.socket.is_none());
-        self.descriptors.watches.retain(|watch| watch.host != host);
+        let is_own_socket = |descriptor: &Descriptor| {
+            descriptor.host == Some(host) && matches!(descriptor.object, Object::Socket(_))
+        };
+        self.descriptors.open.retain(|_, descriptor| !is_own_socket(descriptor));
+        self.descriptors.watches.retain(|watch| watch.host != Some(host));
     }
 
-    fn unless_blocking<T>(
+    /// Makes a blocking socket wait for the `wanted` bit instead of failing, until its timeout.
+    fn or_wait<T>(
         &mut self,
-        socket: SocketId,
-        call: &str,
+        id: SocketId,
+        wanted: i32,
+        flags: i32,
         result: Result<T, Errno>,
     ) -> Result<T, Errno> {
-        if matches!(result, Err(EAGAIN | EINPROGRESS)) && self.net.sockets[socket].is_blocking {
-            return Err(self.refuse(&format!("waits in `{call}` on a blocking socket"), "use `tokio::net`"));
+        let Err(errno @ (EAGAIN | EINPROGRESS)) = result else { return result };
+        let socket = &self.net.sockets[id];
+        if !socket.is_blocking || flags & libc::MSG_DONTWAIT != 0 {
+            return if errno == EAGAIN { self.spin().and(result) } else { result };
         }
-        result
+
+        let timeout = socket.timeout(if wanted == EPOLLIN { libc::SO_RCVTIMEO } else { libc::SO_SNDTIMEO });
+        let until = timeout.map(|timeout| self.deadline(timeout));
+        if self.is_past(until) {
+            return result;
+        }
+        let wanted = (wanted | libc::EPOLLERR | libc::EPOLLHUP).cast_unsigned();
+        Err(self.wait(Blocker::Io(vec![(Object::Socket(id), wanted)]), until))
     }
 
     fn check_unicast(&mut self, to: SocketAddr) -> Result<(), Errno> {
@@ -126,23 +171,25 @@ impl Kernel {
     pub(crate) fn connect(&mut self, fd: RawFd, to: SocketAddr) -> Result<(), Errno> {
         let socket = self.socket(fd)?;
         self.check_unicast(to)?;
-        let result = self.net.connect(socket, to);
+        let result = match self.net.connect(socket, to) {
+            // This is the repetition of a blocking call.
+            Err(EALREADY) if self.threads.current().call.has_waited => Err(EINPROGRESS),
+            Err(EISCONN) if self.threads.current().call.has_waited => Ok(()),
+            result => result,
+        };
         if result == Err(libc::ENETUNREACH) {
             self.journal.note(|| format!("finds no host at {to}"));
         }
-        self.unless_blocking(socket, "connect", result)
+        self.or_wait(socket, EPOLLOUT, 0, result)
     }
 
-    pub(crate) fn accept(&mut self, fd: RawFd, flags: i32) -> Result<(usize, Option<SocketAddr>), Errno> {
+    pub(crate) fn accept(&mut self, fd: RawFd, flags: i32) -> Result<(usize, SocketId), Errno> {
         let listener = self.socket(fd)?;
         let result = self.net.accept(listener);
-        let id = self.unless_blocking(listener, "accept", result)?;
+        let id = self.or_wait(listener, EPOLLIN, 0, result)?;
 
-        let socket = &mut self.net.sockets[id];
-        socket.is_blocking = flags & libc::SOCK_NONBLOCK == 0;
-        let peer = socket.route.map(|route| socket.in_own_family(route.destination));
-        let descriptor = Descriptor { host: socket.host, socket: Some(id) };
-        Ok((self.issue(descriptor), peer))
+        self.net.sockets[id].is_blocking = flags & libc::SOCK_NONBLOCK == 0;
+        Ok((self.issue(Object::Socket(id)), id))
     }
 
     fn check_flags(&mut self, call: &str, flags: i32) -> Result<(), Errno> {
@@ -159,10 +206,14 @@ impl Kernel {
         flags: i32,
         to: Option<SocketAddr>,
     ) -> Result<usize, Errno> {
-        // Hosts that share a channel wake each other's runtimes.
-        if let Descriptor { host, socket: None } = self.descriptor(fd)? {
-            self.hosts[host].process.is_woken = true;
-            return Ok(bytes.len());
+        // Hosts that share a channel wake each other's runtimes, and so do the destructors of a dead one.
+        match self.object(fd).map_err(|errno| self.alive().err().unwrap_or(errno))? {
+            Object::Waker(host) => {
+                self.hosts[host].process.is_woken |= self.hosts[host].is_up();
+                return Ok(bytes.len());
+            }
+            Object::Counter(counter) => return self.write_counter(counter, bytes),
+            _ => {}
         }
         let socket = self.socket(fd)?;
         self.check_flags("send", flags)?;
@@ -170,7 +221,7 @@ impl Kernel {
             self.check_unicast(to)?;
         }
         let result = self.net.send(socket, bytes, to);
-        self.unless_blocking(socket, "send", result)
+        self.or_wait(socket, EPOLLOUT, flags, result)
     }
 
     /// Takes up to `max` bytes of a stream, or a whole datagram with its source.
@@ -180,59 +231,13 @@ impl Kernel {
         max: usize,
         flags: i32,
     ) -> Result<(Vec<u8>, Option<SocketAddr>), Errno> {
+        self.alive()?;
+        if let Object::Counter(counter) = self.object(fd)? {
+            return Ok((self.read_counter(counter)?, None));
+        }
         let socket = self.socket(fd)?;
         self.check_flags("recv", flags)?;
         let result = self.net.receive(socket, max, flags & libc::MSG_PEEK != 0);
-        self.unless_blocking(socket, "recv", result)
-    }
-
-    /// Sets the interest and the token of `fd`, or removes them.
-    pub(crate) fn watch(
-        &mut self,
-        poller: RawFd,
-        fd: RawFd,
-        wanted: Option<(u32, u64)>,
-    ) -> Result<(), Errno> {
-        self.descriptors.watches.retain(|watch| watch.fd != fd);
-        // A new runtime registers its waker and the signal pipe. No signal ever arrives.
-        if let Some((interest, token)) = wanted.filter(|_| !self.is_building_runtime) {
-            let host = self.descriptor(poller)?.host;
-            let socket = self.socket(fd)?;
-            self.descriptors.watches.push(Watch { fd, host, socket, interest, token, reported: None });
-        }
-        Ok(())
-    }
-
-    fn unreported(&self, watch: &Watch, host: HostId) -> u32 {
-        if watch.host != host || watch.reported == Some(self.net.sockets[watch.socket].version) {
-            return 0;
-        }
-        self.net.readiness(watch.socket) & (watch.interest | (EPOLLERR | EPOLLHUP).cast_unsigned())
-    }
-
-    pub(super) fn has_ready_sockets(&self, host: HostId) -> bool {
-        self.descriptors.watches.iter().any(|watch| self.unreported(watch, host) != 0)
-    }
-
-    /// The readiness and the token of up to `max` sockets that have changed. It never waits.
-    pub(crate) fn poll_events(
-        &mut self,
-        poller: RawFd,
-        max: usize,
-        timeout: i32,
-    ) -> Result<Vec<(u32, u64)>, Errno> {
-        let host = self.descriptor(poller)?.host;
-        let mut events = Vec::new();
-        for index in 0..self.descriptors.watches.len() {
-            let readiness = self.unreported(&self.descriptors.watches[index], host);
-            if readiness != 0 && events.len() < max {
-                let watch = &mut self.descriptors.watches[index];
-                watch.reported = Some(self.net.sockets[watch.socket].version);
-                events.push((readiness, watch.token));
-                self.turns.futile_polls = 0;
-            }
-        }
-        self.turn(host, if events.is_empty() { timeout } else { 0 });
-        Ok(events)
+        self.or_wait(socket, EPOLLIN, flags, result)
     }
 }

@@ -3,23 +3,88 @@
 use super::Kernel;
 use super::delay::Delay;
 use super::events::{Event, Work};
-use super::host::Status;
 use super::net::{Body, Errno};
-use crate::simulation::run::{Cut, Deviation, Failure, Fault, HostId, Millis, Wait};
+use super::threads::{DEAD, Job, State};
+use crate::simulation::guide::Site;
+use crate::simulation::run::{Bytes, Cut, Deviation, Failure, Fault, HostId, Millis, Names, Wait};
+use std::hash::Hash;
+use std::mem::discriminant;
+
+/// A moment within a file operation.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Moment {
+    BeforeChange,
+    BeforeWrite {
+        length: usize,
+    },
+    BeforeSync,
+    /// A part of the call is done, so it cannot be repeated.
+    Within,
+}
 
 impl Kernel {
-    pub(super) fn offer_deviations(&mut self, events: &[Event]) {
-        let Some(place) = self.journal.place().filter(|_| !matches!(events[0], Event::Start(_))) else {
-            return;
-        };
-        let has_rivals = events.len() > 1;
+    /// Passes a place at which the plan has no deviation. It offers the `possible` ones to a search, or lets
+    /// the guide take one. `subject` tells the place from others, and `describe` gives a host and a label.
+    fn branch(
+        &mut self,
+        site: Site,
+        subject: impl Hash,
+        possible: impl FnOnce(&mut Kernel) -> Vec<Deviation>,
+        describe: impl Fn(&Kernel, Deviation) -> (Option<HostId>, String),
+    ) -> Option<Deviation> {
+        if self.journal.consult(site, subject) {
+            let possible = possible(self);
+            return self.journal.improvise(possible);
+        }
 
+        let place = self.journal.place().filter(|_| !self.journal.is_guided())?;
+        for deviation in possible(self) {
+            let (host, label) =
+                if self.journal.has_labels() { describe(self, deviation) } else { (None, String::new()) };
+            self.journal.offer(place, deviation, host, || label);
+        }
+        None
+    }
+
+    /// The place before the first of the enabled `events`.
+    pub(super) fn step_point(&mut self, events: &[Event]) -> Option<Deviation> {
+        let (site, source) = match events[0] {
+            Event::Start(_) => return None,
+            Event::Deliver(index) => {
+                let packet = &self.net.flight[index];
+                (Site::Packet, (packet.route.from, packet.body.head()))
+            }
+            Event::Thread(id) => (Site::Other, (self.threads.all[id].number, 0)),
+            _ => (Site::Other, (0, 0)),
+        };
+        let was_delayed = self.delay_of(events[0]).is_some_and(|delay| delay.cause.is_some());
+        let subject = (discriminant(&events[0]), self.host_of(events[0]), source, was_delayed);
+
+        let describe = |kernel: &Kernel, deviation| {
+            let host = match deviation {
+                Deviation::Kill(host) | Deviation::PowerCut(host, ..) => Some(host),
+                Deviation::First(index) => kernel.host_of(events[index]),
+                Deviation::Partition(..) => None,
+                _ => kernel.host_of(events[0]),
+            };
+            (host, kernel.deviation_label(deviation, events))
+        };
+        self.branch(site, subject, |kernel| kernel.step_deviations(events), describe)
+    }
+
+    fn step_deviations(&mut self, events: &[Event]) -> Vec<Deviation> {
+        let has_rivals = events.len() > 1;
         let mut deviations: Vec<Deviation> = (1..events.len()).map(Deviation::First).collect();
         deviations.extend(self.waits(events[0], has_rivals).into_iter().map(Deviation::Delay));
-        if let Some(host) = self.host_of(events[0]).filter(|host| self.hosts[*host].can_run())
-            && (has_rivals || self.net.flight.len() > 1)
-        {
-            deviations.push(Deviation::Stall(host));
+
+        if let Some(host) = self.host_of(events[0]).filter(|host| self.hosts[*host].can_run(self.now)) {
+            if has_rivals || self.net.flight.len() > 1 {
+                deviations.push(Deviation::Stall(host));
+            }
+            if self.journal.allows(Fault::Pause) {
+                deviations
+                    .extend(self.durations(self.now).into_iter().map(|time| Deviation::Pause(host, time)));
+            }
         }
         if let Event::Deliver(index) = events[0] {
             deviations.extend(self.packet_deviations(index));
@@ -28,23 +93,16 @@ impl Kernel {
         for host in 0..self.hosts.len() {
             deviations.extend(self.crashes(host));
         }
-
-        for deviation in deviations {
-            let host = match deviation {
-                Deviation::Kill(host) | Deviation::PowerCut(host, ..) => Some(host),
-                Deviation::First(index) => self.host_of(events[index]),
-                Deviation::Partition(..) => None,
-                _ => self.host_of(events[0]),
-            };
-            let label = self.journal.has_labels().then(|| self.deviation_label(deviation, events));
-            self.journal.offer(place, deviation, host, || label.unwrap_or_default());
-        }
+        deviations
     }
 
     fn delay_of(&mut self, event: Event) -> Option<&mut Delay> {
         match event {
             Event::Deliver(index) => Some(&mut self.net.flight[index].delay),
-            Event::Jobs(host) => self.hosts[host].process.batches.front_mut(),
+            Event::Thread(id) => match &mut self.threads.all[id].state {
+                State::Ready(delay) => Some(delay),
+                _ => None,
+            },
             Event::Restart(host) => self.hosts[host].restart.as_mut(),
             _ => None,
         }
@@ -56,7 +114,11 @@ impl Kernel {
         if has_rivals {
             waits.push(Wait::Quiet);
         }
-        if self.awaits_clients() && !matches!(delay.cause, Some(Wait::For(_))) {
+        let may_be_slow = match event {
+            Event::Thread(id) => self.threads.all[id].may_be_slow,
+            _ => true,
+        };
+        if may_be_slow && self.awaits_clients() && !matches!(delay.cause, Some(Wait::For(_))) {
             let may_have_timer = has_rivals || self.next_timer().is_some();
             if may_have_timer && delay.since + self.settings.longest_timer_wait() > self.now {
                 waits.push(Wait::Timer);
@@ -85,13 +147,15 @@ impl Kernel {
     }
 
     fn packet_deviations(&self, index: usize) -> Vec<Deviation> {
-        match &self.net.flight[index].body {
+        let packet = &self.net.flight[index];
+        let reset = (!packet.route.is_unix()).then_some(Deviation::Reset);
+        match &packet.body {
             Body::Data(bytes) if bytes.len() > 1 => {
                 let mut lengths = vec![1, bytes.len() / 2, bytes.len() - 1];
                 lengths.dedup();
-                lengths.into_iter().map(Deviation::Split).chain([Deviation::Reset]).collect()
+                lengths.into_iter().map(Deviation::Split).chain(reset).collect()
             }
-            Body::Syn | Body::SynAck | Body::Data(_) | Body::Fin => vec![Deviation::Reset],
+            Body::Syn | Body::SynAck | Body::Data(_) | Body::Fin => Vec::from_iter(reset),
             Body::Datagram(_) => vec![Deviation::Lose, Deviation::Duplicate],
             Body::Unreachable => vec![Deviation::Lose],
             Body::Rst => Vec::new(),
@@ -101,7 +165,7 @@ impl Kernel {
     /// A partition begins just before the first packet that it stops.
     fn partitions(&mut self, index: usize) -> Vec<Deviation> {
         let route = self.net.flight[index].route;
-        if route.from == route.to || !self.journal.allows(Fault::Partition) {
+        if route.from == route.to || route.is_unix() || !self.journal.allows(Fault::Partition) {
             return Vec::new();
         }
 
@@ -122,7 +186,7 @@ impl Kernel {
     }
 
     fn crashes(&mut self, host: HostId) -> Vec<Deviation> {
-        if self.hosts[host].is_client() || self.hosts[host].status != Status::Up {
+        if self.hosts[host].is_client() || !self.hosts[host].is_up() {
             return Vec::new();
         }
         let mut crashes = vec![Deviation::Kill(host)];
@@ -144,6 +208,9 @@ impl Kernel {
                 self.delay_of(event).expect("expected an event that can wait").extend(wait, longest);
             }
             (Deviation::Stall(host), _) => self.hosts[host].process.is_stalled = true,
+            (Deviation::Pause(host, duration), _) => {
+                self.hosts[host].process.paused_until = self.now + duration
+            }
             (Deviation::Split(length), Event::Deliver(index)) => {
                 self.agenda.forced = Some(Event::DeliverPart(index, length));
             }
@@ -157,42 +224,121 @@ impl Kernel {
             }
             (Deviation::Kill(host) | Deviation::PowerCut(host, ..), _) => {
                 if matches!(deviation, Deviation::PowerCut(..)) {
-                    // Only a delayed packet has surely left the host. A later power cut lets the others arrive.
-                    // A lost RST would be sent again, in answer to a retransmission.
-                    self.net.lose_all(|packet| {
-                        packet.route.from == host
-                            && packet.delay.cause.is_none()
-                            && !matches!(packet.body, Body::Rst)
-                    });
+                    self.lose_unsent_packets(host);
                 }
-                self.hosts[host].status = Status::Dying(deviation);
-                return self.take(Event::Die(host));
+                let event = self.crash(deviation);
+                return self.take(event);
             }
             _ => unreachable!("the digest covers the events"),
         }
         Work::Nothing
     }
 
-    /// Lets the running host crash in the middle of a poll or a blocking job. What it has sent still arrives.
-    pub(super) fn crash_point(&mut self, moment: &str) -> Result<(), Errno> {
+    /// A place in the middle of a poll or of a thread's turn. `when` begins the label of each deviation.
+    fn point(
+        &mut self,
+        site: Site,
+        subject: impl Hash,
+        when: &str,
+        possible: impl FnOnce(&mut Kernel) -> Vec<Deviation>,
+    ) -> Option<Deviation> {
+        self.journal.next_point().or_else(|| {
+            let describe = |kernel: &Kernel, deviation| {
+                (kernel.current, format!("{when}, {}", kernel.deviation_label(deviation, &[])))
+            };
+            self.branch(site, (self.current, subject), possible, describe)
+        })
+    }
+
+    /// Lets the running host crash, or the thread step aside. What the host has sent still arrives. Returns a
+    /// deviation that makes the operation fail.
+    pub(super) fn file_point(&mut self, moment: Moment, when: &str) -> Result<Option<Deviation>, Errno> {
         self.collect_panic();
         self.alive()?;
-        let Some(host) = self.current else { return Ok(()) };
+        let Some(host) = self.current else { return Ok(None) };
 
-        match self.journal.next_point() {
+        let possible = |kernel: &mut Kernel| kernel.file_deviations(host, moment);
+        match self.point(Site::File, discriminant(&moment), when, possible) {
             Some(crash @ (Deviation::Kill(_) | Deviation::PowerCut(..))) => {
-                self.hosts[host].status = Status::Dying(crash);
-                self.agenda.forced = Some(Event::Die(host));
+                self.agenda.forced = Some(self.crash(crash));
+                Err(DEAD)
             }
-            Some(_) => self.journal.fail(Failure::nondeterminism()),
-            None => {
-                let Some(place) = self.journal.place() else { return self.alive() };
-                for crash in self.crashes(host) {
-                    let label = self.deviation_label(crash, &[]);
-                    self.journal.offer(place, crash, Some(host), || format!("{moment}, {label}"));
+            Some(Deviation::Yield) => Err(self.step_aside()),
+            Some(fault @ (Deviation::FailCall | Deviation::FailHalf | Deviation::FillDisk(_))) => {
+                Ok(Some(fault))
+            }
+            Some(_) => Err(self.diverge()),
+            None => self.alive().map(|()| None),
+        }
+    }
+
+    fn file_deviations(&mut self, host: HostId, moment: Moment) -> Vec<Deviation> {
+        let mut deviations = self.crashes(host);
+        if moment != Moment::Within && self.has_rival() {
+            deviations.push(Deviation::Yield);
+        }
+        if self.hosts[host].is_client() {
+            return deviations;
+        }
+
+        match moment {
+            Moment::BeforeSync => deviations.push(Deviation::FailCall),
+            Moment::BeforeWrite { length } => {
+                deviations.push(Deviation::FailCall);
+                deviations.extend((length > 1).then_some(Deviation::FailHalf));
+                if self.journal.allows(Fault::FullDisk) && self.hosts[host].full_until <= self.now {
+                    deviations.extend(self.durations(self.now).into_iter().map(Deviation::FillDisk));
                 }
             }
+            Moment::BeforeChange | Moment::Within => {}
         }
-        self.alive()
+        deviations
+    }
+
+    /// Whether anything could overtake the running thread. A poll gives way only to threads.
+    fn has_rival(&self) -> bool {
+        let rivals = if self.threads.current().job == Job::Runtime {
+            self.thread_turns()
+        } else {
+            self.enabled_events()
+        };
+        !rivals.is_empty()
+    }
+
+    /// Lets a thread that it has just started or woken overtake the running one.
+    pub(crate) fn thread_point(&mut self, when: &str) -> Result<(), Errno> {
+        // Tasks are preempted by other means.
+        let thread = self.threads.current();
+        if self.alive().is_err() || thread.host.is_none() || thread.job == Job::Runtime {
+            return Ok(());
+        }
+        match self.point(Site::Other, when, when, |_| vec![Deviation::Yield]) {
+            Some(Deviation::Yield) => Err(self.step_aside()),
+            Some(_) => Err(self.diverge()),
+            None => Ok(()),
+        }
+    }
+
+    /// What survives a power cut that a client causes, if that is more than what was synced.
+    pub(super) fn outage_point(&mut self, host: HostId) -> Option<(Names, Bytes)> {
+        let possible = |kernel: &mut Kernel| {
+            let losses = kernel.on_disks(|disks| disks.distinct_losses(host));
+            // The first one loses nothing, so a disk with no other has nothing to lose.
+            let others =
+                losses.iter().filter(|loss| losses.len() > 1 && **loss != (Names::Lost, Bytes::Lost));
+            others.map(|(names, bytes)| Deviation::Survive(*names, *bytes)).collect()
+        };
+        let when = format!("when it cuts the power of {}", self.hosts[host].name);
+        match self.point(Site::Outage, host, &when, possible)? {
+            Deviation::Survive(names, bytes) => return Some((names, bytes)),
+            _ => self.diverge(),
+        };
+        None
+    }
+
+    /// The plan has a deviation here that is not possible here.
+    fn diverge(&mut self) -> Errno {
+        self.journal.fail(Failure::nondeterminism());
+        DEAD
     }
 }

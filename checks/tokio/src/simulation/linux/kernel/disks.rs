@@ -1,26 +1,39 @@
 //! The hosts' folders, and what a power cut leaves of them.
 //!
-//! The files are real. A sync saves a copy of a file's bytes or of a directory's entries, and a power cut mixes
-//! those copies with the current state.
+//! The files are real. A sync of a directory saves its entries, `sectors` saves the bytes that a write replaces, and
+//! a power cut mixes those copies with the current state.
 
-use crate::simulation::run::{Bytes, HostId, Names};
+use super::sectors::{Changes, Unsynced};
+use crate::simulation::run::{Bytes, HostId, Length, Names, Sectors};
+use rustix::fs::{AtFlags, CWD, linkat};
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io;
+use std::ops::Range;
 use std::os::fd::{AsRawFd, RawFd};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+/// Deleted files are forgotten after each sync of a directory, and whenever this many more are tracked.
+const PRUNE_INTERVAL: usize = 64;
 
 type Inode = u64;
 type Entries = BTreeMap<OsString, Inode>;
 
-#[derive(Default)]
 pub(crate) struct Disks {
+    sector_size: usize,
     root: Option<PathBuf>,
     folders: BTreeMap<HostId, PathBuf>,
+    /// What each host, or the test itself, gets as its temporary folder. No power cut affects them.
+    temporary: BTreeMap<Option<HostId>, PathBuf>,
     nodes: BTreeMap<Inode, Node>,
+    /// The renames between two directories, of which neither has been synced since.
+    moves: Vec<Move>,
+    /// The results of [`Disks::distinct_losses`] since the last change.
+    pub(super) losses: BTreeMap<HostId, Vec<(Names, Bytes)>>,
     /// The descriptors on which each host has called `flock`, each with a duplicate.
     pub(super) locks: BTreeMap<RawFd, (Option<HostId>, File)>,
 }
@@ -28,8 +41,15 @@ pub(crate) struct Disks {
 struct Node {
     /// Keeps a deleted file readable, and its inode number from being reused.
     handle: File,
-    synced_bytes: Vec<u8>,
+    bytes: Unsynced,
     synced_entries: Entries,
+}
+
+struct Move {
+    inode: Inode,
+    /// Each is a directory and a name in it.
+    from: (Inode, OsString),
+    to: (Inode, OsString),
 }
 
 /// A file or a directory after a power cut.
@@ -38,11 +58,10 @@ struct Survivor {
     path: PathBuf,
     inode: Inode,
     permissions: Permissions,
-    /// `None` for a directory.
-    bytes: Option<Vec<u8>>,
+    is_file: bool,
 }
 
-pub(super) fn path_of(fd: RawFd) -> PathBuf {
+pub(crate) fn path_of(fd: RawFd) -> PathBuf {
     format!("/proc/self/fd/{fd}").into()
 }
 
@@ -67,23 +86,64 @@ fn create_root(parent: &Path) -> io::Result<PathBuf> {
 }
 
 impl Disks {
-    pub(crate) fn folder(&mut self, host: HostId) -> io::Result<PathBuf> {
+    pub(super) fn new(sector_size: usize) -> Disks {
+        Disks {
+            sector_size,
+            root: None,
+            folders: BTreeMap::new(),
+            temporary: BTreeMap::new(),
+            nodes: BTreeMap::new(),
+            moves: Vec::new(),
+            losses: BTreeMap::new(),
+            locks: BTreeMap::new(),
+        }
+    }
+
+    pub(crate) fn root(&self) -> Option<&Path> {
+        self.root.as_deref()
+    }
+
+    fn create_folder(&mut self, name: &str) -> io::Result<PathBuf> {
         let root = match self.root.take() {
             Some(root) => root,
             // A file system in memory is several times faster.
             None => create_root(Path::new("/dev/shm")).or_else(|_| create_root(&std::env::temp_dir()))?,
         };
-        let folder = self.root.insert(root).join(host.to_string());
-        if self.folders.insert(host, folder.clone()).is_none() {
-            fs::create_dir(&folder)?;
-        }
+        let folder = self.root.insert(root).join(name);
+        fs::create_dir(&folder)?;
         Ok(folder)
+    }
+
+    pub(crate) fn folder(&mut self, host: HostId) -> io::Result<PathBuf> {
+        if !self.folders.contains_key(&host) {
+            let folder = self.create_folder(&host.to_string())?;
+            self.folders.insert(host, folder);
+        }
+        Ok(self.folders[&host].clone())
+    }
+
+    pub(super) fn temporary_folder(&mut self, host: Option<HostId>) -> io::Result<PathBuf> {
+        if !self.temporary.contains_key(&host) {
+            let folder = self.create_folder(&format!("tmp{}", self.temporary.len()))?;
+            self.temporary.insert(host, folder);
+        }
+        Ok(self.temporary[&host].clone())
     }
 
     /// The name of a canonical path within its host's folder; `None` if it is outside all of them.
     pub(super) fn name_of(&self, path: &Path) -> Option<String> {
-        let name = self.folders.values().find_map(|folder| path.strip_prefix(folder).ok())?;
-        Some(if name.as_os_str().is_empty() { "its folder".to_owned() } else { name.display().to_string() })
+        let Some(name) = self.folders.values().find_map(|folder| path.strip_prefix(folder).ok()) else {
+            let is_temporary = self.temporary.values().any(|folder| path.starts_with(folder));
+            return is_temporary.then(|| "a temporary file".to_owned());
+        };
+        Some(match name.file_name().map(|last| last.to_string_lossy()) {
+            None => "its folder".to_owned(),
+            // Linux names it by its inode, which differs between runs.
+            Some(last) if last.starts_with('#') && last.ends_with(" (deleted)") => {
+                "an unnamed file".to_owned()
+            }
+            Some(_) => name.display().to_string(),
+        })
     }
 
     /// The root's path differs between runs, and a trace must not.
@@ -102,10 +162,69 @@ impl Disks {
     }
 
     fn track(&mut self, path: &Path) -> io::Result<(Inode, &mut Node)> {
-        let handle = File::open(path)?;
-        let inode = handle.metadata()?.ino();
-        let node = Node { handle, synced_bytes: Vec::new(), synced_entries: Entries::new() };
-        Ok((inode, self.nodes.entry(inode).or_insert(node)))
+        let inode = fs::metadata(path)?.ino();
+        let node = match self.nodes.entry(inode) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(Node {
+                handle: File::open(path)?,
+                bytes: Unsynced::default(),
+                synced_entries: Entries::new(),
+            }),
+        };
+        Ok((inode, node))
+    }
+
+    /// Without this, a program that keeps replacing a file would run out of descriptors.
+    fn prune(&mut self) {
+        let synced = self.nodes.values().flat_map(|node| node.synced_entries.values().copied());
+        let named: BTreeSet<Inode> = synced.chain(self.moves.iter().map(|moved| moved.inode)).collect();
+        self.nodes.retain(|inode, node| named.contains(inode) || !node.is_deleted());
+    }
+
+    /// Must precede each change of these bytes of a file.
+    pub(super) fn save(&mut self, path: &Path, range: Range<u64>) -> io::Result<()> {
+        if self.nodes.len() % PRUNE_INTERVAL == PRUNE_INTERVAL - 1 {
+            self.prune();
+        }
+        let (_, node) = self.track(path)?;
+        node.bytes.save(&node.handle, range)
+    }
+
+    /// Must precede each removal of these bytes of a file.
+    pub(super) fn save_data(&mut self, path: &Path, range: Range<u64>) -> io::Result<()> {
+        let (_, node) = self.track(path)?;
+        node.bytes.save_data(&node.handle, range)
+    }
+
+    /// Must follow each rename.
+    pub(super) fn record_rename(&mut self, from: &Path, to: &Path) -> io::Result<()> {
+        let mut entry = |path: &Path| -> io::Result<_> {
+            let directory = self.track(path.parent().unwrap_or(path))?.0;
+            Ok((directory, path.file_name().unwrap_or_default().to_owned()))
+        };
+        if from.parent() != to.parent() && (to.is_file() || to.is_dir()) {
+            let from = entry(from)?;
+            let target = entry(to)?;
+            let inode = self.track(to)?.0;
+            self.moves.push(Move { inode, from, to: target });
+        }
+        Ok(())
+    }
+
+    /// A rename is one change, so a sync of either directory saves it in both.
+    fn sync_moves(&mut self, directory: Inode) {
+        for Move { inode, from, to } in
+            self.moves.extract_if(.., |moved| moved.from.0 == directory || moved.to.0 == directory)
+        {
+            if let Some(source) = self.nodes.get_mut(&from.0)
+                && source.synced_entries.get(&from.1) == Some(&inode)
+            {
+                source.synced_entries.remove(&from.1);
+            }
+            if let Some(target) = self.nodes.get_mut(&to.0) {
+                target.synced_entries.insert(to.1, inode);
+            }
+        }
     }
 
     fn entries(&mut self, directory: &Path) -> io::Result<Entries> {
@@ -121,17 +240,19 @@ impl Disks {
     }
 
     pub(super) fn sync(&mut self, path: &Path) -> io::Result<()> {
+        self.losses.clear();
+        let (inode, node) = self.track(path)?;
         if !path.is_dir() {
-            self.track(path)?.1.synced_bytes = fs::read(path)?;
-            return Ok(());
+            return node.bytes.sync(&node.handle);
         }
+        self.sync_moves(inode);
         self.track(path)?.1.synced_entries = self.entries(path)?;
-
-        // Without this, a program that keeps replacing a file would run out of descriptors.
-        let named: BTreeSet<Inode> =
-            self.nodes.values().flat_map(|node| node.synced_entries.values().copied()).collect();
-        self.nodes.retain(|inode, node| named.contains(inode) || !node.is_deleted());
+        self.prune();
         Ok(())
+    }
+
+    pub(super) fn fail_sync(&mut self, path: &Path) -> io::Result<()> {
+        self.track(path).map(|(_, node)| node.bytes.fail_sync())
     }
 
     fn sync_tree(&mut self, path: &Path) -> io::Result<()> {
@@ -147,7 +268,7 @@ impl Disks {
         self.folders.clone().values().try_for_each(|folder| self.sync_tree(folder))
     }
 
-    /// What keeps its name in a power cut, with its current bytes; parents first.
+    /// What keeps its name in a power cut; parents first.
     fn survivors(&mut self, host: HostId, names: Names) -> io::Result<Vec<Survivor>> {
         let mut survivors: Vec<Survivor> = Vec::new();
         let Some(folder) = self.folders.get(&host).filter(|folder| folder.is_dir()).cloned() else {
@@ -177,92 +298,126 @@ impl Disks {
                 }
                 pending.extend(entries.into_iter().rev().map(|(name, child)| (child, path.join(name))));
             }
-            let bytes = metadata.is_file().then(|| fs::read(&source)).transpose()?;
-            survivors.push(Survivor { path, inode, permissions: metadata.permissions(), bytes });
+            survivors.push(Survivor {
+                path,
+                inode,
+                permissions: metadata.permissions(),
+                is_file: metadata.is_file(),
+            });
         }
         Ok(survivors)
     }
 
-    fn is_changed(&self, file: &Survivor) -> bool {
-        file.bytes.as_ref().is_some_and(|bytes| *bytes != self.nodes[&file.inode].synced_bytes)
-    }
-
-    fn tear_all(&self, mut survivors: Vec<Survivor>, kept: Bytes) -> Vec<Survivor> {
-        for (index, file) in survivors.iter_mut().filter(|file| self.is_changed(file)).enumerate() {
-            let synced = &self.nodes[&file.inode].synced_bytes;
-            file.bytes = file.bytes.take().map(|current| tear(synced, current, kept, index));
+    fn changed_files(&self, survivors: &[Survivor]) -> io::Result<Vec<(Inode, Changes)>> {
+        let mut changed: Vec<(Inode, Changes)> = Vec::new();
+        for file in survivors.iter().filter(|survivor| survivor.is_file) {
+            let node = &self.nodes[&file.inode];
+            // A file may have several names.
+            if changed.iter().all(|(inode, _)| *inode != file.inode) {
+                let changes = node.bytes.changes(&node.handle, self.sector_size)?;
+                changed.extend(changes.map(|changes| (file.inode, changes)));
+            }
         }
-        survivors
+        Ok(changed)
     }
 
-    /// One power cut for each different state of the disk that it can leave.
+    /// One power cut for each different state of the disk that is tried. The first loses nothing.
     pub(super) fn distinct_losses(&mut self, host: HostId) -> io::Result<Vec<(Names, Bytes)>> {
-        use Bytes::{AllButLast, FirstHalf, Kept, Lost, LostIn, OnlyLength, SecondHalf};
-        let mut images = Vec::new();
+        if let Some(known) = self.losses.get(&host) {
+            return Ok(known.clone());
+        }
+
+        let mut trees = Vec::new();
         let mut losses = Vec::new();
         for names in [Names::Kept, Names::Lost, Names::OnlyDeletions] {
             let survivors = self.survivors(host, names)?;
-            let single_files = (0..survivors.iter().filter(|file| self.is_changed(file)).count()).map(LostIn);
-            for bytes in
-                [Kept, Lost, FirstHalf, AllButLast, OnlyLength, SecondHalf].into_iter().chain(single_files)
-            {
-                let image = self.tear_all(survivors.clone(), bytes);
-                if !images.contains(&image) {
-                    images.push(image);
-                    losses.push((names, bytes));
-                }
+            if !trees.contains(&survivors) {
+                let changed = self.changed_files(&survivors)?;
+                losses.extend(byte_losses(&changed).into_iter().map(|bytes| (names, bytes)));
+                trees.push(survivors);
             }
         }
+        self.losses.insert(host, losses.clone());
         Ok(losses)
     }
 
     pub(super) fn cut_power(&mut self, host: HostId, names: Names, bytes: Bytes) -> io::Result<()> {
         let survivors = self.survivors(host, names)?;
-        let image = self.tear_all(survivors, bytes);
-        let Some(folder) = image.first() else { return Ok(()) };
+        let Some(folder) = survivors.first() else { return Ok(()) };
 
-        fs::remove_dir_all(&folder.path)?;
-        for (index, survivor) in image.iter().enumerate() {
-            match (image[..index].iter().find(|other| other.inode == survivor.inode), &survivor.bytes) {
-                (Some(other), _) => fs::hard_link(&other.path, &survivor.path)?,
-                (None, Some(bytes)) => fs::write(&survivor.path, bytes)?,
-                (None, None) => fs::create_dir(&survivor.path)?,
-            }
+        for (index, (inode, changes)) in self.changed_files(&survivors)?.iter().enumerate() {
+            let (kept, length) = match bytes {
+                Bytes::Torn(torn, kept, length) if torn == index => (kept, length),
+                Bytes::LostIn(lost) if lost != index => continue,
+                Bytes::KeptIn(kept) if kept == index => continue,
+                Bytes::Kept | Bytes::Torn(..) => continue,
+                Bytes::Lost | Bytes::LostIn(_) | Bytes::KeptIn(_) => (Sectors::Before(0), Length::Synced),
+            };
+            self.nodes[inode].tear(changes, kept, length)?;
         }
-        for survivor in &image {
-            fs::set_permissions(&survivor.path, survivor.permissions.clone())?;
+        if survivors != self.survivors(host, Names::Kept)? {
+            self.rebuild(&survivors)?;
+        }
+
+        for survivor in &survivors {
+            self.track(&survivor.path)?.1.bytes = Unsynced::default();
         }
         self.sync_tree(&folder.path)
     }
+
+    /// Replaces a folder by one with the `survivors`, of which it is the first.
+    fn rebuild(&self, survivors: &[Survivor]) -> io::Result<()> {
+        let old = survivors[0].path.with_extension("old");
+        fs::rename(&survivors[0].path, &old)?;
+        for (index, survivor) in survivors.iter().enumerate() {
+            match survivors[..index].iter().find(|other| other.inode == survivor.inode) {
+                Some(other) => fs::hard_link(&other.path, &survivor.path)?,
+                None if survivor.is_file => self.nodes[&survivor.inode].restore(&survivor.path)?,
+                None => fs::create_dir(&survivor.path)?,
+            }
+        }
+
+        for survivor in survivors {
+            fs::set_permissions(&survivor.path, survivor.permissions.clone())?;
+        }
+        fs::remove_dir_all(old)
+    }
+}
+
+fn byte_losses(changed: &[(Inode, Changes)]) -> Vec<Bytes> {
+    let mut losses = vec![Bytes::Kept];
+    losses.extend((!changed.is_empty()).then_some(Bytes::Lost));
+    for (index, (_, changes)) in changed.iter().enumerate() {
+        // With fewer files, these would repeat earlier ones.
+        losses.extend((changed.len() > 1).then_some(Bytes::LostIn(index)));
+        losses.extend((changed.len() > 2).then_some(Bytes::KeptIn(index)));
+        losses.extend(changes.tears().into_iter().map(|(kept, length)| Bytes::Torn(index, kept, length)));
+    }
+    losses
 }
 
 impl Node {
     fn is_deleted(&self) -> bool {
         self.handle.metadata().is_ok_and(|metadata| metadata.nlink() == 0)
     }
-}
 
-/// The bytes of the changed file with this `index`, if only a part of the changed range has reached the disk.
-fn tear(synced: &[u8], current: Vec<u8>, kept: Bytes, index: usize) -> Vec<u8> {
-    let differs = |offset: &usize| synced.get(*offset) != current.get(*offset);
-    // Comparing blocks first is much faster in a build without optimisation.
-    let blocks = (0..current.len()).step_by(64).map(|start| start..current.len().min(start + 64));
-    let mut changed =
-        blocks.filter(|block| synced.get(block.clone()) != current.get(block.clone())).flatten();
-    let start = changed.clone().find(differs).unwrap_or(0);
-    let end = changed.rfind(differs).map_or(0, |last| last + 1);
+    fn path(&self) -> PathBuf {
+        path_of(self.handle.as_raw_fd())
+    }
 
-    let written = match kept {
-        Bytes::Lost => return synced.to_vec(),
-        Bytes::LostIn(lost) if lost == index => return synced.to_vec(),
-        Bytes::Kept | Bytes::LostIn(_) => return current,
-        Bytes::FirstHalf => start..start.midpoint(end),
-        Bytes::SecondHalf => start.midpoint(end)..end,
-        Bytes::AllButLast => start..end.saturating_sub(1),
-        Bytes::OnlyLength => 0..0,
-    };
-    let mut torn = synced.to_vec();
-    torn.resize(if kept == Bytes::OnlyLength { current.len() } else { written.end.max(synced.len()) }, 0);
-    torn[written.clone()].copy_from_slice(&current[written]);
-    torn
+    /// Gives the file a name. Linux cannot link a file that has lost all its names, so that one is copied.
+    fn restore(&self, name: &Path) -> io::Result<()> {
+        if linkat(CWD, self.path(), CWD, name, AtFlags::SYMLINK_FOLLOW).is_err() {
+            fs::copy(self.path(), name)?;
+        }
+        Ok(())
+    }
+
+    fn tear(&self, changes: &Changes, kept: Sectors, length: Length) -> io::Result<()> {
+        // The program may have made the file read-only.
+        let permissions = self.handle.metadata()?.permissions();
+        self.handle.set_permissions(Permissions::from_mode(0o600))?;
+        self.bytes.tear(&File::options().write(true).open(self.path())?, changes, kept, length)?;
+        self.handle.set_permissions(permissions)
+    }
 }

@@ -4,8 +4,9 @@ use super::Kernel;
 use super::delay::Delay;
 use super::host::{Host, Status};
 use super::net::{Body, Packet};
+use super::threads::{Job, State, Thread, ThreadId};
 use super::turns::Turns;
-use crate::simulation::run::{Cut, Deviation, Failure, Fault, HostId, Millis, Wait, seconds};
+use crate::simulation::run::{Cut, Failure, Fault, HostId, Millis, Wait, seconds};
 
 /// After this many steps without a pause, each takes a millisecond. Otherwise a loop that retries without
 /// sleeping would stop the clock.
@@ -22,7 +23,7 @@ pub(super) enum Event {
     Die(HostId),
     Timer(HostId),
     Resume(HostId),
-    Jobs(HostId),
+    Thread(ThreadId),
     Deliver(usize),
     DeliverPart(usize, usize),
     DeliverCopy(usize),
@@ -31,26 +32,32 @@ pub(super) enum Event {
     Idle,
 }
 
-/// What the scheduler must do in a step.
+/// The code that runs in a step.
 #[derive(Clone, Copy)]
-pub(crate) enum Work {
+pub(super) enum Work {
     Nothing,
     Start(HostId),
-    Tasks(HostId),
-    Jobs(HostId),
-    Stop(HostId),
+    Run(ThreadId),
 }
 
 #[derive(Default)]
 pub(super) struct Agenda {
     /// The event that a deviation has chosen for the next step.
     pub(super) forced: Option<Event>,
+    /// The thread that has crashed a host, and continues as soon as that is down.
+    pub(super) commander: Option<ThreadId>,
+    /// The thread that continues the current step.
+    pub(super) sequel: Option<ThreadId>,
+    /// The links that a client has cut.
+    pub(super) severed: Vec<[HostId; 2]>,
     /// Each partition, with its end.
     pub(super) partitions: Vec<(Cut, Millis)>,
     /// Whether a packet or a file has changed since the last [`Event::Idle`].
     pub(super) has_changed: bool,
     taken: Option<Event>,
     is_timer_due: bool,
+    /// Whether the step is the turn of a thread whose wait has timed out.
+    has_timed_out: bool,
     steps_without_pause: u64,
     /// The end of the last delay or fault.
     calm_since: Millis,
@@ -58,29 +65,28 @@ pub(super) struct Agenda {
 
 impl Kernel {
     /// Takes the next event or deviation. Returns `None` at the end of the run.
-    pub(crate) fn begin_step(&mut self) -> Option<Work> {
-        if self.journal.run.failure.is_some() {
+    pub(super) fn begin_step(&mut self) -> Option<Work> {
+        if self.journal.run.failure.is_some() || self.has_ended {
             return None;
         }
         self.current = None;
         self.turns = Turns::default();
         self.progress += 1;
 
-        let forced = self.agenda.forced.take();
+        let forced = self.agenda.forced.take().or_else(|| self.agenda.commander.take().map(Event::Thread));
         let events = match forced {
             Some(event) => vec![event],
             None => self.await_events()?,
         };
         self.journal.observe((self.now, &events));
 
-        if let Some(deviation) = self.journal.next_step() {
-            self.agenda.calm_since = self.now;
-            return Some(self.deviate(deviation, &events));
+        let mut deviation = self.journal.next_step();
+        if deviation.is_none() && forced.is_none() {
+            deviation = self.step_point(&events);
         }
-        if forced.is_none() {
-            self.offer_deviations(&events);
-        }
-        Some(self.take(events[0]))
+        let Some(deviation) = deviation else { return Some(self.take(events[0])) };
+        self.agenda.calm_since = self.now;
+        Some(self.deviate(deviation, &events))
     }
 
     /// Lets time pass until an event is enabled.
@@ -95,6 +101,7 @@ impl Kernel {
         }
 
         loop {
+            self.wake_threads();
             if let Some(host) = self.next_to_start() {
                 return Some(vec![Event::Start(host)]);
             }
@@ -131,38 +138,37 @@ impl Kernel {
     }
 
     fn have_clients_started(&self) -> bool {
-        self.hosts.iter().any(|host| host.is_client() && host.status != Status::New)
+        self.hosts.iter().any(|host| host.is_client() && !host.is_new())
     }
 
-    /// The clients wait for the servers' first blocking jobs, because those often precede `bind`.
+    /// The clients wait for the servers' threads, because their work often precedes `bind`.
     fn next_to_start(&self) -> Option<HostId> {
-        let is_new = |host: &Host| host.status == Status::New;
-        let first = self.hosts.iter().position(is_new)?;
-        let server = self.hosts.iter().position(|host| is_new(host) && !host.is_client());
+        let first = self.hosts.iter().position(Host::is_new)?;
+        let server = self.hosts.iter().position(|host| host.is_new() && !host.is_client());
 
         let is_starting = |host: &Host| {
             let process = &host.process;
             host.restart.is_some()
-                || process.is_woken
+                || process.is_woken && self.has_resting_runtime(host)
                 || process.is_stalled
-                || !process.batches.is_empty()
+                || process.paused_until > self.now
                 || !process.preempted.is_empty()
         };
-        let may_start = self.have_clients_started() || self.is_busy() || !self.hosts.iter().any(is_starting);
+        let is_calm = !self.hosts.iter().any(is_starting) && !self.living_threads().any(Thread::is_ready);
+        let may_start = self.have_clients_started() || self.is_busy() || is_calm;
         server.or(may_start.then_some(first))
     }
 
     /// The enabled events. The first is the default.
-    fn enabled_events(&self) -> Vec<Event> {
+    pub(super) fn enabled_events(&self) -> Vec<Event> {
         let mut events = Vec::new();
-        let mut jobs = Vec::new();
         events.extend(self.agenda.partitions.iter().position(|(_, end)| *end <= self.now).map(Event::Heal));
 
         for (id, host) in self.hosts.iter().enumerate() {
             if host.restart.is_some_and(|restart| restart.is_over(self.now)) {
                 events.push(Event::Restart(id));
             }
-            if !host.can_run() {
+            if self.idle_runtime(id).is_none() {
                 continue;
             }
             if self.is_timer_due(id) {
@@ -170,29 +176,58 @@ impl Kernel {
             } else if host.process.is_woken || self.has_ready_sockets(id) {
                 events.push(Event::Resume(id));
             }
-            if host.process.batches.front().is_some_and(|batch| batch.is_over(self.now)) {
-                jobs.push(Event::Jobs(id));
-            }
         }
+        let mut turns = self.thread_turns();
 
         // A disk is slower than the network, so one power cut exposes a reply that does not wait for its sync.
         if self.is_busy() || !self.have_clients_started() {
-            events.append(&mut jobs);
+            events.append(&mut turns);
         }
-        for (index, packet) in self.net.flight.iter().enumerate() {
-            if packet.delay.is_over(self.now) && self.net.is_in_turn(index) && !self.is_blocked(packet) {
+        for index in self.net.next_in_turn() {
+            let packet = &self.net.flight[index];
+            if packet.delay.is_over(self.now) && !self.is_blocked(packet) {
                 events.push(Event::Deliver(index));
             }
         }
-        events.append(&mut jobs);
+        events.append(&mut turns);
         events
+    }
+
+    fn living_threads(&self) -> impl Iterator<Item = &Thread> {
+        self.threads.all.iter().filter(|thread| !thread.is_dead)
+    }
+
+    /// The threads that can run, in the order in which they became ready.
+    pub(super) fn thread_turns(&self) -> Vec<Event> {
+        let mut ready = Vec::new();
+        for (id, thread) in self.threads.all.iter().enumerate() {
+            if let State::Ready(delay) = &thread.state
+                && !thread.is_dead
+                && delay.is_over(self.now)
+                && thread.host.is_none_or(|host| self.hosts[host].can_run(self.now))
+            {
+                let place = ready.partition_point(|(ticket, _)| *ticket < thread.ticket);
+                ready.insert(place, (thread.ticket, Event::Thread(id)));
+            }
+        }
+        ready.into_iter().map(|(_, event)| event).collect()
+    }
+
+    fn has_resting_runtime(&self, host: &Host) -> bool {
+        host.process.runtime.is_some_and(|thread| self.threads.all[thread].is_resting())
+    }
+
+    /// The thread of the host's runtime, if that can poll its tasks now.
+    pub(super) fn idle_runtime(&self, host: HostId) -> Option<ThreadId> {
+        let host = &self.hosts[host];
+        let thread = host.process.runtime?;
+        (host.can_run(self.now) && self.threads.all[thread].is_resting()).then_some(thread)
     }
 
     #[cfg(tokio_unstable)]
     pub(crate) fn has_pending_events(&self) -> bool {
         let is_own = |event: &Event| matches!(event, Event::Timer(host) if Some(*host) == self.current);
-        self.enabled_events().iter().any(|event| !is_own(event))
-            || self.hosts.iter().any(|host| host.status == Status::New || host.process.has_new_jobs)
+        self.enabled_events().iter().any(|event| !is_own(event)) || self.hosts.iter().any(Host::is_new)
     }
 
     fn is_timer_due(&self, host: HostId) -> bool {
@@ -208,14 +243,21 @@ impl Kernel {
                 ends.contains(&host) && ends.iter().all(|end| !self.hosts[*end].is_client())
             }
         };
-        self.hosts[packet.route.to].status == Status::PoweredOff
-            || ends[0] != ends[1] && self.agenda.partitions.iter().any(|(cut, _)| separates(*cut))
+        self.hosts[packet.route.to].is_powered_off()
+            || !packet.route.is_unix()
+                && self.agenda.severed.contains(&[ends[0].min(ends[1]), ends[0].max(ends[1])])
+            || ends[0] != ends[1]
+                && !packet.route.is_unix()
+                && self.agenda.partitions.iter().any(|(cut, _)| separates(*cut))
     }
 
     fn delays(&mut self) -> impl Iterator<Item = &mut Delay> {
-        let hosts =
-            self.hosts.iter_mut().flat_map(|host| host.process.batches.iter_mut().chain(&mut host.restart));
-        self.net.flight.iter_mut().map(|packet| &mut packet.delay).chain(hosts)
+        let restarts = self.hosts.iter_mut().filter_map(|host| host.restart.as_mut());
+        let turns = self.threads.all.iter_mut().filter_map(|thread| match &mut thread.state {
+            State::Ready(delay) if !thread.is_dead => Some(delay),
+            _ => None,
+        });
+        self.net.flight.iter_mut().map(|packet| &mut packet.delay).chain(turns).chain(restarts)
     }
 
     /// Releases one thing that waits for all other events. Returns whether there was one.
@@ -234,14 +276,19 @@ impl Kernel {
     }
 
     pub(super) fn next_timer(&self) -> Option<Millis> {
-        self.hosts.iter().filter_map(|host| host.process.timer).min()
+        // A runtime whose poll blocks, or whose host is paused, looks at its timers when it continues.
+        let is_awake = |host: &&Host| self.has_resting_runtime(host) && host.process.paused_until <= self.now;
+        let runtimes = self.hosts.iter().filter(is_awake).filter_map(|host| host.process.timer);
+        runtimes.chain(self.living_threads().filter_map(|thread| thread.until)).min()
     }
 
-    /// The next end of a delay, a downtime or a partition.
+    /// The next end of a delay, a downtime, or a fault that lasts.
     pub(super) fn next_release(&mut self) -> Option<Millis> {
         let now = self.now;
-        let healing = self.agenda.partitions.iter().map(|(_, end)| *end).min();
-        self.delays().map(|delay| delay.until).chain(healing).filter(|time| *time > now).min()
+        let faults = self.hosts.iter().flat_map(|host| [host.process.paused_until, host.full_until]);
+        let faults = faults.chain(self.agenda.partitions.iter().map(|(_, end)| *end));
+        let recovery = faults.filter(|time| *time > now).min();
+        self.delays().map(|delay| delay.until).chain(recovery).filter(|time| *time > now).min()
     }
 
     /// Ends all delays at once, since no client is left to wait for them. Returns `None` if there is none.
@@ -252,6 +299,10 @@ impl Kernel {
         }
         for (_, end) in &mut self.agenda.partitions {
             *end = 0;
+        }
+        for host in &mut self.hosts {
+            host.process.paused_until = 0;
+            host.full_until = 0;
         }
         Some(())
     }
@@ -276,14 +327,36 @@ impl Kernel {
 
     fn give_up<T>(&mut self, reason: &str) -> Option<T> {
         self.current = self.hosts.iter().position(Host::is_awaited);
+        if let Some(host) = self.host_behind_dead_lock() {
+            self.current = Some(host);
+            self.stop_check(
+                "waits for a lock that a thread may have held when its host crashed",
+                "statics and shared memory survive a simulated crash, so create the lock inside the host",
+            );
+        }
         self.journal.fail(Failure::Unfinished(format!("{} never finishes: {reason}", self.caller())));
         None
+    }
+
+    /// A host that waits for a mutex which may have outlived its owner.
+    fn host_behind_dead_lock(&self) -> Option<HostId> {
+        /// The state of a contended `std::sync::Mutex`.
+        const CONTENDED: u32 = 2;
+        let is_suspect = |thread: &&Thread| {
+            let has_restarted = thread.host.is_some_and(|host| self.hosts[host].starts > 1);
+            thread.until.is_none()
+                && thread.futex().is_some_and(|futex| {
+                    futex.value == CONTENDED && (futex.is_static || has_restarted && thread.job != Job::Pool)
+                })
+        };
+        self.living_threads().find(is_suspect).filter(|_| self.threads.has_interrupted)?.host
     }
 
     pub(super) fn host_of(&self, event: Event) -> Option<HostId> {
         match event {
             Event::Start(host) | Event::Restart(host) | Event::Die(host) => Some(host),
-            Event::Timer(host) | Event::Resume(host) | Event::Jobs(host) => Some(host),
+            Event::Timer(host) | Event::Resume(host) => Some(host),
+            Event::Thread(thread) => self.threads.all[thread].host,
             Event::Deliver(index) | Event::DeliverPart(index, _) | Event::DeliverCopy(index) => {
                 Some(self.net.flight[index].route.to)
             }
@@ -307,18 +380,11 @@ impl Kernel {
                 host.starts += 1;
                 return Work::Start(id);
             }
-            Event::Die(host) => {
-                // The sockets close first, so that destructors cannot say goodbye.
-                let is_silent = matches!(self.hosts[host].status, Status::Dying(Deviation::PowerCut(..)));
-                self.net.crash(host, is_silent);
-                self.forget_descriptors(host);
-                self.disks.unlock_all(host);
-                return Work::Stop(host);
-            }
-            Event::Timer(host) | Event::Resume(host) => return Work::Tasks(host),
-            Event::Jobs(host) => {
-                self.hosts[host].process.batches.pop_front();
-                return Work::Jobs(host);
+            Event::Die(host) => return self.die(host),
+            Event::Timer(host) | Event::Resume(host) => return self.run_tasks(host),
+            Event::Thread(id) => {
+                self.agenda.has_timed_out = self.threads.all[id].has_timed_out;
+                return Work::Run(id);
             }
             Event::Deliver(index) => self.net.deliver(index),
             Event::DeliverPart(index, length) => self.net.deliver_part(index, length),
@@ -326,21 +392,29 @@ impl Kernel {
             Event::Heal(index) => drop(self.agenda.partitions.remove(index)),
             Event::Idle => {}
         }
-        let reader = self.current.filter(|host| self.hosts[*host].can_run() && self.has_ready_sockets(*host));
-        reader.map_or(Work::Nothing, Work::Tasks)
+        match self.current {
+            Some(reader) if self.has_ready_sockets(reader) => self.run_tasks(reader),
+            _ => Work::Nothing,
+        }
     }
 
-    pub(crate) fn end_step(&mut self) {
-        self.collect_panic();
+    fn run_tasks(&self, host: HostId) -> Work {
+        self.idle_runtime(host).map_or(Work::Nothing, Work::Run)
+    }
+
+    pub(super) fn end_step(&mut self) {
+        // A poll that blocks or crashes has not been counted.
+        let is_interrupted = !self.threads.current().is_resting();
         match self.agenda.taken.take() {
-            Some(Event::Timer(_) | Event::Resume(_)) if self.turns.polls == 0 => {
+            Some(Event::Timer(_) | Event::Resume(_)) if self.turns.polls == 0 && !is_interrupted => {
                 return self.journal.discard_step();
             }
             Some(Event::Die(host)) => self.bury(host),
             Some(Event::Deliver(_)) => self.agenda.has_changed = true,
             _ => {}
         }
-        if self.agenda.is_timer_due && self.turns.polls > 0 {
+        if std::mem::take(&mut self.agenda.has_timed_out) || self.agenda.is_timer_due && self.turns.polls > 0
+        {
             for delay in self.delays().filter(|delay| delay.cause == Some(Wait::Timer)) {
                 delay.until = 0;
             }
@@ -371,15 +445,5 @@ impl Kernel {
         } else {
             self.journal.unrecorded_steps += 1;
         }
-    }
-
-    /// Completes a crash, once no destructor can touch the disk any more.
-    fn bury(&mut self, host: HostId) {
-        let status = std::mem::replace(&mut self.hosts[host].status, Status::Killed);
-        if let Status::Dying(Deviation::PowerCut(_, names, bytes)) = status {
-            self.hosts[host].status = Status::PoweredOff;
-            self.on_disks(|disks| disks.cut_power(host, names, bytes));
-        }
-        self.hosts[host].restart = Some(Delay::due_at(self.now + self.settings.downtime));
     }
 }

@@ -1,10 +1,14 @@
-//! Admits each change of a file: it must be inside a host's folder, and the host may crash just before it.
+//! Admits each change of a file: it must be inside a host's folder, and a deviation may precede it.
 
 use super::Kernel;
+use super::deviations::Moment;
 use super::disks::{Disks, path_of};
 use super::net::Errno;
+use crate::simulation::run::Deviation;
+use libc::{EIO, ENOSPC};
 use std::fs::{self, File};
 use std::io;
+use std::ops::Range;
 use std::os::fd::RawFd;
 use std::path::{Path, PathBuf};
 
@@ -12,7 +16,7 @@ use std::path::{Path, PathBuf};
 const MAX_LINKS: usize = 40;
 
 fn errno(error: &io::Error) -> Errno {
-    error.raw_os_error().unwrap_or(libc::EIO)
+    error.raw_os_error().unwrap_or(EIO)
 }
 
 impl Kernel {
@@ -45,6 +49,12 @@ impl Kernel {
 
     /// Admits a change of located paths, which `verb` describes.
     pub(crate) fn change(&mut self, verb: &str, paths: &[PathBuf]) -> Result<(), Errno> {
+        self.admit(Moment::BeforeChange, verb, paths).map(drop)
+    }
+
+    /// Returns the deviation that makes the change fail, if there is one.
+    fn admit(&mut self, moment: Moment, verb: &str, paths: &[PathBuf]) -> Result<Option<Deviation>, Errno> {
+        self.alive()?;
         let mut names = Vec::new();
         for path in paths {
             let Some(name) = self.disks.name_of(path) else {
@@ -55,34 +65,118 @@ impl Kernel {
         }
 
         let deed = format!("{verb} {}", names.join(" to "));
+        if moment != Moment::Within {
+            self.spin()?;
+        }
         self.journal.observe(verb);
-        self.crash_point(&format!("before it {deed}"))?;
+        let fault = self.file_point(moment, &format!("before it {deed}"))?;
         self.journal.note(|| deed);
         self.agenda.has_changed = true;
-        Ok(())
+        self.disks.losses.clear();
+        Ok(fault)
+    }
+
+    fn path_of_open_file(fd: RawFd) -> Result<PathBuf, Errno> {
+        fs::read_link(path_of(fd)).map_err(|_| libc::EBADF)
     }
 
     pub(crate) fn change_open_file(&mut self, verb: &str, fd: RawFd) -> Result<(), Errno> {
-        let path = fs::read_link(path_of(fd)).map_err(|_| libc::EBADF)?;
-        if verb == "writes" && path == Path::new("/dev/null") { Ok(()) } else { self.change(verb, &[path]) }
+        self.change(verb, &[Kernel::path_of_open_file(fd)?])
     }
 
-    pub(crate) fn open_to_write(&mut self, path: PathBuf) -> Result<(), Errno> {
+    pub(crate) fn has_full_disk(&self) -> bool {
+        self.current.is_some_and(|host| self.hosts[host].full_until > self.now)
+    }
+
+    /// Admits a write of `length` bytes at `offset`, or else at the end. Returns how many may be written.
+    pub(crate) fn write_file(
+        &mut self,
+        fd: RawFd,
+        offset: Option<u64>,
+        length: usize,
+    ) -> Result<usize, Errno> {
+        let path = Kernel::path_of_open_file(fd)?;
+        if path == Path::new("/dev/null") {
+            return Ok(length);
+        }
+        let fault = self.admit(Moment::BeforeWrite { length }, "writes", &[path])?;
+        let size = fs::metadata(path_of(fd)).map_err(|error| errno(&error))?.len();
+        let start = offset.unwrap_or(size);
+
+        let length = self.length_after_faults(fault, length, start + length as u64 > size)?;
+        self.on_disks(|disks| disks.save(&path_of(fd), start..start + length as u64));
+        Ok(length)
+    }
+
+    fn length_after_faults(
+        &mut self,
+        fault: Option<Deviation>,
+        length: usize,
+        grows: bool,
+    ) -> Result<usize, Errno> {
+        let is_full = self.has_full_disk();
+        let Some(host) = self.current.map(|host| &mut self.hosts[host]) else { return Ok(length) };
+        if let Some(Deviation::FillDisk(duration)) = fault {
+            host.full_until = self.now + duration;
+        }
+
+        let fails = std::mem::replace(&mut host.process.fails_next_write, fault == Some(Deviation::FailHalf));
+        match fault {
+            _ if fails => Err(EIO),
+            _ if is_full && grows => Err(ENOSPC),
+            Some(Deviation::FailCall) => Err(EIO),
+            Some(Deviation::FailHalf) => Ok(length / 2),
+            Some(Deviation::FillDisk(_)) if grows && length < 2 => Err(ENOSPC),
+            Some(Deviation::FillDisk(_)) if grows => Ok(length / 2),
+            _ => Ok(length),
+        }
+    }
+
+    /// Must precede an admitted change that discards these bytes of the file at `path`, if it has them.
+    pub(crate) fn discard_bytes(&mut self, path: &Path, range: Range<u64>) {
+        if path.is_file() {
+            self.on_disks(|disks| disks.save_data(path, range));
+        }
+    }
+
+    pub(crate) fn open_to_write(&mut self, path: PathBuf, truncates: bool) -> Result<(), Errno> {
         let path = Kernel::follow(path)?;
-        if path == Path::new("/dev/null") { Ok(()) } else { self.change("opens", &[path]) }
+        if path == Path::new("/dev/null") {
+            return Ok(());
+        }
+        self.change("opens", std::slice::from_ref(&path))?;
+        if truncates {
+            self.discard_bytes(&path, 0..u64::MAX);
+        }
+        Ok(())
     }
 
     pub(crate) fn create_directory(&mut self, path: PathBuf) -> Result<(), Errno> {
         if path.exists() { Err(libc::EEXIST) } else { self.change("creates", &[path]) }
     }
 
-    pub(crate) fn sync(&mut self, fd: RawFd) -> Result<(), Errno> {
+    pub(crate) fn record_rename(&mut self, from: &Path, to: &Path) {
+        self.on_disks(|disks| disks.record_rename(from, to));
+    }
+
+    pub(crate) fn temporary_folder(&mut self) -> PathBuf {
+        let host = self.current;
+        self.on_disks(|disks| disks.temporary_folder(host))
+    }
+
+    /// If the sync `follows_write`, both are one call.
+    pub(crate) fn sync(&mut self, fd: RawFd, follows_write: bool) -> Result<(), Errno> {
         let path = fs::read_link(path_of(fd)).map_err(|_| libc::EINVAL)?;
         // A careful program also syncs the parents of its folder, which changes nothing.
         let Some(name) = self.disks.name_of(&path) else { return self.alive() };
-        self.change("syncs", &[path])?;
+
+        let moment = if follows_write { Moment::Within } else { Moment::BeforeSync };
+        if self.admit(moment, "syncs", &[path])?.is_some() {
+            self.on_disks(|disks| disks.fail_sync(&path_of(fd)));
+            return Err(EIO);
+        }
         self.on_disks(|disks| disks.sync(&path_of(fd)));
-        self.crash_point(&format!("after it syncs {name}"))
+        self.file_point(Moment::Within, &format!("after it syncs {name}")).map(drop)
     }
 
     /// Admits a lock on `fd`, of which `duplicate` is a copy.

@@ -1,8 +1,10 @@
 //! What the kernel knows of a server or a client.
 
 use super::delay::Delay;
-use crate::simulation::run::{Deviation, Millis};
-use std::collections::VecDeque;
+use super::threads::ThreadId;
+use crate::simulation::run::{Bytes, Millis, Names};
+use std::collections::BTreeMap;
+use std::os::fd::RawFd;
 use tokio::task::Id;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -11,14 +13,21 @@ pub(super) enum Role {
     Client,
 }
 
+/// How a process ends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Death {
+    Kill,
+    PowerCut(Names, Bytes),
+    Exit,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     New,
     Up,
-    /// It has crashed, and its process is not freed yet.
-    Dying(Deviation),
-    Killed,
-    PoweredOff,
+    /// Its threads have stopped, and its process is not freed yet. It restarts after the downtime, if it has one.
+    Dying(Death, Option<Millis>),
+    Down(Death),
 }
 
 pub(crate) struct Host {
@@ -26,9 +35,12 @@ pub(crate) struct Host {
     pub(crate) starts: u64,
     pub(crate) process: ProcessState,
     pub(super) role: Option<Role>,
+    /// Whether it has a blocking `main`, and no runtime that the simulation has built.
+    pub(super) is_blocking: bool,
     pub(super) status: Status,
     pub(super) has_finished: bool,
     pub(super) restart: Option<Delay>,
+    pub(super) full_until: Millis,
 }
 
 /// The part of a host that a crash resets.
@@ -37,14 +49,18 @@ pub(crate) struct ProcessState {
     pub(crate) main: Option<Id>,
     /// Each preempted task, and whether it also waits for the events of other hosts.
     pub(crate) preempted: Vec<(Id, bool)>,
-    pub(crate) has_thread: bool,
-    pub(crate) has_new_jobs: bool,
-    /// One entry for the blocking jobs of each poll.
-    pub(crate) batches: VecDeque<Delay>,
-    /// When the runtime wants to wake. That may be before its next timer, to sort its timer wheel.
+    /// The soft and the hard limit of each resource that it has set.
+    pub(crate) limits: BTreeMap<u32, [u64; 2]>,
+    /// The thread and the `epoll` of the runtime that the simulation has built.
+    pub(super) runtime: Option<ThreadId>,
+    pub(super) poller: Option<RawFd>,
+    /// When that runtime wants to wake. That may be before its next timer, to sort its timer wheel.
     pub(super) timer: Option<Millis>,
     pub(super) is_woken: bool,
     pub(super) is_stalled: bool,
+    pub(super) paused_until: Millis,
+    pub(super) fails_next_write: bool,
+    pub(super) threads_started: usize,
 }
 
 impl Host {
@@ -54,30 +70,46 @@ impl Host {
             starts: 0,
             process: ProcessState::default(),
             role: None,
+            is_blocking: false,
             status: Status::New,
             has_finished: false,
             restart: None,
+            full_until: 0,
         }
     }
 
     pub(super) fn is_client(&self) -> bool {
-        self.role == Some(Role::Client)
+        matches!(self.role, Some(Role::Client))
     }
 
     pub(super) fn is_awaited(&self) -> bool {
         self.is_client() && !self.has_finished
     }
 
-    pub(super) fn can_run(&self) -> bool {
-        self.status == Status::Up && !self.process.is_stalled
+    pub(super) fn is_new(&self) -> bool {
+        matches!(self.status, Status::New)
     }
 
-    pub(super) fn state(&self) -> &'static str {
+    pub(super) fn is_up(&self) -> bool {
+        matches!(self.status, Status::Up)
+    }
+
+    pub(super) fn is_powered_off(&self) -> bool {
+        matches!(self.status, Status::Down(Death::PowerCut(..)))
+    }
+
+    pub(super) fn can_run(&self, now: Millis) -> bool {
+        self.is_up() && !self.process.is_stalled && self.process.paused_until <= now
+    }
+
+    pub(super) fn state(&self, now: Millis) -> &'static str {
         match self.status {
-            Status::New | Status::Up if self.has_finished => "finished",
-            Status::New | Status::Up | Status::Dying(_) => "up",
-            Status::Killed => "killed",
-            Status::PoweredOff => "powered off",
+            _ if self.has_finished => "finished",
+            Status::Up if self.process.paused_until > now => "paused",
+            Status::New | Status::Up | Status::Dying(..) => "up",
+            Status::Down(Death::Kill) => "killed",
+            Status::Down(Death::PowerCut(..)) => "powered off",
+            Status::Down(Death::Exit) => "exited",
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Hands out the deviations of a plan, and records the run.
 
 use crate::history::hash;
+use crate::simulation::guide::{Guide, Kind, Site};
 use crate::simulation::run::{
     Choice, Detail, Deviation, Failure, Fault, HostId, Offer, Position, Run, Step, View, seconds,
 };
@@ -29,10 +30,15 @@ pub(crate) struct Journal {
     /// What the plan leaves of each fault's budget.
     budgets: [u8; Fault::ALL.len()],
     at: Position,
+    /// Chooses deviations once the plan is used up.
+    guide: Option<Guide>,
+    /// What the guide wants at the current place.
+    wanted: Option<Kind>,
+    watches_polls: bool,
 }
 
 impl Journal {
-    pub(super) fn new(settings: &Settings, plan: &[Choice], detail: Detail) -> Journal {
+    pub(super) fn new(settings: &Settings, plan: &[Choice], detail: Detail, guide: Option<Guide>) -> Journal {
         let mut budgets = settings.budgets;
         for fault in plan.iter().filter_map(|choice| choice.deviation.fault()) {
             budgets[fault as usize] -= 1;
@@ -47,6 +53,9 @@ impl Journal {
             plan: plan.iter().copied().collect(),
             budgets,
             at: Position::default(),
+            guide,
+            wanted: None,
+            watches_polls: false,
         }
     }
 
@@ -55,9 +64,13 @@ impl Journal {
         self.run.failure.get_or_insert(failure);
     }
 
+    pub(crate) fn has_unused_choices(&self) -> bool {
+        !self.plan.is_empty()
+    }
+
     pub(super) fn take_run(&mut self) -> Run {
         // An earlier run with the same deviations got as far as the next one.
-        if !self.plan.is_empty() && !matches!(self.run.failure, Some(Failure::Unsupported(_))) {
+        if self.has_unused_choices() && !matches!(self.run.failure, Some(Failure::Unsupported(_))) {
             self.run.failure = Some(Failure::nondeterminism());
         }
         // A poll makes its offers after those of its file operations.
@@ -73,6 +86,7 @@ impl Journal {
     /// Moves to the next step, and returns the deviation that replaces its event.
     pub(super) fn next_step(&mut self) -> Option<Deviation> {
         self.at = Position { step: self.at.step + 1, point: 0 };
+        self.watches_polls = self.plan.is_empty() && self.guide.as_mut().is_some_and(Guide::watches_polls);
         self.planned()
     }
 
@@ -96,8 +110,13 @@ impl Journal {
     }
 
     pub(crate) fn may_offer_in_step(&self) -> bool {
-        (self.detail == Detail::Offers || self.has_labels())
+        (self.detail == Detail::Offers || self.has_labels() || self.watches_polls)
             && self.plan.back().is_none_or(|last| last.at.step <= self.at.step)
+    }
+
+    #[cfg(tokio_unstable)]
+    pub(crate) fn may_offer_later(&self) -> bool {
+        self.detail != Detail::Verdict || self.is_guided()
     }
 
     /// The current point, if a deviation there could extend the plan.
@@ -107,7 +126,34 @@ impl Journal {
     }
 
     pub(super) fn allows(&self, fault: Fault) -> bool {
-        self.budgets[fault as usize] > 0
+        self.budgets[fault as usize] > 0 && self.wanted.is_none_or(|kind| kind == Kind::Fault(fault))
+    }
+
+    pub(super) fn is_guided(&self) -> bool {
+        self.guide.is_some()
+    }
+
+    /// Passes a place. Returns whether the guide wants to deviate there; [`Journal::improvise`] must then follow.
+    pub(super) fn consult(&mut self, site: Site, subject: impl Hash) -> bool {
+        self.run.sites.add(site);
+        let Some(guide) = self.guide.as_mut().filter(|_| self.plan.is_empty()) else { return false };
+        self.wanted = guide.consult(site, hash(&subject));
+        self.wanted.is_some()
+    }
+
+    /// Lets the guide choose among the deviations of the current place.
+    pub(super) fn improvise(&mut self, mut possible: Vec<Deviation>) -> Option<Deviation> {
+        let kind = self.wanted.take()?;
+        possible.retain(|deviation| {
+            Kind::of(*deviation) == kind && deviation.fault().is_none_or(|fault| self.allows(fault))
+        });
+
+        let (deviation, cue) = self.guide.as_mut()?.pick(possible)?;
+        if let Some(fault) = deviation.fault() {
+            self.budgets[fault as usize] -= 1;
+        }
+        self.run.guided.push((Choice { at: self.at, deviation, digest: self.run.digest }, cue));
+        Some(deviation)
     }
 
     pub(crate) fn offer(
@@ -133,7 +179,10 @@ impl Journal {
 
     /// Forgets the current step, in which nothing has happened.
     pub(super) fn discard_step(&mut self) {
-        while self.run.offers.pop_if(|offer| offer.choice.at.step == self.at.step).is_some() {}
+        // A random run may have deviated here, and its trace needs the offer.
+        if !self.has_labels() {
+            while self.run.offers.pop_if(|offer| offer.choice.at.step == self.at.step).is_some() {}
+        }
         self.diagram = Diagram::default();
     }
 
@@ -142,13 +191,17 @@ impl Journal {
         self.notes.dedup();
         self.notes.insert(0, format!("{} at {}", diagram.label, seconds(after.time_ms)));
         diagram.label = std::mem::take(&mut self.notes).join("; ");
-        self.run.steps.push(Step { number: self.at.step, diagram, after, logs: self.logs.take() });
+        self.push_step(self.at.step, diagram, after);
     }
 
     pub(super) fn record_end(&mut self, actor: Option<String>, label: &str, after: View) {
         self.notes.push(format!("{label} at {}", seconds(after.time_ms)));
         let diagram =
             Diagram { actor, kind: "end".to_owned(), label: self.notes.join("; "), ..Diagram::default() };
-        self.run.steps.push(Step { number: self.at.step + 1, diagram, after, logs: self.logs.take() });
+        self.push_step(self.at.step + 1, diagram, after);
+    }
+
+    fn push_step(&mut self, number: u64, diagram: Diagram, after: View) {
+        self.run.steps.push(Step { number, digest: self.run.digest, diagram, after, logs: self.logs.take() });
     }
 }

@@ -2,8 +2,10 @@
 
 use super::Kernel;
 use super::events::Event;
+use super::host::{Death, Status};
 use super::net::Packet;
-use crate::simulation::run::{Bytes, Cut, Deviation, HostId, Names, Wait, plural, seconds};
+use super::threads::{Job, ThreadId};
+use crate::simulation::run::{Bytes, Cut, Deviation, HostId, Length, Names, Sectors, Wait, plural, seconds};
 use quorate::spec::{Diagram, DiagramMessage};
 
 impl Kernel {
@@ -16,16 +18,32 @@ impl Kernel {
         format!("{body} from {}:{}", self.name(route.from), route.source.port())
     }
 
+    fn thread_name(&self, id: ThreadId) -> String {
+        let thread = &self.threads.all[id];
+        let host = thread.host.map_or("the test", |host| self.name(host));
+        match thread.job {
+            Job::Pool => format!("the blocking job of {host}"),
+            Job::Main | Job::Runtime => format!("the main thread of {host}"),
+            Job::Spawned => format!("thread {} of {host}", thread.number),
+        }
+    }
+
     /// The kind of an event, and a sentence.
     fn event_label(&self, event: Event) -> (&'static str, String) {
         let host = self.host_of(event).map_or("", |host| self.name(host));
         match event {
             Event::Start(_) => ("start", format!("{host} starts")),
             Event::Restart(_) => ("restart", format!("{host} restarts")),
+            Event::Die(id) if matches!(self.hosts[id].status, Status::Dying(Death::Exit, _)) => {
+                ("exit", format!("{host} exits"))
+            }
             Event::Die(_) => ("crash", format!("{host} crashes")),
             Event::Timer(_) => ("timer", format!("{host} wakes for a timer")),
             Event::Resume(_) => ("resume", format!("{host} continues")),
-            Event::Jobs(_) => ("job", format!("{host} runs a blocking job")),
+            Event::Thread(id) if self.threads.all[id].job == Job::Pool => {
+                ("job", format!("{host} runs a blocking job"))
+            }
+            Event::Thread(id) => ("thread", format!("{} runs", self.thread_name(id))),
             Event::Deliver(index) | Event::DeliverCopy(index) => {
                 ("deliver", format!("{host} receives {}", self.incoming(index)))
             }
@@ -40,7 +58,7 @@ impl Kernel {
     pub(super) fn deviation_label(&self, deviation: Deviation, events: &[Event]) -> String {
         let subject = match events.first().copied() {
             Some(Event::Deliver(index)) => self.incoming(index),
-            Some(Event::Jobs(host)) => format!("the blocking job of {}", self.name(host)),
+            Some(Event::Thread(id)) => self.thread_name(id),
             Some(Event::Restart(host)) => format!("the restart of {}", self.name(host)),
             _ => String::new(),
         };
@@ -65,6 +83,18 @@ impl Kernel {
             Deviation::Kill(host) => format!("{} is killed", self.name(host)),
             Deviation::PowerCut(host, names, bytes) => {
                 format!("{} loses power{}", self.name(host), losses(names, bytes))
+            }
+            Deviation::Survive(names, bytes) => format!("that host loses its memory{}", losses(names, bytes)),
+            Deviation::Pause(host, duration) => {
+                format!("{} pauses for {}", self.name(host), seconds(duration))
+            }
+            Deviation::Yield => {
+                format!("{} waits for all other events", self.thread_name(self.threads.running))
+            }
+            Deviation::FailCall => "the disk fails the call".to_owned(),
+            Deviation::FailHalf => "the disk fails after half of the bytes".to_owned(),
+            Deviation::FillDisk(duration) => {
+                format!("the disk fills up after half of the bytes, for {}", seconds(duration))
             }
             #[cfg(tokio_unstable)]
             Deviation::Preempt { .. } | Deviation::SkipDraws(_) => {
@@ -95,7 +125,7 @@ impl Kernel {
                 }
                 _ => None,
             },
-            fault: matches!(event, Event::Die(_) | Event::Restart(_)).then(|| kind.to_owned()),
+            fault: matches!(kind, "crash" | "restart").then(|| kind.to_owned()),
             ..Diagram::default()
         };
     }
@@ -118,11 +148,25 @@ fn losses(names: Names, bytes: Bytes) -> String {
     let bytes = match bytes {
         Bytes::Kept => return names.to_owned(),
         Bytes::Lost => "its unsynced bytes",
-        Bytes::FirstHalf => "the second half of its unsynced bytes",
-        Bytes::SecondHalf => "the first half of its unsynced bytes",
-        Bytes::AllButLast => "its last unsynced byte",
-        Bytes::OnlyLength => "its unsynced bytes, but not the files' lengths",
         Bytes::LostIn(index) => &format!("the unsynced bytes of changed file {}", index + 1),
+        Bytes::KeptIn(index) => &format!("the unsynced bytes of all but changed file {}", index + 1),
+        Bytes::Torn(index, kept, length) => &format!("in changed file {} {}", index + 1, tear(kept, length)),
     };
     format!("{names}, and {bytes}")
+}
+
+fn tear(kept: Sectors, length: Length) -> String {
+    let lost = match kept {
+        Sectors::From(0) => "no sector".to_owned(),
+        Sectors::Before(0) => "all unsynced sectors".to_owned(),
+        Sectors::Before(end) => format!("the unsynced sectors after the first {end}"),
+        Sectors::From(start) => format!("the first {start} unsynced sectors"),
+        Sectors::Without(index) => format!("unsynced sector {}", index + 1),
+        Sectors::Mask(bits) => format!("the unsynced sectors that are 0 in {:016b}", bits.reverse_bits()),
+    };
+    match length {
+        Length::Current => format!("{lost}, but not the new length"),
+        Length::Synced => format!("{lost}, with the new length"),
+        Length::LastSector => format!("{lost}, and the file ends with the last one kept"),
+    }
 }

@@ -1,38 +1,66 @@
 //! A safe model of the operating systems of all hosts, and of the network between them.
 //!
 //! `net` and `disks` hold the state, which a program reaches through `descriptors` and `files`. `events` says what
-//! happens next by default, `deviations` what could happen instead, and `journal` records both.
+//! happens next by default, `deviations` what could happen instead, and `journal` records both. `threads` says
+//! what each thread waits for, `dispatch` which one runs, and `lifecycle` how a process ends.
 
 mod delay;
 mod descriptors;
 mod deviations;
 mod disks;
+mod dispatch;
 mod events;
 mod files;
 mod host;
 mod journal;
 mod labels;
+mod lifecycle;
 mod net;
+mod polling;
+mod sectors;
+mod threads;
 mod turns;
 
-pub(super) use events::Work;
+pub(super) use descriptors::Object;
+pub(super) use disks::path_of;
 #[cfg(tokio_unstable)]
 pub(super) use journal::Place;
-pub(super) use net::{Errno, addresses};
+pub(super) use net::{Errno, SocketId, addresses};
+pub(super) use threads::{Blocker, DEAD, Futex, Job, TEST, ThreadId, WAIT};
 
+use crate::simulation::guide::Guide;
 use crate::simulation::run::{Choice, Detail, Failure, HostId, Millis, Run, View, plural};
 use crate::simulation::settings::Settings;
 use crate::{panics, system};
 use descriptors::Descriptors;
 use disks::Disks;
+use dispatch::Dispatch;
 use events::Agenda;
-use host::{Host, Role, Status};
+use host::{Host, Role};
 use journal::Journal;
 use net::{MAX_HOSTS, Network};
 use quorate::spec::Actor;
+use std::collections::BTreeMap;
+use std::ffi::CString;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
+use threads::Threads;
 use turns::Turns;
+
+/// Parts of the panics with which `tracing`, `log` and `env_logger` refuse a second logger.
+const SECOND_LOGGER: [&str; 5] = [
+    "SetGlobalDefaultError",
+    "global default trace dispatcher has already been set",
+    "SetLoggerError",
+    "after the logging system was already initialized",
+    "should not be called after logger initialized",
+];
+
+/// Parts of the panics of code that cannot run in the single-threaded runtime of an async host.
+const OWN_RUNTIME: [&str; 2] = [
+    "can call blocking only when running on the multi-threaded",
+    "Cannot start a runtime from within a runtime",
+];
 
 pub(super) struct Kernel {
     pub(super) settings: Settings,
@@ -41,11 +69,15 @@ pub(super) struct Kernel {
     pub(super) disks: Disks,
     pub(super) journal: Journal,
     pub(super) turns: Turns,
+    pub(super) threads: Threads,
     /// The number of steps and polls so far.
     pub(super) progress: u64,
     pub(super) is_building_runtime: bool,
+    /// The strings to which the program has pointers.
+    pub(super) strings: Vec<CString>,
     descriptors: Descriptors,
     agenda: Agenda,
+    dispatch: Dispatch,
     now: Millis,
     /// The host whose code runs; `None` in the test's own closures.
     current: Option<HostId>,
@@ -53,17 +85,20 @@ pub(super) struct Kernel {
 }
 
 impl Kernel {
-    pub(super) fn new(settings: Settings, plan: &[Choice], detail: Detail) -> Kernel {
+    pub(super) fn new(settings: Settings, plan: &[Choice], detail: Detail, guide: Option<Guide>) -> Kernel {
         Kernel {
             hosts: Vec::new(),
             net: Network::new(settings.window),
-            disks: Disks::default(),
-            journal: Journal::new(&settings, plan, detail),
+            disks: Disks::new(settings.sector_size),
+            journal: Journal::new(&settings, plan, detail, guide),
             turns: Turns::default(),
+            threads: Threads::new(settings.seed),
             progress: 0,
             is_building_runtime: false,
+            strings: Vec::new(),
             descriptors: Descriptors::default(),
             agenda: Agenda::default(),
+            dispatch: Dispatch::default(),
             now: 0,
             current: None,
             has_ended: false,
@@ -86,7 +121,7 @@ impl Kernel {
         })
     }
 
-    pub(super) fn define(&mut self, name: &str, is_client: bool) -> HostId {
+    pub(super) fn define(&mut self, name: &str, is_client: bool, is_blocking: bool) -> HostId {
         if name.is_empty() || name.eq_ignore_ascii_case("localhost") || name.parse::<IpAddr>().is_ok() {
             self.refuse(
                 &format!("names a host {name:?}"),
@@ -94,6 +129,7 @@ impl Kernel {
             );
         }
         let host = self.host_named(name);
+        self.hosts[host].is_blocking = is_blocking;
         if self.hosts[host].role.replace(if is_client { Role::Client } else { Role::Server }).is_some() {
             self.refuse(&format!("adds two hosts named {name}"), "give each its own name");
         }
@@ -118,6 +154,7 @@ impl Kernel {
         self.check_hosts();
         self.net.hosts = self.hosts.len();
         self.on_disks(Disks::sync_everything);
+        self.begin_steps();
 
         if self.journal.has_labels() {
             self.journal.run.initial = self.view();
@@ -130,6 +167,7 @@ impl Kernel {
 
     pub(super) fn end(&mut self) {
         self.has_ended = true;
+        self.stop_all_threads();
         if self.journal.detail != Detail::Verdict {
             let mut label = match &self.journal.run.failure {
                 None => "the run ends".to_owned(),
@@ -147,12 +185,12 @@ impl Kernel {
 
     pub(super) fn take_run(&mut self) -> Run {
         self.has_ended = true;
-        self.disks = Disks::default();
+        self.disks = Disks::new(self.settings.sector_size);
         self.journal.take_run()
     }
 
     fn view(&self) -> View {
-        let hosts = self.hosts.iter().map(|host| (host.name.clone(), host.state()));
+        let hosts = self.hosts.iter().map(|host| (host.name.clone(), host.state(self.now)));
         View { time_ms: self.now, hosts: hosts.collect() }
     }
 
@@ -160,14 +198,18 @@ impl Kernel {
         self.current.map_or("the test", |host| &self.hosts[host].name)
     }
 
-    /// Fails if the calling code runs only because a thread cannot be killed.
+    /// Fails if the caller's process or the run has ended.
     pub(super) fn alive(&self) -> Result<(), Errno> {
-        let has_crashed = self.current.is_some_and(|host| self.hosts[host].status != Status::Up);
-        if has_crashed || self.has_ended || self.journal.run.failure.is_some() {
-            Err(libc::EIO)
+        if self.threads.current().is_dead || self.has_ended || self.journal.run.failure.is_some() {
+            Err(DEAD)
         } else {
             Ok(())
         }
+    }
+
+    /// The resource limits that the calling process has set.
+    pub(super) fn limits(&mut self) -> Option<&mut BTreeMap<u32, [u64; 2]>> {
+        self.current.map(|host| &mut self.hosts[host].process.limits)
     }
 
     /// Stops the check, because the caller does something that is not simulated.
@@ -185,7 +227,20 @@ impl Kernel {
 
     /// Fails the run if this thread has panicked.
     pub(super) fn collect_panic(&mut self) {
-        if let Some(panic) = panics::take().filter(|_| self.alive().is_ok()) {
+        let Some(panic) = panics::take().filter(|_| self.alive().is_ok()) else { return };
+        let mentions = |signs: &[&str]| signs.iter().any(|sign| panic.contains(sign));
+
+        if mentions(&SECOND_LOGGER) {
+            self.stop_check(
+                &format!("installs a global logger that is already there ({panic})"),
+                "statics outlive a run, so use `try_init` and ignore its error, or call the code behind `main`",
+            );
+        } else if self.threads.current().job == Job::Runtime && mentions(&OWN_RUNTIME) {
+            self.stop_check(
+                &format!("needs a runtime of its own ({panic})"),
+                "add it with `blocking_host` or `blocking_client`, and build the runtime there",
+            );
+        } else {
             self.journal.fail(Failure::Panic(self.disks.without_root(&panic)));
         }
     }
@@ -199,13 +254,6 @@ impl Kernel {
         self.now = time;
         self.net.now = time;
         self.publish_time();
-    }
-
-    /// A sleeping thread keeps its turn, so all hosts stand still meanwhile.
-    pub(super) fn sleep(&mut self, duration: Millis) {
-        if self.alive().is_ok() {
-            self.advance_to(self.now + duration);
-        }
     }
 
     /// The addresses of a host name or a numeric address. No resolver is asked.

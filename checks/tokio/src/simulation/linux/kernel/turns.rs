@@ -1,7 +1,6 @@
-//! Follows the runtime of the running host: its polls, its blocking jobs, and the moment when it would sleep.
+//! Follows the runtime of the running host: its polls, and the moment when it would sleep.
 
 use super::Kernel;
-use super::delay::Delay;
 use crate::simulation::run::{HostId, Millis};
 
 /// A host that is still busy after this many polls continues a millisecond later, so that a task which waits
@@ -17,8 +16,6 @@ pub(crate) struct Turns {
     pub(crate) futile_polls: usize,
     pub(super) polls: usize,
     is_idle: bool,
-    /// The host whose blocking pool is about to start a thread.
-    spawning: Option<HostId>,
 }
 
 impl Kernel {
@@ -64,25 +61,5 @@ impl Kernel {
             self.hosts[host].has_finished = is_client;
             self.journal.note(|| if is_client { "finishes" } else { "its main task returns" }.to_owned());
         }
-    }
-
-    pub(crate) fn announce_job(&mut self, host: HostId) {
-        self.hosts[host].process.has_new_jobs = true;
-        self.turns.spawning = Some(host);
-    }
-
-    pub(crate) fn queue_batch(&mut self, host: HostId) {
-        let process = &mut self.hosts[host].process;
-        process.has_new_jobs = false;
-        process.batches.push_back(Delay::due_at(self.now));
-    }
-
-    /// Only the first thread of a blocking pool may start.
-    pub(crate) fn admits_thread(&mut self) -> bool {
-        let Some(host) = self.turns.spawning.take() else {
-            self.refuse("starts a thread with `pthread_create`", "use `tokio::spawn` or `spawn_blocking`");
-            return false;
-        };
-        !std::mem::replace(&mut self.hosts[host].process.has_thread, true)
     }
 }

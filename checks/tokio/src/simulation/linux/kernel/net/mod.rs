@@ -4,8 +4,10 @@ mod packet;
 mod socket;
 mod tcp;
 mod udp;
+mod unix;
 
-pub(super) use packet::{Body, Packet, SocketId};
+pub(crate) use packet::SocketId;
+pub(super) use packet::{Body, Packet};
 pub(crate) use socket::Errno;
 
 use super::delay::Delay;
@@ -262,12 +264,19 @@ impl Network {
         self.first_unsealed = self.next_packet;
     }
 
-    /// Whether no earlier packet of the same connection and direction must arrive first.
-    pub(super) fn is_in_turn(&self, index: usize) -> bool {
-        let receiver = self.flight[index].route.receiver;
-        let precedes =
-            |earlier: &Packet| earlier.route.receiver == receiver && earlier.delay.since <= self.now;
-        receiver.is_none() || !self.flight[..index].iter().any(precedes)
+    /// The packets that no earlier one of the same connection and direction must precede.
+    pub(super) fn next_in_turn(&self) -> Vec<usize> {
+        let mut next = Vec::new();
+        let mut has_earlier = vec![false; if self.flight.is_empty() { 0 } else { self.sockets.len() }];
+        for (index, packet) in self.flight.iter().enumerate() {
+            match packet.route.receiver {
+                Some(receiver) if has_earlier[receiver] => continue,
+                Some(receiver) => has_earlier[receiver] = packet.delay.since <= self.now,
+                None => {}
+            }
+            next.push(index);
+        }
+        next
     }
 
     pub(super) fn deliver(&mut self, index: usize) {

@@ -54,6 +54,12 @@ pub(crate) struct Packet {
 }
 
 impl Body {
+    /// The first bytes of the payload, which usually tell the sort of message.
+    pub(crate) fn head(&self) -> u32 {
+        let (Body::Data(bytes) | Body::Datagram(bytes)) = self else { return 0 };
+        bytes.iter().take(4).fold(0, |head, byte| head << 8 | u32::from(*byte))
+    }
+
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Body::Syn => "SYN",

@@ -1,7 +1,7 @@
 //! The state and the options of one socket.
 
 use super::packet::{Route, SocketId};
-use crate::simulation::run::HostId;
+use crate::simulation::run::{HostId, Millis};
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -27,10 +27,14 @@ pub(crate) struct Socket {
     pub(crate) version: u64,
     /// The way to the peer. Addresses are stored without IPv4 mapping.
     pub(crate) route: Option<Route>,
+    /// `Some` for a Unix socket, and empty until that is bound.
+    pub(crate) unix_name: Option<Vec<u8>>,
     pub(super) local: Option<SocketAddr>,
     pub(super) is_udp: bool,
     pub(super) is_v6: bool,
     pub(super) is_closed: bool,
+    /// Whether its host has lost power.
+    pub(super) has_vanished: bool,
     pub(super) phase: Phase,
     pub(super) error: Option<Errno>,
     pub(super) options: BTreeMap<(i32, i32), Vec<i32>>,
@@ -105,8 +109,17 @@ impl Socket {
         Some(self.options.get(&(level, name)).cloned().unwrap_or(default))
     }
 
+    /// The value of `SO_RCVTIMEO` or `SO_SNDTIMEO`, if it is set.
+    pub(crate) fn timeout(&self, name: i32) -> Option<Millis> {
+        // A `timeval` has two little-endian fields of 64 bits.
+        let [seconds, _, micros, _] = self.options.get(&(SOL_SOCKET, name))?[..] else { return None };
+        let millis = 1_000 * Millis::from(seconds.cast_unsigned())
+            + Millis::from(micros.cast_unsigned()).div_ceil(1_000);
+        (millis > 0).then_some(millis)
+    }
+
     /// Returns `None` if the option is not modelled.
-    pub(crate) fn set_option(&mut self, level: i32, name: i32, mut value: Vec<i32>) -> Option<()> {
+    pub(super) fn set_option(&mut self, level: i32, name: i32, mut value: Vec<i32>) -> Option<()> {
         value.resize(self.option(level, name)?.len(), 0);
         self.options.insert((level, name), value);
         Some(())

@@ -6,6 +6,9 @@ use super::socket::{Errno, Phase, Socket};
 use crate::simulation::run::Millis;
 use libc::{EAGAIN, EINVAL, ENOTCONN, EPIPE, SOL_SOCKET};
 
+/// The bytes that Linux sends before it needs an acknowledgement: ten segments.
+const INITIAL_WINDOW: usize = 14_600;
+
 impl Socket {
     fn end(&mut self) {
         self.phase = Phase::Ended;
@@ -134,10 +137,43 @@ impl Network {
         let never_lingers =
             matches!(socket.option(SOL_SOCKET, libc::SO_LINGER).as_deref(), Some([is_on, 0]) if *is_on != 0);
         if never_lingers || !std::mem::take(&mut socket.inbox).is_empty() {
+            self.drop_unsent(id);
             self.abort(id);
         } else {
             let _ = self.shutdown(id, libc::SHUT_RDWR);
         }
+    }
+
+    /// A reset discards what the socket has not sent yet. That is taken to be all beyond the initial window.
+    fn drop_unsent(&mut self, id: SocketId) {
+        let socket = &mut self.sockets[id];
+        for packet in self.flight.iter_mut().rev() {
+            if let Body::Data(bytes) = &mut packet.body
+                && packet.route.sender == Some(id)
+                && !packet.route.is_unix()
+            {
+                let dropped = socket.unread.saturating_sub(INITIAL_WINDOW).min(bytes.len());
+                bytes.truncate(bytes.len() - dropped);
+                socket.unread -= dropped;
+            }
+        }
+        self.flight.retain(|packet| !matches!(&packet.body, Body::Data(bytes) if bytes.is_empty()));
+    }
+
+    /// Returns `None` if the option is not modelled.
+    pub(crate) fn set_option(&mut self, id: SocketId, level: i32, name: i32, value: Vec<i32>) -> Option<()> {
+        self.sockets[id].set_option(level, name, value)?;
+
+        let is_keepalive = matches!(
+            (level, name),
+            (SOL_SOCKET, libc::SO_KEEPALIVE) | (libc::IPPROTO_TCP, libc::TCP_KEEPIDLE)
+        );
+        let peer = self.sockets[id].route.and_then(|route| route.receiver);
+        if let Some(peer) = peer.filter(|peer| is_keepalive && self.sockets[*peer].has_vanished) {
+            self.flight.retain(|packet| packet.route.sender != Some(peer) || packet.delay.since <= self.now);
+            self.await_probe(peer);
+        }
+        Some(())
     }
 
     /// Forgets a connection in a power cut. The peer notices only when it sends something.
@@ -145,7 +181,13 @@ impl Network {
         let socket = &mut self.sockets[id];
         socket.backlog.clear();
         socket.end();
-        let Some(route @ Route { receiver: Some(peer), .. }) = socket.route else { return };
+        socket.has_vanished = true;
+        self.await_probe(id);
+    }
+
+    /// Schedules the reset with which a socket that has vanished answers its peer's next probe, if there is one.
+    fn await_probe(&mut self, id: SocketId) {
+        let Some(route @ Route { receiver: Some(peer), .. }) = self.sockets[id].route else { return };
 
         let peer = &mut self.sockets[peer];
         let idle_seconds = match peer.phase {

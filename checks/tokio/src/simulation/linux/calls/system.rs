@@ -1,0 +1,102 @@
+//! What the simulation itself asks of the real system: about threads, and about the program's memory.
+
+use libc::{Elf64_Phdr, dl_phdr_info};
+use std::ffi::c_void;
+use std::ptr::{slice_from_raw_parts_mut, with_exposed_provenance_mut};
+
+pub(in crate::simulation::linux) fn thread_id() -> i32 {
+    // SAFETY: the call takes no pointer.
+    unsafe { libc::syscall(libc::SYS_gettid) as i32 }
+}
+
+fn seconds_on(clock: i32) -> f64 {
+    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: `time` is writable. The function `clock_gettime` would return virtual time.
+    unsafe { libc::syscall(libc::SYS_clock_gettime, clock, &raw mut time) };
+    time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
+}
+
+pub(in crate::simulation::linux) fn thread_cpu_seconds() -> f64 {
+    seconds_on(libc::CLOCK_THREAD_CPUTIME_ID)
+}
+
+/// It is 0 for a thread that has never run, and so has the id 0.
+pub(in crate::simulation::linux) fn cpu_seconds_of(thread: i32) -> f64 {
+    // This is how Linux names the clock of a thread.
+    if thread == 0 { 0.0 } else { seconds_on(!thread << 3 | 6) }
+}
+
+/// Pins the calling thread, and those that it starts. They never run at once, and switch faster on one processor.
+pub(in crate::simulation::linux) fn stay_on_this_processor() {
+    // SAFETY: the set is valid, and large enough for the processor.
+    unsafe {
+        let mut set = std::mem::zeroed();
+        if let processor @ 0..libc::CPU_SETSIZE = libc::sched_getcpu() {
+            libc::CPU_SET(processor as usize, &mut set);
+            libc::sched_setaffinity(0, size_of_val(&set), &raw const set);
+        }
+    }
+}
+
+/// Closes a descriptor whose owner will never run again.
+pub(in crate::simulation::linux) fn close_leaked(fd: i32) {
+    // SAFETY: nothing uses the descriptor any more.
+    unsafe { libc::close(fd) };
+}
+
+/// Whether the address is in the image of the program or of a library.
+pub(super) fn is_static(address: usize) -> bool {
+    // SAFETY: the result is writable, and the address is only compared.
+    unsafe { libc::dladdr(std::ptr::without_provenance(address), &mut std::mem::zeroed()) != 0 }
+}
+
+/// Calls `visit` with the program and each library, and with its segments.
+fn for_each_image(mut visit: &mut dyn FnMut(&dl_phdr_info, &[Elf64_Phdr])) {
+    unsafe extern "C" fn call(image: *mut dl_phdr_info, _: usize, visit: *mut c_void) -> i32 {
+        // SAFETY: the C library passes a valid image, and the argument below.
+        unsafe {
+            let segments = super::slice((*image).dlpi_phdr, (*image).dlpi_phnum.into());
+            (*visit.cast::<&mut dyn FnMut(&dl_phdr_info, &[Elf64_Phdr])>())(&*image, segments);
+        }
+        0
+    }
+    // SAFETY: `visit` outlives the call.
+    unsafe { libc::dl_iterate_phdr(Some(call), (&raw mut visit).cast()) };
+}
+
+/// The words of this thread's block of thread-local storage that contains `address`.
+pub(in crate::simulation::linux) fn thread_local_words(address: usize) -> Vec<*mut u32> {
+    let mut words = Vec::new();
+    for_each_image(&mut |image, segments| {
+        for segment in segments.iter().filter(|segment| segment.p_type == libc::PT_TLS) {
+            let start = image.dlpi_tls_data.expose_provenance();
+            let end = start + segment.p_memsz as usize;
+            if (start..end).contains(&address) {
+                words.extend(
+                    (start.next_multiple_of(4)..end - 3).step_by(4).map(with_exposed_provenance_mut::<u32>),
+                );
+            }
+        }
+    });
+    words
+}
+
+/// The statics that start as zero, in the image that contains `function`.
+pub(super) fn static_words(function: *const ()) -> Vec<*mut [usize]> {
+    let mut blocks = Vec::new();
+    for_each_image(&mut |image, segments| {
+        let start = |segment: &Elf64_Phdr| (image.dlpi_addr + segment.p_vaddr) as usize;
+        let end = |segment: &Elf64_Phdr| start(segment) + segment.p_memsz as usize;
+        let loaded = segments.iter().filter(|segment| segment.p_type == libc::PT_LOAD);
+        if !loaded.clone().any(|segment| (start(segment)..end(segment)).contains(&function.addr())) {
+            return;
+        }
+
+        for segment in loaded.filter(|segment| segment.p_flags & libc::PF_W != 0) {
+            let first = (start(segment) + segment.p_filesz as usize).next_multiple_of(size_of::<usize>());
+            let count = end(segment).saturating_sub(first) / size_of::<usize>();
+            blocks.push(slice_from_raw_parts_mut(with_exposed_provenance_mut(first), count));
+        }
+    });
+    blocks
+}

@@ -1,0 +1,158 @@
+//! Starts threads, and turns their waits into waits of the kernel.
+
+use super::{Reply, from_c, is_static, simulate, thread_id, unmodelled};
+use crate::simulation::linux::baton::Baton;
+use crate::simulation::linux::current::{self, Shared, kernel, unsimulated};
+use crate::simulation::linux::kernel::{Blocker, Errno, Futex, Kernel, ThreadId, WAIT};
+use crate::simulation::linux::outsiders;
+use crate::simulation::millis;
+use crate::simulation::run::Millis;
+use libc::{FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET, timespec};
+use std::ffi::c_void;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
+use std::time::Duration;
+
+/// Pools get their size from the number of processors, so every machine must report the same.
+const PROCESSORS: u8 = 0b11;
+
+type Main = unsafe extern "C" fn(*mut c_void) -> *mut c_void;
+
+struct Start {
+    shared: Arc<Shared>,
+    id: ThreadId,
+    baton: Arc<Baton>,
+    main: Main,
+    argument: *mut c_void,
+}
+
+extern "C" fn begin(start: *mut c_void) -> *mut c_void {
+    // SAFETY: `create` has leaked this box for the new thread.
+    let Start { shared, id, baton, main, argument } = *unsafe { Box::from_raw(start.cast::<Start>()) };
+    baton.take();
+    shared.lock().threads.all[id].system_id = thread_id();
+    current::enter(shared, id);
+    // SAFETY: the caller of `pthread_create` has promised this.
+    unsafe { main(argument) }
+}
+
+pub(super) unsafe fn create(
+    handle: *mut u8,
+    attributes: *const u8,
+    main: *const u8,
+    argument: *mut u8,
+) -> i32 {
+    let handle = handle.cast::<libc::pthread_t>();
+    let code = unsimulated(|shared| {
+        let mut kernel = shared.lock();
+        let id = kernel.add_thread();
+        let baton = Arc::clone(&kernel.threads.all[id].baton);
+        // SAFETY: the caller passes a start function and a writable handle. The new thread frees `start`.
+        unsafe {
+            let main = std::mem::transmute::<*const u8, Main>(main);
+            let start =
+                Box::new(Start { shared: Arc::clone(shared), id, baton, main, argument: argument.cast() });
+            let code = libc::pthread_create(handle, attributes.cast(), begin, Box::into_raw(start).cast());
+            match code {
+                0 => kernel.threads.all[id].handle = *handle,
+                _ => kernel.withdraw_thread(id, code),
+            }
+            code
+        }
+    });
+    if code == Some(0) {
+        offer_turn("after it starts a thread");
+    }
+    code.unwrap_or(libc::EAGAIN)
+}
+
+fn offer_turn(when: &str) {
+    if kernel(|kernel| kernel.thread_point(when)) == Err(WAIT) {
+        current::switch();
+    }
+}
+
+/// The end of a wait, in the run's time. An `is_absolute` time is a reading of any clock.
+fn deadline(kernel: &Kernel, time: &timespec, is_absolute: bool) -> Millis {
+    let time = Duration::new(time.tv_sec.max(0).unsigned_abs(), time.tv_nsec as u32);
+    if is_absolute {
+        millis(time.saturating_sub(kernel.settings.start))
+    } else {
+        kernel.deadline(millis(time))
+    }
+}
+
+pub(super) fn sleep(kernel: &mut Kernel, time: &timespec, is_absolute: bool) -> Reply {
+    let until = deadline(kernel, time, is_absolute);
+    super::or_pretend(kernel, 0, |kernel| kernel.sleep_until(until).map(|()| 0))
+}
+
+pub(super) unsafe fn report_processors(size: usize, set: *mut u8) -> Reply {
+    if size == 0 {
+        return Err(libc::EINVAL);
+    }
+    // SAFETY: the caller passes `size` writable bytes.
+    unsafe {
+        set.write_bytes(0, size);
+        set.write(PROCESSORS);
+    }
+    Ok(0)
+}
+
+/// The current value of the word on which a thread of the run waits.
+pub(in crate::simulation::linux) fn futex_value(futex: &Futex) -> u32 {
+    // SAFETY: the waiter is still in its call, and has promised that the word is valid.
+    unsafe { AtomicU32::from_ptr(std::ptr::with_exposed_provenance_mut(futex.address)) }.load(SeqCst)
+}
+
+/// The system call `futex`, through which Rust's locks, channels and parkers wait. `real` makes it.
+pub(super) unsafe fn futex(
+    address: usize,
+    operation: i32,
+    value: u32,
+    timeout: *const timespec,
+    real: &dyn Fn() -> usize,
+) -> usize {
+    match operation & libc::FUTEX_CMD_MASK {
+        FUTEX_WAKE | FUTEX_WAKE_BITSET => {
+            // Threads outside the run may wait on the same word.
+            let outside = from_c(real()).unwrap_or(0);
+            let inside = kernel(|kernel| kernel.wake_futex(address, value as usize));
+            if inside > 0 {
+                offer_turn("after it wakes a thread");
+            }
+            inside + outside
+        }
+        command @ (FUTEX_WAIT | FUTEX_WAIT_BITSET) => {
+            // SAFETY: the caller passes a timeout or null.
+            let timeout = unsafe { timeout.as_ref() };
+            if timeout.is_none() && kernel(|kernel| kernel.is_alone()) {
+                return real();
+            }
+
+            let is_static = timeout.is_none() && is_static(address);
+            let futex = Futex { address, value, is_static, was_passed: false };
+            let has_changed = || futex_value(&futex) != value;
+            if has_changed() || is_static && unsimulated(|_| outsiders::wait_until(has_changed)) == Some(true)
+            {
+                return simulate(&mut |_| Err(libc::EAGAIN));
+            }
+            simulate(&mut |kernel| {
+                let until = timeout.map(|time| deadline(kernel, time, command == FUTEX_WAIT_BITSET));
+                kernel.wait_on_futex(Blocker::Futex(futex), until).map(|()| 0)
+            })
+        }
+        _ => simulate(&mut |kernel| {
+            unmodelled(kernel, &format!("futex({operation})"), "use the locks and channels of Rust")
+        }),
+    }
+}
+
+/// Stops the check, and the calling thread: C code does not expect such a wait to fail.
+pub(super) fn unseen_wait(kernel: &mut Kernel, call: &str) -> Errno {
+    kernel.refuse(
+        &format!("waits in `{call}`, which is not simulated"),
+        "use the locks and channels of Rust, or run this library without its threads",
+    );
+    crate::simulation::linux::kernel::DEAD
+}

@@ -1,0 +1,155 @@
+//! Pauses, disk errors, and the faults that a client causes.
+
+use crate::programs::{SECOND, call_once, echo, pause, serve};
+use crate::{Seen, alone, assert_stops, results};
+use quorate_tokio::{Setup, Simulation, cut_power, folder, heal, kill, partition, restart};
+use std::cell::Cell;
+use std::fs::{self, File};
+use std::io::Write;
+use std::rc::Rc;
+use tokio::time::{Instant, timeout};
+
+#[test]
+fn a_pause_makes_a_timer_late() {
+    let simulation = |is_fixed: bool| {
+        let simulation = Simulation::new(move |sim| {
+            let expiry = Instant::now() + 10 * SECOND;
+            let is_taken = Rc::new(Cell::new(false));
+            let taken = Rc::clone(&is_taken);
+            sim.client("holder", async move {
+                pause(9 * SECOND).await;
+                if !is_fixed || Instant::now() < expiry {
+                    assert!(!is_taken.get(), "two holders");
+                }
+            });
+            sim.client("successor", async move {
+                tokio::time::sleep_until(expiry).await;
+                taken.set(true);
+            });
+        });
+        simulation.deviations(1)
+    };
+    simulation(false).faults(1).check();
+    simulation(false).pauses(1).fails_with("two holders").check();
+    simulation(true).pauses(1).check();
+}
+
+/// Appends records of four bytes. The corrected server removes what a failed append has left.
+fn appender(is_fixed: bool) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        fs::write(folder("db").join("log"), "").unwrap();
+        sim.host("db", move || {
+            let mut log = File::options().append(true).open(folder("db").join("log")).unwrap();
+            serve(move |value| {
+                let length = log.metadata().unwrap().len();
+                let result = log.write_all(&[value; 4]);
+                if is_fixed && result.is_err() {
+                    log.set_len(length).unwrap();
+                }
+                result.is_ok().into()
+            })
+        });
+        sim.client("app", async {
+            let mut expected = Vec::new();
+            for value in [1, 2] {
+                while call_once(value).await.unwrap() == 0 {
+                    pause(20 * SECOND).await;
+                }
+                expected.extend([value; 4]);
+            }
+            assert_eq!(fs::read(folder("db").join("log")).unwrap(), expected, "a broken log");
+        });
+    });
+    simulation.deviations(1)
+}
+
+#[test]
+fn a_failed_append_leaves_bytes_behind() {
+    appender(false).check();
+    appender(false).disk_errors(1).fails_with("a broken log").check();
+    appender(false).full_disks(1).fails_with("a broken log").check();
+    appender(true).disk_errors(1).full_disks(1).check();
+}
+
+#[test]
+fn a_second_sync_does_not_save_the_bytes_of_a_failed_one() {
+    let simulation = |writes_again: bool| {
+        let simulation = Simulation::new(move |sim| {
+            let path = folder("db").join("state");
+            fs::write(&path, "old").unwrap();
+            sim.host("db", move || {
+                let path = path.clone();
+                serve(move |_| {
+                    let write = || while fs::write(&path, "new").is_err() {};
+                    write();
+                    while File::open(&path).unwrap().sync_all().is_err() {
+                        if writes_again {
+                            write();
+                        }
+                    }
+                    0
+                })
+            });
+            sim.client("app", async {
+                call_once(0).await.unwrap();
+                cut_power("db");
+                assert_eq!(fs::read(folder("db").join("state")).unwrap(), b"new", "a lost write");
+            });
+        });
+        simulation.deviations(1).disk_errors(1)
+    };
+    simulation(false).fails_with("a lost write").check();
+    simulation(true).check();
+}
+
+#[test]
+fn a_client_stops_and_starts_a_server_without_a_deviation() {
+    for stop in [kill, cut_power] {
+        let simulation = Simulation::new(move |sim| {
+            sim.host("db", echo);
+            sim.client("app", async move {
+                stop("db");
+                pause(100 * SECOND).await;
+                assert!(!matches!(timeout(SECOND, call_once(1)).await, Ok(Ok(_))));
+                restart("db");
+                assert_eq!(call_once(1).await.unwrap(), 1);
+                stop("db");
+            });
+        });
+        simulation.deviations(0).check();
+    }
+    assert_stops(alone(|| async { kill("app") }), "stops or starts the client app");
+    assert_stops(alone(|| async { kill("typo") }), "the unknown host typo");
+}
+
+#[test]
+fn what_survives_a_clients_power_cut_is_a_deviation() {
+    let program = |sim: &mut Setup, seen: Seen| {
+        let path = folder("db").join("state");
+        fs::write(&path, "old").unwrap();
+        let state = path.clone();
+        sim.host("db", move || std::future::ready(fs::write(&state, "new").unwrap()));
+        sim.client("app", async move {
+            cut_power("db");
+            seen.add(fs::read_to_string(path).unwrap());
+        });
+    };
+    assert_eq!(results(|it| it.deviations(0), program), ["old"]);
+    assert_eq!(results(|it| it, program), ["new", "old"]);
+}
+
+#[test]
+fn a_clients_partition_holds_packets_until_it_is_healed() {
+    let simulation = Simulation::new(|sim| {
+        sim.host("db", echo);
+        sim.client("other", async { assert_eq!(call_once(2).await.unwrap(), 2) });
+        sim.client("app", async {
+            partition("db", "app");
+            let mut call = Box::pin(call_once(1));
+            assert!(timeout(200 * SECOND, &mut call).await.is_err());
+            heal("app", "db");
+            assert_eq!(call.await.unwrap(), 1);
+        });
+    });
+    simulation.deviations(1).check();
+}
