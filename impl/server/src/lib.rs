@@ -39,6 +39,8 @@ mod zookeeper;
 
 #[doc(hidden)]
 pub use cluster::peers::decode_peer_frames;
+#[doc(hidden)]
+pub use commands::run_with_arguments;
 pub use commands::{main, main_with_version};
 #[doc(hidden)]
 pub use storage::replay_untrusted;

@@ -14,6 +14,7 @@ use anyhow::Result;
 use arguments::{Arguments, Command};
 use clap::FromArgMatches;
 use quorate_net::log;
+use std::ffi::OsString;
 use std::process::ExitCode;
 use tracing::{Level, info};
 
@@ -29,9 +30,8 @@ pub fn main() -> ExitCode {
 
 /// Like [`main`], with the text that `--version` prints after the program's name.
 pub fn main_with_version(version: &'static str) -> ExitCode {
-    let matches = Arguments::parser().version(version).get_matches();
     let Arguments { command, check, server: command_line } =
-        Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+        parse(Arguments::parser().version(version), std::env::args_os());
     tracing_subscriber::fmt()
         .with_max_level(command_line.log_level.parse().unwrap_or(Level::INFO))
         .with_target(false)
@@ -49,6 +49,18 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
     let exit_code = run(command, check, command_line);
     log::flush();
     exit_code
+}
+
+/// Runs `quorated` with these arguments, of which the first is the program's name. It installs no logger and no panic
+/// hook, so one process can run several servers, as a simulation does.
+#[doc(hidden)]
+pub fn run_with_arguments(arguments: Vec<OsString>) -> ExitCode {
+    let Arguments { command, check, server } = parse(Arguments::parser(), arguments);
+    run(command, check, server)
+}
+
+fn parse(parser: clap::Command, arguments: impl IntoIterator<Item = OsString>) -> Arguments {
+    Arguments::from_arg_matches(&parser.get_matches_from(arguments)).unwrap_or_else(|error| error.exit())
 }
 
 fn run(command: Option<Command>, check: bool, command_line: CommandLine) -> ExitCode {
