@@ -128,7 +128,10 @@ fn what_survives_a_clients_power_cut_is_a_deviation() {
         let path = folder("db").join("state");
         fs::write(&path, "old").unwrap();
         let state = path.clone();
-        sim.host("db", move || std::future::ready(fs::write(&state, "new").unwrap()));
+        sim.host("db", move || {
+            fs::write(&state, "new").unwrap();
+            async {}
+        });
         sim.client("app", async move {
             cut_power("db");
             seen.add(fs::read_to_string(path).unwrap());

@@ -10,6 +10,7 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::sync::{Arc, Barrier};
+use tempfile::NamedTempFile;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// The check stops although the program ignores the error, whether a task or a blocking job makes the call.
@@ -92,12 +93,9 @@ fn a_change_outside_the_folder_is_refused_before_it_happens() {
         |file| File::open(file)?.set_permissions(Permissions::from_mode(0o400)),
         |file| File::open(file)?.lock(),
         // These go through rustix.
-        |file| Ok(drop(tempfile::NamedTempFile::new_in(folder("app"))?.persist(file)?)),
+        |file| NamedTempFile::new()?.persist(file).map(drop).map_err(Into::into),
         |file| {
-            Ok(drop(
-                tempfile::NamedTempFile::new_in(folder("app"))?
-                    .persist_noclobber(file.with_extension("new"))?,
-            ))
+            NamedTempFile::new()?.persist_noclobber(file.with_extension("new")).map(drop).map_err(Into::into)
         },
         |file| Ok(rustix::fs::unlink(file)?),
     ];

@@ -24,7 +24,10 @@ fn a_call_that_a_crash_interrupts_never_returns() {
                 seen.add(format!("{is_restarted} {:?}", start.elapsed()));
             };
             let other = seen.clone();
-            sim.host("task", move || std::future::ready(work(&seen, "task")));
+            sim.host("task", move || {
+                let seen = seen.clone();
+                async move { work(&seen, "task") }
+            });
             sim.blocking_host("thread", move || work(&other, "thread"));
             sim.client("app", pause(SECOND));
         };
