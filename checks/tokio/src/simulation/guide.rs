@@ -15,6 +15,8 @@ const WATCHED_STEPS: f64 = 16.0;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Site {
     Packet,
+    /// The turn of a thread.
+    Thread,
     File,
     /// A power cut that a client causes.
     Outage,
@@ -23,7 +25,7 @@ pub(super) enum Site {
 
 /// How often a run passes each sort of place.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Sites([u64; 4]);
+pub(super) struct Sites([u64; 5]);
 
 impl Sites {
     pub(super) fn add(&mut self, site: Site) {
@@ -152,6 +154,8 @@ struct Sampler {
     /// The probability of each kind at a place where it is possible.
     rates: Vec<(Kind, f64)>,
     poll_rate: f64,
+    /// Whether only threads are delayed, and no packets.
+    spares_packets: bool,
     /// Longer delays are avoided, since they let little else happen.
     longest: Millis,
     /// Deviations other than faults that may still be drawn. The limit lets every run end.
@@ -166,11 +170,12 @@ impl Sampler {
         let most = (places / 2.0).max(fewest + EXTRA_DEVIATIONS);
         let sparse = (fewest * (most / fewest).powf(fraction(&mut random)) / places).min(0.5);
 
-        let (kinds, rate) = match random.below(6) {
+        let mix = random.below(8);
+        let (kinds, rate) = match mix {
             0 => (&[Kind::Delay][..], sparse),
             1 => (&[Kind::Order][..], sparse),
             2 | 3 => (&[Kind::Delay, Kind::Order, Kind::Split][..], sparse),
-            // A slow network, on which timeouts are the rule.
+            // A slow network, on which timeouts are the rule, or slow disks behind a fast one.
             _ => (&[Kind::Delay][..], 0.5 + fraction(&mut random) / 2.0),
         };
         let mut rates = vec![(Kind::Survive, 0.75)];
@@ -183,11 +188,13 @@ impl Sampler {
             rates.insert(0, (kind, (expected / sites.count(kind.site())).min(0.25)));
         }
 
+        let spares_packets = mix >= 6 && sites.0[Site::Thread as usize] > 0;
         let longest = settings.longest_delay() >> random.below(8);
         Sampler {
             random,
             rates,
             poll_rate: 0.0,
+            spares_packets,
             longest,
             left: 2 * (rate * places).max(fewest).ceil() as u64,
         }
@@ -197,7 +204,8 @@ impl Sampler {
         let mut draw = fraction(&mut self.random);
         for (kind, rate) in &self.rates {
             let is_limited = matches!(kind, Kind::Order | Kind::Delay | Kind::Split);
-            if kind.site().is_some_and(|only| only != site) || is_limited && self.left == 0 {
+            let is_spared = *kind == Kind::Delay && self.spares_packets && site != Site::Thread;
+            if kind.site().is_some_and(|only| only != site) || is_spared || is_limited && self.left == 0 {
                 continue;
             }
             if draw < *rate {

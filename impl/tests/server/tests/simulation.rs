@@ -25,7 +25,7 @@ const CONTENDERS: [&str; 2] = ["alice", "bob"];
 const SECOND: Duration = Duration::from_secs(1);
 
 /// The writer cuts the power of all servers after every so many acknowledgements.
-const WRITES_PER_OUTAGE: usize = 12;
+const WRITES_PER_OUTAGE: usize = 8;
 
 const OUTAGE: &str = "an outage of all servers";
 const HANDOVER: &str = "a second grant of the lock";

@@ -190,7 +190,7 @@ fn election() {
             theirs::election::election(&mut setup, false);
             catch_unwind(AssertUnwindSafe(|| setup.0.run().unwrap())).is_err()
         };
-        let seconds = median_seconds(|first| drop((first..first + 2_000).find(|seed| fails(*seed))));
+        let seconds = median_seconds(|first| _ = (first..first + 2_000).find(|seed| fails(*seed)));
         println!("turmoil, latency up to {latency:?}, at most 2,000 seeds: {seconds:.2} s");
     }
 }

@@ -54,7 +54,7 @@ impl Kernel {
                 let packet = &self.net.flight[index];
                 (Site::Packet, (packet.route.from, packet.body.head()))
             }
-            Event::Thread(id) => (Site::Other, (self.threads.all[id].number, 0)),
+            Event::Thread(id) => (Site::Thread, (self.threads.all[id].number, 0)),
             _ => (Site::Other, (0, 0)),
         };
         let was_delayed = self.delay_of(events[0]).is_some_and(|delay| delay.cause.is_some());
