@@ -2,8 +2,9 @@
 
 use super::model::{PROPERTY, PROPERTY_TEXT, Runs, deviations_in};
 use super::platform::execute;
+use super::replay::{describe, follow};
 use super::run::{Choice, Detail, Failure, plural};
-use super::search::{Counts, Search, Stop, describe, follow};
+use super::search::{Counts, Search, Stop};
 use super::setup::Subject;
 use quorate::registry::{
     Check, Conclusion, Context, Expect, Identity, Judgement, Live, Outcome, Property, PropertyResult,

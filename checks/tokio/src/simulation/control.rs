@@ -1,16 +1,7 @@
 //! Faults that a client causes itself. They occur in every run, and cost no deviation.
 
 use super::platform;
-
-/// `H` names a host.
-#[derive(Clone, Copy)]
-pub(super) enum Command<H> {
-    Kill(H),
-    CutPower(H),
-    Restart(H),
-    Partition(H, H),
-    Heal(H, H),
-}
+use super::run::Command;
 
 #[track_caller]
 fn send(command: Command<&str>) {

@@ -1,6 +1,6 @@
 //! Chooses deviations while a run is executed: at random, or by the cues of an earlier run.
 
-use super::run::{Deviation, Fault, Millis, Wait};
+use super::run::{Anchor, Cue, Deviation, Fault, Millis, Site, Sites, Wait};
 use super::settings::Settings;
 use quorate::simulate::Random;
 use std::collections::BTreeMap;
@@ -10,33 +10,6 @@ const EXTRA_DEVIATIONS: f64 = 8.0;
 
 /// The alternatives of polls are collected in about this many steps of a run.
 const WATCHED_STEPS: f64 = 16.0;
-
-/// A sort of place at which a run can deviate.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Site {
-    Packet,
-    /// The turn of a thread.
-    Thread,
-    File,
-    /// A power cut that a client causes.
-    Outage,
-    Other,
-}
-
-/// How often a run passes each sort of place.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Sites([u64; 5]);
-
-impl Sites {
-    pub(super) fn add(&mut self, site: Site) {
-        self.0[site as usize] += 1;
-    }
-
-    /// The count of one sort or of all, and at least 1.
-    fn count(&self, site: Option<Site>) -> f64 {
-        site.map_or(self.0.iter().sum(), |site| self.0[site as usize]).max(1) as f64
-    }
-}
 
 /// The deviations that share a rate.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -69,20 +42,6 @@ impl Kind {
             Kind::Order | Kind::Delay | Kind::Fault(Fault::Kill | Fault::PowerCut | Fault::Pause) => None,
         }
     }
-}
-
-/// A place such as "the fifth packet from a to b". Unlike a position, it outlasts most changes earlier in the run.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-struct Anchor {
-    subject: u64,
-    occurrence: u64,
-}
-
-/// A deviation at an anchor.
-#[derive(Clone, Copy)]
-pub(super) struct Cue {
-    anchor: Anchor,
-    deviation: Deviation,
 }
 
 #[derive(Clone)]
@@ -188,7 +147,7 @@ impl Sampler {
             rates.insert(0, (kind, (expected / sites.count(kind.site())).min(0.25)));
         }
 
-        let spares_packets = mix >= 6 && sites.0[Site::Thread as usize] > 0;
+        let spares_packets = mix >= 6 && sites.has(Site::Thread);
         let longest = settings.longest_delay() >> random.below(8);
         Sampler {
             random,

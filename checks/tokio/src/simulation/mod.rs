@@ -13,6 +13,7 @@ mod check;
 pub(crate) mod control;
 mod guide;
 mod model;
+mod replay;
 mod run;
 mod search;
 mod settings;

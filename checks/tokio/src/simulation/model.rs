@@ -3,8 +3,8 @@
 //! A state is a plan and a number of steps. A plan is executed only once a state of it is examined, because a
 //! trace lists thousands of alternatives.
 
+use super::replay::describe;
 use super::run::{Choice, Failure, Offer, Position, Run, View};
-use super::search::describe;
 use super::setup::Subject;
 use quorate::logs::{self, Line};
 use quorate::prelude::{Claims, Kind, Model, Spec};

@@ -1,6 +1,5 @@
 //! A run as data: the deviations that define it, and what it did.
 
-use super::guide::{Cue, Sites};
 use quorate::logs::Line;
 use quorate::spec::{Actor, Diagram};
 use serde::Serialize;
@@ -224,6 +223,61 @@ pub(super) struct Offer {
     pub(super) host: Option<HostId>,
     /// Empty without [`Detail::Labels`].
     pub(super) label: String,
+}
+
+/// A sort of place at which a run can deviate.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Site {
+    Packet,
+    /// The turn of a thread.
+    Thread,
+    File,
+    /// A power cut that a client causes.
+    Outage,
+    Other,
+}
+
+/// How often a run passes each sort of place.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Sites([u64; 5]);
+
+impl Sites {
+    pub(super) fn add(&mut self, site: Site) {
+        self.0[site as usize] += 1;
+    }
+
+    pub(super) fn has(&self, site: Site) -> bool {
+        self.0[site as usize] > 0
+    }
+
+    /// The count of one sort or of all, and at least 1.
+    pub(super) fn count(&self, site: Option<Site>) -> f64 {
+        site.map_or(self.0.iter().sum(), |site| self.0[site as usize]).max(1) as f64
+    }
+}
+
+/// A place such as "the fifth packet from a to b". Unlike a position, it outlasts most changes earlier in the run.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub(super) struct Anchor {
+    pub(super) subject: u64,
+    pub(super) occurrence: u64,
+}
+
+/// A deviation at an anchor.
+#[derive(Clone, Copy)]
+pub(super) struct Cue {
+    pub(super) anchor: Anchor,
+    pub(super) deviation: Deviation,
+}
+
+/// A fault that a client causes. `H` names a host.
+#[derive(Clone, Copy)]
+pub(super) enum Command<H> {
+    Kill(H),
+    CutPower(H),
+    Restart(H),
+    Partition(H, H),
+    Heal(H, H),
 }
 
 /// How much a run records. Most runs of a search need only their verdict.

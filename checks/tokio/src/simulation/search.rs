@@ -3,9 +3,10 @@
 //! The search deepens iteratively. It keeps the offers of one run for each deviation of the current plan, so its
 //! memory does not grow with the number of runs.
 
-use super::guide::{Guide, Sites};
+use super::guide::Guide;
 use super::platform::{execute, execute_guided, has_leaked_too_much};
-use super::run::{Choice, Detail, Failure, Position, Run, plural};
+use super::replay::describe;
+use super::run::{Choice, Detail, Failure, Run, Sites, plural};
 use super::setup::Subject;
 use super::shrink::shrink;
 use quorate::registry::Context;
@@ -16,9 +17,6 @@ use std::time::{Duration, Instant};
 
 /// A random run has at most this many deviations of tasks. Each takes another pass.
 const TASK_DEVIATIONS: usize = 3;
-
-/// An endless run is described for this many steps after its last deviation.
-const ENDLESS_TAIL: u64 = 100;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -205,32 +203,4 @@ fn first_difference(subject: &Subject) -> String {
             None => "a replay differs from the first run".to_owned(),
         },
     }
-}
-
-/// Executes `plan` with labels.
-pub(super) fn describe(subject: &Subject, plan: &[Choice]) -> Run {
-    let silence = quorate::logs::silence();
-    let last_step = match execute(subject, plan, Detail::Verdict).failure {
-        Some(Failure::Unfinished(_)) => plan.last().map_or(0, |choice| choice.at.step) + ENDLESS_TAIL,
-        _ => u64::MAX,
-    };
-    drop(silence);
-    execute(subject, plan, Detail::Labels { last_step })
-}
-
-/// The plan whose deviations have these labels, each as near to its position as possible. It ends early if a
-/// run fails.
-pub(super) fn follow(subject: &Subject, wanted: &[(Position, String)]) -> Option<Vec<Choice>> {
-    let mut plan = Vec::new();
-    for (at, label) in wanted {
-        let run = describe(subject, &plan);
-        let alike = run.offers.iter().filter(|offer| offer.label == *label).map(|offer| offer.choice);
-        let distance =
-            |choice: &Choice| (choice.at.step.abs_diff(at.step), choice.at.point.abs_diff(at.point));
-        match alike.min_by_key(distance) {
-            Some(choice) => plan.push(choice),
-            None => return run.failure.map(|_| plan),
-        }
-    }
-    Some(plan)
 }

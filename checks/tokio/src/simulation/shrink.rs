@@ -2,8 +2,8 @@
 
 use super::guide::Guide;
 use super::platform::{execute, execute_guided};
+use super::replay::{describe, follow};
 use super::run::{Choice, Detail, Failure, Run};
-use super::search::{describe, follow};
 use super::setup::Subject;
 
 /// Shrinking ends once it has spent both this many runs and this many steps. It counts no time, so that its

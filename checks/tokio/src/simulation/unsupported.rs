@@ -1,8 +1,7 @@
 //! Stands in for `linux` on other platforms, where a simulation compiles and skips.
 
-use super::control::Command;
 use super::guide::Guide;
-use super::run::{Choice, Detail, Failure, Run};
+use super::run::{Choice, Command, Detail, Failure, Run};
 use super::setup::Subject;
 use std::io::{self, Write};
 use std::net::IpAddr;

@@ -1,9 +1,9 @@
 //! The simulation that the current thread belongs to, if any, and the passing of turns.
 
 use super::baton::Baton;
-use super::calls::thread_cpu_seconds;
 use super::kernel::{Kernel, TEST, ThreadId};
 use super::libraries;
+use super::real::thread_cpu_seconds;
 use crate::{panics, system};
 use quorate::oracle::Receipt;
 use std::any::Any;

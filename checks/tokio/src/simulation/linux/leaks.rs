@@ -1,7 +1,7 @@
 //! Accounts for the threads that runs have abandoned. Their stacks, and all that they own, stay allocated.
 
-use super::calls::close_leaked;
 use super::libraries;
+use super::real::close_leaked;
 use std::fs;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};

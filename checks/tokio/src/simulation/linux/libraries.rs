@@ -6,8 +6,8 @@
 
 #![allow(unsafe_code, reason = "finds and overwrites a thread-local generator, and calls `parking_lot_core`")]
 
-use super::calls::thread_local_words;
 use super::kernel::Job;
+use super::real::thread_local_words;
 use crate::history::hash;
 use crate::system;
 use std::cell::Cell;

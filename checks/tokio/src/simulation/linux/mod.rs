@@ -13,14 +13,14 @@ mod leaks;
 mod libraries;
 mod outsiders;
 mod process;
+mod real;
 mod scheduler;
 mod self_test;
 #[cfg(tokio_unstable)]
 mod tasks;
 
-use super::control::Command;
 use super::guide::Guide;
-use super::run::{Choice, Detail, Failure, Run};
+use super::run::{Choice, Command, Detail, Failure, Run};
 use super::setup::Subject;
 use current::try_kernel;
 use std::io;

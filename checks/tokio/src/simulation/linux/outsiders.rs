@@ -4,8 +4,8 @@
 //! turn over such a lock, the run would depend on their timing. So a thread first waits for real on a lock in a
 //! static, while any thread that could hold it is at work. If one still wakes a simulated thread, the run is repeated.
 
-use super::calls::{cpu_seconds_of, futex_value, thread_id};
 use super::kernel::{Futex, Kernel};
+use super::real::{cpu_seconds_of, futex_value, thread_id};
 use std::fs;
 use std::time::Duration;
 

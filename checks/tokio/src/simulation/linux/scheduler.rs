@@ -1,9 +1,9 @@
 //! The course of one run: the test's own thread, and its supervision from outside.
 
-use super::calls::{cpu_seconds_of, stay_on_this_processor, thread_id};
 use super::current::{self, Shared, kernel};
 use super::kernel::{Kernel, TEST};
 use super::process::{Image, STACK_BYTES};
+use super::real::{cpu_seconds_of, stay_on_this_processor, thread_id};
 use super::{leaks, libraries, outsiders};
 use crate::panics;
 use crate::simulation::guide::Guide;

@@ -8,22 +8,15 @@
 mod files;
 mod process;
 mod sockets;
-mod system;
 pub mod table;
 mod threads;
 
 pub use libc;
 
-pub(super) use system::{
-    close_leaked, cpu_seconds_of, stay_on_this_processor, thread_cpu_seconds, thread_id, thread_local_words,
-};
-pub(super) use threads::futex_value;
-
 use super::current::{self, try_kernel};
 use super::kernel::{DEAD, Errno, Kernel, WAIT};
 use std::ffi::c_void;
 use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
-use system::{is_static, static_words};
 
 /// The return value of a C function, or its `errno`.
 type Reply = Result<usize, Errno>;

@@ -1,7 +1,8 @@
 //! Calls that concern a whole process. Each host has its own, and the real one is never touched.
 
-use super::{Reply, static_words, unmodelled};
+use super::{Reply, unmodelled};
 use crate::simulation::linux::kernel::{DEAD, Errno, Kernel};
+use crate::simulation::linux::real::static_words;
 use libc::{RLIM64_INFINITY, c_char};
 use std::ffi::{CStr, CString, OsStr};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};

@@ -1,16 +1,16 @@
 //! Starts threads, and turns their waits into waits of the kernel.
 
-use super::{Reply, from_c, is_static, simulate, thread_id, unmodelled};
+use super::{Reply, from_c, simulate, unmodelled};
 use crate::simulation::linux::baton::Baton;
 use crate::simulation::linux::current::{self, Shared, kernel, unsimulated};
 use crate::simulation::linux::kernel::{Blocker, Errno, Futex, Kernel, ThreadId, WAIT};
 use crate::simulation::linux::outsiders;
+use crate::simulation::linux::real::{futex_value, is_static, thread_id};
 use crate::simulation::millis;
 use crate::simulation::run::Millis;
 use libc::{FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET, timespec};
 use std::ffi::c_void;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
 
 /// Pools get their size from the number of processors, so every machine must report the same.
@@ -97,12 +97,6 @@ pub(super) unsafe fn report_processors(size: usize, set: *mut u8) -> Reply {
         set.write(PROCESSORS);
     }
     Ok(0)
-}
-
-/// The current value of the word on which a thread of the run waits.
-pub(in crate::simulation::linux) fn futex_value(futex: &Futex) -> u32 {
-    // SAFETY: the waiter is still in its call, and has promised that the word is valid.
-    unsafe { AtomicU32::from_ptr(std::ptr::with_exposed_provenance_mut(futex.address)) }.load(SeqCst)
 }
 
 /// The system call `futex`, through which Rust's locks, channels and parkers wait. `real` makes it.

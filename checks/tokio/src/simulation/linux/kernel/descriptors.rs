@@ -2,7 +2,7 @@
 
 use super::Kernel;
 use super::net::{Errno, SocketId};
-use super::polling::{Counter, Watch};
+use super::objects::{Counter, Object, Watch};
 use super::threads::Blocker;
 use crate::simulation::run::HostId;
 use libc::{EAGAIN, EALREADY, EBADF, EINPROGRESS, EISCONN, ENOTSOCK, EPOLLIN, EPOLLOUT};
@@ -25,19 +25,6 @@ pub(super) struct Descriptors {
 struct Descriptor {
     host: Option<HostId>,
     object: Object,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Object {
-    Socket(SocketId),
-    /// An `epoll`, named by its first descriptor.
-    Poller(RawFd),
-    /// An `eventfd`.
-    Counter(usize),
-    /// The `eventfd` of the runtime that the simulation has built for this host.
-    Waker(HostId),
-    /// A copy of a real Unix socket, such as tokio's signal pipe. Nothing ever arrives on it.
-    Inert,
 }
 
 impl Kernel {

@@ -5,8 +5,7 @@ use super::delay::Delay;
 use super::events::{Event, Work};
 use super::net::{Body, Errno};
 use super::threads::{DEAD, Job, State};
-use crate::simulation::guide::Site;
-use crate::simulation::run::{Bytes, Cut, Deviation, Failure, Fault, HostId, Millis, Names, Wait};
+use crate::simulation::run::{Bytes, Cut, Deviation, Failure, Fault, HostId, Millis, Names, Site, Wait};
 use std::hash::Hash;
 use std::mem::discriminant;
 

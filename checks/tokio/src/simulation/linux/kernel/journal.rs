@@ -1,9 +1,9 @@
 //! Hands out the deviations of a plan, and records the run.
 
 use crate::history::hash;
-use crate::simulation::guide::{Guide, Kind, Site};
+use crate::simulation::guide::{Guide, Kind};
 use crate::simulation::run::{
-    Choice, Detail, Deviation, Failure, Fault, HostId, Offer, Position, Run, Step, View, seconds,
+    Choice, Detail, Deviation, Failure, Fault, HostId, Offer, Position, Run, Site, Step, View, seconds,
 };
 use crate::simulation::settings::Settings;
 use quorate::logs::Logs;

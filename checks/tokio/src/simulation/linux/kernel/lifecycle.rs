@@ -6,8 +6,7 @@ use super::events::{Event, Work};
 use super::host::{Death, ProcessState, Status};
 use super::net::{Body, Errno};
 use super::threads::{DEAD, Job, WAIT};
-use crate::simulation::control::Command;
-use crate::simulation::run::{Bytes, Deviation, Failure, HostId, Millis, Names};
+use crate::simulation::run::{Bytes, Command, Deviation, Failure, HostId, Millis, Names};
 
 impl Kernel {
     /// Stops the threads of `host`. The event [`Event::Die`] must follow.

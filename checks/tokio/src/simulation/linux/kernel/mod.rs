@@ -16,16 +16,17 @@ mod journal;
 mod labels;
 mod lifecycle;
 mod net;
+mod objects;
 mod polling;
 mod sectors;
 mod threads;
 mod turns;
 
-pub(super) use descriptors::Object;
 pub(super) use disks::path_of;
 #[cfg(tokio_unstable)]
 pub(super) use journal::Place;
 pub(super) use net::{Errno, SocketId, addresses};
+pub(super) use objects::Object;
 pub(super) use threads::{Blocker, DEAD, Futex, Job, TEST, ThreadId, WAIT};
 
 use crate::simulation::guide::Guide;

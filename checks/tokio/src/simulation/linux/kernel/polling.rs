@@ -1,8 +1,8 @@
 //! `epoll`, `poll` and `eventfd`.
 
 use super::Kernel;
-use super::descriptors::Object;
 use super::net::Errno;
+use super::objects::{Counter, Object, Watch};
 use super::threads::Blocker;
 use crate::simulation::run::{HostId, Millis};
 use libc::{EINVAL, EPOLLERR, EPOLLET, EPOLLHUP, EPOLLIN, EPOLLONESHOT, EPOLLOUT};
@@ -10,23 +10,6 @@ use std::os::fd::RawFd;
 
 /// These bits are reported whether they are wanted or not.
 const ALWAYS: u32 = (EPOLLERR | EPOLLHUP).cast_unsigned();
-
-pub(super) struct Watch {
-    pub(super) poller: RawFd,
-    pub(super) fd: RawFd,
-    pub(super) host: Option<HostId>,
-    object: Object,
-    interest: u32,
-    token: u64,
-    /// The object's version at its last report.
-    reported: Option<u64>,
-}
-
-pub(super) struct Counter {
-    value: u64,
-    version: u64,
-    is_blocking: bool,
-}
 
 impl Kernel {
     pub(crate) fn open_poller(&mut self) -> usize {

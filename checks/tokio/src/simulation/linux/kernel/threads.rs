@@ -2,8 +2,8 @@
 
 use super::Kernel;
 use super::delay::Delay;
-use super::descriptors::Object;
 use super::net::Errno;
+use super::objects::Object;
 use crate::history::hash;
 use crate::simulation::linux::baton::Baton;
 use crate::simulation::run::{HostId, Millis, Wait};

@@ -1,10 +1,14 @@
 //! What the simulation itself asks of the real system: about threads, and about the program's memory.
 
+#![allow(unsafe_code, reason = "makes system calls, and reads the layout of the program")]
+
+use super::kernel::Futex;
 use libc::{Elf64_Phdr, dl_phdr_info};
 use std::ffi::c_void;
 use std::ptr::{slice_from_raw_parts_mut, with_exposed_provenance_mut};
+use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 
-pub(in crate::simulation::linux) fn thread_id() -> i32 {
+pub(super) fn thread_id() -> i32 {
     // SAFETY: the call takes no pointer.
     unsafe { libc::syscall(libc::SYS_gettid) as i32 }
 }
@@ -16,18 +20,18 @@ fn seconds_on(clock: i32) -> f64 {
     time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
 }
 
-pub(in crate::simulation::linux) fn thread_cpu_seconds() -> f64 {
+pub(super) fn thread_cpu_seconds() -> f64 {
     seconds_on(libc::CLOCK_THREAD_CPUTIME_ID)
 }
 
 /// It is 0 for a thread that has never run, and so has the id 0.
-pub(in crate::simulation::linux) fn cpu_seconds_of(thread: i32) -> f64 {
+pub(super) fn cpu_seconds_of(thread: i32) -> f64 {
     // This is how Linux names the clock of a thread.
     if thread == 0 { 0.0 } else { seconds_on(!thread << 3 | 6) }
 }
 
 /// Pins the calling thread, and those that it starts. They never run at once, and switch faster on one processor.
-pub(in crate::simulation::linux) fn stay_on_this_processor() {
+pub(super) fn stay_on_this_processor() {
     // SAFETY: the set is valid, and large enough for the processor.
     unsafe {
         let mut set = std::mem::zeroed();
@@ -39,7 +43,7 @@ pub(in crate::simulation::linux) fn stay_on_this_processor() {
 }
 
 /// Closes a descriptor whose owner will never run again.
-pub(in crate::simulation::linux) fn close_leaked(fd: i32) {
+pub(super) fn close_leaked(fd: i32) {
     // SAFETY: nothing uses the descriptor any more.
     unsafe { libc::close(fd) };
 }
@@ -55,7 +59,7 @@ fn for_each_image(mut visit: &mut dyn FnMut(&dl_phdr_info, &[Elf64_Phdr])) {
     unsafe extern "C" fn call(image: *mut dl_phdr_info, _: usize, visit: *mut c_void) -> i32 {
         // SAFETY: the C library passes a valid image, and the argument below.
         unsafe {
-            let segments = super::slice((*image).dlpi_phdr, (*image).dlpi_phnum.into());
+            let segments = std::slice::from_raw_parts((*image).dlpi_phdr, (*image).dlpi_phnum.into());
             (*visit.cast::<&mut dyn FnMut(&dl_phdr_info, &[Elf64_Phdr])>())(&*image, segments);
         }
         0
@@ -65,7 +69,7 @@ fn for_each_image(mut visit: &mut dyn FnMut(&dl_phdr_info, &[Elf64_Phdr])) {
 }
 
 /// The words of this thread's block of thread-local storage that contains `address`.
-pub(in crate::simulation::linux) fn thread_local_words(address: usize) -> Vec<*mut u32> {
+pub(super) fn thread_local_words(address: usize) -> Vec<*mut u32> {
     let mut words = Vec::new();
     for_each_image(&mut |image, segments| {
         for segment in segments.iter().filter(|segment| segment.p_type == libc::PT_TLS) {
@@ -99,4 +103,10 @@ pub(super) fn static_words(function: *const ()) -> Vec<*mut [usize]> {
         }
     });
     blocks
+}
+
+/// The current value of the word on which a thread of the run waits.
+pub(super) fn futex_value(futex: &Futex) -> u32 {
+    // SAFETY: the waiter is still in its call, and has promised that the word is valid.
+    unsafe { AtomicU32::from_ptr(with_exposed_provenance_mut(futex.address)) }.load(SeqCst)
 }
