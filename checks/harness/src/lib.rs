@@ -92,6 +92,7 @@ pub mod engine;
 pub mod escape;
 mod expansion;
 pub mod explorer;
+mod faults;
 mod fingerprint;
 pub mod foreign;
 mod graph_limit;

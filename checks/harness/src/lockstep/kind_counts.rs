@@ -1,7 +1,7 @@
 //! The kinds of step that the cases of a proptest check have declared and taken.
 
 use crate::caveats::NOT_TRIED;
-use crate::registry::FAULTS;
+use crate::faults::FAULTS;
 use std::collections::BTreeSet;
 
 #[derive(Default)]

@@ -97,7 +97,6 @@ pub use proptest_check::ProptestCheck;
 pub use recorded::Recorded;
 pub use result::{Conclusion, Expect, Judgement, PropertyResult};
 pub use sampling::Sampling;
-pub(crate) use sampling::{FAULTS, faults_among};
 pub use search::{Remarks, Search};
 pub use small_search::{Edge, Found, Goal, Graph, Node};
 pub use summary::Summary;

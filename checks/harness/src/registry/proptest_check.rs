@@ -6,7 +6,7 @@ use super::identity::Identity;
 use super::live::Live;
 use super::naming::{must_declare, naming_methods};
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
-use super::sampling::FAULTS;
+use crate::faults::FAULTS;
 use crate::guard::quietly;
 use crate::lockstep::{Choices, Failure, Family, Passed, Trial, example};
 use crate::steps::same_hash;

@@ -10,33 +10,17 @@ use super::identity::Identity;
 use super::live::Live;
 use super::naming::{must_declare, naming_methods};
 use super::result::Expect;
+use crate::faults::{FAULTS, faults_among};
 use crate::guard::quietly;
 use crate::simulate::{Pick, Plan, Steering, Tally};
 use crate::stated;
 use crate::trace::Form;
 use quorate_spec::{Claim, Remarks, Spec, Tier};
 use runs::{Demands, Runs};
-use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError};
-
-/// The kinds of world events that count as faults.
-pub(crate) const FAULTS: [&str; 12] = [
-    "crash",
-    "crash-during",
-    "wipe",
-    "cut",
-    "link-down",
-    "partition",
-    "duplicate",
-    "drop",
-    "truncate",
-    "copy-disk",
-    "revert",
-    "clone",
-];
+use std::sync::Arc;
 
 /// Random runs of a model.
 ///
@@ -241,21 +225,6 @@ where
         let check = Check::custom(identity, properties, run).replays_in(replays).sampled();
         Check { tier, covered, ..check.split(after.is_some()) }
     }
-}
-
-/// Keeps those of `kinds` that are faults. Each distinct list is leaked once.
-pub(crate) fn faults_among(kinds: &[&str]) -> &'static [&'static str] {
-    static LISTS: Mutex<BTreeSet<&[&str]>> = Mutex::new(BTreeSet::new());
-
-    let faults = Vec::from_iter(FAULTS.into_iter().filter(|fault| kinds.contains(fault)));
-    let mut lists = LISTS.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(known) = lists.get(&faults[..]) {
-        return known;
-    }
-
-    let list = faults.leak();
-    lists.insert(list);
-    list
 }
 
 /// The claim that the runs are expected to break, if there is one.

@@ -75,6 +75,11 @@ const DEEP: Plan = &[&[&[
     Step::in_parts("test", tiers::test_parts, tiers::test).needs("build"),
     Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
     Step::shell("shell-defects", "impl/tests/server/defects/run"),
+    // The memory of a simulated server is never freed, so 200 runs take eight processes.
+    Step::shell(
+        "server-simulation",
+        "for _ in $(seq 8); do QUORATE_TIER=full cargo test --workspace --locked --test simulation || exit; done",
+    ),
     Step::shell("deployment", "cargo run --release --locked --bin quorate-deployment -- --hours 50"),
     Step::in_parts("deployment-mutants", server::deployment_mutants, server::deployment_mutant),
     Step::shell("async-crates", "cd checks/tokio/crates && cargo test --locked --no-fail-fast"),

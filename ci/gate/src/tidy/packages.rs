@@ -67,6 +67,7 @@ const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     // The fault test gives the histories of real processes to the harness's linearizability checker.
     ("impl/tests/server", "checks/harness"),
     ("impl/tests/server", "checks/server"),
+    ("impl/tests/server", "checks/tokio"),
     ("checks/tests/harness", "impl/tests/skip"),
     ("checks/tests/loom", "checks/harness"),
     ("checks/tests/loom", "impl/core"),
