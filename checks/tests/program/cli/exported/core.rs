@@ -7,10 +7,10 @@ use quorate_checks::paxos::{log::{planted::*, scopes}, refine::claim::*};
 fn core_does_not_break_refines() {
     let model = refining(scopes::planted(&P05, scopes::crash()));
     let events = [
-        r#"{"Timer":{"kind":"Election","node":0}}"#,
-        r#"{"Deliver":{"from":0,"message":{"Prepare":{"ballot":{"incarnation":1,"node":0,"round":1},"from":0}},"to":1}}"#,
-        r#"{"Deliver":{"from":1,"message":{"Promise":{"accepted":[],"ballot":{"incarnation":1,"node":0,"round":1},"chosen":0,"first":0,"more":false}},"to":0}}"#,
-        r#"{"Request":{"id":0,"node":0,"request":{"Submit":1}}}"#,
+        (r#"Timer { node: NodeId(0), kind: Election }"#, 0),
+        (r#"Deliver(Envelope { to: NodeId(1), from: NodeId(0), message: Prepare { ballot: Ballot { round: 1, node: NodeId(0), incarnation: 1 }, from: Slot(0) } })"#, 0),
+        (r#"Deliver(Envelope { to: NodeId(0), from: NodeId(1), message: Promise { ballot: Ballot { round: 1, node: NodeId(0), incarnation: 1 }, chosen: Slot(0), first: Slot(0), accepted: [], more: false } })"#, 0),
+        (r#"Request { node: NodeId(0), id: RequestId(0), request: Submit(1) }"#, 0),
     ];
-    quorate::test::replay(&model, "refines", 0, &events);
+    quorate::test::replay_or_search(&model, "refines", 0, &events);
 }

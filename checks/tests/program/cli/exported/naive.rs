@@ -7,9 +7,9 @@ use quorate_model::paxos::naive::{Naive, Variant::*};
 fn naive_n6_does_not_break_px_s2() {
     let model = Naive { variant: N6, proposers: 2, learners: 2, crashes: 0, start: None };
     let events = [
-        r#"{"Propose":{"number":1,"proposer":0}}"#,
-        r#"{"Receive":{"acceptor":0,"proposer":0}}"#,
-        r#"{"Learn":{"acceptor":0,"learner":0,"number":3}}"#,
+        (r#"Propose { proposer: 0, number: 1 }"#, 0),
+        (r#"Receive(Proposal { proposer: 0, acceptor: 0 })"#, 0),
+        (r#"Learn(Agree { acceptor: 0, learner: 0, number: 3 })"#, 0),
     ];
-    quorate::test::replay(&model, "PX-S2", 0, &events);
+    quorate::test::replay_or_search(&model, "PX-S2", 0, &events);
 }

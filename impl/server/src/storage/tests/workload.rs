@@ -83,6 +83,11 @@ impl Nodes {
             for timer in [Timer::Log(TimerKind::Resend), Timer::Log(TimerKind::Heartbeat), Timer::Tick] {
                 self.cluster.timer(node, timer);
             }
+
+            // Heartbeats do not hold off this timer before the admission.
+            if !self.cluster.machine(node).replica().is_admitted() {
+                self.cluster.timer(node, Timer::Log(TimerKind::Election));
+            }
         }
         self.cluster.deliver_all();
     }
