@@ -8,6 +8,7 @@ use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId, Output, RequestId};
 use std::fmt::Display;
 use std::panic;
+use std::sync::Mutex;
 
 /// A call that has begun: see [`Run::call`]. Report its outcome as soon as it has returned.
 #[must_use = "a call without an outcome fails the run"]
@@ -17,8 +18,8 @@ pub struct Call<S: Specification> {
     start: u64,
     after: Option<usize>,
     timing: Timing,
-    /// The steps that precede those of the outcome.
-    steps: Vec<Witness<S>>,
+    /// The steps that precede those of the outcome. The box and the mutex keep a call `Unpin` and `UnwindSafe`.
+    steps: Box<Mutex<Vec<Witness<S>>>>,
 }
 
 impl<S: Specification> Run<S> {
@@ -39,7 +40,7 @@ impl<S: Specification> Run<S> {
         let start = recording.tick();
         let after = recording.latest.get(&caller).copied();
         recording.open.insert(start, caller.clone());
-        Call { run: self.clone(), caller, start, after, timing, steps: Vec::new() }
+        Call { run: self.clone(), caller, start, after, timing, steps: Box::default() }
     }
 }
 
@@ -49,7 +50,7 @@ impl<S: Specification> Call<S> {
     where
         S: Describes<M>,
     {
-        self.steps.extend(self.run.0.observing(|observer, model| observer.input(model, at, input)));
+        lock(&self.steps).extend(self.run.0.observing(|observer, model| observer.input(model, at, input)));
     }
 
     /// Like [`Run::synced`], for outputs that this call has caused. If its reply is among them, end the call with
@@ -59,7 +60,8 @@ impl<S: Specification> Call<S> {
         S: Describes<M>,
     {
         for seen in visible(outputs).chain(writes(outputs)) {
-            self.steps.extend(self.run.0.observing(|observer, model| observer.observation(model, at, &seen)));
+            lock(&self.steps)
+                .extend(self.run.0.observing(|observer, model| observer.observation(model, at, &seen)));
         }
     }
 
@@ -100,6 +102,7 @@ impl<S: Specification> Call<S> {
         let end = has_returned.then_some(recording.tick());
 
         let place = panic::Location::caller();
+        let steps = std::mem::take(&mut *lock(&steps));
         for witness in steps.into_iter().chain(last_steps) {
             let index = recording.log.entries.len();
             recording.log.entries.push(Entry {

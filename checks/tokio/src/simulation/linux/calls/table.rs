@@ -127,8 +127,8 @@ functions! { kernel, real, call;
     [exit, _exit](status: i32) -> i32 => Err(process::exit(kernel, status));
     [abort]() -> i32 => Err(kernel.abort());
     [pause]() -> i32 => Err(process::pause(kernel));
-    [execv, execve, execvp](program: *const c_char, arguments: usize, environment: usize) -> i32 =>
-        process::execute(kernel, call, program);
+    [execv, execve, execvp](program: usize, arguments: usize, environment: usize) -> i32 =>
+        process::execute(kernel, call, program as *const c_char);
     [sigaction](signal: i32, new: *const u8, old: *mut u8) -> i32, if process::is_external(signal) =>
         from_c(libc::sigaction(signal, null(), old.cast()) as usize);
     [signal](signal: i32, handler: usize) -> usize, if process::is_external(signal) => Ok(libc::SIG_DFL);
@@ -141,8 +141,10 @@ functions! { kernel, real, call;
 
     // Sockets.
     [socket](family: i32, kind: i32, protocol: i32) -> i32 => kernel.open_socket(family, kind, protocol);
-    [socketpair](family: i32, kind: i32, protocol: i32, to: *mut [i32; 2]) -> i32 =>
-        kernel.open_pair(family, kind, protocol).map(|pair| to.write(pair)).map(done);
+    [socketpair](family: usize, kind: usize, protocol: usize, to: usize, e: usize, f: usize) -> isize =>
+        kernel.open_pair(family as i32, kind as i32, protocol as i32)
+            .map(|pair| (to as *mut [i32; 2]).write(pair))
+            .map(done);
     [bind](fd: i32, address: *const u8, length: u32) -> i32 => sockets::bind(kernel, fd, address, length);
     [listen](fd: i32, backlog: i32) -> i32 =>
         kernel.socket(fd).and_then(|socket| kernel.net.listen(socket)).map(done);
@@ -237,7 +239,7 @@ functions! { kernel, real, call;
         });
     [fsync, fdatasync](fd: i32) -> i32 => files::sync(kernel, fd);
     // It only starts a write-back, and promises nothing about a power cut.
-    [sync_file_range](fd: i32, offset: i64, length: i64, flags: u32) -> i32 => Ok(0);
+    [sync_file_range](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => Ok(0);
     [flock](fd: i32, operation: i32) -> i32, if fd >= 0 => files::flock(kernel, fd, operation);
     [ftruncate, ftruncate64](fd: i32, length: i64) -> i32 => files::truncate(kernel, fd, length, real);
     [fallocate, fallocate64](fd: i32, mode: i32, offset: i64, length: i64) -> i32 =>
