@@ -2,13 +2,14 @@
 
 use crate::world::{Member, request, scope};
 use quorate::prelude::*;
-use quorate_core::paxos::member::{Notice, Settings, Timer};
+use quorate_core::paxos::member::{Notice, Timer};
 use quorate_core::paxos::{self, TimerKind, server};
 use quorate_runtime::machine::Output;
 
 /// The snapshots that a single member takes during 4,000 commands, each of which adds two bytes to its state.
 fn snapshots(snapshot_percent: u32) -> usize {
-    let mut settings = Settings { snapshot_percent, ..scope::<()>(0).config };
+    let mut settings = scope::<()>(0).config;
+    settings.snapshot_percent = snapshot_percent;
     settings.server.log = paxos::Config::new(1);
     let mut outputs = Vec::new();
     let mut driver = Driver::<Member>::start(&settings, NodeId(0), &Default::default(), &mut outputs);

@@ -98,15 +98,11 @@ pub(crate) fn request(node: NodeId, number: u16) -> Propose<Entry> {
 pub(crate) fn scope<G: Default>(crashes: u8) -> Scope<Member, G> {
     let log = paxos::Config { retain: 0, pre_vote: false, quorum_check: false, ..paxos::Config::new(3) };
     let clients = Limits { residents: 0, sessions: 16, pipeline: 16 };
-    let settings = Settings {
-        // Every proposal leaves at once, so that one can follow a stop entry.
-        server: server::Config { log: paxos::Config { batch: 1, ..log }, clients, compact_every: 3 },
-        new_quorums: log.quorums,
-        origin: Slot(0),
-        replace_ticks: Some(1),
-        founding_ticks: 1,
-        snapshot_percent: 0,
-    };
+
+    // Every proposal leaves at once, so that one can follow a stop entry.
+    let server = server::Config { log: paxos::Config { batch: 1, ..log }, clients, compact_every: 3 };
+    let mut settings = Settings::new(server, log.quorums, 1);
+    settings.replace_ticks = Some(1);
 
     let mut scope = Scope::new("replacement", 3, settings)
         .clients(16, |world, requests| {

@@ -120,7 +120,7 @@ impl<A: Replicated> ReplicaBuilder<A> {
                 Notice::Member(member::Notice::Entered(next)) => {
                     tracing::info!(next.number, ?next.disks, "the replica has entered a configuration");
                 }
-                Notice::Member(member::Notice::OtherCluster) => {}
+                Notice::Member(_) => {}
             });
 
         let node = builder.start(config.clone()).await.map_err(|error| match error.kind() {

@@ -29,7 +29,10 @@ pub(super) fn layout<A: Replicated>() -> Layout<Service<A>> {
                 [(offset, history)] => decode(offset, history)?,
                 [_, (offset, _), ..] => return Err(ReadError::UnknownRecord { offset }),
             };
-            Ok(Durable { log: decode(offset, log)?, history })
+            let mut durable = Durable::default();
+            durable.log = decode(offset, log)?;
+            durable.history = history;
+            Ok(durable)
         },
         // Commands and the chunks of peers are decoded before they reach the log.
         is_unverified: |write| matches!(write, Write::Compaction(_)),
@@ -38,6 +41,7 @@ pub(super) fn layout<A: Replicated>() -> Layout<Service<A>> {
             // Commits would wait behind the chunks, and the next checkpoint would write them all again.
             Write::Compaction(_) => {}
             Write::Succession(record) => batch.push(&(SUCCESSION, record)),
+            _ => unreachable!("the core has a kind of write that the directory has no record for"),
         },
         decode_write: |(offset, bytes)| match bytes {
             [SUCCESSION, record @ ..] => decode(offset, record).map(Write::Succession),

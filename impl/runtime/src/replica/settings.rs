@@ -2,10 +2,10 @@
 
 use crate::config::Config;
 use crate::error::Error;
+use quorate_core::paxos::TimerKind;
 use quorate_core::paxos::member::{Settings, Timer};
 use quorate_core::paxos::quorum::Quorums;
 use quorate_core::paxos::server::{self, clients::Limits};
-use quorate_core::paxos::{Slot, TimerKind};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -47,14 +47,10 @@ pub(super) fn settings(
     validate(config, &server)?;
 
     let snapshot_limits = |server: &server::Config| (server.compact_every, server.log.log_bytes);
-    Ok(Settings {
-        server,
-        new_quorums,
-        origin: Slot(0),
-        replace_ticks: replaces.then_some(REPLACE_TICKS),
-        founding_ticks: FOUNDING_TICKS,
-        snapshot_percent: if snapshot_limits(&server) == snapshot_limits(&defaults) { 100 } else { 0 },
-    })
+    let mut settings = Settings::new(server, new_quorums, FOUNDING_TICKS);
+    settings.replace_ticks = replaces.then_some(REPLACE_TICKS);
+    settings.snapshot_percent = if snapshot_limits(&server) == snapshot_limits(&defaults) { 100 } else { 0 };
+    Ok(settings)
 }
 
 fn validate(config: &Config, paxos: &server::Config) -> Result<(), Error> {
@@ -93,7 +89,8 @@ pub(super) fn duration(timer: Timer, election_timeout: Duration) -> RangeInclusi
     match timer {
         Timer::Log(TimerKind::Election) => election_timeout..=election_timeout * 2,
         Timer::Log(TimerKind::Heartbeat) => exactly(election_timeout / 5),
-        Timer::Log(TimerKind::Resend) | Timer::Retry | Timer::Tick => exactly(election_timeout / 2),
         Timer::Log(TimerKind::Capture) => exactly(Duration::ZERO),
+        // Resending, retries and ticks.
+        _ => exactly(election_timeout / 2),
     }
 }

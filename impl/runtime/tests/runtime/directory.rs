@@ -204,14 +204,15 @@ async fn a_replica_opens_format_2() {
 
 #[test]
 fn the_messages_of_format_2_keep_their_encoding() {
-    let configuration = Configuration {
-        cluster: 20,
-        number: 21,
-        disks: vec![Some(22), None],
-        quorums: Quorums { prepare: 23, accept: 24 },
-    };
-    let report =
-        Report { cluster: 20, configuration: 21, disk: 22, votes: true, has_data: false, applied: Slot(23) };
+    let configuration: Configuration = postcard::from_bytes(&[20, 21, 2, 1, 22, 0, 23, 24]).unwrap();
+    assert_eq!((configuration.cluster, configuration.number), (20, 21));
+    assert_eq!(configuration.disks, [Some(22), None]);
+    assert_eq!(configuration.quorums, Quorums { prepare: 23, accept: 24 });
+
+    let report: Report = postcard::from_bytes(&[20, 21, 22, 1, 0, 23]).unwrap();
+    assert_eq!((report.cluster, report.configuration, report.disk), (20, 21, 22));
+    assert_eq!((report.votes, report.has_data, report.applied), (true, false, Slot(23)));
+
     let messages: [(Message<u8, u8>, &[u8]); 6] = [
         (Message::Tagged { cluster: 20, configuration: 21, message: 22 }, &[4, 20, 21, 22]),
         (Message::Report(report), &[5, 20, 21, 22, 1, 0, 23]),

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// One instance of Paxos after the first. It is the content of a stop entry.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Configuration {
     /// The epoch of the disk that proposed the first stop entry. It tells this cluster from another of the same members.
     pub cluster: u64,
@@ -43,6 +44,7 @@ pub trait Stop {
 ///
 /// It keeps them all, since a snapshot does not say in which configuration it ends. Each takes a few dozen bytes.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct History {
     /// The configurations from number 1 on, each with its first slot.
     pub chosen: Vec<(Slot, Configuration)>,
@@ -85,6 +87,7 @@ impl History {
 
 /// A record about configurations.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Succession {
     /// The next configuration is chosen, and begins at this slot.
     Chosen(Slot, Configuration),
@@ -101,6 +104,7 @@ pub enum Succession {
 
 /// One record of a member's write-ahead log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Write<C, S> {
     /// A record of the replica.
     Log(paxos::Write<C, S>),
@@ -113,6 +117,7 @@ pub enum Write<C, S> {
 
 /// The state of a member's disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Durable<C, S> {
     /// The disk of the replica.
     pub log: paxos::Durable<C, S>,

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 /// The first four variants encode as those of a `ForwarderMessage`, and configuration 0 uses no others.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[allow(missing_docs, reason = "`ForwarderMessage` and `Configuration` describe the fields")]
+#[non_exhaustive]
 pub enum Message<M, C> {
     /// A message of the log in configuration 0.
     Log(M),
@@ -33,6 +34,7 @@ pub enum Message<M, C> {
 
 /// A kind of data that can be large.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Data {
     /// Proposed or chosen entries.
     Entries,
@@ -44,6 +46,7 @@ pub enum Data {
 
 /// What a member tells the others at each tick.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Report {
     /// Its [`Configuration::cluster`]; 0 in configuration 0.
     pub cluster: u64,

@@ -50,6 +50,7 @@ const HEAVY: u64 = 16 << 10;
 
 /// The settings of a member.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
+#[non_exhaustive]
 pub struct Settings {
     /// The settings of the server. Its quorums are those of configuration 0, and a cluster with a log keeps them.
     pub server: server::Config,
@@ -65,8 +66,23 @@ pub struct Settings {
     pub snapshot_percent: u32,
 }
 
+impl Settings {
+    /// Settings for a log that begins at slot 0, without replacement of disks or proportional snapshots.
+    pub fn new(server: server::Config, new_quorums: Quorums, founding_ticks: u32) -> Settings {
+        Settings {
+            server,
+            new_quorums,
+            origin: Slot(0),
+            replace_ticks: None,
+            founding_ticks,
+            snapshot_percent: 0,
+        }
+    }
+}
+
 /// A timer of a [`Member`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Timer {
     /// A timer of the replicated log.
     Log(TimerKind),
@@ -78,6 +94,7 @@ pub enum Timer {
 
 /// A notice of a [`Member`]. `N` is one of its server.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Notice<N> {
     /// A notice of the server.
     Server(N),
