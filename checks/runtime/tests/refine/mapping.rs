@@ -136,7 +136,7 @@ impl Refines for Mapping {
     /// Takes each node's configuration, promise and present votes from its disk, which must fold as the actions say.
     fn abstraction(&self, disks: &[&Disk], history: &History) -> State {
         let mut state = history.state.clone();
-        for (id, (node, Disk { log, history })) in state.nodes.iter_mut().zip(disks).enumerate() {
+        for (id, (node, Disk { log, history, .. })) in state.nodes.iter_mut().zip(disks).enumerate() {
             node.disk = disk_number(log.epoch);
             node.entered = history.entered as usize;
 

@@ -5,7 +5,7 @@ use quorate::world::CrashLoss;
 use quorate_core::paxos::forwarder::Propose;
 use quorate_core::paxos::member::{self, Configuration, Settings, Stop, Timer};
 use quorate_core::paxos::server::{self, clients::Limits};
-use quorate_core::paxos::{self, Slot, TimerKind, Write};
+use quorate_core::paxos::{self, TimerKind, Write};
 use quorate_runtime::machine::{Replicated, Weigh};
 use serde::{Deserialize, Serialize};
 
