@@ -87,7 +87,7 @@ pub trait Describes<M: Machine>: Specification<State: Serialize> {
         walk.met_default = true;
     }
 
-    /// The action that a tick stands for, after which the clock of node `at` reads `now`. By default there is none.
+    /// The action that a tick stands for, after which the clock of node `at` reads `now`. By default a tick has no action.
     fn tick_action(&self, _at: NodeId, _now: Duration) -> Option<Self::Action> {
         None
     }

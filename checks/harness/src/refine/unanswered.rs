@@ -28,7 +28,7 @@ impl Unanswered {
     /// The request with this id.
     ///
     /// # Panics
-    /// If there is none. The message ends with `causes`.
+    /// If no request with this id awaits a reply. The message ends with `causes`.
     pub(crate) fn request<R: Plain>(&self, id: RequestId, causes: &str) -> &R {
         let request = self.0.get(&id).and_then(|request| (&**request as &dyn Any).downcast_ref());
         request

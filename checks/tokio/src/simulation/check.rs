@@ -18,7 +18,7 @@ use std::time::Instant;
 const GOAL_TEXT: &str = "some run reaches this goal";
 const REACHABLE: Expect = Expect::Reachable { steps: None };
 
-/// A trace repeats the run for each of its deviations. Beyond this many steps in all, there is none, and the
+/// A trace repeats the run for each of its deviations. Beyond this many steps in all, no trace is written, and the
 /// message lists the last steps instead.
 const MAX_TRACE_COST: u64 = 50_000;
 const LISTED_STEPS: usize = 100;
