@@ -204,7 +204,6 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
                 effects.reply(id, Response::Transferred { leader: successor });
             }
             if self.stopped {
-                effects.cancel_timer(TimerKind::Election);
                 effects.publish(Notice::Stopped);
             }
         }

@@ -21,6 +21,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         } else if !self.is_admitted() {
             // This disk may not vote yet, so ask the peers again to record it.
             self.introduce(effects);
+        } else if self.stopped {
+            self.abstain(effects);
         } else if self.config.pre_vote {
             self.request_pre_votes(effects);
         } else {
@@ -38,9 +40,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.restart_election_timer(effects);
     }
 
-    /// Restarts the election timer, unless this replica is stopped or an observer.
+    /// Restarts the election timer, unless this replica is an observer. A stopped replica needs the timer too:
+    /// it never campaigns, but it grants pre-votes only once the leader has gone silent.
     pub(super) fn restart_election_timer(&self, effects: &mut Effects<Self>) {
-        if !self.stopped && !self.is_observer() {
+        if !self.is_observer() {
             effects.set_timer(TimerKind::Election);
         }
     }
@@ -65,8 +68,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.reject(ballot.node, effects);
             return;
         }
-        // A stopped replica has no election timer, so it cannot know whether the leader is alive.
-        if !self.suspects_leader && !self.stopped {
+        if !self.suspects_leader {
             return;
         }
 

@@ -47,8 +47,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
 
         self.stopped = true;
-        // This abandons any pre-vote.
-        self.note_leader();
+        self.poll = None;
 
         if let Role::Leader(leader) = &mut self.role {
             // Unless a transfer is in progress, the successor is picked once the last command is chosen.
@@ -56,7 +55,6 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             effects.set_timer(TimerKind::Election);
             self.hand_over(effects);
         } else {
-            effects.cancel_timer(TimerKind::Election);
             self.step_down(None, effects);
             effects.publish(Notice::Stopped);
         }

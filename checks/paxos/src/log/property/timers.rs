@@ -22,7 +22,7 @@ pub(super) fn rearms(claims: &mut Claims<Model>) {
         .on(hears_of_leader);
 }
 
-/// If `event` delivers a current leader's heartbeat or probe to a follower that may campaign, returns that
+/// If `event` delivers a current leader's heartbeat or probe to a follower that votes, returns that
 /// message.
 fn heard<'e>(before: &World, event: &'e Event) -> Option<&'e Envelope<Message<u8, Part>>> {
     let (Event::Deliver(envelope) | Event::Duplicate(envelope)) = event else { return None };
@@ -30,9 +30,9 @@ fn heard<'e>(before: &World, event: &'e Event) -> Option<&'e Envelope<Message<u8
         return None;
     };
     let core = replica(before, envelope.to)?;
-    let may_lead = core.is_admitted() && !core.is_stopped() && !core.is_observer();
+    let votes = core.is_admitted() && !core.is_observer();
     let follows = core.standing() == ReplicaRole::Follower || *ballot > core.promised();
-    (may_lead && follows && *ballot >= core.promised()).then_some(envelope)
+    (votes && follows && *ballot >= core.promised()).then_some(envelope)
 }
 
 fn hears_of_leader(step: &Step) -> bool {

@@ -82,8 +82,8 @@ pub enum Notice<C> {
         /// One past the last slot that the new snapshot covers.
         upto: Slot,
     },
-    /// The replica has finished its work after [`Request::Stop`], but still responds to other replicas. Exit the
-    /// process soon: a stopped replica grants pre-votes even while a healthy leader exists.
+    /// The replica has finished its work after [`Request::Stop`], and the process may exit. Until then the
+    /// replica still votes, but it never campaigns.
     Stopped,
     /// Enough peers have recorded the epoch (unique id) of the replica's disk, so the replica votes from now
     /// on.

@@ -145,7 +145,6 @@ fn a_follower_stops_at_once_and_still_votes() {
     cluster.timer(2, TimerKind::Election);
     cluster.deliver((NodeId(0), NodeId(2), Message::TimeoutNow { ballot: ballot(1, 0) }));
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Follower, "a stopped replica never campaigns");
-    assert!(cluster.driver(2).armed().is_empty());
     cluster.ask(2, Request::Stop);
     assert_eq!(cluster.history.stopped, [2], "`Stopped` is published once");
     cluster.crash(2, 0);
@@ -156,14 +155,23 @@ fn a_follower_stops_at_once_and_still_votes() {
     );
 }
 
-/// A stopped follower has no election timer, so it cannot know whether the leader is alive. It must therefore
-/// always grant pre-votes.
+#[test]
+fn a_stopped_follower_does_not_help_to_depose_a_leader_that_it_hears() {
+    let mut cluster = Cluster::new(with_transfers());
+    cluster.elect(0);
+    cluster.ask(2, Request::Stop);
+    cluster.timer(1, TimerKind::Election);
+    cluster.deliver_all();
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
+}
+
 #[test]
 fn a_stopped_follower_grants_pre_votes_so_that_another_replica_can_be_elected() {
     let mut cluster = Cluster::new(with_transfers());
     cluster.elect(0);
     cluster.ask(2, Request::Stop);
     cluster.crash(0, 0);
+    cluster.timer(2, TimerKind::Election);
     cluster.timer(1, TimerKind::Election);
     cluster.deliver_all();
     assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader);

@@ -273,10 +273,7 @@ impl Step<'_> {
 
     fn awaits_leader(&self) {
         let restarts = self.effects.contains(&Effect::SetTimer(TimerKind::Election));
-        self.require(
-            restarts != (self.after.is_stopped() || self.after.is_observer()),
-            "a leader's message restarts the election timer",
-        );
+        self.require(restarts != self.after.is_observer(), "a leader's message restarts the election timer");
     }
 
     fn vote(&self, ballot: Ballot, floor: Slot, first: Slot, end: Slot) {
