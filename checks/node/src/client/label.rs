@@ -8,7 +8,9 @@ use quorate_machine::{Labelled, NodeId};
 
 pub(super) fn of(item: Labelled<'_, Client>, name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
     Some(match item {
-        Labelled::Request(Action::Connect(server)) => format!("connect to {}", name_of(*server)),
+        Labelled::Request(Action::Connect(server) | Action::Open(server, ..)) => {
+            format!("connect to {}", name_of(*server))
+        }
         Labelled::Request(Action::Lock(action)) => format!("use the lock: {action:?}"),
         Labelled::Request(Action::Tree(action)) => format!("send {action:?}"),
         Labelled::Request(Action::Change(server, change)) => {

@@ -8,6 +8,9 @@ use quorate_flat::Set;
 use quorate_machine::{Connection, Effect, Effects, Input, Machine, NodeId, RequestId};
 use serde::{Deserialize, Serialize};
 
+/// The xid of a ping, whose reply may overtake others.
+pub(crate) const PING: i32 = -2;
+
 /// One step of the application.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -69,8 +72,11 @@ pub(crate) struct Locker {
     plan: Plan,
     pub(crate) stage: Stage,
     /// The client's newest connection, with its server.
-    connection: Option<(Connection, NodeId)>,
-    armed: Set<Timer>,
+    pub(crate) connection: Option<(Connection, NodeId)>,
+    pub(crate) armed: Set<Timer>,
+    /// Whether a ping on that connection has no reply yet, as the traffic shows.
+    #[serde(skip)]
+    pub(crate) has_unanswered_ping: bool,
     /// The messages that are not yet sent, with their receivers.
     #[serde(skip)]
     pub(crate) outbox: Vec<(NodeId, Message)>,
@@ -91,6 +97,7 @@ impl Locker {
             stage: Stage::Idle,
             connection: None,
             armed: Set::new(),
+            has_unanswered_ping: false,
             outbox: Vec::new(),
             events: Vec::new(),
         }
@@ -141,9 +148,10 @@ impl Locker {
     }
 
     pub(crate) fn receive(&mut self, from: NodeId, message: Message) {
-        if let Message::Reply { on, zxid, .. } = message
+        if let Message::Reply { on, xid, zxid, .. } = message
             && self.connection == Some((on, from))
         {
+            self.has_unanswered_ping &= xid != PING;
             self.events.push(LockEvent::Saw(zxid));
         }
 
@@ -201,7 +209,11 @@ impl Locker {
 
     fn send(&mut self, server: NodeId, message: Message) {
         match &message {
-            Message::Connect(connection, _) => self.connection = Some((*connection, server)),
+            Message::Connect(connection, _) => {
+                self.connection = Some((*connection, server));
+                self.has_unanswered_ping = false;
+            }
+            Message::Call { request: ClientRequest::Ping, .. } => self.has_unanswered_ping = true,
             Message::Call { request: ClientRequest::Read { watch: true, path, .. }, .. } => {
                 self.events.push(LockEvent::Watches(path.clone()));
             }

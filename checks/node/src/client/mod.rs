@@ -3,12 +3,14 @@
 pub(crate) mod call;
 mod label;
 pub(crate) mod locker;
+pub(crate) mod principal;
 pub(crate) mod tree_action;
 
 use crate::operator::Change;
 use call::Call;
+pub(crate) use locker::PING;
 use locker::{LockAction, LockEvent, Locker};
-use quorate_core::lock::{self, Data, Lifetime, Permissions, SessionId};
+use quorate_core::lock::{self, Data, Lifetime, Permissions, SessionId, Zxid};
 use quorate_core::node::{
     AclEntry, CatalogRequest, ClientRequest, ConnectRequest, ConnectResponse, Message, Operation, Read,
 };
@@ -18,9 +20,6 @@ use tree_action::TreeAction;
 
 /// The node whose data all clients write and read.
 pub(crate) const REGISTER: &str = "/";
-
-/// The xid of a ping, whose reply may overtake others.
-pub(crate) const PING: i32 = -2;
 
 /// One message of a client.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -50,6 +49,8 @@ pub enum Action {
     Tree(TreeAction),
     /// A step of a client that takes the lock.
     Lock(LockAction),
+    /// Like `Connect`, from a known address and after having seen this zxid. The flag accepts a read-only connection.
+    Open(NodeId, Zxid, bool),
 }
 
 /// The name of a write, which it stores in the register.
@@ -123,9 +124,18 @@ impl Client {
         let xid = if action == Action::Ping { PING } else { self.last_xid + 1 };
         let set = Operation::set(REGISTER.to_owned(), Some(WriteId { on: self.on, xid }.encode()), None);
         let request = match action {
-            Action::Connect(server) => {
-                (self.on, self.server) = (self.on.next(), Some(server));
-                let request = ConnectRequest::new(self.session, lock::Password::default(), self.timeout_ms);
+            Action::Connect(server) | Action::Open(server, ..) => {
+                self.on = self.on.next();
+                self.server = Some(server);
+
+                let mut request =
+                    ConnectRequest::new(self.session, lock::Password::default(), self.timeout_ms);
+                if let Action::Open(_, seen, read_only) = action {
+                    request.seen = seen;
+                    request.read_only = read_only;
+                    request.ip = Some(principal::IPV4);
+                    request.ipv6 = Some(Box::new(principal::IPV6));
+                }
                 return Some((server, Message::Connect(self.on, request)));
             }
             Action::Change(server, change) => {
@@ -163,6 +173,7 @@ impl Client {
         match message {
             _ if message.connection() != Some(self.on) => {}
             Message::Connected(_, ConnectResponse::Open { session, .. }) => self.session = Some(*session),
+            Message::Connected(_, ConnectResponse::ReadOnly { .. }) => {}
             Message::Connected(..) => self.session = None,
             Message::Closed(_) => self.server = None,
             _ => {}

@@ -1,5 +1,6 @@
 //! The requests of a client that changes and watches a small tree.
 
+use super::principal::Principal;
 use quorate_core::lock::watches::Interest;
 use quorate_core::lock::{Lifetime, Permissions, SessionId, Zxid};
 use quorate_core::node::{AclEntry, ClientRequest, Operation, Read, WatchKind};
@@ -21,6 +22,10 @@ pub enum Target {
     Lock,
     /// The node that shows the membership.
     Members,
+    /// `/p`, whose access list changes, and which nobody watches.
+    Private,
+    /// `/p/q`.
+    PrivateChild,
 }
 
 impl Target {
@@ -32,6 +37,8 @@ impl Target {
             Target::Grandchild => "/a/b/c",
             Target::Lock => "/lock",
             Target::Members => "/zookeeper/config",
+            Target::Private => "/p",
+            Target::PrivateChild => "/p/q",
         }
     }
 }
@@ -66,6 +73,22 @@ pub enum TreeAction {
     RearmOne(Target, Interest, Zxid),
     /// Deletes the first node of the lock's queue, which this session has created, as an operator might.
     Revoke(SessionId),
+    /// Replaces its data by this many bytes, if it has the expected version.
+    Fill(Target, u16, Option<i32>),
+    /// Deletes it, if it has this version.
+    DeleteAt(Target, i32),
+    /// Replaces its access list by one entry, if the list has the expected version.
+    Grant(Target, Principal, Permissions, Option<i32>),
+    /// Reads its data and its children in one request.
+    GetAll(Target),
+    /// Asks whether the connection has such a watch.
+    Check(Target, WatchKind),
+    /// Adds an identity to the connection.
+    Authenticate(Principal),
+    /// Asks for the identities of the connection.
+    WhoAmI,
+    /// Asks for an empty change of the membership.
+    Reconfig,
 }
 
 impl TreeAction {
@@ -105,6 +128,27 @@ impl TreeAction {
                 let node = format!("{}/lock--{session:x}-1__lock__0000000000", Target::Lock.path());
                 ClientRequest::Write(Operation::delete(node, None))
             }
+            TreeAction::Fill(target, length, expected) => {
+                let data = vec![7; length.into()].into();
+                ClientRequest::Write(Operation::set(path(target), Some(data), expected))
+            }
+            TreeAction::DeleteAt(target, version) => {
+                ClientRequest::Write(Operation::delete(path(target), Some(version)))
+            }
+            TreeAction::Grant(target, principal, permissions, expected) => {
+                let (scheme, id) = principal.written();
+                let acl = [AclEntry::new(permissions, scheme, id)];
+                ClientRequest::Write(Operation::set_acl(path(target), &acl, expected))
+            }
+            TreeAction::GetAll(target) => {
+                ClientRequest::MultiRead(vec![(Read::Data, path(target)), (Read::Children, path(target))])
+            }
+            TreeAction::Check(target, kind) => ClientRequest::CheckWatches(path(target), kind),
+            TreeAction::Authenticate(user) => {
+                user.identity().map_or(ClientRequest::Negotiate, ClientRequest::Authenticate)
+            }
+            TreeAction::WhoAmI => ClientRequest::WhoAmI,
+            TreeAction::Reconfig => ClientRequest::Reconfig(Vec::new()),
         }
     }
 }

@@ -8,9 +8,9 @@ use super::property::{
     ended_session, ephemerals, fencing, fifo, granted, granted_under_fairness, holder_has_node, monotonic,
     own_release, reaches_change, reaches_failover, results, sequence, tokens_grow, watches,
 };
-use super::refine;
+use super::{refine, timers};
 use crate::client::Action::{Change, Connect, Tree};
-use crate::client::locker::Plan::{Keep, Release, Repeat, Try};
+use crate::client::locker::Plan::{Keep, Manual, Release, Repeat, Try};
 use crate::client::tree_action::TreeAction::Revoke;
 use crate::operator::Change::Swap;
 use crate::property::{Property, reaches_install, reaches_resume};
@@ -20,7 +20,7 @@ use crate::scopes::{
     with_quiet_audit, with_ticks, without_confirmations,
 };
 use crate::start::{Bounds, Model};
-use quorate::world::Member;
+use quorate::world::{Member, Role};
 use quorate_core::lock::SessionId;
 use quorate_core::node::{Config, Timer};
 use quorate_core::paxos::TimerKind;
@@ -36,6 +36,7 @@ pub(super) const TIERED: &[Tiered] = &[
     (Quick, expiry),
     (Quick, revoked),
     (Quick, herd),
+    (Quick, silent_server),
     (Deep, again),
     (Full, expired_waiter),
     (Deep, cut),
@@ -43,7 +44,7 @@ pub(super) const TIERED: &[Tiered] = &[
     (Full, || restart_of("lock-restart-audited", settings(1, 1), &[])),
     (Full, || install("lock-install", List)),
     (Full, || install("lock-install-create", Create)),
-    (Full, failover),
+    (Quick, failover),
     (Full, members),
 ];
 
@@ -133,6 +134,22 @@ fn herd() -> Refined {
         &[own_release, granted],
     );
     (checked, layer(&["LK-S7", "LK-S14", "LK-R1"], &["Release", "Withdraw"]))
+}
+
+/// Two timeouts make the holder leave its server. With a third action it releases the lock, or abandons the handshake.
+fn silent_server() -> Refined {
+    let prelude = observed().locker(&[FOLLOWER, LEADER], Manual, List).locker(&[LEADER], Release, List);
+    let scope = prelude.scope("lock-silent-server").clients(3, timers::requests).roles(|members, id| {
+        let role = if id.0 < members.servers { role(id) } else { Role::CLIENT };
+        Role { is_asked: id.0 == members.servers, ..role }
+    });
+
+    let checked = checked(
+        scope,
+        "the holder's ping and handshake timers fire at any moment, while another client waits",
+        &[timers::leaves_silent_server, own_release, monotonic, reaches_resume],
+    );
+    (checked, layer(&["LK-S7", "LK-R1"], &["Release"]))
 }
 
 /// The queue may be empty in between. A second turn shows whether tokens still grow after that.

@@ -5,18 +5,24 @@
 //! | `refine/` | the mapping to the model `recipe` |
 //! | `versions.rs`, `traffic.rs`, `watches.rs` | the tree after each entry, and the replies and events that follow from it |
 //! | `reaping.rs` | the scopes and properties of containers and TTL nodes |
-//! | `proptest.rs` | property tests |
+//! | `timers.rs` | when a client leaves a silent server |
+//! | `results.rs`, `admission.rs` | the reply that a request must get, and when it may be refused |
+//! | `proptest.rs`, `requests.rs` | property tests of the lock, and of all requests |
 //! | `rules.rs`, `property.rs` | the properties |
 //! | `prelude.rs`, `lock_scopes.rs`, `watch_scopes.rs`, `runs.rs` | the complete searches, and the share of random runs |
 
+mod admission;
 mod lock_scopes;
 mod prelude;
 mod property;
 mod proptest;
 pub(crate) mod reaping;
 mod refine;
+mod requests;
+mod results;
 mod rules;
 pub(crate) mod runs;
+pub(crate) mod timers;
 mod traffic;
 mod versions;
 mod watch_scopes;
@@ -32,6 +38,7 @@ use quorate::trace::Form;
 pub(crate) fn register(registry: &mut Registry) {
     register_locks(registry);
     proptest::register(registry);
+    requests::register(registry);
 
     for (tier, scope) in watch_scopes::TIERED {
         let checked = scope();

@@ -16,6 +16,10 @@ pub(super) enum Rule {
     Monotonic,
     Results,
     EventZxid,
+    NoLoginNeeded,
+    LoginNeeded,
+    ReadOnly,
+    Quota,
 }
 
 /// The rules that were applied, each with its first violation.

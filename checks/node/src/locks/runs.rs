@@ -60,7 +60,7 @@ pub(crate) fn requests(world: &State) -> Vec<Action> {
     of_lock.into_iter().map(Action::Lock).chain(of_tree).collect()
 }
 
-fn tree_actions(locks: &Locks) -> Vec<TreeAction> {
+pub(super) fn tree_actions(locks: &Locks) -> Vec<TreeAction> {
     use Target::{Child, Grandchild, Lock, Members, Parent, Sibling};
     use TreeAction::{
         Add, Create, Delete, Get, Hide, Rearm, RearmOne, Recreate, Remove, RollBack, Set, Watch,

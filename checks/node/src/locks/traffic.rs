@@ -1,12 +1,13 @@
 //! The replies and watch events of every connection, on any path, judged against the versions of the tree.
 
+use super::admission;
+use super::results::Situation;
 use super::rules::{Findings, Rule};
-use super::versions::{Version, Versions, is_readable, parent};
+use super::versions::Versions;
 use super::watches::Watches;
-use crate::history::is_out_of_room;
 use quorate_core::lock::watches::Interest;
-use quorate_core::lock::{Change, Error, Operation, Outcome, SessionId, Tree, Zxid};
-use quorate_core::node::{Body, ClientRequest, ConnectResponse, Message, Read};
+use quorate_core::lock::{Change, Error, SessionId, Zxid};
+use quorate_core::node::{self, Body, ClientRequest, ConnectResponse, Identity, Message, Read};
 use quorate_flat::Map;
 use quorate_machine::{Connection, NodeId};
 use std::collections::VecDeque;
@@ -30,6 +31,11 @@ struct Stream {
     /// The requests without a reply, oldest first, except pings.
     unanswered: VecDeque<(i32, ClientRequest)>,
     watches: Watches,
+    identities: Vec<Identity>,
+    /// The zxid that the client had seen before its handshake.
+    seen: Zxid,
+    accepts_read_only: bool,
+    is_read_only: bool,
     /// The events that a `SetWatches` has caused. They are judged with its reply, which has the zxid.
     restored: Vec<Change>,
     /// The zxid that the server has announced for the next event.
@@ -41,10 +47,15 @@ impl Traffic {
         self.open.retain(|_, stream| stream.server != server);
     }
 
+    pub(super) fn has_read_only(&self) -> bool {
+        self.open.values().any(|stream| stream.is_read_only)
+    }
+
     /// A message from a client has arrived at `server`.
     pub(super) fn receive(&mut self, server: NodeId, message: &Message, versions: &Versions) {
         match message {
             Message::Connect(on, request) => {
+                let ipv6 = request.ipv6.as_deref().copied().map(Identity::Ipv6);
                 let stream = Stream {
                     on: *on,
                     server,
@@ -54,6 +65,10 @@ impl Traffic {
                         .is_some_and(|id| !versions.newest().open_sessions.contains(&id)),
                     unanswered: VecDeque::new(),
                     watches: Watches::default(),
+                    identities: request.ip.map(Identity::Ip).into_iter().chain(ipv6).collect(),
+                    seen: request.seen,
+                    accepts_read_only: request.read_only,
+                    is_read_only: false,
                     restored: Vec::new(),
                     event_zxid: None,
                 };
@@ -78,6 +93,12 @@ impl Traffic {
                 stream.session = Some(*session);
                 let why = || format!("{on} resumes session {}, which has ended", session.0);
                 findings.judge(Rule::EndedSession, !stream.is_too_late, why);
+            }
+            Message::Connected(on, ConnectResponse::ReadOnly { session, .. }) => {
+                stream.session = Some(*session);
+                stream.is_read_only = true;
+                let why = || format!("{on} is read-only, which its client does not accept");
+                findings.judge(Rule::ReadOnly, stream.accepts_read_only, why);
             }
             Message::EventZxid(_, zxid) => stream.event_zxid = Some(*zxid),
             Message::Event(_, event) if stream.is_restoring() => stream.restored.push(event.clone()),
@@ -136,6 +157,7 @@ impl Stream {
         let version = versions.at(zxid);
 
         if let Some(session) = self.session
+            && !self.is_read_only
             && request != ClientRequest::Close
             && !matches!(body, Body::Refused(_))
         {
@@ -143,9 +165,26 @@ impl Stream {
             findings.judge(Rule::EndedSession, version.open_sessions.contains(&session), why);
         }
 
-        let is_true = zxid <= versions.end() && is_result(&request, body, version);
+        let previous = versions.at(Zxid(zxid.0.saturating_sub(1)));
+        let situation = Situation { session: self.session, identities: &self.identities, version, previous };
+        let is_true = (self.seen..=versions.end()).contains(&zxid) && situation.is_result(&request, body);
         findings.judge(Rule::Results, is_true, || format!("{} does not match the tree: {body:?}", subject()));
 
+        // Only clients with an address meet a node that may refuse them.
+        if !self.identities.is_empty() {
+            let is_read_only = self.is_read_only;
+            admission::Reply { request: &request, body, is_read_only, situation: &situation }
+                .judge(findings, &subject);
+        }
+        if *body == Body::Refused(node::Error::AuthenticationRequired) {
+            return;
+        }
+
+        if let ClientRequest::Authenticate(identity) = &request
+            && !self.identities.contains(identity)
+        {
+            self.identities.push(identity.clone());
+        }
         if let Err(fault) = self.update_watches(&request, zxid, body, versions) {
             findings.judge(Rule::Watches, false, || format!("{} {fault}", subject()));
         }
@@ -169,8 +208,12 @@ impl Stream {
                 self.watches.arm(path, interest, zxid);
             }
             ClientRequest::AddWatch(path, interest) => self.watches.arm(path, *interest, zxid),
-            ClientRequest::RemoveWatches(path, kind) => {
-                let was_set = self.watches.remove(path, *kind);
+            ClientRequest::RemoveWatches(path, kind) | ClientRequest::CheckWatches(path, kind) => {
+                let mut rest = self.watches.clone();
+                let was_set = rest.remove(path, *kind);
+                if let ClientRequest::RemoveWatches(..) = request {
+                    self.watches = rest;
+                }
                 if was_set != (*body == Body::Done) {
                     return Err(format!(
                         "is {body:?}, which does not match the connection's watches on {path}"
@@ -191,62 +234,4 @@ impl Stream {
         }
         Ok(())
     }
-}
-
-/// Whether `body` answers the request in this version of the tree.
-fn is_result(request: &ClientRequest, body: &Body, version: &Version) -> bool {
-    match (request, body) {
-        (ClientRequest::Read { read: read @ (Read::Exists | Read::Data | Read::Children), path, .. }, _) => {
-            is_read_result(*read, path, body, &version.tree)
-        }
-        (ClientRequest::Write(operation), Body::Written(outcome)) => {
-            is_outcome(operation.as_ref(), outcome, version)
-        }
-        (ClientRequest::Multi(operations), Body::Multi(outcomes)) => {
-            operations.len() == outcomes.len()
-                && operations
-                    .iter()
-                    .zip(outcomes)
-                    .all(|(it, outcome)| is_outcome(it.as_ref(), outcome, version))
-        }
-        // Such a multi has no entry. ND-S3 judges whether it may be refused.
-        (ClientRequest::Multi(_), Body::MultiFailed(..)) if is_out_of_room(body) => true,
-        (ClientRequest::Multi(_), Body::MultiFailed(..)) => version.changes.is_empty(),
-        (ClientRequest::Write(_) | ClientRequest::Multi(_), _) => matches!(body, Body::Refused(_)),
-        _ => true,
-    }
-}
-
-fn is_read_result(read: Read, path: &str, body: &Body, tree: &Tree) -> bool {
-    let Some(node) = tree.node(path) else { return *body == Error::NoNode.into() };
-    if !is_readable(node) {
-        return *body == Error::NoAuth.into();
-    }
-
-    match (read, body) {
-        (Read::Exists, Body::Stat(stat)) => *stat == node.stat(),
-        (Read::Data, Body::Data(data, stat)) => {
-            *stat == node.stat() && data.as_deref().unwrap_or_default() == &node.data[..]
-        }
-        (Read::Children, Body::Children(names, stat)) => {
-            let paths = tree.nodes().map(|(other, _)| other);
-            let children = paths.filter(|other| other.as_str() != "/" && parent(other.as_str()) == path);
-            *stat == node.stat() && children.map(|child| child.name()).eq(names)
-        }
-        _ => false,
-    }
-}
-
-fn is_outcome(operation: &Operation, outcome: &Outcome, version: &Version) -> bool {
-    let change = match (operation, outcome) {
-        (Operation::Create(create), Outcome::Created { path, .. }) if path.starts_with(&create.path) => {
-            Change::Created(path.clone())
-        }
-        (Operation::Delete { path, .. }, Outcome::Deleted) => Change::Deleted(path.clone()),
-        (Operation::Set { path, .. }, Outcome::Set(_)) => Change::Data(path.clone()),
-        (Operation::SetAcl { .. }, Outcome::Set(_)) => return true,
-        (Operation::Check { path, .. }, Outcome::Checked) => return version.tree.node(path).is_some(),
-        _ => return false,
-    };
-    version.changes.iter().any(|changed| changed.change == change)
 }

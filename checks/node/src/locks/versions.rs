@@ -15,6 +15,23 @@ pub(super) struct Version {
     pub(super) open_sessions: Set<SessionId>,
     /// Deletions come first.
     pub(super) changes: Vec<Changed>,
+    pub(super) skips_acl: bool,
+    pub(super) quota: Option<u64>,
+    pub(super) stored_bytes: u64,
+}
+
+impl Version {
+    fn new(state: &State, changes: Vec<Changed>) -> Version {
+        let sessions = state.tree().sessions().map(|(id, _)| id);
+        Version {
+            tree: state.tree().clone(),
+            open_sessions: sessions.filter(|id| state.session(*id).is_some()).collect(),
+            changes,
+            skips_acl: state.skips_acl(),
+            quota: state.quota(),
+            stored_bytes: state.stored_bytes(),
+        }
+    }
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -30,8 +47,7 @@ pub(super) struct Versions(Shared<Vec<Shared<Version>>>);
 
 impl Default for Versions {
     fn default() -> Versions {
-        let tree = State::default().tree().clone();
-        let first = Version { tree, open_sessions: Set::new(), changes: Vec::new() };
+        let first = Version::new(&State::default(), Vec::new());
         Versions(Shared::new(vec![Shared::new(first)]))
     }
 }
@@ -52,11 +68,7 @@ impl Versions {
 
     /// Records the state after the next entry.
     pub(super) fn push(&mut self, state: &State, findings: &mut Findings) {
-        let tree = state.tree().clone();
-        let sessions = tree.sessions().map(|(id, _)| id);
-        let open_sessions = sessions.filter(|id| state.session(*id).is_some()).collect();
-
-        let next = Version { changes: changes(&self.newest().tree, &tree), open_sessions, tree };
+        let next = Version::new(state, changes(&self.newest().tree, state.tree()));
         judge_ephemerals(self.newest(), &next, findings);
 
         let mut all = Vec::clone(&self.0);
@@ -65,7 +77,7 @@ impl Versions {
     }
 }
 
-/// No client of these checks authenticates.
+/// No access list of a watched node names a user.
 pub(super) fn is_readable(node: &Node) -> bool {
     node.acl.iter().any(|grant| grant.to == Holder::Anyone && grant.permissions.contain(Permissions::READ))
 }

@@ -148,7 +148,10 @@ impl Subject {
     fn properties(self) -> Vec<Property> {
         let mut properties: Vec<Property> = vec![backups::restores, sessions::keeps_leader];
         match self {
-            Subject::Sessions => properties.extend([locks::runs::event_zxids, property::reaches_resume]),
+            Subject::Sessions => {
+                properties.extend([locks::runs::event_zxids, property::reaches_resume]);
+                properties.push(locks::timers::leaves_silent_server);
+            }
             Subject::Catalog | Subject::Members => {}
             Subject::SmallDisks => properties.extend([room::refuses_growth, room::reaches_limits]),
         }

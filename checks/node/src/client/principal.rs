@@ -1,0 +1,88 @@
+//! The few users and networks that the access lists of these checks name.
+
+use quorate_core::lock::Holder;
+use quorate_core::node::Identity;
+use serde::{Deserialize, Serialize};
+
+pub(crate) const IPV4: [u8; 4] = [10, 1, 2, 3];
+pub(crate) const IPV6: [u8; 16] = [0xfd, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1];
+
+/// Whom an entry of an access list names.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Principal {
+    /// Every client.
+    Anyone,
+    /// The users as which the writer of the list has authenticated.
+    Caller,
+    /// A user with a password.
+    Digest,
+    /// Another such user.
+    OtherDigest,
+    /// A user of SASL.
+    Sasl,
+    /// The subject of a certificate.
+    Certificate,
+    /// The IPv4 network of the clients.
+    Ipv4,
+    /// An IPv4 address next to theirs.
+    OtherIpv4,
+    /// Their IPv6 network.
+    Ipv6,
+    /// Another IPv6 network.
+    OtherIpv6,
+}
+
+use Principal::{Anyone, Caller, Certificate, Digest, Ipv4, Ipv6, OtherDigest, OtherIpv4, OtherIpv6, Sasl};
+
+impl Principal {
+    pub(crate) const ALL: [Principal; 10] =
+        [Anyone, Caller, Digest, OtherDigest, Sasl, Certificate, Ipv4, OtherIpv4, Ipv6, OtherIpv6];
+
+    /// Those as which a client can authenticate.
+    pub(crate) const USERS: [Principal; 4] = [Digest, OtherDigest, Sasl, Certificate];
+
+    /// The scheme and the id, as a client writes them.
+    pub(crate) fn written(self) -> (&'static str, &'static str) {
+        match self {
+            Anyone => ("world", "anyone"),
+            Caller => ("auth", ""),
+            Digest => ("digest", "reader:aGFzaA=="),
+            OtherDigest => ("digest", "writer:aGFzaA=="),
+            Sasl => ("sasl", "reader"),
+            Certificate => ("x509", "CN=reader"),
+            Ipv4 => ("ip", "10.0.0.0/8"),
+            OtherIpv4 => ("ip", "10.1.2.2"),
+            Ipv6 => ("ip", "fd00::/8"),
+            OtherIpv6 => ("ip", "fe80::/10"),
+        }
+    }
+
+    /// The holder that the tree stores. The form is part of the stored format.
+    pub(crate) fn stored(self) -> Holder {
+        let (scheme, id) = self.written();
+        match self {
+            Anyone => Holder::Anyone,
+            Caller => Holder::Caller,
+            Digest | OtherDigest | Ipv4 | OtherIpv4 => Holder::Digest(id.to_owned()),
+            Sasl | Certificate | Ipv6 | OtherIpv6 => Holder::Digest(format!("{scheme}::{id}")),
+        }
+    }
+
+    pub(crate) fn of(holder: &Holder) -> Option<Principal> {
+        Principal::ALL.into_iter().find(|principal| principal.stored() == *holder)
+    }
+
+    /// The only identity of these checks that this principal covers, if there is one.
+    pub(crate) fn identity(self) -> Option<Identity> {
+        let name = self.written().1.to_owned();
+        Some(match self {
+            Digest | OtherDigest => Identity::Digest(name),
+            Sasl => Identity::Sasl { user: name, is_super: false },
+            Certificate => Identity::X509 { subject: name, is_super: false },
+            Ipv4 => Identity::Ip(IPV4),
+            Ipv6 => Identity::Ipv6(IPV6),
+            Anyone | Caller | OtherIpv4 | OtherIpv6 => return None,
+        })
+    }
+}
