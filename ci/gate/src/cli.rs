@@ -41,6 +41,8 @@ pub(crate) enum Command {
         #[arg(long)]
         write: bool,
     },
+    /// Draw mutants uniformly from the shipped core, plant them in a scratch copy of the checkout, and list them.
+    Draw(Draw),
     /// Replaced by `mutants`, and by cargo-mutants itself.
     #[command(hide = true)]
     GeneratedMutants {
@@ -98,4 +100,19 @@ pub(crate) struct Mutants {
     /// Update the fields of checks/mutants.json that come from the patches, and run no search.
     #[arg(long, conflicts_with_all = ["ids", "trace", "write"])]
     pub refresh: bool,
+}
+
+#[derive(Args)]
+pub(crate) struct Draw {
+    /// The scratch copy. Its core is replaced. There, QUORATE_MUTANT=N turns the mutant with the number N on.
+    pub copy: PathBuf,
+    /// The same seed draws the same mutants from the same source.
+    #[arg(long)]
+    pub seed: u64,
+    /// The number of mutants.
+    #[arg(long, default_value_t = 40)]
+    pub count: usize,
+    /// The numbers of mutants that do not compile. The next ones in the draw replace them.
+    #[arg(long, value_delimiter = ',')]
+    pub skip: Vec<usize>,
 }

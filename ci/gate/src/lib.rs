@@ -70,6 +70,7 @@ fn run(root: &Path, command: Command) -> Result<()> {
         Command::Mutants(options) => {
             mutants::run(&Job::new(root, "mutants"), &options.ids, options.trace, options.write)
         }
+        Command::Draw(draw) => mutants::drawn::run(root, &draw),
         Command::Claims { checks, write } => mutants::claims::run(&Job::new(root, "claims"), &checks, write),
         Command::Pin { results } => {
             results::pin(root, &results)?;

@@ -22,6 +22,7 @@ mod tools;
 mod variants;
 
 use crate::job::{Job, fail_on, print};
+use crate::mutants::drawn::NOT_SHIPPED;
 use crate::{docs, tree};
 use anyhow::Result;
 use programs::Programs;
@@ -41,9 +42,6 @@ const RUNS: &str = "target/coverage/runs";
 const PAGE: &str = "docs/assurance/overview.md";
 const REPORT: &str = "target/quorate/coverage.md";
 const PLAIN_REPORT: &str = "target/quorate/coverage-plain.md";
-
-/// The native locks, which neither the server nor the runtime runs.
-const LIBRARY: &str = "lock/native";
 
 /// What executes a line or a branch, strongest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -92,7 +90,9 @@ pub(crate) fn report_plain(root: &Path) -> Result<()> {
     plan.run(&job, &tools)?;
 
     let mut coverage = counts::read(&job, &tools, &plan)?;
-    coverage.remove(LIBRARY);
+    for (prefix, _) in NOT_SHIPPED {
+        coverage.remove(prefix);
+    }
 
     let sources = sources(root)?;
     let reasons = reasons::parse(&fs::read_to_string(root.join(reasons::FILE))?)?;

@@ -5,9 +5,11 @@
 //! the same scope.
 
 pub(crate) mod claims;
+pub(crate) mod drawn;
 mod patch;
 mod record;
 mod schema;
+mod sites;
 pub(crate) mod tested;
 #[cfg(all(test, unix))]
 mod tests;
