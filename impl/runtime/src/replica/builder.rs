@@ -3,9 +3,8 @@
 use super::Replica;
 use super::export::{self, unreadable_snapshot};
 use super::layout::layout;
-use super::service::{Notice, Service};
+use super::service::{Notice, Service, State};
 use super::settings::{self, Adjustment};
-use super::state::State;
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::node::Node;

@@ -1,7 +1,7 @@
 //! Exports a replica's state, and founds a cluster from an export.
 
 use super::layout::layout;
-use super::state::State;
+use super::service::State;
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::identity::Identity;

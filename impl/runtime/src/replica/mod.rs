@@ -1,26 +1,24 @@
-//! Replicates a state machine with Multi-Paxos. This file has the handle that users hold, `service.rs` the machine
+//! Replicates a state machine with Multi-Paxos. This file has the handle that users hold, `service/` the machine
 //! behind it, and `builder.rs` starts one.
 
 mod builder;
 mod export;
 mod layout;
+#[allow(unreachable_pub, reason = "`checks/tests/quick` compiles this folder as a library")]
 mod service;
 mod settings;
-mod state;
-mod status;
 
 pub use builder::ReplicaBuilder;
 pub use export::Export;
-pub use status::{PeerStatus, Status};
+pub use service::{PeerStatus, Status};
 
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::node::Node;
 use crate::storage::{blocking, round_trip};
 use quorate_machine::Replicated;
-use service::{MAX_PENDING, Read, Request, Response, Service};
+use service::{Entry, MAX_PENDING, Read, Request, Response, Service};
 use settings::MAX_COMMAND_BYTES;
-use state::Entry;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,8 +1,17 @@
 //! The sans-IO machine of a replica. The core's [`Member`] forwards, retries and replaces lost disks. This machine
 //! numbers the commands, and answers each query once a later read barrier has been applied.
+//!
+//! `checks/tests/quick` compiles this folder a second time, and checks it against the model `agreed`. So the folder may
+//! use nothing else of the runtime.
 
-use super::state::{Entry, State};
-use super::status::{PeerStatus, Status};
+#![allow(missing_docs, reason = "these items are private to the runtime")]
+
+mod state;
+mod status;
+
+pub use state::{Entry, State};
+pub use status::{PeerStatus, Status};
+
 use quorate_core::paxos::forwarder::{Execution, Propose};
 use quorate_core::paxos::member::{self, Member, Settings, Timer};
 use quorate_core::paxos::{ReplicaRole, Slot};
@@ -13,7 +22,7 @@ use std::mem;
 use std::time::Duration;
 
 /// The limit on unanswered commands and queries. It includes those whose callers have given up.
-pub(super) const MAX_PENDING: usize = 4096;
+pub const MAX_PENDING: usize = 4096;
 
 /// The channel counts its ids from 0, and never reaches this one.
 const READ_BARRIER: RequestId = RequestId(u64::MAX);
@@ -21,7 +30,7 @@ const READ_BARRIER: RequestId = RequestId(u64::MAX);
 type Log<A> = Member<State<A>>;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Request<C, Q> {
+pub enum Request<C, Q> {
     Execute(Entry<C>),
     Read(Read<Q>),
     Status,
@@ -31,13 +40,13 @@ pub(super) enum Request<C, Q> {
 
 /// A request that is answered from a state with every command that completed before it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Read<Q> {
+pub enum Read<Q> {
     Query(Q),
     View,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Response<O, R, V> {
+pub enum Response<O, R, V> {
     Output(O),
     Answer(R),
     /// The state after the entries before this index.
@@ -51,22 +60,23 @@ pub(super) enum Response<O, R, V> {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
-pub(super) enum Notice<A: Replicated> {
+pub enum Notice<A: Replicated> {
     Member(<Log<A> as Machine>::Notice),
     /// The known leader has changed, or whether this replica votes.
     LeaderOrRole,
 }
 
 /// What was last heard from a peer.
-#[derive(Default)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Contact {
     time: Option<Duration>,
     /// The end of the entries that it had applied, and of those that this replica knew to be committed then.
     progress: Option<(Slot, Slot)>,
 }
 
-pub(super) struct Service<A: Replicated> {
-    log: Log<A>,
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Service<A: Replicated> {
+    pub log: Log<A>,
     /// Identifies this incarnation: 48 random bits, and the node id.
     name: u64,
     next_sequence: u64,
@@ -74,6 +84,9 @@ pub(super) struct Service<A: Replicated> {
     covered: Vec<(RequestId, Read<A::Query>)>,
     /// The queries that wait for the next read barrier.
     queued: Vec<(RequestId, Read<A::Query>)>,
+    /// Whether the next read barrier waits for a tick, because the session of the last one was evicted. In a small
+    /// client table, two replicas that opened new sessions at once would evict each other's without end.
+    awaits_tick: bool,
     contacts: BTreeMap<NodeId, Contact>,
     /// The leader, and whether this replica votes, as last published.
     published: (Option<NodeId>, bool),
@@ -102,6 +115,7 @@ impl<A: Replicated> Machine for Service<A> {
             next_sequence: 0,
             covered: Vec::new(),
             queued: Vec::new(),
+            awaits_tick: false,
             contacts: peers.map(|peer| (peer, Contact::default())).collect(),
             published: (None, false),
             is_stopping: false,
@@ -124,11 +138,14 @@ impl<A: Replicated> Machine for Service<A> {
                 self.drive(Input::Message { from, message }, effects);
                 self.note_contact(from, may_report, effects.now());
             }
-            Input::Timer(kind) => self.drive(Input::Timer(kind), effects),
+            Input::Timer(kind) => {
+                self.awaits_tick &= kind != Timer::Tick;
+                self.drive(Input::Timer(kind), effects);
+            }
             Input::Request { id, request } => self.request(id, request, effects),
         }
 
-        if self.covered.is_empty() && !self.queued.is_empty() {
+        if self.covered.is_empty() && !self.queued.is_empty() && !self.awaits_tick {
             mem::swap(&mut self.covered, &mut self.queued);
             self.propose(READ_BARRIER, Entry::ReadBarrier, effects);
         }
@@ -138,7 +155,8 @@ impl<A: Replicated> Machine for Service<A> {
             effects.publish(Notice::LeaderOrRole);
         }
 
-        if self.log.waiting() == 0 && self.log.server().replica().standing() != ReplicaRole::Leader {
+        let is_idle = self.log.waiting() == 0 && self.queued.is_empty();
+        if is_idle && self.log.server().replica().standing() != ReplicaRole::Leader {
             for id in self.draining.drain(..) {
                 effects.reply(id, Response::Drained);
             }
@@ -256,7 +274,11 @@ impl<A: Replicated> Service<A> {
                         }
                     }
                     // Unlike a command, a query is safe to repeat in a new session.
-                    Execution::Refused if id == READ_BARRIER => self.queued.append(&mut self.covered),
+                    Execution::Refused if id == READ_BARRIER => {
+                        self.queued.append(&mut self.covered);
+                        // A replica without peers has no ticks, and no rival.
+                        self.awaits_tick = !self.contacts.is_empty();
+                    }
                     Execution::Refused => effects.reply(id, Response::Evicted),
                 },
             }

@@ -5,7 +5,7 @@ use quorate_machine::{Replicated, Weigh};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Entry<C> {
+pub enum Entry<C> {
     /// `bytes` is the encoded size. Paxos bounds its messages by it, and so does not depend on the user's `Weigh`.
     Command { bytes: u32, command: C },
     /// Has no effect. A replica that has applied it has applied every command that completed before it was proposed.
@@ -35,7 +35,7 @@ impl<C> Weigh for Entry<C> {
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-pub(super) struct State<A>(A);
+pub struct State<A>(A);
 
 impl<A: Replicated> Replicated for State<A> {
     type Command = Entry<A::Command>;

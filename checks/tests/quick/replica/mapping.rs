@@ -1,0 +1,123 @@
+//! Maps what a replica shows to the model `agreed`.
+//!
+//! Each request has a command of its own, and is a client of its own in the model. The mapping reads no slot and no
+//! session. A command is ordered when a list first contains it, so a command that is executed twice is ordered twice,
+//! which the model refuses.
+
+use super::machine::Replica;
+use quorate::world::Observation;
+use quorate_core::paxos::{member, server};
+use quorate_flat::Set;
+use quorate_machine::{NodeId, RequestId};
+use quorate_model_checks::paxos::agreed::history::{
+    CommandId, Entry, Fact, History, LogReader, Past, Snapshot,
+};
+use replica_service::{Notice, Request, Response};
+use serde::Serialize;
+
+pub(super) type Ghost = History<Reader>;
+pub(super) type World = quorate::world::World<Replica, Ghost>;
+pub(super) type Asked = Request<u32, ()>;
+
+/// The command of the next request.
+pub(super) fn command(world: &World) -> Asked {
+    let command = u32::from(world.left().next_request) + 1;
+    Request::Execute(replica_service::Entry::Command { bytes: 4, command })
+}
+
+/// What the properties need beside the model's state.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+pub(super) struct Reader {
+    /// The replicas that were asked to drain since their last start.
+    pub(super) draining: Set<NodeId>,
+    pub(super) has_evicted: bool,
+}
+
+impl LogReader for Reader {
+    type Log = Replica;
+
+    fn facts(&mut self, at: NodeId, seen: &Observation<Replica>, past: &Past) -> Vec<Fact> {
+        match seen {
+            Observation::Requested { id, request } => self.requested(at, *id, request),
+            Observation::Replied { id, response } => replied(at, *id, response, past),
+            Observation::Published(Notice::Member(member::Notice::Server(notice))) => match notice {
+                server::Notice::Changed { changes, .. } => {
+                    changes.iter().flat_map(|list| shows(at, list, past)).collect()
+                }
+                server::Notice::Evicted(_) => {
+                    self.has_evicted = true;
+                    Vec::new()
+                }
+                _ => Vec::new(),
+            },
+            Observation::Crashed => {
+                self.draining.remove(&at);
+                past.waiting_at(at).map(Fact::Lost).collect()
+            }
+            Observation::Restarted => vec![Fact::Restarted(Snapshot::default())],
+            _ => Vec::new(),
+        }
+    }
+}
+
+impl Reader {
+    fn requested(&mut self, at: NodeId, id: RequestId, request: &Asked) -> Vec<Fact> {
+        match request {
+            Request::Execute(replica_service::Entry::Command { command, .. }) => {
+                vec![Fact::Asked(id, name(*command))]
+            }
+            Request::Read(_) => vec![Fact::AskedRead(id)],
+            Request::Drain => {
+                self.draining.insert(at);
+                Vec::new()
+            }
+            Request::Execute(_) | Request::Status => Vec::new(),
+        }
+    }
+}
+
+fn replied(
+    at: NodeId,
+    id: RequestId,
+    response: &<Replica as quorate_machine::Machine>::Response,
+    past: &Past,
+) -> Vec<Fact> {
+    let (list, fact) = match response {
+        // The model's reply is the sum of the commands before the request's own.
+        Response::Output(list) => (list, Fact::Answered(id, sum(&list[..list.len() - 1]))),
+        Response::Answer(list) | Response::View(_, list) => {
+            (list, Fact::Read(id, list.len() as u64, Some(sum(list))))
+        }
+        Response::Full | Response::Stopping | Response::Evicted => return vec![Fact::Lost(id)],
+        Response::Status(_) | Response::Drained => return Vec::new(),
+    };
+
+    let mut facts = shows(at, list, past);
+    facts.push(fact);
+    facts
+}
+
+/// The facts that lead to a replica having this list. It has none if the replica has shown as much before.
+fn shows(at: NodeId, list: &[u32], past: &Past) -> Vec<Fact> {
+    let mut facts = Vec::from_iter(list.iter().skip(past.order.len()).map(entry).map(Fact::Ordered));
+
+    let applied = past.servers.get(&at).map_or(0, |server| server.entries.len());
+    match list.get(applied..).unwrap_or_default() {
+        [] => {}
+        [next] => facts.push(Fact::Applied(entry(next))),
+        _ => facts.push(Fact::Installed(Snapshot { upto: list.len() as u64, amounts: list.to_vec() })),
+    }
+    facts
+}
+
+fn name(command: u32) -> CommandId {
+    CommandId { client: command.into(), sequence: 0 }
+}
+
+fn entry(command: &u32) -> Entry {
+    Entry::Command(name(*command), *command)
+}
+
+fn sum(list: &[u32]) -> u64 {
+    list.iter().copied().map(u64::from).sum()
+}

@@ -1,0 +1,25 @@
+//! The machine that `quorate_runtime::Replica` runs refines the model `agreed`.
+//!
+//! That machine is private, and its package needs tokio. So this package compiles its source a second time. A
+//! published package cannot refer to another's files, which is why the program `quorate` lacks these checks.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `machine.rs` | the machine with a clock and with names, and the replicated list |
+//! | `mapping.rs` | the meaning of its observations in the model |
+//! | `property.rs` | when a request may be refused, and that it is answered |
+//! | `scopes.rs` | the complete searches |
+//! | `proptest.rs` | the property test |
+
+mod machine;
+mod mapping;
+mod property;
+mod proptest;
+mod scopes;
+
+use quorate::registry::Registry;
+
+pub(crate) fn register(registry: &mut Registry) {
+    scopes::register(registry);
+    proptest::register(registry);
+}
