@@ -1,8 +1,9 @@
 //! Effects: the actions that a machine requests, in the order in which they must be performed.
 
-use crate::{Machine, NodeId, RequestId, environment};
+use crate::{Machine, NodeId, RequestId, environment, places};
 use std::iter;
 use std::mem::{self, ManuallyDrop};
+use std::panic::Location;
 use std::time::Duration;
 
 /// One action that a machine requests.
@@ -35,6 +36,9 @@ pub enum Effect<M: Machine> {
 }
 
 /// Collects the effects of one call of [`Machine::handle`].
+///
+/// A counterexample shows the line of source that makes each effect. Mark a helper function with `#[track_caller]` to
+/// show the line of its caller instead.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Effects<M: Machine> {
     list: Vec<Effect<M>>,
@@ -51,45 +55,52 @@ impl<M: Machine> Default for Effects<M> {
 impl<M: Machine> Effects<M> {
     /// Send `message` to replica `to`.
     #[inline(always)]
+    #[track_caller]
     pub fn send(&mut self, to: NodeId, message: M::Message) {
-        self.push(Effect::Send { to, message });
+        self.make(Effect::Send { to, message });
     }
 
     /// Append `write` to the log.
     #[inline(always)]
+    #[track_caller]
     pub fn persist(&mut self, write: M::Write) {
-        self.push(Effect::Persist(write));
+        self.make(Effect::Persist(write));
     }
 
     /// Hold the messages, replies and notices that this call emits from here on, until all writes so far are
     /// durable. That includes the writes of earlier calls.
     #[inline(always)]
+    #[track_caller]
     pub fn barrier(&mut self) {
-        self.push(Effect::Barrier);
+        self.make(Effect::Barrier);
     }
 
     /// Answer request `id`.
     #[inline(always)]
+    #[track_caller]
     pub fn reply(&mut self, id: RequestId, response: M::Response) {
-        self.push(Effect::Reply { id, response });
+        self.make(Effect::Reply { id, response });
     }
 
     /// Publish `notice` to the local process.
     #[inline(always)]
+    #[track_caller]
     pub fn publish(&mut self, notice: M::Notice) {
-        self.push(Effect::Publish(notice));
+        self.make(Effect::Publish(notice));
     }
 
     /// Arm the timer `kind`.
     #[inline(always)]
+    #[track_caller]
     pub fn set_timer(&mut self, kind: M::TimerKind) {
-        self.push(Effect::SetTimer(kind));
+        self.make(Effect::SetTimer(kind));
     }
 
     /// Disarm the timer `kind`.
     #[inline(always)]
+    #[track_caller]
     pub fn cancel_timer(&mut self, kind: M::TimerKind) {
-        self.push(Effect::CancelTimer(kind));
+        self.make(Effect::CancelTimer(kind));
     }
 
     /// Reads this node's clock. Call it once in a step: in a check, time passes only between steps.
@@ -110,10 +121,20 @@ impl<M: Machine> Effects<M> {
         environment::choose(options)
     }
 
-    /// Appends an effect unchanged, for a machine that forwards the effects of an embedded machine.
+    /// Appends an effect, for a machine that forwards or wraps the effects of an embedded machine. A counterexample
+    /// shows the embedded machine's line, and not that of this call.
     #[inline(always)]
     pub fn push(&mut self, effect: Effect<M>) {
         push_in_place(&mut self.list, || Effect::Barrier, effect);
+    }
+
+    #[inline(always)]
+    #[track_caller]
+    fn make(&mut self, effect: Effect<M>) {
+        self.push(effect);
+        if places::is_watched() {
+            report(&self.list, Location::caller());
+        }
     }
 
     /// The effects so far, in order.
@@ -136,6 +157,22 @@ impl<M: Machine> Effects<M> {
     /// Takes the effects out, in order, and keeps the buffer.
     pub fn drain(&mut self) -> std::vec::Drain<'_, Effect<M>> {
         self.list.drain(..)
+    }
+}
+
+/// Reports the last of `effects` to this thread's watcher.
+#[cold]
+#[inline(never)]
+fn report<M: Machine>(effects: &[Effect<M>], place: &'static Location<'static>) {
+    let (Some(watcher), Some(effect)) = (places::watcher(), effects.last()) else { return };
+    match effect {
+        Effect::Send { to, message } => watcher("send", format_args!("to {to}: {message:?}"), place),
+        Effect::Persist(write) => watcher("persist", format_args!("{write:?}"), place),
+        Effect::Barrier => watcher("barrier", format_args!(""), place),
+        Effect::Reply { response, .. } => watcher("reply", format_args!("{response:?}"), place),
+        Effect::Publish(notice) => watcher("publish", format_args!("{notice:?}"), place),
+        Effect::SetTimer(kind) => watcher("set_timer", format_args!("{kind:?}"), place),
+        Effect::CancelTimer(kind) => watcher("cancel_timer", format_args!("{kind:?}"), place),
     }
 }
 

@@ -82,6 +82,7 @@ mod driver;
 mod effects;
 pub mod environment;
 mod labelled;
+mod places;
 mod renamed;
 mod replicated;
 mod shell;
@@ -91,6 +92,8 @@ pub use connection::{Connected, Connection};
 pub use driver::Driver;
 pub use effects::{Effect, Effects, push_in_place};
 pub use labelled::Labelled;
+#[doc(hidden)]
+pub use places::watch_effects;
 pub use replicated::Replicated;
 pub use shell::{Output, Shell};
 

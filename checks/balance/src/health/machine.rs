@@ -142,12 +142,12 @@ fn outward(effect: Effect<Core>, effects: &mut Effects<Party>) {
     match effect {
         Effect::Send { to, message } => {
             assert_eq!(to, INSTANCE, "the check must send only to its instance");
-            effects.send(to, message);
+            effects.push(Effect::Send { to, message });
         }
-        Effect::Reply { id, response } => effects.reply(id, response),
-        Effect::Publish(notice) => effects.publish(notice),
-        Effect::SetTimer(timer) => effects.set_timer(Timer::Check(timer)),
-        Effect::CancelTimer(timer) => effects.cancel_timer(Timer::Check(timer)),
+        Effect::Reply { id, response } => effects.push(Effect::Reply { id, response }),
+        Effect::Publish(notice) => effects.push(Effect::Publish(notice)),
+        Effect::SetTimer(timer) => effects.push(Effect::SetTimer(Timer::Check(timer))),
+        Effect::CancelTimer(timer) => effects.push(Effect::CancelTimer(Timer::Check(timer))),
         Effect::Persist(()) | Effect::Barrier => {}
     }
 }

@@ -115,9 +115,11 @@ impl Proxy {
                     Effect::Send { message: AttemptMessage::Over { number, outcome }, .. } => {
                         effects.publish(Seen::Over { request, number, outcome });
                     }
-                    Effect::Reply { id, response } => effects.reply(id, (request, response)),
-                    Effect::SetTimer(timer) => effects.set_timer((request, timer)),
-                    Effect::CancelTimer(timer) => effects.cancel_timer((request, timer)),
+                    Effect::Reply { id, response } => {
+                        effects.push(Effect::Reply { id, response: (request, response) })
+                    }
+                    Effect::SetTimer(timer) => effects.push(Effect::SetTimer((request, timer))),
+                    Effect::CancelTimer(timer) => effects.push(Effect::CancelTimer((request, timer))),
                     Effect::Send { .. } | Effect::Publish(()) | Effect::Persist(()) | Effect::Barrier => {}
                 }
             }

@@ -378,10 +378,10 @@ impl Machine for Resumed {
 
         for effect in own.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, message),
-                Effect::SetTimer(timer) => effects.set_timer(timer),
-                Effect::CancelTimer(timer) => effects.cancel_timer(timer),
-                Effect::Publish(Notice::Probe(probe)) => effects.publish(probe),
+                Effect::Send { to, message } => effects.push(Effect::Send { to, message }),
+                Effect::SetTimer(timer) => effects.push(Effect::SetTimer(timer)),
+                Effect::CancelTimer(timer) => effects.push(Effect::CancelTimer(timer)),
+                Effect::Publish(Notice::Probe(probe)) => effects.push(Effect::Publish(probe)),
                 _ => {}
             }
         }

@@ -259,9 +259,9 @@ impl Server {
         match effect {
             Effect::Send { to, mut message } if message.connection().is_some() => {
                 unpack_listing(&mut message);
-                effects.publish(Notice::Answered(message.clone()));
+                effects.push(Effect::Publish(Notice::Answered(message.clone())));
                 if self.wiring.reaches_clients {
-                    effects.send(to, message);
+                    effects.push(Effect::Send { to, message });
                 }
             }
             Effect::Send { to, .. } if self.is_cut_from(to) => {}
@@ -269,11 +269,11 @@ impl Server {
                 if !self.wiring.has_heartbeats && inspect::reported(&message).is_some() => {}
             Effect::Send { to, message }
                 if !self.wiring.repeats_statements && inspect::reopens_audit(&self.node, to, &message) => {}
-            Effect::Send { to, message } => effects.send(to, message),
-            Effect::Persist(write) => effects.persist(write),
-            Effect::Barrier => effects.barrier(),
-            Effect::SetTimer(kind) => effects.set_timer(kind),
-            Effect::CancelTimer(kind) => effects.cancel_timer(kind),
+            Effect::Send { to, message } => effects.push(Effect::Send { to, message }),
+            Effect::Persist(write) => effects.push(Effect::Persist(write)),
+            Effect::Barrier => effects.push(Effect::Barrier),
+            Effect::SetTimer(kind) => effects.push(Effect::SetTimer(kind)),
+            Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(kind)),
             Effect::Reply { .. } | Effect::Publish(_) => {}
         }
     }

@@ -190,6 +190,7 @@ impl<M: Plain + Ord> Watch<M> {
     }
 
     /// Sends a message to the server of the current connection.
+    #[track_caller]
     fn send(&self, message: QueryMessage<M>, effects: &mut Effects<Self>) {
         let servers = &self.config.servers;
         if let Some(server) = servers.get(self.on.number as usize % servers.len().max(1)) {

@@ -267,6 +267,7 @@ impl Node {
         }
     }
 
+    #[track_caller]
     fn reply_and_close(&mut self, connection: Connection, body: Body, effects: &mut Effects<Node>) {
         self.reply_to_first(connection, body, effects);
         self.close(connection, effects);

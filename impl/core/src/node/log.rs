@@ -105,7 +105,7 @@ impl Node {
             // requests do not wait for a slow disk. `Alive` only tells the leader that this replica has
             // promised no higher ballot, which stays true even if a crash loses unsynced writes.
             Effect::Send { to, message: message @ paxos::Message::Alive { .. } } => {
-                effects.send(self.cluster.node_of(to), self.tag_paxos(message));
+                effects.push(Effect::Send { to: self.cluster.node_of(to), message: self.tag_paxos(message) });
             }
             // Send newly chosen entries to an observer without waiting for the local disk. This is safe
             // because a quorum already has the entries on disk.
@@ -114,7 +114,7 @@ impl Node {
             // gap in its log. `send_once` could then suppress their retransmission, because it would consider
             // them still in transit. So bypass `send_once` too.
             Effect::Send { to, message } if self.replica.is_push_to_observer(to, &message) => {
-                effects.send(self.cluster.node_of(to), self.tag_paxos(message));
+                effects.push(Effect::Send { to: self.cluster.node_of(to), message: self.tag_paxos(message) });
             }
             Effect::Send { to, message } => self.send_once(to, message),
             // Write no checkpoint yet for a snapshot from a later configuration. `enter_configuration` writes
@@ -126,11 +126,11 @@ impl Node {
             }
             Effect::Persist(write) => {
                 self.charge_disk(&write);
-                self.deferred.persist(Write::Log(write));
+                self.deferred.push(Effect::Persist(Write::Log(write)));
             }
-            Effect::Barrier => self.deferred.barrier(),
-            Effect::SetTimer(kind) => effects.set_timer(Timer::Log(kind)),
-            Effect::CancelTimer(kind) => effects.cancel_timer(Timer::Log(kind)),
+            Effect::Barrier => self.deferred.push(Effect::Barrier),
+            Effect::SetTimer(kind) => effects.push(Effect::SetTimer(Timer::Log(kind))),
+            Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(Timer::Log(kind))),
             Effect::Reply { id, response } => self.answer_heartbeat(id, response, effects),
             Effect::Publish(notice) => self.handle_log_notice(notice, effects),
         }
@@ -160,7 +160,7 @@ impl Node {
             _ => {}
         }
 
-        self.deferred.publish(Notice::Log(notice));
+        self.deferred.push(Effect::Publish(Notice::Log(notice)));
     }
 
     /// Executes chosen values in order. If a stop entry ends the configuration, execution stops there, and

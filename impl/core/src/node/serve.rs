@@ -148,6 +148,7 @@ impl Node {
 
     /// Sends `body` as the reply to the connection's oldest unanswered request. Then serves the requests that
     /// are queued behind it.
+    #[track_caller]
     pub(super) fn reply_and_serve(
         &mut self,
         connection: Connection,
@@ -158,12 +159,14 @@ impl Node {
         self.serve(connection, effects);
     }
 
+    #[track_caller]
     pub(super) fn reply_to_first(&mut self, connection: Connection, body: Body, effects: &mut Effects<Node>) {
         let Some(client) = self.frontend.clients.get_mut(&connection) else { return };
         let Some((xid, _)) = client.begun.pop_front() else { return };
         self.reply(connection, xid, body, effects);
     }
 
+    #[track_caller]
     fn reply(&self, connection: Connection, xid: i32, body: Body, effects: &mut Effects<Node>) {
         effects
             .send(connection.client, Message::Reply { on: connection, xid, zxid: self.state.zxid(), body });

@@ -212,6 +212,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Applies a write to the in-memory copy of the disk, and emits it.
     // Inlined, so that the record is constructed in place.
     #[inline(always)]
+    #[track_caller]
     pub(super) fn write(&mut self, write: Write<C, S>, effects: &mut Effects<Self>) {
         self.durable.apply(&write);
         effects.persist(write);

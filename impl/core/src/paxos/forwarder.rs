@@ -346,11 +346,13 @@ impl<A: Replicated> Forwarder<A> {
     pub(super) fn translate(&mut self, server_effects: &mut Effects<Server<A>>, effects: &mut Effects<Self>) {
         for effect in server_effects.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, ForwarderMessage::Log(message)),
-                Effect::Persist(write) => effects.persist(write),
-                Effect::Barrier => effects.barrier(),
-                Effect::SetTimer(kind) => effects.set_timer(Timer::Log(kind)),
-                Effect::CancelTimer(kind) => effects.cancel_timer(Timer::Log(kind)),
+                Effect::Send { to, message } => {
+                    effects.push(Effect::Send { to, message: ForwarderMessage::Log(message) })
+                }
+                Effect::Persist(write) => effects.push(Effect::Persist(write)),
+                Effect::Barrier => effects.push(Effect::Barrier),
+                Effect::SetTimer(kind) => effects.push(Effect::SetTimer(Timer::Log(kind))),
+                Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(Timer::Log(kind))),
                 Effect::Reply { id: RequestId(name), response: Response::Opened { client: session } } => {
                     if Some(name) == self.name {
                         self.session.get_or_insert(session);
@@ -363,7 +365,7 @@ impl<A: Replicated> Forwarder<A> {
                 Effect::Reply { .. } => {}
                 Effect::Publish(notice) => {
                     let settled = self.settled(&notice);
-                    effects.publish(notice);
+                    effects.push(Effect::Publish(notice));
                     for (id, response) in settled {
                         effects.reply(id, response);
                     }

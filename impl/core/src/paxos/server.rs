@@ -287,11 +287,11 @@ impl<A: Replicated> Server<A> {
         let mut buffer = std::mem::take(&mut self.effects);
         for effect in buffer.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, message),
-                Effect::Persist(write) => effects.persist(write),
-                Effect::Barrier => effects.barrier(),
-                Effect::SetTimer(kind) => effects.set_timer(kind),
-                Effect::CancelTimer(kind) => effects.cancel_timer(kind),
+                Effect::Send { to, message } => effects.push(Effect::Send { to, message }),
+                Effect::Persist(write) => effects.push(Effect::Persist(write)),
+                Effect::Barrier => effects.push(Effect::Barrier),
+                Effect::SetTimer(kind) => effects.push(Effect::SetTimer(kind)),
+                Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(kind)),
                 Effect::Reply { id, response } => self.respond(id, response, effects),
                 Effect::Publish(notice) => self.announce(notice, effects),
             }
@@ -321,7 +321,7 @@ impl<A: Replicated> Server<A> {
             message::Response::Stopping => Response::Stopping,
         };
 
-        effects.reply(id, response);
+        effects.push(Effect::Reply { id, response });
     }
 
     /// Acts on a notice of the replica, and passes it on to the program.
@@ -339,7 +339,7 @@ impl<A: Replicated> Server<A> {
             message::Notice::Admitted | message::Notice::Refused { .. } => {}
         }
 
-        effects.publish(Notice::Log(notice));
+        effects.push(Effect::Publish(Notice::Log(notice)));
     }
 
     /// Executes chosen values, replies to waiting requests, and starts a snapshot when one is due.

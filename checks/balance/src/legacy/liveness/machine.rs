@@ -158,9 +158,11 @@ impl Check {
         let is_muted = self.defect == Some(Defect::ReportedOnce) && matches!(input, Input::Request { .. });
         for effect in counters::step(&mut self.health, &input) {
             match effect {
-                Effect::Send { to, message } => effects.send(to, Message::Probe(message)),
-                Effect::SetTimer(timer) => effects.set_timer(Timer::Check(timer)),
-                Effect::CancelTimer(timer) => effects.cancel_timer(Timer::Check(timer)),
+                Effect::Send { to, message } => {
+                    effects.push(Effect::Send { to, message: Message::Probe(message) })
+                }
+                Effect::SetTimer(timer) => effects.push(Effect::SetTimer(Timer::Check(timer))),
+                Effect::CancelTimer(timer) => effects.push(Effect::CancelTimer(Timer::Check(timer))),
                 Effect::Publish(notice) if !is_muted => self.report(notice, effects),
                 Effect::Publish(_) | Effect::Reply { .. } | Effect::Persist(()) | Effect::Barrier => {}
             }

@@ -225,9 +225,11 @@ impl Server {
     ) {
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, PeerMessage::Log(message)),
-                Effect::Persist(write) => effects.persist(write),
-                Effect::Barrier => effects.barrier(),
+                Effect::Send { to, message } => {
+                    effects.push(Effect::Send { to, message: PeerMessage::Log(message) })
+                }
+                Effect::Persist(write) => effects.push(Effect::Persist(write)),
+                Effect::Barrier => effects.push(Effect::Barrier),
                 Effect::Publish(sequencer::Notice::Applied { command, output, .. }) => {
                     effects.publish(Shown::Applied);
                     let event = Event::of(&command, &output, self.log.state()).map(ExpiryRequest::Log);
@@ -251,10 +253,12 @@ impl Server {
     ) {
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, PeerMessage::Clock(message)),
-                Effect::Reply { id, response } => effects.reply(id, response),
-                Effect::SetTimer(ExpiryTimer) => effects.set_timer(Timer::Tick),
-                Effect::CancelTimer(ExpiryTimer) => effects.cancel_timer(Timer::Tick),
+                Effect::Send { to, message } => {
+                    effects.push(Effect::Send { to, message: PeerMessage::Clock(message) })
+                }
+                Effect::Reply { id, response } => effects.push(Effect::Reply { id, response }),
+                Effect::SetTimer(ExpiryTimer) => effects.push(Effect::SetTimer(Timer::Tick)),
+                Effect::CancelTimer(ExpiryTimer) => effects.push(Effect::CancelTimer(Timer::Tick)),
                 Effect::Publish(notice) => {
                     effects.publish(Shown::Clock(notice));
                     inputs.extend(notice.command(0).map(|command| self.propose(command)));

@@ -209,9 +209,11 @@ impl Server {
         self.clock.handle(input, &mut wanted);
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, Message::Clock(message)),
-                Effect::SetTimer(ExpiryTimer) => effects.set_timer(Timer::Tick),
-                Effect::CancelTimer(ExpiryTimer) => effects.cancel_timer(Timer::Tick),
+                Effect::Send { to, message } => {
+                    effects.push(Effect::Send { to, message: Message::Clock(message) })
+                }
+                Effect::SetTimer(ExpiryTimer) => effects.push(Effect::SetTimer(Timer::Tick)),
+                Effect::CancelTimer(ExpiryTimer) => effects.push(Effect::CancelTimer(Timer::Tick)),
                 Effect::Publish(notice) => {
                     notice.command(0).into_iter().for_each(|command| self.propose(command, effects));
                 }

@@ -107,14 +107,16 @@ impl Server {
     fn perform(&mut self, mut wanted: Effects<Sequencer<Register>>, effects: &mut Effects<Self>) {
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, Message::Log(message)),
-                Effect::Persist(write) => effects.persist(write),
-                Effect::Barrier => effects.barrier(),
+                Effect::Send { to, message } => {
+                    effects.push(Effect::Send { to, message: Message::Log(message) })
+                }
+                Effect::Persist(write) => effects.push(Effect::Persist(write)),
+                Effect::Barrier => effects.push(Effect::Barrier),
                 Effect::Reply { id, response } => self.answer(id, response, effects),
                 // Any notice of the log may mean that the register has changed.
                 Effect::Publish(_) => self.has_changed(effects),
-                Effect::SetTimer(kind) => effects.set_timer(kind),
-                Effect::CancelTimer(kind) => effects.cancel_timer(kind),
+                Effect::SetTimer(kind) => effects.push(Effect::SetTimer(kind)),
+                Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(kind)),
             }
         }
     }

@@ -156,7 +156,7 @@ impl Planted {
             match effect {
                 Effect::Send { to, message } => {
                     if let Some((to, message)) = defect.sends(notes, replica, to, message) {
-                        effects.send(to, message);
+                        effects.push(Effect::Send { to, message });
                     }
                 }
                 effect => effects.push(effect),

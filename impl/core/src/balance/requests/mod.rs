@@ -152,6 +152,7 @@ impl Attempts {
         self.reply(Reply::Failed { last: self.last, why }, effects);
     }
 
+    #[track_caller]
     fn reply(&mut self, reply: Reply, effects: &mut Effects<Self>) {
         if let Some((id, _)) = self.client.take() {
             effects.cancel_timer(Timer::Total);

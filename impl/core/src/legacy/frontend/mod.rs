@@ -336,16 +336,18 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         let (mut settled, mut ready) = (Vec::new(), BTreeSet::new());
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, FrontendMessage::Log(message)),
-                Effect::Persist(write) => effects.persist(Write::Log(write)),
-                Effect::Barrier => effects.barrier(),
-                Effect::SetTimer(kind) => effects.set_timer(kind),
-                Effect::CancelTimer(kind) => effects.cancel_timer(kind),
+                Effect::Send { to, message } => {
+                    effects.push(Effect::Send { to, message: FrontendMessage::Log(message) })
+                }
+                Effect::Persist(write) => effects.push(Effect::Persist(Write::Log(write))),
+                Effect::Barrier => effects.push(Effect::Barrier),
+                Effect::SetTimer(kind) => effects.push(Effect::SetTimer(kind)),
+                Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(kind)),
                 Effect::Publish(notice) => {
                     if let Some(event) = L::news(&notice) {
                         self.notify(event, effects);
                     }
-                    effects.publish(Notice::Log(notice));
+                    effects.push(Effect::Publish(Notice::Log(notice)));
                 }
                 Effect::Reply { id: RequestId(number), response } => {
                     settled.push((number, L::outcome(response)));

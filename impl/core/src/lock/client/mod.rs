@@ -281,6 +281,7 @@ impl<M: Plain + Ord> Client<M> {
     }
 
     /// Sends a message to the server of the current connection.
+    #[track_caller]
     fn send(&self, message: FrontendMessage<M>, effects: &mut Effects<Self>) {
         let servers = &self.config.servers;
         if servers.is_empty() {

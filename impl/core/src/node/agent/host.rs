@@ -41,6 +41,7 @@ pub(in crate::node) struct Host<'h> {
 }
 
 impl Host<'_> {
+    #[track_caller]
     pub(super) fn reply(&mut self, connection: Connection, reply: CatalogReply) {
         self.effects.send(connection.client, Message::CatalogReply(connection, reply));
     }

@@ -33,7 +33,7 @@ use super::report::Progress;
 use super::{Chunk, Config, Entry, Node};
 use crate::paxos;
 use crate::paxos::succession::{CatchUp, Route};
-use quorate_machine::{Connection, Effects, Input, Machine, NodeId};
+use quorate_machine::{Connection, Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -222,7 +222,7 @@ impl Node {
     /// Sends a Paxos message to the replica `to`, tagged with the number of this node's configuration.
     pub(super) fn send_paxos(&mut self, to: NodeId, message: LogMessage) {
         let message = self.tag_paxos(message);
-        self.deferred.send(self.cluster.node_of(to), message);
+        self.deferred.push(Effect::Send { to: self.cluster.node_of(to), message });
     }
 
     pub(super) fn tag_paxos(&self, message: LogMessage) -> Message {

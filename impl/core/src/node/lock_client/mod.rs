@@ -80,11 +80,13 @@ impl Machine for LockClient {
 
         for effect in inner.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, self.outgoing(message)),
-                Effect::SetTimer(kind) => effects.set_timer(kind),
-                Effect::CancelTimer(kind) => effects.cancel_timer(kind),
-                Effect::Reply { id, response } => effects.reply(id, response),
-                Effect::Publish(notice) => effects.publish(notice),
+                Effect::Send { to, message } => {
+                    effects.push(Effect::Send { to, message: self.outgoing(message) })
+                }
+                Effect::SetTimer(kind) => effects.push(Effect::SetTimer(kind)),
+                Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(kind)),
+                Effect::Reply { id, response } => effects.push(Effect::Reply { id, response }),
+                Effect::Publish(notice) => effects.push(Effect::Publish(notice)),
                 Effect::Persist(()) | Effect::Barrier => {}
             }
         }

@@ -23,16 +23,20 @@ impl<A: Replicated<Command: Stop>> Member<A> {
                 Effect::Send { to, message } => self.send(to, message, effects),
                 Effect::Persist(write) => {
                     self.measure_snapshot(&write);
-                    effects.persist(if is_capture { Write::Compaction(write) } else { Write::Log(write) });
+                    effects.push(Effect::Persist(if is_capture {
+                        Write::Compaction(write)
+                    } else {
+                        Write::Log(write)
+                    }));
                 }
-                Effect::Barrier => effects.barrier(),
+                Effect::Barrier => effects.push(Effect::Barrier),
                 Effect::Reply { id, response } => {
                     self.window.note_response(id);
-                    effects.reply(id, response);
+                    effects.push(Effect::Reply { id, response });
                 }
-                Effect::Publish(notice) => effects.publish(Notice::Server(notice)),
-                Effect::SetTimer(kind) => effects.set_timer(kind.into()),
-                Effect::CancelTimer(kind) => effects.cancel_timer(kind.into()),
+                Effect::Publish(notice) => effects.push(Effect::Publish(Notice::Server(notice))),
+                Effect::SetTimer(kind) => effects.push(Effect::SetTimer(kind.into())),
+                Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(kind.into())),
             }
         }
         self.effects = taken;
@@ -46,15 +50,17 @@ impl<A: Replicated<Command: Stop>> Member<A> {
     ) {
         match message {
             ForwarderMessage::Log(message) => self.send_log(to, message, effects),
-            ForwarderMessage::Open(name) => effects.send(to, Message::Open(name)),
-            ForwarderMessage::Opened { name, session } => effects.send(to, Message::Opened { name, session }),
+            ForwarderMessage::Open(name) => effects.push(Effect::Send { to, message: Message::Open(name) }),
+            ForwarderMessage::Opened { name, session } => {
+                effects.push(Effect::Send { to, message: Message::Opened { name, session } })
+            }
             ForwarderMessage::Forward { stamp, command } => {
                 let configuration = self.history.entered;
                 let ballot = self.replica().follows();
                 if configuration == 0
                     || self.transit[usize::from(to.0)].admit_command(configuration, ballot, &stamp)
                 {
-                    effects.send(to, Message::Forward { stamp, command });
+                    effects.push(Effect::Send { to, message: Message::Forward { stamp, command } });
                 }
             }
         }
@@ -67,9 +73,12 @@ impl<A: Replicated<Command: Stop>> Member<A> {
             if let paxos::Message::Known { .. } = message {
                 effects.send(to, self.report().message());
             }
-            effects.send(to, Message::Log(message));
+            effects.push(Effect::Send { to, message: Message::Log(message) });
         } else if to == self.id() || self.admit(to, &mut message) {
-            effects.send(to, Message::Tagged { cluster: self.history.cluster(), configuration, message });
+            effects.push(Effect::Send {
+                to,
+                message: Message::Tagged { cluster: self.history.cluster(), configuration, message },
+            });
         }
     }
 

@@ -43,7 +43,8 @@ impl<A: Replicated> Server<A> {
                 Effect::Publish(Notice::Chosen { first, .. }) if first >= upto => {}
                 Effect::Publish(Notice::Chosen { first, values }) => {
                     let kept = values.len().min(upto.since(first) as usize);
-                    self.effects.publish(Notice::Chosen { first, values: values.part(0..kept) });
+                    self.effects
+                        .push(Effect::Publish(Notice::Chosen { first, values: values.part(0..kept) }));
                 }
                 other => self.effects.push(other),
             }

@@ -97,9 +97,9 @@ impl<M: Plain + Ord> User<M> {
         *has_queued |= client.waits() || client.token().is_some();
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, message),
-                Effect::SetTimer(kind) => effects.set_timer(Timer::Client(kind)),
-                Effect::CancelTimer(kind) => effects.cancel_timer(Timer::Client(kind)),
+                Effect::Send { to, message } => effects.push(Effect::Send { to, message }),
+                Effect::SetTimer(kind) => effects.push(Effect::SetTimer(Timer::Client(kind))),
+                Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(Timer::Client(kind))),
                 Effect::Publish(notice) => self.note(notice, effects),
                 Effect::Reply { .. } | Effect::Persist(()) | Effect::Barrier => {}
             }
