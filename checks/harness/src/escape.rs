@@ -25,6 +25,37 @@ pub fn visible(text: &str) -> Cow<'_, str> {
     Cow::Owned(shown)
 }
 
+/// A line in a terminal is abridged if it has more than this many characters.
+const MAX_LINE_CHARS: usize = 1_000;
+
+/// The number of characters that an abridged line keeps at each end.
+const KEPT_CHARS: usize = 200;
+
+/// `text` for a report in a terminal: [`abridged`], and then [`visible`].
+pub(crate) fn printable(text: &str) -> String {
+    visible(&abridged(text)).into_owned()
+}
+
+/// `text`, without its middle if it is very long. A trace and its page keep all of it.
+pub(crate) fn abridged(text: &str) -> Cow<'_, str> {
+    let count = text.chars().count();
+    if count <= MAX_LINE_CHARS {
+        return Cow::Borrowed(text);
+    }
+
+    let head: String = text.chars().take(KEPT_CHARS).collect();
+    let tail: String = text.chars().skip(count - KEPT_CHARS).collect();
+    Cow::Owned(format!("{head}… ({} characters omitted) …{tail}", count - 2 * KEPT_CHARS))
+}
+
+/// The first `chars` characters of `text`, followed by `…` if it has more.
+pub(crate) fn shortened(text: &str, chars: usize) -> Cow<'_, str> {
+    match text.char_indices().nth(chars) {
+        Some((end, _)) => Cow::Owned(format!("{}…", &text[..end])),
+        None => Cow::Borrowed(text),
+    }
+}
+
 fn is_harmful(c: char) -> bool {
     let is_bidi =
         matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');

@@ -1,4 +1,5 @@
-//! The `tracing` events of the checked code. A search discards them, and a trace has those of each step.
+//! The `tracing` events of the checked code, and the places of its effects. A search discards them, and a trace has
+//! those of each step.
 //!
 //! Both use scoped dispatchers, so the user's own subscriber keeps working elsewhere. This module is public only for
 //! `quorate-tokio`, whose hosts have threads of their own.
@@ -8,39 +9,32 @@
 //! assert_eq!(lines.len(), 1);
 //! ```
 
-use crate::guard::quietly;
-use crate::plural::plural;
-use crate::source;
-use serde::Serialize;
-use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
-use std::fmt::Debug;
-use std::path::Path;
-use std::sync::{LazyLock, Mutex, PoisonError};
-use tracing::dispatcher::{self, DefaultGuard};
-use tracing::field::{Field, Visit};
-use tracing::level_filters::LevelFilter;
-use tracing::{Dispatch, Event, Level, Metadata, Subscriber, span};
+mod collector;
+mod fields;
+mod line;
+mod spans;
 
-/// A step keeps this many lines: its last ones.
-const MAX_LINES: usize = 100;
+pub use line::Line;
+
+use crate::guard::quietly;
+use crate::source;
+use collector::Collector;
+use quorate_machine::watch_effects;
+use std::cell::{Cell, RefCell};
+use std::fmt::Arguments;
+use std::panic::Location;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, LazyLock};
+use tracing::Dispatch;
+use tracing::dispatcher::{self, DefaultGuard};
 
 /// Unlike `Dispatch::none`, this one is registered. While `tracing` knows of just one dispatcher, it asks only the
 /// current one about a new call site, and a search would disable that site for the user's subscriber too.
-static SILENT: LazyLock<Logs> = LazyLock::new(|| Logs(Dispatch::new(Collector(None))));
+static SILENT: LazyLock<Logs> = LazyLock::new(|| Logs(Dispatch::new(Collector::default())));
 
 thread_local! {
     static IS_REQUESTED: Cell<bool> = const { Cell::new(false) };
     static SUPPLIED: RefCell<Option<Vec<Line>>> = const { RefCell::new(None) };
-}
-
-/// One event.
-#[derive(Clone, Debug, Serialize)]
-pub struct Line {
-    level: &'static str,
-    pub(crate) text: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    place: Option<String>,
 }
 
 /// A destination of events, which several threads may share.
@@ -60,15 +54,29 @@ impl Logs {
 
     /// Removes the lines so far. There are none unless the destination is that of [`capture`].
     pub fn take(&self) -> Vec<Line> {
-        let Some(Collector(Some(buffer))) = self.0.downcast_ref() else { return Vec::new() };
-        let Buffer { mut lines, omitted } =
-            std::mem::take(&mut *buffer.lock().unwrap_or_else(PoisonError::into_inner));
+        self.collector().map(Collector::take).unwrap_or_default()
+    }
 
-        if omitted > 0 {
-            let text = format!("({} omitted)", plural(omitted, "earlier line"));
-            lines.push_front(Line { level: "", text, place: None });
+    /// Adds a line of the simulator's own to the events. `level` is the word before it.
+    pub fn note(&self, level: &'static str, text: String, at: Option<&Location<'_>>) {
+        if let Some(collector) = self.collector() {
+            collector.log(level, text, at.map(|at| source::place(at.file(), at.line())));
         }
-        lines.into()
+    }
+
+    /// Whether this is the destination of a running [`capture`].
+    pub fn is_captured(&self) -> bool {
+        self.collector().is_some_and(Collector::is_capturing)
+    }
+
+    /// If this is the destination of a [`capture`], one for the replay of earlier steps. It discards their events, but
+    /// follows their spans, in which the captured step may log.
+    pub fn for_replay(&self) -> Option<Logs> {
+        Some(Logs(Dispatch::new(self.collector()?.for_replay()?)))
+    }
+
+    fn collector(&self) -> Option<&Collector> {
+        self.0.downcast_ref()
     }
 }
 
@@ -77,19 +85,27 @@ pub fn silence() -> DefaultGuard {
     SILENT.enter()
 }
 
-/// Calls `act`, and returns the lines that it has logged and not taken. A panic only ends `act`.
+/// Calls `act`, and returns the lines of its events and effects that it has not taken. A panic only ends `act`.
 pub fn capture(act: &mut dyn FnMut()) -> Vec<Line> {
     LazyLock::force(&SILENT);
-    let lines = {
-        let logs = Logs(Dispatch::new(Collector(Some(Mutex::default()))));
+    let is_capturing = Arc::new(AtomicBool::new(true));
+    let logs = Logs(Dispatch::new(Collector::new(Arc::clone(&is_capturing))));
+    {
         let _entered = logs.enter();
-        let _ = quietly(act);
-        logs.take()
-    };
+        let _ = quietly(|| watch_effects(note_effect, act));
+    }
 
     // Otherwise every level would stay enabled, which slows later searches down.
+    is_capturing.store(false, Relaxed);
     tracing::callsite::rebuild_interest_cache();
-    lines
+    logs.take()
+}
+
+/// An effect goes where the events go, so that code which [silences](silence) a replay omits both.
+fn note_effect(method: &'static str, arguments: Arguments<'_>, at: &'static Location<'static>) {
+    if let Some(collector) = Logs::current().collector() {
+        collector.effect(method, arguments, at);
+    }
 }
 
 /// Calls `draw`, and also returns the lines that a model [supplies](supply) meanwhile.
@@ -105,84 +121,5 @@ pub(crate) fn request<T>(draw: impl FnOnce() -> T) -> (T, Option<Vec<Line>>) {
 pub fn supply(lines: &dyn Fn() -> Vec<Line>) {
     if IS_REQUESTED.replace(false) {
         SUPPLIED.set(Some(lines()));
-    }
-}
-
-#[derive(Default)]
-struct Buffer {
-    lines: VecDeque<Line>,
-    omitted: usize,
-}
-
-/// Without a buffer, it enables nothing.
-struct Collector(Option<Mutex<Buffer>>);
-
-impl Subscriber for Collector {
-    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        self.0.is_some() && !metadata.is_span()
-    }
-
-    fn max_level_hint(&self) -> Option<LevelFilter> {
-        self.0.is_none().then_some(LevelFilter::OFF)
-    }
-
-    fn event(&self, event: &Event<'_>) {
-        let Some(buffer) = &self.0 else { return };
-        let metadata = event.metadata();
-        let file = metadata.file().map(str::to_owned);
-        let mut fields = Fields { words: Vec::new(), file, line: metadata.line() };
-        event.record(&mut fields);
-
-        // Cargo passes absolute paths only for packages outside the workspace, whose details would bury the user's.
-        let is_dependency = fields.file.as_ref().is_some_and(|file| Path::new(file).is_absolute());
-        if is_dependency && *metadata.level() > Level::INFO {
-            return;
-        }
-
-        let place = fields.file.zip(fields.line).map(|(file, line)| source::place(&file, line));
-        let mut buffer = buffer.lock().unwrap_or_else(PoisonError::into_inner);
-        buffer.lines.push_back(Line {
-            level: metadata.level().as_str(),
-            text: fields.words.join(" "),
-            place,
-        });
-        if buffer.lines.len() > MAX_LINES {
-            buffer.lines.pop_front();
-            buffer.omitted += 1;
-        }
-    }
-
-    fn new_span(&self, _: &span::Attributes<'_>) -> span::Id {
-        span::Id::from_u64(1)
-    }
-
-    fn record(&self, _: &span::Id, _: &span::Record<'_>) {}
-    fn record_follows_from(&self, _: &span::Id, _: &span::Id) {}
-    fn enter(&self, _: &span::Id) {}
-    fn exit(&self, _: &span::Id) {}
-}
-
-/// The fields of an event. `tracing-log` passes the place of a `log` record among them.
-struct Fields {
-    words: Vec<String>,
-    file: Option<String>,
-    line: Option<u32>,
-}
-
-impl Visit for Fields {
-    fn record_str(&mut self, field: &Field, value: &str) {
-        match field.name() {
-            "log.file" => self.file = Some(value.to_owned()),
-            _ => self.record_debug(field, &value),
-        }
-    }
-
-    fn record_debug(&mut self, field: &Field, value: &dyn Debug) {
-        match field.name() {
-            "message" => self.words.insert(0, format!("{value:?}")),
-            "log.line" => self.line = format!("{value:?}").parse().ok(),
-            "log.target" | "log.module_path" => {}
-            name => self.words.push(format!("{name}={value:?}")),
-        }
     }
 }

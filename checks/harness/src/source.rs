@@ -1,13 +1,5 @@
 //! Reads the Rust files that claims and traces point to.
 
-use std::path::{Path, PathBuf};
-
-/// Finds a path that the compiler has recorded. Such paths are relative to the root of the workspace.
-pub(crate) fn locate(path: &Path) -> Option<PathBuf> {
-    let here = std::env::current_dir().unwrap_or_default();
-    here.ancestors().map(|root| root.join(path)).find(|path| path.exists())
-}
-
 /// Splits `FILE.rs:LINE`.
 pub(crate) fn split(place: &str) -> Option<(&str, usize)> {
     let (file, line) = place.rsplit_once(':').filter(|(file, _)| file.ends_with(".rs"))?;
@@ -25,6 +17,12 @@ pub(crate) fn read(file: &str) -> Option<String> {
 /// `FILE:LINE`, in a form that is the same on every machine.
 pub(crate) fn place(file: &str, line: u32) -> String {
     format!("{}:{line}", inside(file))
+}
+
+/// Whether the compiler has recorded this path for a file of this crate, whose lines tell a user nothing.
+pub(crate) fn is_in_harness(file: &str) -> bool {
+    let within = file!().strip_suffix("source.rs").and_then(|folder| file.strip_prefix(folder));
+    within.is_some_and(|within| !within.contains(".."))
 }
 
 /// Shortens an absolute source path so that it starts at the package's folder. The result is the same whether

@@ -21,6 +21,7 @@
 
 mod explore;
 mod regression;
+mod report;
 mod rerun;
 mod runner;
 mod summary;
@@ -31,6 +32,7 @@ pub use regression::{replay, replay_or_search};
 // Only exported tests call these.
 #[doc(hidden)]
 pub use regression::{replay_by_place, replay_by_text};
+pub(crate) use report::{look, save, steps_of};
 #[doc(hidden)]
 pub use rerun::{redraw_in, replay_in};
 pub use runner::{main, main_except};
@@ -39,15 +41,14 @@ pub(crate) use written::Written;
 
 use crate::caveats;
 use crate::engine::{Ended, Limits, Options, Report, Stop, search_with};
-use crate::escape::{file_name, visible};
-use crate::explorer;
+use crate::escape::{file_name, printable};
 use crate::graph_limit::POSTPONED;
 use crate::guard::hush;
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
-use crate::registry::{Check, Conclusion, Context, Judgement, Lent, Outcome, PropertyResult, Registry, TEST};
+use crate::registry::{Check, Conclusion, Context, Judgement, Lent, Outcome, PropertyResult, TEST};
 use crate::stated::titled;
-use crate::trace::{CheckInfo, Form, LOGS, Trace, ending, loop_heading, step_changes};
+use crate::trace::{CheckInfo, Form, Trace};
 use crate::validate::{Validation, Validator};
 use crate::verdict::{Run, Verdict};
 use crate::world::WorldModel;
@@ -65,7 +66,7 @@ pub const LIMITS: Limits =
 /// A model with fewer states than this is searched to its end even after a violation.
 const SMALL: u64 = 20_000;
 
-/// State changes are printed only for this many final steps, because a random run can be very long.
+/// Logs, effects and state changes are printed only for this many final steps, because a random run can be very long.
 const DETAILED: usize = 20;
 
 /// The tier that tests should search: [`Tier::Quick`], unless the environment variable `QUORATE_TIER` is `full`
@@ -165,10 +166,10 @@ where
     let failures = failures(&report);
     let verdict = if failures.is_empty() { "" } else { "FAILED" };
     let bounds = [verdict.to_owned(), name.clone(), model.bounds(), report.summary()];
-    let bounds = bounds.iter().filter(|part| !part.is_empty()).map(|part| visible(part));
+    let bounds = bounds.iter().filter(|part| !part.is_empty()).map(|part| printable(part));
     eprintln!("quorate: {}", bounds.collect::<Vec<_>>().join(": "));
     for line in report.remarks.lines.iter().filter(|line| !failures.is_empty() || !caveats::is_caveat(line)) {
-        eprintln!("  {}", visible(line));
+        eprintln!("  {}", printable(line));
     }
     if failures.is_empty() {
         caveats::show(&report.remarks.lines);
@@ -182,7 +183,7 @@ where
     }
     let mut message = format!("{name}:");
     for failure in &failures {
-        let _ = write!(message, "\n  {}", visible(failure));
+        let _ = write!(message, "\n  {}", printable(failure));
     }
     if limits == LIMITS && deviations.is_none() && matches!(report.ended, Ended::Bounded { .. }) {
         message.push_str(
@@ -195,7 +196,7 @@ where
     lend(&runs, &mut |lent| {
         let growth = if report.is_too_large() { lent.growth(&|| model.growth()) } else { None };
         for line in growth.iter().flat_map(|why| why.lines()) {
-            let _ = write!(message, "\n  {}", visible(line));
+            let _ = write!(message, "\n  {}", printable(line));
         }
         message.push_str(&assumptions);
         add_traces(&mut message, lent, &turn, &name, &findings);
@@ -210,16 +211,13 @@ fn add_traces(message: &mut String, lent: &Lent, turn: &Turn, model: &str, findi
         let (mut trace, problems) = lent.trace(index, property, panic.clone());
         turn.origin().add_to(&mut trace);
         for problem in problems {
-            let _ = write!(message, "\n  {}", visible(&problem));
+            let _ = write!(message, "\n  {}", printable(&problem));
         }
 
         let stem = file_name(&[test_name().as_deref().unwrap_or(model), property]);
         let file = folder().join(format!("{stem}.itf.json"));
-        let _ = write!(message, "\n  {}{}", visible(&trace.description), steps_of(&trace, usize::MAX));
-        let _ = match trace.save(&file) {
-            Ok(()) => write!(message, "{}", look(&trace, &file)),
-            Err(error) => write!(message, "\n  the trace was not written: {error}"),
-        };
+        let _ = write!(message, "\n  {}{}", printable(&trace.description), steps_of(&trace, usize::MAX));
+        message.push_str(&save(&trace, &file));
         turn.written.add(&file);
         first.get_or_insert(file);
     }
@@ -348,7 +346,7 @@ fn context() -> Context {
 /// The message with which the test of a check fails, if it does.
 fn failure(outcome: &Outcome, detailed: usize) -> Option<String> {
     let unmet = unmet(outcome, detailed);
-    let remarks: String = outcome.lines.iter().map(|line| format!("\n  {}", visible(line))).collect();
+    let remarks: String = outcome.lines.iter().map(|line| format!("\n  {}", printable(line))).collect();
     (!unmet.is_empty()).then(|| format!("not as expected{unmet}{remarks}"))
 }
 
@@ -357,10 +355,14 @@ fn unmet(outcome: &Outcome, detailed: usize) -> String {
     let mut message = String::new();
     for result in &outcome.results {
         let (Judgement::Unmet(reason) | Judgement::Cut(reason)) = &result.judgement else { continue };
-        let _ =
-            write!(message, "\n  {}: {}", visible(&titled(&result.property, &result.text)), visible(reason));
+        let _ = write!(
+            message,
+            "\n  {}: {}",
+            printable(&titled(&result.property, &result.text)),
+            printable(reason)
+        );
         for sentence in result.sentence.iter().flat_map(|sentence| sentence.lines()) {
-            let _ = write!(message, "\n    {}", visible(sentence));
+            let _ = write!(message, "\n    {}", printable(sentence));
         }
         let _ = match result.trace.as_ref().map(|file| (file, Trace::load(file))) {
             Some((file, Ok(trace))) => {
@@ -400,10 +402,10 @@ fn searched(outcome: &Outcome) -> String {
     let met = outcome.results.iter().filter(|result| result.judgement == Judgement::Met);
     parts.extend(
         met.filter(|result| result.conclusion == Conclusion::Violated)
-            .filter_map(|result| result.sentence.as_deref().map(|why| visible(why).to_string())),
+            .filter_map(|result| result.sentence.clone()),
     );
     parts.extend(outcome.lines.iter().filter(|line| !caveats::is_caveat(line)).cloned());
-    parts.join(" · ")
+    Vec::from_iter(parts.iter().map(|part| printable(part))).join(" · ")
 }
 
 /// Formats the states that disprove an assumption of the search: determinism, a correct `Hash`, or symmetry.
@@ -429,7 +431,7 @@ where
             let _ = write!(text, "\n  two states {what}:\n    {one:?}\n    {other:?}");
         }
     }
-    text
+    Vec::from_iter(text.split('\n').map(printable)).join("\n")
 }
 
 /// A property that fails, with the message if the failure is a panic.
@@ -456,7 +458,7 @@ pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Pat
     let written = Written::by_this_test();
     let validation = match validator.validate(files) {
         Ok(validation) => validation,
-        Err(error) => panic!("{}", visible(&error.to_string())),
+        Err(error) => panic!("{}", printable(&error.to_string())),
     };
     let Some(trace) = &validation.trace else {
         caveats::show_all(validation.caveats.iter().map(String::as_str));
@@ -466,10 +468,7 @@ pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Pat
     let name = test_name().unwrap_or_else(|| validator.name().to_owned());
     let file = folder().join(file_name(&["validate", &name]) + ".itf.json");
     written.add(&file);
-    match trace.save(&file) {
-        Ok(()) => panic!("{validation}{}", look(trace, &file)),
-        Err(error) => panic!("{validation}\n  its trace was not written: {error}"),
-    }
+    panic!("{validation}{}", save(trace, &file));
 }
 
 fn about<M: Spec>() -> CheckInfo {
@@ -481,61 +480,6 @@ fn about<M: Spec>() -> CheckInfo {
         expect: "holds".to_owned(),
         ..CheckInfo::default()
     }
-}
-
-/// The steps of a run as text, with the variables that each step changes.
-pub(crate) fn steps_of(trace: &Trace, detailed: usize) -> String {
-    let mut text = String::new();
-    let Some(harness) = &trace.harness else { return text };
-    let first_detailed = harness.steps.len().saturating_sub(detailed);
-    if first_detailed > 1 {
-        let _ = write!(text, "\n  (the changes are shown from step {first_detailed} on)");
-    }
-    let mut before = None;
-    for (index, (step, state)) in harness.steps.iter().zip(trace.states.iter()).enumerate() {
-        if let Some(heading) = loop_heading(trace, index) {
-            let _ = write!(text, "\n  {heading}");
-        }
-        if index > 0 {
-            let _ = write!(text, "\n  {index:>4}  {}", visible(&step.label));
-            if let Some(actions) = step.refines.as_deref().filter(|actions| *actions != "stutter") {
-                let _ = write!(text, "\n          specification: {}", visible(actions));
-            }
-        }
-        let is_detailed = index >= first_detailed;
-        let logs = step.extra.get(LOGS).and_then(|logs| logs.as_array()).filter(|_| is_detailed);
-        for line in logs.into_iter().flatten() {
-            let words = ["level", "place", "text"].map(|key| line[key].as_str().unwrap_or_default());
-            let _ = write!(text, "\n          {}", visible(words.join(" ").trim()));
-        }
-        for change in
-            before.iter().filter(|_| is_detailed).flat_map(|before| step_changes(before, &state, &[]))
-        {
-            let _ = write!(text, "\n          {}", visible(&change.to_string()));
-        }
-        before = Some(state);
-    }
-    for line in ending(trace) {
-        let _ = write!(text, "\n  {}", visible(&line));
-    }
-    text
-}
-
-/// Writes an HTML page next to the trace file, and returns the message line that points to it.
-pub(crate) fn look(trace: &Trace, file: &Path) -> String {
-    let page = page_of(file);
-    let trace = explorer::with_test(&Registry::new("", ""), trace);
-    match std::fs::write(&page, explorer::page(&trace, explorer::MAX_PAGE_BYTES)) {
-        Ok(()) => format!("\n  look at it in a browser: {}", page.display()),
-        Err(error) => {
-            format!("\n  the trace is in {}, but its page was not written: {error}", file.display())
-        }
-    }
-}
-
-fn page_of(trace: &Path) -> PathBuf {
-    let name = trace.to_string_lossy();
-    PathBuf::from(format!("{}.html", name.strip_suffix(".itf.json").unwrap_or(&name)))
 }
 
 /// The folder, such as `target/debug`, in which cargo has built the running program.

@@ -5,7 +5,7 @@ use crate::history::{Entry, Event, EventOf, Origin};
 use crate::instance::Instance;
 use crate::packet::{Packet, with_content};
 use crate::program::{Output, OutputOf, Program};
-use quorate::machine::{Effects, Input, Labelled, Machine, NodeId};
+use quorate::machine::{Effect, Effects, Input, Labelled, Machine, NodeId};
 use quorate::world::timed::step_time;
 use serde::{Deserialize, Serialize, Serializer};
 use std::fmt::{self, Debug};
@@ -71,7 +71,7 @@ impl<P: Program> Machine for Hosted<P> {
             Input::Request { id, request } => Event::Request(id, request),
         };
         if matches!(input, Event::Start | Event::Tick) {
-            effects.set_timer(Tick);
+            effects.push(Effect::SetTimer(Tick));
         }
 
         let mut outputs = self.catch_up();
@@ -141,7 +141,7 @@ impl<P: Program> Hosted<P> {
         // A start has no predecessor that would remember its outputs, so the next step always replays it.
         let is_audited = last
             .is_some_and(|last| last.input == Event::Start || last.digest[0].is_multiple_of(REPLAY_ONE_IN));
-        let (instance, replayed) = match last.and_then(Instance::unpark) {
+        let (mut instance, replayed) = match last.and_then(Instance::unpark) {
             Some(instance) if !is_audited => (instance, &[][..]),
             _ => (Instance::new(Arc::clone(&self.origin)), &self.history[..]),
         };
@@ -171,13 +171,13 @@ impl<P: Program> Hosted<P> {
 
         for output in outputs {
             match output {
-                Output::Send(to, packet) => effects.send(to, packet),
-                Output::Reply(id, response) => effects.reply(id, response),
-                Output::Publish(notice) => effects.publish(notice),
-                Output::Write(write) => effects.persist(write),
+                Output::Send(to, packet) => effects.push(Effect::Send { to, message: packet }),
+                Output::Reply(id, response) => effects.push(Effect::Reply { id, response }),
+                Output::Publish(notice) => effects.push(Effect::Publish(notice)),
+                Output::Write(write) => effects.push(Effect::Persist(write)),
                 Output::Sync(number) => {
-                    effects.barrier();
-                    effects.send(self.origin.id, Packet::Synced(number));
+                    effects.push(Effect::Barrier);
+                    effects.push(Effect::Send { to: self.origin.id, message: Packet::Synced(number) });
                 }
             }
         }

@@ -31,6 +31,8 @@ pub(crate) type Outcome<P> = Result<Vec<OutputOf<P>>, String>;
 pub(crate) struct Instance<P: Program> {
     inputs: Sender<(Vec<EventOf<P>>, Logs)>,
     outcomes: Receiver<Vec<Outcome<P>>>,
+    /// Whether every step so far was captured. Otherwise a task may be in a span whose fields nobody has read.
+    knows_spans: bool,
     _alive: oneshot::Receiver<()>,
 }
 
@@ -65,20 +67,23 @@ impl<P: Program> Instance<P> {
             };
             for (mut batch, logs) in batches {
                 let last = batch.pop();
+                let replay = if batch.is_empty() { None } else { logs.for_replay() };
+                let entered = replay.as_ref().map(Logs::enter);
                 let mut outcomes: Vec<_> = batch.into_iter().map(&mut step).collect();
+                drop(entered);
 
                 let entered = logs.enter();
                 outcomes.extend(last.map(&mut step));
-                // A capture ends only when its last handle is gone.
-                drop((entered, logs));
+                drop(entered);
                 let _ = results.send(outcomes);
             }
         });
-        Instance { inputs, outcomes, _alive: alive }
+        Instance { inputs, outcomes, knows_spans: true, _alive: alive }
     }
 
     /// Takes one step for each input. The last logs where the caller does; the others are a replay, and log nothing.
-    pub(crate) fn run(&self, inputs: Vec<EventOf<P>>) -> Vec<Outcome<P>> {
+    pub(crate) fn run(&mut self, inputs: Vec<EventOf<P>>) -> Vec<Outcome<P>> {
+        self.knows_spans &= Logs::current().is_captured();
         let _ = self.inputs.send((inputs, Logs::current()));
         match self.outcomes.recv_timeout(P::REAL_TIME_LIMIT) {
             Ok(outcomes) => outcomes,
@@ -102,14 +107,14 @@ impl<P: Program> Instance<P> {
         });
     }
 
-    /// Takes the instance that was parked after `last`, if it is still there.
+    /// Takes the instance that was parked after `last`, if it is still there and fit for the next step.
     pub(crate) fn unpark(last: &Arc<Entry<P>>) -> Option<Self> {
         PARKED.with_borrow_mut(|parked| {
             let index = parked.iter().position(|any| {
                 any.downcast_ref::<Parked<P>>().is_some_and(|(_, entry)| Arc::ptr_eq(entry, last))
             })?;
             let (instance, _) = *parked.remove(index)?.downcast::<Parked<P>>().ok()?;
-            Some(instance)
+            (instance.knows_spans || !Logs::current().is_captured()).then_some(instance)
         })
     }
 }

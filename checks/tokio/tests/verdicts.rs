@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{Instant, timeout};
+use tracing::Instrument;
 
 const CLIENT: NodeId = NodeId(0);
 const SERVER: NodeId = NodeId(1);
@@ -125,4 +126,24 @@ fn a_step_has_its_own_logs_and_none_of_the_replay_before_it() {
     let place = format!("request 3: panics at {}:{}", file!(), line!() - 4);
     let message = assert_panics(&[&place], || quorate::test::complete(world));
     assert_eq!(["got 1", "got 2"].map(|line| message.matches(line).count()), [1, 1], "{message}");
+}
+
+#[test]
+fn a_step_logs_in_a_span_that_an_earlier_step_has_opened() {
+    async fn main(io: Io<Script>) {
+        for _ in 0..2 {
+            tokio::time::sleep(<Script as quorate_tokio::Program>::TICK).await;
+            tracing::info!("wakes");
+        }
+        io.publish("done".to_owned());
+    }
+
+    let script =
+        Script::new(|io| Box::pin(async { main(io).instrument(tracing::info_span!("task", id = 7)).await }));
+    let world = scope(1, script).timer(Tick, 3).claim(|claims| {
+        claims.always("silent", "there is no notice", |_, world| world.ghost().0.is_empty());
+    });
+    let message = quorate::foreign::caught(|| drop(quorate::test::complete(world))).unwrap_err();
+    assert_eq!(message.matches("task{id=7}: wakes").count(), 2, "{message}");
+    assert!(!message.contains("set_timer"), "the adapter's own lines are not shown: {message}");
 }

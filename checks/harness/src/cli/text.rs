@@ -2,6 +2,7 @@
 //! `--verbose`, `brief.rs` summarizes the expected results instead.
 
 use super::paint::Paint;
+use crate::escape::abridged;
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Expect, Judgement, PropertyResult};
 use std::ops::Range;
@@ -73,7 +74,7 @@ pub(super) fn below(result: &PropertyResult, paint: Paint) -> Vec<String> {
     let unmet = !matches!(result.judgement, Judgement::Met);
     let mut lines = Vec::new();
     if let (Some(sentence), true) = (&result.sentence, broken || unmet || result.trace.is_none()) {
-        lines.extend(sentence.lines().map(|line| format!("      {line}")));
+        lines.extend(sentence.lines().map(|line| format!("      {}", abridged(line))));
     }
     if let Judgement::Unmet(reason) = &result.judgement {
         lines.extend(reason.lines().skip(1).map(|line| format!("      {line}")));

@@ -5,10 +5,10 @@ use super::names::suggestions;
 use super::out::Out;
 use super::paint::Paint;
 use super::{Failure, fail};
+use crate::escape::{abridged, visible};
 use crate::plural::plural;
 use crate::registry::{LiveModel, Registry, TEST, TRACES};
-use crate::stated::titled;
-use crate::trace::{Origin, PlainRun, Trace, ending, loop_heading, markdown, step_changes};
+use crate::trace::{Listing, Origin, PlainRun, Row, Trace, excerpts, loop_heading, markdown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ pub(super) fn replay(
     let (path, trace) = find(Path::new(named), traces)?;
     known_variables(&trace, hide)?;
     trace.notices.iter().for_each(|notice| out.line(paint.warn(notice)));
-    out.line(paint.strong(&trace.description));
+    out.line(paint.strong(&abridged(&trace.description)));
     print_steps(&trace, hide, out, paint);
     let kind = trace.harness.as_ref().map(|harness| harness.check.kind.as_str());
     let model = match model_of(registry, &trace) {
@@ -105,23 +105,17 @@ fn print_steps(trace: &Trace, hide: &[String], out: &mut Out<'_>, paint: Paint) 
     };
     let check = &harness.check;
     out.line(paint.faint(&format!("{} {} · {} · {}", check.protocol, check.model, check.kind, check.scope)));
-    let mut before = None;
-    for (index, (step, state)) in harness.steps.iter().zip(trace.states.iter()).enumerate() {
-        let violated = harness.properties.iter().filter(|row| {
-            let value = row.values.as_bytes();
-            let was = index.checked_sub(1).and_then(|before| value.get(before));
-            value.get(index) == Some(&b'F') && was != Some(&b'F')
+    for row in (Listing { hide, ..Listing::WHOLE }).rows(trace) {
+        out.line(match row {
+            Row::Heading(text) => paint.strong(text),
+            Row::Step { index, text, violated } => {
+                let marks: String = violated.iter().map(|title| paint.bad(&format!("  ✗ {title}"))).collect();
+                format!("{index:>4}  {text}{marks}")
+            }
+            Row::Detail(text) => paint.faint(&format!("        {text}")),
+            Row::Note(text) => text,
         });
-        let violated: Vec<String> =
-            violated.map(|row| paint.bad(&format!("  ✗ {}", titled(&row.name, &row.text)))).collect();
-        loop_heading(trace, index).into_iter().for_each(|heading| out.line(paint.strong(heading)));
-        out.line(format!("{index:>4}  {}{}", harness.caption(step), violated.concat()));
-        for change in before.iter().flat_map(|before| step_changes(before, &state, hide)) {
-            out.line(paint.faint(&format!("        {change}")));
-        }
-        before = Some(state);
     }
-    ending(trace).into_iter().for_each(|line| out.line(line));
 }
 
 /// Verifies each trace file against its model. Returns the highest exit code among the files.
@@ -171,7 +165,8 @@ pub(super) fn export(
     hide: &[String],
 ) -> Result<u8, Failure> {
     let (_, trace) = find(path, Path::new(TRACES))?;
-    let text = match output.extension().and_then(|ending| ending.to_str()) {
+    let extension = output.extension().and_then(|ending| ending.to_str());
+    let text = match extension {
         Some("md") => known_variables(&trace, hide).map(|()| markdown(&trace, hide))?,
         _ if !hide.is_empty() => return Err(fail("--hide applies only to Markdown (.md)".to_owned())),
         Some("rs") => {
@@ -180,7 +175,7 @@ pub(super) fn export(
             model.to_rust(&trace).map_err(|error| fail(format!("{}: {error}", path.display())))?
         }
         Some("html") => super::explore::page(registry, &trace),
-        Some("json") => trace.to_json(),
+        Some("json") => excerpts::for_writing(&trace).to_json(),
         _ => {
             let problem = "expected a file name that ends in .html, .rs, .md or .json";
             return Err(fail(format!("{}: {problem}", output.display())));
@@ -190,6 +185,10 @@ pub(super) fn export(
     folder
         .and_then(|()| std::fs::write(output, text))
         .map_err(|error| fail(format!("{}: {error}", output.display())))?;
+
+    if let Some(notice) = excerpts::notice(&trace).filter(|_| matches!(extension, Some("html" | "json"))) {
+        eprintln!("{} {notice}", visible(&output.to_string_lossy()));
+    }
     Ok(0)
 }
 

@@ -3,7 +3,7 @@
 use crate::registry::Registry;
 use crate::sorting::inserted;
 use crate::trace::export::to_rust;
-use crate::trace::{Delivery, EXCERPTS, Harness, INCIDENTS, PANIC, Trace};
+use crate::trace::{Delivery, EXCERPTS, Harness, INCIDENTS, PANIC, Trace, excerpts};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use std::io::Write;
@@ -35,7 +35,10 @@ pub fn with_test(registry: &Registry, trace: &Trace) -> Trace {
 }
 
 /// Embeds `trace` in the page, giving one file that works offline. `max_bytes` limits its size.
+///
+/// The page has the source that the trace quotes, unless the environment variable `QUORATE_NO_SOURCE` is 1.
 pub fn page(trace: &Trace, max_bytes: usize) -> String {
+    let trace = &*excerpts::for_writing(trace);
     let whole = with(&trace.to_json(), "");
     if whole.len() <= max_bytes {
         return whole;

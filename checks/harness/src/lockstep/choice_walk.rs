@@ -73,8 +73,9 @@ impl<'m, M: Spec<Action: Clone>> Walker<'m, M> {
             let Some((action, next)) = self.choose(run.last(), *choice) else { return Halt::Over };
 
             let broken = self.judge(&|claim| claim.over_step(model, run.last(), &action, &next));
-            let broken = broken.or(self.judge(&|claim| claim.at_state(model, &next)));
+            // If a claim panics in the new state, the run must end there.
             run.steps.push((action, next));
+            let broken = broken.or(self.judge(&|claim| claim.at_state(model, run.last())));
             if let Some(broken) = broken {
                 return Halt::Broken(broken);
             }

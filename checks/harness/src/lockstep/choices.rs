@@ -4,12 +4,13 @@ use super::cases::{Family, MergedRemarks, Value, nothing};
 use super::choice_walk::{Halt, Walker, begin, is_about_ends};
 use super::kind_counts::KindCounts;
 use crate::caveats;
-use crate::escape::visible;
+use crate::escape::printable;
 use crate::faults::faults_among;
 use crate::guard::{culprit, quietly};
 use crate::plural::plural;
 use crate::stated;
 use crate::steps::{self, Same};
+use crate::trace::NO_PANIC;
 use crate::verdict::Run;
 use proptest::strategy::{SBoxedStrategy, Strategy};
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
@@ -84,15 +85,17 @@ where
 pub(crate) struct Failure<M: Spec> {
     /// The reason, ready to print.
     pub(crate) text: String,
-    /// The violated claim and the shrunk run, if the failure is a violation.
+    /// The violated claim and the shrunk run, if the failure is a violation. A panic violates [`NO_PANIC`].
     pub(crate) broken: Option<(&'static str, Run<M>)>,
+    /// The message of that panic.
+    pub(crate) panic: Option<String>,
     /// The shrunk value of a family's strategy.
     pub(crate) drawn: Option<Value>,
 }
 
 impl<M: Spec> From<String> for Failure<M> {
     fn from(text: String) -> Self {
-        Failure { text, broken: None, drawn: None }
+        Failure { text, broken: None, panic: None, drawn: None }
     }
 }
 
@@ -215,7 +218,10 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
     fn try_cases(&self, shortest: usize, totals: &mut Totals) -> Result<(), Failure<M>> {
         let seed = self.choices.seed;
         let values = self.family.map_or_else(nothing, |family| family.strategy.clone());
-        let mut walk = |value: &Value, list: &[u16]| self.case(value, list, totals).1;
+        let mut walk = |value: &Value, list: &[u16]| {
+            let (_, walked) = self.case(value, list, totals);
+            walked.map_err(|message| format!("{} panics: {message}", culprit(self.model.runs_code())))
+        };
         let (found, (value, list)) = match try_lists(self.choices, values, shortest, &mut walk) {
             Ok(()) => return Ok(()),
             Err(TestError::Abort(reason)) => return Err(format!("seed {seed}: {reason}").into()),
@@ -224,14 +230,18 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
 
         let (run, walked) = self.case(&value, &list, totals);
         let drawn = self.family.map(|_| value);
+        let found = printable(found.message());
         let mut text = match &drawn {
-            Some(value) => format!("{found}; seed {seed}, shrunk case {value:?}\n"),
+            Some(value) => {
+                format!("{found}; seed {seed}, shrunk case {}\n", printable(&format!("{value:?}")))
+            }
             None => format!("{found}; seed {seed}, shrunk choices {list:?}\n"),
         };
         for (at, action) in run.iter().flat_map(Run::actions).enumerate() {
-            text.push_str(&format!("{:>4}  {}\n", at + 1, visible(&format!("{action:?}"))));
+            text.push_str(&format!("{:>4}  {}\n", at + 1, printable(&format!("{action:?}"))));
         }
-        Err(Failure { text, broken: walked.ok().flatten().zip(run), drawn })
+        let property = walked.clone().unwrap_or(Some(NO_PANIC));
+        Err(Failure { text, broken: property.zip(run), panic: walked.err(), drawn })
     }
 
     /// Runs one case. There is no run if the model cannot be built or started.
@@ -260,7 +270,7 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             }
             halt.broken()
         });
-        (started, halt.map_err(|message| format!("{} panics: {message}", culprit(self.model.runs_code()))))
+        (started, halt)
     }
 }
 
@@ -294,7 +304,7 @@ fn unfinished(ends: &[&str], cut: u64, choices: Choices) -> Option<String> {
     stated::not_evaluated(ends, &why).filter(|_| cut > 0)
 }
 
-/// The result of running one list of choices: the violated claim, if any, or a sentence about a panic.
+/// The result of running one list of choices: the violated claim, if any, or the message of a panic.
 type Walked = Result<Option<&'static str>, String>;
 
 /// Tries random lists of at least `shortest` choices, and shrinks one that fails. Not generic over the model, so

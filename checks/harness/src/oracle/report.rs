@@ -3,7 +3,7 @@
 use super::judge::{Failure, Shown};
 use super::observer::Reported;
 use super::receipt::Receipt;
-use crate::escape::{file_name, visible};
+use crate::escape::{file_name, printable};
 use crate::plural::plural;
 use crate::refine::REFINES;
 use crate::registry::{
@@ -73,7 +73,7 @@ impl Totals {
 
     /// Records a failure, and returns its message.
     pub(super) fn fail(&mut self, reason: String) -> String {
-        visible(self.failure.insert(reason)).into_owned()
+        printable(self.failure.insert(reason))
     }
 
     /// Keeps the message of a failure until it is received.
@@ -118,7 +118,7 @@ impl Totals {
         format!(
             "{}\n  No allowed order of the steps gets further than this one:{steps}\n  the model's state: {}{page}",
             self.fail(reason),
-            visible(&state)
+            printable(&state)
         )
     }
 

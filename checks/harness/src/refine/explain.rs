@@ -1,6 +1,7 @@
 //! Explains in words why a step of the code is not a step of its specification.
 
 use super::Mismatch;
+use crate::escape::shortened;
 use crate::plural::plural;
 use crate::sorting::SharedSort;
 use crate::trace::{Change, changes, from_debug, show};
@@ -148,10 +149,7 @@ fn subject(change: &Change) -> &str {
 }
 
 fn truncated(text: &str) -> String {
-    match text.char_indices().nth(WIDTH) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
+    shortened(text, WIDTH).into_owned()
 }
 
 #[cfg(test)]

@@ -43,7 +43,6 @@ mod on_extended;
 mod on_timed;
 mod on_world;
 mod shadow;
-mod sources;
 mod spec;
 mod unanswered;
 mod walk;

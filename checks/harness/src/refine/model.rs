@@ -293,7 +293,7 @@ impl<R: Mapping> Refinement<R> {
 
         let is_allowed = |state: &&State<R>| {
             let mut walk = self.walk_from(Cow::Owned(self.abstraction(state)));
-            walk.take(refused.clone());
+            walk.take_unlocated(refused.clone());
             walk.refused().is_none()
         };
 

@@ -7,8 +7,9 @@
 //! actor's line in a diagram.
 
 use super::model::Refinement;
-use super::{Mapping, Mismatch, Performed, explain::disabling_changes, lifted, sources};
+use super::{Mapping, Mismatch, Performed, explain::disabling_changes, lifted};
 use crate::guard::quietly;
+use crate::source;
 use crate::trace::from_debug;
 use quorate_spec::{
     Actor, Claims, Counterpart, Diagram, DiagramMessage, Fairness, Kind, OfStep, Reason, Remarks, Shape, Spec,
@@ -286,7 +287,7 @@ impl<R: Mapping> Spec for Refinement<R> {
         Some(disabling_changes(step, images.map(|image| from_debug(&image))))
     }
 
-    /// For a violation of `refines`: the specification's action, and the line of the mapping that takes it.
+    /// For a violation of `refines`: the line of the mapping that takes the specification's action.
     fn sources(
         &self,
         claim: &str,
@@ -296,11 +297,9 @@ impl<R: Mapping> Spec for Refinement<R> {
             return Vec::new();
         }
 
-        let walk = self.walk(before, action, after);
-        let action = walk.refused().map(|(refused, _)| refused).or(walk.taken().last());
-        let kind = action.map(|action| self.mapping().specification().kind(action));
-        let claims: Vec<_> = self.abstract_claims().iter().map(|claim| claim.place()).collect();
-        sources::of_step(kind, &claims, walk.place.unwrap_or(self.place))
+        // A mapping that only names its actions runs no line that could be recorded.
+        let place = self.walk(before, action, after).place;
+        Vec::from_iter(place.map(|at| ["the mapping".to_owned(), source::place(at.file(), at.line())]))
     }
 
     fn is_same(&self, one: &Self::State, other: &Self::State) -> bool {

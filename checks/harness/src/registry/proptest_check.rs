@@ -266,6 +266,14 @@ where
     M::State: Clone + Hash + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
+    if failure.panic.is_some() && failure.broken.is_some() {
+        // No check expects a panic, whatever it expects of its own property.
+        let no_panic = PropertyResult::no_panic(live.identity());
+        result.property = no_panic.property;
+        result.text = no_panic.text;
+        result.expect = Expect::Holds;
+    }
+
     let broken = failure.broken.filter(|(id, _)| result.expect == Expect::Holds || *id == result.property);
     let Some((id, run)) = broken else {
         let (reason, steps) = failure.text.split_once('\n').unwrap_or((&failure.text, ""));
@@ -281,6 +289,7 @@ where
     result.triggers = 1;
     let about = CheckInfo {
         property: id.to_owned(),
+        panic: failure.panic,
         expect: result.expect.word().to_owned(),
         unmet: result.unmet(false),
         engine: "proptest".to_owned(),

@@ -1,8 +1,8 @@
 //! Regression tests that replay a run on a model that they build.
 
-use super::{LIMITS, about, steps_of};
+use super::{LIMITS, Written, about, folder, save, short_name, steps_of, test_name};
 use crate::engine::{Ended, Options, Stop, search};
-use crate::escape::visible;
+use crate::escape::{file_name, printable};
 use crate::steps;
 use crate::trace::{CheckInfo, Form, NO_PANIC, Named, Recorder, offered};
 use crate::verdict::{Run, Verdict};
@@ -67,7 +67,7 @@ where
     }
 
     if let Ended::Panicked { message, .. } = &report.ended {
-        panic!("the search for {property} meets a panic: {}", visible(message));
+        panic!("the search for {property} meets a panic: {}", printable(message));
     }
     match report.finding(property).map(|finding| &finding.verdict) {
         Some(Verdict::Violated(run)) => fail(&Recorder::new(model, form), property, run),
@@ -77,7 +77,7 @@ where
         _ => panic!(
             "neither the exported run nor a search decides {property}: {}\n  run the check, and export its trace \
              again or delete this test",
-            visible(&report.summary())
+            printable(&report.summary())
         ),
     }
 }
@@ -185,5 +185,9 @@ where
 {
     let about = CheckInfo { property: property.to_owned(), ..about::<M>() };
     let trace = recorder.trace(&run.init, &run.steps, about);
-    panic!("{}{}", visible(&trace.description), steps_of(&trace, usize::MAX));
+
+    let name = test_name().unwrap_or_else(short_name::<M>);
+    let file = folder().join(file_name(&[&name, property]) + ".itf.json");
+    Written::by_this_test().add(&file);
+    panic!("{}{}{}", printable(&trace.description), steps_of(&trace, usize::MAX), save(&trace, &file));
 }

@@ -2,7 +2,7 @@
 
 use super::explore::{CHECKS, Turn};
 use super::steps_of;
-use crate::escape::visible;
+use crate::escape::printable;
 use crate::registry::{Check, Expect, Outcome, PropertyResult};
 use crate::trace::NO_PANIC;
 use std::cell::RefCell;
@@ -99,7 +99,7 @@ impl Rerun {
         let mut rows = walk.trace.harness.iter().flat_map(|harness| &harness.properties);
         let Some(row) = rows.find(|row| row.name == *property) else { return };
         if let Some(at) = row.values.find('F') {
-            let why = visible(row.why.get(&at).unwrap_or(&row.text));
+            let why = printable(row.why.get(&at).unwrap_or(&row.text));
             end(Some(format!(
                 "{property} is broken at step {at}: {why}{}",
                 steps_of(&walk.trace, usize::MAX)

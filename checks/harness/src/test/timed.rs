@@ -1,15 +1,19 @@
 //! Timed runs in a test.
 
 use super::explore::Turn;
-use super::{Written, folder, look, test_name};
+use super::report::listed;
+use super::{DETAILED, Written, folder, save, test_name};
 use crate::caveats;
-use crate::escape::{file_name, visible};
+use crate::escape::{file_name, printable};
 use crate::registry::TEST;
-use crate::trace::ending;
+use crate::trace::Listing;
 use crate::world::timed::{Plan, Report, Timed};
 use crate::world::{Checkable, Event, Ghost, UNNAMED, World};
 use quorate_spec::Spec;
 use std::path::PathBuf;
+
+/// A timed run has thousands of steps, so its message lists only this many final ones.
+const LISTED: usize = 40;
 
 /// Runs each plan, and panics unless every claim is triggered and holds. The message is that of [`Timed::explain`].
 ///
@@ -44,7 +48,7 @@ where
     assert!(gaps.is_empty(), "{}", gaps.join("; "));
 
     for line in format!("quorate: {report}").lines().filter(|line| !caveats::is_caveat(line.trim_start())) {
-        eprintln!("{line}");
+        eprintln!("{}", printable(line));
     }
     caveats::show(&report.caveats());
 
@@ -57,7 +61,7 @@ where
 
 impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Timed<M, G, S> {
     /// Shortens a plan, and saves its trace beside those of other tests. Returns the violation, the incidents that it needs,
-    /// and the path of a page that shows the run.
+    /// the last steps, and the path of a page that shows the run.
     pub fn explain(&self, plan: &Plan<M>) -> String {
         self.save(plan).0
     }
@@ -66,17 +70,15 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     fn save(&self, plan: &Plan<M>) -> (String, PathBuf) {
         let plan = self.shorten(plan);
         let mut text = match self.run(&plan).failures.pop() {
-            Some(failure) => visible(&failure.to_string()).to_string(),
+            Some(failure) => printable(&failure.to_string()),
             None => format!("seed {} violates no claim", plan.seed),
         };
         for line in self.describe(&plan) {
-            text += &format!("\n  {}", visible(&line));
+            text += &format!("\n  {}", printable(&line));
         }
 
         let mut trace = self.trace(&plan);
-        for line in ending(&trace) {
-            text += &format!("\n  {}", visible(&line));
-        }
+        text += &listed(&trace, Listing { steps: LISTED, detailed: DETAILED, hide: &[] });
 
         let name = test_name().unwrap_or_else(|| trace.source.clone());
         if let Some(harness) = &mut trace.harness {
@@ -88,10 +90,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
         let file = folder().join(format!("{}.itf.json", file_name(&[&name, &plan.seed.to_string()])));
         Written::by_this_test().add(&file);
-        text += &match trace.save(&file) {
-            Ok(()) => look(&trace, &file),
-            Err(error) => format!("\n  the trace was not written: {error}"),
-        };
+        text += &save(&trace, &file);
         (text, file)
     }
 }

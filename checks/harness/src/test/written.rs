@@ -1,6 +1,7 @@
 //! The traces that a test has written. Its next run removes them, so that a fixed test leaves no failure behind.
 
-use super::{folder, page_of, profile_folder};
+use super::report::page_of;
+use super::{folder, profile_folder};
 use crate::escape::file_name;
 use crate::registry::LastRun;
 use std::collections::BTreeSet;

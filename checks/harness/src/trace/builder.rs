@@ -3,8 +3,8 @@
 use super::explain::{MAX_EXPLAINED_STEPS, describe};
 use super::form::model_hash;
 use super::format::{
-    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, LOGS, Lane, PICKS, PropertyRow,
-    SCHEMA, Step, Trace,
+    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, Lane, PICKS, PropertyRow, SCHEMA,
+    Step, Trace,
 };
 use super::marks::{Intervals, Mark};
 use super::messages::Messages;
@@ -265,10 +265,10 @@ impl Written {
         self.steps.push(Step { kind, label, actor, recv, sends, drops, fault, refines, causes, ..step });
     }
 
-    /// Adds what the code has logged in the last step.
+    /// Adds what the code has logged in the last step, and its effects.
     fn log(&mut self, lines: Vec<Line>) {
-        if let Some(step) = self.steps.last_mut().filter(|_| !lines.is_empty()) {
-            step.extra.insert(LOGS.to_owned(), serde_json::json!(lines));
+        if let Some(step) = self.steps.last_mut() {
+            step.extra.extend(super::lines::fields(&lines));
         }
     }
 

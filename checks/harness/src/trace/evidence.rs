@@ -2,6 +2,7 @@
 
 use super::diff::{Change, elements, show, value_at};
 use super::format::{Evidence, Expected, Trace};
+use crate::escape::shortened;
 use crate::sorting::SharedSort;
 use serde_json::Value;
 
@@ -119,10 +120,7 @@ fn read(locations: &[Location], states: impl Iterator<Item = Value>) -> Vec<Evid
 }
 
 fn cut(text: String) -> String {
-    match text.char_indices().nth(WIDTH) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text,
-    }
+    shortened(&text, WIDTH).into_owned()
 }
 
 /// Formats the evidence for text output: `learned.0 is 1 since step 5, and learned.1 is 2 since step 6`. The

@@ -1,17 +1,29 @@
-//! Copies the source around each step, log line and panic into a trace, so that an exported page can show it.
+//! Copies the source around each step, effect, log line and panic into a trace, so that an exported page can show it.
 
-use super::format::{EXCERPTS, LOGS, PANIC, PLACE, Trace};
+use super::format::{EFFECTS, EXCERPTS, LOGS, PANIC, PLACE, Trace};
 use crate::source;
 use serde_json::{Map, Value, json};
+use std::borrow::Cow;
 
 /// The number of lines on each side of a place.
 const CONTEXT: usize = 5;
 
+/// An excerpt begins with the signature of its function, unless that is more than this many lines above the place.
+const MAX_LINES_ABOVE: usize = 40;
+
+/// The environment variable that leaves source out of traces and pages.
+const NO_SOURCE: &str = "QUORATE_NO_SOURCE";
+
+fn is_left_out() -> bool {
+    std::env::var_os(NO_SOURCE).is_some_and(|value| !value.is_empty() && value != "0")
+}
+
 pub(crate) fn add(trace: &mut Trace) {
-    let Some(harness) = &mut trace.harness else { return };
+    let Some(harness) = trace.harness.as_mut().filter(|_| !is_left_out()) else { return };
     let panic = harness.extra.get(PANIC);
-    let logs = harness.steps.iter().filter_map(|step| step.extra.get(LOGS)).chain(panic.map(|it| &it[LOGS]));
-    let placed = logs.filter_map(Value::as_array).flatten().chain(panic);
+    let steps = harness.steps.iter().map(|step| &step.extra).chain(panic.and_then(Value::as_object));
+    let lists = steps.flat_map(|step| [step.get(LOGS), step.get(EFFECTS)]).flatten();
+    let placed = lists.filter_map(Value::as_array).flatten().chain(panic);
     let of_steps = harness.steps.iter().filter_map(|step| step.extra.get(PLACE));
 
     let mut excerpts = Map::new();
@@ -25,11 +37,45 @@ pub(crate) fn add(trace: &mut Trace) {
     }
 }
 
+/// `trace` as it may be written to a file. It may have been recorded before source was to be left out.
+pub(crate) fn for_writing(trace: &Trace) -> Cow<'_, Trace> {
+    let mut trace = Cow::Borrowed(trace);
+    if is_left_out()
+        && has_source(&trace)
+        && let Some(harness) = &mut trace.to_mut().harness
+    {
+        harness.extra.remove(EXCERPTS);
+    }
+    trace
+}
+
+/// The predicate of a sentence that warns of the source in a page or a file of `trace`; `None` if it has none.
+pub(crate) fn notice(trace: &Trace) -> Option<String> {
+    (has_source(trace) && !is_left_out())
+        .then(|| format!("contains source code, with comments; {NO_SOURCE}=1 leaves that out"))
+}
+
+fn has_source(trace: &Trace) -> bool {
+    trace.harness.as_ref().is_some_and(|harness| harness.extra.contains_key(EXCERPTS))
+}
+
 fn excerpt(place: &str) -> Option<Value> {
     let (file, line) = source::split(place)?;
     let text = source::read(file)?;
+    let lines: Vec<&str> = text.lines().take(line.saturating_add(CONTEXT)).collect();
 
-    let skipped = line.saturating_sub(CONTEXT + 1);
-    let lines: Vec<&str> = text.lines().take(line.saturating_add(CONTEXT)).skip(skipped).collect();
-    Some(json!({ "first": skipped + 1, "lines": lines }))
+    let skipped = lines_before_excerpt(lines.get(..line)?);
+    Some(json!({ "first": skipped + 1, "lines": lines[skipped..] }))
+}
+
+/// The number of `lines` that precede the excerpt of the last one.
+fn lines_before_excerpt(lines: &[&str]) -> usize {
+    let mut above = lines.iter().enumerate().rev().take(MAX_LINES_ABOVE + 1);
+    let signature = above.find(|(_, line)| is_signature(line)).map(|(index, _)| index);
+    lines.len().saturating_sub(CONTEXT + 1).min(signature.unwrap_or(usize::MAX))
+}
+
+fn is_signature(line: &str) -> bool {
+    let is_qualifier = |word: &&str| word.starts_with("pub") || ["async", "const", "unsafe"].contains(word);
+    line.split_whitespace().find(|word| !is_qualifier(word)) == Some("fn")
 }

@@ -31,6 +31,9 @@ pub(crate) const SOURCES: &str = "sources";
 /// The key in [`Step::extra`] of the lines that the code logs, each with `level`, `text` and `place`.
 pub(crate) const LOGS: &str = "logs";
 
+/// The key in [`Step::extra`] of the effects that a machine makes, each with `method`, `text` and `place`.
+pub(crate) const EFFECTS: &str = "effects";
+
 /// The key in [`Step::extra`] of the file and line at which the code reports the step, or fails in it.
 pub(crate) const PLACE: &str = "src";
 
@@ -40,7 +43,7 @@ pub(crate) const PANIC: &str = "panic";
 /// The id of the property that a panic violates.
 pub(crate) const NO_PANIC: &str = "no-panic";
 
-/// The key in [`Harness::extra`] of the source around each place of a step, a log line or a panic.
+/// The key in [`Harness::extra`] of the source around each place of a step, an effect, a log line or a panic.
 pub(crate) const EXCERPTS: &str = "excerpts";
 
 /// The key in [`Harness::extra`] of a timed run's faults, each with `label`, and `from` and `to` in nanoseconds.
@@ -285,7 +288,8 @@ pub struct Step {
     /// computed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub necessary: Option<bool>,
-    /// Fields that are not verified: `logs`, `src`, a timed run's `time` and `idle`, and unknown fields (preserved as read).
+    /// Fields that are not verified: `logs`, `effects`, `src`, a timed run's `time` and `idle`, and unknown fields
+    /// (preserved as read).
     #[serde(flatten)]
     pub extra: Map<String, Value>,
 }

@@ -27,7 +27,7 @@
 //! | `format.rs` | the parts of a trace file |
 //! | `record.rs`, `builder.rs` | observe a model, and put the trace of a run together |
 //! | `form.rs`, `captured.rs`, `tree.rs`, `debug.rs` | turn states and actions into data |
-//! | `panic.rs`, `excerpts.rs` | the step that panics; the source around it and around each log line |
+//! | `panic.rs`, `lines.rs`, `excerpts.rs` | the step that panics; the logs and effects of each step; their source |
 //! | `origin.rs` | the test that wrote a trace |
 //! | `marks.rs`, `messages.rs` | track intervals and message deliveries |
 //! | `explain.rs`, `evidence.rs` | find the steps that a violation needs, and the values that cause it |
@@ -37,7 +37,7 @@
 //! | `verify.rs`, `tokens.rs` | replay a file, and compare all of it |
 //! | `minimise.rs`, `signature.rs` | shorten runs, and group equal failures |
 //! | `notation.rs`, `diff.rs` | the meaning of values, and the differences between two states |
-//! | `export.rs`, `markdown.rs` | tests in Rust, and Markdown |
+//! | `export.rs`, `markdown.rs`, `listing.rs` | tests in Rust, Markdown, and the steps in a terminal |
 //!
 //! Runs of more than 500 states store every hundredth state whole (under `states`). Under `harness.deltas` they have
 //! one entry per state: `null` for a whole one, otherwise the [`states::Edit`]s that produce it from the previous one.
@@ -60,6 +60,8 @@ mod format;
 mod growth;
 mod json;
 mod lasso;
+mod lines;
+mod listing;
 mod markdown;
 mod marks;
 mod messages;
@@ -83,7 +85,6 @@ mod write;
 pub(crate) use builder::shape_name;
 pub use captured::CaptureError;
 pub use debug::{from_debug, parse as parse_debug};
-pub(crate) use diff::step_changes;
 pub use diff::{Change, changes, show};
 pub use error::TraceError;
 pub use form::Form;
@@ -92,10 +93,11 @@ pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
-pub(crate) use format::{EXCERPTS, INCIDENTS, LOGS, NO_PANIC, PANIC, PLACE, SOURCES};
+pub(crate) use format::{EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, SOURCES};
 pub(crate) use growth::explain_growth;
 pub(crate) use json::text as decode_text;
-pub(crate) use lasso::{ending, loop_heading};
+pub(crate) use lasso::loop_heading;
+pub(crate) use listing::{Listing, Row};
 pub(crate) use markdown::markdown;
 pub(crate) use marks::Arrival;
 pub use marks::{Mark, MarksFn};

@@ -66,7 +66,11 @@ impl Panic {
         let panic = match self.step {
             Some(Diagram { label, actor, receives, .. }) => {
                 let message = receives.map(|message| json!({ "src": message.from, "label": message.label }));
-                json!({ "place": place, "label": label, "actor": actor, "message": message, "logs": self.logs })
+                let mut panic = json!({ "place": place, "label": label, "actor": actor, "message": message });
+                for (key, lines) in super::lines::fields(&self.logs) {
+                    panic[key] = lines;
+                }
+                panic
             }
             None => json!({ "place": place }),
         };

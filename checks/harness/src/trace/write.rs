@@ -1,10 +1,10 @@
 //! Writes a trace with one state, step or message per line, so that two traces can be compared by eye.
 
 use super::TraceError;
-use super::format::{ACTION_TAKEN, EXCERPTS, Harness, LOGS, PANIC, PICKS, SOURCE_LINE, Trace};
-use super::origin;
+use super::format::{ACTION_TAKEN, EFFECTS, EXCERPTS, Harness, LOGS, PANIC, PICKS, SOURCE_LINE, Trace};
 use super::states::Frame;
 use super::tree::{fields_of, write_canonical_record};
+use super::{excerpts, origin};
 use crate::sorting::inserted;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -48,7 +48,8 @@ impl Trace {
         out
     }
 
-    /// Writes the file, and creates missing folders.
+    /// Writes the file, and creates missing folders. The source that the trace quotes is left out if the environment
+    /// variable `QUORATE_NO_SOURCE` is 1.
     ///
     /// # Errors
     /// If the file cannot be written.
@@ -57,14 +58,16 @@ impl Trace {
         if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder).map_err(failed)?;
         }
+        let text = excerpts::for_writing(self).to_json();
+
         // Write directly to a device or a pipe, because renaming a temporary file over it would replace it.
         if path.exists() && !path.is_file() {
-            return std::fs::write(path, self.to_json()).map_err(failed);
+            return std::fs::write(path, text).map_err(failed);
         }
         // Write a temporary file and rename it, so that a reader of the folder never sees half a trace.
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let draft = path.with_file_name(format!(".{name}.{}", std::process::id()));
-        std::fs::write(&draft, self.to_json()).map_err(failed)?;
+        std::fs::write(&draft, text).map_err(failed)?;
         std::fs::rename(&draft, path).map_err(|source| {
             // Best-effort cleanup. Readers ignore a leftover temporary file.
             drop(std::fs::remove_file(&draft));
@@ -83,6 +86,7 @@ impl Trace {
             }
             for step in &mut harness.steps {
                 step.extra.remove(LOGS);
+                step.extra.remove(EFFECTS);
             }
         }
         digest(&named.to_json())[..12].to_owned()

@@ -73,7 +73,7 @@ fn the_timers_have_lanes_and_sentences() {
 }
 
 #[test]
-fn a_refinement_spells_ballots_one_way_and_points_to_the_action_and_the_mapping() {
+fn a_refinement_spells_ballots_one_way_and_points_to_the_mapping() {
     let folder = Folder::new();
     // The sources are looked up from the working directory.
     let traces = folder.path("traces");
@@ -98,6 +98,6 @@ fn a_refinement_spells_ballots_one_way_and_points_to_the_action_and_the_mapping(
             std::fs::read_to_string(format!("{}/../../../{file}", env!("CARGO_MANIFEST_DIR"))).unwrap();
         source.lines().nth(line.parse::<usize>().unwrap() - 1).unwrap().to_owned()
     };
-    assert!(line(0).contains("=> self.propose("), "{}", line(0));
-    assert!(line(1).contains("walk.take("), "{}", line(1));
+    assert!(line(0).contains("walk.take("), "{}", line(0));
+    assert_eq!(harness.extra["sources"].as_array().unwrap().len(), 1);
 }

@@ -6,6 +6,7 @@ use super::replay::{describe, follow};
 use super::run::{Choice, Detail, Failure, plural};
 use super::search::{Counts, Search, Stop};
 use super::setup::Subject;
+use quorate::escape::visible;
 use quorate::registry::{
     Check, Conclusion, Context, Expect, Identity, Judgement, Live, Outcome, Property, PropertyResult,
 };
@@ -204,8 +205,8 @@ pub(super) fn replay(subject: &Subject, file: &Path) -> bool {
 
     let run = describe(subject, &plan);
     if let Some(failure) = run.failure {
-        let steps: Vec<&str> = run.steps.iter().map(|step| step.diagram.label.as_str()).collect();
-        panic!("{}\n  {}", failure.text(), steps.join("\n  "));
+        let steps = Vec::from_iter(run.steps.iter().map(|step| visible(&step.diagram.label)));
+        panic!("{}\n  {}", visible(failure.text()), steps.join("\n  "));
     }
     true
 }

@@ -87,7 +87,11 @@ fn fail_alike(one: &Run, other: &Run) -> bool {
         (Some(Failure::Panic(one)), Some(Failure::Panic(other))) => {
             place(one) == place(other) && words(one) == words(other)
         }
-        (Some(Failure::Unfinished(one)), Some(Failure::Unfinished(other))) => one == other,
+        (Some(Failure::Unfinished(one)), Some(Failure::Unfinished(other))) => {
+            // A shorter run may leave fewer clients waiting besides the first.
+            one.split(" never finishes").next() == other.split(" never finishes").next()
+                && one.rsplit(": ").next() == other.rsplit(": ").next()
+        }
         _ => false,
     }
 }

@@ -266,7 +266,8 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let world = &self.scheduler.world;
         let time = self.scheduler.now;
         let logs = tape.logs.take();
-        let weight = if logs.is_empty() { weight } else { weight.min(Weight::Change) };
+        // A step that logs is worth showing. Effects are not enough, since an idle step sends too.
+        let weight = if logs.iter().all(|line| line.is_effect) { weight } else { weight.min(Weight::Change) };
 
         let frame = |kind: Kind, diagram, is_idle, logs| {
             let state =

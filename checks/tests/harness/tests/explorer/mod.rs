@@ -3,9 +3,11 @@
 mod browser;
 
 mod drive;
+mod failures;
 mod live;
 mod lock;
 mod overview;
+mod places;
 mod requests;
 pub(crate) mod steps;
 mod stored;

@@ -94,9 +94,12 @@ pub(crate) fn failure<T>(test: impl FnOnce() -> T) -> (String, Trace) {
     (message, Trace::load(file.as_ref()).unwrap())
 }
 
-/// The line of source that a log line or a panic points to.
-fn source<'h>(harness: &'h Harness, item: &Value) -> &'h str {
-    harness.extra["excerpts"][item["place"].as_str().unwrap()]["lines"][5].as_str().unwrap().trim()
+/// The line of source that a log line, an effect or a panic points to.
+pub(super) fn source<'h>(harness: &'h Harness, item: &Value) -> &'h str {
+    let place = item["place"].as_str().unwrap();
+    let line: u64 = place.rsplit_once(':').unwrap().1.parse().unwrap();
+    let excerpt = &harness.extra["excerpts"][place];
+    excerpt["lines"][(line - excerpt["first"].as_u64().unwrap()) as usize].as_str().unwrap().trim()
 }
 
 #[test]
@@ -163,9 +166,9 @@ fn a_panic_is_a_step_with_its_place_and_its_logs() {
     }
 }
 
-const SECOND: Duration = Duration::from_secs(1);
+pub(super) const SECOND: Duration = Duration::from_secs(1);
 
-fn timed() -> Timed<Shop> {
+pub(super) fn timed() -> Timed<Shop> {
     Timed::new(shop(2, Vec::new())).timers(|_, (), _| SECOND / 8)
 }
 

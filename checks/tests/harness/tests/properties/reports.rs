@@ -249,7 +249,9 @@ fn a_failed_assertion_of_production_code_names_the_code() {
         panic_of(|| quorate::test::check(lockstep)),
     ];
     for message in messages {
-        assert!(message.contains("the code panic") && !message.contains("the model"), "{message}");
+        let names_the_code =
+            message.contains("the code panic") || message.contains("the checked code panics");
+        assert!(names_the_code && !message.contains("the model"), "{message}");
     }
 }
 

@@ -109,6 +109,8 @@ impl Process {
             "blocking".to_owned()
         });
         #[cfg(tokio_unstable)]
+        super::tasks::note_spawns(&mut builder, host);
+        #[cfg(tokio_unstable)]
         let steering = super::tasks::Steering::install(&mut builder, host, seed);
 
         kernel(|kernel| kernel.is_building_runtime = true);
@@ -156,5 +158,12 @@ impl Process {
             Poll::Pending
         }));
         SUPERVISOR.take();
+
+        let count = self.runtime.metrics().num_alive_tasks();
+        kernel(|kernel| {
+            if kernel.alive().is_ok() {
+                kernel.hosts[self.host].process.task_count = count;
+            }
+        });
     }
 }

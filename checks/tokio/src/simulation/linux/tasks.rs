@@ -1,9 +1,9 @@
-//! Preempts tasks and steers `select!`, from tokio's unstable hooks around each poll.
+//! Preempts tasks and steers `select!`, from tokio's unstable hooks around each poll. Other hooks list the live tasks.
 //!
 //! A task yields when its cooperative budget is used up, so spending a part of that budget preempts it. `select!`
 //! starts at a random branch: a twin runtime with the same seed reveals the coming draws, and a deviation skips some.
 
-use super::current::kernel;
+use super::current::{kernel, try_kernel};
 use super::kernel::{Kernel, Place};
 use crate::runtime::seeded_builder;
 use crate::simulation::run::{Deviation, Failure, HostId, plural};
@@ -54,6 +54,24 @@ impl Steering {
         }
         DRAWS.set(twin.block_on(async { (0..count).map(|_| draw()).collect() }));
     }
+}
+
+/// Keeps the list of a host's live tasks, for the report of a deadlock.
+pub(super) fn note_spawns(builder: &mut Builder, host: HostId) {
+    if !kernel(|kernel| kernel.journal.logs.is_captured()) {
+        return;
+    }
+
+    builder.on_task_spawn(move |task| {
+        try_kernel(|kernel| {
+            if kernel.alive().is_ok() {
+                kernel.hosts[host].process.tasks.push((task.id(), task.spawned_at()));
+            }
+        });
+    });
+    builder.on_task_terminate(move |task| {
+        try_kernel(|kernel| kernel.hosts[host].process.tasks.retain(|(id, _)| *id != task.id()));
+    });
 }
 
 fn draw() -> u32 {

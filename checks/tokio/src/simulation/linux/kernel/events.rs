@@ -334,7 +334,11 @@ impl Kernel {
                 "statics and shared memory survive a simulated crash, so create the lock inside the host",
             );
         }
-        self.journal.fail(Failure::Unfinished(format!("{} never finishes: {reason}", self.caller())));
+
+        let others: String =
+            self.waiting_clients().iter().skip(1).map(|name| format!(", nor does {name}")).collect();
+        self.log_waiters();
+        self.journal.fail(Failure::Unfinished(format!("{} never finishes{others}: {reason}", self.caller())));
         None
     }
 

@@ -5,6 +5,7 @@ use super::threads::ThreadId;
 use crate::simulation::run::{Bytes, Millis, Names};
 use std::collections::BTreeMap;
 use std::os::fd::RawFd;
+use std::panic::Location;
 use tokio::task::Id;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,6 +48,10 @@ pub(crate) struct Host {
 #[derive(Default)]
 pub(crate) struct ProcessState {
     pub(crate) main: Option<Id>,
+    /// The number of live tasks when the runtime last came to rest.
+    pub(crate) task_count: usize,
+    /// Each live task, and where it was spawned. Only a run that is logged under `tokio_unstable` has them.
+    pub(crate) tasks: Vec<(Id, &'static Location<'static>)>,
     /// Each preempted task, and whether it also waits for the events of other hosts.
     pub(crate) preempted: Vec<(Id, bool)>,
     /// The soft and the hard limit of each resource that it has set.

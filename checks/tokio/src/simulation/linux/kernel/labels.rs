@@ -18,7 +18,7 @@ impl Kernel {
         format!("{body} from {}:{}", self.name(route.from), route.source.port())
     }
 
-    fn thread_name(&self, id: ThreadId) -> String {
+    pub(super) fn thread_name(&self, id: ThreadId) -> String {
         let thread = &self.threads.all[id];
         let host = thread.host.map_or("the test", |host| self.name(host));
         match thread.job {

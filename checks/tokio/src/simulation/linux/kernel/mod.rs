@@ -2,7 +2,8 @@
 //!
 //! `net` and `disks` hold the state, which a program reaches through `descriptors` and `files`. `events` says what
 //! happens next by default, `deviations` what could happen instead, and `journal` records both. `threads` says
-//! what each thread waits for, `dispatch` which one runs, and `lifecycle` how a process ends.
+//! what each thread waits for, `dispatch` which one runs, and `lifecycle` how a process ends. `waiters` names
+//! those who wait when a run does not finish.
 
 mod delay;
 mod descriptors;
@@ -21,6 +22,7 @@ mod polling;
 mod sectors;
 mod threads;
 mod turns;
+mod waiters;
 
 pub(super) use disks::path_of;
 #[cfg(tokio_unstable)]
@@ -170,16 +172,24 @@ impl Kernel {
         self.has_ended = true;
         self.stop_all_threads();
         if self.journal.detail != Detail::Verdict {
+            let is_unfinished = matches!(self.journal.run.failure, Some(Failure::Unfinished(_)));
+            let clients = self.waiting_clients();
+            let has_several_waiters = is_unfinished && clients.len() > 1;
+
             let mut label = match &self.journal.run.failure {
                 None => "the run ends".to_owned(),
                 Some(Failure::Panic(_)) => format!("{} panics", self.caller()),
+                Some(Failure::Unfinished(_)) if has_several_waiters => {
+                    format!("{} are still not finished", clients.join(" and "))
+                }
                 Some(Failure::Unfinished(_)) => format!("{} is still not finished", self.caller()),
                 Some(Failure::Unsupported(_)) => "the simulation stops".to_owned(),
             };
             if self.journal.unrecorded_steps > 0 {
                 label = format!("{label}, {} later,", plural(self.journal.unrecorded_steps, "step"));
             }
-            let actor = self.current.map(|host| self.hosts[host].name.clone());
+            let actor =
+                self.current.filter(|_| !has_several_waiters).map(|host| self.hosts[host].name.clone());
             self.journal.record_end(actor, &label, self.view());
         }
     }

@@ -7,6 +7,7 @@ use super::objects::Object;
 use crate::history::hash;
 use crate::simulation::linux::baton::Baton;
 use crate::simulation::run::{HostId, Millis, Wait};
+use std::backtrace::Backtrace;
 use std::sync::Arc;
 
 pub(crate) type ThreadId = usize;
@@ -88,6 +89,8 @@ pub(crate) struct Thread {
     /// Whether it only runs destructors, to free memory.
     pub(super) is_cleaning: bool,
     pub(super) call: Call,
+    /// The stack of the call that has spawned it, if the run is logged.
+    pub(super) origin: Option<Backtrace>,
 }
 
 /// The call that a thread is in.
@@ -126,6 +129,7 @@ impl Thread {
             is_dead: false,
             is_cleaning: false,
             call: Call::default(),
+            origin: None,
         }
     }
 
@@ -190,7 +194,8 @@ impl Kernel {
 
         let seed = hash(&(self.settings.seed, host.map(|host| (host, self.hosts[host].starts)), number));
         let is_dead = self.threads.current().is_dead;
-        self.threads.all.push(Thread { is_dead, ..Thread::new(host, job, number, seed) });
+        let origin = (job == Job::Spawned && self.journal.logs.is_captured()).then(Backtrace::force_capture);
+        self.threads.all.push(Thread { is_dead, origin, ..Thread::new(host, job, number, seed) });
         self.threads.make_ready(id, self.now, true);
         if is_first {
             self.agenda.sequel = Some(id);

@@ -1,0 +1,158 @@
+//! The subscriber that collects the events and effects of a run.
+
+use super::fields::Fields;
+use super::line::{Buffer, Line};
+use super::spans::{self, Spans};
+use crate::escape::shortened;
+use crate::source;
+use std::fmt::{self, Arguments, Write};
+use std::panic::Location;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tracing::level_filters::LevelFilter;
+use tracing::span::{Attributes, Id, Record};
+use tracing::{Event, Level, Metadata, Subscriber};
+use tracing_core::span::Current;
+
+/// An effect's arguments are cut after this many characters. The state has them whole.
+const MAX_EFFECT_CHARS: usize = 200;
+
+/// By default it enables nothing.
+#[derive(Default)]
+pub(super) struct Collector {
+    /// A span keeps its subscriber alive, so the end of a capture must be explicit.
+    is_capturing: Arc<AtomicBool>,
+    /// `None` if only spans are followed.
+    lines: Option<Mutex<Lines>>,
+    spans: Spans,
+}
+
+#[derive(Default)]
+struct Lines {
+    events: Buffer,
+    effects: Buffer,
+}
+
+impl Collector {
+    /// Collects for as long as `is_capturing` is true.
+    pub(super) fn new(is_capturing: Arc<AtomicBool>) -> Collector {
+        Collector { is_capturing, lines: Some(Mutex::default()), spans: Spans::default() }
+    }
+
+    pub(super) fn is_capturing(&self) -> bool {
+        self.is_capturing.load(Relaxed)
+    }
+
+    /// A collector that follows spans for as long as this one captures, and discards events.
+    pub(super) fn for_replay(&self) -> Option<Collector> {
+        let is_capturing = self.is_capturing().then(|| Arc::clone(&self.is_capturing))?;
+        Some(Collector { is_capturing, ..Collector::default() })
+    }
+
+    /// Removes the events so far, and then the effects.
+    pub(super) fn take(&self) -> Vec<Line> {
+        let Some(mut lines) = self.lines() else { return Vec::new() };
+        [lines.events.take(), lines.effects.take()].concat()
+    }
+
+    pub(super) fn log(&self, level: &'static str, text: String, place: Option<String>) {
+        if let Some(mut lines) = self.lines() {
+            lines.events.push(Line { level, text, place, is_effect: false });
+        }
+    }
+
+    pub(super) fn effect(&self, method: &'static str, arguments: Arguments<'_>, at: &Location<'_>) {
+        if self.lines.is_none() || source::is_in_harness(at.file()) {
+            return;
+        }
+
+        // A user's `Debug` may log, so it runs before the lock is taken.
+        let mut beginning = Beginning(String::new());
+        let _ = beginning.write_fmt(arguments);
+        let text = shortened(&beginning.0, MAX_EFFECT_CHARS).into_owned();
+        let place = Some(source::place(at.file(), at.line()));
+        if let Some(mut lines) = self.lines() {
+            lines.effects.push(Line { level: method, text, place, is_effect: true });
+        }
+    }
+
+    fn lines(&self) -> Option<MutexGuard<'_, Lines>> {
+        Some(self.lines.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+/// Stops formatting once it has more than an effect shows. A timed run formats every message of the whole run.
+struct Beginning(String);
+
+impl Write for Beginning {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        self.0.push_str(text);
+        if self.0.len() > MAX_EFFECT_CHARS * char::MAX_LEN_UTF8 { Err(fmt::Error) } else { Ok(()) }
+    }
+}
+
+/// Cargo passes absolute paths only for packages outside the workspace, whose details would bury the user's.
+fn is_detail_of_dependency(file: Option<&str>, level: Level) -> bool {
+    level > Level::INFO && file.is_some_and(|file| Path::new(file).is_absolute())
+}
+
+impl Subscriber for Collector {
+    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
+        self.is_capturing()
+            && !(metadata.is_span() && is_detail_of_dependency(metadata.file(), *metadata.level()))
+    }
+
+    fn max_level_hint(&self) -> Option<LevelFilter> {
+        (!self.is_capturing()).then_some(LevelFilter::OFF)
+    }
+
+    fn event(&self, event: &Event<'_>) {
+        if self.lines.is_none() {
+            return;
+        }
+
+        let metadata = event.metadata();
+        let file = metadata.file().map(str::to_owned);
+        let mut fields = Fields { words: Vec::new(), file, line: metadata.line() };
+        event.record(&mut fields);
+        if is_detail_of_dependency(fields.file.as_deref(), *metadata.level()) {
+            return;
+        }
+
+        let text = self.spans.prefix(event) + &fields.words.join(" ");
+        let place = fields.file.zip(fields.line).map(|(file, line)| source::place(&file, line));
+        self.log(metadata.level().as_str(), text, place);
+    }
+
+    fn new_span(&self, attributes: &Attributes<'_>) -> Id {
+        self.spans.open(attributes)
+    }
+
+    fn record(&self, id: &Id, values: &Record<'_>) {
+        self.spans.record(id, values);
+    }
+
+    fn record_follows_from(&self, _: &Id, _: &Id) {}
+
+    fn enter(&self, id: &Id) {
+        self.spans.enter(id);
+    }
+
+    fn exit(&self, id: &Id) {
+        spans::exit(id);
+    }
+
+    fn clone_span(&self, id: &Id) -> Id {
+        self.spans.add_handle(id);
+        id.clone()
+    }
+
+    fn try_close(&self, id: Id) -> bool {
+        self.spans.drop_handle(&id)
+    }
+
+    fn current_span(&self) -> Current {
+        if self.is_capturing() { spans::current() } else { Current::none() }
+    }
+}
