@@ -1,5 +1,6 @@
 // The sentence beside each step of the vertical diagram, and its line breaks.
 
+import { groupRepeats, mostSevere, repeats } from "./logs.ts";
 import { flat } from "./diff.ts";
 import { effects } from "./effects.ts";
 import type { Column } from "./fold.ts";
@@ -122,12 +123,14 @@ function changes(trace: Trace, i: number, vars: readonly string[]): Phrase[] {
   );
 }
 
-/** What the code logs in step `i`, one line each. The inspector has all of it. */
+/** What the code logs in step `i`. Of many lines, the two most severe are shown; the inspector has all. */
 export function logCaptions(trace: Trace, i: number): Phrase[] {
-  const lines = (trace.steps[i]?.logs ?? []).map(
-    ({ level, text }) => `${level} ${cut(text.replace(/\s+/g, " "), 130)}`,
-  );
-  return phrases("log", lines.length > 3 ? [...lines.slice(0, 2), `… ${lines.length - 2} more lines`] : lines);
+  const all = groupRepeats(trace.steps[i]?.logs ?? []);
+  const shown = all.length > 3 ? mostSevere(all, 2) : all;
+
+  const lines = shown.map((line) => `${line.level} ${cut(line.text.replace(/\s+/g, " "), 130)}${repeats(line)}`);
+  if (shown.length < all.length) lines.push(`… ${all.length - shown.length} more lines`);
+  return phrases("log", lines);
 }
 
 /** The caption of folded steps. Some may stand for stretches that a timed trace omits. */

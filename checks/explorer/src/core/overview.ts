@@ -10,6 +10,7 @@ export interface Overview {
   protocols: { name: string; says: string }[];
   summaries: Summary[];
   matrix?: Cell[];
+  measurements?: Measurement[];
   checks: CheckRecord[];
   /** The names of the checks whose models this program can execute. */
   explorable: string[];
@@ -21,8 +22,20 @@ export interface Cell {
   protocol: string;
   stage: string;
   text: string;
-  /** A part of the test names of the checks whose results the cell shows. */
+  /** Parts of the names of the cell's checks or measurements, separated by `|`. */
   selects: string | null;
+}
+
+/** The figures that a benchmark has stored. */
+export interface Measurement {
+  name: string;
+  unit: string;
+  says: string;
+  per_second: number;
+  p50_ns: number;
+  p99_ns: number;
+  place: string;
+  written: number;
 }
 
 interface SubjectName {
@@ -101,6 +114,7 @@ export const STATUSES = [
   "cut short",
   "refuted",
   "complete",
+  "interleaved",
   "sampled",
   "reached",
   "caught",
@@ -109,6 +123,9 @@ export const STATUSES = [
 ] as const;
 export type Status = (typeof STATUSES)[number];
 
+/** Whether the runs of a check are the interleavings of threads within a bound, as under loom, and not random. */
+export const isInterleaved = (check: CheckRecord): boolean => "preemptions" in check.bounds;
+
 /** The status follows from the stored result alone, never from what the check expects. */
 export function statusOf({ check, property: { result } }: Claim): Status {
   if (result === null) return "not run";
@@ -116,6 +133,7 @@ export function statusOf({ check, property: { result } }: Claim): Status {
   if (result.unmet !== null) return "failed";
   if (check.defect !== null) return result.verdict === "violated" ? "caught" : "escapes";
   if (result.verdict === "violated") return "refuted";
+  if (result.verdict === "sampled" && isInterleaved(check)) return "interleaved";
   return STATUSES.find((status) => status === result.verdict) ?? "failed";
 }
 
@@ -126,12 +144,6 @@ export const resultsOf = (check: CheckRecord): Result[] =>
   check.properties.flatMap((property) => property.result ?? []);
 
 export const hasRun = (check: CheckRecord): boolean => resultsOf(check).length > 0;
-
-export function selectedBy(checks: CheckRecord[], filter: string): CheckRecord[] {
-  return checks.filter(({ protocol, model, kind, scope }) =>
-    [protocol, model, kind, scope].join("::").includes(filter),
-  );
-}
 
 /** The subjects of a protocol. One of another protocol has only the checks that are evidence for this one. */
 export function subjectsIn(subjects: Subject[], protocol: string): Subject[] {
@@ -168,7 +180,7 @@ export function subjectsOf(overview: Overview): Subject[] {
     const own = checks.get(key) ?? [];
     return {
       ...summary,
-      heading: summary.heading ?? (summary.runs_code ? "Production code" : "Models"),
+      heading: summary.heading ?? (summary.runs_code ? "Code" : "Models"),
       checks: own,
       mutants: own.flatMap((check) => mutants.get(check) ?? []),
     };
@@ -196,7 +208,7 @@ export function tally(checks: CheckRecord[]): Map<Status, number> {
   // As in `counts.rs`, a property that fails in one check does not count as holding in another.
   const failed = new Set(claims.filter(({ property }) => property.result?.unmet).map(({ property }) => property.id));
   const counts = (claim: Claim): boolean =>
-    !failed.has(claim.property.id) || !["complete", "sampled"].includes(statusOf(claim));
+    !failed.has(claim.property.id) || !["complete", "interleaved", "sampled"].includes(statusOf(claim));
   const groups = [...groupBy(claims.filter(counts), statusOf)];
   return new Map(groups.map(([status, claims]) => [status, new Set(claims.map(nameOf)).size]));
 }

@@ -40,6 +40,8 @@ export interface View {
   subject?: string;
   result?: string;
   by?: string;
+  /** The row of the matrix whose cell is open. */
+  stage?: string;
   /** For a recorded history: the key (empty for all), the selected operation, and the visible time as `FROM~TO`. */
   key?: string;
   op?: string | undefined;
@@ -49,7 +51,7 @@ export interface View {
 }
 
 const LIST_KEYS = ["protocol", "subject", "result", "by"] as const;
-const TEXT_KEYS = [...LIST_KEYS, "key", "op", "time"] as const;
+const TEXT_KEYS = [...LIST_KEYS, "stage", "key", "op", "time"] as const;
 
 export const emptyView = (page: Page = "runs", id = ""): View => ({ page, id, pins: [], highlights: [] });
 

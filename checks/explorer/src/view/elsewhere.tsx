@@ -6,6 +6,7 @@ import type { Alternative, Trace } from "../core/itf.ts";
 import { brief, count, offerWords } from "../core/words.ts";
 import { Ahead } from "./ahead.tsx";
 import * as api from "./api.ts";
+import { embedded } from "./embedded.ts";
 import { hasModel, LiveCommand, needsCommand } from "./model.tsx";
 import { go, live, say, select, step, view } from "./store.ts";
 
@@ -41,7 +42,7 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
         <Continue t={t} />
       </div>
       <Offers t={t} i={i} />
-      {needsCommand(t) && (
+      {(embedded || !api.served) && needsCommand(t) && (
         <p class="live-command muted">
           <LiveCommand t={t} />
         </p>

@@ -1,15 +1,22 @@
-// The trace embedded in an exported page, plain or compressed.
+// The trace that a page brings along: embedded in an exported page, plain or compressed, or else in the address.
 
 const element = document.getElementById("trace");
+const inElement = (element?.textContent ?? "").trim();
 
-/** True if this page is an exported HTML file with an embedded trace. */
-export const embedded = (element?.textContent ?? "").trim() !== "";
+/**
+ * A page that is opened as a file cannot read other files. So `docs/counterexamples.html` links to it with a
+ * compressed trace in the query, which outlasts the changes of the fragment.
+ */
+const inAddress = location.protocol === "file:" ? (/^\?trace=(.*)/.exec(location.search)?.[1] ?? "") : "";
 
-/** The text of the embedded trace. */
+/** True if this page has a trace of its own, and uses no server. */
+export const embedded = (inElement || inAddress) !== "";
+
+/** The text of that trace. */
 export async function embeddedText(): Promise<string> {
-  const text = (element?.textContent ?? "").trim();
-  if (element?.getAttribute("data-encoding") !== "gzip+base64") return text;
-  const bytes = Uint8Array.from(atob(text), (c) => c.charCodeAt(0));
+  if (inElement !== "" && element?.getAttribute("data-encoding") !== "gzip+base64") return inElement;
+
+  const bytes = Uint8Array.from(atob(inElement || inAddress), (c) => c.charCodeAt(0));
   const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));
   return new Response(stream).text();
 }

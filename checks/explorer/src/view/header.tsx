@@ -26,6 +26,7 @@ import { checkName, served } from "./api.ts";
 import { postponed } from "../core/lasso.ts";
 import { boundsText } from "../core/overview.ts";
 import { overview } from "./library.ts";
+import { LiveCommand, needsCommand } from "./model.tsx";
 import { Link } from "./navigation.tsx";
 import { placeOf, PropertyId, SourceLinks } from "./source.tsx";
 
@@ -67,6 +68,11 @@ export function Header() {
           <button class="tab" onClick={() => asLanes("")}>
             show as a table
           </button>
+        </p>
+      )}
+      {served && !embedded && needsCommand(t) && (
+        <p class="live-command muted">
+          This program lacks the model. <LiveCommand t={t} />
         </p>
       )}
       <Notices />

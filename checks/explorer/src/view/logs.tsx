@@ -2,7 +2,14 @@
 
 import type { ComponentChildren } from "preact";
 import type { Trace } from "../core/itf.ts";
+import { groupRepeats, repeats } from "../core/logs.ts";
 import { FileLink } from "./source.tsx";
+
+const TONES = new Map([
+  ["ERROR", "tone-violated"],
+  ["WARN", "tone-example"],
+  ["INFO", "tone-info"],
+]);
 
 export function Logs({ t, i }: { t: Trace; i: number }) {
   const lines = t.steps[i]?.logs ?? [];
@@ -12,9 +19,10 @@ export function Logs({ t, i }: { t: Trace; i: number }) {
 
   return (
     <ul class="logs" aria-label="logs" key={i}>
-      {lines.map(({ level, text, place }, index) => (
-        <Entry key={index} t={t} place={place}>
-          <b class={["WARN", "ERROR"].includes(level) ? "tone-example" : "muted"}>{level}</b> {text}
+      {groupRepeats(lines).map((line, index) => (
+        <Entry key={index} t={t} place={line.place}>
+          <b class={TONES.get(line.level) ?? "muted"}>{line.level}</b> {line.text}
+          <i>{repeats(line)}</i>
         </Entry>
       ))}
       {t.excerpts.has(own) && (

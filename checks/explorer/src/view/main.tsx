@@ -3,6 +3,7 @@
 import { computed, effect } from "@preact/signals";
 import { render } from "preact";
 import { hasRun } from "../core/overview.ts";
+import { visible } from "../core/visible.ts";
 import { moment } from "../core/words.ts";
 import { served } from "./api.ts";
 import { ComparePage } from "./compare.tsx";
@@ -34,7 +35,7 @@ function RunPage() {
   if (t === null) return null;
   if (recorded.value && view.value.step === undefined) return <HistoryPage trace={t} history={recorded.value} />;
 
-  document.title = `${t.title}: ${moment(t, step.value)}`;
+  document.title = visible(`${t.title}: ${moment(t, step.value)}`);
   return (
     <main class={scene.value === null ? "one-run" : "one-run docked"}>
       <Header />

@@ -1,6 +1,8 @@
-// The matrix of the home page: each kind of evidence for each protocol, with its command and its stored results.
+// The matrix of the home page: each kind of evidence for each protocol, with its stored results and its command.
 
-import { groupBy, hasRun, selectedBy, type Overview } from "../core/overview.ts";
+import { countedChecks, figures, measurementsOf, workload } from "../core/matrix.ts";
+import { type Cell, groupBy, type Overview } from "../core/overview.ts";
+import { Link } from "./navigation.tsx";
 import { Prose, Tally } from "./status.tsx";
 
 export function Matrix({ overview }: { overview: Overview }) {
@@ -12,10 +14,12 @@ export function Matrix({ overview }: { overview: Overview }) {
     <table class="evidence">
       <thead>
         <tr>
-          <th scope="col">check</th>
+          <td />
           {protocols.map((protocol) => (
             <th key={protocol} scope="col">
-              {protocol}
+              <Link page="verified" id={protocol}>
+                {protocol}
+              </Link>
             </th>
           ))}
         </tr>
@@ -26,20 +30,33 @@ export function Matrix({ overview }: { overview: Overview }) {
             <th scope="row">{stage}</th>
             {protocols.map((protocol) => {
               const cell = row.find((own) => own.protocol === protocol);
-              // The command runs the quick tier. A larger check counts only once it has run.
-              const checks = selectedBy(overview.checks, cell?.selects ?? "").filter(
-                (check) => check.tier === "quick" || hasRun(check),
-              );
-              return (
-                <td key={protocol}>
-                  <Prose text={cell?.text ?? ""} />
-                  {cell?.selects && <Tally checks={checks} />}
-                </td>
-              );
+              return <td key={protocol}>{cell && <Contents overview={overview} cell={cell} />}</td>;
             })}
           </tr>
         ))}
       </tbody>
     </table>
+  );
+}
+
+/** The command stands outside the link, so that it can be selected and copied. */
+function Contents({ overview, cell }: { overview: Overview; cell: Cell }) {
+  const measurements = measurementsOf(overview, cell);
+  const checks = countedChecks(overview, cell);
+
+  return (
+    <>
+      {cell.selects !== null && (
+        <Link class="cell" page="verified" id={cell.protocol} settings={{ stage: cell.stage }}>
+          {measurements.map((own) => (
+            <div key={own.name}>{`${workload(own)}: ${figures(own)}`}</div>
+          ))}
+          {(checks.length > 0 || measurements.length === 0) && <Tally checks={checks} />}
+        </Link>
+      )}
+      <div class="muted">
+        <Prose text={cell.text} />
+      </div>
+    </>
   );
 }

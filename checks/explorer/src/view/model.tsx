@@ -2,6 +2,7 @@
 
 import { computed } from "@preact/signals";
 import type { Trace } from "../core/itf.ts";
+import { shell } from "../core/words.ts";
 import { checkName, served } from "./api.ts";
 import { embedded } from "./embedded.ts";
 import { overview } from "./library.ts";
@@ -19,16 +20,24 @@ export const canReplay = computed(
   () => hasModel.value === true && view.value.page === "trace" && trace.value?.id !== "",
 );
 
+/** A test records the command that serves its trace. A program that can replay the trace can also explore it. */
+function liveCommand({ liveCommand, check }: Trace): string | undefined {
+  const at = check.replay.indexOf("replay");
+  const canExplore = at > 0 && check.kind !== "timed";
+  return liveCommand ?? (canExplore ? shell(check.replay.with(at, "explore")) : undefined);
+}
+
 /** The message for a key whose action needs the model. */
 export const needsModel = (t: Trace): string =>
-  `This needs the model, which this page does not have.${t.liveCommand === undefined ? "" : ` Run: ${t.liveCommand}`}`;
+  `This needs the model, which this page does not have.${liveCommand(t) === undefined ? "" : ` Run: ${liveCommand(t)}`}`;
 
 /** Whether to name a command: the page lacks the model, and the run is one that a model can continue. */
 export const needsCommand = (t: Trace): boolean =>
   hasModel.value === false && (t.liveCommand !== undefined || (t.alternatives.length > 0 && t.check.kind !== "timed"));
 
 /** The command that opens this run with its model. */
-export function LiveCommand({ t: { liveCommand: command } }: { t: Trace }) {
+export function LiveCommand({ t }: { t: Trace }) {
+  const command = liveCommand(t);
   if (command === undefined) {
     return (
       <>

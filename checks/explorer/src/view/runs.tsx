@@ -49,7 +49,7 @@ const FACETS: [Facet, Facet, Facet] = [
     key: "subject",
     title: "subject",
     of: (e) => e.subject ?? "",
-    name: (value) => (value === "code" ? "production code" : value === "model" ? "models" : "not in this program"),
+    name: (value) => (value === "code" ? "code" : value === "model" ? "models" : "not in this program"),
     order: ["model", "code"],
   },
   {
@@ -329,7 +329,7 @@ function Model({ id, runs, models, open, named }: Listed & { id: string; open: b
       <b>
         {named && protocol} {model || "files"}
       </b>
-      <span class="subject muted">{subject === "code" ? "production code" : subject}</span>
+      <span class="subject muted">{subject}</span>
       <span class="counts">{kinds.map(({ words, own }) => count(own.length, words[0], words[1])).join(" · ")}</span>
     </>
   );

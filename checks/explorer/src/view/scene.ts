@@ -9,6 +9,7 @@ import { layout, type Layout, type Room } from "../core/layout.ts";
 import type { Property, Trace } from "../core/itf.ts";
 import { at, same, show } from "../core/value.ts";
 import { changeSize } from "../core/variables.ts";
+import { visible } from "../core/visible.ts";
 import {
   columns,
   kept,
@@ -91,7 +92,7 @@ export function textWidth(text: string, size: number, bold: boolean): number {
   let known = measured.get(font + text);
   if (known === undefined) {
     if (pen) pen.font = `${font} ${getComputedStyle(document.body).fontFamily}`;
-    measured.set(font + text, (known = pen?.measureText(text).width ?? text.length * size));
+    measured.set(font + text, (known = pen?.measureText(visible(text)).width ?? text.length * size));
   }
   return known;
 }

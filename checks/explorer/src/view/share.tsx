@@ -3,6 +3,7 @@
 import { markdown, mermaid, rustTest } from "../core/export.ts";
 import { culprits } from "../core/culprits.ts";
 import { reasons } from "../core/places.ts";
+import { visible } from "../core/visible.ts";
 import { claimWords, groupOf, outcome, shell } from "../core/words.ts";
 import * as api from "./api.ts";
 import { clip } from "./drawing.tsx";
@@ -108,7 +109,7 @@ function title(out: SVGSVGElement, seen: DOMRect, s: Scene, t: Trace): void {
   const add = (name: string, looks: Record<string, string | number>, text = ""): Element => {
     const el = document.createElementNS("http://www.w3.org/2000/svg", name);
     for (const [key, value] of Object.entries(looks)) el.setAttribute(key, String(value));
-    el.textContent = text;
+    el.textContent = visible(text);
     return el;
   };
   const names = s.vertical ? 0 : NAMES;
@@ -182,6 +183,7 @@ function savePng(): void {
     ctx.drawImage(image, 0, 0, canvas.width, canvas.height);
     canvas.toBlob((blob) => blob && save(fileName("png"), "image/png", blob));
   };
+  image.onerror = () => say("The browser cannot draw this diagram as a PNG file.");
   image.src = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(text)}`;
 }
 

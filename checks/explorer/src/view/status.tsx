@@ -1,5 +1,6 @@
 // The marks and counts that the overview shows for results.
 
+import { interleavings } from "../core/matrix.ts";
 import { hasRun, tally, type CheckRecord, type Status } from "../core/overview.ts";
 import { count } from "../core/words.ts";
 import { Glyph } from "./glyph.tsx";
@@ -10,6 +11,7 @@ const LOOKS: Record<Status, { glyph: string; tone: string }> = {
   "cut short": { glyph: "dash", tone: "example" },
   refuted: { glyph: "cross", tone: "example" },
   complete: { glyph: "tick", tone: "ok" },
+  interleaved: { glyph: "tick", tone: "plain" },
   sampled: { glyph: "dash", tone: "plain" },
   reached: { glyph: "star", tone: "plain" },
   caught: { glyph: "target", tone: "plain" },
@@ -17,10 +19,10 @@ const LOOKS: Record<Status, { glyph: string; tone: string }> = {
   "not run": { glyph: "ring", tone: "muted" },
 };
 
-export function StatusMark({ status, text = status }: { status: Status; text?: string }) {
+export function StatusMark({ status, text }: { status: Status; text?: string }) {
   return (
     <span class={`status tone-${LOOKS[status].tone}`}>
-      <Glyph name={LOOKS[status].glyph} /> {text}
+      <Glyph name={LOOKS[status].glyph} /> {text ?? (status === "interleaved" ? "holds within the bound" : status)}
     </span>
   );
 }
@@ -42,8 +44,9 @@ export function Tally({ checks, isPartial = false }: { checks: CheckRecord[]; is
       {mark("cut short")}
       {mark("complete", "property complete", "properties complete")}
       {mark("refuted", "refuted as expected")}
-      {mark("sampled")}
-      {mark("caught", "defect caught", "defects caught")}
+      {counts.has("interleaved") && <StatusMark status="interleaved" text={interleavings(checks)} />}
+      {mark("sampled", "property sampled", "properties sampled")}
+      {mark("caught", "planted defect caught", "planted defects caught")}
       {(notRun > 0 || isPartial || checks.length === 0) && <StatusMark status="not run" text={`${missing}not run`} />}
     </span>
   );

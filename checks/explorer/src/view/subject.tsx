@@ -4,8 +4,10 @@ import type { ComponentChildren } from "preact";
 import {
   boundsText,
   claimsOf,
+  firstTrace,
   groupBy,
   hasRun,
+  isInterleaved,
   resultsOf,
   STATUSES,
   statusOf,
@@ -28,6 +30,10 @@ type PropertyClaims = [Claim, ...Claim[]];
 
 const statesOf = (check: CheckRecord): number => resultsOf(check)[0]?.states ?? 0;
 const scopeName = (check: CheckRecord): string => check.scope || check.kind;
+
+/** The name of a subject on the page of `protocol`. */
+export const nameIn = (protocol: string, subject: Subject): string =>
+  subject.protocol === protocol ? subject.model : `${subject.protocol} ${subject.model}`;
 
 export function SubjectCard({ name, subject }: { name: string; subject: Subject }) {
   const scopes = subject.checks.filter((check) => check.defect === null);
@@ -133,7 +139,7 @@ function Scope({ check }: { check: CheckRecord }) {
 function effort(check: CheckRecord): string {
   const [result] = resultsOf(check);
   if (result === undefined) return `not run (${check.tier} tier)`;
-  if (result.runs !== null) return count(result.runs, "random run");
+  if (result.runs !== null) return count(result.runs, isInterleaved(check) ? "interleaving" : "random run");
   return result.states > 0 ? count(result.states, "state") : check.kind;
 }
 
@@ -249,5 +255,25 @@ function Defects({ subject, claims }: { subject: Subject; claims: PropertyClaims
         </ul>
       </Folded>
     </td>
+  );
+}
+
+/** Recommends the first trace to read. */
+export function Start({ subjects }: { subjects: Subject[] }) {
+  const claim = firstTrace(subjects);
+  if (claim === undefined) return null;
+
+  const { check, property } = claim;
+  const verb = property.result?.verdict === "violated" ? "violates" : "reaches";
+  const shortName = property.text.split(":")[0] || property.id;
+  return (
+    <p class="start">
+      <b>Start here:</b>{" "}
+      <TraceLink file={property.result?.trace}>
+        {check.defect !== null && "a defect planted in "}
+        {check.model} {verb} “{shortName}” in {count(property.result?.steps ?? 0, "step")}
+      </TraceLink>
+      . {check.says && sentence(check.says)}
+    </p>
   );
 }

@@ -1,11 +1,10 @@
-// "What is verified": all protocols at a glance, or one protocol with its properties and bounds.
+// "What is verified": all protocols at a glance, one protocol with its properties and bounds, or one cell of the matrix.
 
 import { computed } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import {
   checkCommand,
   claimsOf,
-  firstTrace,
   groupBy,
   hasRun,
   resultsOf,
@@ -16,13 +15,15 @@ import {
   type CheckRecord,
   type Subject,
 } from "../core/overview.ts";
+import { checksOf } from "../core/matrix.ts";
 import { count, sentence } from "../core/words.ts";
+import { OneCell } from "./cell.tsx";
 import { failed, overview, runs } from "./library.ts";
 import { Matrix } from "./matrix.tsx";
 import { Link, TraceLink } from "./navigation.tsx";
 import { Prose, StatusMark, Tally } from "./status.tsx";
 import { view } from "./store.ts";
-import { SubjectCard } from "./subject.tsx";
+import { nameIn, Start, SubjectCard } from "./subject.tsx";
 
 interface Protocol {
   name: string;
@@ -46,13 +47,13 @@ const protocols = computed<Protocol[]>(() => {
 });
 
 const byHeading = (protocol: Protocol) => [...groupBy(protocol.subjects, (subject) => subject.heading)];
-const nameIn = (protocol: Protocol, subject: Subject): string =>
-  subject.protocol === protocol.name ? subject.model : `${subject.protocol} ${subject.model}`;
 
 export function VerifiedPage() {
-  const { id, subject } = view.value;
+  const { id, subject, stage } = view.value;
   const selected = protocols.value.find(({ name }) => name === id);
-  const title = selected === undefined ? "What is verified" : `What is verified: ${id}`;
+  const cell = overview.value?.matrix?.find((own) => own.protocol === id && own.stage === stage);
+  const part = cell ? `: ${id}, ${stage}` : selected ? `: ${id}` : "";
+  const title = `What is verified${part}`;
 
   useEffect(() => {
     document.title = title;
@@ -60,15 +61,22 @@ export function VerifiedPage() {
   }, [title, subject]);
 
   if (overview.value === null) return <main class="page muted">{failed.value || "Loading …"}</main>;
-  const checks = selected?.checks ?? overview.value.checks;
+  const checks = cell ? checksOf(overview.value, cell) : (selected?.checks ?? overview.value.checks);
 
   return (
     <main class="page verified">
       <h1>{title}</h1>
       {failed.value !== "" && <p class="tone-violated">The server does not respond: {failed.value}</p>}
-      <Progress checks={checks} />
       <Unexpected checks={checks} />
-      {selected === undefined ? <AllProtocols /> : <OneProtocol protocol={selected} />}
+      {part === "" && <Matrix overview={overview.value} />}
+      {(cell === undefined || checks.length > 0) && <Progress checks={checks} />}
+      {cell ? (
+        <OneCell overview={overview.value} cell={cell} />
+      ) : selected ? (
+        <OneProtocol protocol={selected} />
+      ) : (
+        <AllProtocols />
+      )}
     </main>
   );
 }
@@ -151,7 +159,6 @@ function AllProtocols() {
           </Link>
         ))}
       </div>
-      {overview.value !== null && <Matrix overview={overview.value} />}
 
       {protocols.value.map((protocol) => (
         <section key={protocol.name} class="protocol">
@@ -161,7 +168,7 @@ function AllProtocols() {
               properties and bounds ›
             </Link>
           </header>
-          <Start protocol={protocol} />
+          <Start subjects={protocol.subjects} />
           {byHeading(protocol).map(([heading, subjects], index) => (
             <details key={heading} open={index < 2 || subjects.some((subject) => subject.checks.some(hasRun))}>
               <summary>{heading}</summary>
@@ -200,12 +207,12 @@ function OneProtocol({ protocol }: { protocol: Protocol }) {
       </nav>
 
       <div>
-        <Start protocol={protocol} />
+        <Start subjects={protocol.subjects} />
         {groups.map(([heading, subjects]) => (
           <section key={heading}>
             <h2>{heading}</h2>
             {subjects.map((subject) => (
-              <SubjectCard key={subjectKey(subject)} name={nameIn(protocol, subject)} subject={subject} />
+              <SubjectCard key={subjectKey(subject)} name={nameIn(protocol.name, subject)} subject={subject} />
             ))}
           </section>
         ))}
@@ -217,27 +224,7 @@ function OneProtocol({ protocol }: { protocol: Protocol }) {
 function SubjectLink({ protocol, subject }: { protocol: Protocol; subject: Subject }) {
   return (
     <Link page="verified" id={protocol.name} settings={{ subject: subjectKey(subject) }}>
-      <span title={subject.says}>{nameIn(protocol, subject)}</span>
+      <span title={subject.says}>{nameIn(protocol.name, subject)}</span>
     </Link>
-  );
-}
-
-/** Recommends the first trace to read. */
-function Start({ protocol }: { protocol: Protocol }) {
-  const claim = firstTrace(protocol.subjects);
-  if (claim === undefined) return null;
-
-  const { check, property } = claim;
-  const verb = property.result?.verdict === "violated" ? "violates" : "reaches";
-  const shortName = property.text.split(":")[0] || property.id;
-  return (
-    <p class="start">
-      <b>Start here:</b>{" "}
-      <TraceLink file={property.result?.trace}>
-        {check.defect !== null && "a defect planted in "}
-        {check.model} {verb} “{shortName}” in {count(property.result?.steps ?? 0, "step")}
-      </TraceLink>
-      . {check.says && sentence(check.says)}
-    </p>
   );
 }

@@ -82,11 +82,12 @@ test("a violation of refines links to the model's action and to the mapping", { 
 test("without its model, a page has no button that needs it, and names the command", { skip }, async () => {
   const file = fixture("paxos-agreement");
   const named = { ...file, harness: { ...file.harness, live_command: COMMAND } };
-  const server = await serve({ overview: { ...NO_CHECKS, explorable: [] }, traces: { named } });
+  const unnamed = { ...file, harness: { ...file.harness, check: { ...file.harness.check, replay: [] } } };
+  const server = await serve({ overview: { ...NO_CHECKS, explorable: [] }, traces: { named, unnamed } });
   const cases = [
     [`${server.url}#/t/named`, COMMAND],
     [pageFile("named", named), COMMAND],
-    [`${server.url}#/t/paxos-agreement`, "QUORATE_EXPLORE"],
+    [`${server.url}#/t/unnamed`, "QUORATE_EXPLORE"],
   ];
 
   try {

@@ -93,7 +93,7 @@ test("a long list is folded, and can be filtered and grouped", { skip }, async (
     assert.ok((await page.evaluate(() => document.documentElement.scrollHeight)) < 1200);
     await page.getByRole("button", { name: /^m3 / }).click();
     assert.equal((await texts(".run")).length, 20);
-    await choose("subject", "production code");
+    await choose("subject", "code");
     assert.deepEqual(await texts("main h2"), ["paxos 180", "third 20"]);
     await choose("group by", "result");
     await choose("protocol", "third");
