@@ -15,6 +15,7 @@
 //! | the bench | `benches/benches/paxos.rs` |
 //!
 //! `checks/node` checks the replica again as a part of the server's node, with membership changes.
+//! `checks/tests/quick/replica` checks the machine that the runtime runs.
 //!
 //! # Subjects
 //!

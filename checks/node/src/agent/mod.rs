@@ -37,12 +37,12 @@ use quorate_spec::Tier::{Deep, Full, Quick};
 /// Every scope, with its tier.
 pub(crate) const TIERED: &[Tiered] = &[
     (Quick, reads),
-    (Full, deposed),
+    (Quick, deposed),
     (Quick, blocking),
     (Quick, moved),
-    (Full, ttl),
+    (Quick, ttl),
     (Quick, renewal),
-    (Full, takeover),
+    (Quick, takeover),
     (Quick, late_probe),
     (Quick, upgrade),
     (Quick, refinements::one_way),

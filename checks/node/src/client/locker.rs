@@ -2,7 +2,7 @@
 
 use super::tree_action::Target;
 use quorate_core::lock::client::{Config, Lock, Notice, Request, Timer};
-use quorate_core::lock::{Operation, Operations, Password, Zxid};
+use quorate_core::lock::{Operation, Operations, Password, Query, Zxid};
 use quorate_core::node::{ClientRequest, LockClient, Message, Read};
 use quorate_flat::Set;
 use quorate_machine::{Connection, Effect, Effects, Input, Machine, NodeId, RequestId};
@@ -23,6 +23,8 @@ pub enum LockAction {
     Release,
     /// Fires a timer of the client.
     Fire(Timer),
+    /// Asks for a sync, and then reads the guarded resource.
+    Read,
 }
 
 /// What the application does by itself.
@@ -110,7 +112,7 @@ impl Locker {
     pub(crate) fn allows(&self, action: LockAction) -> bool {
         match action {
             LockAction::Acquire => self.stage == Stage::Idle,
-            LockAction::Write => matches!(self.stage, Stage::Holding(_)),
+            LockAction::Write | LockAction::Read => matches!(self.stage, Stage::Holding(_)),
             LockAction::Release => matches!(self.stage, Stage::Acquiring | Stage::Holding(_)),
             LockAction::Fire(timer) => self.armed.contains(&timer),
         }
@@ -137,6 +139,10 @@ impl Locker {
                 let path = Target::Lock.path().to_owned();
                 let data = token.0.to_be_bytes().to_vec().into();
                 Request::Guarded(Operations::One(Operation::Set { path, data, expected: None }))
+            }
+            LockAction::Read => {
+                self.drive(Input::Request { id: RequestId(0), request: Request::Sync });
+                Request::Read(Query::Data(Target::Lock.path().to_owned()))
             }
             LockAction::Fire(timer) => {
                 self.armed.remove(&timer);

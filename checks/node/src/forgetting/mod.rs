@@ -27,14 +27,7 @@ type Forgetful = ExtendedWorld<Party, History>;
 #[inline]
 pub fn register_disk_faults(registry: &mut Registry) {
     register_quick(registry);
-    for scope in [
-        scopes::repeated_start,
-        scopes::forgotten_vote,
-        scopes::forgetful_leader,
-        scopes::sound_disks,
-        scopes::emptied_voter,
-        scopes::clone,
-    ] {
+    for scope in [scopes::repeated_start, scopes::forgetful_leader] {
         registry.add(search(scope()));
     }
     registry.add(search(scopes::two_histories()).violated("ND-S70", None));
@@ -51,8 +44,16 @@ pub fn register_disk_faults(registry: &mut Registry) {
 
 #[inline]
 pub(crate) fn register_quick(registry: &mut Registry) {
-    registry.add(search(scopes::quarantine()).in_tier(Tier::Quick));
-    registry.add(search(scopes::fork()).in_tier(Tier::Quick));
+    for scope in [
+        scopes::quarantine,
+        scopes::fork,
+        scopes::forgotten_vote,
+        scopes::sound_disks,
+        scopes::emptied_voter,
+        scopes::clone,
+    ] {
+        registry.add(search(scope()).in_tier(Tier::Quick));
+    }
 }
 
 #[inline]

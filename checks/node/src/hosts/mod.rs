@@ -135,12 +135,6 @@ pub(crate) fn register(registry: &mut Registry) {
     for scope in SCOPES {
         registry.add(search(scope).in_tier(Tier::Full));
     }
-
-    let refinement = Refinement::new(REFINED, ToHosts::default());
-    let search = Search::new(PROTOCOL, "host-agent", refinement, Form::debug()).kind("refinement");
-    let search =
-        search.scope(REFINED.name, REFINED.says).bound("scope", format!("{} events", REFINED.length));
-    registry.add(search.only(&["refines"]).in_tier(Tier::Full));
 }
 
 #[inline]
@@ -148,6 +142,12 @@ pub(crate) fn register_quick(registry: &mut Registry) {
     for scope in QUICK {
         registry.add(search(scope).in_tier(Tier::Quick));
     }
+
+    let refinement = Refinement::new(REFINED, ToHosts::default());
+    let search = Search::new(PROTOCOL, "host-agent", refinement, Form::debug()).kind("refinement");
+    let search =
+        search.scope(REFINED.name, REFINED.says).bound("scope", format!("{} events", REFINED.length));
+    registry.add(search.only(&["refines"]).in_tier(Tier::Quick));
 }
 
 #[inline]

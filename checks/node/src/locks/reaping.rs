@@ -13,9 +13,9 @@ use crate::start::{Bounds, Model, State};
 use quorate_core::lock::{Kind, Lifetime, Node, Tree, Zxid};
 use quorate_core::node::Request;
 use quorate_spec::Claims;
-use quorate_spec::Tier::Full;
+use quorate_spec::Tier::Quick;
 
-pub(crate) const TIERED: &[Tiered] = &[(Full, race), (Full, failover)];
+pub(crate) const TIERED: &[Tiered] = &[(Quick, race), (Quick, failover)];
 
 const TTL_MS: u64 = 4;
 

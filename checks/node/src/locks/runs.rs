@@ -50,7 +50,7 @@ pub(crate) fn locker(id: NodeId, servers: u16, timeout_ms: u32) -> Client {
 pub(crate) fn requests(world: &State) -> Vec<Action> {
     let locks: &Locks = world.ghost().observer();
 
-    let mut of_lock = vec![LockAction::Write, LockAction::Release];
+    let mut of_lock = vec![LockAction::Write, LockAction::Read, LockAction::Release];
     of_lock.extend([Timer::Connect, Timer::Welcome, Timer::Ping].map(LockAction::Fire));
     if locks.attempts_left() > world.nodes().len() {
         of_lock.push(LockAction::Acquire);
@@ -106,6 +106,7 @@ pub(crate) fn weight(client: &Client, action: Action) -> Option<usize> {
             LockAction::Acquire | LockAction::Fire(Timer::Connect) => 300,
             LockAction::Release if locker.stage == Stage::Acquiring => 8,
             LockAction::Write | LockAction::Release => 150,
+            LockAction::Read => 30,
             LockAction::Fire(Timer::Ping) => 80,
             LockAction::Fire(Timer::Welcome) => 15,
         },

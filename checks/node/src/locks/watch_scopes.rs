@@ -30,11 +30,11 @@ pub(super) const TIERED: &[Tiered] = &[
     (Quick, persistent),
     (Quick, expiry),
     (Quick, closed),
-    (Full, moved),
-    (Full, own_writes),
+    (Quick, moved),
+    (Quick, own_writes),
     (Full, install),
-    (Full, failover),
-    (Full, members),
+    (Quick, failover),
+    (Quick, members),
 ];
 
 /// Every kind of change to the child, which does not exist before.

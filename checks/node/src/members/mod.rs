@@ -31,20 +31,20 @@ type Listed = (Tier, fn() -> Checked, Option<Witness>);
 
 pub(crate) const TIERED: &[Listed] = &[
     (Quick, promote, None),
-    (Full, join, None),
-    (Full, demote, Some(Witness::DroppedEntry)),
-    (Full, remove_leader, Some(Witness::DroppedEntry)),
+    (Quick, join, None),
+    (Quick, demote, Some(Witness::DroppedEntry)),
+    (Quick, remove_leader, Some(Witness::DroppedEntry)),
     (Full, remove_observer, Some(Witness::DroppedEntry)),
-    (Full, lagging, None),
-    (Full, failover, None),
-    (Full, rivals, Some(Witness::StaleStop)),
-    (Full, swap, None),
+    (Quick, lagging, None),
+    (Quick, failover, None),
+    (Quick, rivals, Some(Witness::StaleStop)),
+    (Quick, swap, None),
     (Full, crash, None),
     (Full, snapshot, None),
-    (Full, wiped, None),
-    (Full, replace, Some(Witness::ReplacedDisk)),
-    (Full, missed_by_log, None),
-    (Full, missed_by_snapshot, None),
+    (Quick, wiped, None),
+    (Quick, replace, Some(Witness::ReplacedDisk)),
+    (Quick, missed_by_log, None),
+    (Quick, missed_by_snapshot, None),
 ];
 
 /// The version of configuration 0.

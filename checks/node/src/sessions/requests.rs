@@ -20,7 +20,7 @@ use quorate_spec::Tier::{Full, Quick};
 
 pub(super) const TIERED: &[Listed] = &[
     (Quick, old_confirmation),
-    (Full, old_command),
+    (Quick, old_command),
     (Full, crash),
     (Full, install),
     (Full, failover),

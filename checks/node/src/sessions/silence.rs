@@ -18,7 +18,7 @@ use quorate_core::node::Timer;
 use quorate_spec::Tier::{Full, Quick};
 
 pub(super) const TIERED: &[Listed] =
-    &[(Quick, query), (Full, ping), (Full, resume), (Full, deposed), (Full, limits)];
+    &[(Quick, query), (Full, ping), (Quick, resume), (Quick, deposed), (Quick, limits)];
 
 fn scope(name: &'static str, prelude: Prelude) -> Bounds {
     let mut scope = with_bounded_drift(prelude.scope(name));

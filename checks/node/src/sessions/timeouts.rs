@@ -21,12 +21,12 @@ use quorate_spec::Tier::{Full, Quick};
 pub(super) const TIERED: &[Listed] = &[
     (Quick, reader),
     (Full, failover),
-    (Full, comeback),
+    (Quick, comeback),
     (Full, resume),
     (Full, restart),
-    (Full, swap),
-    (Full, backlog),
-    (Full, race),
+    (Quick, swap),
+    (Quick, backlog),
+    (Quick, race),
 ];
 
 fn scope(name: &'static str, prelude: Prelude) -> Bounds {

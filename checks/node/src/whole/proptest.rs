@@ -47,6 +47,8 @@ struct Settings {
     /// Whether the other settings are the defaults of `quorated`, or those of the library.
     is_server: bool,
     is_new_cluster: bool,
+    /// Whether messages and writes are encoded and decoded on their way, which is slow.
+    is_encoded: bool,
     window: u32,
     batch: u32,
     retain: u32,
@@ -77,12 +79,15 @@ fn settings() -> impl Strategy<Value = Settings> {
         select(vec![None, None, Some(4)]),
     );
 
-    (weighted(0.75), any::<bool>(), counts, limits).prop_map(|(is_server, is_new_cluster, counts, limits)| {
+    let switches = (weighted(0.75), any::<bool>(), weighted(0.25));
+
+    (switches, counts, limits).prop_map(|((is_server, is_new_cluster, is_encoded), counts, limits)| {
         let (window, batch, retain, chunks, sweep) = counts;
         let (snapshot_bytes, compaction_bytes, message_bytes, peer_window) = limits;
         Settings {
             is_server,
             is_new_cluster,
+            is_encoded,
             window,
             batch,
             retain,
@@ -196,8 +201,9 @@ fn model(Case { subject, features, faults, settings }: Case) -> Steered<Refining
     }
 
     let servers = random::FOUNDERS + u16::from(subject == Subject::Members);
-    let model =
-        super::model(super::scope("drawn", config, servers), &subject.properties(), Some(subject.actions()));
+    let scope = super::scope("drawn", config, servers);
+    let scope = if settings.is_encoded { scope.through_bytes() } else { scope };
+    let model = super::model(scope, &subject.properties(), Some(subject.actions()));
     let mix = Mix::with(&[subject.ingredients(), &features, &faults].concat());
     Steered::new(model, move |model, world, random| propose(mix, model, world, random))
 }

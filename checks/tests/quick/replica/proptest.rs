@@ -57,7 +57,7 @@ struct Case {
     spare_sessions: u32,
     pipeline: u32,
     compact_every: u32,
-    /// Whether messages and windows are so small that large data is paced.
+    /// Whether messages and windows are so small that large data is paced. Such a case also encodes its messages.
     is_cramped: bool,
 }
 
@@ -113,6 +113,9 @@ fn model(case: Case) -> Steered<Refining<Reader>> {
         .restarts_later();
     if case.has(Fault::SlowDisks) {
         scope = scope.slow_disk();
+    }
+    if case.is_cramped {
+        scope = scope.through_bytes();
     }
 
     let of_log = [TimerKind::Election, TimerKind::Heartbeat, TimerKind::Resend, TimerKind::Capture];
