@@ -3,6 +3,7 @@
 
 pub mod applied;
 pub mod clock;
+mod measured;
 pub mod node;
 pub mod ours;
 pub mod overview;

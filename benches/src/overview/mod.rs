@@ -30,16 +30,25 @@ pub fn run(temporary_folder: &str, subject: &str, benches: impl FnOnce(&mut Crit
         .configure_from_args();
     benches(&mut criterion);
     criterion.final_summary();
-    let has = |flag| std::env::args().any(|argument| argument == flag);
-    if has("--bench")
-        && !has("--test")
-        && !has("--list")
+    if is_measuring()
         && folder.exists()
         && let Err(error) = show(subject, &folder)
     {
         eprintln!("the overview in {} was not written: {error}", folder.display());
         std::process::exit(1);
     }
+}
+
+/// Whether criterion measures the benches, rather than only tests or lists them.
+pub(crate) fn is_measuring() -> bool {
+    let has = |flag| std::env::args().any(|argument| argument == flag);
+    has("--bench") && !has("--test") && !has("--list")
+}
+
+/// What the group `name` counts per second, and what it measures.
+pub(crate) fn describe(name: &str) -> Option<(&'static str, &'static str)> {
+    let group = GROUPS.into_iter().find(|group| group.name == name)?;
+    Some((group.unit?, group.meaning))
 }
 
 const HEAD: &str = "<!doctype html><html lang=en><meta charset=utf-8><title>Quorate's benches</title>
