@@ -19,6 +19,7 @@
 //! from any state of the run. The value 1 means port 7777, or a free one if that is taken. Any larger value is the port.
 //! A check that passes is served too. `QUORATE_EXPLORE_SKIP=N` lets the first N checks of a test pass without that.
 
+mod delegated;
 mod explore;
 mod regression;
 mod report;

@@ -1,4 +1,5 @@
-//! The matrix of the README and of the explorer's home page: each kind of evidence for each protocol.
+//! The matrix of the README, of the explorer's home page and of the summary of `cargo test`: each kind of evidence for
+//! each protocol.
 
 use quorate::registry::Registry;
 
@@ -7,8 +8,10 @@ struct Column {
     /// The filters that select the searches of the main model, and of the code that refines it.
     model: &'static str,
     refinement: &'static str,
-    /// The subject of the loom tests, and whether `quorated` leaves it out because it runs its node on one thread.
-    threads: &'static str,
+    /// The filters of the defects that are planted in that code, and that the refinement catches.
+    planted: &'static [&'static str],
+    /// The subjects of the loom tests, and whether `quorated` leaves them out because it runs its node on one thread.
+    threads: &'static [&'static str],
     is_library: bool,
 }
 
@@ -17,40 +20,46 @@ const COLUMNS: [Column; 3] = [
         protocol: "paxos",
         model: "paxos::log",
         refinement: "core::refinement",
-        threads: "server",
+        // The defects with higher numbers break liveness.
+        planted: &["core::planted::p0", "core::planted::p1", "core::planted::p2"],
+        threads: &["server"],
         is_library: true,
     },
     Column {
         protocol: "lock",
         model: "lock::recipe",
         refinement: "node::locks::refinement",
-        threads: "locks",
+        planted: &[],
+        threads: &["client", "locks"],
         is_library: true,
     },
     Column {
         protocol: "balance",
         model: "balance::choose",
         refinement: "picks::refinement",
-        threads: "picks",
+        planted: &["picks::planted"],
+        threads: &["picks"],
         is_library: false,
     },
 ];
 
 pub(crate) fn describe(registry: &mut Registry) {
-    for Column { protocol, model, refinement, threads, is_library } in COLUMNS {
+    for Column { protocol, model, refinement, planted, threads, is_library } in COLUMNS {
+        let mut cell = |stage: &str, text: &str, selects: &str| {
+            registry.matrix_cell(protocol, stage, text, Some(selects));
+        };
+        let quick = |filter: &str| format!("`cargo test --test quick {filter}`");
+
+        cell("model", &quick(model), model);
+        cell("refinement", &quick(refinement), &[&[refinement], planted].concat().join("|"));
+
         let proptest = format!("proptest::{protocol}");
-        for (stage, filter) in [("model", model), ("refinement", refinement), ("proptest", &proptest)] {
-            registry.matrix_cell(
-                protocol,
-                stage,
-                &format!("`cargo test --test quick {filter}`"),
-                Some(filter),
-            );
-        }
+        cell("proptest", &quick(&proptest), &proptest);
 
         let label = if is_library { " (library code)" } else { "" };
-        let loom = format!("`cargo test --test loom refine::{protocol}`{label}");
-        registry.matrix_cell(protocol, "loom", &loom, Some(&format!("{protocol}::{threads}::loom")));
-        registry.matrix_cell(protocol, "benchmark", &format!("`cargo bench --bench {protocol}`"), None);
+        let subjects = Vec::from_iter(threads.iter().map(|subject| format!("{protocol}::{subject}::loom")));
+        cell("loom", &format!("`cargo test --test loom refine::{protocol}`{label}"), &subjects.join("|"));
+
+        cell("benchmark", &format!("`cargo bench --bench {protocol}`"), &format!("{protocol}/shipped/"));
     }
 }

@@ -8,6 +8,7 @@ use quorate::registry::{Registry, Summary};
 pub fn summarise(registry: &mut Registry) {
     registry.protocol("node", "the state machine of a server, which joins the three protocols");
     crate::matrix::describe(registry);
+    registry.fold_delegated();
 
     registry.summarise(SHIPPED.iter().map(|summary| summary.shipped().under("Shipped code")));
     registry.summarise(MODELS.iter().copied());
@@ -72,7 +73,7 @@ const MODELS: &[Summary] = &[
         "choose",
         "picks from stale snapshots, with panic mode, ejection and slow start",
     )
-    .start_at("B11", "RB-S9"),
+    .start_at("down-and-used", "RB-S2"),
     Summary::model("balance", "round-robin", "smooth weighted round robin"),
     Summary::model(
         "balance",
@@ -100,6 +101,7 @@ const TUTORIAL: &[Summary] = &[
 const LIBRARY: &[Summary] = &[
     Summary::code("paxos", "server", "replicates a state machine of your own; it refines `agreed`"),
     Summary::code("paxos", "sequencer", "the stand-in for Paxos in checks of services; it refines `agreed`"),
+    Summary::code("lock", "client", "the runtime's lock client; it refines `recipe`"),
     Summary::code("lock", "locks", "native locks, not the server's; they refine `native`"),
     Summary::code("lock", "service", "the native locks together with the data tree"),
     Summary::model("lock", "native", "mutexes, semaphores and read/write locks, with lock-delay"),

@@ -3,6 +3,7 @@
 use quorate::explorer::{HttpRequest, Library, Site};
 use quorate::registry::{Check, Expect, Identity, Registry};
 use quorate::spec::Tier;
+use std::collections::BTreeMap;
 
 fn quick_checks(registry: &Registry) -> impl Iterator<Item = &Check> {
     registry.checks().iter().filter(|check| check.tier() == Tier::Quick)
@@ -36,7 +37,8 @@ fn each_check_is_of_shipped_code_or_its_model_and_has_a_description() {
 
     for identity in quick_checks(&tour).map(Check::identity) {
         assert!(quick_checks(&shipped).any(|other| other.identity() == identity), "{identity:?}");
-        assert!(tour.description(&identity.protocol, &identity.model).is_some(), "{identity:?}");
+        let row = if identity.model.starts_with("naive-") { "naive Paxos" } else { &identity.model };
+        assert!(tour.description(&identity.protocol, row).is_some(), "{identity:?}");
     }
 }
 
@@ -92,6 +94,90 @@ fn the_overview_has_a_summary_of_every_model_and_recommends_traces_that_the_tour
             .any(|property| summary["start"][1] == property.id && property.expect != Expect::Holds);
         assert!(is_refuted, "{summary}");
     }
+}
+
+/// The cell of the matrix that has the check with this name.
+fn cell_of<'a>(overview: &'a serde_json::Value, name: &str) -> Option<(&'a str, &'a str)> {
+    let selects = |cell: &&serde_json::Value| {
+        cell["selects"].as_str().unwrap().split('|').any(|filter| name.contains(filter))
+    };
+    let cell = overview["matrix"].as_array().unwrap().iter().find(selects)?;
+    Some((cell["protocol"].as_str()?, cell["stage"].as_str()?))
+}
+
+#[test]
+fn the_tour_fills_the_rows_of_models_and_refinement_with_all_their_quick_checks() {
+    let cells = |registry: &Registry| {
+        let overview = overview(registry);
+        let mut cells = BTreeMap::new();
+        for Identity { protocol, model, kind, scope, .. } in quick_checks(registry).map(Check::identity) {
+            if let Some((column, stage)) =
+                cell_of(&overview, &format!("{protocol}::{model}::{kind}::{scope}"))
+            {
+                *cells.entry(format!("{column} {stage}")).or_insert(0) += 1;
+            }
+        }
+        cells
+    };
+
+    let mut expected = cells(&quorate_checks_quick::registry());
+    expected.retain(|cell, _| !cell.ends_with("proptest"));
+    assert_eq!(expected.len(), 6);
+    assert_eq!(cells(&quorate_tour::registry()), expected);
+}
+
+#[test]
+fn the_row_of_refinement_counts_only_checks_of_refinement() {
+    let registry = quorate_checks_quick::registry();
+    let overview = overview(&registry);
+
+    for check in quick_checks(&registry).filter(|check| check.identity().defect.is_some()) {
+        let Identity { protocol, model, kind, scope, .. } = check.identity();
+        let name = format!("{protocol}::{model}::{kind}::{scope}");
+        if let Some((_, "refinement")) = cell_of(&overview, &name) {
+            assert!(check.properties().iter().any(|property| property.id == "refines"), "{name}");
+        }
+    }
+}
+
+#[test]
+fn each_subject_of_the_loom_tests_has_a_summary_and_a_cell() {
+    let overview = overview(&quorate_tour::registry());
+    let sources = [
+        include_str!("../loom/tests/refine/paxos.rs"),
+        include_str!("../loom/tests/refine/lock.rs"),
+        include_str!("../loom-lock/tests/refine/lock_client.rs"),
+        include_str!("../loom/tests/refine/balance.rs"),
+    ];
+
+    for source in sources {
+        let (_, arguments) = source.split_once("Identity::new(").unwrap();
+        let names = Vec::from_iter(arguments.split('"').skip(1).step_by(2).take(3));
+        let [protocol, kind, model] = names[..] else { panic!("{names:?}") };
+        assert_eq!(cell_of(&overview, &format!("{protocol}::{model}::{kind}::")), Some((protocol, "loom")));
+
+        // Without a summary, it would be listed under a second heading for code.
+        let mut summaries = overview["summaries"].as_array().unwrap().iter();
+        assert!(summaries.any(|own| own["protocol"] == protocol && own["model"] == model), "{names:?}");
+    }
+}
+
+#[test]
+fn the_protocols_come_first_and_the_naive_versions_of_paxos_share_the_last_row() {
+    let folder = tempfile::tempdir().unwrap();
+    let traces = folder.path().to_str().unwrap();
+    let text = tour(&["check", "--quick", "naive-n1", "naive-n2", "duel", "choose", "--traces", traces]);
+
+    let rows = Vec::from_iter(text.lines().filter_map(|line| line.strip_prefix("✓ ")?.split("  ").next()));
+    assert_eq!(rows, ["duel", "choose", "naive Paxos"], "{text}");
+}
+
+#[test]
+fn the_balancers_first_trace_is_about_health() {
+    let overview = overview(&quorate_tour::registry());
+    let mut summaries = overview["summaries"].as_array().unwrap().iter();
+    let first = summaries.find(|own| own["protocol"] == "balance" && !own["start"].is_null()).unwrap();
+    assert_eq!(first["start"], serde_json::json!(["down-and-used", "RB-S2"]));
 }
 
 #[test]

@@ -9,14 +9,8 @@ use quorate_model_checks::{balance, lock, paxos};
 
 /// The protocol, the model and the description of each row of the summary.
 const ROWS: &[(&str, &str, &str)] = &[
-    ("paxos", "naive-n1", "no ballots; one vote decides"),
-    ("paxos", "naive-n2", "no ballots; any two votes decide"),
-    ("paxos", "naive-n3", "no ballots; a majority decides"),
-    ("paxos", "naive-n4", "no ballots; acceptors vote again"),
-    ("paxos", "naive-n5", "no ballots; fixed preferences"),
-    ("paxos", "naive-n6", "no ballots; proposals ignored"),
-    ("paxos", "naive-n7", "no ballots; all must agree"),
     ("paxos", "single-decree", "Lamport's Paxos for one value"),
+    ("paxos", "log", "Multi-Paxos, with crashes and snapshots"),
     ("paxos", "duel", "livelock without a stable leader"),
     ("paxos", "core", "the server's Multi-Paxos replica"),
     ("lock", "recipe", "ZooKeeper's lock recipe"),
@@ -24,7 +18,13 @@ const ROWS: &[(&str, &str, &str)] = &[
     ("balance", "choose", "picking a host as health changes"),
     ("balance", "picks", "the proxy's balancer"),
     ("node", "locks", "clients take a lock on the server"),
+    ("paxos", NAIVE, "versions without ballots; each is refuted"),
 ];
+
+/// The row of the summary that stands for [`NAIVE_MODELS`].
+const NAIVE: &str = "naive Paxos";
+const NAIVE_MODELS: &[&str] =
+    &["naive-n1", "naive-n2", "naive-n3", "naive-n4", "naive-n5", "naive-n6", "naive-n7"];
 
 /// The checks of the tour.
 pub fn registry() -> Registry {
@@ -35,6 +35,7 @@ pub fn registry() -> Registry {
 
     paxos::register_tutorial(&mut registry);
     paxos::register_single_decree(&mut registry);
+    paxos::register_log(&mut registry);
     paxos::register_duel(&mut registry);
     quorate_checks_paxos::log::register_searches(&mut registry);
 
@@ -49,6 +50,7 @@ pub fn registry() -> Registry {
     quorate_checks_node::register_locks(&mut registry);
 
     quorate_model_checks::summarise(&mut registry);
+    registry.share_row("paxos", NAIVE_MODELS, NAIVE);
     for (protocol, model, description) in ROWS {
         registry.describe(protocol, model, description);
     }

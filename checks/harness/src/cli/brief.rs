@@ -1,5 +1,5 @@
 //! The summary table that `check` prints when it runs many checks. Each protocol has a heading, then one row
-//! per model and one row per checked component of the production code.
+//! per model and one row per checked component of the production code. Models that share a row come last.
 
 use super::paint::Paint;
 use super::text::{grouped, seconds};
@@ -25,6 +25,9 @@ struct Sum {
 /// The column headers.
 const HEADS: [&str; 4] = ["hold", "refuted", "reached", "sampled"];
 
+const LEGEND: &str = "Properties that hold in every state, are refuted on purpose (as by a planted defect), are reached, \
+                      or hold in random runs:";
+
 /// The width of the longest label of what a row's checks run.
 const SUBJECT: usize = "superseded model".len();
 
@@ -40,7 +43,9 @@ pub(super) struct Brief {
 
 fn name(registry: &Registry, check: &Check, names: &[String]) -> Name {
     let heading = registry.heading(check, names);
-    (heading.to_owned(), check.identity().model_under(heading), registry.subject(check))
+    let model =
+        registry.shared_row(check).map_or_else(|| check.identity().model_under(heading), str::to_owned);
+    (heading.to_owned(), model, registry.subject(check))
 }
 
 impl Brief {
@@ -56,14 +61,20 @@ impl Brief {
         Brief { sums, width, names: names.to_vec(), protocol: None }
     }
 
-    /// The header line.
-    pub(super) fn head(&self, paint: Paint) -> String {
+    /// The lines above the first row.
+    pub(super) fn head(&self, paint: Paint) -> [String; 2] {
         let heads: String = HEADS.iter().map(|head| format!("{head:>9}")).collect();
-        paint.faint(&format!("  {:w$}{heads}{:>13}{:>9}", "", "states", "time", w = self.width + 2 + SUBJECT))
+        let indent = self.width + 2 + SUBJECT;
+        [paint.faint(LEGEND), paint.faint(&format!("  {:indent$}{heads}{:>13}{:>9}", "", "states", "time"))]
     }
 
-    /// The heading for the protocol of `check`; `None` unless `check` is the first check of that protocol.
+    /// The heading for the protocol of `check`; `None` unless `check` is the first check of that protocol. An empty
+    /// line sets the shared rows apart from the last protocol.
     pub(super) fn protocol(&mut self, registry: &Registry, check: &Check, paint: Paint) -> Option<String> {
+        if registry.shared_row(check).is_some() {
+            return self.protocol.take().map(|_| String::new());
+        }
+
         let name = registry.heading(check, &self.names);
         if self.protocol.replace(name.to_owned()).as_deref() == Some(name) {
             return None;
@@ -101,7 +112,8 @@ impl Brief {
 
         let mut row = line(&name, sum, self.width, paint);
         let identity = check.identity();
-        if let Some(description) = registry.description(&identity.protocol, &identity.model) {
+        let model = registry.shared_row(check).unwrap_or(&identity.model);
+        if let Some(description) = registry.description(&identity.protocol, model) {
             row += "  ";
             row += description;
         }

@@ -10,13 +10,13 @@ use super::text::{MANY, Totals, Widths, below, heading, line, name};
 use super::{Failure, fail, schedule};
 use crate::engine::{Limits, on_ctrl_c};
 use crate::plural::plural;
-use crate::registry::{Check, Conclusion, Context, Judgement, Registry};
+use crate::registry::{Check, Conclusion, Context, Identity, Judgement, Outcome, Registry};
 use crate::sorting::{SharedSort, inserted};
 use quorate_spec::Tier;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{IsTerminal, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 /// Runs the checks, and returns the exit code.
@@ -98,7 +98,9 @@ fn run_and_print(
 ) -> Result<Totals, Failure> {
     let mut brief =
         (selected.len() > MANY && !args.verbose).then(|| Brief::of(registry, selected, &args.protocols));
-    brief.iter().for_each(|brief| out.line(brief.head(paint)));
+    if let Some(brief) = &brief {
+        brief.head(paint).into_iter().for_each(|text| out.line(text));
+    }
     let widths = widths(selected, context);
     let begin = Instant::now();
     let mut totals = Totals::default();
@@ -138,10 +140,20 @@ fn run_and_print(
         Ok(())
     })?;
     totals.by_protocol = registry.count_by_protocol(&finished, &args.protocols);
+    totals.recommended = recommended_trace(registry, &finished);
     totals.not_run = not_run;
     totals.seconds = begin.elapsed().as_secs_f64();
     totals.interrupted = context.is_interrupted();
     Ok(totals)
+}
+
+/// The first trace that a summary recommends, in the order of registration.
+fn recommended_trace(registry: &Registry, finished: &[(Identity, Outcome)]) -> Option<PathBuf> {
+    registry.checks().iter().find_map(|check| {
+        let property = registry.recommended_property(check)?;
+        let (_, outcome) = finished.iter().find(|(own, _)| own == check.identity())?;
+        outcome.results.iter().find(|result| result.property == property)?.trace.clone()
+    })
 }
 
 /// Returns the selected checks, grouped by protocol, and the checks that are skipped only because of their
@@ -177,7 +189,8 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
     let protocols = registry.protocols();
     selected.shared_sort_by_key(|check| {
         let heading = registry.heading(check, &args.protocols);
-        (protocols.iter().position(|known| known.name == heading), registry.standing(check))
+        let protocol = protocols.iter().position(|known| known.name == heading);
+        (registry.shared_row(check).is_some(), protocol, registry.standing(check))
     });
     Ok((selected, left_out))
 }

@@ -6,6 +6,7 @@ use crate::escape::abridged;
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Expect, Judgement, PropertyResult};
 use std::ops::Range;
+use std::path::PathBuf;
 
 /// The widths of the columns, computed before any check runs.
 pub(super) struct Widths {
@@ -137,6 +138,8 @@ pub(super) struct Totals {
     pub(super) results: Vec<PropertyResult>,
     /// The number of distinct properties of each protocol, as lines.
     pub(super) by_protocol: Vec<String>,
+    /// The trace to read first, if every result is as expected.
+    pub(super) recommended: Option<PathBuf>,
     pub(super) not_run: usize,
     /// The lines under "Not run:", each with the command that runs the skipped checks.
     pub(super) left_out: Vec<String>,
@@ -231,7 +234,8 @@ impl Totals {
             // the failure.
             let known = self.results.iter().filter(refuted).filter(|_| self.exit_code() != 1);
             let first = unmet.chain(known).find_map(|result| result.trace.as_ref());
-            if let Some(file) = first {
+            let recommended = self.recommended.as_ref().filter(|_| self.exit_code() != 1);
+            if let Some(file) = recommended.or(first) {
                 lines.push(format!("Look at this one first: {program} explore {}", file.display()));
             }
         }

@@ -4,7 +4,7 @@
 
 use super::drive;
 use super::site::HttpResponse;
-use crate::registry::{LastRun, Registry};
+use crate::registry::{LastRun, Measurement, Registry};
 use crate::sorting::inserted;
 use crate::source;
 use crate::trace::{EXCERPTS, SOURCES, Trace};
@@ -30,6 +30,7 @@ pub(super) fn overview(registry: &Registry, traces: &Path) -> HttpResponse {
         "summaries": registry.summaries(),
         "matrix": registry.matrix,
         "checks": checks(registry, traces),
+        "measurements": Measurement::load_all(traces),
         "explorable": registry.models().map(|live| live.identity().full_name()).collect::<Value>(),
         "mutants": mutants.collect::<Value>(),
     }))
@@ -48,7 +49,7 @@ fn checks(registry: &Registry, traces: &Path) -> Vec<LastRun> {
     checks
 }
 
-/// Responds with the Rust file that defines a property of a check. A request cannot name a file itself.
+/// Responds with the Rust file that defines a property of a check, or a benchmark. A request cannot name a file itself.
 pub(super) fn source(registry: &Registry, traces: &Path, check: &str, property: &str) -> HttpResponse {
     let place = place(registry, traces, check, property).unwrap_or_default();
     file_at(&place).unwrap_or_else(|| {
@@ -81,6 +82,9 @@ fn place(registry: &Registry, traces: &Path, check: &str, property: &str) -> Opt
         return live.claims().into_iter().find(|claim| claim.id == property).map(|claim| claim.place);
     }
 
-    let stored = LastRun::load_all(traces).into_iter().find(|run| run.name == check)?;
-    stored.place(property).map(str::to_owned)
+    if let Some(stored) = LastRun::load_all(traces).into_iter().find(|run| run.name == check) {
+        return stored.place(property).map(str::to_owned);
+    }
+
+    Measurement::load_all(traces).into_iter().find(|own| own.name == check).map(|own| own.place)
 }

@@ -99,10 +99,13 @@ impl<S: Specification> Oracle<S> {
         }
     }
 
-    /// Stores the result of the test under this name, so that the explorer's overview lists it among the checks.
+    /// Stores the result of the test under this name, so that the explorer's overview lists it among the checks, with
+    /// a link to this call. If `identity` has the bound `preemptions`, the overview calls the runs interleavings.
     #[must_use]
+    #[track_caller]
     pub fn listed_as(self, identity: Identity) -> Self {
-        lock(&self.totals).list_as(identity);
+        let caller = std::panic::Location::caller();
+        lock(&self.totals).list_as(identity, crate::source::place(caller.file(), caller.line()));
         self
     }
 

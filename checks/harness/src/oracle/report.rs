@@ -31,8 +31,8 @@ pub(super) struct Totals {
     kinds: Vec<Kind>,
     test: Option<String>,
     written: Written,
-    /// The check under which the explorer lists the result. It is never run.
-    listed: Option<Check>,
+    /// The check under which the explorer lists the result, and the place of its test. The check is never run.
+    listed: Option<(Check, String)>,
     pub(super) runs: u64,
     pub(super) taken: Taken,
     pub(super) reported: Reported,
@@ -60,15 +60,15 @@ impl Totals {
         }
     }
 
-    pub(super) fn list_as(&mut self, identity: Identity) {
+    pub(super) fn list_as(&mut self, identity: Identity, place: String) {
         let property = Property { id: REFINES.to_owned(), text: TEXT.to_owned(), expect: Expect::Holds };
         let check = Check::custom(Identity { runs_code: true, ..identity }, vec![property], |_, _| {
             Outcome::default()
         });
 
         // A test that is killed must not leave an earlier pass behind.
-        store(&check, &Outcome::default());
-        self.listed = Some(check);
+        store(&check, &place, &Outcome::default());
+        self.listed = Some((check, place));
     }
 
     /// Records a failure, and returns its message.
@@ -196,8 +196,8 @@ impl Drop for Totals {
             self.fail(NO_ACTION.to_owned());
         }
 
-        if let Some(check) = &self.listed {
-            store(check, &self.outcome(check.identity()));
+        if let Some((check, place)) = &self.listed {
+            store(check, place, &self.outcome(check.identity()));
         }
         let omissions = self.reported.omissions();
         assert!(!is_vacuous, "{NO_ACTION}{}", hint(&omissions));
@@ -225,8 +225,9 @@ pub(super) fn hint(omissions: &[&str]) -> String {
     omissions.iter().map(|omission| format!("\n  The oracle has not seen {omission}.")).collect()
 }
 
-fn store(check: &Check, outcome: &Outcome) {
+fn store(check: &Check, place: &str, outcome: &Outcome) {
     let mut results = LastRun::of(check, None);
+    results.set_place(place);
     results.add(check, outcome);
     if let Err(error) = results.save(&folder()) {
         eprintln!("quorate: cannot store the result for the explorer: {error}");

@@ -44,6 +44,11 @@ impl Counts {
         }
     }
 
+    /// Whether no check was added.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.checks == 0
+    }
+
     /// A property that fails in one check does not count as holding in another.
     fn holding(&self, ids: &BTreeSet<String>) -> usize {
         ids.difference(&self.failed).count()
@@ -55,8 +60,8 @@ impl Counts {
         [self.holding(&self.complete), refuted, self.reached.len(), self.holding(&self.sampled)]
     }
 
-    /// The line of a summary for `protocol`, whose name is padded to `width`.
-    pub(crate) fn line(&self, protocol: &str, width: usize) -> String {
+    /// The line of a summary that begins with `label`, padded to `width`.
+    pub(crate) fn line(&self, label: &str, width: usize) -> String {
         let mut parts = Vec::new();
         if !self.failed.is_empty() {
             let ids = Vec::from_iter(self.failed.iter().map(String::as_str));
@@ -82,6 +87,6 @@ impl Counts {
         if !self.defects.is_empty() {
             parts.push(format!("{} found", plural(self.defects.len(), "planted defect")));
         }
-        format!("  {protocol:width$} {:>10}  {}", plural(self.checks, "check"), parts.join("; "))
+        format!("  {label:width$} {:>10}  {}", plural(self.checks, "check"), parts.join("; "))
     }
 }

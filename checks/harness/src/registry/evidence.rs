@@ -4,34 +4,13 @@ use super::Registry;
 use super::check::{Check, Outcome};
 use super::counts::Counts;
 use super::identity::Identity;
+use super::matrix::Cell;
 use super::summary::{Standing, Summary};
-use serde::Serialize;
 
-/// One kind of evidence for one protocol, on the explorer's home page.
-#[derive(Debug, Serialize)]
-pub(crate) struct Cell {
-    protocol: String,
-    stage: String,
-    text: String,
-    selects: Option<String>,
-}
+/// A check that has run, with its outcome.
+type Finished<'a> = (&'a Check, &'a Outcome);
 
 impl Registry {
-    /// Adds a cell to the matrix on the explorer's home page, which has a column for each protocol and a row for each
-    /// `stage`. `text` gives the command, in backticks. The cell also shows the stored results of the checks whose name,
-    /// `protocol::model::kind::scope`, contains `selects`.
-    pub fn matrix_cell(
-        &mut self,
-        protocol: &str,
-        stage: &str,
-        text: &str,
-        selects: Option<&str>,
-    ) -> &mut Self {
-        let [protocol, stage, text] = [protocol, stage, text].map(str::to_owned);
-        self.matrix.push(Cell { protocol, stage, text, selects: selects.map(str::to_owned) });
-        self
-    }
-
     fn summary_of(&self, check: &Check) -> Option<&Summary> {
         self.summaries.iter().find(|summary| summary.describes(&check.identity))
     }
@@ -70,32 +49,77 @@ impl Registry {
         }
     }
 
+    /// The property of `check` whose trace is recommended as the first one to read.
+    pub(crate) fn recommended_property(&self, check: &Check) -> Option<&'static str> {
+        let (scope, property) = self.summary_of(check)?.start?;
+        (check.identity.scope == scope).then_some(property)
+    }
+
     /// One line for each protocol under which a finished check is printed.
     pub(crate) fn count_by_protocol(
         &self,
         finished: &[(Identity, Outcome)],
         names: &[String],
     ) -> Vec<String> {
+        let finished = self.with_checks(finished);
+        let protocols = self.protocols_of(&finished, names);
+        let width = widest(protocols.iter().copied());
+
+        let line =
+            |protocol: &&str| count(&finished, &|check| self.is_about(check, protocol)).line(protocol, width);
+        protocols.iter().map(line).collect()
+    }
+
+    /// Like [`Registry::count_by_protocol`], with the cells of the matrix below each protocol. A cell without a finished
+    /// check gives its command.
+    pub(crate) fn count_by_cell(&self, finished: &[(Identity, Outcome)]) -> Vec<String> {
+        let finished = self.with_checks(finished);
+        let protocols = self.protocols_of(&finished, &[]);
+        let label = |cell: &Cell| format!("  {}", cell.stage);
+        let labels = Vec::from_iter(self.matrix.iter().map(label));
+        let width = widest(labels.iter().map(String::as_str).chain(protocols.iter().copied()));
+
+        let mut lines = Vec::new();
+        for protocol in protocols {
+            lines.push(count(&finished, &|check| self.is_about(check, protocol)).line(protocol, width));
+
+            for cell in self.matrix.iter().filter(|cell| cell.protocol == protocol) {
+                let counts = count(&finished, &|check| cell.selects(&check.identity));
+                lines.push(if counts.is_empty() {
+                    format!("  {:width$} {:>10} here: {}", label(cell), "not run", cell.text)
+                } else {
+                    counts.line(&label(cell), width)
+                });
+            }
+        }
+        lines
+    }
+
+    fn with_checks<'a>(&'a self, finished: &'a [(Identity, Outcome)]) -> Vec<Finished<'a>> {
         let check_of = |own: &Identity| {
             self.checks
                 .iter()
                 .find(|check| check.identity.is(&own.protocol, &own.kind, &own.model, &own.scope))
         };
-        let finished =
-            Vec::from_iter(finished.iter().filter_map(|(own, outcome)| Some((check_of(own)?, outcome))));
+        finished.iter().filter_map(|(own, outcome)| Some((check_of(own)?, outcome))).collect()
+    }
 
+    /// The protocols under which the finished checks are printed.
+    fn protocols_of(&self, finished: &[Finished<'_>], names: &[String]) -> Vec<&str> {
         let mut shown = Vec::from_iter(self.protocols.iter().map(|protocol| protocol.name.as_str()));
         shown.retain(|protocol| finished.iter().any(|(check, _)| self.heading(check, names) == *protocol));
-        let width = shown.iter().map(|protocol| protocol.chars().count()).max().unwrap_or_default();
-
-        let mut lines = Vec::new();
-        for protocol in shown {
-            let mut counts = Counts::default();
-            for (check, outcome) in finished.iter().filter(|(check, _)| self.is_about(check, protocol)) {
-                counts.add(check, outcome);
-            }
-            lines.push(counts.line(protocol, width));
-        }
-        lines
+        shown
     }
+}
+
+fn count(finished: &[Finished<'_>], is_counted: &dyn Fn(&Check) -> bool) -> Counts {
+    let mut counts = Counts::default();
+    for (check, outcome) in finished.iter().filter(|(check, _)| is_counted(check)) {
+        counts.add(check, outcome);
+    }
+    counts
+}
+
+fn widest<'a>(names: impl Iterator<Item = &'a str>) -> usize {
+    names.map(|name| name.chars().count()).max().unwrap_or_default()
 }

@@ -147,6 +147,13 @@ impl LastRun {
         self.properties.iter().find(|own| own.id == property)?.place.as_deref()
     }
 
+    /// Sets the file and line of every property, for a check that has no model to tell them.
+    pub(crate) fn set_place(&mut self, place: &str) {
+        for property in &mut self.properties {
+            property.place = Some(place.to_owned());
+        }
+    }
+
     /// Adds the results of a run of `check`.
     pub(crate) fn add(&mut self, check: &Check, outcome: &Outcome) {
         let reductions =

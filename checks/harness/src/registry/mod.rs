@@ -31,6 +31,7 @@
 //! | `untraced.rs` | the list of failures that have no trace |
 //! | `last_run.rs`, `summary.rs` | the stored results and the descriptions that the explorer's overview shows |
 //! | `evidence.rs`, `counts.rs` | how summaries group checks by protocol, and count their properties |
+//! | `matrix.rs`, `measurement.rs` | the matrix of evidence, and the figures that benchmarks store for it |
 //! | `recorded.rs` | recorded results of source mutants |
 //!
 //! A registered model is used in two ways. A search needs the model's concrete types for speed. The code that
@@ -64,6 +65,8 @@ mod lent;
 mod live;
 mod live_model;
 mod lockstep_test;
+mod matrix;
+mod measurement;
 mod naming;
 mod nearest;
 mod omitted;
@@ -93,6 +96,7 @@ pub(crate) use lent::{Lent, TEST};
 pub use live::Live;
 pub use live_model::{ClaimInfo, LiveModel, Walk};
 pub use lockstep_test::LockstepTest;
+pub(crate) use measurement::Measurement;
 pub use proptest_check::ProptestCheck;
 pub use recorded::Recorded;
 pub use result::{Conclusion, Expect, Judgement, PropertyResult};
@@ -125,6 +129,13 @@ struct Description {
     text: String,
 }
 
+/// A row of the summary of `check` that stands for several models.
+struct SharedRow {
+    protocol: String,
+    models: Vec<String>,
+    name: String,
+}
+
 /// All checks of a program.
 pub struct Registry {
     program: &'static str,
@@ -136,9 +147,11 @@ pub struct Registry {
     model_aliases: Aliases,
     scope_aliases: Aliases,
     descriptions: Vec<Description>,
+    shared_rows: Vec<SharedRow>,
     summaries: Vec<Summary>,
-    pub(crate) matrix: Vec<evidence::Cell>,
+    pub(crate) matrix: Vec<matrix::Cell>,
     omitted: Vec<String>,
+    pub(crate) folds_delegated: bool,
     pub(crate) validators: Vec<Validator>,
     /// The command that runs the checks, if this is a test program, which has no `check`.
     pub(crate) test_command: Option<String>,
@@ -158,9 +171,11 @@ impl Registry {
             model_aliases: Aliases::default(),
             scope_aliases: Aliases::default(),
             descriptions: Vec::new(),
+            shared_rows: Vec::new(),
             summaries: Vec::new(),
             matrix: Vec::new(),
             omitted: Vec::new(),
+            folds_delegated: false,
             validators: Vec::new(),
             test_command: None,
             launcher: None,
@@ -196,6 +211,29 @@ impl Registry {
         let found =
             self.descriptions.iter().rfind(|known| known.protocol == protocol && known.model == model);
         found.map(|description| description.text.as_str())
+    }
+
+    /// Sums up these `models` of `protocol` in one row of the summary of `check`, after all protocols. The row's `name`
+    /// takes the place of the model in [`Registry::describe`].
+    pub fn share_row(&mut self, protocol: &str, models: &[&str], name: &str) -> &mut Self {
+        let models = models.iter().map(|model| (*model).to_owned()).collect();
+        self.shared_rows.push(SharedRow { protocol: protocol.to_owned(), models, name: name.to_owned() });
+        self
+    }
+
+    /// The name of the row that `check` shares with other models, if it does.
+    pub(crate) fn shared_row(&self, check: &Check) -> Option<&str> {
+        let Identity { protocol, model, .. } = &check.identity;
+        let row = self.shared_rows.iter().find(|row| row.protocol == *protocol && row.models.contains(model));
+        row.map(|row| row.name.as_str())
+    }
+
+    /// Makes the summary of [`test::main`](crate::test::main) count in one line what the checks delegate: claims that
+    /// they need not trigger, properties that they leave to another check of this registry, and the checks of higher
+    /// tiers. `--show-output` lists them. All other caveats are still printed.
+    pub fn fold_delegated(&mut self) -> &mut Self {
+        self.folds_delegated = true;
+        self
     }
 
     /// Introduces models and production code in the explorer's overview, which lists them in this order. A subject

@@ -33,7 +33,7 @@ pub struct Summary {
     #[serde(skip)]
     pub(super) standing: Option<Standing>,
     pub(super) also_in: Option<&'static str>,
-    start: Option<(&'static str, &'static str)>,
+    pub(super) start: Option<(&'static str, &'static str)>,
 }
 
 impl Summary {
@@ -56,7 +56,7 @@ impl Summary {
         Summary { runs_code: true, ..Summary::model(protocol, model, says) }
     }
 
-    /// Lists the subject under `heading`, instead of "Models" or "Production code".
+    /// Lists the subject under `heading`, instead of "Models" or "Code".
     pub const fn under(self, heading: &'static str) -> Self {
         Summary { heading: Some(heading), ..self }
     }

@@ -31,8 +31,9 @@ const DETAILED: usize = 3;
 /// }
 /// ```
 ///
-/// The tests end with a summary: what holds for each protocol, what was not evaluated, and the command that opens the
-/// results in the explorer. `--nocapture` also prints the verdict of each property.
+/// The tests end with a summary: what holds for each protocol and in each [cell of its matrix](Registry::matrix_cell),
+/// what was not evaluated, and the command that opens the results in the explorer. `--nocapture` and `--show-output`
+/// also print the verdict of each property.
 ///
 /// | variable | effect |
 /// |---|---|
@@ -83,7 +84,7 @@ pub fn main_except(mut registry: Registry, tested_elsewhere: &[Check]) -> ExitCo
         return code;
     }
 
-    let summary = Summary::of(&runner.registry, &finished);
+    let summary = Summary::of(&runner.registry, &finished, runner.is_verbose);
     match &ports {
         Some(ports) => explore::serve(&runner.registry, ports, &summary.to_string(), first_trace(&finished)),
         None => eprintln!(

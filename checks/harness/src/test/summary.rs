@@ -1,37 +1,50 @@
 //! The summary with which [`main`](super::main) ends.
 
+use super::delegated::Delegated;
+use super::explore::test_command;
 use crate::caveats::ALSO_ASSUMES;
 use crate::escape::visible;
 use crate::plural::plural;
-use crate::registry::{Identity, Outcome, Registry};
+use crate::registry::{Check, Identity, Outcome, Registry};
 use crate::stated::REPLACED;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 pub(super) struct Summary<'a> {
-    /// A line for each protocol.
-    protocols: Vec<String>,
+    /// A line for each protocol, and for each of its cells in the matrix.
+    matrix: Vec<String>,
     /// What was not evaluated, by its reason.
     unevaluated: BTreeMap<&'a str, BTreeSet<&'a str>>,
     /// The assumptions that the user did not state.
     assumed: BTreeSet<&'a str>,
-    /// The number of checks above the tier that has run.
-    larger: usize,
+    /// The checks above the tier that has run.
+    larger: Vec<&'a Check>,
+    /// Set if the registry folds what its checks delegate.
+    delegated: Option<Delegated<'a>>,
+    is_verbose: bool,
 }
 
 impl<'a> Summary<'a> {
-    pub(super) fn of(registry: &'a Registry, finished: &'a [(Identity, Outcome)]) -> Summary<'a> {
+    pub(super) fn of(
+        registry: &'a Registry,
+        finished: &'a [(Identity, Outcome)],
+        is_verbose: bool,
+    ) -> Summary<'a> {
         let mut summary = Summary {
-            protocols: registry.count_by_protocol(finished, &[]),
+            matrix: registry.count_by_cell(finished),
             unevaluated: BTreeMap::new(),
             assumed: BTreeSet::new(),
-            larger: registry.checks().iter().filter(|check| check.tier() > super::tier()).count(),
+            larger: registry.checks().iter().filter(|check| check.tier() > super::tier()).collect(),
+            delegated: registry.folds_delegated.then(|| Delegated::new(registry)),
+            is_verbose,
         };
 
         // A check that refutes a planted defect claims nothing.
-        for (_, outcome) in finished.iter().filter(|(own, _)| own.defect.is_none()) {
+        for (own, outcome) in finished.iter().filter(|(own, _)| own.defect.is_none()) {
             for caveat in outcome.caveats() {
-                summary.add_caveat(caveat);
+                if !summary.delegated.as_mut().is_some_and(|delegated| delegated.add(own, caveat)) {
+                    summary.add_caveat(caveat);
+                }
             }
         }
         summary
@@ -58,12 +71,26 @@ impl<'a> Summary<'a> {
         };
         self.unevaluated.entry(why).or_default().insert(what);
     }
+
+    fn write_delegated(&self, f: &mut fmt::Formatter<'_>, delegated: &Delegated<'_>) -> fmt::Result {
+        let Some(count) = delegated.count(&self.larger) else { return Ok(()) };
+        if !self.is_verbose {
+            return writeln!(f, "{count}; `{} -- --show-output` lists them.", test_command());
+        }
+
+        let mut lines = delegated.list();
+        for check in &self.larger {
+            let Identity { protocol, model, scope, says, .. } = check.identity();
+            lines.push(format!("{} tier: {protocol} {model} {scope}: {says}", check.tier().name()));
+        }
+        section(f, &format!("{count}:"), lines.iter().map(String::as_str).collect())
+    }
 }
 
 impl fmt::Display for Summary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "Summary. Each result holds within the bounds of its check:")?;
-        for line in &self.protocols {
+        for line in &self.matrix {
             writeln!(f, "{}", visible(line))?;
         }
 
@@ -76,15 +103,19 @@ impl fmt::Display for Summary<'_> {
                 open.push(format!("{}: {why}", Vec::from_iter(what).join(", ")));
             }
         }
-        if self.larger > 0 {
+        if self.delegated.is_none() && !self.larger.is_empty() {
             open.push(format!(
                 "{} with larger bounds: they belong to a higher tier",
-                plural(self.larger, "check")
+                plural(self.larger.len(), "check")
             ));
         }
 
         section(f, "What some checks left out, and why:", open.iter().map(String::as_str).collect())?;
-        section(f, "Assumed:", self.assumed.iter().copied().collect())
+        section(f, "Assumed:", self.assumed.iter().copied().collect())?;
+        match &self.delegated {
+            Some(delegated) => self.write_delegated(f, delegated),
+            None => Ok(()),
+        }
     }
 }
 

@@ -70,18 +70,27 @@ pub fn register_single_decree(registry: &mut Registry) {
     }
 }
 
-/// Adds Paxos over slots, and the agreed log that services run on.
+/// Adds Paxos over slots, with its planted defects.
 #[inline]
-fn slots(registry: &mut Registry) {
+pub fn register_log(registry: &mut Registry) {
     for (tier, scope) in log::scopes::tiered() {
         registry.add(over_slots(scope).in_tier(tier));
     }
+    for (tier, planted) in log::planted::tiered() {
+        registry.add(over_slots(planted.scope).planted(planted.id).in_tier(tier));
+    }
+}
+
+/// Adds Paxos over slots, and the agreed log that services run on.
+#[inline]
+fn slots(registry: &mut Registry) {
+    register_log(registry);
     for scope in agreed_model::scopes::all() {
         registry.add(agreed_log(scope));
     }
 }
 
-/// Adds the defects planted in Lamport's Paxos, in Paxos over slots and in the agreed log.
+/// Adds the defects planted in Lamport's Paxos and in the agreed log.
 #[inline]
 fn planted(registry: &mut Registry) {
     for (tier, planted) in single_decree::planted::tiered() {
@@ -90,9 +99,6 @@ fn planted(registry: &mut Registry) {
         let is_harmless = planted.scope.name == "p11-promises";
         let search = decree(planted.scope).planted(planted.id).in_tier(tier);
         registry.add(if is_harmless { search.survives() } else { search });
-    }
-    for (tier, planted) in log::planted::tiered() {
-        registry.add(over_slots(planted.scope).planted(planted.id).in_tier(tier));
     }
     for planted in agreed_model::planted::all() {
         registry.add(agreed_log(planted.scope).planted(planted.id));

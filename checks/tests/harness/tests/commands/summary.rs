@@ -2,6 +2,7 @@
 
 use super::toys::run_registry;
 use quorate::prelude::*;
+use quorate::registry::Summary;
 use quorate_harness_tests::Toy;
 
 /// Registers `count` checks that cycle through the models `a-one`, `b-one` and `a-two`, so that the protocols
@@ -33,7 +34,8 @@ fn row(mark: char, model: &str, [hold, refuted, reached]: [&str; 3]) -> String {
 fn interleaved_checks_are_grouped_by_protocol_with_one_row_per_model() {
     let (code, text) = check(&interleaved(21), &["check"]);
     assert_eq!(code, 0, "{text}");
-    let table: Vec<&str> = text.lines().take_while(|line| !line.is_empty()).collect();
+    assert!(text.lines().next().unwrap().contains("refuted on purpose"), "{text}");
+    let table: Vec<&str> = text.lines().skip(1).take_while(|line| !line.is_empty()).collect();
     let headers: Vec<&str> = table[0].split_whitespace().collect();
     assert_eq!(headers, ["hold", "refuted", "reached", "sampled", "states", "time"], "{text}");
     let expected = [
@@ -83,4 +85,32 @@ fn a_description_ends_the_row_of_its_model_only() {
 
     let described: Vec<&str> = text.lines().filter(|line| line.ends_with("  a forgetful toy")).collect();
     assert!(matches!(described[..], [row] if row.starts_with("✓ a-two")), "{text}");
+}
+
+#[test]
+fn models_that_share_a_row_come_after_all_protocols() {
+    let mut registry = interleaved(21);
+    registry.share_row("alpha", &["a-one", "a-two"], "early").describe("alpha", "early", "two early toys");
+    let (_, text) = check(&registry, &["check"]);
+
+    let table: Vec<&str> = text.lines().skip(2).take(5).collect();
+    let [heading, own, "", shared, ""] = table[..] else { panic!("{text}") };
+    assert_eq!(heading, "beta: the second protocol");
+    assert!(own.starts_with("✓ b-one"), "{text}");
+    assert!(shared.starts_with(&row('✓', "early", ["3", "1", "1"])), "{text}");
+    assert!(shared.ends_with("  two early toys"), "{text}");
+}
+
+#[test]
+fn the_recommended_trace_is_named_first_unless_a_result_is_unexpected() {
+    let mut registry = interleaved(6);
+    registry.summarise([Summary::model("alpha", "a-two", "a forgetful toy").start_at("s5", "T-S1")]);
+    let first = |registry: &Registry| {
+        let (_, text) = check(registry, &["check"]);
+        text.lines().find(|line| line.starts_with("Look at this one first")).unwrap().to_owned()
+    };
+    assert!(first(&registry).ends_with("alpha-a-two-s5-T-S1.itf.json"));
+
+    registry.add(Search::new("beta", "surprise", Toy { durable: false }, Form::serde()));
+    assert!(first(&registry).ends_with("beta-surprise-T-S1.itf.json"));
 }

@@ -1,10 +1,10 @@
 //! A test program that fails names a command, and serves the explorer when it is run by that command.
 
-use super::lock::Lock;
+use super::lock::{Act, Lock};
 use super::steps::{Order, failure, shop};
 use quorate::foreign::caught;
 use quorate::prelude::*;
-use quorate::registry::{Check, Identity, Outcome};
+use quorate::registry::{Check, Identity, Judgement, Outcome, PropertyResult};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -227,6 +227,100 @@ fn the_checks_of_a_registry_are_summed_up_and_served() {
     let served = program.serve("summed");
     served.assert_live();
     assert_eq!(served.ask("GET", "/api/overview", "")["test_command"], "cargo test");
+}
+
+/// A registry with a matrix, and with a check that leaves out several things.
+fn with_matrix(protocol: &str) -> Registry {
+    let search = |name, careless| {
+        Search::new(protocol, name, Lock { careless }, Form::serde()).scope("two", "two clients")
+    };
+    let identity = Identity::new(protocol, "custom", "partial");
+    let partial = Check::custom(identity.clone(), Vec::new(), move |_, _| {
+        let mut result = PropertyResult::new(&identity, "done", "it ends", quorate::registry::Expect::Holds);
+        result.judgement = Judgement::Met;
+        let lines = [
+            "L2 need not be triggered: a search reaches it",
+            "not evaluated: L1 (too slow here)",
+            "not evaluated: L9 (nobody checks it)",
+            "not tried: wipe (no run took such a step)",
+        ];
+        Outcome { results: vec![result], lines: lines.map(str::to_owned).to_vec(), ..Outcome::default() }
+    });
+
+    let mut registry = Registry::new("toy", "Locks.");
+    registry.add(search("careful", false)).add(partial);
+    registry.add(search("known", true).planted("careless").violated("L1", 6));
+    registry.add(search("larger", false).in_tier(Tier::Full));
+    registry.matrix_cell(protocol, "model", "`cargo test model`", Some("careful::|known::"));
+    registry.matrix_cell(protocol, "loom", "`cargo test loom`", Some("::loom"));
+    registry
+}
+
+#[test]
+fn unfolded_summary_is_the_matrix_and_lists_all_that_is_left_out() {
+    if is_child() {
+        quorate::test::main(with_matrix("unfolded_summary"));
+        std::process::exit(0);
+    }
+
+    let text = Program::new().run("unfolded_summary", "");
+    let words = Vec::from_iter(text.split_whitespace()).join(" ");
+    for part in [
+        "model 2 checks 1 property holds in every state; 1 planted defect found loom not run here: `cargo test loom`",
+        "L2: a search reaches it",
+        "L1: too slow here",
+        "1 check with larger bounds",
+    ] {
+        assert!(words.contains(part), "expected {part:?} in {text}");
+    }
+}
+
+#[test]
+fn delegated_claims_are_counted_and_listed_on_request_and_other_caveats_stay() {
+    if is_child() {
+        let mut registry = with_matrix("delegated_claims");
+        registry.fold_delegated();
+        quorate::test::main(registry);
+        std::process::exit(0);
+    }
+
+    let program = Program::new();
+    let brief = program.run("delegated_claims", "");
+    let listed = program.command("delegated_claims", "").arg("--show-output").output().unwrap();
+    let listed = String::from_utf8(listed.stderr).unwrap();
+
+    for text in [&brief, &listed] {
+        assert!(text.contains("leave 2 claims to other checks, and 1 check to higher tiers"), "{text}");
+        assert!(text.contains("L9: nobody checks it") && text.contains("not tried: wipe"), "{text}");
+    }
+    assert!(brief.contains("-- --show-output` lists them") && !brief.contains("too slow here"), "{brief}");
+    assert!(listed.contains("too slow here:\n    L1: at most one client holds the lock"), "{listed}");
+    assert!(listed.contains("full tier: delegated_claims larger two: two clients"), "{listed}");
+}
+
+#[test]
+fn a_listed_oracle_stores_its_runs_its_bound_and_the_line_of_its_test() {
+    if is_child() {
+        let identity = Identity::new("lock", "loom", "client").bound("preemptions", 2);
+        let oracle = Oracle::new(Lock { careless: false }).listed_as(identity);
+        for client in 0..2 {
+            oracle.start().take(Act::Ask(client));
+        }
+        return;
+    }
+
+    let program = Program::new();
+    program.run("a_listed_oracle", "");
+    let registry = Registry::new("other", "No checks.");
+    let site = super::lock::site(&registry, &program.0.path().join("quorate/traces"));
+
+    let check = &super::stored::get(&site, "/api/overview")["checks"][0];
+    assert_eq!(check["bounds"]["preemptions"], 2);
+    assert_eq!(check["properties"][0]["result"]["runs"], 2);
+
+    let source = super::stored::get(&site, "/api/source/lock%2Floom%2Fclient%2F/refines");
+    let line = source["text"].as_str().unwrap().lines().nth(source["line"].as_u64().unwrap() as usize - 1);
+    assert!(line.unwrap().contains(".listed_as(identity)"), "{line:?}");
 }
 
 #[test]

@@ -105,6 +105,37 @@ fn a_property_leads_to_the_line_that_defines_it() {
 }
 
 #[test]
+fn a_benchmarks_figures_are_served_with_its_source_and_with_no_file_outside_the_project() {
+    let folder = Folder::new();
+    let results = folder.0.path().join("traces.results");
+    let outside = folder.0.path().join("secret.rs");
+    std::fs::create_dir(&results).unwrap();
+    std::fs::write(&outside, "secret").unwrap();
+    std::fs::write(results.join("torn.measured"), "{").unwrap();
+
+    let store = |place: &str| {
+        let measured = json!({
+            "name": "one pick", "unit": "picks", "says": "", "per_second": 2.5e7, "p50_ns": 40, "p99_ns": 90,
+            "place": place, "written": 1,
+        });
+        std::fs::write(results.join("pick.measured"), measured.to_string()).unwrap();
+        measured
+    };
+
+    let measured = store("benches/benches/balance.rs:1");
+    assert_eq!(folder.get(&registry(), "/api/overview")["measurements"], json!([measured]));
+    assert_eq!(
+        folder.get(&registry(), "/api/source/one%20pick/benchmark")["file"],
+        "benches/benches/balance.rs"
+    );
+
+    store(&format!("{}:1", outside.display()));
+    let refused =
+        site(&registry(), &folder.traces()).answer(&request("/api/source/one%20pick/benchmark"), PORT);
+    assert_eq!(refused.status, 404);
+}
+
+#[test]
 fn every_edge_of_a_state_graph_has_its_label_and_its_violations() {
     let graph = Folder::new().get(&registry(), "/api/m/careless/graph");
     let steps = graph["steps"].as_array().unwrap();

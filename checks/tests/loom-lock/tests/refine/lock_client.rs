@@ -140,6 +140,7 @@ impl World {
 }
 
 /// Returns what the first caller has seen in any interleaving. Above the quick tier, it allows one more preemption.
+#[track_caller]
 fn race(
     scope: &str,
     says: &str,

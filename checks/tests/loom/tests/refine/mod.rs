@@ -14,6 +14,7 @@ use std::sync::{Arc, Mutex};
 
 /// Runs `scenario` in every interleaving with at most so many `preemptions`, or one more above the quick tier. Returns its
 /// distinct results, so that a test can show that the race went each way.
+#[track_caller]
 fn explore<S: Specification, R: Ord + Send + 'static>(
     identity: Identity,
     model: S,

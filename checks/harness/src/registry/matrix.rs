@@ -1,0 +1,41 @@
+//! The matrix of evidence, which has a cell for each protocol and each stage of checking.
+
+use super::Registry;
+use super::identity::Identity;
+use serde::Serialize;
+
+/// One kind of evidence for one protocol.
+#[derive(Debug, Serialize)]
+pub(crate) struct Cell {
+    pub(super) protocol: String,
+    pub(super) stage: String,
+    pub(super) text: String,
+    selects: Option<String>,
+}
+
+impl Cell {
+    /// `isSelected` in the explorer's `matrix.ts` follows the same rule.
+    pub(super) fn selects(&self, check: &Identity) -> bool {
+        let name = format!("{}::{}::{}::{}", check.protocol, check.model, check.kind, check.scope);
+        self.selects.as_ref().is_some_and(|filters| filters.split('|').any(|filter| name.contains(filter)))
+    }
+}
+
+impl Registry {
+    /// Adds a cell to the matrix, which has a column for each protocol and a row for each `stage`. The explorer's home
+    /// page shows the matrix, and [`test::main`](crate::test::main) ends with it.
+    ///
+    /// `text` gives the command, in backticks. The cell has the results of the checks whose name,
+    /// `protocol::model::kind::scope`, contains `selects`. Separate several such filters with `|`.
+    pub fn matrix_cell(
+        &mut self,
+        protocol: &str,
+        stage: &str,
+        text: &str,
+        selects: Option<&str>,
+    ) -> &mut Self {
+        let [protocol, stage, text] = [protocol, stage, text].map(str::to_owned);
+        self.matrix.push(Cell { protocol, stage, text, selects: selects.map(str::to_owned) });
+        self
+    }
+}
