@@ -3,6 +3,7 @@
 mod balance;
 mod calibration;
 mod cli;
+mod counterexamples;
 mod lock;
 mod models;
 mod paxos;

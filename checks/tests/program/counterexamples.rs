@@ -1,0 +1,100 @@
+//! `docs/counterexamples.html` opens one counterexample of each protocol without a build or a server. Each of its links
+//! leads to the explorer's committed page, with a compressed trace in the query.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use flate2::Compression;
+use flate2::read::GzDecoder;
+use flate2::write::GzEncoder;
+use quorate::registry::{Context, Registry};
+use quorate::trace::Trace;
+use serde_json::Value;
+use std::io::{Read, Write};
+
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/counterexamples.html");
+
+const REWRITE: &str = "QUORATE_PIN=1 cargo test --workspace --test checks counterexamples::";
+
+/// The check and the property of each link, in the order of the page.
+const LINKS: [(&str, &str); 3] = [
+    ("paxos/planted/core/p01-duel", "refines"),
+    ("lock/planted/recipe/L01", "LK-S1"),
+    ("balance/planted/choose/down-and-used", "RB-S2"),
+];
+
+/// What precedes the trace in a link.
+const QUERY: &str = "board.html?trace=";
+
+fn counterexample(registry: &Registry, name: &str, property: &str) -> String {
+    let identity = registry.model_named(name).unwrap().identity();
+    let check = registry.checks().iter().find(|check| check.identity() == identity).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    // One thread always finds the same run, and without a program the trace does not name the temporary folder.
+    let context = Context {
+        threads: 1,
+        traces: Some(folder.path().into()),
+        program: String::new(),
+        ..Context::default()
+    };
+
+    let stem = registry.stem(check);
+    check.run(&context, &stem);
+    let mut trace = Trace::load(&context.trace_file(&stem, property).unwrap()).unwrap();
+
+    let command = format!("cargo run && cargo run -- explore {stem}-{property}");
+    trace.harness.as_mut().unwrap().extra.insert("live_command".to_owned(), command.into());
+    trace.to_json()
+}
+
+fn encode(json: &str) -> String {
+    let mut writer = GzEncoder::new(Vec::new(), Compression::best());
+    writer.write_all(json.as_bytes()).unwrap();
+    STANDARD.encode(writer.finish().unwrap())
+}
+
+fn decode(text: &str) -> Option<String> {
+    let mut json = String::new();
+    GzDecoder::new(&STANDARD.decode(text).ok()?[..]).read_to_string(&mut json).ok()?;
+    Some(json)
+}
+
+/// A trace without the parts that differ between builds. The callers of an effect come from a backtrace, and so depend
+/// on inlining and on debug information.
+fn portable(json: &str) -> Value {
+    let mut trace: Value = serde_json::from_str(json).unwrap();
+    let harness = trace["harness"].as_object_mut().unwrap();
+
+    let steps = harness["steps"].as_array_mut().unwrap();
+    for effect in steps.iter_mut().filter_map(|step| step.get_mut("effects")?.as_array_mut()).flatten() {
+        effect.as_object_mut().unwrap().remove("callers");
+    }
+
+    let steps = harness["steps"].to_string();
+    if let Some(Value::Object(excerpts)) = harness.get_mut("excerpts") {
+        excerpts.retain(|place, _| steps.contains(&format!("{place:?}")));
+    }
+    trace
+}
+
+#[test]
+fn the_page_has_the_counterexamples_that_the_checks_find() {
+    let registry = quorate_tour::registry();
+    let page = std::fs::read_to_string(PAGE).unwrap();
+    let parts = Vec::from_iter(page.split(QUERY));
+    assert_eq!(parts.len(), 1 + LINKS.len());
+
+    let mut is_current = true;
+    let mut rewritten = parts[0].to_owned();
+    for (part, (check, property)) in parts[1..].iter().zip(LINKS) {
+        let (stored, rest) = part.split_once('"').unwrap();
+        let found = counterexample(&registry, check, property);
+        is_current &= decode(stored).is_some_and(|stored| portable(&stored) == portable(&found));
+        rewritten += &format!("{QUERY}{}\"{rest}", encode(&found));
+    }
+
+    if std::env::var_os("QUORATE_PIN").is_some() {
+        std::fs::write(PAGE, rewritten).unwrap();
+    } else {
+        assert!(is_current, "docs/counterexamples.html is stale; rewrite it with `{REWRITE}`");
+    }
+}
