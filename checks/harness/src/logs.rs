@@ -9,6 +9,7 @@
 //! assert_eq!(lines.len(), 1);
 //! ```
 
+mod callers;
 mod collector;
 mod fields;
 mod line;
@@ -87,9 +88,18 @@ pub fn silence() -> DefaultGuard {
 
 /// Calls `act`, and returns the lines of its events and effects that it has not taken. A panic only ends `act`.
 pub fn capture(act: &mut dyn FnMut()) -> Vec<Line> {
+    collect(act, false)
+}
+
+/// Like [`capture`], with the callers of each effect. A backtrace for each is too slow for more than a few steps.
+pub(crate) fn capture_step(act: &mut dyn FnMut()) -> Vec<Line> {
+    collect(act, true)
+}
+
+fn collect(act: &mut dyn FnMut(), finds_callers: bool) -> Vec<Line> {
     LazyLock::force(&SILENT);
     let is_capturing = Arc::new(AtomicBool::new(true));
-    let logs = Logs(Dispatch::new(Collector::new(Arc::clone(&is_capturing))));
+    let logs = Logs(Dispatch::new(Collector::new(Arc::clone(&is_capturing), finds_callers)));
     {
         let _entered = logs.enter();
         let _ = quietly(|| watch_effects(note_effect, act));

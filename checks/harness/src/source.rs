@@ -1,5 +1,7 @@
 //! Reads the Rust files that claims and traces point to.
 
+use std::path::{Path, PathBuf};
+
 /// Splits `FILE.rs:LINE`.
 pub(crate) fn split(place: &str) -> Option<(&str, usize)> {
     let (file, line) = place.rsplit_once(':').filter(|(file, _)| file.ends_with(".rs"))?;
@@ -8,10 +10,20 @@ pub(crate) fn split(place: &str) -> Option<(&str, usize)> {
 
 /// Reads a file of the current workspace. A trace may come from anywhere, so neither `..` nor a link leads outside.
 pub(crate) fn read(file: &str) -> Option<String> {
-    let here = std::env::current_dir().ok()?.canonicalize().ok()?;
-    let root = here.ancestors().find(|folder| folder.join("Cargo.lock").exists())?;
+    let root = workspace()?;
     let path = root.join(file).canonicalize().ok().filter(|path| path.starts_with(root))?;
     std::fs::read_to_string(path).ok()
+}
+
+/// The path of a file from the root of the current workspace, if it is inside.
+pub(crate) fn in_workspace(file: &str) -> Option<String> {
+    let path = Path::new(file).canonicalize().ok()?;
+    Some(path.strip_prefix(workspace()?).ok()?.to_str()?.replace('\\', "/"))
+}
+
+fn workspace() -> Option<PathBuf> {
+    let here = std::env::current_dir().ok()?.canonicalize().ok()?;
+    here.ancestors().find(|folder| folder.join("Cargo.lock").exists()).map(Path::to_owned)
 }
 
 /// `FILE:LINE`, in a form that is the same on every machine.

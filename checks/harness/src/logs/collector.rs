@@ -1,5 +1,6 @@
 //! The subscriber that collects the events and effects of a run.
 
+use super::callers;
 use super::fields::Fields;
 use super::line::{Buffer, Line};
 use super::spans::{self, Spans};
@@ -25,6 +26,7 @@ pub(super) struct Collector {
     is_capturing: Arc<AtomicBool>,
     /// `None` if only spans are followed.
     lines: Option<Mutex<Lines>>,
+    finds_callers: bool,
     spans: Spans,
 }
 
@@ -36,8 +38,8 @@ struct Lines {
 
 impl Collector {
     /// Collects for as long as `is_capturing` is true.
-    pub(super) fn new(is_capturing: Arc<AtomicBool>) -> Collector {
-        Collector { is_capturing, lines: Some(Mutex::default()), spans: Spans::default() }
+    pub(super) fn new(is_capturing: Arc<AtomicBool>, finds_callers: bool) -> Collector {
+        Collector { is_capturing, lines: Some(Mutex::default()), finds_callers, spans: Spans::default() }
     }
 
     pub(super) fn is_capturing(&self) -> bool {
@@ -58,7 +60,7 @@ impl Collector {
 
     pub(super) fn log(&self, level: &'static str, text: String, place: Option<String>) {
         if let Some(mut lines) = self.lines() {
-            lines.events.push(Line { level, text, place, is_effect: false });
+            lines.events.push(Line { level, text, place, is_effect: false, callers: Vec::new() });
         }
     }
 
@@ -72,8 +74,9 @@ impl Collector {
         let _ = beginning.write_fmt(arguments);
         let text = shortened(&beginning.0, MAX_EFFECT_CHARS).into_owned();
         let place = Some(source::place(at.file(), at.line()));
+        let callers = if self.finds_callers { callers::capture() } else { Vec::new() };
         if let Some(mut lines) = self.lines() {
-            lines.effects.push(Line { level: method, text, place, is_effect: true });
+            lines.effects.push(Line { level: method, text, place, is_effect: true, callers });
         }
     }
 

@@ -1,5 +1,6 @@
 //! What a step logs and which effects it makes, as lines with their places.
 
+use super::callers::Caller;
 use crate::plural::plural;
 use serde::Serialize;
 use std::collections::VecDeque;
@@ -17,6 +18,8 @@ pub struct Line {
     pub(crate) place: Option<String>,
     #[serde(skip)]
     pub(crate) is_effect: bool,
+    #[serde(skip)]
+    pub(crate) callers: Vec<Caller>,
 }
 
 /// The last lines of one kind.
@@ -41,7 +44,7 @@ impl Buffer {
             let is_effect = lines[0].is_effect;
             let noun = if is_effect { "earlier effect" } else { "earlier line" };
             let text = format!("({} omitted)", plural(omitted, noun));
-            lines.push_front(Line { level: "", text, place: None, is_effect });
+            lines.push_front(Line { level: "", text, place: None, is_effect, callers: Vec::new() });
         }
         lines.into()
     }

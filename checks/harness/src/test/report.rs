@@ -14,10 +14,11 @@ pub(crate) fn steps_of(trace: &Trace, detailed: usize) -> String {
 
 pub(super) fn listed(trace: &Trace, listing: Listing<'_>) -> String {
     let mut message = String::new();
-    for row in listing.rows(trace) {
+    let mut rows = listing.rows(trace).into_iter().peekable();
+    while let Some(row) = rows.next() {
         let line = match row {
-            // The message begins with the violated property, and the initial state needs no number.
-            Row::Step { index: 0, .. } => continue,
+            Row::Step { index: 0, .. } if !matches!(rows.peek(), Some(Row::Detail(_))) => continue,
+            // The message has already named the violated property.
             Row::Step { index, text, .. } => format!("{index:>4}  {text}"),
             Row::Detail(text) => format!("        {text}"),
             Row::Heading(text) => text.to_owned(),

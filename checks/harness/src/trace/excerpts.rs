@@ -23,7 +23,9 @@ pub(crate) fn add(trace: &mut Trace) {
     let panic = harness.extra.get(PANIC);
     let steps = harness.steps.iter().map(|step| &step.extra).chain(panic.and_then(Value::as_object));
     let lists = steps.flat_map(|step| [step.get(LOGS), step.get(EFFECTS)]).flatten();
-    let placed = lists.filter_map(Value::as_array).flatten().chain(panic);
+    let lines = lists.filter_map(Value::as_array).flatten();
+    let callers = lines.clone().filter_map(|line| line["callers"].as_array()).flatten();
+    let placed = lines.chain(callers).chain(panic);
     let of_steps = harness.steps.iter().filter_map(|step| step.extra.get(PLACE));
 
     let mut excerpts = Map::new();

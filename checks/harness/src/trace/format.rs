@@ -31,7 +31,8 @@ pub(crate) const SOURCES: &str = "sources";
 /// The key in [`Step::extra`] of the lines that the code logs, each with `level`, `text` and `place`.
 pub(crate) const LOGS: &str = "logs";
 
-/// The key in [`Step::extra`] of the effects that a machine makes, each with `method`, `text` and `place`.
+/// The key in [`Step::extra`] of the effects that a machine makes, each with `method`, `text`, `place`, and
+/// `callers`. A caller has a `function`, and may have a `place`.
 pub(crate) const EFFECTS: &str = "effects";
 
 /// The key in [`Step::extra`] of the file and line at which the code reports the step, or fails in it.

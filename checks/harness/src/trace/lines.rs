@@ -10,7 +10,8 @@ pub(super) fn fields(lines: &[Line]) -> Map<String, Value> {
     let mut effects = Vec::new();
     for line in lines {
         if line.is_effect {
-            effects.push(json!({ "method": line.level, "text": line.text, "place": line.place }));
+            let Line { level, text, place, callers, .. } = line;
+            effects.push(json!({ "method": level, "text": text, "place": place, "callers": callers }));
         } else {
             logs.push(json!(line));
         }

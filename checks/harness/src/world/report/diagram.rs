@@ -105,7 +105,7 @@ fn logs_of_step<M: Checkable, G: Ghost<M>>(
     event: &Event<M>,
 ) -> Vec<Line> {
     let Some((id, step, crash_point)) = step_of(model.scope(), before, event) else { return Vec::new() };
-    logs::capture(&mut || {
+    logs::capture_step(&mut || {
         let writes = model.writes(before.left.crashes.of(id));
         node_step::perform(
             model.scope(),

@@ -126,6 +126,13 @@ fn each_effect_has_its_line_in_the_trace_and_in_the_terminal() {
 }
 
 #[test]
+fn an_effect_names_the_functions_that_lead_to_it() {
+    let harness = failure(|| quorate::test::complete(idle::<Office>())).1.harness.unwrap();
+    let callers = harness.steps[1].extra["effects"][5]["callers"].as_array().unwrap();
+    assert_eq!(Vec::from_iter(callers.iter().map(|it| &it["function"])), ["tell_itself", "handle", "handle"]);
+}
+
+#[test]
 fn a_wrapper_passes_the_line_through() {
     let received = failure(|| quorate::test::complete(idle::<Receiving<Tickets>>())).1;
     assert_eq!(effects(&received.harness.unwrap()), EFFECTS);

@@ -253,12 +253,12 @@ impl<A: Replicated> Service<A> {
     fn translate(&mut self, effects: &mut Effects<Self>) {
         for effect in self.log_effects.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, message),
-                Effect::Persist(write) => effects.persist(write),
-                Effect::Barrier => effects.barrier(),
-                Effect::Publish(notice) => effects.publish(Notice::Member(notice)),
-                Effect::SetTimer(kind) => effects.set_timer(kind),
-                Effect::CancelTimer(kind) => effects.cancel_timer(kind),
+                Effect::Send { to, message } => effects.push(Effect::Send { to, message }),
+                Effect::Persist(write) => effects.push(Effect::Persist(write)),
+                Effect::Barrier => effects.push(Effect::Barrier),
+                Effect::Publish(notice) => effects.push(Effect::Publish(Notice::Member(notice))),
+                Effect::SetTimer(kind) => effects.push(Effect::SetTimer(kind)),
+                Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(kind)),
                 Effect::Reply { id, response } => match response {
                     Execution::Done { output: Some(output), .. } => {
                         effects.reply(id, Response::Output(output))
