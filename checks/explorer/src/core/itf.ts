@@ -13,6 +13,7 @@ import type {
   Expected,
   Fate,
   LogLine,
+  Effect,
   Message,
   Operation,
   Property,
@@ -155,6 +156,7 @@ function addPanic(trace: Trace, panic: Json): void {
     kind: "panic",
     label,
     logs: arr(panic["logs"]).map(readLogLine),
+    effects: arr(panic["effects"]).map(readEffect),
     panics: true,
     ...optStr("actor", panic["actor"]),
     ...opt("recv", received?.id),
@@ -167,6 +169,17 @@ function addPanic(trace: Trace, panic: Json): void {
 function readLogLine(v: unknown): LogLine {
   const line = obj(v);
   return { level: str(line["level"]), text: str(line["text"]), ...optStr("place", line["place"]) };
+}
+
+function readEffect(v: unknown): Effect {
+  const effect = obj(v);
+  const callers = arr(effect["callers"]).map(obj);
+  return {
+    method: str(effect["method"]),
+    text: str(effect["text"]),
+    ...optStr("place", effect["place"]),
+    callers: callers.map((caller) => ({ name: str(caller["function"]), ...optStr("place", caller["place"]) })),
+  };
 }
 
 /** Earlier releases cut a long label. The action has the rest, if it begins alike. */
@@ -353,6 +366,7 @@ function readSteps(trace: Trace, steps: unknown[]): Step[] {
             : describePicks(trace, i, action) + (stutters(trace, i) ? " (stuttering)" : "")),
       ...opt("overlaps", arr(s["overlaps"]).length > 0 ? arr(s["overlaps"]).map(String) : undefined),
       logs: arr(s["logs"]).map(readLogLine),
+      effects: arr(s["effects"]).map(readEffect),
       ...optStr("actor", s["actor"]),
       ...optStr("recv", s["recv"]),
       sends: arr(s["sends"]).map((x) => str(x)),

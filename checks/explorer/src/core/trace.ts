@@ -34,6 +34,16 @@ export interface LogLine {
   place?: string;
 }
 
+/** A send, a reply, a write or a timer that a machine has requested. */
+export interface Effect {
+  /** The method of `Effects` that the machine has called. */
+  method: string;
+  text: string;
+  place?: string;
+  /** The machine's functions that were running, innermost first. */
+  callers: { name: string; place?: string }[];
+}
+
 /** The source around a place. */
 export interface Excerpt {
   /** The number of the first line. */
@@ -54,6 +64,7 @@ export interface Step {
   /** The whole description of the step. */
   label: string;
   logs: LogLine[];
+  effects: Effect[];
   /** Under an oracle: the callers whose calls overlap this one in time. */
   overlaps?: string[];
   /** Whether the code panics in this step, which therefore leads to no state. */

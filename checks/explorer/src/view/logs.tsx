@@ -43,17 +43,26 @@ interface EntryProps {
   t: Trace;
   place: string | undefined;
   isOpen?: boolean;
+  /** What follows the source. */
+  below?: ComponentChildren;
   children: ComponentChildren;
 }
 
-function Entry({ t, place = "", isOpen = false, children }: EntryProps) {
+/** A line of text, which opens the source at its place if the trace has that. */
+export function Entry({ t, place = "", isOpen = false, below, children }: EntryProps) {
   const text = (
     <>
       {children} <span class="muted">{place}</span>
     </>
   );
   const excerpt = t.excerpts.get(place);
-  if (excerpt === undefined) return <li>{text}</li>;
+  if (excerpt === undefined)
+    return (
+      <li>
+        {text}
+        {below}
+      </li>
+    );
 
   const indent = Math.min(...excerpt.lines.map((line) => line.search(/\S/)).filter((column) => column >= 0));
   const lines = excerpt.lines.map((line, index) => {
@@ -72,6 +81,7 @@ function Entry({ t, place = "", isOpen = false, children }: EntryProps) {
         <summary>{text}</summary>
         <pre class="excerpt">{lines}</pre>
         <FileLink t={t} place={place} />
+        {below}
       </details>
     </li>
   );

@@ -16,6 +16,7 @@ import {
 } from "../core/words.ts";
 import { briefly, isGuessed } from "../core/places.ts";
 import * as api from "./api.ts";
+import { Effects } from "./effects.tsx";
 import { Logs } from "./logs.tsx";
 import { Elsewhere } from "./elsewhere.tsx";
 import { canReplay, hasModel, needsCommand, needsModel } from "./model.tsx";
@@ -37,6 +38,7 @@ export function Panels() {
         <section aria-labelledby="h-changed">
           <Moment t={t} i={i} />
           <Logs t={t} i={i} />
+          <Effects t={t} i={i} />
           <div class="panel-head">
             <h2 id="h-changed">
               {t.steps[i]?.panics

@@ -135,12 +135,12 @@ function upright(t: Trace): Scene {
         lines: ({ from, to }: Column) => (to > from ? [] : wrap(modelCaption(t, from), across - divide)),
       }
     : undefined;
-  const fitted = columns.value.length <= MEASURED && !timeScale.value && (zoomWanted.value ?? Infinity) > CAPTION_LINE;
-  const sizes = fitted
-    ? columns.value.map(
-        (column) => zoom.value + CAPTION_LINE * (Math.max(lines(column).length, model?.lines(column).length ?? 0) - 1),
-      )
-    : undefined;
+  // Measuring every caption of a long run would be slow, so only the steps that log get more than one line there.
+  const isMeasured = ({ from }: Column): boolean => columns.value.length <= MEASURED || !!t.steps[from]?.logs.length;
+  const fitted = !timeScale.value && (zoomWanted.value ?? Infinity) > CAPTION_LINE && columns.value.some(isMeasured);
+  const height = (column: Column): number =>
+    isMeasured(column) ? Math.max(lines(column).length, model?.lines(column).length ?? 0) : 1;
+  const sizes = fitted ? columns.value.map((column) => zoom.value + CAPTION_LINE * (height(column) - 1)) : undefined;
   const plan = layout(
     t,
     columns.value,

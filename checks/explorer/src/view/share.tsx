@@ -44,8 +44,14 @@ function save(name: string, type: string, content: BlobPart): void {
 const fileName = (end: string): string =>
   `${(trace.value?.id || trace.value?.check.model || "trace").replace(/[^\w.-]+/g, "-")}.${end}`;
 
+function warnOfSource(t: Trace): void {
+  if (t.excerpts.size > 0) say("The saved file contains source code, with comments.");
+}
+
 function saveItf(): void {
-  if (trace.value) save(fileName("itf.json"), "application/json", `${JSON.stringify(trace.value.raw)}\n`);
+  if (trace.value === null) return;
+  save(fileName("itf.json"), "application/json", `${JSON.stringify(trace.value.raw)}\n`);
+  warnOfSource(trace.value);
 }
 
 // Saves a copy of this page, with its styles and script, and with the open trace embedded.
@@ -66,6 +72,7 @@ export async function savePage(): Promise<void> {
   const csp = copyOf.querySelector("meta[http-equiv]");
   csp?.setAttribute("content", (csp.getAttribute("content") ?? "").replace(/connect-src [^;]*/, "connect-src 'none'"));
   save(fileName("html"), "text/html", `<!doctype html>\n${copyOf.outerHTML}\n`);
+  warnOfSource(t);
 }
 
 /** The space for actor and property names, and for the title, in an exported image. */

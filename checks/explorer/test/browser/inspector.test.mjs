@@ -180,6 +180,36 @@ test("a panic is a step with its logs and its source, which all stay text", { sk
   });
 });
 
+test("an effect opens its source and its callers, and a saved file warns of that source", { skip }, async () => {
+  const file = fixture("lock-mutex");
+  const callers = [
+    { function: "grant", place: "src/lib.rs:8" },
+    { function: "release", place: "src/lib.rs:3" },
+    { function: "<img src=x>" },
+  ];
+  file.harness.steps[1].effects = [{ method: "send", text: "to 1: Grant", place: "src/lib.rs:8", callers }];
+  file.harness.excerpts = {
+    "src/lib.rs:3": { first: 3, lines: ["self.grant(effects);"] },
+    "src/lib.rs:8": { first: 7, lines: ["fn grant() {", "effects.send(next, Grant);"] },
+  };
+
+  await on(`${pageFile("effects", file)}#s=1`, async (page) => {
+    await page.getByText("send to 1: Grant src/lib.rs:8").click();
+    await page.getByText("within release").click();
+    const marked = await page.locator(".excerpt mark").allInnerTexts();
+    assert.deepEqual(marked, ["effects.send(next, Grant);", "self.grant(effects);"]);
+    assert.match(await page.locator(".callers").innerText(), /^within release.*within <img src=x>/s);
+    await serious(page);
+
+    for (const name of ["save page for offline use", "save trace (ITF)"]) {
+      await page.reload();
+      await page.locator("[aria-haspopup=menu]").click();
+      await page.getByRole("menuitem", { name }).click();
+      await page.getByText("The saved file contains source code").waitFor();
+    }
+  });
+});
+
 test("the main branch is the trace that was open last", { skip }, async () => {
   const server = await serve({ model: (_url, _request, json) => json(fixture("paxos-agreement")) });
   const branch = async (page) => {

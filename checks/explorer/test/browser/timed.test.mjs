@@ -26,3 +26,22 @@ test("a timed run shows the time of each step, and folds idle steps until they a
     await browser.close();
   }
 });
+
+test("the rows of a long timed run show their logs", { skip }, async () => {
+  const states = Array.from({ length: 500 }, (_, count) => ({ count }));
+  const steps = states.map(({ count }) => ({ token: `t${count}`, label: "ticks", actor: "a", time: count * 1e9 }));
+  steps[498].logs = [{ level: "WARN", text: "the lease is over" }];
+  const harness = { schema: "protocol-trace/1", check: { kind: "timed" }, actors: [{ id: "a", name: "a" }], steps };
+
+  const browser = await launch();
+  try {
+    const { page, close } = await open(
+      browser,
+      `${pageFile("long-timed", { vars: ["count"], states, harness })}#s=498`,
+    );
+    assert.match((await page.locator(".caption").allTextContents()).join("\n"), /WARN the lease is over/);
+    await close();
+  } finally {
+    await browser.close();
+  }
+});
