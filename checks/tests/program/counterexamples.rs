@@ -7,7 +7,7 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use quorate::registry::{Context, Registry};
-use quorate::trace::Trace;
+use quorate::trace::{Harness, Trace};
 use serde_json::Value;
 use std::io::{Read, Write};
 
@@ -42,8 +42,23 @@ fn counterexample(registry: &Registry, name: &str, property: &str) -> String {
     let mut trace = Trace::load(&context.trace_file(&stem, property).unwrap()).unwrap();
 
     let command = format!("cargo run && cargo run -- explore {stem}-{property}");
-    trace.harness.as_mut().unwrap().extra.insert("live_command".to_owned(), command.into());
+    let harness = trace.harness.as_mut().unwrap();
+    harness.extra.insert("live_command".to_owned(), command.into());
+    remove_callers(harness);
     trace.to_json()
+}
+
+/// The callers of an effect depend on what the compiler inlines, and their source on debug information.
+fn remove_callers(harness: &mut Harness) {
+    let lists = harness.steps.iter_mut().filter_map(|step| step.extra.get_mut("effects")?.as_array_mut());
+    for effect in lists.flatten() {
+        effect.as_object_mut().unwrap().remove("callers");
+    }
+
+    let steps = serde_json::to_string(&harness.steps).unwrap();
+    if let Some(excerpts) = harness.extra.get_mut("excerpts") {
+        excerpts.as_object_mut().unwrap().retain(|place, _| steps.contains(&format!("{place:?}")));
+    }
 }
 
 fn encode(json: &str) -> String {
