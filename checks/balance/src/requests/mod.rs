@@ -66,7 +66,7 @@ pub fn random(plan: Plan) -> Check {
     .plan(plan)
     .faults(&[])
     .exercised(&["deliver", "timer", "request"])
-    .triggered(&["refines", "deadline", "total-deadline"]);
+    .triggered(&["refines", "deadline", "total-deadline", "no-idle-wait"]);
     sampling.scope("wild", "four requests to four hosts").into()
 }
 

@@ -26,7 +26,19 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
             requests_have_a_deadline,
         )
         .because(why_no_total_deadline)
+        .when(was_attempted)
+        .always("no-idle-wait", "a client waits only while an attempt is in flight", waits_for_an_attempt)
         .when(was_attempted);
+}
+
+/// The total deadline would end an idle wait too, so without this claim a late reply would go unnoticed.
+fn waits_for_an_attempt(_: &Model, world: &World<Party, History>) -> Result<(), String> {
+    for (request, asked) in world.ghost().requests.iter() {
+        if asked.client == Client::Waits && !is_armed(world, (*request, requests::Timer::Try)) {
+            return Err(format!("the client of request {request} waits, but no attempt is in flight"));
+        }
+    }
+    Ok(())
 }
 
 /// Every attempt in flight has a deadline. Without one, a host that accepts a connection and never answers

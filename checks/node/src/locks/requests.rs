@@ -12,6 +12,7 @@ use crate::refine::{Refining, refining};
 use crate::start::{self, Model, Script, State};
 use crate::{BALLOT, PROTOCOL, random};
 use quorate::proptest::bool::weighted;
+use quorate::proptest::option;
 use quorate::proptest::prelude::Strategy;
 use quorate::proptest::sample::select;
 use quorate::registry::{ProptestCheck, Registry};
@@ -24,26 +25,33 @@ use quorate_core::lock::{Lifetime, Permissions, Zxid};
 use quorate_core::node::{Config, Read, Request, Schemes, Timer, WatchKind, timed};
 use quorate_machine::NodeId;
 use quorate_spec::Claims;
+use std::ops::Range;
 
 /// The events among which a step is chosen.
 const PROPOSALS: usize = 4;
+
+/// The numbers of the requests that fall into an outage.
+const OUTAGE: Range<u16> = 40..130;
 
 #[derive(Clone, Debug)]
 struct Case {
     skip_acl: bool,
     requires_digest: bool,
     quota_bytes: Option<u64>,
-    /// Whether servers lose their quorum, and so serve read-only connections.
-    has_partitions: bool,
+    /// The server that outlives the others in an outage, and then serves read-only connections.
+    survivor: Option<NodeId>,
 }
 
 fn cases() -> impl Strategy<Value = Case> {
-    (weighted(0.15), weighted(0.25), select(vec![None, Some(2_500), Some(4_000)]), weighted(0.5)).prop_map(
-        |(skip_acl, requires_digest, quota_bytes, has_partitions)| Case {
+    let quotas = select(vec![None, Some(2_500), Some(4_000)]);
+    let survivors = option::of((0..random::FOUNDERS).prop_map(NodeId));
+
+    (weighted(0.15), weighted(0.25), quotas, survivors).prop_map(
+        |(skip_acl, requires_digest, quota_bytes, survivor)| Case {
             skip_acl,
             requires_digest,
             quota_bytes,
-            has_partitions,
+            survivor,
         },
     )
 }
@@ -172,18 +180,18 @@ fn one_of<T: Copy>(random: &mut Random, choices: &[T]) -> T {
 }
 
 fn weight(case: &Case, world: &State, event: &Event<Party>) -> usize {
+    let survivor = case.survivor.filter(|_| OUTAGE.contains(&world.left().next_request));
     match event {
+        Event::Crash { node, .. } if survivor.is_some_and(|survivor| survivor != *node) => 3_000,
+        Event::Restart { .. } if survivor.is_some() => 0,
+        Event::Restart { .. } => 1_000,
         Event::Request { node, request: Member::Client(action), .. } => match world.machine(*node) {
             Some(Member::Client(client)) => weight_of_action(case, client, *action),
             _ => 0,
         },
-        Event::Timer { kind: Member::Server(Timer::Tick), .. } if !world.split().is_none() => 600,
-        Event::Timer { node, .. } if world.split().is_none() && random::hears_a_leader(world, *node) => {
-            random::weight(world, event) / 4
-        }
-        Event::Partition(_) if case.has_partitions => random::weight(world, event),
-        Event::Partition(_) | Event::LinkDown { .. } | Event::Duplicate(_) => 0,
-        Event::Drop(envelope) if !world.is_cut(envelope.from, envelope.to) => 0,
+        Event::Timer { kind: Member::Server(Timer::Tick), .. } if survivor.is_some() => 1_500,
+        Event::Timer { node, .. } if random::hears_a_leader(world, *node) => random::weight(world, event) / 4,
+        Event::Partition(_) | Event::LinkDown { .. } | Event::Duplicate(_) | Event::Drop(_) => 0,
         Event::Crash { .. } | Event::Cut { .. } => 1,
         _ => random::weight(world, event),
     }
@@ -202,8 +210,8 @@ fn weight_of_action(case: &Case, client: &Client, action: Action) -> usize {
 
 #[inline]
 pub(super) fn register(registry: &mut Registry) {
-    let says = "every request of ZooKeeper's clients; each case draws access control, a quota and partitions";
+    let says = "every request of ZooKeeper's clients; each case draws access control, a quota and an outage";
     let check = ProptestCheck::drawn(PROTOCOL, "cluster", cases(), model, Form::serde().dotted(BALLOT));
     let check = check.scope("lock-requests", says).property("ND-S60").cases(40).steps(1_200).rare(&[]);
-    registry.add(check.exercised(&["deliver", "request", "sync", "timer", "partition"]));
+    registry.add(check.exercised(&["deliver", "request", "sync", "timer", "crash"]));
 }

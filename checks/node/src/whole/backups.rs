@@ -8,7 +8,7 @@ use crate::members::recovery::reply_to;
 use crate::random::FOUNDERS;
 use crate::start::{self, Model, State};
 use quorate::world::Event;
-use quorate_core::catalog::{Catalog, Query};
+use quorate_core::catalog::{Catalog, Query, SERVER_CHECK, Status};
 use quorate_core::lock::{self, Kind, Outcome, Tree};
 use quorate_core::node::{self, Body, Seed};
 use quorate_machine::{NodeId, Replicated};
@@ -124,6 +124,13 @@ fn compare_catalogs(source: &Catalog, restored: &Catalog) -> Result<(), String> 
     };
     if instances(restored) != instances(source) {
         return Err(format!("has the instances {:?}, expected {:?}", instances(restored), instances(source)));
+    }
+
+    // No server of the new cluster has joined the catalog yet, so nothing vouches for the old servers' instances.
+    for instance in restored.query(&Query::Health("web".into())).instances {
+        if instance.checks.iter().any(|check| check.id == SERVER_CHECK && check.status != Status::Critical) {
+            return Err(format!("counts the old server {} as alive", instance.node.name));
+        }
     }
 
     // A client may have seen indexes after the backup, and its blocking query must return.

@@ -22,7 +22,7 @@ const PROPOSALS: usize = 3;
 const MAX_PICKS: usize = 200;
 
 /// Random outages are too short for a server to need a snapshot. In a long one, [`ABSENT`] misses these requests.
-const OUTAGE: Range<u16> = 5..70;
+const OUTAGE: Range<u16> = 5..40;
 
 const ABSENT: NodeId = NodeId(2);
 
@@ -34,6 +34,8 @@ fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Steered<Model> {
     server.compact_every = if case.has_snapshots { compact_every } else { 0 };
     scope.replicas = server.log.replicas + server.log.observers;
     case.limit_faults(&mut scope);
+    // An outage begins with a crash, also in a case without others.
+    scope.crashes = scope.crashes.max(case.has_long_outages.into());
 
     let model = scopes::model(scope).forgetting().claim(reached);
     Steered::new(model, move |model, world, random| propose(&case, model, world, random))
