@@ -8,7 +8,6 @@ use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use quorate::registry::{Context, Registry};
 use quorate::trace::{Harness, Trace};
-use serde_json::Value;
 use std::io::{Read, Write};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/counterexamples.html");
@@ -73,24 +72,6 @@ fn decode(text: &str) -> Option<String> {
     Some(json)
 }
 
-/// A trace without the parts that differ between builds. The callers of an effect come from a backtrace, and so depend
-/// on inlining and on debug information.
-fn portable(json: &str) -> Value {
-    let mut trace: Value = serde_json::from_str(json).unwrap();
-    let harness = trace["harness"].as_object_mut().unwrap();
-
-    let steps = harness["steps"].as_array_mut().unwrap();
-    for effect in steps.iter_mut().filter_map(|step| step.get_mut("effects")?.as_array_mut()).flatten() {
-        effect.as_object_mut().unwrap().remove("callers");
-    }
-
-    let steps = harness["steps"].to_string();
-    if let Some(Value::Object(excerpts)) = harness.get_mut("excerpts") {
-        excerpts.retain(|place, _| steps.contains(&format!("{place:?}")));
-    }
-    trace
-}
-
 #[test]
 fn the_page_has_the_counterexamples_that_the_checks_find() {
     let registry = quorate_tour::registry();
@@ -103,7 +84,7 @@ fn the_page_has_the_counterexamples_that_the_checks_find() {
     for (part, (check, property)) in parts[1..].iter().zip(LINKS) {
         let (stored, rest) = part.split_once('"').unwrap();
         let found = counterexample(&registry, check, property);
-        is_current &= decode(stored).is_some_and(|stored| portable(&stored) == portable(&found));
+        is_current &= decode(stored).as_ref() == Some(&found);
         rewritten += &format!("{QUERY}{}\"{rest}", encode(&found));
     }
 
