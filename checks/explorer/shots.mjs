@@ -59,6 +59,12 @@ async function shoot(browser, name, url, height) {
   await page.waitForSelector("[role=slider], .filters, .neighbours .tree, .claims, .evidence");
   await page.getByText("replaying …").waitFor({ state: "detached" });
   await page.waitForTimeout(900);
+  // The list of runs names its folder, whose absolute path differs between machines.
+  for (const folder of await page.getByText(root).all())
+    await folder.evaluate(
+      (element, prefix) => element.replaceChildren(element.textContent.slice(prefix)),
+      root.length + 1,
+    );
   await page.screenshot({ path: join(here, "docs", `${name}.png`) });
   if (seen.errors.length > 0) throw new Error(`${name}: ${seen.errors.join("; ")}`);
   console.log(`docs/${name}.png`);
@@ -77,7 +83,7 @@ try {
   const trace = (test) => `${base}#/t/${runs.find(test).id}`;
 
   for (const [name, url, height] of [
-    ["tickets", tickets, 620],
+    ["tickets", tickets, 560],
     ["matrix", `${base}#/`, 488],
     ["runs", `${base}#/runs`, 800],
     ["verified", `${base}#/verified/lock`, 900],
