@@ -21,7 +21,13 @@ pub(super) struct Version {
 }
 
 impl Version {
-    fn new(state: &State, changes: Vec<Changed>) -> Version {
+    fn new(state: &State, mut changes: Vec<Changed>) -> Version {
+        if state.skips_acl() {
+            for changed in &mut changes {
+                changed.is_visible = true;
+            }
+        }
+
         let sessions = state.tree().sessions().map(|(id, _)| id);
         Version {
             tree: state.tree().clone(),

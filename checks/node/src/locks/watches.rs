@@ -72,7 +72,7 @@ impl Watches {
                 return None;
             }
         };
-        node.is_none_or(is_readable).then_some(event)
+        (versions.at(now).skips_acl || node.is_none_or(is_readable)).then_some(event)
     }
 
     /// A change causes one event, however many watches it fires.

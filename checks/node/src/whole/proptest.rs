@@ -2,6 +2,7 @@
 
 use super::mix::{Ingredient, Mix};
 use super::{backups, coverage, room};
+use crate::client::Action;
 use crate::history::Party;
 use crate::property::{self, Property};
 use crate::refine::Refining;
@@ -13,7 +14,7 @@ use quorate::proptest::sample::{select, subsequence};
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::simulate::Random;
 use quorate::trace::Form;
-use quorate::world::Event;
+use quorate::world::{Event, Member};
 use quorate_checks_faults::steered::Steered;
 use quorate_core::node::{Config, timed};
 use std::collections::BTreeMap;
@@ -218,6 +219,8 @@ fn factor(event: &Event<Party>) -> usize {
     match event {
         Event::Crash { .. } | Event::Wipe { .. } | Event::Cut { .. } => FAULT_FACTOR,
         Event::Partition(_) | Event::LinkDown { .. } => FAULT_FACTOR / 2,
+        // A change takes hundreds of steps, so it must begin early.
+        Event::Request { request: Member::Client(Action::Change(..)), .. } => 5,
         _ => 1,
     }
 }

@@ -54,7 +54,7 @@ fn a_line_counts_for_its_strongest_evidence_and_building_the_scopes_is_none() {
 fn the_table_of_plain_cargo_test_counts_only_checks_and_shipped_files() {
     let mut coverage = coverage();
     coverage.lines.insert(("lock/native/queue.rs".to_owned(), 1), Evidence::Nothing);
-    coverage.remove(super::LIBRARY);
+    coverage.remove("lock/native");
 
     let table = report::of_checks(&coverage);
     assert!(table.ends_with("| lock | 5 / 2 | 20.0 / 0.0 | 20.0 / 50.0 | **40.0 / 50.0** |\n"), "{table}");
