@@ -2,7 +2,6 @@
 
 use super::mix::{Ingredient, Mix};
 use super::{backups, coverage, room};
-use crate::client::Action;
 use crate::history::Party;
 use crate::property::{self, Property};
 use crate::refine::Refining;
@@ -14,7 +13,7 @@ use quorate::proptest::sample::{select, subsequence};
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::simulate::Random;
 use quorate::trace::Form;
-use quorate::world::{Event, Member};
+use quorate::world::Event;
 use quorate_checks_faults::steered::Steered;
 use quorate_core::node::{Config, timed};
 use std::collections::BTreeMap;
@@ -219,8 +218,6 @@ fn factor(event: &Event<Party>) -> usize {
     match event {
         Event::Crash { .. } | Event::Wipe { .. } | Event::Cut { .. } => FAULT_FACTOR,
         Event::Partition(_) | Event::LinkDown { .. } => FAULT_FACTOR / 2,
-        // A change takes hundreds of steps, so it must begin early.
-        Event::Request { request: Member::Client(Action::Change(..)), .. } => 5,
         _ => 1,
     }
 }
@@ -230,7 +227,7 @@ pub(crate) fn register(registry: &mut Registry) {
     let checks = [
         (Subject::Sessions, "lock-sessions", "locks, sessions and watches", 24),
         (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 16),
-        (Subject::Members, "node-members", "changes of the membership, with a server that may join", 24),
+        (Subject::Members, "node-members", "changes of the membership, with a server that may join", 48),
         (Subject::SmallDisks, "node-small-disks", "disks that run short of space, and get it back", 14),
     ];
 

@@ -189,7 +189,10 @@ fn a_stopping_leader_finishes_its_commands_and_hands_over_leadership() {
     assert_eq!(cluster.history.learned[0], commands(0..5), "all accepted commands are chosen");
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader, "the most up-to-date peer takes over");
     assert_eq!(cluster.history.stopped, [0]);
-    assert!(cluster.driver(0).armed().is_empty());
+    assert!(
+        cluster.driver(0).armed().iter().eq([&TimerKind::Election]),
+        "only the timer of a follower is left"
+    );
 }
 
 #[test]
