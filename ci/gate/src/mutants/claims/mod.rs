@@ -125,8 +125,12 @@ fn find(
     Ok(())
 }
 
-/// Whether the mutant patches the claim's protocol, or code that all protocols share.
+/// Whether the mutant patches the claim's protocol, or code that all protocols share. The node contains every protocol.
 fn may_run(claim: &Claim, mutant: &Mutant) -> bool {
+    if claim.protocol() == "node" {
+        return true;
+    }
+
     let others = ["balance", "lock", "node", "paxos"].into_iter().filter(|other| *other != claim.protocol());
     mutant
         .files
