@@ -148,6 +148,7 @@ fn a_livelock_is_a_lasso_that_names_its_fairness() {
         message.lines().filter(|line| !line.starts_with("       ")).map(str::trim).collect();
     let expected = [
         "acked (the sender gets an acknowledgement) is broken: steps 3 to 4 repeat forever",
+        "0  init",
         "1  replica 1 receives Data",
         "2  the network loses Ack",
         "the loop:",
@@ -156,7 +157,7 @@ fn a_livelock_is_a_lasso_that_names_its_fairness() {
         "and again from step 3, forever",
         "assumed: strong fairness of deliver for each message, weak fairness of timer for each timer",
     ];
-    assert_eq!(lines[2..10], expected, "{message}");
+    assert_eq!(lines[2..11], expected, "{message}");
 }
 
 #[test]
