@@ -28,7 +28,9 @@ pub(super) fn full_tier(job: &mut Job<'_>) -> Result<()> {
     let check =
         format!("rm -f {CHECK_JSON} && cargo run --locked --bin quorate -- check --json {CHECK_JSON}");
     if HAS_QUICK_RESULTS.load(Relaxed) {
-        job.run(&format!("{check} --skip-quick && cat {QUICK_RESULTS}/* >> {CHECK_JSON}"))?;
+        // The pins are those of the program `quorate`, which cannot have the checks of the runtime's replica.
+        let without_replica = r#"grep -hvE '"protocol":"paxos",.*"model":"replica",'"#;
+        job.run(&format!("{check} --skip-quick && {without_replica} {QUICK_RESULTS}/* >> {CHECK_JSON}"))?;
     } else {
         job.run(&check)?;
     }
