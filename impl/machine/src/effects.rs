@@ -164,7 +164,9 @@ impl<M: Machine> Effects<M> {
 #[cold]
 #[inline(never)]
 fn report<M: Machine>(effects: &[Effect<M>], place: &'static Location<'static>) {
-    let (Some(watcher), Some(effect)) = (places::watcher(), effects.last()) else { return };
+    let Some(watcher) = places::watcher() else { return };
+    let Some(effect) = effects.last() else { return };
+
     match effect {
         Effect::Send { to, message } => watcher("send", format_args!("to {to}: {message:?}"), place),
         Effect::Persist(write) => watcher("persist", format_args!("{write:?}"), place),

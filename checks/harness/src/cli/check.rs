@@ -99,7 +99,9 @@ fn run_and_print(
     let mut brief =
         (selected.len() > MANY && !args.verbose).then(|| Brief::of(registry, selected, &args.protocols));
     if let Some(brief) = &brief {
-        brief.head(paint).into_iter().for_each(|text| out.line(text));
+        for text in brief.head(paint) {
+            out.line(text);
+        }
     }
     let widths = widths(selected, context);
     let begin = Instant::now();

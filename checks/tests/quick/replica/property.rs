@@ -53,7 +53,7 @@ fn has_reasons(step: &Step) -> Result<(), String> {
 }
 
 pub(super) fn answers(claims: &mut Claims<Model>) {
-    let text = "on one continuation without faults, every request is answered and all replicas become equal";
+    let text = "on one continuation from every eighth request, unless a replica drains: all requests are answered, and all replicas become equal";
     claims.every_step("answers-all", text, settles).on(is_sampled);
 }
 
