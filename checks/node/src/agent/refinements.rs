@@ -47,6 +47,7 @@ pub(super) const REFINED: &[Listed] = &[
     (Quick, "health", reaping),
     (Full, "catalog-clock", unequal),
     (Quick, "catalog-clock", silence),
+    (Quick, "catalog-clock", unaudited),
     (Full, "catalog-clock", late_expiry),
 ];
 
@@ -378,6 +379,19 @@ fn silence() -> Refined {
     let says = "a server is about to lose its quorum and to be reported as failed, and a link fails in one direction";
     let scope = with_ticks(scope, &[(LEADER, 1), (FOLLOWER, 2)]);
     (checked(scope, says, &[awaited]), vec![clock(&["TakeOver", "StepDown"])])
+}
+
+/// Messages may overtake each other, so a heartbeat can arrive between the two halves of the audit after a restart.
+fn unaudited() -> Refined {
+    let prelude = Prelude::pair().after_ticks(&[LEADER], 6);
+    let mut scope = with_heartbeats(prelude.scope("agent-unaudited")).crashes(1);
+    scope.streams = None;
+    scope.config.server.crashing = vec![FOLLOWER];
+
+    let says =
+        "a server restarts just before it is reported as failed, and a heartbeat arrives during its audit";
+    let scope = with_ticks(scope, &[(LEADER, 1), (FOLLOWER, 1)]);
+    (Checked { says, model: scope.world().claim(awaited) }, vec![clock(&["TakeOver", "StepDown"])])
 }
 
 /// The first leader does not reach the follower, but does reach its own successor. That takes three voters.

@@ -7,7 +7,7 @@
 use quorate_core::catalog::{Catalog, Found, Member, Name, Operation, Query, Status, Transaction};
 use quorate_core::node::{
     AgentStatus, BlockingRead, CatalogReply, CatalogRequest, Consistency, Entry, Message, Node, Notice,
-    Probe, State, Timer,
+    Probe, State, Timer, inspect,
 };
 use quorate_core::paxos::{self, Value};
 use quorate_machine::{Connection, Effect, Effects, Input, Machine, NodeId};
@@ -277,7 +277,9 @@ fn stimulus(node: &Node, input: &Input<Node>) -> Stimulus {
         }
         Message::CatalogCall(connection, request) => Stimulus::Request(*connection, (**request).clone()),
         Message::Closed(connection) if connection.client.0 >= INNER => Stimulus::Cancel(*connection),
-        _ if message.is_sign_of_life() => Stimulus::SignOfLife(*from),
+        // A leader drops the check results of a peer that it has not audited. If the heartbeats of that peer counted,
+        // its dead instances would stay healthy. ND-L2 and ND-L11 require that a sound peer is heard again.
+        _ if message.is_sign_of_life() && inspect::listens_to(node, *from) => Stimulus::SignOfLife(*from),
         _ => Stimulus::Other,
     }
 }
@@ -319,7 +321,7 @@ fn describe(
 
     step.after = node.agent_status();
     step.is_ready = node.is_ready();
-    step.is_overdue_leader = quorate_core::node::inspect::is_overdue_leader(node);
+    step.is_overdue_leader = inspect::is_overdue_leader(node);
     step.leads = node.leader() == Some(node.id()) && node.state().leader() == Some(node.id());
     step.has_proposals = node.pending() > 0;
 }

@@ -160,3 +160,8 @@ pub fn reopens_audit(node: &Node, peer: NodeId, message: &Message) -> bool {
     let Message::Peer(PeerMessage(Peer::Statement(statement))) = message else { return false };
     statement.review.is_none() && node.trusts(peer)
 }
+
+/// Whether the node accepts the commands and heartbeats of this peer: it is a member, and has passed the audit.
+pub fn listens_to(node: &Node, peer: NodeId) -> bool {
+    node.is_member(peer) && node.trusts(peer)
+}
