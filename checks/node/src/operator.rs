@@ -21,7 +21,7 @@ pub enum Change {
     Swap(NodeId, NodeId),
 }
 
-fn server(id: NodeId, is_voter: bool) -> Server {
+pub(crate) fn server(id: NodeId, is_voter: bool) -> Server {
     Server::new(id.0.into(), is_voter, id.to_string())
 }
 

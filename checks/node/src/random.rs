@@ -234,7 +234,7 @@ fn leaves_clients_connected(world: &State, split: Partition) -> bool {
 fn weight_of_action(client: &Client, action: Action) -> usize {
     match (action, client.server) {
         (Action::Connect(_), None) => 100,
-        (_, None) | (Action::Open(..), _) => 0,
+        (_, None) | (Action::Open(..) | Action::ListMembers(_), _) => 0,
         (Action::Change(..) | Action::Catalog(..) | Action::Tree(_) | Action::Lock(_), _) => 0,
         (Action::Connect(_), _) => 3,
         (Action::Write | Action::Read, _) => 120,

@@ -12,7 +12,8 @@ pub(crate) use locker::PING;
 use locker::{LockAction, LockEvent, Locker};
 use quorate_core::lock::{self, Data, Lifetime, Permissions, SessionId, Zxid};
 use quorate_core::node::{
-    AclEntry, CatalogRequest, ClientRequest, ConnectRequest, ConnectResponse, Message, Operation, Read,
+    AclEntry, CatalogRequest, ClientRequest, ConnectRequest, ConnectResponse, MembershipRequest, Message,
+    Operation, Read,
 };
 use quorate_machine::{Connection, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Deserialize, Serialize};
@@ -51,6 +52,8 @@ pub enum Action {
     Lock(LockAction),
     /// Like `Connect`, from a known address and after having seen this zxid. The flag accepts a read-only connection.
     Open(NodeId, Zxid, bool),
+    /// Leaves its connection, and asks this server for the list of members.
+    ListMembers(NodeId),
 }
 
 /// The name of a write, which it stores in the register.
@@ -141,6 +144,11 @@ impl Client {
             Action::Change(server, change) => {
                 self.on = self.on.next();
                 return Some((server, Message::MembershipCall(self.on, change.request().into())));
+            }
+            Action::ListMembers(server) => {
+                self.on = self.on.next();
+                self.server = None;
+                return Some((server, Message::MembershipCall(self.on, MembershipRequest::List.into())));
             }
             Action::Catalog(server, number, call) => {
                 let message = call.message(self.on.client, number, server);

@@ -31,16 +31,29 @@ pub enum Principal {
     Ipv6,
     /// Another IPv6 network.
     OtherIpv6,
+    /// The super user with a password.
+    SuperDigest,
+    /// A super user of SASL.
+    SuperSasl,
+    /// The subject of a super user's certificate.
+    SuperCertificate,
 }
 
-use Principal::{Anyone, Caller, Certificate, Digest, Ipv4, Ipv6, OtherDigest, OtherIpv4, OtherIpv6, Sasl};
+use Principal::{
+    Anyone, Caller, Certificate, Digest, Ipv4, Ipv6, OtherDigest, OtherIpv4, OtherIpv6, Sasl,
+    SuperCertificate, SuperDigest, SuperSasl,
+};
 
 impl Principal {
-    pub(crate) const ALL: [Principal; 10] =
+    /// Those to which clients grant permissions.
+    pub(crate) const GRANTEES: [Principal; 10] =
         [Anyone, Caller, Digest, OtherDigest, Sasl, Certificate, Ipv4, OtherIpv4, Ipv6, OtherIpv6];
 
     /// Those as which a client can authenticate.
     pub(crate) const USERS: [Principal; 4] = [Digest, OtherDigest, Sasl, Certificate];
+
+    /// The further users, to whom no access list applies.
+    pub(crate) const SUPER_USERS: [Principal; 3] = [SuperDigest, SuperSasl, SuperCertificate];
 
     /// The scheme and the id, as a client writes them.
     pub(crate) fn written(self) -> (&'static str, &'static str) {
@@ -55,6 +68,9 @@ impl Principal {
             OtherIpv4 => ("ip", "10.1.2.2"),
             Ipv6 => ("ip", "fd00::/8"),
             OtherIpv6 => ("ip", "fe80::/10"),
+            SuperDigest => ("digest", "super:aGFzaA=="),
+            SuperSasl => ("sasl", "admin"),
+            SuperCertificate => ("x509", "CN=admin"),
         }
     }
 
@@ -64,13 +80,26 @@ impl Principal {
         match self {
             Anyone => Holder::Anyone,
             Caller => Holder::Caller,
-            Digest | OtherDigest | Ipv4 | OtherIpv4 => Holder::Digest(id.to_owned()),
-            Sasl | Certificate | Ipv6 | OtherIpv6 => Holder::Digest(format!("{scheme}::{id}")),
+            Digest | OtherDigest | SuperDigest | Ipv4 | OtherIpv4 => Holder::Digest(id.to_owned()),
+            Sasl | SuperSasl | Certificate | SuperCertificate | Ipv6 | OtherIpv6 => {
+                Holder::Digest(format!("{scheme}::{id}"))
+            }
         }
     }
 
     pub(crate) fn of(holder: &Holder) -> Option<Principal> {
-        Principal::ALL.into_iter().find(|principal| principal.stored() == *holder)
+        let mut all = Principal::GRANTEES.into_iter().chain(Principal::SUPER_USERS);
+        all.find(|principal| principal.stored() == *holder)
+    }
+
+    /// The user who has this identity; `None` for an address.
+    pub(crate) fn user(identity: &Identity) -> Option<Principal> {
+        let mut users = Principal::USERS.into_iter().chain(Principal::SUPER_USERS);
+        users.find(|user| user.identity().as_ref() == Some(identity))
+    }
+
+    pub(crate) fn is_super(self) -> bool {
+        Principal::SUPER_USERS.contains(&self)
     }
 
     /// The only identity of these checks that this principal covers, if there is one.
@@ -78,8 +107,9 @@ impl Principal {
         let name = self.written().1.to_owned();
         Some(match self {
             Digest | OtherDigest => Identity::Digest(name),
-            Sasl => Identity::Sasl { user: name, is_super: false },
-            Certificate => Identity::X509 { subject: name, is_super: false },
+            SuperDigest => Identity::Super(name),
+            Sasl | SuperSasl => Identity::Sasl { user: name, is_super: self.is_super() },
+            Certificate | SuperCertificate => Identity::X509 { subject: name, is_super: self.is_super() },
             Ipv4 => Identity::Ip(IPV4),
             Ipv6 => Identity::Ipv6(IPV6),
             Anyone | Caller | OtherIpv4 | OtherIpv6 => return None,

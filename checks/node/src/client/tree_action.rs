@@ -1,9 +1,11 @@
 //! The requests of a client that changes and watches a small tree.
 
 use super::principal::Principal;
+use crate::operator::server;
 use quorate_core::lock::watches::Interest;
 use quorate_core::lock::{Lifetime, Permissions, SessionId, Zxid};
-use quorate_core::node::{AclEntry, ClientRequest, Operation, Read, WatchKind};
+use quorate_core::node::{AclEntry, ClientRequest, Edit, Operation, Read, WatchKind};
+use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 
 /// A node of the tree.
@@ -89,6 +91,12 @@ pub enum TreeAction {
     WhoAmI,
     /// Asks for an empty change of the membership.
     Reconfig,
+    /// Makes this server a voter or else an observer, if the membership has the expected version.
+    SetRole(NodeId, bool, Option<Zxid>),
+    /// Removes this server, if the membership has the expected version.
+    Leave(NodeId, Option<Zxid>),
+    /// Replaces the members by this many voters, from server 0 on.
+    SetMembers(u16),
 }
 
 impl TreeAction {
@@ -149,6 +157,19 @@ impl TreeAction {
             }
             TreeAction::WhoAmI => ClientRequest::WhoAmI,
             TreeAction::Reconfig => ClientRequest::Reconfig(Vec::new()),
+            TreeAction::SetRole(id, is_voter, expected) => {
+                reconfig(expected, Edit::Put(server(id, is_voter)))
+            }
+            TreeAction::Leave(id, expected) => reconfig(expected, Edit::Remove(id.0.into())),
+            TreeAction::SetMembers(count) => {
+                let mut edits = vec![Edit::Retain((0..count.into()).collect())];
+                edits.extend((0..count).map(|id| Edit::Put(server(NodeId(id), true))));
+                ClientRequest::Reconfig(edits)
+            }
         }
     }
+}
+
+fn reconfig(expected: Option<Zxid>, edit: Edit) -> ClientRequest {
+    ClientRequest::Reconfig(expected.map(Edit::Expect).into_iter().chain([edit]).collect())
 }

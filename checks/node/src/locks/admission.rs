@@ -1,10 +1,10 @@
-//! When a node may refuse a request for a reason outside the tree: the quota, a missing login, or a read-only
-//! connection.
+//! When a node may refuse a request for a reason outside the tree: the quota, a limit, a missing login, or a
+//! read-only connection.
 
 use super::results::Situation;
 use super::rules::{Findings, Rule};
 use crate::history::is_out_of_room;
-use quorate_core::lock::{Node, Operation};
+use quorate_core::lock::{Lifetime, Node, Operation, Tree};
 use quorate_core::node::{Body, ClientRequest, Error, Identity};
 
 /// More than any request of these checks weighs beside its data.
@@ -38,7 +38,12 @@ impl Reply<'_> {
     /// Whether a node that requires the scheme `digest` must refuse the request.
     fn lacks_login(&self) -> bool {
         let is_login = matches!(self.request, ClientRequest::Authenticate(_) | ClientRequest::Negotiate);
-        !is_login && !self.situation.identities.iter().any(|identity| matches!(identity, Identity::Digest(_)))
+        !is_login
+            && !self
+                .situation
+                .identities
+                .iter()
+                .any(|identity| matches!(identity, Identity::Digest(_) | Identity::Super(_)))
     }
 
     fn needs_quorum(&self) -> bool {
@@ -46,12 +51,30 @@ impl Reply<'_> {
         matches!(self.request, Write(_) | Multi(_) | Sync | Reconfig(_))
     }
 
+    /// Whether the operation would take `tree` beyond one of its limits.
+    fn exceeds_limit(&self, operation: &Operation, tree: &Tree) -> bool {
+        let limits = tree.limits();
+        match operation {
+            Operation::Set { data, .. } => data.len() > limits.data_bytes as usize,
+            Operation::Create(create) => {
+                let own = tree.nodes().filter(|(_, node)| node.stat().owner == self.situation.session);
+                tree.nodes().count() >= limits.nodes as usize
+                    || (create.lifetime == Lifetime::Ephemeral && own.count() >= limits.ephemerals as usize)
+            }
+            _ => false,
+        }
+    }
+
     fn obeys_quota(&self) -> bool {
         let Situation { version, previous, .. } = self.situation;
         let ClientRequest::Write(operation) = self.request else { return true };
-        let Some(quota) = version.quota else { return !is_out_of_room(self.body) };
+        let is_written = matches!(self.body, Body::Written(_));
+        if self.exceeds_limit(operation.as_ref(), if is_written { &previous.tree } else { &version.tree }) {
+            return !is_written;
+        }
 
-        if let Body::Written(_) = self.body {
+        let Some(quota) = version.quota else { return !is_out_of_room(self.body) };
+        if is_written {
             return version.stored_bytes <= quota.max(previous.stored_bytes);
         }
 

@@ -6,8 +6,8 @@
 //! | `versions.rs`, `traffic.rs`, `watches.rs` | the tree after each entry, and the replies and events that follow from it |
 //! | `reaping.rs` | the scopes and properties of containers and TTL nodes |
 //! | `timers.rs` | when a client leaves a silent server |
-//! | `results.rs`, `admission.rs` | the reply that a request must get, and when it may be refused |
-//! | `proptest.rs`, `requests.rs` | property tests of the lock, and of all requests |
+//! | `results.rs`, `admission.rs`, `reconfig.rs` | the reply that a request must get, and when it may be refused |
+//! | `proptest.rs`, `requests.rs`, `workload.rs` | property tests of the lock, and of all requests |
 //! | `rules.rs`, `property.rs` | the properties |
 //! | `prelude.rs`, `lock_scopes.rs`, `watch_scopes.rs`, `runs.rs` | the complete searches, and the share of random runs |
 
@@ -17,6 +17,7 @@ mod prelude;
 mod property;
 mod proptest;
 pub(crate) mod reaping;
+mod reconfig;
 mod refine;
 mod requests;
 mod results;
@@ -27,6 +28,7 @@ mod traffic;
 mod versions;
 mod watch_scopes;
 mod watches;
+mod workload;
 
 use crate::{BALLOT, PROTOCOL};
 pub(crate) use lock_scopes::three_clients;

@@ -37,6 +37,8 @@ impl Situation<'_> {
         match (request, body) {
             // ND-S94 judges these refusals.
             (_, Body::Refused(node::Error::AuthenticationRequired | node::Error::NotReadOnly)) => true,
+            // The reference of watches judges this refusal.
+            (ClientRequest::Read { watch: true, .. }, _) if is_out_of_room(body) => true,
             (ClientRequest::Read { read, path, .. }, _) => self.is_read_result(*read, path, body),
             (ClientRequest::MultiRead(reads), Body::MultiRead(bodies)) => {
                 let is_right =
@@ -66,7 +68,6 @@ impl Situation<'_> {
             (ClientRequest::Write(_) | ClientRequest::MultiRead(_), _) => false,
             (ClientRequest::WhoAmI, _) => *body == Body::Identities(self.identities.to_vec()),
             (ClientRequest::Authenticate(_) | ClientRequest::Negotiate, _) => *body == Body::Done,
-            (ClientRequest::Reconfig(_), Body::Refused(node::Error::ReconfigDisabled)) => true,
             (ClientRequest::Reconfig(_), _) => {
                 let members = self.version.tree.node(Target::Members.path());
                 let is_permitted =
@@ -85,6 +86,7 @@ impl Situation<'_> {
                     .is_some_and(|identity| self.identities.contains(&identity))
         };
         version.skips_acl
+            || self.identities.iter().filter_map(Principal::user).any(Principal::is_super)
             || node.acl.iter().any(|grant| grant.permissions.0 & needed.0 != 0 && covers_caller(&grant.to))
     }
 
@@ -182,11 +184,10 @@ impl Situation<'_> {
 
     /// The access list with the caller's users in the place of `auth`.
     fn expanded(&self, acl: &lock::Acl) -> Vec<Grant> {
-        let user = |identity: &Identity| {
-            Principal::USERS.into_iter().find(|user| user.identity().as_ref() == Some(identity))
-        };
         let holders = |grant: &Grant| match &grant.to {
-            Holder::Caller => self.identities.iter().filter_map(user).map(Principal::stored).collect(),
+            Holder::Caller => {
+                self.identities.iter().filter_map(Principal::user).map(Principal::stored).collect()
+            }
             holder => vec![holder.clone()],
         };
         acl.iter()

@@ -20,6 +20,7 @@ pub(super) enum Rule {
     LoginNeeded,
     ReadOnly,
     Quota,
+    Reconfig,
 }
 
 /// The rules that were applied, each with its first violation.

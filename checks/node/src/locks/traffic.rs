@@ -1,13 +1,17 @@
 //! The replies and watch events of every connection, on any path, judged against the versions of the tree.
 
-use super::admission;
 use super::results::Situation;
 use super::rules::{Findings, Rule};
 use super::versions::Versions;
 use super::watches::Watches;
+use super::{admission, reconfig};
+use crate::client::principal::Principal;
+use crate::history::is_out_of_room;
 use quorate_core::lock::watches::Interest;
 use quorate_core::lock::{Change, Error, SessionId, Zxid};
-use quorate_core::node::{self, Body, ClientRequest, ConnectResponse, Identity, Message, Read};
+use quorate_core::node::{
+    self, Body, ClientRequest, ConnectResponse, Identity, MembershipReply, Message, Read,
+};
 use quorate_flat::Map;
 use quorate_machine::{Connection, NodeId};
 use std::collections::VecDeque;
@@ -18,6 +22,8 @@ pub(super) struct Traffic {
     open: Map<Connection, Stream>,
     /// The last entry that each server has executed.
     pub(super) executed: Map<NodeId, Zxid>,
+    /// The limit on the watches of a connection, if a client can reach it.
+    pub(super) max_watches: Option<usize>,
 }
 
 /// One connection.
@@ -40,6 +46,8 @@ struct Stream {
     restored: Vec<Change>,
     /// The zxid that the server has announced for the next event.
     event_zxid: Option<Zxid>,
+    /// For the xid of each unanswered `reconfig`: the last entry that the server had executed at its arrival.
+    reconfigs: Map<i32, Zxid>,
 }
 
 impl Traffic {
@@ -64,19 +72,23 @@ impl Traffic {
                         .session
                         .is_some_and(|id| !versions.newest().open_sessions.contains(&id)),
                     unanswered: VecDeque::new(),
-                    watches: Watches::default(),
+                    watches: Watches::new(self.max_watches),
                     identities: request.ip.map(Identity::Ip).into_iter().chain(ipv6).collect(),
                     seen: request.seen,
                     accepts_read_only: request.read_only,
                     is_read_only: false,
                     restored: Vec::new(),
                     event_zxid: None,
+                    reconfigs: Map::new(),
                 };
                 self.open.insert(*on, stream);
             }
             Message::Call { on, xid, request } if *request != ClientRequest::Ping => {
                 if let Some(stream) = self.open.get_mut(on) {
                     stream.unanswered.push_back((*xid, request.clone()));
+                    if let ClientRequest::Reconfig(_) = request {
+                        stream.reconfigs.insert(*xid, self.executed[&server]);
+                    }
                 }
             }
             Message::Closed(on) => _ = self.open.remove(on),
@@ -85,7 +97,21 @@ impl Traffic {
     }
 
     /// A server sends a message to a client.
-    pub(super) fn answer(&mut self, message: &Message, versions: &Versions, findings: &mut Findings) {
+    pub(super) fn answer(
+        &mut self,
+        server: NodeId,
+        message: &Message,
+        versions: &Versions,
+        findings: &mut Findings,
+    ) {
+        if let Message::MembershipReply(_, reply) = message
+            && let MembershipReply::Listed(members, progress) = &**reply
+        {
+            let own = versions.at(self.executed[&server]);
+            let is_true = reconfig::is_listing(members, progress, own, versions.end());
+            findings.judge(Rule::Reconfig, is_true, || format!("server {server} replies {reply:?}"));
+        }
+
         let Some(stream) = message.connection().and_then(|on| self.open.get_mut(&on)) else { return };
 
         match message {
@@ -170,6 +196,11 @@ impl Stream {
         let is_true = (self.seen..=versions.end()).contains(&zxid) && situation.is_result(&request, body);
         findings.judge(Rule::Results, is_true, || format!("{} does not match the tree: {body:?}", subject()));
 
+        if let (ClientRequest::Reconfig(edits), Some(asked)) = (&request, self.reconfigs.remove(&xid)) {
+            let is_true = reconfig::is_result(edits, body, versions, asked, zxid);
+            findings.judge(Rule::Reconfig, is_true, || format!("{} is {body:?} for {edits:?}", subject()));
+        }
+
         // Only clients with an address meet a node that may refuse them.
         if !self.identities.is_empty() {
             let is_read_only = self.is_read_only;
@@ -184,6 +215,7 @@ impl Stream {
             && !self.identities.contains(identity)
         {
             self.identities.push(identity.clone());
+            self.watches.sees_all |= Principal::user(identity).is_some_and(Principal::is_super);
         }
         if let Err(fault) = self.update_watches(&request, zxid, body, versions) {
             findings.judge(Rule::Watches, false, || format!("{} {fault}", subject()));
@@ -197,15 +229,20 @@ impl Stream {
         body: &Body,
         versions: &Versions,
     ) -> Result<(), String> {
-        match request {
+        let armed = match request {
             ClientRequest::Read { read, path, watch: true } => {
-                let interest = match body {
-                    Body::Stat(_) | Body::Data(..) => Interest::Data,
-                    Body::Children(..) => Interest::Children,
-                    _ if *read == Read::Exists && *body == Error::NoNode.into() => Interest::Birth,
-                    _ => return Ok(()),
+                let exists = versions.at(zxid).tree.node(path).is_some();
+                let interest = match (read, exists) {
+                    _ if *body == Error::NoAuth.into() => None,
+                    (Read::Exists | Read::Data, true) => Some(Interest::Data),
+                    (Read::Children, true) => Some(Interest::Children),
+                    (Read::Exists, false) => Some(Interest::Birth),
+                    _ => None,
                 };
-                self.watches.arm(path, interest, zxid);
+                match interest {
+                    Some(interest) => self.watches.arm(path, interest, zxid),
+                    None => Ok(()),
+                }
             }
             ClientRequest::AddWatch(path, interest) => self.watches.arm(path, *interest, zxid),
             ClientRequest::RemoveWatches(path, kind) | ClientRequest::CheckWatches(path, kind) => {
@@ -219,19 +256,28 @@ impl Stream {
                         "is {body:?}, which does not match the connection's watches on {path}"
                     ));
                 }
+                Ok(())
             }
             ClientRequest::SetWatches(seen, watches) => {
+                let mut missed = Vec::new();
+                let armed = watches.iter().try_for_each(|watch| {
+                    missed.extend(self.watches.rearm(watch, *seen, zxid, versions)?);
+                    Ok(())
+                });
+
                 let sent = std::mem::take(&mut self.restored);
-                let missed: Vec<Change> = watches
-                    .iter()
-                    .filter_map(|watch| self.watches.rearm(watch, *seen, zxid, versions))
-                    .collect();
                 if sent != missed {
                     return Err(format!("follows the events {sent:?}, but the client has missed {missed:?}"));
                 }
+                armed
             }
-            _ => {}
+            _ => return Ok(()),
+        };
+
+        match (armed.is_ok(), is_out_of_room(body)) {
+            (true, true) => Err("refuses a watch that the limit allows".to_owned()),
+            (false, false) => Err("accepts a watch beyond the limit".to_owned()),
+            _ => Ok(()),
         }
-        Ok(())
     }
 }

@@ -13,13 +13,29 @@ pub(super) struct Watches {
     pub(super) fired_upto: Zxid,
     /// The events of that entry that are not yet sent. They may come in any order, except that a node's deletion precedes its creation.
     due: Vec<Change>,
+    limit: Option<usize>,
+    /// Whether the client is a super user, who gets the events of every node.
+    pub(super) sees_all: bool,
 }
 
+/// A further watch would exceed the connection's limit.
+pub(super) struct TooMany;
+
 impl Watches {
+    pub(super) fn new(limit: Option<usize>) -> Watches {
+        Watches { limit, ..Watches::default() }
+    }
+
     /// Sets a watch for the entries after `now`. No event is due up to there.
-    pub(super) fn arm(&mut self, path: &str, interest: Interest, now: Zxid) {
-        self.armed.insert((path.to_owned(), interest));
+    pub(super) fn arm(&mut self, path: &str, interest: Interest, now: Zxid) -> Result<(), TooMany> {
+        let watch = (path.to_owned(), interest);
+        if self.limit == Some(self.armed.len()) && !self.armed.contains(&watch) {
+            return Err(TooMany);
+        }
+
+        self.armed.insert(watch);
         self.fired_upto = now;
+        Ok(())
     }
 
     /// Returns whether there was such a watch.
@@ -56,7 +72,7 @@ impl Watches {
         seen: Zxid,
         now: Zxid,
         versions: &Versions,
-    ) -> Option<Change> {
+    ) -> Result<Option<Change>, TooMany> {
         let mut missed = (seen.0 + 1..=now.0).flat_map(|zxid| &versions.at(Zxid(zxid)).changes);
         let created = Change::Created(path.clone());
         let has_changed = missed.any(|it| it.change == created || fires(path, *interest, &it.change));
@@ -68,16 +84,19 @@ impl Watches {
             (Interest::Data, Some(_)) if has_changed => Change::Data(path.clone()),
             (Interest::Children, Some(_)) if has_changed => Change::Children(path.clone()),
             _ => {
-                self.arm(path, *interest, now);
-                return None;
+                self.arm(path, *interest, now)?;
+                return Ok(None);
             }
         };
-        (versions.at(now).skips_acl || node.is_none_or(is_readable)).then_some(event)
+        let is_visible = self.sees_all || versions.at(now).skips_acl || node.is_none_or(is_readable);
+        Ok(is_visible.then_some(event))
     }
 
     /// A change causes one event, however many watches it fires.
     fn fire(&mut self, Changed { change, is_visible }: &Changed) {
-        if *is_visible && self.armed.iter().any(|(path, interest)| fires(path, *interest, change)) {
+        if (*is_visible || self.sees_all)
+            && self.armed.iter().any(|(path, interest)| fires(path, *interest, change))
+        {
             self.due.push(change.clone());
         }
 

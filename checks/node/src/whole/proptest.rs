@@ -47,6 +47,7 @@ struct Settings {
     /// Whether the other settings are the defaults of `quorated`, or those of the library.
     is_server: bool,
     is_new_cluster: bool,
+    auto_replace: bool,
     /// Whether messages and writes are encoded and decoded on their way, which is slow.
     is_encoded: bool,
     window: u32,
@@ -79,14 +80,16 @@ fn settings() -> impl Strategy<Value = Settings> {
         select(vec![None, None, Some(4)]),
     );
 
-    let switches = (weighted(0.75), any::<bool>(), weighted(0.25));
+    let switches = (weighted(0.75), any::<bool>(), weighted(0.75), weighted(0.25));
 
-    (switches, counts, limits).prop_map(|((is_server, is_new_cluster, is_encoded), counts, limits)| {
+    (switches, counts, limits).prop_map(|(switches, counts, limits)| {
+        let (is_server, is_new_cluster, auto_replace, is_encoded) = switches;
         let (window, batch, retain, chunks, sweep) = counts;
         let (snapshot_bytes, compaction_bytes, message_bytes, peer_window) = limits;
         Settings {
             is_server,
             is_new_cluster,
+            auto_replace,
             is_encoded,
             window,
             batch,
@@ -177,6 +180,7 @@ impl Settings {
         let mut config = super::settings(base);
 
         config.is_new_cluster = self.is_new_cluster;
+        config.auto_replace = self.auto_replace;
         config.window = self.window;
         config.capture_chunks = self.chunks;
         config.limits.sweep = self.sweep;

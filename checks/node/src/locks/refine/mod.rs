@@ -93,7 +93,7 @@ impl Locks {
             }
             Notice::Answered(message) => {
                 self.queue.follow_message(message);
-                self.traffic.answer(message, &self.versions, &mut self.findings);
+                self.traffic.answer(server, message, &self.versions, &mut self.findings);
             }
             Notice::Chosen(slot, values) if *slot == history.log.end() => {
                 let mut state = history.log.state.clone();
