@@ -13,22 +13,31 @@ const HEADER: &str = "\
 # id\tsentence
 ";
 
-const LIST: &str = "cargo run --locked --bin quorate -- list";
+/// Only the second program has the checks of the runtime's replica.
+const LISTS: [&str; 2] = [
+    "cargo run --locked --bin quorate -- list",
+    "QUORATE_COMMAND_LINE=1 cargo test --workspace --locked --test quick -- list",
+];
+
 const CHECKS: &str = "target/quorate/listed-checks.txt";
 const PROPERTIES: &str = "target/quorate/listed-properties.txt";
 
 /// Each id with its sentence. An id that models word differently occurs once for each wording.
 pub(crate) type Sentences = BTreeSet<(String, String)>;
 
-/// The sentences of the program `quorate`, in all tiers.
+/// The sentences of all checks, in all tiers.
 pub(crate) fn current(job: &mut Job<'_>) -> Result<Sentences> {
-    // The list of checks has every wording, but names only one property of a random run. A query without words matches
-    // every property, but prints only one wording of each.
-    job.run(&format!(
-        "mkdir -p target/quorate && {LIST} > {CHECKS} && {LIST} --property ' ' > {PROPERTIES}"
-    ))?;
-    let read = |file: &str| fs::read_to_string(job.root.join(file));
-    parse_lists(&read(CHECKS)?, &read(PROPERTIES)?)
+    let mut sentences = Sentences::new();
+    for list in LISTS {
+        // The list of checks has every wording, but names only one property of a random run. A query without words
+        // matches every property, but prints only one wording of each.
+        job.run(&format!(
+            "mkdir -p target/quorate && {list} > {CHECKS} && {list} --property ' ' > {PROPERTIES}"
+        ))?;
+        let read = |file: &str| fs::read_to_string(job.root.join(file));
+        sentences.extend(parse_lists(&read(CHECKS)?, &read(PROPERTIES)?)?);
+    }
+    Ok(sentences)
 }
 
 fn parse_lists(checks: &str, properties: &str) -> Result<Sentences> {

@@ -31,6 +31,8 @@ pub(super) struct Reader {
     /// The replicas that were asked to drain since their last start.
     pub(super) draining: Set<NodeId>,
     pub(super) has_evicted: bool,
+    /// Whether a replica other than the first has answered a query. In a search, only the first can lead.
+    pub(super) has_forwarded: bool,
 }
 
 impl LogReader for Reader {
@@ -39,7 +41,10 @@ impl LogReader for Reader {
     fn facts(&mut self, at: NodeId, seen: &Observation<Replica>, past: &Past) -> Vec<Fact> {
         match seen {
             Observation::Requested { id, request } => self.requested(at, *id, request),
-            Observation::Replied { id, response } => replied(at, *id, response, past),
+            Observation::Replied { id, response } => {
+                self.has_forwarded |= at != NodeId(0) && matches!(response, Response::Answer(_));
+                replied(at, *id, response, past)
+            }
             Observation::Published(Notice::Member(member::Notice::Server(notice))) => match notice {
                 server::Notice::Changed { changes, .. } => {
                     changes.iter().flat_map(|list| shows(at, list, past)).collect()

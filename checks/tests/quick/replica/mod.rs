@@ -1,8 +1,7 @@
 //! The machine that `quorate_runtime::Replica` runs refines the model `agreed`.
 //!
 //! That machine is private, and its package needs tokio. So this package compiles its source a second time. A
-//! published package cannot refer to another's files, which is why the program `quorate` lacks these checks,
-//! and why the gate does not pin their results.
+//! published package cannot refer to another's files, which is why the program `quorate` lacks these checks.
 //!
 //! | file | what it holds |
 //! |---|---|

@@ -20,6 +20,12 @@ pub(super) fn refusals(claims: &mut Claims<Model>) {
     claims.every_step("refusals", text, has_reasons).on(|step| !responses(step).is_empty());
 }
 
+pub(super) fn forwards(claims: &mut Claims<Model>) {
+    claims.sometimes("forwarded", "a query is answered at another replica than the first", |_, world| {
+        world.ghost().reader.has_forwarded
+    });
+}
+
 fn responses(step: &Step) -> Vec<<Replica as quorate_machine::Machine>::Response> {
     let response = |seen: &Observation<Replica>| match seen {
         Observation::Replied { response, .. } => Some(response.clone()),

@@ -5,6 +5,7 @@ use super::mapping::{self, Asked, Reader, World};
 use super::property::{self, Model};
 use super::scopes::{MODEL, refining};
 use quorate::proptest::bool::weighted;
+use quorate::proptest::option;
 use quorate::proptest::prelude::Strategy;
 use quorate::proptest::sample::{select, subsequence};
 use quorate::registry::{ProptestCheck, Registry};
@@ -20,7 +21,7 @@ use quorate_core::paxos::{self, TimerKind};
 use quorate_machine::NodeId;
 use quorate_model_checks::paxos::PROTOCOL;
 use quorate_model_checks::paxos::agreed::Refining;
-use replica_service::{Read, Request};
+use replica_service::{Read, Request, defaults};
 
 type Event = quorate::world::Event<Replica>;
 
@@ -53,6 +54,13 @@ struct Case {
     voters: u16,
     has_observer: bool,
     faults: Vec<Fault>,
+    /// `None` for the runtime's defaults.
+    sizes: Option<Sizes>,
+}
+
+/// Settings so small that a case crosses them.
+#[derive(Clone, Copy, Debug)]
+struct Sizes {
     /// The sessions beside one for each replica. Without any, a restart evicts a session.
     spare_sessions: u32,
     pipeline: u32,
@@ -63,14 +71,21 @@ struct Case {
 
 fn cases() -> impl Strategy<Value = Case> {
     use Fault::{Crashes, Drains, Losses, LostDisk, Partitions, SlowDisks};
-    let cluster = (select(vec![3, 3, 3, 1]), weighted(0.3));
     let faults = subsequence(vec![Losses, Crashes, SlowDisks, Partitions, Drains, LostDisk], 1..=4);
-    let limits = (select(vec![64, 0]), select(vec![1_024, 1, 2]), select(vec![0, 3, 8]), weighted(0.4));
 
-    (cluster, faults, limits).prop_map(|((voters, has_observer), faults, limits)| {
-        let (spare_sessions, pipeline, compact_every, is_cramped) = limits;
-        Case { voters, has_observer, faults, spare_sessions, pipeline, compact_every, is_cramped }
-    })
+    (select(vec![3, 3, 3, 1]), weighted(0.3), faults, option::weighted(0.8, sizes()))
+        .prop_map(|(voters, has_observer, faults, sizes)| Case { voters, has_observer, faults, sizes })
+}
+
+fn sizes() -> impl Strategy<Value = Sizes> {
+    (select(vec![64, 0]), select(vec![1_024, 1, 2]), select(vec![0, 3, 8]), weighted(0.4)).prop_map(
+        |(spare_sessions, pipeline, compact_every, is_cramped)| Sizes {
+            spare_sessions,
+            pipeline,
+            compact_every,
+            is_cramped,
+        },
+    )
 }
 
 impl Case {
@@ -83,22 +98,27 @@ impl Case {
     }
 
     fn settings(&self) -> Settings {
-        let mut log = paxos::Config {
-            observers: self.has_observer.into(),
-            retain: 0,
-            ..paxos::Config::new(self.voters)
+        let mut server = defaults::server(self.voters);
+        server.log.observers = self.has_observer.into();
+        let Some(sizes) = self.sizes else {
+            let mut settings = Settings::new(server, server.log.quorums, defaults::FOUNDING_TICKS);
+            settings.replace_ticks = Some(defaults::REPLACE_TICKS);
+            settings.snapshot_percent = 100;
+            return settings;
         };
-        if self.is_cramped {
+
+        let mut log = paxos::Config { retain: 0, ..server.log };
+        if sizes.is_cramped {
             log = paxos::Config { window: 3, batch: 2, chunks: 1, peer_window: 4, message_bytes: 8, ..log };
         }
 
-        let sessions = u32::from(self.replicas()) + self.spare_sessions;
-        let clients = Limits { residents: 0, sessions, pipeline: self.pipeline };
-        let server = server::Config { log, clients, compact_every: self.compact_every };
+        let sessions = u32::from(self.replicas()) + sizes.spare_sessions;
+        let clients = Limits { residents: 0, sessions, pipeline: sizes.pipeline };
+        let server = server::Config { log, clients, compact_every: sizes.compact_every };
 
         let mut settings = Settings::new(server, log.quorums, 3);
         settings.replace_ticks = Some(2);
-        settings.snapshot_percent = if self.is_cramped { 0 } else { 100 };
+        settings.snapshot_percent = if sizes.is_cramped { 0 } else { 100 };
         settings
     }
 }
@@ -114,7 +134,7 @@ fn model(case: Case) -> Steered<Refining<Reader>> {
     if case.has(Fault::SlowDisks) {
         scope = scope.slow_disk();
     }
-    if case.is_cramped {
+    if case.sizes.is_some_and(|sizes| sizes.is_cramped) {
         scope = scope.through_bytes();
     }
 
@@ -195,6 +215,6 @@ fn request(case: &Case, model: &Model, world: &World, random: &mut Random) -> Op
 pub(super) fn register(registry: &mut Registry) {
     let says = "commands, queries and drains in a new cluster; each case draws its size, limits and faults";
     let check = ProptestCheck::drawn(PROTOCOL, MODEL, cases(), model, Form::debug());
-    let check = check.scope("paxos-replica", says).cases(80).steps(1_500).rare(&[]).untested(UNTESTED);
+    let check = check.scope("paxos-replica", says).cases(100).steps(1_500).rare(&[]).untested(UNTESTED);
     registry.add(check.exercised(&["deliver", "request", "timer", "sync", "crash", "drop"]));
 }

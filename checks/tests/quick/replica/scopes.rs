@@ -28,11 +28,19 @@ pub(super) fn refining(world: Model, absent: &[&'static str]) -> Refining<Reader
 }
 
 fn scope(name: &'static str) -> Scope<Replica, Ghost> {
-    let log = paxos::Config { observers: 1, commit_messages: true, queue: 4, ..paxos::Config::bare(1, 2) };
+    let log = paxos::Config {
+        observers: 1,
+        heartbeats: true,
+        commit_messages: true,
+        queue: 4,
+        ..paxos::Config::bare(1, 2)
+    };
     let clients = Limits { residents: 0, sessions: 4, pipeline: 4 };
     let settings = Settings::new(server::Config { log, clients, compact_every: 0 }, log.quorums, 0);
 
     let scope = Scope::new(name, 2, settings).no_other_timers().fifo(0).after_start();
+    // The observer forwards nothing until a heartbeat has named the leader.
+    let scope = scope.timer(Timer::Log(TimerKind::Heartbeat), 1);
     Scope { disk: Disk::admitted::<2>, ..scope.timer(Timer::Log(TimerKind::Election), 1) }
 }
 
@@ -48,16 +56,26 @@ pub(super) fn register(registry: &mut Registry) {
             &["Lose", "Install", "Restart"][..],
         ),
         (
-            scope("replica-restart").clients(2, command_or_query).timer(Timer::Retry, 1).crashes(1),
-            "two commands or queries, a retry, and a replica that restarts while its messages are in flight",
+            scope("replica-restart").clients(2, command_or_query).crashes(1),
+            "two commands or queries, and a replica that restarts while its messages are in flight",
             &["Install"][..],
+        ),
+        (
+            scope("replica-retry").clients(2, command_or_query).timer(Timer::Retry, 1),
+            "two commands or queries, and an observer that forwards them again",
+            &["Lose", "Install", "Restart"][..],
         ),
     ];
 
     for (scope, says, absent) in scopes {
         let name = scope.name;
-        let search = Search::new(PROTOCOL, MODEL, refining(scope.world(), absent), Form::debug());
+        let search = Search::new(
+            PROTOCOL,
+            MODEL,
+            refining(scope.world().claim(property::forwards), absent),
+            Form::debug(),
+        );
         let search = search.scope(name, says).kind("refinement");
-        registry.add(search.only(&["refines", "refusals", "PX-S13", "PX-S14", "PX-S17"]));
+        registry.add(search.only(&["refines", "refusals", "forwarded", "PX-S13", "PX-S14", "PX-S17"]));
     }
 }

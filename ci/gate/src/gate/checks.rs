@@ -14,12 +14,16 @@ static HAS_QUICK_RESULTS: AtomicBool = AtomicBool::new(false);
 
 /// Runs all tests, among them the checks of the quick tier.
 pub(super) fn test(job: &mut Job<'_>) -> Result<()> {
-    job.run(&format!("rm -rf {QUICK_RESULTS} && mkdir -p {QUICK_RESULTS}"))?;
     HAS_QUICK_RESULTS.store(true, Relaxed);
-
-    let command = "cargo test --workspace --locked --no-fail-fast";
-    job.run(&format!("QUORATE_RESULTS=\"$PWD/{QUICK_RESULTS}\" {command}"))?;
+    job.run(&with_results("cargo test --workspace --locked --no-fail-fast"))?;
     Ok(())
+}
+
+/// The shell command that runs `tests`, and leaves only their results in [`QUICK_RESULTS`].
+fn with_results(tests: &str) -> String {
+    format!(
+        "rm -rf {QUICK_RESULTS} && mkdir -p {QUICK_RESULTS} && QUORATE_RESULTS=\"$PWD/{QUICK_RESULTS}\" {tests}"
+    )
 }
 
 /// Runs the checks that the tests have not run, and compares all results and sentences with the pinned ones. The program links the
@@ -28,11 +32,11 @@ pub(super) fn full_tier(job: &mut Job<'_>) -> Result<()> {
     let check =
         format!("rm -f {CHECK_JSON} && cargo run --locked --bin quorate -- check --json {CHECK_JSON}");
     if HAS_QUICK_RESULTS.load(Relaxed) {
-        // The pins are those of the program `quorate`, which cannot have the checks of the runtime's replica.
-        let without_replica = r#"grep -hvE '"protocol":"paxos",.*"model":"replica",'"#;
-        job.run(&format!("{check} --skip-quick && {without_replica} {QUICK_RESULTS}/* >> {CHECK_JSON}"))?;
+        job.run(&format!("{check} --skip-quick && cat {QUICK_RESULTS}/* >> {CHECK_JSON}"))?;
     } else {
-        job.run(&check)?;
+        // The program `quorate` lacks the checks of the runtime's replica.
+        let replica = with_results("cargo test --workspace --locked --test quick paxos::replica::");
+        job.run(&format!("{check} && {replica} && cat {QUICK_RESULTS}/* >> {CHECK_JSON}"))?;
     }
 
     results::compare(job.root, CHECK_JSON.as_ref())?;

@@ -1,22 +1,16 @@
 //! Turns the builder's options into the settings of the core, and gives the durations of its timers.
 
+use super::service::defaults::{self, FOUNDING_TICKS, REPLACE_TICKS};
 use crate::config::Config;
 use crate::error::Error;
 use quorate_core::paxos::TimerKind;
 use quorate_core::paxos::member::{Settings, Timer};
 use quorate_core::paxos::quorum::Quorums;
-use quorate_core::paxos::server::{self, clients::Limits};
+use quorate_core::paxos::server;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 pub(super) const MAX_COMMAND_BYTES: u32 = 1 << 20;
-
-/// Every directory stores these limits, so a change here would refuse all that were created with the defaults.
-const CLIENTS: Limits = Limits { residents: 0, sessions: 256, pipeline: 1024 };
-
-/// A tick is half an election timeout.
-const REPLACE_TICKS: u32 = 8;
-const FOUNDING_TICKS: u32 = 24;
 
 pub(super) type Adjustment = Box<dyn FnOnce(&mut server::Config) + Send>;
 
@@ -27,9 +21,7 @@ pub(super) fn settings(
     replaces: bool,
 ) -> Result<Settings, Error> {
     let members = config.member_count()?;
-    let mut defaults = server::Config { clients: CLIENTS, ..server::Config::new(members) };
-    // Each checkpoint rewrites the log that Paxos retains.
-    defaults.log.log_bytes = 32 << 20;
+    let defaults = defaults::server(members);
     let mut server = defaults;
     for adjust in adjustments {
         adjust(&mut server);

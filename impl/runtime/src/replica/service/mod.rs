@@ -6,6 +6,7 @@
 
 #![allow(missing_docs, reason = "these items are private to the runtime")]
 
+pub mod defaults;
 mod state;
 mod status;
 
