@@ -17,6 +17,7 @@
 pub(super) mod conclude;
 pub(super) mod control;
 pub(super) mod interrupt;
+pub(super) mod level;
 pub(super) mod omitted_steps;
 mod replay;
 pub(super) mod resources;
@@ -42,15 +43,19 @@ use crate::guard::panic_message;
 use crate::threads::{ThreadBudget, Work, at_once};
 use crate::verdict::PANIC;
 use control::{Caught, Control};
+use level::Level;
 use quorate_spec::{Claim, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, RwLock};
-use worker::{Level, Replacement, Worker, WorkerContext};
+use worker::{Replacement, Worker, WorkerContext};
 
-/// A level gets one thread per this many chunks.
-const CHUNKS_PER_THREAD: usize = 4;
+/// A level gets one thread per this many states, which repay the start of the thread.
+const STATES_PER_THREAD: usize = 1_024;
+
+/// The same for production code, whose states can take a hundred times as long.
+const CODE_STATES_PER_THREAD: usize = 16;
 
 /// The point in the search at which a claim was first violated or, for a `sometimes` claim, reached.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -244,7 +249,9 @@ where
         control.level.store(progress.levels.len() as u32, Relaxed);
         control.open.store(size as u64, Relaxed);
 
-        let useful_threads = workers.len().min(size.div_ceil(CHUNK * CHUNKS_PER_THREAD)).max(1);
+        let share =
+            if self.subject.runs_code(self.model) { CODE_STATES_PER_THREAD } else { STATES_PER_THREAD };
+        let useful_threads = workers.len().min(size.div_ceil(share)).max(1);
         // Searches that run side by side share a budget of threads, so fewer may be granted.
         let loan = ThreadBudget::lend(self.options.crew.as_deref(), useful_threads - 1);
         let mut thread_count = 1 + loan.threads;
@@ -331,6 +338,7 @@ where
             stop: self.options.stop,
             table: &progress.table,
             growing: &growing,
+            wants_growth: AtomicBool::new(false),
             control,
         };
 

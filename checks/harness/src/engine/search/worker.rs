@@ -14,6 +14,7 @@
 //!   grows.
 
 use super::control::{Caught, Control, POLL};
+use super::level::Level;
 use crate::engine::expand::representation::Keep;
 use crate::engine::expand::restore::Rebuilder;
 use crate::engine::expand::tally::{Position, Tally};
@@ -28,9 +29,8 @@ use crate::engine::subject::Subject;
 use crate::guard::panic_message;
 use quorate_spec::Claim;
 use stateright::Model;
-use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, RwLock, RwLockReadGuard};
 
 /// The parts of the search that all worker threads share, fixed for the duration of a level.
@@ -55,6 +55,8 @@ pub(crate) struct WorkerContext<'a, M: Model, K, S> {
     /// table's write lock. Waiting on the write lock would also mean waiting for all readers, and a reader may
     /// hold the table until the end of the level.
     pub(crate) growing: &'a Mutex<()>,
+    /// Asks all threads to release the table, and to wait on `growing`.
+    pub(crate) wants_growth: AtomicBool,
     pub(crate) control: &'a Control<'a>,
 }
 
@@ -73,52 +75,8 @@ where
     }
 }
 
-/// The work queues and settings of one level, shared by all threads.
-pub(crate) struct Level<T> {
-    /// For every thread, the chunks assigned to it that no thread has taken yet.
-    pub(crate) queues: Vec<Mutex<VecDeque<Chunk<T>>>>,
-    /// The rule that selects which parent link to keep when a new state is reached more than once.
-    pub(crate) link_rule: LinkRule,
-    /// Whether to generate successors in this level. If not, only the claims are evaluated.
-    pub(crate) expand: bool,
-}
-
 /// The number of successors inserted together: enough for their memory accesses to overlap.
 const BATCH: usize = 32;
-
-impl<T> Level<T> {
-    /// Distributes the chunks among `thread_count` threads. Each chunk goes to the thread that produced it.
-    pub(crate) fn new(chunks: Vec<Chunk<T>>, thread_count: usize, link_rule: LinkRule, expand: bool) -> Self {
-        let mut queues: Vec<VecDeque<Chunk<T>>> =
-            std::iter::repeat_with(VecDeque::new).take(thread_count).collect();
-        for chunk in chunks {
-            queues[chunk.owner % thread_count].push_back(chunk);
-        }
-        Level { queues: queues.into_iter().map(Mutex::new).collect(), link_rule, expand }
-    }
-
-    /// The next chunk for a thread: the first of its own, or else one stolen from the back of another
-    /// thread's queue.
-    fn take(&self, number: usize) -> Option<Chunk<T>> {
-        let queue = |number: usize| {
-            self.queues[number].lock().expect("expected an unpoisoned lock: no model code runs under it")
-        };
-        if let Some(chunk) = queue(number).pop_front() {
-            return Some(chunk);
-        }
-
-        let thread_count = self.queues.len();
-        (1..thread_count).find_map(|ahead| queue((number + ahead) % thread_count).pop_back())
-    }
-
-    /// The chunks that no thread took.
-    pub(crate) fn rest(self) -> impl Iterator<Item = Chunk<T>> {
-        let queues = self.queues.into_iter();
-        queues.flat_map(|queue| {
-            queue.into_inner().expect("expected an unpoisoned lock: no model code runs under it")
-        })
-    }
-}
 
 /// With symmetry reduction: a state that was reached by a smaller parent link than the stored member of its class, and
 /// must replace that member.
@@ -391,6 +349,12 @@ impl<M: Model, T: Queue> Worker<M, T> {
         context: &WorkerContext<'a, M, K, S>,
         guard: &mut Option<RwLockReadGuard<'a, Table>>,
     ) -> bool {
+        // Another thread waits to grow the table. It would otherwise idle until this one has used up its own ids.
+        if context.wants_growth.load(Relaxed) {
+            *guard = None;
+            drop(context.growing.lock());
+        }
+
         loop {
             let table = guard.get_or_insert_with(|| read(context.table));
             if table.reserve(&mut self.ids, self.notes.batch.len()) {
@@ -414,7 +378,9 @@ impl<M: Model, T: Queue> Worker<M, T> {
             }
 
             drop(grown);
+            context.wants_growth.store(true, Relaxed);
             context.table.write().expect("expected an unpoisoned lock: no model code runs under it").grow();
+            context.wants_growth.store(false, Relaxed);
             drop(growing);
         }
     }

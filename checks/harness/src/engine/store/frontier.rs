@@ -65,6 +65,19 @@ impl<K: Queue> Chunk<K> {
         self.kept.push(kept);
         self.ids.push(id);
     }
+
+    /// Removes the first `count` states of a ranked chunk.
+    pub(crate) fn split_front(&mut self, count: usize) -> Self {
+        let mut kept = K::default();
+        // A level that is rebuilt has only ids.
+        for state in std::iter::from_fn(|| self.kept.pop()).take(count) {
+            kept.push(state);
+        }
+
+        let ids = self.ids.drain(..count).collect();
+        let ranks = self.ranks.drain(..count).collect();
+        Chunk { kept, ids, ranks, owner: self.owner }
+    }
 }
 
 /// The states of one breadth-first level.
