@@ -92,11 +92,17 @@ fn known_variables(trace: &Trace, hide: &[String]) -> Result<(), Failure> {
 fn print_plain_steps(trace: &Trace, hide: &[String], out: &mut Out<'_>, paint: Paint) {
     let run = PlainRun::of(trace, hide);
     for (index, step) in run.steps.iter().enumerate() {
-        loop_heading(trace, index).into_iter().for_each(|heading| out.line(paint.strong(heading)));
-        out.line(format!("{index:>4}  {}", run.title(step)));
-        step.changes.iter().for_each(|change| out.line(paint.faint(&format!("        {change}"))));
+        if let Some(heading) = loop_heading(trace, index) {
+            out.line(painted(&Row::Heading(heading), paint));
+        }
+        out.line(painted(&Row::step(index, &run.title(step)), paint));
+        for change in &step.changes {
+            out.line(painted(&Row::detail(&change.to_string()), paint));
+        }
     }
-    run.ending.iter().for_each(|line| out.line(line));
+    for line in &run.ending {
+        out.line(line);
+    }
 }
 
 fn print_steps(trace: &Trace, hide: &[String], out: &mut Out<'_>, paint: Paint) {
@@ -106,15 +112,20 @@ fn print_steps(trace: &Trace, hide: &[String], out: &mut Out<'_>, paint: Paint) 
     let check = &harness.check;
     out.line(paint.faint(&format!("{} {} · {} · {}", check.protocol, check.model, check.kind, check.scope)));
     for row in (Listing { hide, ..Listing::WHOLE }).rows(trace) {
-        out.line(match row {
-            Row::Heading(text) => paint.strong(text),
-            Row::Step { index, text, violated } => {
-                let marks: String = violated.iter().map(|title| paint.bad(&format!("  ✗ {title}"))).collect();
-                format!("{index:>4}  {text}{marks}")
-            }
-            Row::Detail(text) => paint.faint(&format!("        {text}")),
-            Row::Note(text) => text,
-        });
+        out.line(painted(&row, paint));
+    }
+}
+
+fn painted(row: &Row, paint: Paint) -> String {
+    let line = row.to_string();
+    match row {
+        Row::Heading(_) => paint.strong(&line),
+        Row::Step { violated, .. } => {
+            let marks: String = violated.iter().map(|title| paint.bad(&format!("  ✗ {title}"))).collect();
+            line + &marks
+        }
+        Row::Detail(_) => paint.faint(&line),
+        Row::Note(_) => line,
     }
 }
 

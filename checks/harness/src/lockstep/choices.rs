@@ -10,7 +10,7 @@ use crate::guard::{culprit, quietly};
 use crate::plural::plural;
 use crate::stated;
 use crate::steps::{self, Same};
-use crate::trace::NO_PANIC;
+use crate::trace::{NO_PANIC, steps_of_run};
 use crate::verdict::Run;
 use proptest::strategy::{SBoxedStrategy, Strategy};
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
@@ -76,7 +76,8 @@ where
     let _silence = crate::logs::silence();
     let trial =
         Trial { model, family: None, choices, rare: None, exercised: None, is_same: steps::incomparable };
-    let passed = trial.run(demanded, &|_| false).map_err(|failure| failure.text)?;
+    let passed =
+        trial.run(demanded, &|_| false).map_err(|failure| failure.text.clone() + &failure.steps(model))?;
     caveats::show(&passed.lines);
     Ok(())
 }
@@ -91,6 +92,14 @@ pub(crate) struct Failure<M: Spec> {
     pub(crate) panic: Option<String>,
     /// The shrunk value of a family's strategy.
     pub(crate) drawn: Option<Value>,
+}
+
+impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Failure<M> {
+    /// The shrunk run as text, for a report that has no trace.
+    pub(crate) fn steps(&self, model: &M) -> String {
+        let listed = |(_, run): &(&str, Run<M>)| steps_of_run(model, run, self.panic.is_some());
+        self.broken.as_ref().map(listed).unwrap_or_default()
+    }
 }
 
 impl<M: Spec> From<String> for Failure<M> {
@@ -231,15 +240,12 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
         let (run, walked) = self.case(&value, &list, totals);
         let drawn = self.family.map(|_| value);
         let found = printable(found.message());
-        let mut text = match &drawn {
+        let text = match &drawn {
             Some(value) => {
-                format!("{found}; seed {seed}, shrunk case {}\n", printable(&format!("{value:?}")))
+                format!("{found}; seed {seed}, shrunk case {}", printable(&format!("{value:?}")))
             }
-            None => format!("{found}; seed {seed}, shrunk choices {list:?}\n"),
+            None => format!("{found}; seed {seed}, shrunk choices {list:?}"),
         };
-        for (at, action) in run.iter().flat_map(Run::actions).enumerate() {
-            text.push_str(&format!("{:>4}  {}\n", at + 1, printable(&format!("{action:?}"))));
-        }
         let property = walked.clone().unwrap_or(Some(NO_PANIC));
         Err(Failure { text, broken: property.zip(run), panic: walked.err(), drawn })
     }

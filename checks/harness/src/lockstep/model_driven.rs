@@ -3,10 +3,11 @@
 use super::claims::Watched;
 use crate::{
     caveats,
-    guard::{caught, culprit},
+    guard::{caught, culprit, quietly},
     refine::{Mapping, REFINES, Refinement},
     simulate::{Plan, Random},
     stated, steps,
+    trace::NO_PANIC,
     verdict::Run,
 };
 use quorate_flat::{Map, Set};
@@ -101,6 +102,8 @@ pub(crate) struct Walks<R: Mapping> {
     pub(crate) lockstep: Lockstep,
     /// The id of the violated claim, and the run that violates it. A disagreement violates `refines`.
     pub(crate) violation: Option<(&'static str, Run<Refinement<R>>)>,
+    /// The message, if that run ends in a panic.
+    pub(crate) panic: Option<String>,
     /// The ids of the claims that no walk triggered or reached.
     pub(crate) untested: Vec<&'static str>,
 }
@@ -115,13 +118,23 @@ where
     refinement.concrete().before_runs();
     for seed in plan.seeds.clone() {
         lockstep.walks += 1;
-        let walked = caught(|| walk(refinement, (seed, plan.steps), reach, (&mut lockstep, &mut claims)));
-        lockstep.panicked = walked.is_err();
-        let panics = |message| format!("{} panics: {message}", culprit(refinement.runs_code()));
-        let walked = walked.unwrap_or_else(|message| Err(Broken { why: panics(message), violation: None }));
-        if let Err(Broken { why, violation }) = walked {
+        let mut trail = Trail { run: None, events: Vec::new() };
+        let walked =
+            caught(|| walk(refinement, (seed, plan.steps), reach, (&mut lockstep, &mut claims), &mut trail));
+
+        let panic = walked.as_ref().err().cloned();
+        let walked = walked.unwrap_or_else(|message| {
+            let why = format!("{} panics: {message}", culprit(refinement.runs_code()));
+            Err(Broken { why, claim: NO_PANIC })
+        });
+        if let Err(Broken { why, claim }) = walked {
+            let run = trail.finish(refinement);
+            if let (Some(run), None) = (&run, &panic) {
+                lockstep.steps = described(refinement, run);
+            }
             lockstep.broken = Some((seed, why));
-            return Walks { lockstep, violation, untested: Vec::new() };
+            lockstep.panicked = panic.is_some();
+            return Walks { lockstep, violation: run.map(|run| (claim, run)), panic, untested: Vec::new() };
         }
         refinement.forget();
         refinement.concrete().forget();
@@ -132,14 +145,34 @@ where
     let kinds = refinement.mapping().specification().kinds().into_iter();
     lockstep.never =
         kinds.filter(|kind| !followed(kind) && waived.iter().all(|waiver| waiver.kind != *kind)).collect();
-    Walks { lockstep, violation: None, untested: claims.untested() }
+    Walks { lockstep, violation: None, panic: None, untested: claims.untested() }
 }
 
 /// The failure of a walk.
-struct Broken<R: Mapping> {
+struct Broken {
     why: String,
-    /// The id of the violated claim, and the run that violates it.
-    violation: Option<(&'static str, Run<Refinement<R>>)>,
+    claim: &'static str,
+}
+
+/// How far a walk has come. It outlives a panic of the walk.
+struct Trail<R: Mapping> {
+    run: Option<Run<Refinement<R>>>,
+    /// The events that lead from the end of `run` to the state that is being examined.
+    events: Vec<Event<R>>,
+}
+
+impl<R: Mapping> Trail<R> {
+    /// The run up to the failure.
+    fn finish(self, refinement: &Refinement<R>) -> Option<Run<Refinement<R>>> {
+        let mut run = self.run?;
+        for event in self.events {
+            let Ok(Some(next)) = quietly(|| steps::take(refinement, run.last(), event.clone())) else {
+                break;
+            };
+            run.steps.push((event, next));
+        }
+        Some(run)
+    }
 }
 
 /// One walk through the specification.
@@ -148,7 +181,8 @@ fn walk<R>(
     (seed, steps): (u64, usize),
     reach: Reach,
     (lockstep, claims): (&mut Lockstep, &mut Watched<Refinement<R>>),
-) -> Result<(), Broken<R>>
+    trail: &mut Trail<R>,
+) -> Result<(), Broken>
 where
     R: Mapping,
     Event<R>: std::fmt::Debug,
@@ -158,46 +192,42 @@ where
     if initial.is_empty() {
         return Err(Broken {
             why: "the code has no initial state within its boundary".to_owned(),
-            violation: None,
+            claim: REFINES,
         });
     }
     let at = if initial.len() > 1 { random.below(initial.len()) } else { 0 };
-    let mut run = Run { init: initial.swap_remove(at).1, steps: Vec::new() };
+    let run = trail.run.insert(Run { init: initial.swap_remove(at).1, steps: Vec::new() });
     // The order of events has its own generator, so that it does not change which actions a seed picks.
     let mut order = Random::new(!seed);
-    let mut violated = claims.violated(refinement, &run);
+    judge(refinement, run, claims)?;
+
     for _ in 0..steps {
-        if violated.is_some() {
+        let followed =
+            advance(refinement, (run.last(), &mut trail.events), reach, (&mut random, &mut order), lockstep);
+        if !followed.map_err(|why| Broken { why, claim: REFINES })? {
             break;
         }
-        let mut events = Vec::new();
-        let followed =
-            advance(refinement, (run.last(), &mut events), reach, (&mut random, &mut order), lockstep);
-        for event in events {
+        for event in std::mem::take(&mut trail.events) {
             let Some(next) = steps::take(refinement, run.last(), event.clone()) else { break };
             run.steps.push((event, next));
-            if followed.is_ok() {
-                violated = claims.violated(refinement, &run);
-            }
-            if violated.is_some() {
-                break;
-            }
-        }
-        match followed {
-            Ok(true) => {}
-            Ok(false) => break,
-            Err(why) => {
-                lockstep.steps = described(refinement, &run);
-                return Err(Broken { why, violation: Some((REFINES, run)) });
-            }
+            judge(refinement, run, claims)?;
         }
     }
-    let Some(claim) = violated else { return Ok(()) };
-    lockstep.steps = described(refinement, &run);
-    Err(Broken {
-        why: format!("{} ({}) is violated", claim.id(), claim.text()),
-        violation: Some((claim.id(), run)),
-    })
+    Ok(())
+}
+
+/// Evaluates the claims at the end of `run`.
+fn judge<R>(
+    refinement: &Refinement<R>,
+    run: &Run<Refinement<R>>,
+    claims: &mut Watched<Refinement<R>>,
+) -> Result<(), Broken>
+where
+    R: Mapping,
+    Event<R>: std::fmt::Debug,
+{
+    let Some(claim) = claims.violated(refinement, run) else { return Ok(()) };
+    Err(Broken { why: format!("{} ({}) is violated", claim.id(), claim.text()), claim: claim.id() })
 }
 
 /// Describes each event of a run in one line.
@@ -215,7 +245,7 @@ where
     lines.collect()
 }
 
-/// Makes the code perform one enabled action of the specification, and appends its events to `events`. Returns
+/// Makes the code perform one enabled action of the specification, and leaves its events in `events`. Returns
 /// whether it performs any.
 fn advance<R>(
     refinement: &Refinement<R>,
@@ -248,8 +278,7 @@ where
 }
 
 /// Searches breadth-first for events that make the code perform `wanted`, and returns whether it found them. The
-/// events are appended to `events`. If the search finds a disagreement instead, the events that lead to it are
-/// appended.
+/// events are left in `events`. After a disagreement or a panic, `events` leads there instead.
 fn realise<R>(
     refinement: &Refinement<R>,
     (from, events): (&State<R>, &mut Vec<Event<R>>),
@@ -265,11 +294,11 @@ where
     let mut seen = HashSet::from([from.clone()]);
     let mut queue = VecDeque::from([(from.clone(), Vec::new())]);
     while let Some((state, path)) = queue.pop_front() {
+        events.clone_from(&path);
         for event in shuffled(refinement, &state, order) {
             let Some(next) = steps::take(refinement, &state, event.clone()) else { continue };
-            let longer = || path.iter().cloned().chain([event.clone()]);
             if let Some(mismatch) = refinement.explain(&state, &event, &next) {
-                events.extend(longer());
+                events.push(event);
                 return Err(mismatch.to_string());
             }
             let witness = refinement.witness(&state, &event, &next);
@@ -277,12 +306,12 @@ where
                 behind.insert(refinement.mapping().specification().kind(action));
             }
             if witness.first().is_some_and(|named| refinement.mapping().same(wanted, named)) {
-                events.extend(longer());
+                events.push(event);
                 return Ok(true);
             }
             let go_on = witness.is_empty() && path.len() + 1 < reach.events && seen.len() < reach.states;
             if go_on && seen.insert(next.clone()) {
-                queue.push_back((next, longer().collect()));
+                queue.push_back((next, path.iter().cloned().chain([event]).collect()));
             }
         }
     }

@@ -105,13 +105,13 @@ where
         let run = move |context: &Context, stem: &str| {
             let start = Instant::now();
             let result = PropertyResult::new(live.identity(), ID, TEXT, expect);
-            let Walks { lockstep, violation, untested } = walks(live.model(), &plan, reach);
+            let Walks { lockstep, violation, panic, untested } = walks(live.model(), &plan, reach);
             let wall_seconds = start.elapsed().as_secs_f64();
             let mut outcome = outcome(&lockstep, PropertyResult { wall_seconds, ..result });
             outcome.lines.extend(not_evaluated(&untested, "no walk triggered or reached them"));
             outcome.lines.extend(live.model().gaps());
             if let (Some(violation), Some((seed, _))) = (violation, lockstep.broken) {
-                save(&live, (seed, violation), &mut outcome.results[0], context, stem);
+                save(&live, (seed, violation), panic, &mut outcome.results[0], context, stem);
             }
             outcome
         };
@@ -123,6 +123,7 @@ where
 fn save<M>(
     live: &Live<M>,
     (seed, (id, run)): (u64, (&'static str, Run<M>)),
+    panic: Option<String>,
     result: &mut PropertyResult,
     context: &Context,
     stem: &str,
@@ -138,6 +139,7 @@ fn save<M>(
     }
     let about = CheckInfo {
         property: id.to_owned(),
+        panic,
         expect: result.expect.word().to_owned(),
         unmet: result.unmet(false),
         engine: "lockstep".to_owned(),
@@ -147,7 +149,7 @@ fn save<M>(
     let (trace, sentence) = live.save(&run, about, context, stem, &result.property);
     if trace.is_none() && context.traces.is_some() {
         // The sentence says why the trace was not written.
-        result.sentence = result.sentence.take().map(|steps| format!("{steps}\n{sentence}"));
+        result.sentence = result.sentence.take().map(|reason| format!("{reason}\n{sentence}"));
     }
     (result.trace, result.trace_steps) = (trace, Some(run.len()));
 }
@@ -161,9 +163,7 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
     failures.extend(advice(lockstep));
     if !failures.is_empty() {
         result.conclusion = Conclusion::Violated;
-        let steps = lockstep.steps.iter().zip(1..).map(|(step, number)| format!("\n  {number:>4}  {step}"));
-        let steps: String = steps.filter(|_| result.expect == Expect::Holds).collect();
-        result.sentence = Some(failures.join("; ") + &steps);
+        result.sentence = Some(failures.join("; "));
     }
     // A planted defect counts as caught in only two cases: the code disagrees with the specification, or the
     // walks tried a kind of action that the code never performed.

@@ -274,11 +274,11 @@ where
         result.expect = Expect::Holds;
     }
 
-    let broken = failure.broken.filter(|(id, _)| result.expect == Expect::Holds || *id == result.property);
-    let Some((id, run)) = broken else {
-        let (reason, steps) = failure.text.split_once('\n').unwrap_or((&failure.text, ""));
-        (result.conclusion, result.judgement) = (Conclusion::Unreached, Judgement::Unmet(reason.to_owned()));
-        result.sentence = (!steps.is_empty()).then(|| steps.to_owned());
+    let is_reported = |id: &str| result.expect == Expect::Holds || id == result.property;
+    let Some(&(id, ref run)) = failure.broken.as_ref().filter(|(id, _)| is_reported(id)) else {
+        result.sentence = failure.steps(live.model()).strip_prefix('\n').map(str::to_owned);
+        result.conclusion = Conclusion::Unreached;
+        result.judgement = Judgement::Unmet(failure.text);
         return result;
     };
     if let Some(claim) = live.claims().into_iter().find(|claim| claim.id == id && id != result.property) {
@@ -295,6 +295,6 @@ where
         engine: "proptest".to_owned(),
         ..live.about()
     };
-    let (steps, trace, sentence) = live.save_shortened(&run, about, context, stem, id);
+    let (steps, trace, sentence) = live.save_shortened(run, about, context, stem, id);
     PropertyResult { trace_steps: Some(steps), trace, sentence: Some(sentence), ..result }.judge(false)
 }

@@ -1,10 +1,8 @@
 //! The part of a failing test's message that every kind of failure shares: the steps, and the page that shows them.
 
-use crate::escape::visible;
 use crate::explorer;
 use crate::registry::Registry;
-use crate::trace::{Listing, Row, Trace, excerpts};
-use std::fmt::Write;
+use crate::trace::{Listing, Trace, excerpts, indented};
 use std::path::{Path, PathBuf};
 
 /// The steps of a run as text. The last `detailed` ones have their logs, effects and changes.
@@ -13,20 +11,7 @@ pub(crate) fn steps_of(trace: &Trace, detailed: usize) -> String {
 }
 
 pub(super) fn listed(trace: &Trace, listing: Listing<'_>) -> String {
-    let mut message = String::new();
-    let mut rows = listing.rows(trace).into_iter().peekable();
-    while let Some(row) = rows.next() {
-        let line = match row {
-            Row::Step { index: 0, .. } if !matches!(rows.peek(), Some(Row::Detail(_))) => continue,
-            // The message has already named the violated property.
-            Row::Step { index, text, .. } => format!("{index:>4}  {text}"),
-            Row::Detail(text) => format!("        {text}"),
-            Row::Heading(text) => text.to_owned(),
-            Row::Note(text) => text,
-        };
-        let _ = write!(message, "\n  {}", visible(&line));
-    }
-    message
+    indented(listing.rows(trace))
 }
 
 /// Saves a trace and its page, and returns the lines that say where.

@@ -266,7 +266,7 @@ fn describe(path: &dyn Path, field: &Field, others: &[Field]) -> String {
     let mut maximum = size_at(0);
     let mut increases = 0;
     for index in 1..LENGTH {
-        let _ = write!(text, "\n{index:>4}  {}", path.label(index));
+        let _ = write!(text, "\n{}", super::Row::step(index, &path.label(index)));
         let size = size_at(index);
         if size > maximum {
             let _ = write!(text, "  ({maximum} → {size})");

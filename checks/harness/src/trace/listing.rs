@@ -3,10 +3,11 @@
 use super::diff::{Change, step_changes};
 use super::format::{EFFECTS, Harness, LOGS, PANIC, Step, Trace};
 use super::lasso::{ending, loop_heading};
-use crate::escape::abridged;
+use crate::escape::{abridged, visible};
 use crate::plural::plural;
 use crate::stated::titled;
 use serde_json::{Map, Value};
+use std::fmt;
 use std::time::Duration;
 
 /// How much of a run is listed.
@@ -32,6 +33,42 @@ pub(crate) enum Row {
     Note(String),
 }
 
+impl Row {
+    /// A step that violates nothing.
+    pub(crate) fn step(index: usize, text: &str) -> Row {
+        Row::Step { index, text: abridged(text).into_owned(), violated: Vec::new() }
+    }
+
+    pub(crate) fn detail(text: &str) -> Row {
+        Row::Detail(abridged(text).into_owned())
+    }
+}
+
+impl fmt::Display for Row {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Row::Step { index, text, .. } => write!(f, "{index:>4}  {text}"),
+            Row::Detail(text) => write!(f, "        {text}"),
+            Row::Heading(text) => f.write_str(text),
+            Row::Note(text) => f.write_str(text),
+        }
+    }
+}
+
+/// The rows as escaped lines, which continue the message of a failure.
+pub(crate) fn indented(rows: Vec<Row>) -> String {
+    let mut message = String::new();
+    let mut rows = rows.into_iter().peekable();
+    while let Some(row) = rows.next() {
+        let has_details = matches!(rows.peek(), Some(Row::Detail(_)));
+        if has_details || !matches!(row, Row::Step { index: 0, .. }) {
+            message += "\n  ";
+            message += &visible(&row.to_string());
+        }
+    }
+    message
+}
+
 impl Listing<'_> {
     pub(crate) const WHOLE: Listing<'static> = Listing { steps: usize::MAX, detailed: usize::MAX, hide: &[] };
 
@@ -55,7 +92,7 @@ impl Listing<'_> {
                 rows.extend(loop_heading(trace, index).map(Row::Heading));
                 rows.push(headline(harness, index, step));
                 let actions = step.refines.as_deref().filter(|actions| *actions != "stutter");
-                rows.extend(actions.map(|actions| detail(&format!("specification: {actions}"))));
+                rows.extend(actions.map(|actions| Row::detail(&format!("specification: {actions}"))));
             }
             if index >= first.max(first_detailed) {
                 rows.extend(logs_and_effects(&step.extra));
@@ -86,19 +123,15 @@ fn headline(harness: &Harness, index: usize, step: &Step) -> Row {
     Row::Step { index, text, violated: violated.map(|row| titled(&row.name, &row.text)).collect() }
 }
 
-fn logs_and_effects(step: &Map<String, Value>) -> Vec<Row> {
+pub(super) fn logs_and_effects(step: &Map<String, Value>) -> Vec<Row> {
     let mut rows = Vec::new();
     for (list, kind) in [(LOGS, "level"), (EFFECTS, "method")] {
         for line in step.get(list).and_then(Value::as_array).into_iter().flatten() {
             let words = [kind, "place", "text"].into_iter().filter_map(|key| line[key].as_str());
-            rows.push(detail(Vec::from_iter(words).join(" ").trim()));
+            rows.push(Row::detail(Vec::from_iter(words).join(" ").trim()));
         }
     }
     rows
-}
-
-fn detail(text: &str) -> Row {
-    Row::Detail(abridged(text).into_owned())
 }
 
 /// Each part is abridged by itself, so that the arrow between them stays.

@@ -37,7 +37,7 @@
 //! | `verify.rs`, `tokens.rs` | replay a file, and compare all of it |
 //! | `minimise.rs`, `signature.rs` | shorten runs, and group equal failures |
 //! | `notation.rs`, `diff.rs` | the meaning of values, and the differences between two states |
-//! | `export.rs`, `markdown.rs`, `listing.rs` | tests in Rust, Markdown, and the steps in a terminal |
+//! | `export.rs`, `markdown.rs`, `listing.rs`, `unrecorded.rs` | tests in Rust, Markdown, and the steps in a terminal |
 //!
 //! Runs of more than 500 states store every hundredth state whole (under `states`). Under `harness.deltas` they have
 //! one entry per state: `null` for a whole one, otherwise the [`states::Edit`]s that produce it from the previous one.
@@ -79,6 +79,7 @@ mod tests;
 mod tlc;
 mod tokens;
 mod tree;
+mod unrecorded;
 mod verify;
 mod write;
 
@@ -97,7 +98,7 @@ pub(crate) use format::{EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, SOURCES};
 pub(crate) use growth::explain_growth;
 pub(crate) use json::text as decode_text;
 pub(crate) use lasso::loop_heading;
-pub(crate) use listing::{Listing, Row};
+pub(crate) use listing::{Listing, Row, indented};
 pub(crate) use markdown::markdown;
 pub(crate) use marks::Arrival;
 pub use marks::{Mark, MarksFn};
@@ -110,6 +111,7 @@ pub use signature::{cone, signature};
 pub(crate) use tokens::{init_index, init_token, named, ordinal, tokens};
 pub(crate) use tree::to_itf_with;
 pub use tree::{canonical, to_itf};
+pub(crate) use unrecorded::steps_of_run;
 pub use verify::{Divergence, Verified, replay, verify};
 pub(crate) use verify::{Named, offered};
 pub(crate) use write::digest;

@@ -4,10 +4,11 @@
 //! world runs its machines to find out what is enabled. So a world [announces](announce) each step of a machine.
 
 use super::format::{Harness, PANIC};
-use crate::guard::{hush, take_place};
+use crate::guard::{hush, quietly, take_place};
 use crate::logs::{self, Line, Logs};
 use crate::source;
-use quorate_spec::Diagram;
+use crate::steps::{self, Attempt, Same};
+use quorate_spec::{Claim, Diagram, Spec};
 use serde_json::json;
 use std::cell::Cell;
 
@@ -40,7 +41,7 @@ pub(crate) fn announce(step: &dyn Fn() -> Diagram) -> Option<Announced> {
 pub(crate) struct Panic {
     pub(super) step: Option<Diagram>,
     pub(super) place: Option<String>,
-    logs: Vec<Line>,
+    pub(super) logs: Vec<Line>,
 }
 
 impl Panic {
@@ -76,6 +77,49 @@ impl Panic {
         };
         harness.extra.insert(PANIC.to_owned(), panic);
     }
+}
+
+/// Does all that a search does in `state`. Returns the message of the first panic, and the action that was being tried.
+pub(super) fn first_panic<M: Spec<Action: Clone>>(
+    model: &M,
+    claims: &[Claim<M>],
+    state: &M::State,
+    is_same: Same<M::State>,
+    fingerprint: fn(&M::State) -> u128,
+) -> Option<(String, Option<M::Action>)> {
+    let mut during = None;
+    let examine = || {
+        for claim in claims {
+            claim.at_state(model, state);
+        }
+
+        let mut is_end = true;
+        for action in steps::offers(model, state) {
+            during = Some(action.clone());
+            let _ = model.kind(&action);
+            let is_fault = model.is_fault(&action);
+            let next = match steps::attempt(model, state, action.clone()) {
+                Attempt::Ignored => continue,
+                Attempt::Outside(_) => None,
+                Attempt::To(next) => Some(next),
+            };
+            is_end &= is_fault || next.as_ref().is_some_and(|next| is_same(state, next));
+
+            let Some(next) = next else { continue };
+            fingerprint(&next);
+            for claim in claims {
+                claim.over_step(model, state, &action, &next);
+            }
+        }
+
+        during = None;
+        if is_end {
+            for claim in claims {
+                claim.at_end(model, state);
+            }
+        }
+    };
+    quietly(examine).err().map(|message| (message, during))
 }
 
 /// The line that follows the steps of a run that panics.

@@ -4,7 +4,7 @@
 
 use super::form::{Form, text_or_panic};
 use super::format::{Alternative, Trace};
-use super::panic::Panic;
+use super::panic::{Panic, first_panic};
 use super::tokens::tokens;
 use crate::engine::fingerprint;
 use crate::guard::quietly;
@@ -352,37 +352,6 @@ where
 
     /// The first panic in `state`: its message, and the action that was being tried.
     fn examine(&self, state: &M::State) -> Option<(String, Option<M::Action>)> {
-        let mut during = None;
-        let examine = || {
-            let model = self.model;
-            let claims = self.claims.as_slice();
-            claims.iter().for_each(|claim| {
-                claim.at_state(model, state);
-            });
-            let mut is_end = true;
-            for action in steps::offers(model, state) {
-                during = Some(action.clone());
-                let _ = model.kind(&action);
-                let is_fault = model.is_fault(&action);
-                let next = match steps::attempt(model, state, action.clone()) {
-                    Attempt::Ignored => continue,
-                    Attempt::Outside(_) => None,
-                    Attempt::To(next) => Some(next),
-                };
-                is_end &= is_fault || next.as_ref().is_some_and(|next| (self.is_same)(state, next));
-                let Some(next) = next else { continue };
-                let _ = (self.print)(&next);
-                claims.iter().for_each(|claim| {
-                    claim.over_step(model, state, &action, &next);
-                });
-            }
-            during = None;
-            if is_end {
-                claims.iter().for_each(|claim| {
-                    claim.at_end(model, state);
-                });
-            }
-        };
-        quietly(examine).err().map(|message| (message, during))
+        first_panic(self.model, self.claims.as_slice(), state, self.is_same, self.print)
     }
 }

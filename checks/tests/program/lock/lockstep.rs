@@ -16,7 +16,10 @@ fn proptest_catches_a_planted_defect_and_shrinks_it() {
         let sequences = Sequences { apply: Some(planted.apply), ..scopes::at_random(MAX_STEPS) };
         let choices = Choices { cases: 4_000, longest: MAX_STEPS as usize, seed: 7 };
         let text = choice_driven(&refining(sequences, scopes::unused()), choices).expect_err(planted.id);
-        assert!(text.lines().count() <= 20, "expected a shrunk run of at most 20 lines:\n{text}");
+        assert!(
+            text.contains("\n     1  ") && !text.contains("\n    20  "),
+            "expected a shrunk run of 1 to 19 steps:\n{text}"
+        );
     }
 }
 

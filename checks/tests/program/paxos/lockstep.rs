@@ -12,5 +12,8 @@ fn proptest_catches_a_planted_defect_and_shrinks_it() {
     let text = choice_driven(&refining(scopes::planted(&P01, scopes::duel())), choices)
         .expect_err("expected P01 to be caught");
     assert!(text.contains("seed 7"), "expected the failure to name seed 7:\n{text}");
-    assert!(text.lines().count() <= 20, "expected a shrunk run of at most 20 lines:\n{text}");
+    assert!(
+        text.contains("\n     1  ") && !text.contains("\n    20  "),
+        "expected a shrunk run of 1 to 19 steps:\n{text}"
+    );
 }

@@ -3,6 +3,7 @@
 use crate::properties::graph::{
     Graph, LINE, Stated, failures, is_green, panic_of, refinement, run, untraced,
 };
+use quorate::lockstep::{Choices, choice_driven};
 use quorate::prelude::*;
 use quorate::registry::{Check, Conclusion, Context, ProptestCheck};
 use quorate::trace::{CheckInfo, Recorder, Trace, replay};
@@ -252,6 +253,35 @@ fn a_failed_assertion_of_production_code_names_the_code() {
         let names_the_code =
             message.contains("the code panic") || message.contains("the checked code panics");
         assert!(names_the_code && !message.contains("the model"), "{message}");
+    }
+}
+
+/// The failures of a lockstep test and of `choice_driven`, for servers whose model is `specification`.
+fn failures_of_walks(request: Request, specification: Graph) -> [String; 2] {
+    let refinement = || servers(request.clone()).following(specification);
+    [
+        panic_of(|| quorate::test::check(LockstepTest::new("p", "m", refinement()))),
+        choice_driven(&refinement(), Choices { cases: 50, longest: 3, seed: 1 }).unwrap_err(),
+    ]
+}
+
+#[test]
+fn a_failed_walk_lists_each_step_once_with_the_lines_of_its_effects() {
+    for message in failures_of_walks(Request::Serve, Graph { edges: &[(0, 1)], ..LINE }) {
+        let count = |start: &str| message.lines().filter(|line| line.trim().starts_with(start)).count();
+        assert_eq!(count("1  "), 1, "{message}");
+        assert_eq!(count(&format!("send {}:", file!())), 3, "{message}");
+    }
+}
+
+#[test]
+fn a_panic_in_a_walk_has_its_step_and_its_line() {
+    for message in failures_of_walks(Request::Fail, LINE) {
+        assert!(
+            message.lines().any(|line| line.trim().starts_with("1  ") && line.contains("Fail")),
+            "{message}"
+        );
+        assert!(message.contains(&format!("panics at {}:", file!())), "{message}");
     }
 }
 

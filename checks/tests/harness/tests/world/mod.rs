@@ -213,7 +213,7 @@ fn random_runs_and_proptest_detect_the_planted_defect_and_pass_the_correct_ledge
     let text = choice_driven(&planted, Choices { cases: 50, longest: 10, seed: 1 })
         .expect_err("expected the planted defect to be detected");
     assert!(text.starts_with("durable is broken; seed 1"), "{text}");
-    assert_eq!(text.lines().count(), 2, "shrunk to one event:\n{text}");
+    assert!(text.contains("\n     1  ") && !text.contains("\n     2  "), "shrunk to one event:\n{text}");
 
     let sound = WorldModel::new(scope::<false>(Persistence::Atomic)).claim(claims::<false>);
     let sample = random_runs(&sound, &Plan { seeds: 0..50, steps: 20 });
