@@ -21,12 +21,12 @@ pub(crate) struct Measured<'a> {
 }
 
 impl Measured<'_> {
-    /// Replaces the earlier figures of this benchmark. `target` is cargo's folder of that name.
-    pub(crate) fn save(&self, target: &Path) -> io::Result<()> {
+    /// Replaces the earlier figures of this benchmark. `output` is the folder `target/quorate`.
+    pub(crate) fn save(&self, output: &Path) -> io::Result<()> {
         let mut json = serde_json::to_value(self)?;
         json["written"] = UNIX_EPOCH.elapsed().unwrap_or(Duration::ZERO).as_secs().into();
 
-        let folder = target.join("quorate/traces.results");
+        let folder = output.join("traces.results");
         let stem = self.name.replace(['/', ' '], "-");
         fs::create_dir_all(&folder)?;
         fs::write(folder.join(stem + ".measured"), json.to_string())

@@ -69,7 +69,8 @@ pub fn measure(
 fn store(measured: &Measured<'_>) -> io::Result<()> {
     // Cargo runs a bench as `target/PROFILE/deps/NAME`.
     let program = env::current_exe()?;
-    measured.save(program.ancestors().nth(3).ok_or(io::ErrorKind::NotFound)?)
+    let target = program.ancestors().nth(3).ok_or(io::ErrorKind::NotFound)?;
+    measured.save(&target.join("quorate"))
 }
 
 /// The wall-clock time of `act`. It includes one reading of the clock, which takes some tens of nanoseconds.

@@ -104,6 +104,10 @@ fn a_property_leads_to_the_line_that_defines_it() {
     }
 }
 
+/// The benches do not depend on the harness, so only this test ties their format to its reader.
+#[path = "../../../../../benches/src/measured.rs"]
+mod measured;
+
 #[test]
 fn a_benchmarks_figures_are_served_with_its_source_and_with_no_file_outside_the_project() {
     let folder = Folder::new();
@@ -114,16 +118,26 @@ fn a_benchmarks_figures_are_served_with_its_source_and_with_no_file_outside_the_
     std::fs::write(results.join("torn.measured"), "{").unwrap();
 
     let store = |place: &str| {
-        let measured = json!({
-            "name": "one pick", "unit": "picks", "says": "", "per_second": 2.5e7, "p50_ns": 40, "p99_ns": 90,
-            "place": place, "written": 1,
-        });
-        std::fs::write(results.join("pick.measured"), measured.to_string()).unwrap();
-        measured
+        let measured = measured::Measured {
+            name: "one pick".to_owned(),
+            unit: "picks",
+            says: "",
+            per_second: 2.5e7,
+            p50_ns: 40,
+            p99_ns: 90,
+            place: place.to_owned(),
+        };
+        measured.save(folder.0.path()).unwrap();
     };
 
-    let measured = store("benches/benches/balance.rs:1");
-    assert_eq!(folder.get(&registry(), "/api/overview")["measurements"], json!([measured]));
+    store("benches/benches/balance.rs:1");
+    let mut served = folder.get(&registry(), "/api/overview")["measurements"].take();
+    assert!(served[0]["written"].take().as_u64() > Some(0));
+    let expected = json!({
+        "name": "one pick", "unit": "picks", "says": "", "per_second": 2.5e7, "p50_ns": 40, "p99_ns": 90,
+        "place": "benches/benches/balance.rs:1", "written": null,
+    });
+    assert_eq!(served, json!([expected]));
     assert_eq!(
         folder.get(&registry(), "/api/source/one%20pick/benchmark")["file"],
         "benches/benches/balance.rs"
