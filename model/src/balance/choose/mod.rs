@@ -40,7 +40,7 @@
 //! # What refines it
 //!
 //! `quorate_core::balance`, in the same scopes.
-//! `checks/balance/src/refine/choose/mod.rs` maps its steps to actions.
+//! `checks/balance/src/refine/choose/claim.rs` maps its steps to actions.
 //!
 //! # Properties
 //!

@@ -139,11 +139,12 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
 
 /// PX-S1. *Paxos Made Simple* §2.1, per slot (§3): at most one value is chosen, and learners agree with it.
 pub fn agreement(model: &Log, state: &State) -> Result<(), String> {
-    let differs = |(slot, value): &(Slot, Value)| {
-        decisions(model, state).any(|(other_slot, other)| other_slot == *slot && other != *value)
+    let all = Vec::from_iter(decisions(model, state));
+    let differs = |(slot, value): &&(Slot, Value)| {
+        all.iter().any(|(other_slot, other)| other_slot == slot && other != value)
     };
-    match decisions(model, state).find(differs) {
-        Some((slot, _)) => Err(reason::decided_in(model, state, slot, |_| String::new())),
+    match all.iter().find(differs) {
+        Some((slot, _)) => Err(reason::decided_in(model, state, *slot, |_| String::new())),
         None => Ok(()),
     }
 }
@@ -158,7 +159,7 @@ pub fn validity(model: &Log, state: &State) -> bool {
 
 /// PX-S3. *Paxos Made Simple* §2.3: a learner learns that a majority has accepted *one* proposal.
 pub fn integrity(model: &Log, state: &State) -> bool {
-    learned_or_decided(state).all(|decision| chosen(model, state).any(|chosen| chosen == decision))
+    learned_or_decided(state).all(|decision| is_chosen(model, state, decision))
 }
 
 /// PX-S4. *Paxos Made Simple* §2.1: a learned value has been chosen, and so never changes.
@@ -171,9 +172,11 @@ pub fn stability(model: &Log, before: &State, _: &Action, after: &State) -> bool
 
     let still_decided =
         before.decided.iter().all(|(slot, decision)| after.decided.get(slot) == Some(decision));
-    still_learned
-        && still_decided
-        && chosen(model, before).all(|decision| chosen(model, after).any(|chosen| chosen == decision))
+
+    // Only the votes decide what is chosen, and most steps cast none.
+    let still_chosen = before.votes == after.votes
+        || chosen(model, before).all(|decision| is_chosen(model, after, decision));
+    still_learned && still_decided && still_chosen
 }
 
 /// PX-S5. *Paxos Made Simple* §2.2: "different proposers choose their numbers from disjoint sets". With restarts, this
@@ -251,7 +254,7 @@ pub fn quorum_distinct(model: &Log, before: &State, action: &Action, _: &State) 
             let promised = |acceptor: &Acceptor| before.promised(*acceptor) >= *ballot;
             acceptors(model).filter(promised).count() >= model.phase1 as usize
         }
-        Action::Learn { slot, value, .. } => chosen(model, before).any(|chosen| chosen == (*slot, *value)),
+        Action::Learn { slot, value, .. } => is_chosen(model, before, (*slot, *value)),
         Action::Decide { ballot, slot } => {
             let Some(value) = before.proposed.get(&(*ballot, *slot)) else { return false };
             votes_for(model, before, *slot, *ballot, *value) >= model.phase2 as usize
@@ -281,7 +284,7 @@ fn first_hole(learned: &Map<Slot, Value>) -> Option<u64> {
 
 /// PX-R1: some value is chosen. This is also the trigger of the claims about chosen values.
 pub fn something_is_chosen(model: &Log, state: &State) -> bool {
-    decisions(model, state).next().is_some()
+    something_is_learned(model, state) || chosen(model, state).next().is_some()
 }
 
 /// PX-R2: a proposed value already had a vote in the same slot at a lower ballot.
@@ -325,6 +328,12 @@ pub fn chosen(model: &Log, state: &State) -> impl Iterator<Item = (Slot, Value)>
     let voted = votes(state)
         .filter(move |(slot, ballot, value)| votes_for(model, state, *slot, *ballot, *value) >= quorum);
     voted.map(|(slot, _, value)| (slot, value))
+}
+
+fn is_chosen(model: &Log, state: &State, decision: (Slot, Value)) -> bool {
+    votes(state).any(|(slot, ballot, value)| {
+        (slot, value) == decision && votes_for(model, state, slot, ballot, value) >= model.phase2 as usize
+    })
 }
 
 /// The number of acceptors that voted for `value` in `slot` at `ballot`. Observers never count.
