@@ -3,7 +3,7 @@
 use crate::client::{Action, Client};
 use crate::disk::{Disk, ample, voters};
 use crate::history::Party;
-use crate::server::{Server, connected};
+use crate::server::{Notice, Server, connected};
 use crate::start::{Model, State};
 use quorate::world::{Event, Member};
 use quorate_core::node::{Body, Membership, Message, Node, Request, Timer};
@@ -131,8 +131,18 @@ pub(crate) fn tick(cluster: &mut Cluster<Server>, phase: u16) {
     }
 }
 
-fn takes_write(cluster: &mut Cluster<Server>, server: NodeId, attempt: u16) -> bool {
-    matches!(reply_to(cluster, server, attempt, Action::Write), Some(Body::Written(_)))
+/// A snapshot from a peer closes the server's connections, and the client then tries again at once. With one attempt in
+/// each period, a leader that takes a snapshot after every third entry could interrupt all of them.
+fn takes_write(cluster: &mut Cluster<Server>, server: NodeId, period: u16) -> bool {
+    let writes = |cluster: &mut Cluster<Server>, attempt: u16| {
+        matches!(reply_to(cluster, server, attempt, Action::Write), Some(Body::Written(_)))
+    };
+
+    cluster.notices.clear();
+    if writes(cluster, 2 * period) {
+        return true;
+    }
+    cluster.notices.contains(&(server.0, Notice::Installed)) && writes(cluster, 2 * period + 1)
 }
 
 /// The reply that a new client gets at once. Each attempt at one server needs a number of its own.
