@@ -1,4 +1,5 @@
-//! Stores a benchmark's figures beside the results of the checks, where the explorer's matrix finds them.
+// Stores a benchmark's figures beside the results of the checks, where the explorer's matrix finds them. A test of the
+// explorer includes this file.
 
 use serde::Serialize;
 use std::path::Path;

@@ -105,8 +105,9 @@ fn a_property_leads_to_the_line_that_defines_it() {
 }
 
 /// The benches do not depend on the harness, so only this test ties their format to its reader.
-#[path = "../../../../../benches/src/measured.rs"]
-mod measured;
+mod measured {
+    include!("../../../../../benches/src/measured.rs");
+}
 
 #[test]
 fn a_benchmarks_figures_are_served_with_its_source_and_with_no_file_outside_the_project() {

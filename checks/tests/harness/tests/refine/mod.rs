@@ -272,12 +272,13 @@ fn lockstep_fails_if_the_code_can_never_perform_a_kind_of_model_action() {
 #[test]
 fn lockstep_shows_the_events_that_lead_to_a_disagreement() {
     let lockstep = LockstepTest::new("toy", "lock", server(true, true, false));
-    let outcome = Check::from(lockstep).run(&Context::default(), "stolen");
-    let sentence = outcome.results[0].sentence.as_deref().unwrap();
-    let steps: Vec<_> = sentence.lines().skip(1).map(str::trim).collect();
-    assert_eq!(steps.len(), 2, "{sentence}");
-    assert!(steps[0].starts_with("1  Grant(") && steps[0].contains("; specification: [Grant("), "{sentence}");
-    assert!(["2  Grant(1)", "2  Grant(2)"].contains(&steps[1]), "{sentence}");
+    let failure = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| quorate::test::check(lockstep)));
+    let message = failure.unwrap_err().downcast::<String>().unwrap();
+
+    let lines = Vec::from_iter(message.lines().map(str::trim));
+    let count = |start: &str| lines.iter().filter(|line| line.starts_with(start)).count();
+    assert_eq!(["1  ", "2  ", "3  "].map(count), [1, 1, 0], "{message}");
+    assert!(count("specification: Grant") > 0 && message.contains("does not allow Grant("), "{message}");
 }
 
 #[test]

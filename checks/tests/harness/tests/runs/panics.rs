@@ -277,7 +277,8 @@ fn random_runs_and_proptest_report_the_seed_of_a_panic() {
     assert!(message.starts_with("seed 7, after ") && message.contains("Next at "), "{message}");
     let tried = choice_driven(&Touchy(At::Next), Choices { cases: 20, longest: 9, seed: 5 }).unwrap_err();
     assert!(tried.contains("the model panics: Next at ") && tried.contains("seed 5"), "{tried}");
-    assert!(tried.contains("Up("), "the run is printed: {tried}");
+    assert!(tried.contains("1  up by "), "the run is printed: {tried}");
+    assert!(tried.contains(&format!("panics at {}:", file!())), "{tried}");
 }
 
 /// A foreign system that panics at its third tick.
