@@ -130,7 +130,8 @@ where
         if let Err(Broken { why, claim }) = walked {
             let run = trail.finish(refinement);
             if let (Some(run), None) = (&run, &panic) {
-                lockstep.steps = described(refinement, run);
+                // A `Debug` that panics must not hide the failure.
+                lockstep.steps = quietly(|| described(refinement, run)).unwrap_or_default();
             }
             lockstep.broken = Some((seed, why));
             lockstep.panicked = panic.is_some();
