@@ -12,9 +12,10 @@ mod threads;
 
 use criterion::{BenchmarkId, Criterion};
 use quorate_benches::clock::{lap, race};
+use quorate_benches::overview;
 use quorate_benches::picks::{self, HOSTS, PICKS, POLICIES, ask, balancer, name, picking, send};
 use quorate_benches::rounding::rounded;
-use quorate_benches::{overview, shipped};
+use quorate_benches::shipped::{self, Report};
 use quorate_core::balance::{
     Change, HostId, Outcome, Policy,
     health::{self, Health, INSTANCE, Incarnation, Probe, Status},
@@ -111,8 +112,9 @@ fn each(count: u64, act: impl FnMut()) -> f64 {
 
 /// Prints the throughput and the latency of tracked picks, for each policy and for `tower`.
 fn brief() {
-    let hosts = 1_000;
+    shipped::table(default_pick);
 
+    let hosts = 1_000;
     let mut balance = peer(hosts);
     let ours = POLICIES.iter().map(|(_, policy)| picking(*policy, hosts, send));
     let times = race(PICKS, ours.chain([lap(move || send_to_peer(&mut balance))]).collect());
@@ -156,12 +158,15 @@ fn summary() {
     queueing::shares();
 }
 
-fn picks(criterion: &mut Criterion) {
+/// A tracked pick among 1,000 hosts, by the default policy.
+fn default_pick(report: &mut Report<'_>) {
     let (_publisher, mut picker) = balancer(Policy::ADAPTIVE, 1_000);
     let mut state = 1;
-    shipped::measure(criterion, "balance", "one pick", 1, || {
-        shipped::elapsed(|| send(&mut picker, &mut state))
-    });
+    shipped::measure(report, "balance", "one pick", 1, || shipped::elapsed(|| send(&mut picker, &mut state)));
+}
+
+fn picks(criterion: &mut Criterion) {
+    default_pick(&mut Report::Criterion(criterion));
 
     let mut group = criterion.benchmark_group("balance/pick");
     for (name, policy) in POLICIES {

@@ -7,8 +7,9 @@
 
 use criterion::{BenchmarkId, Criterion, Throughput};
 use quorate_benches::rounding::rounded;
+use quorate_benches::shipped::{self, Report};
 use quorate_benches::{applied::Applied, clock::timed, trio::Trio};
-use quorate_benches::{node, overview, shipped};
+use quorate_benches::{node, overview};
 use quorate_core::lock::{
     Caller, Command, Create, Demand, Entry, Grant, Lifetime, LockReply, LockRequest, Operation, Operations,
     Output, Query, ReadRequest, Service, ServiceOutput, SessionId, Tree, Zxid,
@@ -24,9 +25,6 @@ const DATA: usize = 16;
 
 /// The numbers of locks that are handed over at once, with their names.
 const LOCKS: [(&str, usize); 2] = [("one lock", 1), ("64 locks", 64)];
-
-/// The number of hand-overs in each row of `--brief`.
-const BRIEF_HAND_OVERS: usize = 64_000;
 
 /// The lock service's node tree, and the index of the next log entry to apply to it.
 struct Log {
@@ -177,19 +175,7 @@ fn each(count: u64, mut run: impl FnMut(u64)) -> f64 {
 fn brief() {
     println!("Three nodes in one thread pass locks from holder to waiter, without a network or a disk.");
     println!("The latency is that of a round, in which each lock is handed over once.\n");
-    println!("| | hand-overs per second | p50, µs | p99, µs |\n|---|--:|--:|--:|");
-
-    for (name, locks) in LOCKS {
-        let mut cluster = node::Cluster::start();
-        let mut round = node::hand_overs(&mut cluster, locks);
-        let rounds = BRIEF_HAND_OVERS / locks;
-        let mut times = Vec::from_iter((0..rounds).map(|_| round(&mut cluster).as_secs_f64()));
-        times.sort_by(f64::total_cmp);
-
-        let rate = rounded((rounds * locks) as f64 / times.iter().sum::<f64>());
-        let [p50, p99] = [50, 99].map(|percent| times[rounds * percent / 100] * 1e6);
-        println!("| {name} | {rate:.0} | {p50:.1} | {p99:.1} |");
-    }
+    shipped::table(hand_overs);
 }
 
 fn summary() {
@@ -264,11 +250,11 @@ fn locks(criterion: &mut Criterion) {
 }
 
 /// ZooKeeper's recipe on the nodes that `quorated` runs.
-fn hand_overs(criterion: &mut Criterion) {
+fn hand_overs(report: &mut Report<'_>) {
     for (name, locks) in LOCKS {
         let mut cluster = node::Cluster::start();
         let mut round = node::hand_overs(&mut cluster, locks);
-        shipped::measure(criterion, "lock", name, locks as u64, || round(&mut cluster));
+        shipped::measure(report, "lock", name, locks as u64, || round(&mut cluster));
     }
 }
 
@@ -280,7 +266,7 @@ fn main() {
         return summary();
     }
     overview::run(env!("CARGO_TARGET_TMPDIR"), "lock", |criterion| {
-        hand_overs(criterion);
+        hand_overs(&mut Report::Criterion(criterion));
         writes(criterion);
         locks(criterion);
     });

@@ -11,20 +11,21 @@
 //! There are two kinds of commands: `owned` bytes are copied whenever a protocol clones an entry, `shared` bytes are
 //! reference-counted. raft-rs only takes owned bytes.
 //!
-//! `cargo bench --bench paxos -- --brief` prints the throughput and latency of the three libraries.
+//! `cargo bench --bench paxos -- --brief` prints the figures of the shipped replica, and compares the three libraries.
 //! `-- --summary [FILE]`, or `-- --rates [FILE]`, prints all medians with ratios, and writes them as JSON.
 //! Without these options criterion measures the rates, and `-- --test` runs everything once.
 
 mod peers;
 mod report;
 
-use criterion::{BatchSize, BenchmarkGroup, BenchmarkId, Criterion, Throughput, measurement::WallTime};
+use criterion::{BatchSize, BenchmarkGroup, BenchmarkId, Throughput, measurement::WallTime};
 use peers::{omni::Omni, raft::Raft};
 use quorate_benches::applied::{Applied, Weighing};
 use quorate_benches::clock::{median, timed};
 use quorate_benches::ours::Ours;
+use quorate_benches::overview;
+use quorate_benches::shipped::{self, Report};
 use quorate_benches::trio::{Trio, decide};
-use quorate_benches::{overview, shipped};
 use quorate_core::batch::Batch;
 use quorate_core::paxos::server::Command;
 use quorate_core::paxos::server::clients::{ClientId, CommandId, Sequence};
@@ -130,8 +131,10 @@ fn rates() -> Vec<report::Rate> {
     rows
 }
 
-/// Prints the throughput and the latency of the three libraries, with the commands that all of them take.
+/// Prints the figures of the shipped replica, and compares the three libraries with the commands that all of them take.
 fn brief() {
+    shipped::table(decisions);
+
     let mut contenders = contenders();
     contenders
         .retain(|one| one.command == "owned" && ["quorate", "omnipaxos", "raft-rs"].contains(&one.name));
@@ -176,11 +179,11 @@ fn bench<T: Trio>(group: &mut BenchmarkGroup<'_, WallTime>, name: &str, command:
 }
 
 /// The replica with commit messages, as `quorated` runs it.
-fn decisions(criterion: &mut Criterion) {
+fn decisions(report: &mut Report<'_>) {
     let command = shared();
     for (name, window) in [("one command", 1), ("64 commands", 64)] {
         let mut trio = Ours::<Batch<u8>, true>::start(window);
-        shipped::measure(criterion, "paxos", name, window as u64, || {
+        shipped::measure(report, "paxos", name, window as u64, || {
             // Nothing compacts these logs.
             if trio.decided() >= entries(window) {
                 trio = Trio::start(window);
@@ -204,7 +207,7 @@ fn main() {
         return summary(path);
     }
     overview::run(env!("CARGO_TARGET_TMPDIR"), "paxos", |criterion| {
-        decisions(criterion);
+        decisions(&mut Report::Criterion(criterion));
         let mut group = criterion.benchmark_group("paxos/decided");
         bench::<Ours<Batch<u8>, false>>(&mut group, "quorate-shared", &shared());
         bench::<Omni<Batch<u8>>>(&mut group, "omnipaxos-shared", &shared());

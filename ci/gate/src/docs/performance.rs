@@ -19,6 +19,7 @@ pub(crate) const MAIN: Page = Page {
     name: "performance",
     flags: "--measure",
     benches: &[
+        ("shipped", "cargo bench --bench paxos --bench lock --bench balance -- --brief"),
         ("server", "cargo bench --bench peers -- --summary"),
         ("data", "cargo bench --bench peers -- --summary data"),
         ("engine", "cargo run --release --bin engine_peers"),
@@ -37,12 +38,13 @@ pub(crate) const HTTP: Page = Page {
     ],
 };
 
-/// The sections that show only the first table of their bench, with the beginnings of the rows that they keep.
+/// The sections that show only one table of their bench, with the beginnings of the rows that they keep.
 const EXCERPTS: &[(&str, &[&str])] = &[
+    ("shipped", &["paxos: ", "lock: ", "balance: "]),
     ("data", &["small tree: writes/s, 3 ", "contended lock", "large tree", "writes/s of"]),
     ("paxos", &["quorate | owned", "omnipaxos | owned", "raft-rs |"]),
     ("lock", &["1000 |", "1000000 |"]),
-    ("balance", &["least requests |", "two choices |", "hash with", "`tower`", "publishing"]),
+    ("balance", &["adaptive", "least requests |", "two choices |", "hash with", "`tower`", "publishing"]),
 ];
 
 impl Page {
@@ -88,15 +90,16 @@ fn run_benches(root: &Path, page: &Page, benches: &[(&str, &str)]) -> Result<()>
     Ok(fs::write(root.join(page.saved()), serde_json::to_string_pretty(&parts)?)?)
 }
 
-/// The header of the first table in `lines`, and its rows that begin with one of `wanted`. A row that begins with `…`
-/// belongs to the row above it.
+/// The header of the first table in `lines`, and the rows under that header that begin with one of `wanted`. The header
+/// may stand more than once. A row that begins with `…` belongs to the row above it.
 fn excerpt(lines: &[&str], wanted: &[&str]) -> String {
-    let is_row = |line: &&str| line.starts_with('|');
-    let mut table = lines.iter().copied().skip_while(|line| !is_row(line)).take_while(is_row);
-    let mut kept = Vec::from_iter(table.by_ref().take(2));
+    let tables = Vec::from_iter(lines.split(|line| !line.starts_with('|')).filter(|table| !table.is_empty()));
+    let Some(first) = tables.first() else { return String::new() };
+    let header = &first[..first.len().min(2)];
 
+    let mut kept = header.to_vec();
     let mut is_wanted = false;
-    for row in table {
+    for row in tables.iter().filter_map(|table| table.strip_prefix(header)).flatten() {
         let cells = row.trim_start_matches(['|', ' ']);
         if !cells.starts_with('…') {
             is_wanted = wanted.iter().any(|beginning| cells.starts_with(beginning));
@@ -135,6 +138,13 @@ mod tests {
     fn an_excerpt_has_the_wanted_rows_of_the_first_table() {
         let lines = ["text", "| x |", "|---|", "| a |", "| … 1 |", "| b |", "| … 2 |", "", "| b |"];
         assert_eq!(excerpt(&lines, &["b"]), "| x |\n|---|\n| b |\n| … 2 |");
+    }
+
+    #[test]
+    fn an_excerpt_joins_the_tables_that_have_the_first_header() {
+        let lines =
+            ["| x |", "|---|", "| b 1 |", "", "| y |", "|---|", "| b 2 |", "", "| x |", "|---|", "| b 3 |"];
+        assert_eq!(excerpt(&lines, &["b"]), "| x |\n|---|\n| b 1 |\n| b 3 |");
     }
 
     fn measure_twice(target: &Page) {
