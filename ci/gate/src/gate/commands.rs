@@ -193,14 +193,15 @@ fn covering_step(
         ("cargo", ["test", "--workspace"]) => Some("the step `test` runs it"),
         ("cargo", ["install", rest @ ..]) => {
             let rest: Vec<&str> = rest.iter().copied().filter(|word| *word != "--locked").collect();
-            let is_installed = PROGRAMS.iter().any(|program| match rest[..] {
+            let source = rest.strip_prefix(&["--profile", "dist"]).unwrap_or(&rest);
+            let is_installed = PROGRAMS.iter().any(|program| match *source {
                 ["--git", _, package] => package == program.package,
                 ["--path", directory] => directory == program.directory,
                 _ => false,
             });
             ensure!(
                 is_installed,
-                "expected `cargo install [--locked]` with `--git URL PACKAGE` or `--path DIRECTORY`, for `quorate` or `quorated`"
+                "expected `cargo install [--locked] [--profile dist]` with `--git URL PACKAGE` or `--path DIRECTORY`, for `quorate` or `quorated`"
             );
             Some("the step `install` installs this package")
         }
@@ -255,6 +256,10 @@ mod tests {
         assert_fails(run_block("sh\n.ci/run test && false"), "must be alone on its line");
         assert_fails(run_block("sh\ntrue && quorated --id 1"), "must be alone on its line");
         assert_fails(run_block("sh\ncargo install ripgrep"), "expected `cargo install");
+        assert_fails(
+            run_block("sh\ncargo install --profile fast --path impl/server"),
+            "expected `cargo install",
+        );
         assert_fails(run_block("sh\ntrue # until Ctrl-C"), "expected a running server");
     }
 
@@ -284,6 +289,7 @@ mod tests {
             ".ci/run lint",
             ".ci/run --deep --again check/paxos",
             "cargo install --path impl/server",
+            "cargo install --locked --profile dist --path impl/server",
             "cargo run --bin quorate-ci -- mutants a --write",
         ] {
             assert!(matches!(is(line), Treatment::Covered(_)), "{line}");
