@@ -7,7 +7,14 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     let version = quorate_version::version!();
     let mut arguments = std::env::args_os().skip(1);
-    if arguments.next().is_some_and(|first| first == "proxy") {
+    let command = arguments.next().unwrap_or_default();
+
+    // `quorated lock` runs a user's program, which would inherit the setting.
+    if command != "lock" {
+        quorate_allocator::avoid_huge_pages();
+    }
+
+    if command == "proxy" {
         return quorate_proxy::main_with_version("quorated proxy", version, arguments);
     }
     quorate_server::main_with_version(version)

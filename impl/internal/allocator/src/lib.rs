@@ -1,6 +1,16 @@
-//! The allocator of the `quorate` program and its tests. It is a separate package so that it stays optimised under
-//! `cargo test`, which builds the program and the tests without optimisation.
+//! The allocator of Quorate's programs and of their tests. It is a separate package so that it stays optimised under
+//! `cargo test`, which builds the programs and the tests without optimisation.
 
-/// A search allocates and frees states on every thread. This allocator saves a sixth of its CPU time.
+/// This allocator saves about a sixth of the CPU time of a search, and a seventh of the server's on random writes.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// Turns off Linux's transparent huge pages for this process, and for every process that it starts.
+///
+/// The allocator asks for huge pages. They suit a search, but add half to the resident memory of a server with little
+/// data. The allocator's own feature `no_thp` would not help on a system that gives huge pages to every process.
+pub fn avoid_huge_pages() {
+    // A sandbox may forbid the call, and the process then only takes more memory.
+    #[cfg(target_os = "linux")]
+    let _ = nix::sys::prctl::set_thp_disable(true);
+}
