@@ -23,6 +23,8 @@ pub(crate) const MAIN: Page = Page {
         ("server", "cargo bench --bench peers -- --summary"),
         ("data", "cargo bench --bench peers -- --summary data"),
         ("engine", "cargo run --release --bin engine_peers"),
+        ("unreduced", "cargo run --release --bin engine_peers -- unreduced"),
+        ("liveness", "cargo run --release --bin engine_peers -- liveness"),
         ("paxos", "cargo bench --bench paxos -- --summary"),
         ("lock", "cargo bench --bench lock -- --summary"),
     ],
@@ -118,8 +120,8 @@ fn setup(job: &mut Job<'_>, flags: &str) -> Result<String> {
     let processor = model.map_or(std::env::consts::ARCH, |(_, name)| name.trim());
     let (cores, compiler) = (std::thread::available_parallelism()?, job.run("rustc --version")?);
     Ok(format!(
-        "All figures are from one run of `cargo run --bin quorate-ci -- performance {flags}`.\n\
-         Processor: {processor}, {cores} cores. Compiler: {}.",
+        "Processor: {processor}, {cores} cores. Compiler: {}.\n\
+         `cargo run --bin quorate-ci -- performance {flags}` measures again each table that begins with \"From\".",
         compiler.trim()
     ))
 }

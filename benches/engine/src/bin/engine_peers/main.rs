@@ -3,7 +3,8 @@
 //! Every measurement is a separate process, so that none benefits from memory or caches used by another. Each
 //! is repeated three times, with the engines interleaved, and the median is reported. Both engines search the
 //! same node code or model for the same claims. `cargo run --release --bin engine_peers [PATH.json]`
-//! prints a table, and writes JSON. With the argument `liveness`, it compares liveness with safety instead.
+//! prints a table, and writes JSON. With the argument `unreduced`, our searches keep their dead messages. With
+//! `liveness`, it compares liveness with safety instead.
 
 mod measure;
 mod race;
@@ -30,10 +31,11 @@ fn main() -> ExitCode {
             ExitCode::SUCCESS
         }
         [] => compare(table::RACE, None),
+        ["unreduced"] => compare(table::UNREDUCED, None),
         ["liveness"] => compare(table::LIVENESS, None),
         [path] if !path.starts_with('-') => compare(table::RACE, Some(path)),
         _ => {
-            eprintln!("usage: engine_peers [PATH.json | liveness]");
+            eprintln!("usage: engine_peers [PATH.json | unreduced | liveness]");
             ExitCode::FAILURE
         }
     }

@@ -37,10 +37,19 @@ pub(crate) const RACE: Plan = Plan {
             format!("{:.0} / {:.0}", theirs.memory / 1e6, ours.memory / 1e6),
         ];
         for [theirs, ours] in samples.as_chunks().0 {
-            cells.push(format!("{:.1} / {:.2} | {:.1}×", theirs.wall, ours.wall, theirs.wall / ours.wall));
+            let speed_up = theirs.wall / ours.wall;
+            let decimals = if speed_up < 1.0 { 2 } else { 1 };
+            cells.push(format!("{:.1} / {:.2} | {speed_up:.decimals$}×", theirs.wall, ours.wall));
         }
         cells.join(" | ")
     },
+};
+
+/// The same comparison for a search that keeps its dead messages, as it must if the local graph is too large.
+pub(crate) const UNREDUCED: Plan = Plan {
+    subjects: &["paxos-3-3-repeating", "paxos-3-3-once", "2pc-7-3-once", "abd-3-3-fifo"],
+    engines: &[("stateright", 1), ("quorate-unreduced", 1), ("stateright", 2), ("quorate-unreduced", 2)],
+    ..RACE
 };
 
 /// The comparison of a search for liveness with a search for safety.
