@@ -108,7 +108,8 @@ impl Backup {
         Ok(Backup::decode(BufReader::new(file))?)
     }
 
-    /// Parses the layout above. The chunks are decoded only after the hash has been verified.
+    /// Parses the layout above. Each chunk is decoded at once, so that the data is never in memory in both forms. A chunk
+    /// that does not decode is reported only after the hash, which tells damage from an unknown format.
     fn decode(source: impl Read) -> Result<Backup, Problem> {
         let mut input = Input { source, hasher: blake3::Hasher::new() };
         match (input.number()?, input.number()?) {
@@ -123,11 +124,12 @@ impl Backup {
         let upto = Slot(input.number()?);
         let chunk_count = input.number()?;
 
-        let mut encoded = Vec::new();
+        let mut chunks: Vec<Chunk> = Vec::new();
         for _ in 0..chunk_count {
             let length = input.number()?;
-            // Spare capacity would stay in the heap between the chunks.
-            encoded.push(input.bytes(length)?.into_boxed_slice());
+            if let Some(chunk) = quorate_wire::decode(&input.bytes(length)?) {
+                chunks.push(chunk);
+            }
         }
 
         let computed_hash = input.hasher.finalize();
@@ -136,10 +138,10 @@ impl Backup {
             return Err(Problem::Checksum);
         }
 
-        let chunks: Option<Vec<Chunk>> =
-            encoded.into_iter().map(|bytes| quorate_wire::decode(&bytes)).collect();
-        let state = chunks.and_then(|chunks| State::from_snapshot(&Snapshot { upto, chunks }));
-        let state = state.ok_or(Problem::Unknown)?;
+        if chunks.len() as u64 != chunk_count {
+            return Err(Problem::Unknown);
+        }
+        let state = State::from_snapshot(&Snapshot { upto, chunks }).ok_or(Problem::Unknown)?;
 
         let generation = if flags & STRICT != 0 {
             Generation::Strict
