@@ -2,7 +2,7 @@
 //! compared with `tower`'s power of two choices in the same run. Also the cost of a health check and of a
 //! retryable request.
 //!
-//! `cargo bench --bench balance -- --brief` prints only the picks among 1,000 hosts.
+//! `cargo bench --bench balance -- --brief` prints only the picks among 1,000 hosts, with the default policy's p50 and p99.
 //! `-- --summary` prints the tables of `docs/reference/performance-http.md`.
 //! `-- --scenarios` prints the simulation on the same page.
 //! Otherwise criterion runs the benches, and `-- --test` runs each once.

@@ -1,7 +1,7 @@
-//! The cost of the lock service. Measures writes, child listings and snapshots on trees of a thousand and a
-//! million nodes, and acquire-release cycles on one state machine and through three Paxos servers.
+//! The cost of the lock service. Measures writes, child listings and snapshots on small and large trees, and
+//! acquire-release cycles on one state machine and through three Paxos servers.
 //!
-//! `cargo bench --bench lock -- --brief` prints only the hand-overs of a lock on the nodes that `quorated` runs.
+//! `cargo bench --bench lock -- --brief` prints the throughput, p50 and p99 of hand-overs on the nodes that `quorated` runs.
 //! `-- --summary` prints the tables of `docs/reference/performance.md`, including memory per node.
 //! Otherwise criterion runs the benches, and `-- --test` runs each once.
 

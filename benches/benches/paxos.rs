@@ -11,7 +11,7 @@
 //! There are two kinds of commands: `owned` bytes are copied whenever a protocol clones an entry, `shared` bytes are
 //! reference-counted. raft-rs only takes owned bytes.
 //!
-//! `cargo bench --bench paxos -- --brief` prints the figures of the shipped replica, and compares the three libraries.
+//! `cargo bench --bench paxos -- --brief` prints the shipped replica's throughput, p50 and p99, and compares the libraries.
 //! `-- --summary [FILE]`, or `-- --rates [FILE]`, prints all medians with ratios, and writes them as JSON.
 //! Without these options criterion measures the rates, and `-- --test` runs everything once.
 

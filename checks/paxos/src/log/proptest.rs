@@ -12,7 +12,7 @@ use quorate::registry::{ProptestCheck, Registry};
 use quorate::spec::Kind;
 use quorate_core::paxos::{Config, Request, TimerKind};
 
-/// The steps that would otherwise leave a leader no time to decide anything.
+/// These steps are drawn rarely, because frequent ones would leave a leader no time to decide anything.
 const RARE: &[&str] = &["timer", "request", "crash", "drop", "duplicate"];
 
 /// Like [`RARE`], with further faults. A kind that is listed twice is twice as likely.

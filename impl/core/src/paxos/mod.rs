@@ -1,8 +1,8 @@
 //! Multi-Paxos: one replicated log.
 //!
-//! There are two layers. [`Replica`] agrees on the log; its specification is `model/src/paxos/log`. [`server::Server`]
-//! embeds a replica and executes the log for clients; its specification is `model/src/paxos/agreed`. The checks in
-//! `checks/paxos` show that both refine their specifications, within the checked bounds.
+//! There are two layers. [`Replica`] agrees on the log: `state.rs` defines it, and `step.rs` handles its inputs. Its
+//! specification is `model/src/paxos/log`. [`server::Server`] embeds a replica and executes the log for clients; its
+//! specification is `model/src/paxos/agreed`. `checks/paxos` shows that both refine them, within the checked bounds.
 //!
 //! Sources: Lamport, *Paxos Made Simple* (2001); van Renesse & Altinbuken, *Paxos Made Moderately Complex* (2015).
 //!

@@ -1,7 +1,7 @@
 //! Nodes and their lock clients refine the model `recipe`.
 //!
-//! A client of the model is one attempt of an application, from the creation of its node on. The abstraction takes the model's log from
-//! the executed tree, and each client's phase, token and predecessor from what the production client says and sends.
+//! Each attempt to take the lock is a client of its own in the model, and begins when its znode is created. The abstraction takes the
+//! model's log from the executed tree, and each client's phase, token and predecessor from what the production client says and sends.
 //!
 //! | observation | actions |
 //! |---|---|

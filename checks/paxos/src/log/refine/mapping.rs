@@ -22,7 +22,7 @@
 //! Heartbeats, hints, catch-up, flow control, elections and leadership transfers are not steps of the model.
 //!
 //! A ballot (round, replica, incarnation) is mapped to one small number, preserving order: with three
-//! replicas and no crash, 2.1.1 is 5. Reasons are translated back, in `log/words.rs`.
+//! replicas and no crash, 2.1.1 is 5. A failure message shows the real ballot again (`mapping/words.rs`).
 
 mod execution;
 mod words;

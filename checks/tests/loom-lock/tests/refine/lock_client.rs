@@ -1,4 +1,4 @@
-//! A caller of the runtime's lock client races with a thread that does the work of its session's task, and of
+//! Two threads race. One calls the runtime's lock client, and the other plays both the session's background task and
 //! a second caller. The server is a real node, and the model is `recipe`.
 
 use loom::sync::{self, Notify};

@@ -11,12 +11,12 @@
 //!
 //! A node is named `lock-<rank>-<session>-<attempt>__lock__<number>`. Kazoo orders nodes by the number after
 //! `__lock__`, as this client does. Curator's `InterProcessMutex` orders them by the text after `lock-`, which
-//! must be chosen before the number is known. So the rank names a lower number, and Curator places the node
-//! directly behind that one. The first rank is empty, which is ahead of all.
+//! must be chosen before the number is known. So the client puts an earlier number, the *rank*, into the name,
+//! and Curator sorts the node directly behind that number. The first rank is empty, which sorts ahead of all.
 //!
-//! Every later node of Curator therefore waits for this client. An earlier one above the rank would wait too,
-//! while this client waits for it. If there is such a node, the client deletes its own, and queues again with
-//! the old number as its rank.
+//! Every later node of Curator therefore waits for this client. But a node of Curator whose number lies between
+//! the rank and this client's number would deadlock with it, since each waits for the other. If there is such a
+//! node, the client deletes its own, and queues again with the old number as its rank.
 //!
 //! Sources: ZooKeeper's recipes, *Locks*; Curator's `LockInternals`, and its protection mode (CURATOR-45).
 
