@@ -8,7 +8,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// Turns off Linux's transparent huge pages for this process, and for every process that it starts.
 ///
 /// The allocator asks for huge pages. They suit a search, but add half to the resident memory of a server with little
-/// data. The allocator's own feature `no_thp` would not help on a system that gives huge pages to every process.
+/// data. The allocator's own feature `no_thp` would take them from the searches too, and would not help on a system that
+/// gives huge pages to every process. The two huge pages that the allocator maps before `main` remain.
 pub fn avoid_huge_pages() {
     // A sandbox may forbid the call, and the process then only takes more memory.
     #[cfg(target_os = "linux")]
