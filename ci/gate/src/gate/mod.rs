@@ -81,7 +81,7 @@ const DEEP: Plan = &[&[&[
         "for _ in $(seq 8); do QUORATE_TIER=full cargo test --workspace --locked --test simulation || exit; done",
     ),
     Step::shell("deployment", "cargo run --release --locked --bin quorate-deployment -- --hours 50"),
-    Step::in_parts("deployment-mutants", server::deployment_mutants, server::deployment_mutant),
+    Step::in_parts("deployment-mutants", mutants::deployment::ids, mutants::deployment::run),
     Step::shell("async-crates", "cd checks/tokio/crates && cargo test --locked --no-fail-fast"),
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),

@@ -1,4 +1,4 @@
-//! The deep steps for `quorated` that need more than cargo: Patroni and Prometheus on top of it, planted defects, and the fuzzers.
+//! The deep steps for `quorated` that need more than cargo: Patroni and Prometheus on top of it, and the fuzzers.
 
 use crate::job::Job;
 use anyhow::{Context, Result, ensure};
@@ -48,21 +48,6 @@ pub(super) fn traefik(job: &mut Job<'_>) -> Result<()> {
     if require(job, "type traefik consul", "Traefik or Consul is not installed (conda-forge has both)")? {
         job.run("QUORATE_TRAEFIK=1 cargo test --workspace --locked --test server hosts::outages")?;
     }
-    Ok(())
-}
-
-/// The names of the defects that the simulated deployment must find.
-pub(super) fn deployment_mutants(job: &mut Job<'_>) -> Result<Vec<String>> {
-    let mut names = Vec::new();
-    for entry in std::fs::read_dir(job.root.join("checks/deployment/mutants"))? {
-        names.extend(entry?.file_name().to_string_lossy().strip_suffix(".patch").map(str::to_owned));
-    }
-    names.sort();
-    Ok(names)
-}
-
-pub(super) fn deployment_mutant(job: &mut Job<'_>, name: &str) -> Result<()> {
-    job.run(&format!("checks/deployment/mutants/run {name}"))?;
     Ok(())
 }
 

@@ -5,6 +5,7 @@
 //! the same scope.
 
 pub(crate) mod claims;
+pub(crate) mod deployment;
 pub(crate) mod drawn;
 mod patch;
 mod record;
@@ -168,7 +169,7 @@ fn detect(
     ensure!(passes, "the unmodified core does not pass {program} {scope}: {baseline:?}");
     ensure!(!baseline.vacuous.contains(property), "{property} is never triggered in {program} {scope}");
     let start = Instant::now();
-    let files = if schema.ids.contains(id) { &schema.files } else { &mutant.files };
+    let files = schema.files_for(mutant);
     let report = workspace.search(&workspace.build(program, files)?, Some(mutant), scope, trace)?;
     let is_detected =
         report.violated.iter().any(|found| found.property == *property && found.steps == *steps);

@@ -11,6 +11,7 @@ use std::fs;
 use std::path::Path;
 
 pub(super) const DIRECTORY: &str = "checks/mutants/patches";
+const DEPLOYMENT_DIRECTORY: &str = "checks/deployment/mutants";
 
 #[derive(Default)]
 pub(super) struct Mutant {
@@ -36,6 +37,8 @@ pub(super) struct Mutant {
     pub test: String,
     /// A part of the reason that those tests must give.
     pub reports: String,
+    /// The seed at which the timed runs begin. A rare defect names one that is known to find it.
+    pub first_seed: u32,
     /// The patched files.
     pub files: Files,
 }
@@ -49,24 +52,29 @@ impl Mutant {
 
 /// The mutants that a search must detect.
 pub(super) fn read_all(root: &Path) -> Result<Vec<Mutant>> {
-    Ok(read(root)?.into_iter().filter(|mutant| !mutant.breaks.is_empty()).collect())
+    Ok(read(root, DIRECTORY)?.into_iter().filter(|mutant| !mutant.breaks.is_empty()).collect())
 }
 
 /// The mutants that a property test or a loom test must detect.
 pub(super) fn read_tested(root: &Path) -> Result<Vec<Mutant>> {
-    Ok(read(root)?.into_iter().filter(|mutant| !mutant.test.is_empty()).collect())
+    Ok(read(root, DIRECTORY)?.into_iter().filter(|mutant| !mutant.test.is_empty()).collect())
+}
+
+/// The mutants that the timed runs of a deployment must detect.
+pub(super) fn read_deployment(root: &Path) -> Result<Vec<Mutant>> {
+    read(root, DEPLOYMENT_DIRECTORY)
 }
 
 /// Reads and applies every patch, in the order of their ids. Fails if any is invalid or no longer applies.
-fn read(root: &Path) -> Result<Vec<Mutant>> {
+fn read(root: &Path, directory: &str) -> Result<Vec<Mutant>> {
     let (mut mutants, mut problems) = (Vec::new(), Vec::new());
-    for entry in fs::read_dir(root.join(DIRECTORY)).with_context(|| format!("cannot read {DIRECTORY}"))? {
+    for entry in fs::read_dir(root.join(directory)).with_context(|| format!("cannot read {directory}"))? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
         let Some(id) = name.strip_suffix(".patch") else { continue };
         match parse(root, id, &fs::read_to_string(entry.path())?) {
             Ok(mutant) => mutants.push(mutant),
-            Err(error) => problems.push(format!("{DIRECTORY}/{name}: {error:#}")),
+            Err(error) => problems.push(format!("{directory}/{name}: {error:#}")),
         }
     }
     problems.sort();
@@ -86,6 +94,9 @@ fn parse(root: &Path, id: &str, text: &str) -> Result<Mutant> {
     };
     let mut mutant = Mutant { id: id.to_owned(), what: field("what")?, ..Mutant::default() };
     mutant.breaks = field("breaks").unwrap_or_default().split_whitespace().map(String::from).collect();
+    if let Ok(seed) = field("from") {
+        mutant.first_seed = seed.parse().context("expected `from: SEED`")?;
+    }
     if let Ok(test) = field("test") {
         mutant.test = test;
         mutant.reports = field("reports")?;

@@ -51,6 +51,11 @@ impl Schema {
         }
         Ok(Schema { files, ids })
     }
+
+    /// The patched files of a build in which this mutant can run.
+    pub(super) fn files_for<'a>(&'a self, mutant: &'a Mutant) -> &'a Files {
+        if self.ids.contains(&mutant.id) { &self.files } else { &mutant.files }
+    }
 }
 
 struct Source {

@@ -1,5 +1,5 @@
 use super::claims::{self, ledger};
-use super::{patch, record, refresh, run, schema::Schema, with_searches};
+use super::{deployment, patch, record, refresh, run, schema::Schema, with_searches};
 use crate::fixture::{Fixture, assert_fails, repository};
 use crate::job::Job;
 
@@ -109,6 +109,34 @@ fn a_mutant_that_changes_a_signature_is_built_alone() {
     assert_eq!(Vec::from_iter(&schema.ids), ["wrong-limit"]);
     assert_eq!(schema.files["impl/core/src/lib.rs"].lines().count(), CORE.lines().count());
     run(&Job::new(&fixture.root, "run"), &[], false, true).unwrap();
+}
+
+#[test]
+fn every_mutant_of_the_deployment_applies() {
+    let mutants = patch::read_deployment(repository()).unwrap();
+    assert!(mutants.len() >= 28, "a mutant was deleted: {} are left", mutants.len());
+}
+
+/// A fake deployment, in which only seed 7 violates a property: `AV-<n>`, if the core's `limit()` returns n.
+const DEPLOYMENT: &str = r#"fn main() {
+    let has = |argument: &str| std::env::args().any(|given| given == argument);
+    assert!(has("--from=7") && has(&format!("AV-{}", quorate_core::limit())));
+}"#;
+
+#[test]
+fn a_mutant_of_the_deployment_must_violate_its_own_property() {
+    let fixture = fixture();
+    fixture.write("checks/mutants/src/bin/quorate-deployment.rs", DEPLOYMENT);
+    for (id, limit) in [("found", "+    2"), ("missed", "+    3")] {
+        let diff = PATCH.split_once("steps: 2\n").unwrap().1.replace("+    2", limit);
+        let patch = format!("what: another limit\nbreaks: AV-2\nfrom: 7\n{diff}");
+        fixture.write(&format!("checks/deployment/mutants/{id}.patch"), &patch);
+    }
+
+    let mut job = Job::new(&fixture.root, "step");
+    assert_eq!(deployment::ids(&mut job).unwrap(), ["found", "missed"]);
+    deployment::run(&mut job, "found").unwrap();
+    assert_fails(deployment::run(&mut job, "missed"), "missed: expected a run that violates AV-2");
 }
 
 /// A fake program of checks, in which the property `S<n>` is violated if the core's `limit()` returns n.

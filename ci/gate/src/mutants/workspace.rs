@@ -62,7 +62,12 @@ impl<'a> Workspace<'a> {
 
     /// Compiles a search program against the core with these files replaced, and returns its path.
     pub(super) fn build(&self, program: &str, patched: &Files) -> Result<PathBuf> {
-        let (name, packages) = (format!("mutant-{program}"), self.metadata.workspace_packages());
+        self.build_named(&format!("mutant-{program}"), patched)
+    }
+
+    /// Like [`Workspace::build`], for any program of the workspace.
+    pub(super) fn build_named(&self, name: &str, patched: &Files) -> Result<PathBuf> {
+        let packages = self.metadata.workspace_packages();
         let mut targets =
             packages.iter().flat_map(|package| package.targets.iter().map(move |target| (package, target)));
         let (package, target) = targets
@@ -71,7 +76,7 @@ impl<'a> Workspace<'a> {
         let (flag, directory) =
             if target.is_example() { ("--example", "debug/examples") } else { ("--bin", "debug") };
         let mut cargo = self.cargo("build", patched, &target.required_features)?;
-        cargo.args([flag, &name]);
+        cargo.args([flag, name]);
         cargo.args(
             target.required_features.iter().map(|feature| format!("--features={}/{feature}", package.name)),
         );

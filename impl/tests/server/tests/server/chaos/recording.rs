@@ -111,10 +111,8 @@ fn a_short_run_with_torn_lines_is_accepted_and_holds_no_user_data() {
 
 #[test]
 fn the_patches_of_the_planted_defects_apply() {
-    for script in ["defects/run", "../../../checks/deployment/mutants/run"] {
-        let script = format!("{}/{script}", env!("CARGO_MANIFEST_DIR"));
-        assert!(std::process::Command::new(&script).arg("--check").status().unwrap().success(), "{script}");
-    }
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/defects/run");
+    assert!(std::process::Command::new(script).arg("--check").status().unwrap().success());
 }
 
 #[test]
