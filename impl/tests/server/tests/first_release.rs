@@ -126,13 +126,20 @@ fn release(variable: &str, commit: &str) -> PathBuf {
 
     let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../../..");
     let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("release-{commit:.7}"));
+    let program = dir.join("quorated");
+    if program.exists() {
+        return program;
+    }
     std::fs::create_dir_all(&dir).unwrap();
 
-    let script =
-        "git -C \"$0\" archive \"$1\" | tar -x && cargo build --locked --target-dir target --bin quorated";
+    // The releases share a target directory, and so the builds of their dependencies. Without `-m` the files would keep
+    // their old times, and cargo would reuse the crates of another release.
+    let script = r#"git -C "$0" archive "$1" | tar -xm &&
+        CARGO_PROFILE_DEV_OPT_LEVEL=0 cargo build --locked --target-dir ../releases --bin quorated &&
+        cp ../releases/debug/quorated quorated.new && mv quorated.new quorated"#;
     let status = Command::new("sh").args(["-c", script, root, commit]).current_dir(&dir).status().unwrap();
     assert!(status.success(), "cannot build commit {commit}, which needs a clone with the full history");
-    dir.join("target/debug/quorated")
+    program
 }
 
 fn wait_until_all_vote(cluster: &Cluster) {
