@@ -11,7 +11,6 @@ mod linear;
 mod liveness;
 mod manifests;
 mod properties;
-mod reference;
 mod refine;
 mod runs;
 mod semantics;

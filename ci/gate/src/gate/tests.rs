@@ -196,11 +196,14 @@ fn the_parts_of_the_step_test_run_every_test_once_at_the_full_tier() {
     let mut fixture = Fixture::new();
     fixture.package("a", "a", "").package("b", "b", "[lib]\ntest = false");
     fixture.package("c", "c", "[lib]\ntest = false");
+    fixture.package("harness", "quorate-harness-tests", "");
     fixture.manifest("default-members = ['a']");
     // The step `check` covers these two.
     fixture.write("b/tests/other-quick.rs", test).write("c/tests/quick.rs", test);
     fixture.write("a/src/lib.rs", test).write("a/tests/t.rs", test).write("b/tests/t.rs", test);
     fixture.write("b/src/lib.rs", "//! ```\n//! std::fs::write(\"ran\", \"yes\").unwrap();\n//! ```");
+    fixture.write("harness/tests/harness.rs", "#[test] fn one() {}");
+    fixture.write("harness/tests/reference.rs", "#[test] fn one() {} #[test] fn two() {}");
 
     let mut counts = Vec::new();
     for part in tiers::test_parts(&mut Job::new(&fixture.root, "test")).unwrap() {
@@ -208,7 +211,7 @@ fn the_parts_of_the_step_test_run_every_test_once_at_the_full_tier() {
         tiers::test(&mut job, &part).unwrap();
         counts.push(format!("{part} {}", job.tests.0));
     }
-    assert_eq!(counts, ["a 2", "b 1", "doc 1"]);
+    assert_eq!(counts, ["a 2", "b 1", "quorate-harness-tests 1", "reference 2", "doc 1"]);
     assert_eq!(fixture.read("b/ran"), "yes");
 }
 

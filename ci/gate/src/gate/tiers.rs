@@ -16,8 +16,10 @@ const DOC_TESTS: &str = "doc";
 /// The test programs that only run registered checks. The step `check` runs those.
 const CHECK_RUNNERS: [&str; 2] = ["quick", "other-quick"];
 
-/// The package whose tests are optimised at the full tier, where they would otherwise approach the time limit.
-const OPTIMISED: &str = "quorate-harness-tests";
+/// The test program that is a part of its own, and is optimised, because its drawn machines would otherwise approach
+/// the time limit. Optimising the other programs of its package would take longer than running them.
+const REFERENCE: &str = "reference";
+const REFERENCE_PACKAGE: &str = "quorate-harness-tests";
 
 /// `full` for the full tier, and `PROTOCOL/deep/SCOPE` for each scope of the deep tier. The full tier is not split by
 /// protocol, because the name of a protocol also selects some checks of the node.
@@ -48,13 +50,16 @@ pub(super) fn check(job: &mut Job<'_>, part: &str) -> Result<()> {
     results::require_uncut(&job.root.join(json))
 }
 
-/// Each package that has a test program, and the doc tests.
+/// Each package that has a test program, the program [`REFERENCE`], and the doc tests.
 pub(super) fn test_parts(job: &mut Job<'_>) -> Result<Vec<String>> {
     let mut parts = Vec::new();
     for package in tree::metadata(job.root)?.workspace_packages() {
         if package.targets.iter().any(|target| target.test && !CHECK_RUNNERS.contains(&target.name.as_str()))
         {
             parts.push(package.name.to_string());
+        }
+        if package.name == REFERENCE_PACKAGE {
+            parts.push(REFERENCE.to_owned());
         }
     }
     parts.push(DOC_TESTS.to_owned());
@@ -70,12 +75,14 @@ pub(super) fn test(job: &mut Job<'_>, part: &str) -> Result<()> {
         CHECK_RUNNERS.map(|name| format!("$0 == */deps/{}-*", name.replace('-', "_"))).join(" || ");
     let (targets, is_other_part) = match part {
         DOC_TESTS => ("", "$0 == */debug/deps/*".to_owned()),
+        REFERENCE => ("--test reference", format!("$CARGO_PKG_NAME != {REFERENCE_PACKAGE}")),
+        REFERENCE_PACKAGE => ("--tests", format!("$CARGO_PKG_NAME != {part} || $0 == */deps/{REFERENCE}-*")),
         package => ("--tests", format!("$CARGO_PKG_NAME != {package} || {runs_checks}")),
     };
     let runner = ["bash", "-c", &format!(r#"[[ {is_other_part} ]] || exec "$0" "$@""#)];
     let mut config = quote(format!(r#"target."cfg(all())".runner = {runner:?}"#))?;
-    if part == OPTIMISED {
-        config += &format!(" --config profile.dev.package.{part}.opt-level=1");
+    if part == REFERENCE {
+        config += &format!(" --config profile.dev.package.{REFERENCE_PACKAGE}.opt-level=1");
     }
 
     let output = job.run(&format!(

@@ -125,6 +125,7 @@ fn each_effect_has_its_line_in_the_trace_and_in_the_terminal() {
     assert!(first_line.contains("fn handle("), "an excerpt names its function: {first_line}");
 }
 
+/// This needs a build without optimisation, in which no function is inlined.
 #[test]
 fn an_effect_names_the_functions_that_lead_to_it() {
     let harness = failure(|| quorate::test::complete(idle::<Office>())).1.harness.unwrap();
