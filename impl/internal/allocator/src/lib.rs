@@ -1,9 +1,11 @@
 //! The allocator of Quorate's programs and of their tests. It is a separate package so that it stays optimised under
 //! `cargo test`, which builds the programs and the tests without optimisation.
 
-/// This allocator saves about a sixth of the CPU time of a search, and a seventh of the server's on random writes.
+mod choice;
+
+/// mimalloc saves about a sixth of the CPU time of a search, and a seventh of the server's on random writes.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: choice::Allocator = choice::Allocator;
 
 /// Turns off Linux's transparent huge pages for this process, and for every process that it starts.
 ///
