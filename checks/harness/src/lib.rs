@@ -80,7 +80,7 @@
 //!
 //! # Tests
 //!
-//! To test this crate, run `cargo test --workspace --test harness` in the repository.
+//! To test this crate, run `cargo test --workspace --test harness --test reference` in the repository.
 
 pub use {proptest, quorate_machine as machine, quorate_spec as spec, stateright};
 
