@@ -36,13 +36,25 @@ pub(super) fn read(job: &Job<'_>, tools: &Tools, plan: &Plan) -> Result<Coverage
     let mut job = job.child("coverage-export");
     let baseline = export(&mut job, tools, &[&plan.baseline])?;
     let mut coverage = Coverage::new(&baseline);
-    for evidence in Evidence::ALL {
-        let runs: Vec<&Run> = plan.runs.iter().filter(|run| run.evidence == evidence).collect();
-        let baselines = runs.iter().filter(|run| run.program == plan.baseline.program).count();
-        if !runs.is_empty() {
-            coverage.add(evidence, &export(&mut job, tools, &runs)?, &baseline, baselines as u64);
-        }
+
+    let mut baselines = BTreeMap::from([(&plan.baseline.program, baseline)]);
+    for run in &plan.other_baselines {
+        baselines.insert(&run.program, export(&mut job, tools, &[run])?);
     }
+
+    // The programs without a baseline are read together, because `llvm-cov` fails if it finds no counter at all.
+    let mut groups: BTreeMap<(Option<&String>, Evidence), Vec<&Run>> = BTreeMap::new();
+    for run in &plan.runs {
+        let program = baselines.contains_key(&run.program).then_some(&run.program);
+        groups.entry((program, run.evidence)).or_default().push(run);
+    }
+
+    let nothing = Counts::default();
+    for ((program, evidence), runs) in groups {
+        let baseline = program.map_or(&nothing, |program| &baselines[program]);
+        coverage.add(evidence, &export(&mut job, tools, &runs)?, baseline, runs.len() as u64);
+    }
+
     ensure!(
         coverage.lines.values().any(|evidence| *evidence == Evidence::Exhaustive),
         "the profiles show no line of {CORE} that an exhaustive check executes"

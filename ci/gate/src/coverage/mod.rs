@@ -3,7 +3,7 @@
 //! | module | job |
 //! |---|---|
 //! | [`tools`] | finds the LLVM programs that match the compiler |
-//! | [`programs`] | builds `quorate`, the simulated deployment and the core's tests, with counters in the core |
+//! | [`programs`] | builds the checks, the simulated deployment and the core's tests, with counters in the core |
 //! | [`runs`] | runs each scope and each test program, and keeps its profile |
 //! | [`counts`] | reads the profiles, and finds the strongest [`Evidence`] for each line and branch |
 //! | [`reasons`] | the committed reasons for lines that no check or property test executes |
@@ -56,9 +56,6 @@ enum Evidence {
 }
 
 impl Evidence {
-    const ALL: [Evidence; 5] =
-        [Self::Exhaustive, Self::Sampled, Self::PropertyTest, Self::OtherTest, Self::Nothing];
-
     /// Whether no check or property test executes the code.
     fn is_gap(self) -> bool {
         self > Self::PropertyTest
@@ -134,7 +131,7 @@ fn planned_runs(job: &Job<'_>, tools: &Tools) -> Result<runs::Plan> {
     runs::Plan::new(job, tools, &programs, false)
 }
 
-/// The parts of the step `coverage`: the tests, the deployment, each protocol, and the report.
+/// The parts of the step `coverage`: the tests, the deployment, the replica, each protocol, and the report.
 pub(crate) fn parts(job: &mut Job<'_>) -> Result<Vec<String>> {
     let mut parts = Vec::new();
     if let Some(tools) = require_tools(job)? {

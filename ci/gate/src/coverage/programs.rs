@@ -32,6 +32,10 @@ pub(super) struct Programs {
     checksum: u32,
     pub quorate: Program,
     pub deployment: Program,
+    /// The test program `quick`, which alone has the registered checks of the runtime's replica.
+    pub quick: Program,
+    /// The test program that checks how a replica with a lost disk is replaced.
+    pub replacement: Program,
     pub tests: Vec<Program>,
 }
 
@@ -56,8 +60,12 @@ impl Programs {
         };
         let quorate = build("quorate")?;
         let deployment = build("quorate-deployment")?;
+        let quick = build_test(&mut job, "quick")?;
+        let replacement = build_test(&mut job, "runtime-refinement")?;
         let tests = cargo(&mut job, &format!("test --no-run {TEST_PACKAGES}"), true)?;
-        let programs = Programs { checksum: checksum(sources), quorate, deployment, tests };
+
+        let programs =
+            Programs { checksum: checksum(sources), quorate, deployment, quick, replacement, tests };
         fs::write(root.join(DIRECTORY).join("programs.json"), serde_json::to_string_pretty(&programs)?)?;
         Ok(programs)
     }
@@ -77,7 +85,12 @@ pub(super) fn build_quick_test(job: &Job<'_>) -> Result<Program> {
     print(&format!("building in {DIRECTORY}"));
     let mut job = job.child("coverage/build");
     job.run(&format!("mkdir -p {RUNS}"))?;
-    cargo(&mut job, "test --no-run --test quick", true)?.pop().context("cargo built no test program")
+    build_test(&mut job, "quick")
+}
+
+fn build_test(job: &mut Job<'_>, name: &str) -> Result<Program> {
+    let mut programs = cargo(job, &format!("test --no-run --workspace --test {name}"), true)?;
+    programs.pop().context("cargo built no test program")
 }
 
 /// Runs a cargo command with counters in the core, and returns the programs or the tests that it builds.

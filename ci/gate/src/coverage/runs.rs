@@ -34,6 +34,8 @@ pub(super) struct Run {
 pub(super) struct Plan {
     /// `quorate list`. It builds every scope, as each run of `quorate` does, and checks none.
     pub baseline: Run,
+    /// The same for each other program that builds scopes which it does not check.
+    pub other_baselines: Vec<Run>,
     pub runs: Vec<Run>,
     /// The scopes that count for less than some of their checks deserve, one sentence each.
     pub notes: Vec<String>,
@@ -67,6 +69,11 @@ impl Plan {
             directory: ".".to_owned(),
             arguments: TIMED_RUNS.to_owned(),
         });
+
+        let quick_baseline = Run::new(&programs.quick, "list-quick", Evidence::Nothing, "--list");
+        quick_baseline.run(job, tools)?;
+        runs.extend(Run::of_replica(programs));
+
         for Scope { protocol, name, evidence, needs_quick } in scopes {
             let tier = if needs_quick { "--quick" } else { "" };
             // The counters are atomic, so the threads of one process would contend for them.
@@ -76,25 +83,21 @@ impl Plan {
             );
             runs.push(quorate(format!("{protocol}-{name}{tier}"), evidence, arguments));
         }
-        Ok(Plan { baseline, runs, notes })
+        Ok(Plan { baseline, other_baselines: vec![quick_baseline], runs, notes })
     }
 
     /// The runs of the test program `quick`: one for each kind of check. Earlier profiles of that program are deleted.
     pub(super) fn plain(job: &Job<'_>, tools: &Tools, quick: &Program) -> Result<Plan> {
         job.child("coverage/plain").run(&format!("rm -f {RUNS}/plain-*"))?;
-        let run = |name: &str, evidence, arguments| Run {
-            name: format!("plain-{name}"),
-            evidence,
-            program: quick.path.clone(),
-            directory: quick.package.clone(),
-            arguments,
-        };
 
-        let baseline = run("list", Evidence::Nothing, "--list".to_owned());
+        let baseline = Run::new(quick, "plain-list", Evidence::Nothing, "--list");
         baseline.run(job, tools)?;
+
         let list = fs::read_to_string(job.root.join(baseline.output()))?;
-        let of_kind = |kind| run(kind, evidence_of(kind), format!("--test-threads 1 ::{kind}::"));
-        Ok(Plan { runs: kinds(&list)?.into_iter().map(of_kind).collect(), baseline, notes: Vec::new() })
+        let of_kind =
+            |kind| Run::new(quick, &format!("plain-{kind}"), evidence_of(kind), &format!("::{kind}::"));
+        let runs = kinds(&list)?.into_iter().map(of_kind).collect();
+        Ok(Plan { baseline, other_baselines: Vec::new(), runs, notes: Vec::new() })
     }
 
     /// Performs the runs that have no profile yet, one on each core. A failed test or check is an error.
@@ -121,14 +124,31 @@ impl Plan {
 }
 
 impl Run {
-    /// One run for the program's property tests, which follow no model, and one for its other tests.
-    fn of_test(test: &Program) -> [Run; 2] {
-        let run = |part: &str, evidence, filter: &str| Run {
-            name: format!("test-{}-{}-{part}", test.package, test.name),
+    /// A run of a test program, on one thread.
+    fn new(test: &Program, name: &str, evidence: Evidence, arguments: &str) -> Run {
+        Run {
+            name: name.to_owned(),
             evidence,
             program: test.path.clone(),
             directory: test.package.clone(),
-            arguments: format!("--test-threads 1 {filter}"),
+            arguments: format!("--test-threads 1 {arguments}"),
+        }
+    }
+
+    /// The checks of the runtime's replica, which `quorate` lacks. Those of a replacement insert faults into a single
+    /// schedule, so they count as sampled.
+    fn of_replica(Programs { quick, replacement, .. }: &Programs) -> [Run; 3] {
+        [
+            Run::new(quick, "replica-refinement", Evidence::Exhaustive, "paxos::replica::refinement::"),
+            Run::new(quick, "replica-proptest", Evidence::Sampled, "paxos::replica::proptest::"),
+            Run::new(replacement, "replica-replacement", Evidence::Sampled, "--skip snapshots::"),
+        ]
+    }
+
+    /// One run for the program's property tests, which follow no model, and one for its other tests.
+    fn of_test(test: &Program) -> [Run; 2] {
+        let run = |part: &str, evidence, filter| {
+            Run::new(test, &format!("test-{}-{}-{part}", test.package, test.name), evidence, filter)
         };
         [
             run("properties", Evidence::PropertyTest, "_properties::"),
@@ -136,7 +156,7 @@ impl Run {
         ]
     }
 
-    /// The part of the step `coverage` that has this run: its protocol, `deployment` or `test`.
+    /// The part of the step `coverage` that has this run: its protocol, `deployment`, `replica` or `test`.
     pub(super) fn part(&self) -> &str {
         self.name.split('-').next().unwrap_or_default()
     }
