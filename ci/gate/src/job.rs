@@ -22,6 +22,19 @@ pub(crate) fn print(line: &str) {
     if cfg!(test) { println!("{line}") } else { drop(writeln!(std::io::stdout(), "{line}")) }
 }
 
+/// A command without the variables in which `cargo run` describes this package. The build script of `ring` depends on
+/// them, so a cargo that inherited them would rebuild the server and its tests, and so would the user's next build.
+pub(crate) fn plain_command(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            command.env_remove(name);
+        }
+    }
+    command
+}
+
 /// Fails with one line for each problem, if there is any.
 pub(crate) fn fail_on(problems: &[String]) -> Result<()> {
     if problems.is_empty() { Ok(()) } else { bail!("{}", problems.join("\n")) }
@@ -90,7 +103,7 @@ impl<'a> Job<'a> {
 
     /// A command under this job's time limit.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Result<Command> {
-        let mut command = Command::new(program);
+        let mut command = plain_command(program);
         if let Some(limit) = &self.limit {
             limit.apply(&mut command)?;
         }
@@ -164,6 +177,14 @@ mod tests {
         let mut job = Job::new(&fixture.root, "step");
         job.run("echo 'test page ... SKIPPED page: chromium is missing' >&2; echo ok").unwrap();
         assert_eq!(job.notes, ["SKIPPED page: chromium is missing"]);
+    }
+
+    #[test]
+    fn a_command_does_not_inherit_the_variables_that_describe_the_gates_package() {
+        let fixture = Fixture::new();
+        let output =
+            Job::new(&fixture.root, "step").run("echo ${!CARGO_PKG_*} ${!CARGO_MANIFEST_*}").unwrap();
+        assert_eq!(output, "\n");
     }
 
     #[test]

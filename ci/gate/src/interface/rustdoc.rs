@@ -1,5 +1,6 @@
 //! Runs rustdoc on the libraries of a workspace and reads its JSON.
 
+use crate::job::plain_command;
 use anyhow::{Context, Result, ensure};
 use cargo_metadata::{Metadata, Target};
 use rustdoc_types::{Crate, FORMAT_VERSION};
@@ -43,7 +44,7 @@ pub(super) fn document(
         Warnings::Allow => "--cap-lints allow",
         Warnings::Deny => "-D warnings",
     };
-    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let mut cargo = plain_command(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo
         .current_dir(&metadata.workspace_root)
         .args(["doc", "--quiet", "--workspace", "--no-deps", "--keep-going", "--target-dir"])
