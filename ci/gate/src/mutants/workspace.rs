@@ -17,9 +17,17 @@ use std::process::Command;
 
 const DIRECTORY: &str = "target/quorate/mutants";
 
-/// The directories that are copied rather than linked. `checks/tests/loom` is copied because it includes the core's
-/// files by a relative path.
-const COPIED: [&str; 3] = ["impl/core", "impl/runtime", "checks/tests/loom"];
+/// The directories that are copied rather than linked. Patches change the first two. The others compile their files by
+/// a relative path, which would lead from a link to the unpatched source.
+const COPIED: [&str; 7] = [
+    "impl/core",
+    "impl/runtime",
+    "checks/tests/loom",
+    "checks/tests/loom-lock",
+    "checks/tests/quick",
+    "impl/tests/core",
+    "impl/tests/library",
+];
 
 /// The packages that are compiled again when a patch changes. With incremental builds in small units, only the functions that
 /// the patch affects are optimised again.
@@ -189,4 +197,27 @@ use std::os::unix::fs::symlink;
 #[cfg(not(unix))]
 fn symlink(_: &Path, _: &Path) -> Result<()> {
     anyhow::bail!("the mutants run only on Unix")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::COPIED;
+    use crate::fixture::repository;
+    use crate::tree;
+    use std::path::Path;
+
+    #[test]
+    fn every_package_that_compiles_a_copied_file_is_copied_too() {
+        let root = repository().canonicalize().unwrap();
+        let is_copied = |file: &Path| {
+            let file = file.canonicalize().unwrap();
+            COPIED.iter().any(|directory| file.starts_with(root.join(directory)))
+        };
+
+        for package in tree::metadata(&root).unwrap().workspace_packages() {
+            if package.targets.iter().any(|target| is_copied(target.src_path.as_ref())) {
+                assert!(is_copied(package.manifest_path.as_ref()), "no mutant reaches {}", package.name);
+            }
+        }
+    }
 }
