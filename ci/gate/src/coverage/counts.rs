@@ -9,6 +9,9 @@ use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
+/// The path by which the test program `core-units` compiles [`CORE`]. `llvm-cov` does not normalise it.
+const CORE_IN_UNIT_TESTS: &str = "impl/tests/core/../../core/src/";
+
 /// A file, relative to [`CORE`], and a line number.
 pub(super) type Line = (String, usize);
 
@@ -130,7 +133,7 @@ struct File {
 /// lcov has no columns. The instances of a generic function are added up.
 pub(super) fn parse(lcov: &str, json: &str) -> Result<Counts> {
     let in_core = |path: &str| {
-        let (_, file) = path.rsplit_once(CORE)?;
+        let (_, file) = path.rsplit_once(CORE).or_else(|| path.rsplit_once(CORE_IN_UNIT_TESTS))?;
         // The checks of superseded code are in the deep tier, which is not measured.
         (!file.starts_with("legacy/")).then(|| file.to_owned())
     };
@@ -140,7 +143,7 @@ pub(super) fn parse(lcov: &str, json: &str) -> Result<Counts> {
             file = in_core(path);
         } else if let (Some(fields), Some(file)) = (record.strip_prefix("DA:"), &file) {
             let (line, count) = fields.split_once(',').with_context(|| format!("invalid record {record}"))?;
-            counts.lines.insert((file.clone(), line.parse()?), executions(count.parse()?));
+            *counts.lines.entry((file.clone(), line.parse()?)).or_default() += executions(count.parse()?);
         }
     }
     let export: Export = serde_json::from_str(json).context("invalid output of llvm-cov")?;

@@ -9,13 +9,14 @@ use serde::{Deserialize, Serialize};
 use std::fs;
 use std::path::Path;
 
-/// Cargo compiles the packages of the workspace through this script. Only the core gets counters. The other
-/// packages need the flag too, or the core's generic and inline functions lose their counters there.
+/// Cargo compiles the packages of the workspace through this script. Only the core gets counters, also where it is
+/// compiled with its unit tests. The other packages need the flag too, or the core's generic and inline functions lose
+/// their counters there.
 const WRAPPER: &str = r#"#!/bin/sh
 export RUSTC_BOOTSTRAP=1
 case "$CARGO_CRATE_NAME" in
 "") exec "$@" ;;
-quorate_core) exec "$@" -Cinstrument-coverage -Zcoverage-options=branch ;;
+quorate_core | core_units) exec "$@" -Cinstrument-coverage -Zcoverage-options=branch ;;
 *) exec "$@" -Cinstrument-coverage -Zcoverage-options=branch '-Zcrate-attr=feature(coverage_attribute)' '-Zcrate-attr=coverage(off)' ;;
 esac
 "#;

@@ -26,6 +26,16 @@ fn counts(lines: [u64; 5], [taken, not_taken]: [u64; 2]) -> Counts {
     counts::parse(&lcov, &json.to_string()).unwrap()
 }
 
+#[test]
+fn the_counts_of_the_unit_tests_are_added_to_those_of_the_same_file() {
+    let lcov = "SF:/a/impl/core/src/batch.rs\nDA:1,2\nDA:2,0\nend_of_record\n\
+                SF:/a/impl/tests/core/../../core/src/batch.rs\nDA:1,0\nDA:2,3\nend_of_record\n";
+
+    let counts = counts::parse(lcov, r#"{"data": []}"#).unwrap();
+
+    assert_eq!(Vec::from_iter(counts.lines.into_values()), [2, 3]);
+}
+
 /// Two runs of `quorate`, each of which executes line 8 once while it builds the scopes, and some tests.
 fn coverage() -> Coverage {
     let baseline = counts([0, 0, 0, 0, 1], [0, 0]);
