@@ -145,7 +145,14 @@ pub(super) fn switch() {
     });
 }
 
-/// Waits until the kernel has work for a runtime, or for the test.
+/// A wake may call `write`, so it must not happen inside the kernel.
+pub(super) fn wake_supervisor() {
+    if let Ok(Some(supervisor)) = SUPERVISOR.try_with(Cell::take) {
+        supervisor.wake();
+    }
+}
+
+/// Waits until the kernel has work for a busy runtime, or for the test.
 pub(super) fn rest() {
     kernel(Kernel::rest);
     switch();

@@ -1,12 +1,13 @@
 //! The main thread of one host, from a start to a crash.
 //!
-//! For an async host, it runs a tokio runtime, which calls `epoll_wait` after every poll. That wakes a supervising
-//! future, which returns once the runtime would sleep. The thread then rests until the kernel has an event for it.
+//! For an async host, it runs a tokio runtime, which calls `epoll_wait` after every poll. If the runtime would sleep,
+//! its thread rests in that call until the kernel has an event for it. Each return from the call wakes a supervising
+//! future, which leaves the runtime when a step begins, when the host is too busy, and when it has crashed.
 
 #![allow(unsafe_code, reason = "moves a host's code, which need not be `Send`, to the host's thread")]
 
 use super::current::{self, SUPERVISOR, kernel, try_kernel};
-use super::kernel::{Job, Kernel};
+use super::kernel::{Interruption, Job, Kernel};
 use super::libraries;
 use crate::history::hash;
 use crate::runtime::seeded_builder;
@@ -83,8 +84,9 @@ fn run(host: HostId, program: &mut Program) {
     let process = Process::new(host);
     process.spawn_main(main);
     while kernel(|kernel| kernel.alive().is_ok()) {
-        process.run_tasks();
-        current::rest();
+        if process.run_tasks() == Interruption::Rest {
+            process.rest();
+        }
     }
     // This drops the tasks. The calls of their destructors have no effect.
     process.runtime.shutdown_background();
@@ -140,30 +142,33 @@ impl Process {
         kernel(|kernel| kernel.hosts[host].process.main = Some(task.id()));
     }
 
-    /// Runs the tasks until all of them wait.
-    fn run_tasks(&self) {
+    /// Runs the tasks until the step ends.
+    fn run_tasks(&self) -> Interruption {
         #[cfg(tokio_unstable)]
         self.steering.predict_draws();
 
         // With the compiler flag, tokio itself seeds its generator as we have asked.
         let mut is_seeded = cfg!(tokio_unstable);
+        let metrics = self.runtime.metrics();
         self.runtime.block_on(poll_fn(|context| {
             if !std::mem::replace(&mut is_seeded, true) {
                 libraries::reseed_tokio();
             }
-            if kernel(|kernel| kernel.has_settled(self.host)) {
-                return Poll::Ready(());
+            let task_count = metrics.num_alive_tasks();
+            if let Some(interruption) = kernel(|kernel| kernel.interruption(self.host, task_count)) {
+                return Poll::Ready(interruption);
             }
             SUPERVISOR.set(Some(context.waker().clone()));
             Poll::Pending
-        }));
-        SUPERVISOR.take();
+        }))
+    }
 
-        let count = self.runtime.metrics().num_alive_tasks();
-        kernel(|kernel| {
-            if kernel.alive().is_ok() {
-                kernel.hosts[self.host].process.task_count = count;
-            }
-        });
+    /// Gives up the turn while tasks are ready. Nobody must wake such a runtime, so the kernel watches its queue.
+    fn rest(&self) {
+        let metrics = self.runtime.metrics();
+        let queued = metrics.global_queue_depth();
+        kernel(|kernel| kernel.hosts[self.host].process.busy = Some((metrics, queued)));
+        current::rest();
+        kernel(|kernel| kernel.hosts[self.host].process.busy = None);
     }
 }

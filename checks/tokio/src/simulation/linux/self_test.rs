@@ -61,7 +61,7 @@ where
     }
     Err(format!(
         "quorate-tokio cannot control {hook} in this version of tokio: its self-test expected {expected:?}, and \
-         found {found:?}. Update quorate-tokio, or use tokio 1.54"
+         found {found:?}. Update quorate-tokio, or use an earlier tokio"
     ))
 }
 

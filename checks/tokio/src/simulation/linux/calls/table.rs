@@ -8,7 +8,7 @@ use super::files::{self, at, here, is_writing_mode, may_change};
 use super::process::{self, NO_PROCESS};
 use super::sockets::{self, gather, load_optional, one, receive, store};
 use super::{Reply, done, from_c, or_pretend, original, simulate, slice, threads, unmodelled};
-use crate::simulation::linux::current::{SUPERVISOR, is_simulated, unsimulated};
+use crate::simulation::linux::current::{is_simulated, unsimulated, wake_supervisor};
 use crate::simulation::linux::kernel::{DEAD, Kernel, WAIT};
 use crate::simulation::linux::libraries::seed_fastrand;
 use libc::{addrinfo, c_char, epoll_event, iovec, msghdr, pollfd, timespec};
@@ -85,11 +85,13 @@ functions! { kernel, real, call;
         kernel.watch(poller, fd, wanted).map(done)
     };
     [epoll_wait](poller: i32, to: *mut epoll_event, max: i32, timeout: i32) -> i32, first {
-        // A wake may call `write`, so it must not happen inside the kernel.
-        if is_simulated() && let Ok(Some(supervisor)) = SUPERVISOR.try_with(std::cell::Cell::take) {
-            supervisor.wake();
+        if is_simulated() {
+            // SAFETY: the contract is the same.
+            let count = simulate(&mut |kernel| unsafe { sockets::epoll_wait(kernel, poller, to, max, timeout) });
+            wake_supervisor();
+            return count as i32;
         }
-    } => sockets::epoll_wait(kernel, poller, to, max, timeout);
+    }, if false => real();
 
     // Threads.
     [pthread_create](thread: *mut u8, attributes: *const u8, main: *const u8, argument: *mut u8) -> i32, first {

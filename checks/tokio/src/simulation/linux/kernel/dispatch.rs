@@ -34,6 +34,7 @@ impl Kernel {
     /// Takes steps until a thread must run. Returns `None` if none ever will.
     pub(crate) fn next_thread(&mut self) -> Option<ThreadId> {
         self.collect_panic();
+        self.wake_busy_runtimes();
         let next = if self.dispatch.is_stepping { self.next_in_steps() } else { self.next_outside_steps()? };
 
         self.threads.running = next;

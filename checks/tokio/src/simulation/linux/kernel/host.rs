@@ -6,6 +6,7 @@ use crate::simulation::run::{Bytes, Millis, Names};
 use std::collections::BTreeMap;
 use std::os::fd::RawFd;
 use std::panic::Location;
+use tokio::runtime::RuntimeMetrics;
 use tokio::task::Id;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -48,8 +49,10 @@ pub(crate) struct Host {
 #[derive(Default)]
 pub(crate) struct ProcessState {
     pub(crate) main: Option<Id>,
-    /// The number of live tasks when the runtime last came to rest.
-    pub(crate) task_count: usize,
+    /// The number of live tasks after the last poll.
+    pub(super) task_count: usize,
+    /// While the runtime rests with tasks to poll: its metrics, and how many tasks its shared queue had.
+    pub(crate) busy: Option<(RuntimeMetrics, usize)>,
     /// Each live task, and where it was spawned. Only a run that is logged under `tokio_unstable` has them.
     pub(crate) tasks: Vec<(Id, &'static Location<'static>)>,
     /// Each preempted task, and whether it also waits for the events of other hosts.
@@ -62,6 +65,8 @@ pub(crate) struct ProcessState {
     /// When that runtime wants to wake. That may be before its next timer, to sort its timer wheel.
     pub(super) timer: Option<Millis>,
     pub(super) is_woken: bool,
+    /// Whether the runtime has just left a sleep in `epoll_wait`.
+    pub(super) has_slept: bool,
     pub(super) is_stalled: bool,
     pub(super) paused_until: Millis,
     pub(super) fails_next_write: bool,

@@ -30,6 +30,7 @@ pub(super) use journal::Place;
 pub(super) use net::{Errno, SocketId, addresses};
 pub(super) use objects::Object;
 pub(super) use threads::{Blocker, DEAD, Futex, Job, TEST, ThreadId, WAIT};
+pub(super) use turns::Interruption;
 
 use crate::simulation::guide::Guide;
 use crate::simulation::run::{Choice, Detail, Failure, HostId, Millis, Run, View, plural};
@@ -60,7 +61,8 @@ const SECOND_LOGGER: [&str; 5] = [
 ];
 
 /// Parts of the panics of code that cannot run in the single-threaded runtime of an async host.
-const OWN_RUNTIME: [&str; 2] = [
+const OWN_RUNTIME: [&str; 3] = [
+    "cannot call `block_in_place`",
     "can call blocking only when running on the multi-threaded",
     "Cannot start a runtime from within a runtime",
 ];

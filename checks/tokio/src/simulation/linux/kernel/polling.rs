@@ -124,12 +124,25 @@ impl Kernel {
         timeout: i32,
     ) -> Result<Vec<(u32, u64)>, Errno> {
         let Object::Poller(poller) = self.object(fd)? else { return Err(EINVAL) };
-        let supervised = self.current.filter(|host| self.hosts[*host].process.poller == Some(poller));
-        if supervised.is_none() {
-            self.alive()?;
-            self.spin()?;
+        if let Some(host) = self.current.filter(|host| self.hosts[*host].process.poller == Some(poller)) {
+            if self.threads.current().call.has_waited {
+                self.end_sleep(host);
+                return Ok(Vec::new());
+            }
+            let events = self.take_events(poller, max);
+            return self.turn(host, if events.is_empty() { timeout } else { 0 }).map(|()| events);
         }
 
+        self.alive()?;
+        self.spin()?;
+        let events = self.take_events(poller, max);
+        if events.is_empty() {
+            self.await_any(vec![(Object::Poller(poller), EPOLLIN.cast_unsigned())], timeout)?;
+        }
+        Ok(events)
+    }
+
+    fn take_events(&mut self, poller: RawFd, max: usize) -> Vec<(u32, u64)> {
         let mut events = Vec::new();
         for index in 0..self.descriptors.watches.len() {
             let watch = &self.descriptors.watches[index];
@@ -140,14 +153,7 @@ impl Kernel {
                 self.turns.futile_polls = 0;
             }
         }
-
-        // The simulation's own runtimes never wait here: their supervising future returns instead.
-        if let Some(host) = supervised {
-            self.turn(host, if events.is_empty() { timeout } else { 0 });
-        } else if events.is_empty() {
-            self.await_any(vec![(Object::Poller(poller), EPOLLIN.cast_unsigned())], timeout)?;
-        }
-        Ok(events)
+        events
     }
 
     /// The wanted bits that each descriptor has, as `poll` reports them.

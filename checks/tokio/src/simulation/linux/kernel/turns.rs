@@ -1,7 +1,11 @@
 //! Follows the runtime of the running host: its polls, and the moment when it would sleep.
 
 use super::Kernel;
+use super::net::Errno;
+use super::threads::WAIT;
 use crate::simulation::run::{HostId, Millis};
+use crate::system;
+use std::time::Duration;
 
 /// A host that is still busy after this many polls continues a millisecond later, so that a task which waits
 /// with `yield_now` does not stop the world.
@@ -15,44 +19,81 @@ pub(crate) struct Turns {
     /// Consecutive polls of preempted tasks, which wake themselves forever.
     pub(crate) futile_polls: usize,
     pub(super) polls: usize,
-    is_idle: bool,
+}
+
+/// Why the supervising future interrupts a runtime.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Interruption {
+    /// It has just woken, and a new step begins.
+    NewStep,
+    /// It gives up its turn, although it has tasks to poll.
+    Rest,
 }
 
 impl Kernel {
     /// The runtime has called `epoll_wait`, and would sleep for `timeout`, or forever if that is negative.
-    pub(super) fn turn(&mut self, host: HostId, timeout: i32) {
+    ///
+    /// It rests inside that call, because only a runtime that sleeps there must be woken through its `eventfd`.
+    pub(super) fn turn(&mut self, host: HostId, timeout: i32) -> Result<(), Errno> {
         if !std::mem::take(&mut self.turns.is_parking) {
             self.turns.polls += 1;
             self.progress += 1;
         }
-        if timeout != 0 {
-            self.turns.is_idle = true;
-            self.hosts[host].process.timer = Millis::try_from(timeout).ok().map(|timeout| self.now + timeout);
+        if timeout == 0 || self.alive().is_err() {
+            return Ok(());
         }
+
+        self.hosts[host].process.timer = Millis::try_from(timeout).ok().map(|timeout| self.now + timeout);
+        self.threads.current_mut().call.has_waited = true;
+        self.rest();
+        Err(WAIT)
     }
 
-    pub(crate) fn has_settled(&mut self, host: HostId) -> bool {
+    /// Ends a sleep without events, and with the clock as it was. So the tasks that other threads have woken run
+    /// before those of due timers and sockets, as if they had come a moment earlier.
+    pub(super) fn end_sleep(&mut self, host: HostId) {
+        self.hosts[host].process.has_slept = true;
+        system::set_uptime(Duration::from_millis(self.threads.current().call.began));
+    }
+
+    /// Decides, after each call of `epoll_wait`, whether the runtime goes on polling.
+    pub(crate) fn interruption(&mut self, host: HostId, task_count: usize) -> Option<Interruption> {
         self.collect_panic();
+        if std::mem::take(&mut self.hosts[host].process.has_slept) {
+            self.publish_time();
+            return Some(Interruption::NewStep);
+        }
         if self.alive().is_err() {
-            return true;
+            return Some(Interruption::Rest);
         }
 
         let process = &mut self.hosts[host].process;
         process.is_woken = false;
+        process.task_count = task_count;
         if self.turns.futile_polls > process.preempted.len() + 1 {
             let Some(local) = process.preempted.iter().position(|(_, across_events)| !across_events) else {
                 // The timer is learnt again when the task resumes, which is before the clock jumps.
                 process.timer = process.timer.filter(|timer| *timer > self.now);
-                return true;
+                return Some(Interruption::Rest);
             };
             process.preempted.remove(local);
             self.turns.futile_polls = 0;
         }
         if self.turns.polls >= MAX_POLLS {
             process.timer = Some(self.now + 1);
-            return true;
+            return Some(Interruption::Rest);
         }
-        self.turns.is_idle
+        None
+    }
+
+    /// Notices the tasks that other threads have woken in a runtime that rests outside `epoll_wait`.
+    pub(super) fn wake_busy_runtimes(&mut self) {
+        for host in &mut self.hosts {
+            let process = &mut host.process;
+            if let Some((metrics, queued)) = &process.busy {
+                process.is_woken |= metrics.global_queue_depth() > *queued;
+            }
+        }
     }
 
     pub(crate) fn main_returns(&mut self, host: HostId) {
