@@ -15,12 +15,14 @@ mod fields;
 mod line;
 mod spans;
 
+pub use callers::caller;
 pub use line::Line;
 
 use crate::guard::quietly;
 use crate::source;
 use collector::Collector;
 use quorate_machine::watch_effects;
+use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::fmt::Arguments;
 use std::panic::Location;
@@ -62,6 +64,13 @@ impl Logs {
     pub fn note(&self, level: &'static str, text: String, at: Option<&Location<'_>>) {
         if let Some(collector) = self.collector() {
             collector.log(level, text, at.map(|at| source::place(at.file(), at.line())));
+        }
+    }
+
+    /// Adds a call of a simulated program to the effects. Its place and its callers come from `stack`.
+    pub fn call(&self, verb: &'static str, text: String, stack: Arc<Backtrace>) {
+        if let Some(collector) = self.collector() {
+            collector.call(verb, text, stack);
         }
     }
 
@@ -130,6 +139,6 @@ pub(crate) fn request<T>(draw: impl FnOnce() -> T) -> (T, Option<Vec<Line>>) {
 /// `next_state` runs the code exactly once.
 pub fn supply(lines: &dyn Fn() -> Vec<Line>) {
     if IS_REQUESTED.replace(false) {
-        SUPPLIED.set(Some(lines()));
+        SUPPLIED.set(Some(lines().into_iter().filter_map(Line::resolved).collect()));
     }
 }

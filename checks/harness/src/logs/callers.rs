@@ -1,4 +1,4 @@
-//! The functions through which a machine reaches an effect. The defect is often in one that decides and makes no effect.
+//! The functions through which code reaches an effect. The defect is often in one that decides and makes no effect.
 //!
 //! They come from a backtrace, which offers its frames only as text. A frame has a line only if the program has debug
 //! information; without that, an inlined function has no frame.
@@ -8,7 +8,7 @@ use serde::Serialize;
 use std::backtrace::Backtrace;
 
 /// Only this many innermost callers are kept.
-const MAX_CALLERS: usize = 6;
+pub(super) const MAX_CALLERS: usize = 6;
 
 /// The frames from here outwards belong to the code that runs the machine.
 const DRIVERS: [&str; 2] = ["quorate_machine::driver::", "quorate::world::step::"];
@@ -16,38 +16,94 @@ const DRIVERS: [&str; 2] = ["quorate_machine::driver::", "quorate::world::step::
 /// The crates whose frames tell a user nothing.
 const INTERMEDIARIES: [&str; 5] = ["std::", "core::", "alloc::", "quorate::", "quorate_machine::"];
 
+/// The further crates that lie between a simulated program and the C library.
+const SYSTEM_LAYERS: [&str; 8] = [
+    "quorate_tokio::",
+    "tokio::",
+    "mio::",
+    "socket2::",
+    "rustix::",
+    "parking_lot::",
+    "parking_lot_core::",
+    "lock_api::",
+];
+
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Caller {
     function: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    place: Option<String>,
+    pub(super) place: Option<String>,
+}
+
+struct Frame<'a> {
+    path: &'a str,
+    /// A line such as `at ./src/main.rs:12:9`.
+    location: Option<&'a str>,
+}
+
+impl Frame<'_> {
+    fn is_in(&self, modules: &[&str]) -> bool {
+        // A method belongs to its type, or to its trait if the type has no path, as in `<&mut W as Write>::write`.
+        let mut words = self.path.split(['<', '&', ' ']);
+        let owner = words.find(|word| word.contains("::")).unwrap_or_default();
+        modules.iter().any(|module| owner.starts_with(module))
+    }
+
+    fn caller(&self) -> Option<Caller> {
+        let function = name_in(self.path)?.to_owned();
+        Some(Caller { function, place: self.location.and_then(place_in) })
+    }
+}
+
+/// The frames of a printed backtrace, innermost first.
+fn frames(backtrace: &str) -> Vec<Frame<'_>> {
+    let mut frames = Vec::new();
+    let mut lines = backtrace.lines().map(str::trim).peekable();
+    while let Some(line) = lines.next() {
+        let location = lines.next_if(|line| line.starts_with("at "));
+        if let Some((_, path)) = line.split_once(": ") {
+            frames.push(Frame { path, location });
+        }
+    }
+    frames
 }
 
 /// The machine's functions on this thread's stack, innermost first.
 pub(super) fn capture() -> Vec<Caller> {
-    parse(&Backtrace::force_capture().to_string())
+    of_machine(&Backtrace::force_capture().to_string())
 }
 
-fn parse(backtrace: &str) -> Vec<Caller> {
-    let mut callers = Vec::new();
-    let mut lines = backtrace.lines().map(str::trim).peekable();
-    while let Some(line) = lines.next() {
-        let location = lines.next_if(|line| line.starts_with("at "));
-        let Some((_, path)) = line.split_once(": ") else { continue };
-        let is_in =
-            |prefixes: &[&str]| prefixes.iter().any(|it| path.trim_start_matches('<').starts_with(it));
-        if is_in(&DRIVERS) {
-            callers.truncate(MAX_CALLERS);
-            return callers;
-        }
-
-        if let Some(function) = name_in(path).filter(|_| !is_in(&INTERMEDIARIES)) {
-            callers.push(Caller { function: function.to_owned(), place: location.and_then(place_in) });
-        }
-    }
-
+fn of_machine(backtrace: &str) -> Vec<Caller> {
+    let frames = frames(backtrace);
     // Without a driver, it is not known where the machine's frames end.
-    Vec::new()
+    let end = frames.iter().position(|frame| frame.is_in(&DRIVERS)).unwrap_or(0);
+    let own = frames[..end].iter().filter(|frame| !frame.is_in(&INTERMEDIARIES));
+    own.filter_map(Frame::caller).take(MAX_CALLERS).collect()
+}
+
+fn program_frames(backtrace: &str) -> impl Iterator<Item = Frame<'_>> {
+    let is_own = |frame: &Frame<'_>| !frame.is_in(&INTERMEDIARIES) && !frame.is_in(&SYSTEM_LAYERS);
+    frames(backtrace).into_iter().filter(is_own)
+}
+
+/// All functions of a simulated program and of its libraries, innermost first.
+pub(super) fn of_program(backtrace: &str) -> Vec<Caller> {
+    let mut callers = Vec::from_iter(program_frames(backtrace).filter_map(|frame| frame.caller()));
+    // A closure has the name of the function around it.
+    callers.dedup();
+    callers
+}
+
+/// The path of a simulated program's innermost function on `stack`, with its line if that is known.
+pub fn caller(stack: &Backtrace) -> Option<String> {
+    let text = stack.to_string();
+    let frame = program_frames(&text).find(|frame| name_in(frame.path).is_some())?;
+
+    let function = frame.path.split("::{").next()?;
+    Some(match frame.location.and_then(place_in) {
+        Some(place) => format!("{function} at {place}"),
+        None => function.to_owned(),
+    })
 }
 
 /// The last name of a path, without closures and type arguments.
@@ -85,7 +141,7 @@ mod tests {
     #[test]
     fn the_callers_are_the_frames_between_the_effect_and_the_driver() {
         let callers =
-            parse(&format!("{INNER}   7: quorate_machine::driver::Driver<M>::step\n   8: app::main"));
+            of_machine(&format!("{INNER}   7: quorate_machine::driver::Driver<M>::step\n   8: app::main"));
         let callers = Vec::from_iter(callers.iter().map(|it| (it.function.as_str(), it.place.as_deref())));
         assert_eq!(
             callers,
@@ -95,6 +151,24 @@ mod tests {
 
     #[test]
     fn a_stack_without_a_driver_has_no_callers() {
-        assert_eq!(parse(INNER), []);
+        assert_eq!(of_machine(INNER), []);
+    }
+
+    #[test]
+    fn the_callers_of_a_simulated_call_are_the_frames_of_the_program() {
+        let backtrace = "   0: quorate_tokio::simulation::linux::calls::simulate
+   1: write
+   2: <&std::fs::File as std::io::Write>::write
+   3: <&mut W as std::io::Write>::write_all
+   4: <u8 as app::Record>::append
+             at ./src/lib.rs:7:9
+   5: app::serve::{{closure}}
+   6: tokio::runtime::runtime::Runtime::block_on
+   7: app::serve
+   8: start_thread
+";
+        let callers = of_program(backtrace);
+        let callers = Vec::from_iter(callers.iter().map(|it| (it.function.as_str(), it.place.as_deref())));
+        assert_eq!(callers, [("append", Some("checks/harness/src/lib.rs:7")), ("serve", None)]);
     }
 }

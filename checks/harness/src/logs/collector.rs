@@ -6,6 +6,7 @@ use super::line::{Buffer, Line};
 use super::spans::{self, Spans};
 use crate::escape::shortened;
 use crate::source;
+use std::backtrace::Backtrace;
 use std::fmt::{self, Arguments, Write};
 use std::panic::Location;
 use std::path::Path;
@@ -60,7 +61,7 @@ impl Collector {
 
     pub(super) fn log(&self, level: &'static str, text: String, place: Option<String>) {
         if let Some(mut lines) = self.lines() {
-            lines.events.push(Line { level, text, place, is_effect: false, callers: Vec::new() });
+            lines.events.push(Line { place, ..Line::new(level, text) });
         }
     }
 
@@ -76,7 +77,13 @@ impl Collector {
         let place = Some(source::place(at.file(), at.line()));
         let callers = if self.finds_callers { callers::capture() } else { Vec::new() };
         if let Some(mut lines) = self.lines() {
-            lines.effects.push(Line { level: method, text, place, is_effect: true, callers });
+            lines.effects.push(Line { place, is_effect: true, callers, ..Line::new(method, text) });
+        }
+    }
+
+    pub(super) fn call(&self, verb: &'static str, text: String, stack: Arc<Backtrace>) {
+        if let Some(mut lines) = self.lines() {
+            lines.effects.push(Line { is_effect: true, stack: Some(stack), ..Line::new(verb, text) });
         }
     }
 

@@ -1,9 +1,11 @@
 //! What a step logs and which effects it makes, as lines with their places.
 
-use super::callers::Caller;
+use super::callers::{self, Caller, MAX_CALLERS};
 use crate::plural::plural;
 use serde::Serialize;
+use std::backtrace::Backtrace;
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 /// A step keeps this many events, and as many effects: its last ones.
 const MAX_LINES: usize = 100;
@@ -20,6 +22,26 @@ pub struct Line {
     pub(crate) is_effect: bool,
     #[serde(skip)]
     pub(crate) callers: Vec<Caller>,
+    /// The stack of a simulated call. Resolving it is slow, so that waits until its step is drawn.
+    #[serde(skip)]
+    pub(super) stack: Option<Arc<Backtrace>>,
+}
+
+impl Line {
+    /// An event without a place.
+    pub(super) fn new(level: &'static str, text: String) -> Line {
+        Line { level, text, place: None, is_effect: false, callers: Vec::new(), stack: None }
+    }
+
+    /// Replaces the stack by a place and callers. Returns `None` if no function of the program is on it, as when
+    /// a runtime waits for work.
+    pub(super) fn resolved(mut self) -> Option<Line> {
+        let Some(stack) = self.stack.take() else { return Some(self) };
+        self.callers = callers::of_program(&stack.to_string());
+        self.place = self.callers.iter().find_map(|caller| caller.place.clone());
+        self.callers.truncate(MAX_CALLERS);
+        (!self.callers.is_empty()).then_some(self)
+    }
 }
 
 /// The last lines of one kind.
@@ -44,7 +66,7 @@ impl Buffer {
             let is_effect = lines[0].is_effect;
             let noun = if is_effect { "earlier effect" } else { "earlier line" };
             let text = format!("({} omitted)", plural(omitted, noun));
-            lines.push_front(Line { level: "", text, place: None, is_effect, callers: Vec::new() });
+            lines.push_front(Line { is_effect, ..Line::new("", text) });
         }
         lines.into()
     }
