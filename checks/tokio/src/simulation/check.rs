@@ -1,9 +1,10 @@
 //! Makes a verdict and a trace of a search.
 
-use super::model::{PROPERTY, PROPERTY_TEXT, Runs, deviations_in};
+use super::features::Features;
+use super::model::{Action, PROPERTY, PROPERTY_TEXT, Runs, actions_in};
 use super::platform::execute;
-use super::replay::{describe, follow};
-use super::run::{Choice, Detail, Failure, plural};
+use super::replay::follow;
+use super::run::{Choice, Detail, Failure, REPLAY_DIFFERS, Step, plural};
 use super::search::{Counts, Search, Stop};
 use super::setup::Subject;
 use quorate::escape::visible;
@@ -17,6 +18,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 const GOAL_TEXT: &str = "some run reaches this goal";
+const SLOW_OUTSIDER: &str = "note: no thread outside the simulation has ended a host's wait within the \
+                             `stall_limit`; raise that if one needs longer";
 const REACHABLE: Expect = Expect::Reachable { steps: None };
 
 /// A trace repeats the run for each of its deviations. Beyond this many steps in all, no trace is written, and the
@@ -71,10 +74,13 @@ impl Checker {
         if counts.random_runs > 0 {
             lines.push(plural(counts.random_runs as usize, "random run"));
         }
+        if counts.reseeded_runs > 0 {
+            lines.push(format!("{} more with other seeds of the program", counts.reseeded_runs));
+        }
         lines.push(settings.bounds());
 
         let result = PropertyResult {
-            triggers: counts.runs + counts.random_runs,
+            triggers: counts.all_runs(),
             transitions: counts.steps,
             cpu_seconds: counts.cpu_seconds,
             wall_seconds: started.elapsed().as_secs_f64(),
@@ -85,7 +91,8 @@ impl Checker {
             Ok(()) => {
                 let most = if counts.random_runs > 0 { "most " } else { "" };
                 lines.push(format!("not evaluated: {most}runs with more than {bound}"));
-                lines.extend(settings.untried().iter().map(|untried| format!("not evaluated: {untried}")));
+                let untried = [settings.untried(), counts.features.untried()].concat();
+                lines.extend(untried.iter().map(|untried| format!("not evaluated: {untried}")));
                 let sentence =
                     self.expectations.failure.as_ref().map(|_| format!("no run fails within {bound}"));
                 conclude(
@@ -95,10 +102,18 @@ impl Checker {
             }
             Err(Stop::Cut(limit)) => conclude(result, Conclusion::Bounded { limit, frontier: 0 }),
             Err(Stop::Unsupported(why)) => conclude(result, Conclusion::Unsound { why }),
+            Err(Stop::Nondeterministic(symptom)) => conclude(
+                result,
+                Conclusion::Unsound { why: counts.features.explain_nondeterminism(&symptom) },
+            ),
             Err(Stop::Violated { plan, seed }) => {
                 let origin = seed.map_or_else(String::new, |seed| format!(", from the random run {seed}"));
                 lines.push(format!("the counterexample has {}{origin}", plural(plan.len(), "deviation")));
-                self.violation(result, &plan, seed, context, stem)
+                if counts.features.has_waited_in_vain {
+                    lines.push(SLOW_OUTSIDER.to_owned());
+                }
+                let violation = self.violation(result.clone(), &plan, seed, context, stem);
+                violation.unwrap_or_else(|| unrepeatable(result, &counts.features))
             }
         }];
 
@@ -123,6 +138,7 @@ impl Checker {
         conclude(result, Conclusion::Bounded { limit, frontier: 0 })
     }
 
+    /// Returns `None` if the run does not fail again.
     fn violation(
         &self,
         result: PropertyResult,
@@ -130,7 +146,7 @@ impl Checker {
         seed: Option<u64>,
         context: &Context,
         stem: &str,
-    ) -> PropertyResult {
+    ) -> Option<PropertyResult> {
         if seed.is_some() {
             let _silence = quorate::logs::silence();
             let run = execute(&self.subject, plan, Detail::Verdict);
@@ -141,7 +157,7 @@ impl Checker {
 
         let path = self.live.model().path(plan);
         let Some(Failure::Panic(message) | Failure::Unfinished(message)) = path.last().failure() else {
-            return unrepeatable(result);
+            return None;
         };
 
         let result = self.judge_violation(result, message);
@@ -153,23 +169,28 @@ impl Checker {
             ..self.live.about()
         };
         let (trace, sentence) = self.live.save(&path, about, context, stem, PROPERTY);
-        PropertyResult { trace, trace_steps: Some(path.len()), sentence: Some(sentence), ..result }
+        Some(PropertyResult { trace, trace_steps: Some(path.len()), sentence: Some(sentence), ..result })
     }
 
     /// Lists the last steps of a run of this `length`.
-    fn untraced_violation(&self, result: PropertyResult, plan: &[Choice], length: u64) -> PropertyResult {
+    fn untraced_violation(
+        &self,
+        result: PropertyResult,
+        plan: &[Choice],
+        length: u64,
+    ) -> Option<PropertyResult> {
         let run = execute(&self.subject, plan, Detail::Labels { last_step: u64::MAX });
         let Some(Failure::Panic(message) | Failure::Unfinished(message)) = &run.failure else {
-            return unrepeatable(result);
+            return None;
         };
 
         let last = &run.steps[run.steps.len().saturating_sub(LISTED_STEPS)..];
-        let labels = Vec::from_iter(last.iter().map(|step| step.diagram.label.as_str()));
+        let labels = Vec::from_iter(last.iter().map(Step::text));
         let sentence = format!(
             "{message}\nthe run has {length} steps, and too many deviations for a trace. It ends:\n  {}",
             labels.join("\n  ")
         );
-        PropertyResult { sentence: Some(sentence), ..self.judge_violation(result, message) }
+        Some(PropertyResult { sentence: Some(sentence), ..self.judge_violation(result, message) })
     }
 
     fn judge_violation(&self, result: PropertyResult, message: &str) -> PropertyResult {
@@ -181,8 +202,8 @@ impl Checker {
     }
 }
 
-fn unrepeatable(result: PropertyResult) -> PropertyResult {
-    let why = format!("a run failed, but {}", Failure::nondeterminism().text());
+fn unrepeatable(result: PropertyResult, features: &Features) -> PropertyResult {
+    let why = format!("a run failed, but {}", features.explain_nondeterminism(REPLAY_DIFFERS));
     conclude(result, Conclusion::Unsound { why })
 }
 
@@ -190,23 +211,35 @@ fn conclude(result: PropertyResult, conclusion: Conclusion) -> PropertyResult {
     PropertyResult { conclusion, ..result }.judge(false)
 }
 
-/// Returns whether the run can still happen.
+/// Returns whether the run of the trace still happens, and passes.
 #[track_caller]
 pub(super) fn replay(subject: &Subject, file: &Path) -> bool {
     let name = file.display();
     let trace = Trace::load(file).unwrap_or_else(|error| panic!("cannot read the trace {name}: {error}"));
-    let Some(deviations) = deviations_in(&trace) else { panic!("{name} is not the trace of a simulation") };
-    let Some(plan) = follow(subject, &deviations) else {
+    let Some(stored) = actions_in(&trace) else { panic!("{name} is not the trace of a simulation") };
+
+    let deviations = Vec::from_iter(stored.iter().filter_map(Action::deviation));
+    let is_decided = follow(subject, &deviations).is_some_and(|plan| passes_alike(subject, &plan, &stored));
+    if !is_decided {
         // libtest captures `eprintln!`, but not a write to the stream itself.
         let _ =
             writeln!(std::io::stderr(), "quorate: the run of {name} can no longer happen, so the check runs");
-        return false;
-    };
+    }
+    is_decided
+}
 
-    let run = describe(subject, &plan);
-    if let Some(failure) = run.failure {
-        let steps = Vec::from_iter(run.steps.iter().map(|step| visible(&step.diagram.label)));
+/// Panics if `plan` fails. A run that passes with other steps may just have missed the defect.
+#[track_caller]
+fn passes_alike(subject: &Subject, plan: &[Choice], stored: &[Action]) -> bool {
+    let path = Runs::new(subject.clone()).path(plan);
+    let run = path.last().run();
+    if let Some(failure) = &run.failure {
+        let steps = Vec::from_iter(run.steps.iter().map(Step::text));
+        let steps = Vec::from_iter(steps.iter().map(|step| visible(step)));
         panic!("{}\n  {}", visible(failure.text()), steps.join("\n  "));
     }
-    true
+
+    // The last step of a trace is its failure.
+    let before_failure = &stored[..stored.len().saturating_sub(1)];
+    path.steps.iter().map(|(action, _)| action).take(before_failure.len()).eq(before_failure)
 }

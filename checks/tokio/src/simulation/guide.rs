@@ -67,6 +67,14 @@ impl Guide {
         Guide::new(Source::Random(sampler))
     }
 
+    /// Lets a random guide deviate at reads and wakes too.
+    pub(super) fn with_calls(mut self, tries_calls: bool) -> Guide {
+        if let Source::Random(sampler) = &mut self.source {
+            sampler.tries_calls = tries_calls;
+        }
+        self
+    }
+
     /// Takes each deviation that is possible at its anchor.
     pub(super) fn following(cues: &[Cue]) -> Guide {
         Guide::new(Source::Cues(cues.iter().map(|cue| (cue.anchor, cue.deviation)).collect()))
@@ -113,6 +121,7 @@ struct Sampler {
     /// The probability of each kind at a place where it is possible.
     rates: Vec<(Kind, f64)>,
     poll_rate: f64,
+    tries_calls: bool,
     /// Whether only threads are delayed, and no packets.
     spares_packets: bool,
     /// Longer delays are avoided, since they let little else happen.
@@ -153,6 +162,7 @@ impl Sampler {
             random,
             rates,
             poll_rate: 0.0,
+            tries_calls: false,
             spares_packets,
             longest,
             left: 2 * (rate * places).max(fewest).ceil() as u64,
@@ -160,6 +170,10 @@ impl Sampler {
     }
 
     fn draw_kind(&mut self, site: Site) -> Option<Kind> {
+        if site == Site::Call && !self.tries_calls {
+            return None;
+        }
+
         let mut draw = fraction(&mut self.random);
         for (kind, rate) in &self.rates {
             let is_limited = matches!(kind, Kind::Order | Kind::Delay | Kind::Split);

@@ -2,7 +2,8 @@
 //!
 //! A run is a function of its plan, which is a list of deviations (`run`). `linux` executes one plan, and reports
 //! the choices that could extend it. `search` enumerates plans, a `guide` draws one while it is executed, and
-//! `shrink` shortens that. `check` makes a verdict, and `model` presents runs to traces and the explorer.
+//! `shrink` shortens that. `check` makes a verdict, to which `features` and `pools` add what the program has kept from
+//! it. `model` presents runs to traces and the explorer.
 
 #![cfg_attr(
     not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
@@ -11,8 +12,10 @@
 
 mod check;
 pub(crate) mod control;
+mod features;
 mod guide;
 mod model;
+mod pools;
 mod replay;
 mod run;
 mod search;
@@ -48,7 +51,7 @@ pub use setup::Setup;
 use check::Expectations;
 use quorate::prelude::Spec;
 use quorate::registry::{Check, Identity, Outcome};
-use run::{Fault, Millis};
+use run::{FOREVER, Fault, Millis};
 use serde::Serialize;
 use setup::Subject;
 use std::fmt::{Debug, Display};
@@ -133,6 +136,9 @@ impl Simulation {
 
     /// After the search, makes one random run for each seed. The seed decides which kinds of deviations occur,
     /// and how often: from a few in a run to one for nearly every packet. A run that fails is shrunk.
+    ///
+    /// Unless [`Simulation::seed`] is set, each seed then gets a second run, in which the program's own random
+    /// numbers differ too. Those runs do not count towards [`Simulation::max_runs`].
     pub fn random_runs(mut self, seeds: Range<u64>) -> Self {
         self.subject.settings.random_runs = seeds;
         self
@@ -192,6 +198,13 @@ impl Simulation {
     /// extend a file fails with `ENOSPC`.
     pub fn full_disks(self, max: u8) -> Self {
         self.budget(Fault::FullDisk, max)
+    }
+
+    /// Lets a server stop on purpose when its disk fails. If a call has failed with `EIO` or `ENOSPC` since its
+    /// start, its panic or `abort` is a crash, after which it restarts. By default, that fails the run.
+    pub fn fail_stop(mut self) -> Self {
+        self.subject.settings.is_fail_stop = true;
+        self
     }
 
     fn budget(mut self, fault: Fault, max: u8) -> Self {
@@ -278,9 +291,11 @@ impl Simulation {
         self
     }
 
-    /// Seeds the program's own random numbers and hash maps, alike in every run. The default is 0.
+    /// Seeds the program's own random numbers and hash maps, alike in every run. By default, the search has the
+    /// seed 0, and [random runs](Simulation::random_runs) also try up to 1,000 others.
     pub fn seed(mut self, seed: u64) -> Self {
         self.subject.settings.seed = seed;
+        self.subject.settings.is_seed_fixed = true;
         self
     }
 
@@ -312,15 +327,25 @@ impl Simulation {
         if platform::skips() { Outcome::default() } else { quorate::test::check(self) }
     }
 
-    /// Repeats the deviations of a saved trace, without a search. If the program has changed so that one of
-    /// them is no longer possible, it searches for another run that fails.
+    /// Repeats the deviations of a saved trace, without a search. If that run passes, but its steps are not
+    /// those of the trace, it searches for another run that fails.
     ///
     /// # Panics
     /// If a run fails, or `trace` is not the trace of a simulation.
     #[track_caller]
     pub fn replay(self, trace: impl AsRef<Path>) {
-        if !platform::skips() && !check::replay(&self.subject, trace.as_ref()) {
-            Simulation { expectations: Expectations::default(), ..self }.check();
+        let file = trace.as_ref();
+        if platform::skips() || check::replay(&self.subject, file) {
+            return;
+        }
+
+        // A check removes the traces that its test has written earlier, and this may be one of them.
+        let stored = std::fs::read(file);
+        Simulation { expectations: Expectations::default(), ..self }.check();
+        if let Ok(stored) = stored
+            && !file.exists()
+        {
+            std::fs::write(file, stored).expect("expected to keep the trace");
         }
     }
 
@@ -338,9 +363,9 @@ impl From<Simulation> for Check {
     }
 }
 
-/// Rounds up, and stops at about 35 years so that sums cannot overflow.
+/// Rounds up.
 fn millis(duration: Duration) -> Millis {
-    duration.as_nanos().div_ceil(1_000_000).min(1 << 40) as Millis
+    duration.as_nanos().div_ceil(1_000_000).min(FOREVER.into()) as Millis
 }
 
 /// The IPv4 address of a host or client, which may be added later. Its name also resolves to an IPv6 address.

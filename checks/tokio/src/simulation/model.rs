@@ -11,7 +11,7 @@ use quorate::prelude::{Claims, Kind, Model, Spec};
 use quorate::spec::{Actor, Counterpart, Diagram};
 use quorate::trace::Trace;
 use quorate::verdict;
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Serialize, Serializer};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
@@ -66,35 +66,46 @@ pub(super) struct State {
     has_just_deviated: bool,
 }
 
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+/// Stored traces have the JSON of these actions, and exported tests a hash of their `Debug` text.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(untagged)]
 pub(super) enum Action {
     Event { event: String },
+    AtCall { deviation: String, step: u64, point: u64, call: u64 },
     Deviation { deviation: String, step: u64, point: u64 },
 }
 
 impl Action {
     fn of(offer: &Offer) -> Action {
-        let Position { step, point } = offer.choice.at;
-        Action::Deviation { deviation: offer.label.clone(), step, point }
+        let deviation = offer.label.clone();
+        match offer.choice.at {
+            Position { step, point, call: 0 } => Action::Deviation { deviation, step, point },
+            Position { step, point, call } => Action::AtCall { deviation, step, point, call },
+        }
+    }
+
+    /// The position and the label of a deviation.
+    pub(super) fn deviation(&self) -> Option<(Position, String)> {
+        match self.clone() {
+            Action::Event { .. } => None,
+            Action::AtCall { deviation, step, point, call } => {
+                Some((Position { step, point, call }, deviation))
+            }
+            Action::Deviation { deviation, step, point } => {
+                Some((Position { step, point, call: 0 }, deviation))
+            }
+        }
     }
 }
 
-/// The deviations of a trace; `None` unless all its steps are those of a simulation.
-pub(super) fn deviations_in(trace: &Trace) -> Option<Vec<(Position, String)>> {
-    let mut deviations = Vec::new();
-    for step in trace.harness.as_ref()?.steps.iter().skip(1) {
-        let action = step.event.as_ref()?;
-        if action.get("event").is_none() {
-            let at = Position { step: action["step"].as_u64()?, point: action["point"].as_u64()? };
-            deviations.push((at, action["deviation"].as_str()?.to_owned()));
-        }
-    }
-    Some(deviations)
+/// The actions of a trace; `None` unless all its steps are those of a simulation.
+pub(super) fn actions_in(trace: &Trace) -> Option<Vec<Action>> {
+    let steps = trace.harness.as_ref()?.steps.iter().skip(1);
+    steps.map(|step| Action::deserialize(step.event.as_ref()?).ok()).collect()
 }
 
 impl State {
-    fn run(&self) -> &Run {
+    pub(super) fn run(&self) -> &Run {
         self.branch.run.get_or_init(|| describe(&self.branch.subject, &self.branch.plan))
     }
 
@@ -128,15 +139,14 @@ impl State {
         let Run { steps, offers, .. } = self.run();
         let Some(next) = steps.get(self.steps) else { return &[] };
         // A random run may deviate in a step that is not recorded, because nothing happens in it by default.
-        let previous = steps[..self.steps].last().map_or(0, |step| step.number);
-        let start = offers.partition_point(|offer| offer.choice.at.step <= previous);
+        let previous = steps[..self.steps].last().map(|step| step.number);
+        let start = offers.partition_point(|offer| Some(offer.choice.at.step) <= previous);
         &offers[start..offers.partition_point(|offer| offer.choice.at.step <= next.number)]
     }
 
     fn offer(&self, action: &Action) -> Option<&Offer> {
-        let Action::Deviation { deviation, step, point } = action else { return None };
-        let at = Position { step: *step, point: *point };
-        self.offers().iter().find(|offer| offer.choice.at == at && offer.label == *deviation)
+        let (at, label) = action.deviation()?;
+        self.offers().iter().find(|offer| offer.choice.at == at && offer.label == label)
     }
 
     fn advance(&self) -> State {
@@ -145,8 +155,7 @@ impl State {
 
     fn deviate(&self, choice: Choice) -> State {
         let branch = self.branch.child(choice);
-        // A deviation at point 0 replaces the step. A later one is announced before the step that it changes.
-        State { branch, steps: self.steps + usize::from(choice.at.point == 0), has_just_deviated: true }
+        State { branch, steps: self.steps + usize::from(choice.at.is_event()), has_just_deviated: true }
     }
 }
 
@@ -221,7 +230,7 @@ impl Spec for Runs {
     }
 
     fn is_fault(&self, action: &Action) -> bool {
-        matches!(action, Action::Deviation { .. })
+        !matches!(action, Action::Event { .. })
     }
 
     fn again(&self, state: &State, action: &Action) -> Counterpart<Action> {
@@ -252,13 +261,17 @@ impl Spec for Runs {
         let executed = after.branch.run.get().filter(|_| after.steps > before.steps);
         let step = executed.and_then(|run| run.steps.get(before.steps));
         let diagram = step.map(|step| step.diagram.clone()).unwrap_or_default();
+        let with_details =
+            |label: &str| step.map_or_else(|| label.to_owned(), |step| step.with_details(label));
 
-        let Some(offer) = before.offer(action) else { return diagram };
-        let fault = offer.choice.deviation.fault().filter(|_| offer.choice.at.point == 0);
+        let Some(offer) = before.offer(action) else {
+            return Diagram { label: with_details(&diagram.label), ..diagram };
+        };
+        let fault = offer.choice.deviation.fault().filter(|_| offer.choice.at.is_event());
         Diagram {
             actor: offer.host.map(|host| before.run().actors[host].id.clone()),
             kind: "deviation".to_owned(),
-            label: format!("deviation: {}", offer.label),
+            label: with_details(&format!("deviation: {}", offer.label)),
             fault: fault.map(|fault| fault.word().to_owned()),
             ..diagram
         }

@@ -25,8 +25,9 @@ pub(super) fn follow(subject: &Subject, wanted: &[(Position, String)]) -> Option
     for (at, label) in wanted {
         let run = describe(subject, &plan);
         let alike = run.offers.iter().filter(|offer| offer.label == *label).map(|offer| offer.choice);
-        let distance =
-            |choice: &Choice| (choice.at.step.abs_diff(at.step), choice.at.point.abs_diff(at.point));
+        let distance = |Choice { at: found, .. }: &Choice| {
+            (found.step.abs_diff(at.step), found.point.abs_diff(at.point), found.call.abs_diff(at.call))
+        };
         match alike.min_by_key(distance) {
             Some(choice) => plan.push(choice),
             None => return run.failure.map(|_| plan),

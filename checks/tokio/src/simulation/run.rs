@@ -1,5 +1,6 @@
 //! A run as data: the deviations that define it, and what it did.
 
+use super::features::{Features, StoppedThread};
 use quorate::logs::Line;
 use quorate::spec::{Actor, Diagram};
 use serde::Serialize;
@@ -10,6 +11,9 @@ pub(super) type Millis = u64;
 
 /// The index of a server or a client.
 pub(super) type HostId = usize;
+
+/// Longer times are cut to this one, of about 35 years, so that sums cannot overflow.
+pub(super) const FOREVER: Millis = 1 << 40;
 
 pub(super) fn seconds(time: Millis) -> String {
     format!("{} s", time as f64 / 1000.0)
@@ -149,6 +153,8 @@ pub(super) enum Length {
 /// A departure from the default run. Those without a host apply to the event or the poll that is next.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Deviation {
+    /// The program's random numbers have this seed. It is the first deviation of its plan.
+    Seed(u64),
     /// The enabled event with this index goes first.
     First(usize),
     Delay(Wait),
@@ -167,6 +173,8 @@ pub(super) enum Deviation {
     Pause(HostId, Millis),
     /// The running thread waits for all other events.
     Yield,
+    /// The wake reaches the thread with this id, and not the one that has waited longest.
+    Wake(usize),
     /// The write or sync fails without an effect.
     FailCall,
     /// Half of the write succeeds, and the next write fails.
@@ -205,6 +213,15 @@ impl Deviation {
 pub(super) struct Position {
     pub(super) step: u64,
     pub(super) point: u64,
+    /// Counts the reads and wakes since that point. Stored traces name points by number, so these are no points.
+    pub(super) call: u64,
+}
+
+impl Position {
+    /// Whether a deviation here replaces the step's event. Others are announced before their step.
+    pub(super) fn is_event(self) -> bool {
+        self.point == 0 && self.call == 0
+    }
 }
 
 /// One entry of a plan, which is the list that defines a run.
@@ -214,6 +231,12 @@ pub(super) struct Choice {
     pub(super) deviation: Deviation,
     /// A digest of the run up to here, by which a replay checks itself.
     pub(super) digest: u64,
+}
+
+impl Choice {
+    pub(super) fn seed(seed: u64) -> Choice {
+        Choice { at: Position { step: 0, point: 1, call: 0 }, deviation: Deviation::Seed(seed), digest: 0 }
+    }
 }
 
 /// A choice that could extend the plan of a run.
@@ -235,6 +258,8 @@ pub(super) enum Site {
     /// A power cut that a client causes.
     Outage,
     Other,
+    /// A read or a wake. These are not counted.
+    Call,
 }
 
 /// How often a run passes each sort of place.
@@ -243,7 +268,9 @@ pub(super) struct Sites([u64; 5]);
 
 impl Sites {
     pub(super) fn add(&mut self, site: Site) {
-        self.0[site as usize] += 1;
+        if site != Site::Call {
+            self.0[site as usize] += 1;
+        }
     }
 
     pub(super) fn has(&self, site: Site) -> bool {
@@ -300,10 +327,25 @@ pub(super) struct Step {
     pub(super) number: u64,
     /// The digest of the run after the step.
     pub(super) digest: u64,
+    /// Its label also identifies the step in stored traces and exported tests, so its wording must stay.
     pub(super) diagram: Diagram,
+    /// What a trace shows after the label.
+    pub(super) details: Vec<String>,
     pub(super) after: View,
     pub(super) logs: Vec<Line>,
 }
+
+impl Step {
+    pub(super) fn text(&self) -> String {
+        self.with_details(&self.diagram.label)
+    }
+
+    pub(super) fn with_details(&self, label: &str) -> String {
+        self.details.iter().fold(label.to_owned(), |text, detail| format!("{text}; {detail}"))
+    }
+}
+
+pub(super) const REPLAY_DIFFERS: &str = "a replay differs from the first run";
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Failure {
@@ -316,23 +358,21 @@ pub(super) enum Failure {
 
 impl Failure {
     pub(super) fn nondeterminism() -> Failure {
-        Failure::Unsupported(Failure::explain_nondeterminism("a replay differs from the first run"))
-    }
-
-    pub(super) fn explain_nondeterminism(symptom: &str) -> String {
-        format!(
-            "the program is not deterministic: {symptom}. Statics outlive a run, so create all state inside \
-             the closure of `Simulation::new`. Give a library a thread pool or a runtime of the host's own \
-             (for rayon, call it inside `ThreadPool::install`), and a fixed seed or explicit ids (for ahash, \
-             `RandomState::with_seeds`; for uuid, version 4). Keep task ids, memory addresses and the path of \
-             `folder` out of packets and decisions"
-        )
+        Failure::Unsupported(Features::default().explain_nondeterminism(REPLAY_DIFFERS))
     }
 
     pub(super) fn text(&self) -> &str {
         let (Failure::Panic(text) | Failure::Unfinished(text) | Failure::Unsupported(text)) = self;
         text
     }
+}
+
+/// How much a run gets done.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Work {
+    pub(super) packets: u64,
+    pub(super) file_changes: u64,
+    pub(super) end: Millis,
 }
 
 #[derive(Default)]
@@ -345,6 +385,10 @@ pub(super) struct Run {
     pub(super) digest: u64,
     pub(super) cpu_seconds: f64,
     pub(super) sites: Sites,
+    pub(super) work: Work,
+    pub(super) features: Features,
+    /// The spawned threads that have not ended.
+    pub(super) stopped: Vec<StoppedThread>,
     /// The choices that a guide has made after those of the plan.
     pub(super) guided: Vec<(Choice, Cue)>,
     /// Whether a thread outside the simulation has influenced the run.

@@ -3,10 +3,13 @@
 //! The search deepens iteratively. It keeps the offers of one run for each deviation of the current plan, so its
 //! memory does not grow with the number of runs.
 
+use super::features::Features;
 use super::guide::Guide;
 use super::platform::{execute, execute_guided, has_leaked_too_much};
+use super::pools;
 use super::replay::describe;
-use super::run::{Choice, Detail, Failure, Run, Sites, plural};
+use super::run::{Choice, Detail, Failure, REPLAY_DIFFERS, Run, Sites, plural};
+use super::settings::OTHER_SEEDS;
 use super::setup::Subject;
 use super::shrink::shrink;
 use quorate::registry::Context;
@@ -22,7 +25,12 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Why a search ends early.
 pub(super) enum Stop {
-    Violated { plan: Vec<Choice>, seed: Option<u64> },
+    Violated {
+        plan: Vec<Choice>,
+        seed: Option<u64>,
+    },
+    /// It holds the symptom.
+    Nondeterministic(String),
     Unsupported(String),
     Cut(String),
 }
@@ -31,9 +39,18 @@ pub(super) enum Stop {
 pub(super) struct Counts {
     pub(super) runs: u64,
     pub(super) random_runs: u64,
+    /// The further random runs, in which the program has another seed.
+    pub(super) reseeded_runs: u64,
     pub(super) steps: u64,
     pub(super) cpu_seconds: f64,
     pub(super) reached: BTreeMap<String, u64>,
+    pub(super) features: Features,
+}
+
+impl Counts {
+    pub(super) fn all_runs(&self) -> u64 {
+        self.runs + self.random_runs + self.reseeded_runs
+    }
 }
 
 pub(super) struct Search<'a> {
@@ -41,18 +58,27 @@ pub(super) struct Search<'a> {
     context: &'a Context,
     started: Instant,
     last_progress: Instant,
+    /// Whether the default run loses threads without harm, so that they explain no failure.
+    spares_threads: bool,
     pub(super) counts: Counts,
 }
 
 impl<'a> Search<'a> {
     pub(super) fn new(subject: &'a Subject, context: &'a Context) -> Self {
         let started = Instant::now();
-        Search { subject, context, started, last_progress: started, counts: Counts::default() }
+        Search {
+            subject,
+            context,
+            started,
+            last_progress: started,
+            spares_threads: false,
+            counts: Counts::default(),
+        }
     }
 
     pub(super) fn run(&mut self) -> Result<(), Stop> {
-        self.extend(&mut Vec::new(), 0)?;
-        let sites = self.repeat_default_run()?;
+        let first = self.try_plan(&[])?;
+        let sites = self.repeat_default_run(&first)?;
 
         let settings = &self.subject.settings;
         for deviations in 1..=settings.deviations {
@@ -60,41 +86,61 @@ impl<'a> Search<'a> {
         }
 
         let chosen = self.context.seeds.as_ref().filter(|_| !settings.random_runs.is_empty());
-        for seed in chosen.unwrap_or(&settings.random_runs).clone() {
-            self.random_run(seed, sites)?;
+        let seeds = chosen.unwrap_or(&settings.random_runs);
+        let beyond = usize::from(settings.deviations) + 1;
+        for seed in seeds.clone() {
+            self.check_runs(beyond)?;
+            self.counts.random_runs += 1;
+            self.random_run(seed, None, sites)?;
+        }
+        for seed in seeds.clone().filter(|_| settings.tries_other_seeds()) {
+            self.check_limits(beyond)?;
+            self.counts.reseeded_runs += 1;
+            self.random_run(seed, Some(1 + seed % OTHER_SEEDS), sites)?;
         }
         Ok(())
     }
 
     /// Tests that runs are independent. The first one has initialised lazy statics, which may take random
     /// numbers, so only later ones must agree in every packet.
-    fn repeat_default_run(&mut self) -> Result<Sites, Stop> {
-        let mut digests = [0; 2];
-        let mut sites = Sites::default();
-        for digest in &mut digests {
-            let run = execute(self.subject, &[], Detail::Verdict);
-            self.count(&run)?;
-            if let Some(failure) = run.failure {
-                let symptom =
-                    format!("the default run passes once, and then fails with {:?}", failure.text());
-                return Err(Stop::Unsupported(Failure::explain_nondeterminism(&symptom)));
-            }
-            *digest = run.digest;
-            sites = run.sites;
+    fn repeat_default_run(&mut self, first: &Run) -> Result<Sites, Stop> {
+        let second = self.repeat(first)?;
+        if let Some(why) = pools::undone_work(first, &second, &self.counts.features.lost_threads) {
+            return Err(Stop::Unsupported(why));
         }
 
-        if digests[0] == digests[1] {
-            return Ok(sites);
+        let third = self.repeat(first)?;
+        if second.digest != third.digest {
+            return Err(Stop::Nondeterministic(first_difference(self.subject)));
         }
-        Err(Stop::Unsupported(Failure::explain_nondeterminism(&first_difference(self.subject))))
+        self.spares_threads = !self.counts.features.lost_threads.is_empty();
+        Ok(third.sites)
+    }
+
+    fn repeat(&mut self, first: &Run) -> Result<Run, Stop> {
+        let run = execute(self.subject, &[], Detail::Verdict);
+        self.count(&run)?;
+        for thread in pools::spawned_once(first, &run) {
+            self.counts.features.add_lost_thread(thread);
+        }
+
+        let Some(failure) = &run.failure else { return Ok(run) };
+        Err(Stop::Nondeterministic(format!(
+            "the default run passes once, and then fails with {:?}",
+            failure.text()
+        )))
+    }
+
+    fn try_plan(&mut self, plan: &[Choice]) -> Result<Run, Stop> {
+        self.check_runs(plan.len())?;
+        self.counts.runs += 1;
+        self.execute(plan, Detail::Verdict)
     }
 
     /// Tries every plan that has exactly `more` deviations after those of `plan`.
     fn extend(&mut self, plan: &mut Vec<Choice>, more: u8) -> Result<(), Stop> {
         if more == 0 {
-            self.check_limits(plan.len())?;
-            self.counts.runs += 1;
-            return self.execute(plan, Detail::Verdict).map(drop);
+            return self.try_plan(plan).map(drop);
         }
         for offer in self.execute(plan, Detail::Offers)?.offers {
             plan.push(offer.choice);
@@ -104,19 +150,19 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    fn random_run(&mut self, seed: u64, sites: Sites) -> Result<(), Stop> {
+    /// Users' tests rely on the run that a `seed` gives without a `program_seed`, so that run must never change. Only
+    /// the other one deviates at reads and wakes.
+    fn random_run(&mut self, seed: u64, program_seed: Option<u64>, sites: Sites) -> Result<(), Stop> {
         let settings = &self.subject.settings;
-        self.check_limits(usize::from(settings.deviations) + 1)?;
-        self.counts.random_runs += 1;
-
-        let mut random = Random::new(seed);
+        let mut random = Random::new(if program_seed.is_some() { !seed } else { seed });
         let passes = if settings.steers_tasks && random.below(2) == 0 { 1 + TASK_DEVIATIONS } else { 1 };
-        let mut plan = Vec::new();
+        let mut plan = Vec::from_iter(program_seed.map(Choice::seed));
         for pass in 1..=passes {
             let guide = Guide::random(random.bits(), settings, sites, pass < passes);
-            let run = execute_guided(self.subject, &plan, &guide);
+            let run = execute_guided(self.subject, &plan, &guide.with_calls(program_seed.is_some()));
             self.count(&run)?;
             if run.failure.is_some() {
+                self.rule_out_lost_threads()?;
                 self.rule_out_earlier_runs(&run)?;
                 return Err(Stop::Violated { plan: shrink(self.subject, plan, run), seed: Some(seed) });
             }
@@ -137,10 +183,18 @@ impl<'a> Search<'a> {
         if run.failure.is_none() {
             return Ok(run);
         }
+        self.rule_out_lost_threads()?;
         if !plan.is_empty() {
             self.rule_out_earlier_runs(&run)?;
         }
         Err(Stop::Violated { plan: plan.to_vec(), seed: None })
+    }
+
+    fn rule_out_lost_threads(&self) -> Result<(), Stop> {
+        match pools::likely_cause(&self.counts.features.lost_threads) {
+            Some(why) if !self.spares_threads => Err(Stop::Unsupported(why)),
+            _ => Ok(()),
+        }
     }
 
     /// A thread that an earlier run has stopped may still hold a lock in a static. Then the default run hangs too.
@@ -149,7 +203,7 @@ impl<'a> Search<'a> {
         if is_stuck(failed) && is_stuck(&execute(self.subject, &[], Detail::Verdict)) {
             let symptom =
                 "the default run no longer finishes, as if a stopped thread held a lock in a static";
-            return Err(Stop::Unsupported(Failure::explain_nondeterminism(symptom)));
+            return Err(Stop::Nondeterministic(symptom.to_owned()));
         }
         Ok(())
     }
@@ -159,36 +213,53 @@ impl<'a> Search<'a> {
         // A trace shows the failure as a step of its own.
         self.counts.steps += run.length + u64::from(run.failure.is_some());
         self.counts.cpu_seconds += run.cpu_seconds;
+        self.counts.features.add(&run.features);
         for goal in &run.reached {
             *self.counts.reached.entry(goal.clone()).or_default() += 1;
         }
 
         match &run.failure {
+            Some(failure) if *failure == Failure::nondeterminism() => {
+                Err(Stop::Nondeterministic(REPLAY_DIFFERS.to_owned()))
+            }
             Some(Failure::Unsupported(why)) => Err(Stop::Unsupported(why.clone())),
             _ => Ok(()),
         }
     }
 
+    /// Like [`Search::check_limits`], before a run that counts towards `max_runs`.
+    fn check_runs(&mut self, deviations: usize) -> Result<(), Stop> {
+        self.check_limits(deviations)?;
+        if self.counts.runs + self.counts.random_runs >= self.subject.settings.max_runs {
+            return Err(self.cut("`max_runs`", deviations));
+        }
+        Ok(())
+    }
+
     fn check_limits(&mut self, deviations: usize) -> Result<(), Stop> {
-        let runs = self.counts.runs + self.counts.random_runs;
-        let progress = || format!("{runs} runs, now with {}", plural(deviations, "deviation"));
         if self.context.progress && self.last_progress.elapsed() >= PROGRESS_INTERVAL {
             self.last_progress = Instant::now();
-            let _ = writeln!(std::io::stderr(), "quorate: {}", progress());
+            let _ = writeln!(std::io::stderr(), "quorate: {}", self.progress(deviations));
         }
 
         let cause = if self.context.is_interrupted() {
             "an interrupt"
-        } else if runs >= self.subject.settings.max_runs {
-            "`max_runs`"
         } else if self.context.limits.seconds.is_some_and(|max| self.started.elapsed().as_secs_f64() > max) {
             "the time limit"
         } else if has_leaked_too_much() {
-            "the memory that stopped threads keep (divide the runs among several test programs)"
+            "the memory or the files that stopped threads keep (divide the runs among several test programs)"
         } else {
             return Ok(());
         };
-        Err(Stop::Cut(format!("cut by {cause} after {}", progress())))
+        Err(self.cut(cause, deviations))
+    }
+
+    fn cut(&self, cause: &str, deviations: usize) -> Stop {
+        Stop::Cut(format!("cut by {cause} after {}", self.progress(deviations)))
+    }
+
+    fn progress(&self, deviations: usize) -> String {
+        format!("{} runs, now with {}", self.counts.all_runs(), plural(deviations, "deviation"))
     }
 }
 
@@ -200,7 +271,7 @@ fn first_difference(subject: &Subject) -> String {
         Some((one, other)) => format!("one run has the step `{one}`, and the next has `{other}`"),
         None => match first.iter().zip(&second).find(|(one, other)| one.digest != other.digest) {
             Some((step, _)) => format!("the bytes that are sent differ in the step `{}`", step.diagram.label),
-            None => "a replay differs from the first run".to_owned(),
+            None => REPLAY_DIFFERS.to_owned(),
         },
     }
 }

@@ -11,6 +11,9 @@ const LONGEST_DELAY: Millis = 64_000;
 /// The longest wait for the next timer, unless the user sets a limit.
 const LONGEST_TIMER_WAIT: Millis = 3_600_000;
 
+/// Random runs also try the program's seeds from 1 to this one. A trace must list each as an alternative.
+pub(super) const OTHER_SEEDS: u64 = 1_000;
+
 #[derive(Clone, Debug)]
 pub(super) struct Settings {
     pub(super) deviations: u8,
@@ -26,6 +29,9 @@ pub(super) struct Settings {
     pub(super) steers_tasks: bool,
     pub(super) select_branches: u8,
     pub(super) seed: u64,
+    /// Whether the user has chosen the seed, so that no run has another.
+    pub(super) is_seed_fixed: bool,
+    pub(super) is_fail_stop: bool,
     pub(super) sector_size: usize,
     /// The reading of the clocks at the start of a run.
     pub(super) start: Duration,
@@ -46,6 +52,8 @@ impl Default for Settings {
             steers_tasks: cfg!(tokio_unstable),
             select_branches: 4,
             seed: 0,
+            is_seed_fixed: false,
+            is_fail_stop: false,
             sector_size: 512,
             start: FIRST_START,
         }
@@ -63,6 +71,10 @@ impl Settings {
 
     pub(super) fn longest_timer_wait(&self) -> Millis {
         self.max_delay.unwrap_or(LONGEST_TIMER_WAIT)
+    }
+
+    pub(super) fn tries_other_seeds(&self) -> bool {
+        !self.is_seed_fixed && !self.random_runs.is_empty()
     }
 
     /// The bounds in one line.
@@ -102,6 +114,10 @@ impl Settings {
             threads.to_owned(),
             "the loss of state in statics (they survive a simulated crash)".to_owned(),
         ];
+        if !self.tries_other_seeds() {
+            let reason = if self.is_seed_fixed { "`seed` fixes them" } else { "they need `random_runs`" };
+            untried.push(format!("other random numbers of the program ({reason})"));
+        }
         if self.budget(Fault::PowerCut) > 0 {
             untried.push(format!(
                 "a tear inside a sector of {}; most combinations of over 4 unsynced sectors, or of torn files",

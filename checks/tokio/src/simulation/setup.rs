@@ -4,12 +4,15 @@ use super::settings::Settings;
 use std::panic::Location;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 pub(super) type Main = Pin<Box<dyn Future<Output = ()>>>;
 
 /// All that a run depends on, besides its plan.
 #[derive(Clone)]
 pub(super) struct Subject {
+    /// Tells the runs of this check from those of others in the process.
+    pub(super) id: u64,
     pub(super) setup: Arc<dyn Fn(&mut Setup) + Send + Sync>,
     pub(super) settings: Settings,
     pub(super) stated_at: &'static Location<'static>,
@@ -18,7 +21,9 @@ pub(super) struct Subject {
 impl Subject {
     #[track_caller]
     pub(super) fn new(setup: impl Fn(&mut Setup) + Send + Sync + 'static) -> Subject {
-        Subject { setup: Arc::new(setup), settings: Settings::default(), stated_at: Location::caller() }
+        static COUNT: AtomicU64 = AtomicU64::new(0);
+        let id = COUNT.fetch_add(1, Relaxed);
+        Subject { id, setup: Arc::new(setup), settings: Settings::default(), stated_at: Location::caller() }
     }
 }
 

@@ -1,12 +1,13 @@
 //! Pauses, disk errors, and the faults that a client causes.
 
 use crate::programs::{SECOND, call_once, echo, pause, serve};
-use crate::{Seen, alone, assert_stops, results};
-use quorate_tokio::{Setup, Simulation, cut_power, folder, heal, kill, partition, restart};
+use crate::{Seen, alone, assert_stops, caveats, results};
+use quorate_tokio::{Setup, Simulation, address, cut_power, folder, heal, kill, partition, restart};
 use std::cell::Cell;
 use std::fs::{self, File};
 use std::io::Write;
 use std::rc::Rc;
+use tokio::net::UdpSocket;
 use tokio::time::{Instant, timeout};
 
 #[test]
@@ -155,4 +156,86 @@ fn a_clients_partition_holds_packets_until_it_is_healed() {
         });
     });
     simulation.deviations(1).check();
+}
+
+#[test]
+fn a_deviation_keeps_its_packet_when_a_partition_drops_another() {
+    let program = |sim: &mut Setup, seen: Seen| {
+        for name in ["first", "second"] {
+            let seen = seen.clone();
+            sim.host(name, move || {
+                let seen = seen.clone();
+                async move {
+                    let socket = UdpSocket::bind("0.0.0.0:80").await.unwrap();
+                    socket.recv(&mut [0]).await.unwrap();
+                    seen.add(name);
+                }
+            });
+        }
+        sim.client("app", async {
+            let socket = UdpSocket::bind("0.0.0.0:0").await.unwrap();
+            for name in ["first", "second"] {
+                socket.send_to(b"x", (address(name), 80)).await.unwrap();
+            }
+            pause(SECOND / 2).await;
+            partition("app", "first");
+            pause(SECOND).await;
+        });
+    };
+    assert_eq!(results(|it| it.deviations(3).duplicates(1).max_delay(SECOND), program), ["first", "second"]);
+}
+
+/// A server that calls `stop` if a sync fails, and `then` once it has answered. Its client repeats the request.
+fn stopping_server(stop: fn(), then: fn()) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        fs::write(folder("db").join("log"), "").unwrap();
+        sim.host("db", move || {
+            serve(move |request| {
+                if request == 1 && File::open(folder("db").join("log")).unwrap().sync_all().is_err() {
+                    stop();
+                } else if request == 2 {
+                    then();
+                }
+                request
+            })
+        });
+        sim.client("app", async {
+            for request in [1, 2] {
+                while call_once(request).await.is_err() {
+                    quorate_tokio::reached("a retry");
+                    pause(SECOND).await;
+                }
+            }
+        });
+    });
+    simulation.deviations(1).disk_errors(1)
+}
+
+#[test]
+fn a_server_may_stop_on_purpose_after_a_disk_error() {
+    let stops: [fn(); 4] = [
+        || panic!("cannot sync"),
+        || std::process::abort(),
+        || std::thread::spawn(|| panic!("cannot sync")).join().unwrap(),
+        || drop(tokio::task::spawn_blocking(|| panic!("cannot sync"))),
+    ];
+    for stop in stops {
+        stopping_server(stop, || ()).fails_with("allow that with `fail_stop`").check();
+        assert!(caveats(stopping_server(stop, || ()).fail_stop()).contains("`fail_stop` excuses them"));
+    }
+    stopping_server(stops[0], || ()).fail_stop().sometimes("a retry").check();
+}
+
+#[test]
+fn fail_stop_excuses_no_panic_without_a_disk_error_in_that_process() {
+    let without_error = stopping_server(|| (), || panic!("planted")).fail_stop();
+    let sentence = without_error.fails_with("planted").check().results.remove(0).sentence.unwrap();
+    assert!(!sentence.contains("fail_stop"), "{sentence}");
+
+    let stop = || {
+        fs::write(folder("db").join("dirty"), "").unwrap();
+        panic!("cannot sync");
+    };
+    let after_restart = || assert!(!folder("db").join("dirty").exists(), "a failed recovery");
+    stopping_server(stop, after_restart).fail_stop().fails_with("a failed recovery").check();
 }

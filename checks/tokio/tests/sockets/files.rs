@@ -2,7 +2,7 @@
 
 use crate::programs::{SECOND, call_once, listen, pause};
 use crate::system::sync_dir;
-use crate::{alone, results};
+use crate::{alone, assert_stops, caveats, results};
 use quorate_tokio::{Simulation, folder};
 use std::cell::Cell;
 use std::fs::{self, File};
@@ -11,6 +11,7 @@ use std::os::fd::AsRawFd;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
 use std::rc::Rc;
+use std::sync::Arc;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::task::spawn_blocking;
 
@@ -250,4 +251,32 @@ fn ordinary_file_operations_work_and_the_folder_is_removed() {
     });
     simulation.check();
     assert_eq!(used.try_iter().map(|folder| folder.parent().unwrap().exists()).max(), Some(false));
+}
+
+#[test]
+#[allow(unsafe_code, reason = "calls the C library's `mmap`")]
+fn the_verdict_names_a_file_whose_writes_were_not_seen() {
+    fn map(file: &File, protection: i32, sharing: i32) -> *mut libc::c_void {
+        // SAFETY: the call creates a new mapping.
+        unsafe { libc::mmap(std::ptr::null_mut(), 1, protection, sharing, file.as_raw_fd(), 0) }
+    }
+    let mapping = |is_writable: bool, sharing: i32| {
+        alone(move || async move {
+            fs::write(folder("app").join("table"), "x").unwrap();
+            let file = File::options().read(true).write(is_writable).open(folder("app").join("table"));
+            assert_ne!(map(&file.unwrap(), libc::PROT_READ, sharing), libc::MAP_FAILED);
+        })
+    };
+
+    let named = caveats(mapping(true, libc::MAP_SHARED));
+    assert!(named.contains("writes through the memory map of table on app (they were not seen"), "{named}");
+    assert!(!caveats(mapping(false, libc::MAP_SHARED)).contains("memory map"));
+    assert!(!caveats(mapping(true, libc::MAP_PRIVATE)).contains("memory map"));
+
+    let real = Arc::new(tempfile::NamedTempFile::new().unwrap());
+    let simulation = alone(move || {
+        let real = Arc::clone(&real);
+        async move { assert_eq!(map(real.as_file(), libc::PROT_WRITE, libc::MAP_SHARED), libc::MAP_FAILED) }
+    });
+    assert_stops(simulation, "which is outside the simulation");
 }

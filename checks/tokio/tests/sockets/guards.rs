@@ -9,7 +9,7 @@ use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::sync::{Arc, Barrier};
+use std::sync::{Arc, Barrier, Mutex, mpsc};
 use tempfile::NamedTempFile;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -174,4 +174,31 @@ fn a_wrong_setup_is_named() {
         sim.client("db", async {});
     });
     assert_stops(twins, "two hosts named db");
+}
+
+#[test]
+fn a_host_may_wait_for_a_lock_that_an_outside_thread_holds() {
+    let lock = Arc::new(Mutex::new(()));
+    let (requests, request) = mpsc::channel();
+    let (locked, is_locked) = mpsc::channel();
+    let outsider = std::thread::spawn({
+        let lock = Arc::clone(&lock);
+        move || {
+            let _guard = lock.lock().unwrap();
+            locked.send(()).unwrap();
+            request.recv().unwrap();
+            // It keeps the lock while it is blocked, for longer than the simulation takes to look at it.
+            assert!(request.recv_timeout(SECOND / 10).is_err());
+        }
+    });
+
+    is_locked.recv().unwrap();
+    let is_first_run = Arc::new(std::sync::Once::new());
+    let simulation = alone(move || {
+        is_first_run.call_once(|| requests.send(()).unwrap());
+        let lock = Arc::clone(&lock);
+        async move { drop(lock.lock()) }
+    });
+    simulation.check();
+    outsider.join().unwrap();
 }

@@ -6,6 +6,7 @@
 
 mod cases;
 mod election;
+mod explanations;
 mod faults;
 mod files;
 mod guards;
@@ -13,9 +14,12 @@ mod long_runs;
 mod loopback;
 mod network;
 mod oracle;
+mod pools;
 mod processes;
 mod programs;
+mod runtimes;
 mod statics;
+mod switches;
 mod system;
 mod threads;
 mod verdicts;
@@ -24,6 +28,7 @@ use quorate::registry::{Check, Conclusion, Context, Outcome};
 use quorate_tokio::{Setup, Simulation};
 use std::collections::BTreeSet;
 use std::fmt::Display;
+use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 quorate_tokio::intercept_io!();
@@ -33,13 +38,34 @@ fn outcome(simulation: Simulation) -> Outcome {
     Check::from(simulation).run(&Context { traces: None, ..Context::default() }, "test")
 }
 
+/// Returns the reason why the check stops, which must contain `text`.
 #[track_caller]
-fn assert_stops(simulation: Simulation, text: &str) {
+fn assert_stops(simulation: Simulation, text: &str) -> String {
     let result = outcome(simulation).results.remove(0);
-    assert!(
-        matches!(&result.conclusion, Conclusion::Unsound { why } if why.contains(text)),
-        "{text}: {result:?}"
-    );
+    match &result.conclusion {
+        Conclusion::Unsound { why } if why.contains(text) => why.clone(),
+        _ => panic!("{text}: {result:?}"),
+    }
+}
+
+/// What a check that must pass says it has not tried.
+#[track_caller]
+fn caveats(simulation: Simulation) -> String {
+    Vec::from_iter(simulation.check().caveats()).join("\n")
+}
+
+/// Runs the calling test again in a process of its own, and calls `test` only there.
+fn in_a_new_process(test: impl FnOnce()) {
+    const IS_CHILD: &str = "QUORATE_TOKIO_TEST_CHILD";
+    if std::env::var_os(IS_CHILD).is_some() {
+        return test();
+    }
+
+    let mut child = Command::new(std::env::current_exe().unwrap());
+    child.args(["--exact", std::thread::current().name().unwrap()]).env(IS_CHILD, "1");
+    let output = child.output().unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && text.contains("1 passed"), "{}: {text}", output.status);
 }
 
 /// A simulation of one client.

@@ -1,11 +1,17 @@
 //! Global state outlives runs and crashes, and the program is not blamed for that.
 
 use crate::programs::{SECOND, call_once, echo, pause, serve};
-use crate::threads::blocking;
-use crate::{alone, assert_stops};
-use quorate_tokio::{Simulation, folder};
+use crate::{Seen, alone, assert_stops, caveats, in_a_new_process, results};
+use quorate_tokio::{Setup, Simulation, cut_power, folder, kill, restart};
+use rustix::fs::{FlockOperation, fcntl_lock};
+use rustix::process::{Resource, Rlimit, setrlimit};
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::Write;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering::SeqCst};
-use std::sync::{Arc, LazyLock, Mutex, mpsc};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 use std::thread;
 
 #[test]
@@ -38,25 +44,114 @@ fn a_second_global_logger_stops_the_check_with_a_remedy() {
     alone(move || async move { drop(install()) }).check();
 }
 
-type Pool = mpsc::Sender<mpsc::Sender<()>>;
-
-fn start_pool() -> Pool {
-    let (pool, jobs) = mpsc::channel::<mpsc::Sender<()>>();
-    thread::spawn(|| jobs.into_iter().try_for_each(|done| done.send(())));
-    pool
+/// Opens temporary files, as any later test may, and lets a logger write. Returns what those files then hold.
+fn bystanders(log: impl FnOnce()) -> Vec<u8> {
+    let files = [(); 64].map(|()| tempfile::NamedTempFile::new().unwrap());
+    log();
+    files.iter().flat_map(|file| fs::read(file).unwrap()).collect()
 }
 
-fn use_pool(pool: &Pool) {
-    let (done, result) = mpsc::channel();
-    pool.send(done).unwrap();
-    result.recv().unwrap();
+/// A server that gives a file to `install` at each start. It keeps one of the same name, and another.
+fn logging_server(install: fn(File)) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        sim.blocking_host("db", move || {
+            let open = |name: &str| File::create(folder("db").join(name)).unwrap();
+            install(open("messages"));
+            let _files = [open("messages"), open(&format!("{:08x}.data", fastrand::u32(..)))];
+            thread::park();
+        });
+        sim.client("app", pause(SECOND));
+    });
+    simulation.deviations(1).kills(1).random_runs(0..100)
 }
 
 #[test]
-fn a_global_pool_stops_the_check_with_a_remedy() {
-    static POOL: LazyLock<Pool> = LazyLock::new(start_pool);
-    assert_stops(blocking(|| use_pool(&POOL)), "Give a library a thread pool or a runtime of the host's own");
-    blocking(|| use_pool(&start_pool())).deviations(1).check();
+fn the_file_of_a_global_logger_never_becomes_another_file() {
+    static FIRST: OnceLock<File> = OnceLock::new();
+    static LATEST: Mutex<Option<File>> = Mutex::new(None);
+
+    // The limit is below the number of files that the runs leave open.
+    in_a_new_process(|| {
+        setrlimit(Resource::Nofile, Rlimit { current: Some(128), maximum: Some(128) }).unwrap();
+        logging_server(|file| drop(FIRST.set(file))).check();
+        assert_eq!(bystanders(|| writeln!(FIRST.get().unwrap(), "a line").unwrap()), b"");
+
+        logging_server(|file| drop(LATEST.lock().unwrap().replace(file))).check();
+        logging_server(drop).check();
+        assert_eq!(bystanders(|| writeln!(LATEST.lock().unwrap().take().unwrap(), "a line").unwrap()), b"");
+    });
+}
+
+#[test]
+fn a_later_run_may_log_to_the_file_of_an_earlier_one() {
+    static LOGGER: LazyLock<File> = LazyLock::new(|| File::create(folder("app").join("messages")).unwrap());
+    let caveats = caveats(alone(|| async { writeln!(&*LOGGER, "a line").unwrap() }));
+    assert!(caveats.contains("a file that a static has kept from an earlier run"), "{caveats}");
+}
+
+#[test]
+fn a_crash_frees_a_file_that_a_static_lists_as_locked() {
+    // SQLite keeps such a list, since the locks of `fcntl` do not exclude the threads of one process.
+    static LOCKED: Mutex<BTreeSet<(u64, u64)>> = Mutex::new(BTreeSet::new());
+    fn add_row(path: &Path) {
+        let mut file = File::options().append(true).open(path).unwrap();
+        let key = file.metadata().map(|file| (file.dev(), file.ino())).unwrap();
+        assert!(LOCKED.lock().unwrap().insert(key), "the database is locked");
+        fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive).unwrap();
+        file.write_all(b"row").unwrap();
+        LOCKED.lock().unwrap().remove(&key);
+    }
+
+    // The file has two names, and its new inode is as unsynced as the old one.
+    let program = |sim: &mut Setup, seen: Seen| {
+        let [path, link] = ["data", "link"].map(|name| folder("db").join(name));
+        fs::write(&path, "").and(fs::hard_link(&path, &link)).unwrap();
+        sim.blocking_host("db", move || {
+            add_row(&path);
+            thread::park();
+        });
+        sim.client("app", async move {
+            pause(SECOND).await;
+            kill("db");
+            restart("db");
+            pause(SECOND).await;
+            seen.add(format!("before: {}", fs::read_to_string(&link).unwrap()));
+            cut_power("db");
+            seen.add(format!("after: {}", fs::read_to_string(&link).unwrap()));
+        });
+    };
+    assert_eq!(results(|it| it.deviations(0), program), ["after: ", "before: rowrow"]);
+    results(|it| it.kills(1).power_cuts(1), program);
+}
+
+#[test]
+#[allow(unsafe_code, reason = "locks as C code does")]
+fn no_crash_stops_a_thread_that_holds_a_static_lock_of_c_code() {
+    static mut LOCK: libc::pthread_mutex_t = libc::PTHREAD_MUTEX_INITIALIZER;
+    let program = |sim: &mut Setup, seen: Seen| {
+        sim.blocking_host("db", move || {
+            seen.add(fs::read_dir(folder("db")).unwrap().count());
+            // SAFETY: the mutex is initialised.
+            assert_eq!(
+                unsafe {
+                    libc::pthread_mutex_trylock(&raw mut LOCK) + libc::pthread_mutex_unlock(&raw mut LOCK)
+                },
+                0
+            );
+
+            // SAFETY: likewise, and this thread unlocks it.
+            unsafe { libc::pthread_mutex_lock(&raw mut LOCK) };
+            File::create(folder("db").join("1")).and(File::create(folder("db").join("2"))).unwrap();
+            // SAFETY: this thread holds the mutex.
+            unsafe { libc::pthread_mutex_unlock(&raw mut LOCK) };
+            File::create(folder("db").join("3")).unwrap();
+        });
+        sim.client("app", pause(SECOND));
+    };
+
+    assert_eq!(results(|it| it.kills(1), program), ["0", "2"]);
+    let simulation = Simulation::new(move |sim| program(sim, Seen::default())).deviations(0);
+    assert!(caveats(simulation).contains("while C code holds a static lock"));
 }
 
 #[test]
@@ -89,7 +184,7 @@ fn a_lock_that_a_crashed_thread_holds_is_not_blamed_on_the_program() {
             sim.blocking_host("db", move || {
                 let lock = if is_shared { Arc::clone(&shared) } else { Arc::default() };
                 let _guard = lock.lock().unwrap();
-                std::fs::write(folder("db").join("done"), "").unwrap();
+                fs::write(folder("db").join("done"), "").unwrap();
             });
             sim.client("app", async {
                 while !folder("db").join("done").exists() {

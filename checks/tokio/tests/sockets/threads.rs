@@ -57,7 +57,7 @@ async fn service(syncs: bool) {
     }
 }
 
-fn logging_service(sim: &mut Setup, syncs: bool) {
+pub(crate) fn logging_service(sim: &mut Setup, syncs: bool) {
     fs::write(folder("db").join("log"), "").unwrap();
     sim.blocking_host("db", move || service(syncs));
     sim.blocking_client("app", || {
@@ -99,42 +99,44 @@ fn a_seed_gives_the_same_run_a_hundred_times() {
     for _ in 0..100 {
         simulation.clone().deviations(0).faults(1).random_runs(seed..seed + 1).check();
     }
-    // Each check makes the default run too.
+    // Each check makes the default run too, and a random run with another seed of the program.
     let transcripts = transcripts.0.lock().unwrap();
-    assert!(transcripts.len() <= if cfg!(tokio_unstable) { 5 } else { 2 }, "{transcripts:#?}");
+    assert!(transcripts.len() <= if cfg!(tokio_unstable) { 9 } else { 3 }, "{transcripts:#?}");
+}
+
+/// A thread for each connection increments a count in a file.
+pub(crate) fn racing_counter(is_fixed: bool) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        let file = folder("db").join("count");
+        fs::write(&file, [0]).unwrap();
+        sim.blocking_host("db", move || {
+            let lock = Mutex::new(());
+            let serve = |mut stream: TcpStream| {
+                stream.read_exact(&mut [0])?;
+                let _guard = is_fixed.then(|| lock.lock().unwrap());
+                let count = fs::read(&file)?[0] + 1;
+                File::options().write(true).open(&file)?.write_all(&[count])?;
+                stream.write_all(&[count])
+            };
+            thread::scope(|scope| {
+                for stream in TcpListener::bind("0.0.0.0:80").unwrap().incoming() {
+                    scope.spawn(|| serve(stream?));
+                }
+            });
+        });
+        sim.client("app", async {
+            if let (Ok(one), Ok(other)) = tokio::join!(call_once(0), call_once(0)) {
+                assert_ne!(one, other, "a lost update");
+            }
+        });
+    });
+    simulation.deviations(1).kills(1)
 }
 
 #[test]
 fn threads_for_each_connection_race() {
-    let simulation = |is_fixed: bool| {
-        let simulation = Simulation::new(move |sim| {
-            let file = folder("db").join("count");
-            fs::write(&file, [0]).unwrap();
-            sim.blocking_host("db", move || {
-                let lock = Mutex::new(());
-                let serve = |mut stream: TcpStream| {
-                    stream.read_exact(&mut [0])?;
-                    let _guard = is_fixed.then(|| lock.lock().unwrap());
-                    let count = fs::read(&file)?[0] + 1;
-                    File::options().write(true).open(&file)?.write_all(&[count])?;
-                    stream.write_all(&[count])
-                };
-                thread::scope(|scope| {
-                    for stream in TcpListener::bind("0.0.0.0:80").unwrap().incoming() {
-                        scope.spawn(|| serve(stream?));
-                    }
-                });
-            });
-            sim.client("app", async {
-                if let (Ok(one), Ok(other)) = tokio::join!(call_once(0), call_once(0)) {
-                    assert_ne!(one, other, "a lost update");
-                }
-            });
-        });
-        simulation.deviations(1).kills(1)
-    };
-    simulation(false).fails_with("a lost update").check();
-    simulation(true).check();
+    racing_counter(false).fails_with("a lost update").check();
+    racing_counter(true).check();
 }
 
 #[test]

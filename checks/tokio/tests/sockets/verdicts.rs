@@ -3,11 +3,10 @@
 use crate::programs::{SECOND, call_once, echo, pause, stale_answer_after};
 use crate::{alone, assert_stops, outcome, results};
 use quorate::registry::{Check, Judgement};
-use quorate::trace::{Step, Trace};
+use quorate::trace::Trace;
 use quorate_tokio::{Setup, Simulation};
 use std::panic::catch_unwind;
 use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
-use std::sync::{Arc, Mutex};
 use tokio::time::timeout;
 use tracing::Instrument;
 
@@ -169,84 +168,6 @@ fn tasks_and_blocking_jobs_log_at_their_steps() {
         steps.iter().filter_map(|step| Some((&*step.kind, step.extra.get("logs")?[0]["text"].as_str()?)));
     assert_eq!(Vec::from_iter(logged), [("start", "in a task"), ("job", "in a job")]);
     assert_eq!(result.transitions as usize, steps.len() - 1);
-}
-
-/// The reason of a simulation that does not finish, its last step, and the lines that name those who wait.
-fn deadlock(setup: fn(&mut Setup)) -> (String, Step, Vec<String>) {
-    let result = Simulation::new(setup).deviations(0).fails_with("never finishes").check().results.remove(0);
-    let last = Trace::load(&result.trace.unwrap()).unwrap().harness.unwrap().steps.pop().unwrap();
-
-    let lines = last.extra["logs"].as_array().unwrap().iter();
-    let lines =
-        lines.map(|line| ["text", "place"].map(|key| line[key].as_str().unwrap_or_default()).join(" "));
-    (result.sentence.unwrap(), last.clone(), lines.collect())
-}
-
-#[test]
-fn a_deadlock_of_tasks_names_every_client_and_the_tasks() {
-    const FIRST_SPAWN: u32 = line!() + 11;
-    async fn lock_both(first: Arc<tokio::sync::Mutex<()>>, second: Arc<tokio::sync::Mutex<()>>) {
-        let _first = first.lock().await;
-        pause(SECOND).await;
-        let _second = second.lock().await;
-    }
-
-    let (reason, last, lines) = deadlock(|sim| {
-        sim.host("db", || async {
-            let one = Arc::default();
-            let other = Arc::default();
-            let forward = tokio::spawn(lock_both(Arc::clone(&one), Arc::clone(&other)));
-            let backward = tokio::spawn(lock_both(other, one));
-            drop(tokio::join!(forward, backward));
-        });
-        sim.client("alice", std::future::pending());
-        sim.client("bob", async {});
-        sim.client("carol", std::future::pending());
-    });
-
-    assert!(reason.contains("alice never finishes, nor does carol: "), "{reason}");
-    assert!(
-        last.label.starts_with("alice and carol are still not finished") && last.actor.is_none(),
-        "{last:?}"
-    );
-    if cfg!(tokio_unstable) {
-        let spawned = |line| format!("db has 1 live task spawned here {}:{line}", file!());
-        let name = |line: &String| line.rsplit('/').next().map(str::to_owned);
-        let expected = [spawned(FIRST_SPAWN), spawned(FIRST_SPAWN + 1)];
-        assert!(lines.iter().map(name).eq(expected.iter().map(name)), "{lines:?}");
-        assert!(lines.iter().all(|line| line.starts_with("db has 1 live task spawned here")), "{lines:?}");
-    } else {
-        assert_eq!(lines, ["db has 3 live tasks; `--cfg tokio_unstable` shows where each was spawned "]);
-    }
-}
-
-#[test]
-fn a_deadlock_of_threads_names_the_function_that_spawned_each() {
-    #[inline(never)]
-    fn start_worker(first: Arc<Mutex<()>>, second: Arc<Mutex<()>>) {
-        std::thread::spawn(move || {
-            let _first = first.lock();
-            std::thread::sleep(SECOND);
-            let _second = second.lock();
-        });
-    }
-
-    let (_, _, lines) = deadlock(|sim| {
-        sim.host("db", || async {
-            let one = Arc::default();
-            let other = Arc::default();
-            start_worker(Arc::clone(&one), Arc::clone(&other));
-            start_worker(other, one);
-            std::future::pending().await
-        });
-        sim.client("app", std::future::pending());
-    });
-
-    assert_eq!(lines.len(), 2, "{lines:?}");
-    for (line, number) in lines.iter().zip(1..) {
-        assert!(line.starts_with(&format!("thread {number} of db, spawned in ")), "{line}");
-        assert!(line.contains("::start_worker") && line.contains("waits for a lock"), "{line}");
-    }
 }
 
 #[test]

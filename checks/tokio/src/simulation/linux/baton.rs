@@ -53,7 +53,7 @@ impl Baton {
 
 /// Ends the thread behind the C library's back. Its stack and its thread-local storage are never freed, because
 /// lists of waiters may still point into them.
-fn vanish() -> ! {
+pub(super) fn vanish() -> ! {
     // SAFETY: the calls get writable buffers. The guard pages belong to this thread, which uses them no more.
     unsafe {
         // A process may have only some 65,000 mappings. Without their guards, adjacent stacks count as one.

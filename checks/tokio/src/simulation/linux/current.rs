@@ -1,19 +1,25 @@
 //! The simulation that the current thread belongs to, if any, and the passing of turns.
 
-use super::baton::Baton;
+use super::baton::{Baton, vanish};
 use super::kernel::{Kernel, TEST, ThreadId};
 use super::libraries;
-use super::real::thread_cpu_seconds;
+use super::real::{thread_cpu_seconds, thread_id};
+use crate::simulation::run::Failure;
 use crate::{panics, system};
 use quorate::oracle::Receipt;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 
 /// What the threads of a run have in common.
 pub(super) struct Shared {
     kernel: Mutex<Kernel>,
+    /// The id of the run's check.
+    pub(super) check: u64,
+    /// The real id of the thread that waits for the end of the run.
+    pub(super) supervisor: i32,
     pub(super) receipt: Receipt,
     /// Whether no thread will run any more.
     pub(super) is_over: Mutex<bool>,
@@ -34,9 +40,11 @@ thread_local! {
 }
 
 impl Shared {
-    pub(super) fn new(kernel: Kernel) -> Shared {
+    pub(super) fn new(kernel: Kernel, check: u64) -> Shared {
         Shared {
             kernel: Mutex::new(kernel),
+            check,
+            supervisor: thread_id(),
             receipt: Receipt::default(),
             is_over: Mutex::new(false),
             ending: Condvar::new(),
@@ -50,6 +58,9 @@ impl Shared {
     /// Lets the next thread run. Unless that is the caller, returns the caller's baton.
     fn pass_turn(&self) -> Option<Arc<Baton>> {
         let mut kernel = self.lock();
+        if libraries::has_entered_runtime() {
+            kernel.note_own_runtime();
+        }
         let caller = kernel.threads.running;
         let next = kernel.next_thread();
         if next == Some(caller) {
@@ -59,13 +70,29 @@ impl Shared {
         let other = next.map(|next| Arc::clone(&kernel.threads.all[next].baton));
         drop(kernel);
 
-        if let Some(other) = other {
-            other.give();
-        } else {
-            *self.is_over.lock().unwrap_or_else(PoisonError::into_inner) = true;
-            self.ending.notify_one();
+        match other {
+            Some(other) => other.give(),
+            None => self.end(),
         }
         Some(own)
+    }
+
+    fn end(&self) {
+        *self.is_over.lock().unwrap_or_else(PoisonError::into_inner) = true;
+        self.ending.notify_one();
+    }
+
+    /// Does `work` of the simulation itself. If that panics, the check stops, and the program is not blamed.
+    fn guard<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
+        let result = catch_unwind(AssertUnwindSafe(work));
+        if result.is_err() {
+            let panic = panics::take().unwrap_or_default();
+            let why =
+                format!("quorate-tokio has a defect, and cannot judge the program: it panics at {panic}");
+            self.lock().journal.run.failure = Some(Failure::Unsupported(why));
+            self.end();
+        }
+        result.ok()
     }
 }
 
@@ -73,11 +100,13 @@ impl Drop for Seat {
     fn drop(&mut self) {
         IS_SIMULATED.set(false);
         system::ON_CLOCK.set(None);
-        let mut kernel = self.0.lock();
-        kernel.journal.run.cpu_seconds += thread_cpu_seconds();
-        kernel.end_thread();
-        drop(kernel);
-        self.0.pass_turn();
+        self.0.guard(|| {
+            let mut kernel = self.0.lock();
+            kernel.journal.run.cpu_seconds += thread_cpu_seconds();
+            kernel.end_thread();
+            drop(kernel);
+            self.0.pass_turn();
+        });
     }
 }
 
@@ -110,20 +139,18 @@ pub(super) fn is_simulated() -> bool {
 
 /// Calls `work` if this thread is simulated. The calls that `work` makes reach the real system.
 pub(super) fn unsimulated<T>(work: impl FnOnce(&Arc<Shared>) -> T) -> Option<T> {
-    /// Restores the guards after a panic too, before the program's destructors run.
-    struct Resume;
-
-    impl Drop for Resume {
-        fn drop(&mut self) {
-            IS_SIMULATED.set(true);
-        }
-    }
-
     if !IS_SIMULATED.replace(false) {
         return None;
     }
-    let _resume = Resume;
-    SEAT.try_with(|seat| Some(work(&seat.borrow().as_ref()?.0))).ok()?
+    libraries::repair();
+
+    let result = SEAT.try_with(|seat| {
+        let seat = seat.borrow();
+        let shared = &seat.as_ref()?.0;
+        Some(shared.guard(|| work(shared)).unwrap_or_else(|| vanish()))
+    });
+    IS_SIMULATED.set(true);
+    result.ok()?
 }
 
 /// Like [`unsimulated`], with the kernel.

@@ -1,9 +1,7 @@
 //! Accounts for the threads that runs have abandoned. Their stacks, and all that they own, stay allocated.
 
 use super::libraries;
-use super::real::close_leaked;
 use std::fs;
-use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 
 /// The process is examined whenever this many more threads are abandoned.
@@ -21,12 +19,12 @@ pub(super) fn is_too_much() -> bool {
     IS_TOO_MUCH.load(Relaxed)
 }
 
-/// A run has abandoned `threads`. Its files were below `root`.
-pub(super) fn record(threads: usize, root: Option<&Path>) {
-    if let Some(root) = root {
-        close_files_below(root);
-    }
+pub(super) fn run_out_of_files() {
+    IS_TOO_MUCH.store(true, Relaxed);
+}
 
+/// A run has abandoned `threads`.
+pub(super) fn record(threads: usize) {
     let before = ABANDONED.fetch_add(threads, Relaxed);
     let examination = (before + threads) / INTERVAL;
     if examination == before / INTERVAL {
@@ -46,15 +44,4 @@ pub(super) fn record(threads: usize, root: Option<&Path>) {
 fn kibibytes(file: &str, key: &str) -> Option<u64> {
     let text = fs::read_to_string(file).ok()?;
     text.lines().find_map(|line| line.strip_prefix(key))?.split_whitespace().next()?.parse().ok()
-}
-
-/// Whatever still has a file of the run open will never close it.
-fn close_files_below(root: &Path) {
-    for entry in fs::read_dir("/proc/self/fd").into_iter().flatten().flatten() {
-        if fs::read_link(entry.path()).is_ok_and(|target| target.starts_with(root))
-            && let Ok(fd) = entry.file_name().to_string_lossy().parse()
-        {
-            close_leaked(fd);
-        }
-    }
 }

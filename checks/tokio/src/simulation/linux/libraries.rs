@@ -1,7 +1,7 @@
 //! Resets the state of common libraries that would differ between runs, and that their users cannot set.
 //!
 //! * fastrand seeds each thread's generator with the thread's id.
-//! * parking_lot hands a lock over fairly whenever a deadline in a global table has passed.
+//! * parking_lot, before 0.13, hands a lock over fairly whenever a deadline in a global table has passed.
 //! * tokio seeds the generator behind `select!` and `watch` from a global counter, whenever a runtime is entered.
 
 #![allow(unsafe_code, reason = "finds and overwrites a thread-local generator, and calls `parking_lot_core`")]
@@ -26,6 +26,7 @@ static GENERATOR_OFFSET: OnceLock<isize> = OnceLock::new();
 thread_local! {
     /// The state of tokio's generator at the last look.
     static EXPECTED: Cell<[u32; 2]> = const { Cell::new([0; 2]) };
+    static HAS_ENTERED_RUNTIME: Cell<bool> = const { Cell::new(false) };
     static FASTRAND_SEED: Cell<Option<u64>> = const { Cell::new(None) };
 }
 
@@ -38,7 +39,7 @@ pub(super) fn prepare_thread(seed: u64, job: Job, enter: impl FnOnce()) {
     draw();
     EXPECTED.set([seed as u32, (seed >> 32) as u32]);
     reseed_tokio();
-    // A runtime reads the clock when it begins to poll. Those of the simulation are seeded by their supervisor.
+    // The runtimes of the simulation are seeded by their supervisor.
     if job != Job::Runtime {
         system::ON_CLOCK.set(Some(correct_tokio));
     }
@@ -124,6 +125,19 @@ pub(super) fn reseed_tokio() {
     unsafe { generator.write_volatile(EXPECTED.get()) };
 }
 
+/// Must precede every intercepted call. Between tokio's seeding and its first poll, a thread reads the clock or
+/// registers the destructor of its parker.
+pub(super) fn repair() {
+    if let Some(correct) = system::ON_CLOCK.get() {
+        correct();
+    }
+}
+
+/// Whether this thread may have entered a runtime whose tasks the simulation does not steer.
+pub(super) fn has_entered_runtime() -> bool {
+    HAS_ENTERED_RUNTIME.get() || GENERATOR_OFFSET.get().is_none()
+}
+
 /// Replaces a seed that tokio has set. Otherwise it changes nothing, so it does not matter how often it is called.
 fn correct_tokio() {
     let Some(generator) = generator() else { return };
@@ -136,5 +150,6 @@ fn correct_tokio() {
         }
         state = successor(state);
     }
+    HAS_ENTERED_RUNTIME.set(true);
     reseed_tokio();
 }

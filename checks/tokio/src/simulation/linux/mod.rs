@@ -4,13 +4,18 @@
 //! it, on the threads that `current` marks. These are real threads, which pass a `baton`, so only one is awake at any
 //! moment. Whichever gives up its turn takes the kernel's events until one needs a thread. `scheduler` starts and
 //! ends the run, and `process` is the main thread of a host.
+//!
+//! Runs share their process. `leaks`, `leftovers` and `lost` follow the memory, the files and the threads that they leave
+//! behind, `libraries` resets global state, and `outsiders` deals with the other threads of the test program.
 
 mod baton;
 pub mod calls;
 mod current;
 mod kernel;
 mod leaks;
+mod leftovers;
 mod libraries;
+mod lost;
 mod outsiders;
 mod process;
 mod real;

@@ -3,10 +3,16 @@
 //! They share locks with it, such as those of standard output and of lazy statics. If a simulated thread gave up its
 //! turn over such a lock, the run would depend on their timing. So a thread first waits for real on a lock in a
 //! static, while any thread that could hold it is at work. If one still wakes a simulated thread, the run is repeated.
+//!
+//! A run without threads of its own may also be waiting for such a thread on purpose. It waits for real for as long as
+//! one could still wake it.
 
+use super::current::Shared;
 use super::kernel::{Futex, Kernel};
-use super::real::{cpu_seconds_of, futex_value, thread_id};
+use super::real::{cpu_seconds_of, has_changed, real_seconds, thread_id, wait_on};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// A thread that has had this much processor time has left any short critical section.
@@ -15,6 +21,37 @@ const CRITICAL_SECONDS: f64 = 0.001;
 /// The wait for other threads ends after this many naps, even if one of them never gets a processor.
 const MAX_NAPS: u32 = 20_000;
 const NAP: Duration = Duration::from_micros(250);
+
+/// The time between two looks at the threads that could end a wait.
+const LOOK_INTERVAL: Duration = Duration::from_millis(5);
+
+struct Checks {
+    /// The runs in progress, by their supervisors.
+    running: BTreeMap<i32, Arc<Shared>>,
+    /// The checks that have once waited for the whole `stall_limit`, and do not wait again.
+    impatient: BTreeSet<u64>,
+}
+
+fn checks() -> MutexGuard<'static, Checks> {
+    static CHECKS: Mutex<Checks> =
+        Mutex::new(Checks { running: BTreeMap::new(), impatient: BTreeSet::new() });
+    CHECKS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Calls `supervise`. Meanwhile, the threads of that run are known to belong to a simulation.
+pub(super) fn during_run<T>(shared: &Arc<Shared>, supervise: impl FnOnce() -> T) -> T {
+    checks().running.insert(shared.supervisor, Arc::clone(shared));
+    let result = supervise();
+    checks().running.remove(&shared.supervisor);
+    result
+}
+
+fn other_threads() -> impl Iterator<Item = i32> {
+    let entries = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
+    entries
+        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+        .filter(|thread| *thread != thread_id())
+}
 
 fn task_file(thread: i32, name: &str) -> Option<String> {
     fs::read_to_string(format!("/proc/self/task/{thread}/{name}")).ok()
@@ -28,9 +65,7 @@ fn is_at_work(thread: i32) -> bool {
 
 /// Waits until `is_done`, or until each other thread has slept or worked for a while. Returns `is_done`.
 pub(super) fn wait_until(is_done: impl Fn() -> bool) -> bool {
-    let threads = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
-    let threads = threads.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let busy = threads.filter(|thread| *thread != thread_id() && is_at_work(*thread));
+    let busy = other_threads().filter(|thread| is_at_work(*thread));
     let mut busy = Vec::from_iter(busy.map(|thread| (thread, cpu_seconds_of(thread))));
 
     for _ in 0..MAX_NAPS {
@@ -45,17 +80,68 @@ pub(super) fn wait_until(is_done: impl Fn() -> bool) -> bool {
     is_done()
 }
 
+/// Waits on `futex` for real, until no thread outside the run can end that wait, or for the `stall_limit`. Returns
+/// whether one has ended it.
+pub(super) fn wait_for_outsider(shared: &Shared, futex: &Futex, is_private: bool) -> bool {
+    if checks().impatient.contains(&shared.check) {
+        return false;
+    }
+
+    let started = real_seconds();
+    let limit = shared.lock().settings.stall_limit;
+    let mut earlier = None;
+    while real_seconds() - started < limit.as_secs_f64() {
+        if wait_on(futex, is_private, LOOK_INTERVAL) {
+            return true;
+        }
+        // One look takes time, in which a thread could wake another and fall asleep itself.
+        let times = times_if_all_blocked(shared, futex);
+        if times.is_some() && times == earlier {
+            return false;
+        }
+        earlier = times;
+    }
+
+    checks().impatient.insert(shared.check);
+    shared.lock().journal.run.features.has_waited_in_vain = true;
+    false
+}
+
+/// The processor time of each thread that could reach `futex`, if none of them will continue by itself.
+fn times_if_all_blocked(shared: &Shared, futex: &Futex) -> Option<Vec<(i32, f64)>> {
+    // Runs share nothing but statics.
+    let mut unrelated = BTreeSet::from([shared.supervisor]);
+    if !futex.is_static {
+        let runs = Vec::from_iter(checks().running.values().cloned());
+        for run in runs {
+            unrelated.insert(run.supervisor);
+            unrelated.extend(run.lock().threads.all.iter().map(|thread| thread.system_id));
+        }
+    }
+
+    let outsiders = other_threads().filter(|thread| !unrelated.contains(thread));
+    outsiders.map(|thread| is_blocked(thread).then(|| (thread, cpu_seconds_of(thread)))).collect()
+}
+
+/// Whether the thread waits on a futex without a timeout. That of libtest's main thread only reports slow tests.
+fn is_blocked(thread: i32) -> bool {
+    let call = task_file(thread, "syscall").unwrap_or_default();
+    let [number, _, _, _, timeout, ..] = Vec::from_iter(call.split(' '))[..] else { return false };
+    number.parse() == Ok(libc::SYS_futex)
+        && (timeout == "0x0" || thread.cast_unsigned() == std::process::id())
+}
+
 /// Marks the run if a thread still waits on a word that has changed. A simulated thread would have woken it.
 pub(super) fn detect_disturbance(kernel: &mut Kernel) {
     // The state of a read-write lock also changes without a wake. Its high bits are set while threads wait.
     let is_telling = |futex: &Futex| !futex.was_passed && (futex.value < 1 << 30 || futex.value == u32::MAX);
     let waits =
         Vec::from_iter(kernel.threads.all.iter().filter_map(|thread| thread.futex()).filter(is_telling));
-    let has_changed = || waits.iter().any(|futex| futex_value(futex) != futex.value);
+    let any_has_changed = || waits.iter().any(has_changed);
 
     let is_suspect = kernel.journal.run.failure.is_some() || kernel.journal.has_unused_choices();
     kernel.journal.run.is_disturbed |=
-        if is_suspect && !waits.is_empty() { wait_until(has_changed) } else { has_changed() };
+        if is_suspect && !waits.is_empty() { wait_until(any_has_changed) } else { any_has_changed() };
 }
 
 /// What a thread that keeps its turn is doing.

@@ -11,7 +11,7 @@ use super::kernel::{Interruption, Job, Kernel};
 use super::libraries;
 use crate::history::hash;
 use crate::runtime::seeded_builder;
-use crate::simulation::run::{Failure, HostId};
+use crate::simulation::run::{FOREVER, Failure, HostId};
 use crate::simulation::setup::{Main, Program};
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -105,8 +105,8 @@ impl Process {
         let mut builder = seeded_builder(seed);
         builder.enable_io().enable_time().event_interval(1).max_io_events_per_tick(64);
         builder.on_thread_park(|| kernel(|kernel| kernel.turns.is_parking = true));
-        // An idle thread of the pool would otherwise add a timer to the program's.
-        builder.thread_keep_alive(Duration::MAX).thread_name_fn(|| {
+        // The kernel knows an idle thread of the pool by this timeout, and adds no timer for it.
+        builder.thread_keep_alive(Duration::from_millis(FOREVER)).thread_name_fn(|| {
             try_kernel(|kernel| kernel.threads.next_job = Job::Pool);
             "blocking".to_owned()
         });

@@ -7,6 +7,7 @@ use libc::{Elf64_Phdr, dl_phdr_info};
 use std::ffi::c_void;
 use std::ptr::{slice_from_raw_parts_mut, with_exposed_provenance_mut};
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
+use std::time::Duration;
 
 pub(super) fn thread_id() -> i32 {
     // SAFETY: the call takes no pointer.
@@ -18,6 +19,11 @@ fn seconds_on(clock: i32) -> f64 {
     // SAFETY: `time` is writable. The function `clock_gettime` would return virtual time.
     unsafe { libc::syscall(libc::SYS_clock_gettime, clock, &raw mut time) };
     time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
+}
+
+/// `Instant` is virtual on a thread of a run.
+pub(super) fn real_seconds() -> f64 {
+    seconds_on(libc::CLOCK_MONOTONIC)
 }
 
 pub(super) fn thread_cpu_seconds() -> f64 {
@@ -46,6 +52,19 @@ pub(super) fn stay_on_this_processor() {
 pub(super) fn close_leaked(fd: i32) {
     // SAFETY: nothing uses the descriptor any more.
     unsafe { libc::close(fd) };
+}
+
+/// Raises the limit on open files if it is below `count`. Returns whether that is possible.
+pub(super) fn make_room_for_files(count: u64) -> bool {
+    let mut limit = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
+    // SAFETY: the limit is readable and writable.
+    unsafe {
+        if libc::getrlimit(libc::RLIMIT_NOFILE, &raw mut limit) == 0 && limit.rlim_cur < count {
+            limit.rlim_cur = limit.rlim_max;
+            return limit.rlim_max >= count && libc::setrlimit(libc::RLIMIT_NOFILE, &raw const limit) == 0;
+        }
+    }
+    true
 }
 
 /// Whether the address is in the image of the program or of a library.
@@ -105,8 +124,22 @@ pub(super) fn static_words(function: *const ()) -> Vec<*mut [usize]> {
     blocks
 }
 
-/// The current value of the word on which a thread of the run waits.
-pub(super) fn futex_value(futex: &Futex) -> u32 {
-    // SAFETY: the waiter is still in its call, and has promised that the word is valid.
-    unsafe { AtomicU32::from_ptr(with_exposed_provenance_mut(futex.address)) }.load(SeqCst)
+/// The current value of a word on which a thread of the run waits, or which it has just woken.
+pub(super) fn word_at(address: usize) -> u32 {
+    // SAFETY: that thread is still in its call, and has promised that the word is valid.
+    unsafe { AtomicU32::from_ptr(with_exposed_provenance_mut(address)) }.load(SeqCst)
+}
+
+pub(super) fn has_changed(futex: &Futex) -> bool {
+    word_at(futex.address) != futex.value
+}
+
+/// Waits on the word for real, for less than a second. Returns whether a wake or a change has ended the wait.
+pub(super) fn wait_on(futex: &Futex, is_private: bool, timeout: Duration) -> bool {
+    let operation = libc::FUTEX_WAIT | if is_private { libc::FUTEX_PRIVATE_FLAG } else { 0 };
+    let timeout = libc::timespec { tv_sec: 0, tv_nsec: timeout.subsec_nanos().into() };
+    // SAFETY: the word is valid, and so is the timeout.
+    let result =
+        unsafe { libc::syscall(libc::SYS_futex, futex.address, operation, futex.value, &raw const timeout) };
+    result == 0 || has_changed(futex)
 }

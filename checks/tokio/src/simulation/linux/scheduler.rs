@@ -4,7 +4,7 @@ use super::current::{self, Shared, kernel};
 use super::kernel::{Kernel, TEST};
 use super::process::{Image, STACK_BYTES};
 use super::real::{cpu_seconds_of, stay_on_this_processor, thread_id};
-use super::{leaks, libraries, outsiders};
+use super::{leaks, leftovers, libraries, lost, outsiders};
 use crate::panics;
 use crate::simulation::guide::Guide;
 use crate::simulation::run::{Choice, Detail, Failure, HostId, Run};
@@ -19,9 +19,9 @@ const ATTEMPTS: usize = 4;
 pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail, guide: Option<&Guide>) -> Run {
     let mut run = Run::default();
     for _ in 0..ATTEMPTS {
-        let shared =
-            Arc::new(Shared::new(Kernel::new(subject.settings.clone(), plan, detail, guide.cloned())));
-        run = supervise(subject, &shared);
+        let kernel = Kernel::new(subject.settings.clone(), plan, detail, guide.cloned());
+        let shared = Arc::new(Shared::new(kernel, subject.id));
+        run = outsiders::during_run(&shared, || supervise(subject, &shared));
         if run.failure.is_some() {
             shared.receipt.sign();
         }
@@ -47,7 +47,7 @@ fn supervise(subject: &Subject, shared: &Arc<Shared>) -> Run {
     let thread = thread.expect("expected to start the thread of a run");
 
     let limit = subject.settings.stall_limit;
-    let mut progress = 0;
+    let mut earlier = (0, 0);
     loop {
         let is_over = shared.is_over.lock().unwrap_or_else(PoisonError::into_inner);
         let waited = shared.ending.wait_timeout_while(is_over, limit, |is_over| !*is_over);
@@ -56,7 +56,8 @@ fn supervise(subject: &Subject, shared: &Arc<Shared>) -> Run {
         }
 
         let mut kernel = shared.lock();
-        if std::mem::replace(&mut progress, kernel.progress) == kernel.progress {
+        let activity = (kernel.progress, kernel.outside_waits);
+        if std::mem::replace(&mut earlier, activity) == activity && !kernel.awaits_outsider {
             // A thread cannot be stopped from outside. It stays behind, up to its next call.
             let deed = outsiders::describe_stall(kernel.threads.current().system_id);
             kernel.stop_check(
@@ -71,14 +72,14 @@ fn supervise(subject: &Subject, shared: &Arc<Shared>) -> Run {
     let empty = Kernel::new(subject.settings.clone(), &[], Detail::Verdict, None);
     let kernel = std::mem::replace(&mut *shared.lock(), empty);
     if kernel.threads.all[TEST].has_ended() && thread.join().is_err() {
-        conclude(kernel);
+        conclude(kernel, subject.id);
         return Run::failed(Failure::Unsupported("a destructor panicked at the end of a run".to_owned()));
     }
-    conclude(kernel)
+    conclude(kernel, subject.id)
 }
 
 /// Abandons the threads that have not ended, and frees what can be freed.
-fn conclude(mut kernel: Kernel) -> Run {
+fn conclude(mut kernel: Kernel, check: u64) -> Run {
     let mut abandoned = 0;
     for thread in kernel.threads.all.iter().filter(|thread| !thread.has_ended()) {
         kernel.journal.run.cpu_seconds += cpu_seconds_of(thread.system_id);
@@ -86,10 +87,22 @@ fn conclude(mut kernel: Kernel) -> Run {
         abandoned += 1;
     }
 
-    let root = kernel.disks.root().map(ToOwned::to_owned);
+    for (thread, futex) in kernel.stopped_threads() {
+        if let Some(futex) = futex {
+            lost::remember(futex.address, futex.value, thread.clone());
+        }
+        kernel.journal.run.stopped.push(thread);
+    }
+
+    leftovers::keep(&kernel.disks.inherited);
+    let may_leave_files = abandoned > 0 || !kernel.disks.open.is_empty();
+    let root = kernel.disks.root().filter(|_| may_leave_files).map(ToOwned::to_owned);
     let run = kernel.take_run();
+    if root.is_some_and(|root| !leftovers::retire(check, &root)) {
+        leaks::run_out_of_files();
+    }
     if abandoned > 0 {
-        leaks::record(abandoned, root.as_deref());
+        leaks::record(abandoned);
     }
     run
 }

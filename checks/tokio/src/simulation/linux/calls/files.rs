@@ -1,7 +1,8 @@
 //! The arguments of calls on files. `real` is the C library's own function.
 
-use super::{Reply, done, from_c, or_pretend, unmodelled};
-use crate::simulation::linux::kernel::{DEAD, Errno, Kernel, path_of};
+use super::{Reply, done, from_c, or_pretend, simulate, unmodelled};
+use crate::simulation::linux::current::{is_simulated, try_kernel};
+use crate::simulation::linux::kernel::{Access, DEAD, Errno, Kernel, path_of};
 use libc::{AT_FDCWD, c_char, c_int};
 use std::ffi::{CStr, OsStr};
 use std::fs::File;
@@ -33,7 +34,7 @@ pub(super) unsafe fn here(path: *const c_char) -> Result<PathBuf, Errno> {
 
 pub(super) fn open(kernel: &mut Kernel, path: PathBuf, flags: c_int, real: &dyn Fn() -> Reply) -> Reply {
     match kernel.open_to_write(path, flags & libc::O_TRUNC != 0) {
-        Ok(()) => real(),
+        Ok(()) => real().inspect(|fd| kernel.disks.open.extend([*fd as c_int])),
         Err(DEAD) if kernel.may_pretend() => {
             let sink = File::options().read(true).write(true).open("/dev/null").map_err(|_| DEAD)?;
             Ok(sink.into_raw_fd() as usize)
@@ -47,7 +48,12 @@ pub(super) fn create_directory(kernel: &mut Kernel, path: PathBuf, real: &dyn Fn
 }
 
 /// A change of directory entries.
-pub(super) fn name(kernel: &mut Kernel, verb: &str, paths: &[PathBuf], real: &dyn Fn() -> Reply) -> Reply {
+pub(super) fn name(
+    kernel: &mut Kernel,
+    verb: &'static str,
+    paths: &[PathBuf],
+    real: &dyn Fn() -> Reply,
+) -> Reply {
     or_pretend(kernel, 0, |kernel| kernel.change(verb, paths).and_then(|()| real()))
 }
 
@@ -81,7 +87,7 @@ pub(super) fn alter(
     })
 }
 
-pub(super) fn change(kernel: &mut Kernel, verb: &str, fd: c_int, real: &dyn Fn() -> Reply) -> Reply {
+pub(super) fn change(kernel: &mut Kernel, verb: &'static str, fd: c_int, real: &dyn Fn() -> Reply) -> Reply {
     or_pretend(kernel, 0, |kernel| kernel.change_open_file(verb, fd).and_then(|()| real()))
 }
 
@@ -100,7 +106,7 @@ pub(super) fn allocate(kernel: &mut Kernel, fd: c_int, mode: c_int, offset: i64,
         kernel.change_open_file("resizes", fd)?;
         let size = path_of(fd).metadata().map_err(|_| libc::EBADF)?.len();
         match mode & !libc::FALLOC_FL_KEEP_SIZE {
-            0 if kernel.has_full_disk() => Err(libc::ENOSPC),
+            0 if kernel.has_full_disk() => Err(kernel.disk_error(libc::ENOSPC)),
             // SAFETY: the call takes no pointer.
             0 if mode == 0 && end.cast_unsigned() > size => {
                 from_c(unsafe { libc::ftruncate(fd, end) } as usize)
@@ -133,7 +139,8 @@ pub(super) fn write_with(
     let start = u64::try_from(offset.unwrap_or(position)).ok().filter(|_| flags & libc::O_APPEND == 0);
 
     or_pretend(kernel, length, |kernel| {
-        let written = from_c(real(kernel.write_file(fd, start, length)?).cast_unsigned())?;
+        let Some(admitted) = kernel.write_file(fd, start, length)? else { return Ok(length) };
+        let written = from_c(real(admitted).cast_unsigned())?;
         if flags & libc::O_DSYNC != 0 {
             kernel.sync(fd, true)?;
         }
@@ -149,6 +156,34 @@ pub(super) fn write(kernel: &mut Kernel, fd: c_int, offset: Option<i64>, bytes: 
             None => libc::write(fd, bytes.as_ptr().cast(), count),
         }
     })
+}
+
+/// Precedes the real call, which may block on a pipe, and so must be made outside the kernel.
+pub(super) fn before_read(fd: c_int, access: Access) {
+    if is_simulated() && fd > libc::STDERR_FILENO && !Kernel::is_simulated(fd) {
+        simulate(&mut |kernel| kernel.before_read(fd, access).map(done));
+    }
+}
+
+/// Precedes the real `fcntl`, which may block too.
+pub(super) fn before_control(fd: c_int, command: c_int) {
+    match command {
+        _ if Kernel::is_simulated(fd) => None,
+        libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => try_kernel(|kernel| kernel.duplicate_file(fd)),
+        libc::F_SETLK | libc::F_SETLKW | libc::F_OFD_SETLK | libc::F_OFD_SETLKW => {
+            try_kernel(|kernel| kernel.lock_range(fd))
+        }
+        _ => None,
+    };
+}
+
+/// Whether a call of `mmap` may let the program change a file.
+pub(super) fn may_write_through(fd: c_int, flags: c_int) -> bool {
+    let is_shared_file = fd >= 0 && flags & libc::MAP_SHARED != 0 && flags & libc::MAP_ANONYMOUS == 0;
+    // SAFETY: the call takes no pointer. A later `mprotect` may allow what the descriptor allows.
+    is_shared_file
+        && !Kernel::is_simulated(fd)
+        && unsafe { libc::fcntl(fd, libc::F_GETFL) } & libc::O_ACCMODE == libc::O_RDWR
 }
 
 /// How many of `count` bytes a copy from `source` can take. Callers often ask for far more than there are.

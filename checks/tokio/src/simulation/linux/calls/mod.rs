@@ -1,10 +1,11 @@
 //! The thin, unsafe layer between the C library's interface and the simulated kernel.
 //!
 //! `table` lists the functions that `intercept_io!` defines. `sockets`, `files`, `threads` and `process` convert
-//! their arguments. Every `unsafe fn` here requires what the C function requires of the same arguments.
+//! their arguments, and `c_locks` follows the mutexes of C code. Every `unsafe fn` here requires what the C function requires of the same arguments.
 
 #![allow(unsafe_code, reason = "stands in for C functions, in a program that invokes `intercept_io!`")]
 
+mod c_locks;
 mod files;
 mod process;
 mod sockets;
@@ -53,7 +54,7 @@ fn from_c(value: usize) -> Reply {
 /// The result of `handler` as a C function returns it. The handler is repeated after each wait.
 fn simulate(handler: &mut dyn FnMut(&mut Kernel) -> Reply) -> usize {
     let mut reply = try_kernel(|kernel| {
-        kernel.begin_call();
+        kernel.begin_call(c_locks::holds_static());
         handler(kernel)
     });
     while reply == Some(Err(WAIT)) {

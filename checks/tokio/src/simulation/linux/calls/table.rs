@@ -7,10 +7,10 @@
 use super::files::{self, at, here, is_writing_mode, may_change};
 use super::process::{self, NO_PROCESS};
 use super::sockets::{self, gather, load_optional, one, receive, store};
-use super::{Reply, done, from_c, or_pretend, original, simulate, slice, threads, unmodelled};
+use super::{Reply, c_locks, done, from_c, or_pretend, original, simulate, slice, threads, unmodelled};
 use crate::simulation::linux::current::{is_simulated, unsimulated, wake_supervisor};
-use crate::simulation::linux::kernel::{DEAD, Kernel, WAIT};
-use crate::simulation::linux::libraries::seed_fastrand;
+use crate::simulation::linux::kernel::{Access, DEAD, Kernel, WAIT};
+use crate::simulation::linux::libraries::{repair, seed_fastrand};
 use libc::{addrinfo, c_char, epoll_event, iovec, msghdr, pollfd, timespec};
 use std::ffi::c_void;
 use std::ptr::{null, null_mut};
@@ -111,6 +111,20 @@ functions! { kernel, real, call;
             seed_fastrand();
         }
     }, if false => real();
+    // Rust calls this when a thread first uses a thread-local value that has a destructor.
+    [__cxa_thread_atexit_impl](destructor: usize, value: usize, image: usize) -> i32, first {
+        repair();
+    }, if false => real();
+    [pthread_mutex_lock](mutex: usize) -> i32, first {
+        if is_simulated() {
+            c_locks::acquire(mutex);
+        }
+    }, if false => real();
+    [pthread_mutex_unlock](mutex: usize) -> i32, first {
+        if is_simulated() {
+            c_locks::release(mutex);
+        }
+    }, if false => real();
     [sched_yield]() -> i32 => kernel.spin().map(done);
     [sched_getaffinity](process: i32, size: usize, set: *mut u8) -> i32 => threads::report_processors(size, set);
     [nanosleep](time: *const timespec, left: *mut timespec) -> i32 => threads::sleep(kernel, &*time, false);
@@ -189,10 +203,12 @@ functions! { kernel, real, call;
         Ok(sockets::look_up(kernel, name, port, hints.as_ref(), to) as usize);
 
     // Sockets or files.
-    [read](fd: i32, to: *mut u8, count: usize) -> isize, if Kernel::is_simulated(fd) =>
-        Ok(receive(kernel, fd, &one(to, count), 0)?.length);
-    [readv](fd: i32, parts: *const iovec, count: i32) -> isize, if Kernel::is_simulated(fd) =>
-        Ok(receive(kernel, fd, slice(parts, count as usize), 0)?.length);
+    [read](fd: i32, to: *mut u8, count: usize) -> isize, first {
+        files::before_read(fd, Access::Read);
+    }, if Kernel::is_simulated(fd) => Ok(receive(kernel, fd, &one(to, count), 0)?.length);
+    [readv](fd: i32, parts: *const iovec, count: i32) -> isize, first {
+        files::before_read(fd, Access::Read);
+    }, if Kernel::is_simulated(fd) => Ok(receive(kernel, fd, slice(parts, count as usize), 0)?.length);
     [write](fd: i32, from: *const u8, count: usize) -> isize, if fd > libc::STDERR_FILENO =>
         match Kernel::is_simulated(fd) {
             true => sockets::send(kernel, fd, slice(from, count), 0, None),
@@ -204,12 +220,15 @@ functions! { kernel, real, call;
             false => files::write(kernel, fd, None, &gather(parts, count as usize)),
         };
     [close](fd: i32) -> i32 => files::close(kernel, fd, real);
-    [dup](fd: i32) -> i32, if Kernel::is_simulated(fd) => kernel.duplicate(fd);
+    [dup](fd: i32) -> i32, first {
+        files::before_control(fd, libc::F_DUPFD);
+    }, if Kernel::is_simulated(fd) => kernel.duplicate(fd);
     [fcntl, fcntl64](fd: i32, command: i32, value: usize) -> i32, first {
         // A debug build asks this before each `close`, on any thread, and aborts if it fails.
         if Kernel::is_simulated(fd) && command == libc::F_GETFD {
             return libc::FD_CLOEXEC;
         }
+        files::before_control(fd, command);
     }, if (Kernel::is_simulated(fd) || sockets::duplicates_unix_socket(fd, command)) =>
         sockets::fcntl(kernel, fd, command, value);
     [ioctl](fd: i32, request: u64, value: *mut i32) -> i32, if Kernel::is_simulated(fd) => match request {
@@ -223,6 +242,15 @@ functions! { kernel, real, call;
     [openat, openat64](base: i32, path: *const c_char, flags: i32, mode: u32) -> i32, if may_change(flags) =>
         files::open(kernel, at(base, path)?, flags, real);
     [creat, creat64](path: *const c_char, mode: u32) -> i32 => files::open(kernel, here(path)?, libc::O_TRUNC, real);
+    [pread, pread64, preadv, preadv64](fd: i32, to: usize, count: usize, offset: i64) -> isize, first {
+        files::before_read(fd, Access::ReadAt);
+    }, if false => real();
+    [lseek, lseek64](fd: i32, offset: i64, whence: i32) -> i64, first {
+        files::before_read(fd, Access::Seek);
+    }, if false => real();
+    [mmap, mmap64](start: usize, length: usize, protection: i32, flags: i32, fd: i32, offset: i64) -> usize,
+        if files::may_write_through(fd, flags) =>
+        kernel.map_file(fd, protection & libc::PROT_WRITE != 0).and_then(|()| real());
     [pwrite, pwrite64](fd: i32, from: *const u8, count: usize, offset: i64) -> isize =>
         files::write(kernel, fd, Some(offset), slice(from, count));
     [pwritev, pwritev64](fd: i32, parts: *const iovec, count: i32, offset: i64) -> isize =>

@@ -1,17 +1,18 @@
 //! Starts threads, and turns their waits into waits of the kernel.
 
-use super::{Reply, from_c, simulate, unmodelled};
+use super::{Reply, c_locks, from_c, simulate, unmodelled};
 use crate::simulation::linux::baton::Baton;
 use crate::simulation::linux::current::{self, Shared, kernel, unsimulated};
-use crate::simulation::linux::kernel::{Blocker, Errno, Futex, Kernel, ThreadId, WAIT};
-use crate::simulation::linux::outsiders;
-use crate::simulation::linux::real::{futex_value, is_static, thread_id};
+use crate::simulation::linux::kernel::{Errno, Futex, Kernel, ThreadId, WAIT};
+use crate::simulation::linux::real::{has_changed, is_static, thread_id};
+use crate::simulation::linux::{lost, outsiders};
 use crate::simulation::millis;
 use crate::simulation::run::Millis;
 use libc::{FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET, timespec};
 use std::ffi::c_void;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::runtime::Handle;
 
 /// Pools get their size from the number of processors, so every machine must report the same.
 const PROCESSORS: u8 = 0b11;
@@ -43,8 +44,11 @@ pub(super) unsafe fn create(
     argument: *mut u8,
 ) -> i32 {
     let handle = handle.cast::<libc::pthread_t>();
+    // A new runtime starts its workers from within its own context.
+    let workers = Handle::try_current().map_or(0, |runtime| runtime.metrics().num_workers());
     let code = unsimulated(|shared| {
         let mut kernel = shared.lock();
+        kernel.note_workers(workers);
         let id = kernel.add_thread();
         let baton = Arc::clone(&kernel.threads.all[id].baton);
         // SAFETY: the caller passes a start function and a writable handle. The new thread frees `start`.
@@ -67,7 +71,11 @@ pub(super) unsafe fn create(
 }
 
 fn offer_turn(when: &str) {
-    if kernel(|kernel| kernel.thread_point(when)) == Err(WAIT) {
+    let result = kernel(|kernel| {
+        kernel.threads.current_mut().holds_static_lock = c_locks::holds_static();
+        kernel.thread_point(when)
+    });
+    if result == Err(WAIT) {
         current::switch();
     }
 }
@@ -111,7 +119,7 @@ pub(super) unsafe fn futex(
         FUTEX_WAKE | FUTEX_WAKE_BITSET => {
             // Threads outside the run may wait on the same word.
             let outside = from_c(real()).unwrap_or(0);
-            let inside = kernel(|kernel| kernel.wake_futex(address, value as usize));
+            let inside = kernel(|kernel| wake(kernel, address, value as usize));
             if inside > 0 {
                 offer_turn("after it wakes a thread");
             }
@@ -120,26 +128,49 @@ pub(super) unsafe fn futex(
         command @ (FUTEX_WAIT | FUTEX_WAIT_BITSET) => {
             // SAFETY: the caller passes a timeout or null.
             let timeout = unsafe { timeout.as_ref() };
-            if timeout.is_none() && kernel(|kernel| kernel.is_alone()) {
-                return real();
-            }
-
             let is_static = timeout.is_none() && is_static(address);
             let futex = Futex { address, value, is_static, was_passed: false };
-            let has_changed = || futex_value(&futex) != value;
-            if has_changed() || is_static && unsimulated(|_| outsiders::wait_until(has_changed)) == Some(true)
-            {
+            if has_changed(&futex) || timeout.is_none() && is_ended_from_outside(&futex, operation) {
                 return simulate(&mut |_| Err(libc::EAGAIN));
             }
             simulate(&mut |kernel| {
                 let until = timeout.map(|time| deadline(kernel, time, command == FUTEX_WAIT_BITSET));
-                kernel.wait_on_futex(Blocker::Futex(futex), until).map(|()| 0)
+                kernel.wait_on_futex(futex, until).map(|()| 0)
             })
         }
         _ => simulate(&mut |kernel| {
             unmodelled(kernel, &format!("futex({operation})"), "use the locks and channels of Rust")
         }),
     }
+}
+
+fn wake(kernel: &mut Kernel, address: usize, max: usize) -> usize {
+    let woken = kernel.wake_futex(address, max);
+    if kernel.alive().is_ok()
+        && let Some(mut thread) = lost::take(address)
+    {
+        // Nobody misses a thread whose work another one takes over.
+        thread.has_answered &= woken == 0;
+        kernel.journal.run.features.add_lost_thread(&thread);
+    }
+    woken
+}
+
+/// Gives the threads outside the run their chance to end a wait that has no timeout.
+fn is_ended_from_outside(futex: &Futex, operation: i32) -> bool {
+    let is_ended = unsimulated(|shared| {
+        if !shared.lock().is_alone() {
+            return futex.is_static && outsiders::wait_until(|| has_changed(futex));
+        }
+
+        shared.lock().awaits_outsider = true;
+        let is_ended = outsiders::wait_for_outsider(shared, futex, operation & libc::FUTEX_PRIVATE_FLAG != 0);
+        let mut kernel = shared.lock();
+        kernel.awaits_outsider = false;
+        kernel.outside_waits += u64::from(!is_ended);
+        is_ended
+    });
+    is_ended == Some(true)
 }
 
 /// Stops the check, and the calling thread: C code does not expect such a wait to fail.

@@ -193,6 +193,7 @@ impl Kernel {
         flags: i32,
         to: Option<SocketAddr>,
     ) -> Result<usize, Errno> {
+        self.threads.current_mut().has_answered = true;
         // Hosts that share a channel wake each other's runtimes, and so do the destructors of a dead one.
         match self.object(fd).map_err(|errno| self.alive().err().unwrap_or(errno))? {
             Object::Waker(host) => {

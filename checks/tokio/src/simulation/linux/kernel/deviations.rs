@@ -4,7 +4,7 @@ use super::Kernel;
 use super::delay::Delay;
 use super::events::{Event, Work};
 use super::net::{Body, Errno};
-use super::threads::{DEAD, Job, State};
+use super::threads::{DEAD, Job, State, ThreadId};
 use crate::simulation::run::{Bytes, Cut, Deviation, Failure, Fault, HostId, Millis, Names, Site, Wait};
 use std::hash::Hash;
 use std::mem::discriminant;
@@ -241,12 +241,22 @@ impl Kernel {
         when: &str,
         possible: impl FnOnce(&mut Kernel) -> Vec<Deviation>,
     ) -> Option<Deviation> {
-        self.journal.next_point().or_else(|| {
+        let planned = if site == Site::Call { self.journal.next_call() } else { self.journal.next_point() };
+        planned.or_else(|| {
             let describe = |kernel: &Kernel, deviation| {
                 (kernel.current, format!("{when}, {}", kernel.deviation_label(deviation, &[])))
             };
             self.branch(site, (self.current, subject), possible, describe)
         })
+    }
+
+    /// The place of a read or a wake.
+    pub(super) fn call_point(
+        &mut self,
+        when: &str,
+        possible: impl FnOnce(&mut Kernel) -> Vec<Deviation>,
+    ) -> Option<Deviation> {
+        self.point(Site::Call, when, when, possible)
     }
 
     /// Lets the running host crash, or the thread step aside. What the host has sent still arrives. Returns a
@@ -255,6 +265,7 @@ impl Kernel {
         self.collect_panic();
         self.alive()?;
         let Some(host) = self.current else { return Ok(None) };
+        self.journal.run.features.has_guarded_change |= self.threads.current().holds_static_lock;
 
         let possible = |kernel: &mut Kernel| kernel.file_deviations(host, moment);
         match self.point(Site::File, discriminant(&moment), when, possible) {
@@ -272,8 +283,9 @@ impl Kernel {
     }
 
     fn file_deviations(&mut self, host: HostId, moment: Moment) -> Vec<Deviation> {
-        let mut deviations = self.crashes(host);
-        if moment != Moment::Within && self.has_rival() {
+        let mut deviations =
+            if self.threads.current().holds_static_lock { Vec::new() } else { self.crashes(host) };
+        if moment != Moment::Within && self.may_yield() {
             deviations.push(Deviation::Yield);
         }
         if self.hosts[host].is_client() {
@@ -295,13 +307,13 @@ impl Kernel {
     }
 
     /// Whether anything could overtake the running thread. A poll gives way only to threads.
-    fn has_rival(&self) -> bool {
+    pub(super) fn may_yield(&self) -> bool {
         let rivals = if self.threads.current().job == Job::Runtime {
             self.thread_turns()
         } else {
             self.enabled_events()
         };
-        !rivals.is_empty()
+        !rivals.is_empty() && !self.threads.current().holds_static_lock
     }
 
     /// Lets a thread that it has just started or woken overtake the running one.
@@ -311,11 +323,27 @@ impl Kernel {
         if self.alive().is_err() || thread.host.is_none() || thread.job == Job::Runtime {
             return Ok(());
         }
-        match self.point(Site::Other, when, when, |_| vec![Deviation::Yield]) {
+        let possible = Vec::from_iter((!thread.holds_static_lock).then_some(Deviation::Yield));
+        match self.point(Site::Other, when, when, |_| possible) {
             Some(Deviation::Yield) => Err(self.step_aside()),
             Some(_) => Err(self.diverge()),
             None => Ok(()),
         }
+    }
+
+    /// Which of the `waiters` a wake of one thread reaches, if not the first. The threads of a pool are all alike.
+    pub(super) fn wake_point(&mut self, waiters: &[ThreadId]) -> Option<ThreadId> {
+        let are_alike = waiters.iter().all(|id| self.threads.all[*id].is_idle);
+        if waiters.len() < 2 || are_alike || self.alive().is_err() || self.threads.current().host.is_none() {
+            return None;
+        }
+
+        let possible = |_: &mut Kernel| waiters[1..].iter().copied().map(Deviation::Wake).collect();
+        match self.call_point("when it wakes one of several threads", possible)? {
+            Deviation::Wake(id) if waiters.contains(&id) => return Some(id),
+            _ => self.diverge(),
+        };
+        None
     }
 
     /// What survives a power cut that a client causes, if that is more than what was synced.
@@ -336,7 +364,7 @@ impl Kernel {
     }
 
     /// The plan has a deviation here that is not possible here.
-    fn diverge(&mut self) -> Errno {
+    pub(super) fn diverge(&mut self) -> Errno {
         self.journal.fail(Failure::nondeterminism());
         DEAD
     }

@@ -1,7 +1,11 @@
 //! The hosts' folders, and what a power cut leaves of them.
 //!
 //! The files are real. A sync of a directory saves its entries, `sectors` saves the bytes that a write replaces, and
-//! a power cut mixes those copies with the current state.
+//! a power cut mixes those copies with the current state. `damage` describes the result, and `locks` releases those
+//! of a crashed host.
+
+mod damage;
+mod locks;
 
 use super::sectors::{Changes, Unsynced};
 use crate::simulation::run::{Bytes, HostId, Length, Names, Sectors};
@@ -36,6 +40,12 @@ pub(crate) struct Disks {
     pub(super) losses: BTreeMap<HostId, Vec<(Names, Bytes)>>,
     /// The descriptors on which each host has called `flock`, each with a duplicate.
     pub(super) locks: BTreeMap<RawFd, (Option<HostId>, File)>,
+    /// The files on which each host has locked a range.
+    range_locks: BTreeSet<(HostId, Inode)>,
+    /// The descriptors that the program has opened for writing, and not closed.
+    pub(crate) open: BTreeSet<RawFd>,
+    /// The descriptors of other runs to which this one has written.
+    pub(crate) inherited: BTreeSet<RawFd>,
 }
 
 struct Node {
@@ -73,11 +83,21 @@ impl Drop for Disks {
     }
 }
 
+/// How the name of each root of this process begins.
+fn root_prefix() -> String {
+    format!("quorate-{:08x}-", std::process::id())
+}
+
+/// Whether `path` is, or was, below the root of any run of this process.
+pub(super) fn is_of_a_run(path: &Path) -> bool {
+    let prefix = root_prefix();
+    path.iter().any(|name| name.as_encoded_bytes().starts_with(prefix.as_bytes()))
+}
+
 fn create_root(parent: &Path) -> io::Result<PathBuf> {
     static NEXT: AtomicU64 = AtomicU64::new(0);
     loop {
-        let root =
-            parent.join(format!("quorate-{:08x}-{:012x}", std::process::id(), NEXT.fetch_add(1, Relaxed)));
+        let root = parent.join(format!("{}{:012x}", root_prefix(), NEXT.fetch_add(1, Relaxed)));
         match DirBuilder::new().mode(0o700).create(&root) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             result => return result.and_then(|()| root.canonicalize()),
@@ -96,6 +116,9 @@ impl Disks {
             moves: Vec::new(),
             losses: BTreeMap::new(),
             locks: BTreeMap::new(),
+            range_locks: BTreeSet::new(),
+            open: BTreeSet::new(),
+            inherited: BTreeSet::new(),
         }
     }
 
@@ -151,13 +174,6 @@ impl Disks {
         match self.root.as_deref().and_then(Path::to_str) {
             Some(root) => text.replace(root, "…"),
             None => text.to_owned(),
-        }
-    }
-
-    /// Releases the locks of a crashed host, even if it has leaked their files.
-    pub(super) fn unlock_all(&mut self, host: HostId) {
-        for (_, (_, file)) in self.locks.extract_if(.., |_, (owner, _)| *owner == Some(host)) {
-            let _ = file.unlock();
         }
     }
 
@@ -341,9 +357,12 @@ impl Disks {
         Ok(losses)
     }
 
-    pub(super) fn cut_power(&mut self, host: HostId, names: Names, bytes: Bytes) -> io::Result<()> {
+    /// Returns a sentence for each file that is damaged.
+    pub(super) fn cut_power(&mut self, host: HostId, names: Names, bytes: Bytes) -> io::Result<Vec<String>> {
+        let current = self.survivors(host, Names::Kept)?;
         let survivors = self.survivors(host, names)?;
-        let Some(folder) = survivors.first() else { return Ok(()) };
+        let Some(folder) = survivors.first() else { return Ok(Vec::new()) };
+        let mut damage = self.lost_names(&current, &survivors);
 
         for (index, (inode, changes)) in self.changed_files(&survivors)?.iter().enumerate() {
             let (kept, length) = match bytes {
@@ -353,16 +372,20 @@ impl Disks {
                 Bytes::Kept | Bytes::Torn(..) => continue,
                 Bytes::Lost | Bytes::LostIn(_) | Bytes::KeptIn(_) => (Sectors::Before(0), Length::Synced),
             };
-            self.nodes[inode].tear(changes, kept, length)?;
+            let node = &self.nodes[inode];
+            let loss = node.bytes.loss(&node.handle, changes, kept, length)?;
+            damage.extend(self.lost_bytes(&survivors, *inode, &loss));
+            node.tear(changes, kept, length)?;
         }
-        if survivors != self.survivors(host, Names::Kept)? {
+        if survivors != current {
             self.rebuild(&survivors)?;
         }
 
         for survivor in &survivors {
             self.track(&survivor.path)?.1.bytes = Unsynced::default();
         }
-        self.sync_tree(&folder.path)
+        self.sync_tree(&folder.path)?;
+        Ok(damage)
     }
 
     /// Replaces a folder by one with the `survivors`, of which it is the first.

@@ -39,6 +39,7 @@ impl Kernel {
 
         self.threads.running = next;
         self.threads.spins = 0;
+        self.sharing.used.clear();
         self.threads.all[next].state = State::Running;
         Some(next)
     }
@@ -135,6 +136,7 @@ impl Kernel {
                 frozen_hosts.push(thread.host);
             }
             if frozen_hosts.contains(&thread.host) {
+                thread.stopped_at = thread.futex();
                 thread.state = State::Stopped;
             }
         }

@@ -431,14 +431,12 @@ impl Kernel {
             self.draw_sends();
         }
         self.net.seal();
-        for index in (0..self.net.flight.len()).rev() {
-            let packet = &self.net.flight[index];
-            if matches!(packet.body, Body::Datagram(_))
-                && packet.delay.is_over(self.now)
-                && self.is_blocked(packet)
-            {
-                self.net.lose(index);
-            }
+        // A deviation names the packet of the next step by its index.
+        if !matches!(
+            self.agenda.forced,
+            Some(Event::Deliver(_) | Event::DeliverPart(..) | Event::DeliverCopy(_))
+        ) {
+            self.lose_blocked_datagrams();
         }
 
         self.journal.run.length += 1;
@@ -448,6 +446,18 @@ impl Kernel {
             self.journal.record_step(self.view());
         } else {
             self.journal.unrecorded_steps += 1;
+        }
+    }
+
+    fn lose_blocked_datagrams(&mut self) {
+        for index in (0..self.net.flight.len()).rev() {
+            let packet = &self.net.flight[index];
+            if matches!(packet.body, Body::Datagram(_))
+                && packet.delay.is_over(self.now)
+                && self.is_blocked(packet)
+            {
+                self.net.lose(index);
+            }
         }
     }
 }

@@ -2,8 +2,9 @@
 
 use super::Kernel;
 use super::deviations::Moment;
-use super::disks::{Disks, path_of};
+use super::disks::{Disks, is_of_a_run, path_of};
 use super::net::Errno;
+use super::sharing::Access;
 use crate::simulation::run::Deviation;
 use libc::{EIO, ENOSPC};
 use std::fs::{self, File};
@@ -48,12 +49,17 @@ impl Kernel {
     }
 
     /// Admits a change of located paths, which `verb` describes.
-    pub(crate) fn change(&mut self, verb: &str, paths: &[PathBuf]) -> Result<(), Errno> {
+    pub(crate) fn change(&mut self, verb: &'static str, paths: &[PathBuf]) -> Result<(), Errno> {
         self.admit(Moment::BeforeChange, verb, paths).map(drop)
     }
 
     /// Returns the deviation that makes the change fail, if there is one.
-    fn admit(&mut self, moment: Moment, verb: &str, paths: &[PathBuf]) -> Result<Option<Deviation>, Errno> {
+    fn admit(
+        &mut self,
+        moment: Moment,
+        verb: &'static str,
+        paths: &[PathBuf],
+    ) -> Result<Option<Deviation>, Errno> {
         self.alive()?;
         let mut names = Vec::new();
         for path in paths {
@@ -64,48 +70,74 @@ impl Kernel {
             names.push(name);
         }
 
-        let deed = format!("{verb} {}", names.join(" to "));
+        let object = names.join(" to ");
+        let deed = format!("{verb} {object}");
         if moment != Moment::Within {
             self.spin()?;
         }
         self.journal.observe(verb);
         let fault = self.file_point(moment, &format!("before it {deed}"))?;
         self.journal.note(|| deed);
+        if self.current.is_some() {
+            self.journal.log_call(verb, || object);
+        }
+        self.journal.run.work.file_changes += 1;
         self.agenda.has_changed = true;
         self.disks.losses.clear();
         Ok(fault)
     }
 
-    fn path_of_open_file(fd: RawFd) -> Result<PathBuf, Errno> {
+    pub(super) fn path_of_open_file(fd: RawFd) -> Result<PathBuf, Errno> {
         fs::read_link(path_of(fd)).map_err(|_| libc::EBADF)
     }
 
-    pub(crate) fn change_open_file(&mut self, verb: &str, fd: RawFd) -> Result<(), Errno> {
-        self.change(verb, &[Kernel::path_of_open_file(fd)?])
+    pub(crate) fn change_open_file(&mut self, verb: &'static str, fd: RawFd) -> Result<(), Errno> {
+        let path = Kernel::path_of_open_file(fd)?;
+        self.change(verb, std::slice::from_ref(&path))?;
+        self.use_file(fd, &path, Access::Change);
+        Ok(())
+    }
+
+    /// A fault makes a call of the running host fail with `errno`.
+    pub(crate) fn disk_error(&mut self, errno: Errno) -> Errno {
+        if let Some(host) = self.current {
+            self.hosts[host].process.has_disk_error = true;
+        }
+        errno
     }
 
     pub(crate) fn has_full_disk(&self) -> bool {
         self.current.is_some_and(|host| self.hosts[host].full_until > self.now)
     }
 
-    /// Admits a write of `length` bytes at `offset`, or else at the end. Returns how many may be written.
+    /// Admits a write of `length` bytes at `offset`, or else at the end. Returns how many may be written, or
+    /// `None` if the write must only seem to succeed.
     pub(crate) fn write_file(
         &mut self,
         fd: RawFd,
         offset: Option<u64>,
         length: usize,
-    ) -> Result<usize, Errno> {
+    ) -> Result<Option<usize>, Errno> {
         let path = Kernel::path_of_open_file(fd)?;
         if path == Path::new("/dev/null") {
-            return Ok(length);
+            return Ok(Some(length));
         }
-        let fault = self.admit(Moment::BeforeWrite { length }, "writes", &[path])?;
+        // A static, such as a global logger, has kept the file from another run.
+        if self.disks.name_of(&path).is_none() && is_of_a_run(&path) {
+            self.disks.inherited.insert(fd);
+            self.journal.run.features.has_inherited_file = true;
+            return Ok(None);
+        }
+
+        let fault = self.admit(Moment::BeforeWrite { length }, "writes", std::slice::from_ref(&path))?;
+        self.use_file(fd, &path, Access::Change);
         let size = fs::metadata(path_of(fd)).map_err(|error| errno(&error))?.len();
         let start = offset.unwrap_or(size);
 
-        let length = self.length_after_faults(fault, length, start + length as u64 > size)?;
+        let length = self.length_after_faults(fault, length, start + length as u64 > size);
+        let length = length.map_err(|errno| self.disk_error(errno))?;
         self.on_disks(|disks| disks.save(&path_of(fd), start..start + length as u64));
-        Ok(length)
+        Ok(Some(length))
     }
 
     fn length_after_faults(
@@ -173,7 +205,7 @@ impl Kernel {
         let moment = if follows_write { Moment::Within } else { Moment::BeforeSync };
         if self.admit(moment, "syncs", &[path])?.is_some() {
             self.on_disks(|disks| disks.fail_sync(&path_of(fd)));
-            return Err(EIO);
+            return Err(self.disk_error(EIO));
         }
         self.on_disks(|disks| disks.sync(&path_of(fd)));
         self.file_point(Moment::Within, &format!("after it syncs {name}")).map(drop)
@@ -186,7 +218,29 @@ impl Kernel {
         Ok(())
     }
 
+    /// Precedes a lock on a range of `fd`.
+    pub(crate) fn lock_range(&mut self, fd: RawFd) {
+        if let Some(host) = self.threads.current().host {
+            self.disks.record_range_lock(host, fd);
+        }
+    }
+
+    /// Admits a shared memory map of a file that is open for writing.
+    pub(crate) fn map_file(&mut self, fd: RawFd, is_writable: bool) -> Result<(), Errno> {
+        let path = Kernel::path_of_open_file(fd)?;
+        if let Some(name) = self.disks.name_of(&path) {
+            let file = format!("{name} on {}", self.caller());
+            self.journal.run.features.mapped_files.insert(file);
+        } else if is_writable && path.is_file() {
+            let deed = format!("maps {}, which is outside the simulation", path.display());
+            return Err(self.refuse(&deed, "keep all files in `quorate_tokio::folder(host)`"));
+        }
+        Ok(())
+    }
+
     pub(crate) fn close_file(&mut self, fd: RawFd) {
+        self.sharing.close(fd);
+        self.disks.open.remove(&fd);
         self.disks.locks.remove(&fd);
     }
 }

@@ -70,6 +70,8 @@ pub(crate) struct ProcessState {
     pub(super) is_stalled: bool,
     pub(super) paused_until: Millis,
     pub(super) fails_next_write: bool,
+    /// Whether a fault has made one of its calls fail.
+    pub(super) has_disk_error: bool,
     pub(super) threads_started: usize,
 }
 

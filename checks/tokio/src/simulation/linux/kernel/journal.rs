@@ -5,11 +5,13 @@ use crate::simulation::guide::{Guide, Kind};
 use crate::simulation::run::{
     Choice, Detail, Deviation, Failure, Fault, HostId, Offer, Position, Run, Site, Step, View, seconds,
 };
-use crate::simulation::settings::Settings;
+use crate::simulation::settings::{OTHER_SEEDS, Settings};
 use quorate::logs::Logs;
 use quorate::spec::Diagram;
-use std::collections::VecDeque;
+use std::backtrace::Backtrace;
+use std::collections::{BTreeSet, VecDeque};
 use std::hash::Hash;
+use std::sync::Arc;
 
 /// A point of the run whose alternatives are wanted.
 #[derive(Clone, Copy)]
@@ -25,7 +27,10 @@ pub(crate) struct Journal {
     pub(crate) logs: Logs,
     pub(super) diagram: Diagram,
     pub(super) unrecorded_steps: usize,
+    /// Whether the run has no deviation.
+    pub(super) is_default: bool,
     notes: Vec<String>,
+    details: Vec<String>,
     plan: VecDeque<Choice>,
     /// What the plan leaves of each fault's budget.
     budgets: [u8; Fault::ALL.len()],
@@ -43,14 +48,23 @@ impl Journal {
         for fault in plan.iter().filter_map(|choice| choice.deviation.fault()) {
             budgets[fault as usize] -= 1;
         }
+
+        let mut run = Run::default();
+        if matches!(detail, Detail::Labels { .. }) && plan.is_empty() && settings.tries_other_seeds() {
+            run.offers.extend((1..=OTHER_SEEDS).map(offer_of_seed));
+        }
+
         Journal {
-            run: Run::default(),
+            run,
             detail,
             logs: Logs::current(),
             diagram: Diagram::default(),
             unrecorded_steps: 0,
+            is_default: plan.is_empty() && guide.is_none(),
             notes: Vec::new(),
-            plan: plan.iter().copied().collect(),
+            details: Vec::new(),
+            // The kernel has applied the seed.
+            plan: plan.iter().copied().filter(|choice| choice.at.step > 0).collect(),
             budgets,
             at: Position::default(),
             guide,
@@ -66,6 +80,13 @@ impl Journal {
 
     pub(crate) fn has_unused_choices(&self) -> bool {
         !self.plan.is_empty()
+    }
+
+    /// Keeps the offers at these positions from the search. A trace lists them, since a random run may take one.
+    pub(super) fn withdraw(&mut self, positions: &BTreeSet<Position>) {
+        if self.detail == Detail::Offers {
+            self.run.offers.retain(|offer| !positions.contains(&offer.choice.at));
+        }
     }
 
     pub(super) fn take_run(&mut self) -> Run {
@@ -85,7 +106,7 @@ impl Journal {
 
     /// Moves to the next step, and returns the deviation that replaces its event.
     pub(super) fn next_step(&mut self) -> Option<Deviation> {
-        self.at = Position { step: self.at.step + 1, point: 0 };
+        self.at = Position { step: self.at.step + 1, point: 0, call: 0 };
         self.watches_polls = self.plan.is_empty() && self.guide.as_mut().is_some_and(Guide::watches_polls);
         self.planned()
     }
@@ -93,6 +114,13 @@ impl Journal {
     /// Moves to the next poll or file operation, and returns its deviation.
     pub(crate) fn next_point(&mut self) -> Option<Deviation> {
         self.at.point += 1;
+        self.at.call = 0;
+        self.planned()
+    }
+
+    /// Moves to the next read or wake, and returns its deviation.
+    pub(super) fn next_call(&mut self) -> Option<Deviation> {
+        self.at.call += 1;
         self.planned()
     }
 
@@ -177,6 +205,20 @@ impl Journal {
         }
     }
 
+    /// Adds to what a trace shows after the label of the current step.
+    pub(super) fn explain(&mut self, details: Vec<String>) {
+        if self.has_labels() {
+            self.details.extend(details);
+        }
+    }
+
+    /// Adds the current call to the effects of the step, if the run is logged.
+    pub(super) fn log_call(&self, verb: &'static str, text: impl FnOnce() -> String) {
+        if self.has_labels() && self.logs.is_captured() {
+            self.logs.call(verb, text(), Arc::new(Backtrace::force_capture()));
+        }
+    }
+
     /// Forgets the current step, in which nothing has happened.
     pub(super) fn discard_step(&mut self) {
         // A random run may have deviated here, and its trace needs the offer.
@@ -202,6 +244,16 @@ impl Journal {
     }
 
     fn push_step(&mut self, number: u64, diagram: Diagram, after: View) {
-        self.run.steps.push(Step { number, digest: self.run.digest, diagram, after, logs: self.logs.take() });
+        let details = std::mem::take(&mut self.details);
+        let logs = self.logs.take();
+        self.run.steps.push(Step { number, digest: self.run.digest, diagram, details, after, logs });
+    }
+}
+
+fn offer_of_seed(seed: u64) -> Offer {
+    Offer {
+        choice: Choice::seed(seed),
+        host: None,
+        label: format!("the program's random numbers have the seed {seed}"),
     }
 }

@@ -38,19 +38,23 @@ impl Kernel {
         // The sockets close first, so that destructors cannot say goodbye.
         self.net.crash(host, matches!(self.hosts[host].status, Status::Dying(Death::PowerCut(..), _)));
         self.forget_descriptors(host);
-        self.disks.unlock_all(host);
+        self.disks.release_flocks(host);
 
         let runtime =
             self.hosts[host].process.runtime.filter(|thread| self.threads.all[*thread].is_resting());
-        runtime.map_or(Work::Nothing, Work::Run)
+        let Some(runtime) = runtime else { return Work::Nothing };
+        self.threads.all[runtime].is_cleaning = true;
+        Work::Run(runtime)
     }
 
     /// Completes [`Kernel::die`], once the destructors have run.
     pub(super) fn bury(&mut self, id: HostId) {
         let Status::Dying(death, downtime) = self.hosts[id].status else { return };
         if let Death::PowerCut(names, bytes) = death {
-            self.on_disks(|disks| disks.cut_power(id, names, bytes));
+            let damage = self.on_disks(|disks| disks.cut_power(id, names, bytes));
+            self.journal.explain(damage);
         }
+        self.on_disks(|disks| disks.release_range_locks(id));
 
         let host = &mut self.hosts[id];
         host.status = Status::Down(death);
@@ -93,9 +97,24 @@ impl Kernel {
     pub(crate) fn abort(&mut self) -> Errno {
         self.collect_panic();
         if self.alive().is_ok() {
-            self.journal.fail(Failure::Panic(format!("{} aborts", self.caller())));
+            self.fail_or_crash(format!("{} aborts", self.caller()));
         }
         DEAD
+    }
+
+    /// The running thread has panicked or aborted. After a disk error, a server may do that on purpose.
+    pub(super) fn fail_or_crash(&mut self, panic: String) {
+        let host = self.threads.current().host.filter(|host| self.hosts[*host].process.has_disk_error);
+        let Some(host) = host else { return self.journal.fail(Failure::Panic(panic)) };
+        if !self.settings.is_fail_stop {
+            let hint = "if it stops on purpose after its disk error, allow that with `fail_stop`";
+            return self.journal.fail(Failure::Panic(format!("{panic} ({hint})")));
+        }
+
+        self.journal.run.features.has_deliberate_stop = true;
+        self.journal.note(|| "stops after its disk error".to_owned());
+        self.doom(host, Death::Exit, self.awaits_clients().then_some(self.settings.downtime));
+        self.agenda.forced = Some(Event::Die(host));
     }
 
     /// The host of a living caller that does `deed`.

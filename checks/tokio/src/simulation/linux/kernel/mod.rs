@@ -1,9 +1,9 @@
 //! A safe model of the operating systems of all hosts, and of the network between them.
 //!
 //! `net` and `disks` hold the state, which a program reaches through `descriptors` and `files`. `events` says what
-//! happens next by default, `deviations` what could happen instead, and `journal` records both. `threads` says
-//! what each thread waits for, `dispatch` which one runs, and `lifecycle` how a process ends. `waiters` names
-//! those who wait when a run does not finish.
+//! happens next by default, `deviations` what could happen instead, and `journal` records both. `threads` and
+//! `futexes` say what each thread waits for, `dispatch` which one runs, `sharing` where threads race for a file, and
+//! `lifecycle` how a process ends. `waiters` names those who wait when a run does not finish.
 
 mod delay;
 mod descriptors;
@@ -12,6 +12,7 @@ mod disks;
 mod dispatch;
 mod events;
 mod files;
+mod futexes;
 mod host;
 mod journal;
 mod labels;
@@ -20,6 +21,7 @@ mod net;
 mod objects;
 mod polling;
 mod sectors;
+mod sharing;
 mod threads;
 mod turns;
 mod waiters;
@@ -29,11 +31,12 @@ pub(super) use disks::path_of;
 pub(super) use journal::Place;
 pub(super) use net::{Errno, SocketId, addresses};
 pub(super) use objects::Object;
-pub(super) use threads::{Blocker, DEAD, Futex, Job, TEST, ThreadId, WAIT};
+pub(super) use sharing::Access;
+pub(super) use threads::{DEAD, Futex, Job, TEST, ThreadId, WAIT};
 pub(super) use turns::Interruption;
 
 use crate::simulation::guide::Guide;
-use crate::simulation::run::{Choice, Detail, Failure, HostId, Millis, Run, View, plural};
+use crate::simulation::run::{Choice, Detail, Deviation, Failure, HostId, Millis, Run, View, plural};
 use crate::simulation::settings::Settings;
 use crate::{panics, system};
 use descriptors::Descriptors;
@@ -44,6 +47,7 @@ use host::{Host, Role};
 use journal::Journal;
 use net::{MAX_HOSTS, Network};
 use quorate::spec::Actor;
+use sharing::Sharing;
 use std::collections::BTreeMap;
 use std::ffi::CString;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -77,10 +81,14 @@ pub(super) struct Kernel {
     pub(super) threads: Threads,
     /// The number of steps and polls so far.
     pub(super) progress: u64,
+    /// Whether the running thread waits for one outside, and how many such waits have failed. Neither is a stall.
+    pub(super) awaits_outsider: bool,
+    pub(super) outside_waits: u64,
     pub(super) is_building_runtime: bool,
     /// The strings to which the program has pointers.
     pub(super) strings: Vec<CString>,
     descriptors: Descriptors,
+    sharing: Sharing,
     agenda: Agenda,
     dispatch: Dispatch,
     now: Millis,
@@ -90,7 +98,17 @@ pub(super) struct Kernel {
 }
 
 impl Kernel {
-    pub(super) fn new(settings: Settings, plan: &[Choice], detail: Detail, guide: Option<Guide>) -> Kernel {
+    pub(super) fn new(
+        mut settings: Settings,
+        plan: &[Choice],
+        detail: Detail,
+        guide: Option<Guide>,
+    ) -> Kernel {
+        // The setup already draws random numbers.
+        if let Some(Choice { deviation: Deviation::Seed(seed), .. }) = plan.first() {
+            settings.seed = *seed;
+        }
+
         Kernel {
             hosts: Vec::new(),
             net: Network::new(settings.window),
@@ -99,9 +117,12 @@ impl Kernel {
             turns: Turns::default(),
             threads: Threads::new(settings.seed),
             progress: 0,
+            awaits_outsider: false,
+            outside_waits: 0,
             is_building_runtime: false,
             strings: Vec::new(),
             descriptors: Descriptors::default(),
+            sharing: Sharing::default(),
             agenda: Agenda::default(),
             dispatch: Dispatch::default(),
             now: 0,
@@ -172,6 +193,8 @@ impl Kernel {
 
     pub(super) fn end(&mut self) {
         self.has_ended = true;
+        self.journal.run.work.packets = self.net.packets_sent();
+        self.journal.run.work.end = self.now;
         self.stop_all_threads();
         if self.journal.detail != Detail::Verdict {
             let is_unfinished = matches!(self.journal.run.failure, Some(Failure::Unfinished(_)));
@@ -199,7 +222,24 @@ impl Kernel {
     pub(super) fn take_run(&mut self) -> Run {
         self.has_ended = true;
         self.disks = Disks::new(self.settings.sector_size);
+        self.journal.withdraw(&self.sharing.unnoticed_positions());
         self.journal.take_run()
+    }
+
+    /// The running thread has entered a runtime that the simulation has not built.
+    pub(super) fn note_own_runtime(&mut self) {
+        let name = self.threads.current().host.map_or("the test", |host| &self.hosts[host].name);
+        let hosts = &mut self.journal.run.features.own_runtimes;
+        if !hosts.contains(name) {
+            hosts.insert(name.to_owned());
+        }
+    }
+
+    /// The running thread is in a runtime with this many workers.
+    pub(super) fn note_workers(&mut self, count: usize) {
+        if self.journal.run.features.workers.as_ref().is_none_or(|(most, _)| *most < count) {
+            self.journal.run.features.workers = Some((count, self.caller().to_owned()));
+        }
     }
 
     fn view(&self) -> View {
@@ -254,7 +294,7 @@ impl Kernel {
                 "add it with `blocking_host` or `blocking_client`, and build the runtime there",
             );
         } else {
-            self.journal.fail(Failure::Panic(self.disks.without_root(&panic)));
+            self.fail_or_crash(self.disks.without_root(&panic));
         }
     }
 

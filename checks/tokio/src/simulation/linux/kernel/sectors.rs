@@ -42,6 +42,14 @@ pub(super) struct Changes {
     synced_length: u64,
 }
 
+/// What a power cut does to a file.
+pub(super) struct Loss {
+    /// The bytes within both lengths that get their earlier values again.
+    pub(super) reverted: Vec<Range<u64>>,
+    pub(super) length_before: u64,
+    pub(super) length_after: u64,
+}
+
 /// The bytes of the page at `start`, filled up with zeros from `end` or from the end of the file.
 fn read_page(file: &File, start: u64, end: u64) -> io::Result<Vec<u8>> {
     let mut bytes = vec![0; PAGE as usize];
@@ -121,6 +129,33 @@ impl Unsynced {
 
         let is_changed = !sectors.is_empty() || length != self.synced_length;
         Ok(is_changed.then_some(Changes { sectors, length, synced_length: self.synced_length }))
+    }
+
+    /// What [`Unsynced::tear`] would do.
+    pub(super) fn loss(
+        &self,
+        file: &File,
+        changes: &Changes,
+        kept: Sectors,
+        length: Length,
+    ) -> io::Result<Loss> {
+        let length_after = changes.length_after(kept, length);
+        let mut reverted: Vec<Range<u64>> = Vec::new();
+        let mut previous_end = None;
+        for (_, sector) in changes.sectors.iter().enumerate().filter(|(index, _)| !kept.contains(*index)) {
+            let current = read_page(file, sector.start, sector.end.min(length_after))?;
+            let offsets = (sector.start..length_after).zip(self.synced(sector).iter().zip(&current));
+            let changed =
+                offsets.filter(|(_, (synced, current))| synced != current).map(|(offset, _)| offset);
+            let Some((first, last)) = changed.clone().next().zip(changed.last()) else { continue };
+
+            match reverted.last_mut().filter(|_| previous_end == Some(sector.start)) {
+                Some(range) => range.end = last + 1,
+                None => reverted.push(first..last + 1),
+            }
+            previous_end = Some(sector.end);
+        }
+        Ok(Loss { reverted, length_before: changes.length, length_after })
     }
 
     /// Undoes the changes that do not survive.

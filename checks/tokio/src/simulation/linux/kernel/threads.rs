@@ -74,13 +74,15 @@ pub(crate) struct Thread {
     pub(crate) seed: u64,
     pub(crate) job: Job,
     pub(crate) has_timed_out: bool,
+    /// Whether its current call comes from C code that holds a static mutex.
+    pub(crate) holds_static_lock: bool,
     /// `None` for the test's thread, and those that it starts.
     pub(super) host: Option<HostId>,
     /// Counts the threads of its process.
     pub(super) number: usize,
     pub(super) state: State,
     pub(super) until: Option<Millis>,
-    /// Ready threads run in this order.
+    /// Ready threads run in this order, and waiting ones are woken in it.
     pub(super) ticket: u64,
     /// Whether it is ready because of work that may be slow. To delay a timer or a reply would be a pause.
     pub(super) may_be_slow: bool,
@@ -88,9 +90,17 @@ pub(crate) struct Thread {
     pub(super) is_dead: bool,
     /// Whether it only runs destructors, to free memory.
     pub(super) is_cleaning: bool,
+    /// Whether it belongs to a pool, and its latest wait on a futex is for a job.
+    pub(super) is_idle: bool,
+    /// Whether it has woken another thread or sent a packet.
+    pub(super) has_answered: bool,
     pub(super) call: Call,
-    /// The stack of the call that has spawned it, if the run is logged.
-    pub(super) origin: Option<Backtrace>,
+    /// The futex on which it was waiting when it was stopped.
+    pub(super) stopped_at: Option<Futex>,
+    /// The stack of the call that has spawned it, in a default run and in one that is logged.
+    pub(super) origin: Option<Arc<Backtrace>>,
+    /// The stack of its latest wait, if the run is logged.
+    pub(super) wait_stack: Option<Arc<Backtrace>>,
 }
 
 /// The call that a thread is in.
@@ -120,6 +130,7 @@ impl Thread {
             seed,
             job,
             has_timed_out: false,
+            holds_static_lock: false,
             host,
             number,
             state: State::Running,
@@ -128,8 +139,12 @@ impl Thread {
             may_be_slow: false,
             is_dead: false,
             is_cleaning: false,
+            is_idle: false,
+            has_answered: false,
             call: Call::default(),
+            stopped_at: None,
             origin: None,
+            wait_stack: None,
         }
     }
 
@@ -163,7 +178,7 @@ impl Threads {
         &self.all[self.running]
     }
 
-    pub(super) fn current_mut(&mut self) -> &mut Thread {
+    pub(crate) fn current_mut(&mut self) -> &mut Thread {
         &mut self.all[self.running]
     }
 
@@ -194,7 +209,8 @@ impl Kernel {
 
         let seed = hash(&(self.settings.seed, host.map(|host| (host, self.hosts[host].starts)), number));
         let is_dead = self.threads.current().is_dead;
-        let origin = (job == Job::Spawned && self.journal.logs.is_captured()).then(Backtrace::force_capture);
+        let has_origin = job == Job::Spawned && (self.journal.is_default || self.journal.logs.is_captured());
+        let origin = has_origin.then(|| Arc::new(Backtrace::force_capture()));
         self.threads.all.push(Thread { is_dead, origin, ..Thread::new(host, job, number, seed) });
         self.threads.make_ready(id, self.now, true);
         if is_first {
@@ -226,8 +242,9 @@ impl Kernel {
         self.threads.current_mut().state = State::Resting;
     }
 
-    pub(crate) fn begin_call(&mut self) {
+    pub(crate) fn begin_call(&mut self, holds_static_lock: bool) {
         let thread = self.threads.current_mut();
+        thread.holds_static_lock = holds_static_lock;
         thread.call = Call { began: self.now, has_waited: false };
         thread.has_timed_out = false;
     }
@@ -243,8 +260,17 @@ impl Kernel {
 
     /// Makes the running thread wait. The caller must then give up its turn.
     pub(crate) fn wait(&mut self, blocker: Blocker, until: Option<Millis>) -> Errno {
+        // A thread that is stopped while it unwinds gets this far, and must never be woken.
+        if matches!(self.threads.current().state, State::Stopped) {
+            return DEAD;
+        }
+        self.log_wait(&blocker, until);
+
+        self.threads.tickets += 1;
+        let ticket = self.threads.tickets;
         let thread = self.threads.current_mut();
         thread.state = State::Waiting(blocker);
+        thread.ticket = ticket;
         thread.until = until;
         thread.has_timed_out = false;
         thread.call.has_waited = true;
@@ -281,37 +307,6 @@ impl Kernel {
         }
     }
 
-    /// The repetition of the call reports how the wait has ended.
-    pub(crate) fn wait_on_futex(&mut self, futex: Blocker, until: Option<Millis>) -> Result<(), Errno> {
-        let thread = self.threads.current();
-        if thread.call.has_waited {
-            return if thread.has_timed_out { Err(libc::ETIMEDOUT) } else { Ok(()) };
-        }
-        if self.is_past(until) {
-            return self.spin().and(Err(libc::ETIMEDOUT));
-        }
-        Err(self.wait(futex, until))
-    }
-
-    /// Wakes up to `max` threads, and returns their number. A dead thread takes no wake from a living one.
-    pub(crate) fn wake_futex(&mut self, address: usize, max: usize) -> usize {
-        let mut woken = 0;
-        for id in 0..self.threads.all.len() {
-            let thread = &mut self.threads.all[id];
-            let State::Waiting(Blocker::Futex(futex)) = &mut thread.state else { continue };
-            if futex.address != address {
-                continue;
-            }
-
-            futex.was_passed = true;
-            if thread.is_dead || woken < max {
-                woken += usize::from(!thread.is_dead);
-                self.threads.make_ready(id, self.now, true);
-            }
-        }
-        woken
-    }
-
     /// Readies the threads whose wait is over.
     pub(super) fn wake_threads(&mut self) {
         for id in 0..self.threads.all.len() {
@@ -330,17 +325,6 @@ impl Kernel {
                 self.threads.make_ready(id, self.now, false);
             }
         }
-    }
-
-    /// Whether the run has no thread besides those of the simulation itself. Then a thread that blocks on a lock
-    /// or a channel waits for one outside.
-    pub(crate) fn is_alone(&self) -> bool {
-        let is_idle =
-            |thread: &Thread| matches!(thread.state, State::Running | State::Resting | State::Ended);
-        self.alive().is_ok()
-            && matches!(self.threads.current().job, Job::Main | Job::Runtime)
-            && self.threads.all.iter().all(is_idle)
-            && self.hosts.iter().all(|host| !host.is_blocking)
     }
 
     /// Whether the caller runs only destructors, whose calls succeed without an effect once it is dead. Stopping

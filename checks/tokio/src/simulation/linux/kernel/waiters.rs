@@ -1,14 +1,12 @@
-//! Names everyone who waits when a run does not finish: the clients, and the live tasks and threads.
+//! Says where threads wait, and names everyone who does when a run does not finish: clients, tasks and threads.
 
 use super::Kernel;
 use super::host::Host;
-use super::threads::{Blocker, Job, State, Thread};
-use crate::simulation::run::plural;
+use super::threads::{Blocker, State, ThreadId};
+use crate::simulation::run::{Millis, plural};
+use quorate::logs::caller;
 use std::backtrace::Backtrace;
-
-/// The crates whose functions lie between a program's `spawn` and the simulation.
-const INTERMEDIARIES: [&str; 6] =
-    ["std::", "core::", "alloc::", "tokio::", "quorate_tokio::", "pthread_create"];
+use std::sync::Arc;
 
 impl Kernel {
     /// The clients that have not finished.
@@ -25,12 +23,8 @@ impl Kernel {
         for host in self.hosts.iter().filter(|host| host.is_up() && !host.has_finished) {
             self.log_tasks(host);
         }
-        for (id, thread) in self.threads.all.iter().enumerate().filter(|(_, thread)| !thread.is_dead) {
-            let Some(cause) = self.cause_of_wait(thread) else { continue };
-            let origin =
-                thread.origin.as_ref().and_then(spawner).map(|place| format!(", spawned in {place},"));
-            let text = format!("{}{} waits for {cause}", self.thread_name(id), origin.unwrap_or_default());
-            self.journal.logs.note("waiting", text, None);
+        for id in (0..self.threads.all.len()).filter(|id| !self.threads.all[*id].is_dead) {
+            self.log_thread(id);
         }
     }
 
@@ -57,36 +51,52 @@ impl Kernel {
         }
     }
 
-    fn cause_of_wait(&self, thread: &Thread) -> Option<String> {
-        let State::Waiting(blocker) = &thread.state else { return None };
-        Some(match blocker {
-            // An idle thread of the pool waits for a job with a timeout.
-            Blocker::Futex(_) if thread.job == Job::Pool && thread.until.is_some() => return None,
+    fn log_thread(&self, id: ThreadId) {
+        let thread = &self.threads.all[id];
+        let State::Waiting(blocker) = &thread.state else { return };
+        let stack = thread.wait_stack.as_ref();
+        if thread.is_idle && thread.futex().is_some() || stack.is_some_and(|stack| is_idle_worker(stack)) {
+            return;
+        }
+
+        let name = self.thread_name(id);
+        let cause = self.cause_of_wait(blocker);
+        let origin = thread.origin.as_deref().and_then(caller).map(|place| format!(", spawned in {place},"));
+        let place = stack.and_then(|stack| caller(stack)).map(|place| format!(" in {place}"));
+        let text =
+            format!("{name}{} waits for {cause}{}", origin.unwrap_or_default(), place.unwrap_or_default());
+        self.journal.logs.note("waiting", text, None);
+
+        if let Some(stack) = stack {
+            self.journal.logs.call("waits", format!("for {cause}: {name}"), Arc::clone(stack));
+        }
+    }
+
+    /// Records where the running thread begins to wait, if the run is logged.
+    pub(super) fn log_wait(&mut self, blocker: &Blocker, until: Option<Millis>) {
+        // A run that never ends may have a million sleeps after its last recorded step.
+        let is_wanted = (self.journal.has_labels() || until.is_none()) && self.current.is_some();
+        let stack =
+            (is_wanted && self.journal.logs.is_captured()).then(|| Arc::new(Backtrace::force_capture()));
+
+        if let Some(stack) = stack.clone().filter(|_| self.journal.has_labels()) {
+            self.journal.logs.call("waits", format!("for {}", self.cause_of_wait(blocker)), stack);
+        }
+        self.threads.current_mut().wait_stack = stack;
+    }
+
+    fn cause_of_wait(&self, blocker: &Blocker) -> String {
+        match blocker {
             Blocker::Futex(_) => "a lock or a channel".to_owned(),
             Blocker::Join(other) => format!("the end of {}", self.thread_name(*other)),
             Blocker::Io(_) => "input or output".to_owned(),
             Blocker::Time => "the end of a sleep".to_owned(),
-        })
+        }
     }
 }
 
-/// The function that has spawned a thread, with its line if the program has debug information.
-///
-/// `thread::spawn` tells nobody its caller, and a backtrace offers its frames only as text.
-fn spawner(backtrace: &Backtrace) -> Option<String> {
-    let text = backtrace.to_string();
-    let mut lines = text.lines().map(str::trim);
-    let function = lines.by_ref().filter_map(function_in).find(|function| {
-        !INTERMEDIARIES.iter().any(|prefix| function.trim_start_matches('<').starts_with(prefix))
-    })?;
-
-    let function = function.trim_end_matches("::{{closure}}");
-    let place = lines.next().filter(|line| line.starts_with("at ")).map(|place| format!(" {place}"));
-    (function != "<unknown>").then(|| format!("{function}{}", place.unwrap_or_default()))
-}
-
-/// The name in a line such as `3: app::serve`.
-fn function_in(line: &str) -> Option<&str> {
-    let (number, function) = line.split_once(": ")?;
-    number.parse::<usize>().is_ok().then_some(function)
+/// Whether the stack is that of a worker of the program's own runtime, which waits for a task.
+fn is_idle_worker(stack: &Backtrace) -> bool {
+    let text = stack.to_string();
+    text.contains("::multi_thread::park::") || text.contains("::multi_thread::worker::Context::park")
 }

@@ -255,6 +255,10 @@ impl Network {
         self.next_packet += 1;
     }
 
+    pub(super) fn packets_sent(&self) -> u64 {
+        self.next_packet
+    }
+
     pub(super) fn unsealed(&self) -> impl Iterator<Item = &Packet> {
         self.flight.iter().filter(|packet| packet.id >= self.first_unsealed)
     }

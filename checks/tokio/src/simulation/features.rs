@@ -1,0 +1,134 @@
+//! What a program uses that the simulation does not fully control, and how a verdict says so.
+
+use std::backtrace::Backtrace;
+use std::collections::BTreeSet;
+use std::fmt::{self, Display};
+use std::sync::Arc;
+
+/// A verdict names at most this many files or threads.
+const MAX_NAMED: usize = 3;
+
+/// With more workers, tokio's choice of the one to steal from matters, and a simulation cannot seed it.
+const MAX_WORKERS: usize = 2;
+
+pub(super) const OWN_POOL: &str = "Give a library a thread pool or a runtime of the host's own (for rayon, call it \
+                                   inside `ThreadPool::install`)";
+
+/// A thread that was still there when its run ended. A static may keep its handle.
+#[derive(Clone)]
+pub(super) struct StoppedThread {
+    pub(super) name: String,
+    /// The stack of the call that has spawned it. Only default runs record that.
+    pub(super) origin: Option<Arc<Backtrace>>,
+    /// Whether it has woken a thread or sent a packet. A background logger does neither.
+    pub(super) has_answered: bool,
+}
+
+impl Display for StoppedThread {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.origin.as_deref().and_then(quorate::logs::caller) {
+            Some(caller) => write!(formatter, "{} (spawned in {caller})", self.name),
+            None => formatter.write_str(&self.name),
+        }
+    }
+}
+
+/// The features of one run, or of all runs so far.
+#[derive(Clone, Default)]
+pub(super) struct Features {
+    /// The hosts that enter a runtime themselves.
+    pub(super) own_runtimes: BTreeSet<String>,
+    /// The most workers that such a runtime has, with its host.
+    pub(super) workers: Option<(usize, String)>,
+    pub(super) mapped_files: BTreeSet<String>,
+    /// The threads of earlier runs that are still given work.
+    pub(super) lost_threads: Vec<StoppedThread>,
+    /// Whether a host writes to a file of an earlier run.
+    pub(super) has_inherited_file: bool,
+    /// Whether a host changes a file while it holds a static lock of C code.
+    pub(super) has_guarded_change: bool,
+    /// Whether `fail_stop` has turned a panic into a crash.
+    pub(super) has_deliberate_stop: bool,
+    /// Whether a host has waited for the whole `stall_limit`, because a thread outside might have woken it.
+    pub(super) has_waited_in_vain: bool,
+}
+
+impl Features {
+    pub(super) fn add(&mut self, other: &Features) {
+        self.own_runtimes.extend(other.own_runtimes.iter().cloned());
+        self.workers = self.workers.take().max(other.workers.clone());
+        self.mapped_files.extend(other.mapped_files.iter().cloned());
+        for thread in &other.lost_threads {
+            self.add_lost_thread(thread);
+        }
+
+        self.has_inherited_file |= other.has_inherited_file;
+        self.has_guarded_change |= other.has_guarded_change;
+        self.has_deliberate_stop |= other.has_deliberate_stop;
+        self.has_waited_in_vain |= other.has_waited_in_vain;
+    }
+
+    pub(super) fn add_lost_thread(&mut self, thread: &StoppedThread) {
+        match self.lost_threads.iter_mut().find(|known| known.name == thread.name) {
+            Some(known) => known.has_answered |= thread.has_answered,
+            None => self.lost_threads.push(thread.clone()),
+        }
+    }
+
+    /// What a check that passes has not tried, because of these features.
+    pub(super) fn untried(&self) -> Vec<String> {
+        let mut untried = Vec::new();
+        if !self.own_runtimes.is_empty() {
+            untried.push(format!(
+                "other orders of tasks in the own runtime of {}, where the search has varied no `select!`",
+                list(&self.own_runtimes)
+            ));
+        }
+        if !self.mapped_files.is_empty() {
+            untried.push(format!(
+                "writes through the memory map of {} (they were not seen, so no crash interrupts or loses them)",
+                list(&self.mapped_files)
+            ));
+        }
+        if !self.lost_threads.is_empty() {
+            untried.push(format!(
+                "the work of a global thread or pool after its first run, whose end has stopped {}",
+                list(&self.lost_threads)
+            ));
+        }
+
+        let others = [
+            (self.has_inherited_file, "writes to a file that a static has kept from an earlier run"),
+            (self.has_guarded_change, "crashes and switches of threads while C code holds a static lock"),
+            (self.has_deliberate_stop, "a server's assertions after a disk error (`fail_stop` excuses them)"),
+        ];
+        untried.extend(others.into_iter().filter(|(is_used, _)| *is_used).map(|(_, text)| text.to_owned()));
+        untried
+    }
+
+    pub(super) fn explain_nondeterminism(&self, symptom: &str) -> String {
+        let mut text = format!("the program is not deterministic: {symptom}. ");
+        if let Some((count, host)) = self.workers.as_ref().filter(|(count, _)| *count > MAX_WORKERS) {
+            text += &format!(
+                "The runtime of {host} has {count} workers, which steal tasks in a random order: give it at most \
+                 {MAX_WORKERS}. If that does not help, look for global state. "
+            );
+        }
+        if !self.lost_threads.is_empty() {
+            text += &format!("A global pool has lost {} in an earlier run. ", list(&self.lost_threads));
+        }
+
+        text + &format!(
+            "Statics outlive a run, so create all state inside the closure of `Simulation::new`. {OWN_POOL}, and a \
+             fixed seed or explicit ids (for ahash, `RandomState::with_seeds`; for uuid, version 4). Keep task ids, \
+             memory addresses and the path of `folder` out of packets and decisions"
+        )
+    }
+}
+
+pub(super) fn list(items: impl IntoIterator<Item: Display, IntoIter: ExactSizeIterator>) -> String {
+    let items = items.into_iter();
+    let others = items.len().saturating_sub(MAX_NAMED);
+    let named = Vec::from_iter(items.take(MAX_NAMED).map(|item| item.to_string())).join(", ");
+    if others == 0 { named } else { format!("{named} and {others} more") }
+}

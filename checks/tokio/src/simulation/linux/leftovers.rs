@@ -1,0 +1,85 @@
+//! Closes the files that runs leave open, unless a static may own them.
+//!
+//! A stopped thread never closes its files, so a search would run out of descriptors. But if a static owns one, as a
+//! global logger does, its number must not be given to another file. Nothing tells the two apart, except that threads
+//! leave a file of the same name in run after run. A static keeps the first such file, or replaces it by the latest. So
+//! each check keeps those two of each name, and any that a later run writes to.
+
+use super::real::{close_leaked, make_room_for_files};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::os::fd::RawFd;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+/// A descriptor, and the path of its file. No other run has that path.
+type OpenFile = (RawFd, PathBuf);
+
+struct Leftovers {
+    /// For each check and name: the files of the latest run that has left any, unless that was the first.
+    latest: BTreeMap<(u64, String), Vec<OpenFile>>,
+    /// How many descriptors are kept in all.
+    kept: usize,
+}
+
+static LEFTOVERS: Mutex<Leftovers> = Mutex::new(Leftovers { latest: BTreeMap::new(), kept: 0 });
+
+/// Keeps these descriptors for ever, because a run has used them after their own.
+pub(super) fn keep(inherited: &BTreeSet<RawFd>) {
+    if inherited.is_empty() {
+        return;
+    }
+    for files in LEFTOVERS.lock().unwrap_or_else(PoisonError::into_inner).latest.values_mut() {
+        files.retain(|(fd, _)| !inherited.contains(fd));
+    }
+}
+
+/// A run of `check` has ended, whose files were below `root`. Returns whether enough descriptors are left.
+pub(super) fn retire(check: u64, root: &Path) -> bool {
+    let found = open_files_below(root);
+    let mut leftovers = LEFTOVERS.lock().unwrap_or_else(PoisonError::into_inner);
+    for (name, files) in found {
+        leftovers.kept += files.len();
+        let key = (check, name);
+        let Some(latest) = leftovers.latest.get_mut(&key) else {
+            leftovers.latest.insert(key, Vec::new());
+            continue;
+        };
+
+        for (fd, path) in std::mem::replace(latest, files) {
+            leftovers.kept -= 1;
+            // If its owner has closed it, the number may belong to another file by now.
+            if target_of(fd).is_some_and(|target| target == path) {
+                close_leaked(fd);
+            }
+        }
+    }
+    make_room_for_files(2 * leftovers.kept as u64)
+}
+
+fn target_of(fd: RawFd) -> Option<PathBuf> {
+    fs::read_link(format!("/proc/self/fd/{fd}")).ok()
+}
+
+fn open_files_below(root: &Path) -> BTreeMap<String, Vec<OpenFile>> {
+    let mut files: BTreeMap<String, Vec<OpenFile>> = BTreeMap::new();
+    for entry in fs::read_dir("/proc/self/fd").into_iter().flatten().flatten() {
+        if let Ok(fd) = entry.file_name().to_string_lossy().parse()
+            && let Some(target) = target_of(fd)
+            && let Ok(name) = target.strip_prefix(root)
+        {
+            files.entry(lasting_part(name)).or_default().push((fd, target));
+        }
+    }
+    files
+}
+
+/// The part of a path that is the same in every run: no number, no hexadecimal id and no random suffix.
+fn lasting_part(path: &Path) -> String {
+    let text = path.to_string_lossy();
+    let text = text.split(".tmp").next().unwrap_or_default();
+    let words = text.split(|character: char| !character.is_alphanumeric());
+    let is_id = |word: &&str| word.len() >= 4 && word.chars().all(|character| character.is_ascii_hexdigit());
+    let lasting = words.filter(|word| !is_id(word));
+    lasting.flat_map(str::chars).filter(|character| !character.is_ascii_digit()).collect()
+}
