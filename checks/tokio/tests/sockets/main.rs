@@ -5,6 +5,7 @@
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 mod cases;
+mod drawn;
 mod election;
 mod explanations;
 mod faults;
@@ -17,6 +18,7 @@ mod oracle;
 mod pools;
 mod processes;
 mod programs;
+mod released;
 mod runtimes;
 mod statics;
 mod switches;
