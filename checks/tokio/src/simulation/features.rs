@@ -114,6 +114,10 @@ impl Features {
                  {MAX_WORKERS}. If that does not help, look for global state. "
             );
         }
+        if !self.own_runtimes.is_empty() {
+            text +=
+                "In a thread's second `block_on`, a `select!` repeats only after a reading of the clock. ";
+        }
         if !self.lost_threads.is_empty() {
             text += &format!("A global pool has lost {} in an earlier run. ", list(&self.lost_threads));
         }

@@ -229,6 +229,19 @@ fn a_thread_that_spins_does_not_stop_the_others() {
 }
 
 #[test]
+fn a_job_wakes_its_task_although_another_task_keeps_the_host_busy() {
+    let simulation = alone(|| async {
+        let start = Instant::now();
+        let waiter = tokio::spawn(async { spawn_blocking(|| ()).await });
+        while !waiter.is_finished() {
+            tokio::task::yield_now().await;
+        }
+        assert!(start.elapsed().is_zero(), "the job's task has waited for a timer");
+    });
+    simulation.check();
+}
+
+#[test]
 fn a_thread_local_destructor_is_part_of_its_thread() {
     thread_local!(static LOG: RefCell<Option<io::BufWriter<File>>> = const { RefCell::new(None) });
     let simulation = blocking(|| {

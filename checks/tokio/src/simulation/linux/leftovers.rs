@@ -74,12 +74,15 @@ fn open_files_below(root: &Path) -> BTreeMap<String, Vec<OpenFile>> {
     files
 }
 
-/// The part of a path that is the same in every run: no number, no hexadecimal id and no random suffix.
+/// The part of a path that is the same in every run: the host's folder, and the name without numbers, hexadecimal ids
+/// and random suffixes.
 fn lasting_part(path: &Path) -> String {
     let text = path.to_string_lossy();
-    let text = text.split(".tmp").next().unwrap_or_default();
-    let words = text.split(|character: char| !character.is_alphanumeric());
+    let (folder, name) = text.split_once('/').unwrap_or((&text, ""));
+    let name = name.split(".tmp").next().unwrap_or_default();
+
     let is_id = |word: &&str| word.len() >= 4 && word.chars().all(|character| character.is_ascii_hexdigit());
-    let lasting = words.filter(|word| !is_id(word));
-    lasting.flat_map(str::chars).filter(|character| !character.is_ascii_digit()).collect()
+    let words = name.split(|character: char| !character.is_alphanumeric()).filter(|word| !is_id(word));
+    let letters = words.flat_map(str::chars).filter(|character| !character.is_ascii_digit());
+    format!("{folder}/{}", String::from_iter(letters))
 }

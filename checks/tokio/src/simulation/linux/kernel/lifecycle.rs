@@ -113,6 +113,7 @@ impl Kernel {
 
         self.journal.run.features.has_deliberate_stop = true;
         self.journal.note(|| "stops after its disk error".to_owned());
+        self.journal.explain(vec![panic]);
         self.doom(host, Death::Exit, self.awaits_clients().then_some(self.settings.downtime));
         self.agenda.forced = Some(Event::Die(host));
     }

@@ -87,6 +87,9 @@ impl Kernel {
 
     fn cause_of_wait(&self, blocker: &Blocker) -> String {
         match blocker {
+            Blocker::Futex(futex) if futex.is_static => {
+                "a lock in a static (which an earlier run may have left locked)".to_owned()
+            }
             Blocker::Futex(_) => "a lock or a channel".to_owned(),
             Blocker::Join(other) => format!("the end of {}", self.thread_name(*other)),
             Blocker::Io(_) => "input or output".to_owned(),
