@@ -106,8 +106,8 @@ fn a_deadlock_of_threads_names_the_functions_that_spawn_and_that_wait() {
         assert!(line.contains("::start_worker") && line.contains("waits for a lock"), "{line}");
         assert!(line.split(" waits ").last().unwrap().contains("::transfer"), "{line}");
     }
-    let waits =
-        [1, 2].map(|number| format!("waits for a lock or a channel: thread {number} of db in transfer"));
+    let waits = [1, 2]
+        .map(|number| format!("blocked thread {number} of db, waiting for a lock or a channel in transfer"));
     assert_eq!(effects(&last), waits);
 }
 
@@ -158,7 +158,10 @@ fn a_guard_across_an_await_is_a_deadlock_at_once() {
         assert!(!outcome.lines.iter().any(|line| line.contains("stall_limit")), "{:?}", outcome.lines);
 
         let last = steps(guard_across_await(false), "app never finishes").pop().unwrap();
-        assert_eq!(effects(&last), ["waits for a lock or a channel: the main thread of app in count"]);
+        assert_eq!(
+            effects(&last),
+            ["blocked the main thread of app, waiting for a lock or a channel in count"]
+        );
         guard_across_await(true).deviations(1).check();
     });
 }

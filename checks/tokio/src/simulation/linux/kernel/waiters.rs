@@ -23,7 +23,12 @@ impl Kernel {
         for host in self.hosts.iter().filter(|host| host.is_up() && !host.has_finished) {
             self.log_tasks(host);
         }
-        for id in (0..self.threads.all.len()).filter(|id| !self.threads.all[*id].is_dead) {
+
+        // A wait for a lock is more often the cause than a wait for another thread's end.
+        let threads = &self.threads.all;
+        let mut alive = Vec::from_iter((0..threads.len()).filter(|id| !threads[*id].is_dead));
+        alive.sort_by_key(|id| threads[*id].futex().is_none());
+        for id in alive {
             self.log_thread(id);
         }
     }
@@ -68,7 +73,7 @@ impl Kernel {
         self.journal.logs.note("waiting", text, None);
 
         if let Some(stack) = stack {
-            self.journal.logs.call("waits", format!("for {cause}: {name}"), Arc::clone(stack));
+            self.journal.logs.call("blocked", format!("{name}, waiting for {cause}"), Arc::clone(stack));
         }
     }
 
