@@ -18,8 +18,6 @@ use std::sync::Arc;
 use std::time::Instant;
 
 const GOAL_TEXT: &str = "some run reaches this goal";
-const SLOW_OUTSIDER: &str = "note: no thread outside the simulation has ended a host's wait within the \
-                             `stall_limit`; raise that if one needs longer";
 const REACHABLE: Expect = Expect::Reachable { steps: None };
 
 /// A trace repeats the run for each of its deviations. Beyond this many steps in all, no trace is written, and the
@@ -109,9 +107,7 @@ impl Checker {
             Err(Stop::Violated { plan, seed }) => {
                 let origin = seed.map_or_else(String::new, |seed| format!(", from the random run {seed}"));
                 lines.push(format!("the counterexample has {}{origin}", plural(plan.len(), "deviation")));
-                if counts.features.has_waited_in_vain {
-                    lines.push(SLOW_OUTSIDER.to_owned());
-                }
+                lines.extend(counts.features.doubts().iter().map(|doubt| format!("note: {doubt}")));
                 let violation = self.violation(result.clone(), &plan, seed, context, stem);
                 violation.unwrap_or_else(|| unrepeatable(result, &counts.features))
             }

@@ -14,6 +14,9 @@ const MAX_WORKERS: usize = 2;
 pub(super) const OWN_POOL: &str = "Give a library a thread pool or a runtime of the host's own (for rayon, call it \
                                    inside `ThreadPool::install`)";
 
+const DELIBERATE_STOP: &str = "a server's assertions after a disk error (`fail_stop` excuses them), and a server that \
+                               outlives the panic of one of its threads or tasks";
+
 /// A thread that was still there when its run ended. A static may keep its handle.
 #[derive(Clone)]
 pub(super) struct StoppedThread {
@@ -51,6 +54,8 @@ pub(super) struct Features {
     pub(super) has_deliberate_stop: bool,
     /// Whether a host has waited for the whole `stall_limit`, because a thread outside might have woken it.
     pub(super) has_waited_in_vain: bool,
+    /// Whether a host has woken a thread that the simulation has not started.
+    pub(super) has_woken_outsider: bool,
 }
 
 impl Features {
@@ -66,6 +71,7 @@ impl Features {
         self.has_guarded_change |= other.has_guarded_change;
         self.has_deliberate_stop |= other.has_deliberate_stop;
         self.has_waited_in_vain |= other.has_waited_in_vain;
+        self.has_woken_outsider |= other.has_woken_outsider;
     }
 
     pub(super) fn add_lost_thread(&mut self, thread: &StoppedThread) {
@@ -100,10 +106,39 @@ impl Features {
         let others = [
             (self.has_inherited_file, "writes to a file that a static has kept from an earlier run"),
             (self.has_guarded_change, "crashes and switches of threads while C code holds a static lock"),
-            (self.has_deliberate_stop, "a server's assertions after a disk error (`fail_stop` excuses them)"),
+            (self.has_deliberate_stop, DELIBERATE_STOP),
+            (
+                self.has_woken_outsider,
+                "the work of a thread outside the simulation, such as a pool that ran before it",
+            ),
         ];
         untried.extend(others.into_iter().filter(|(is_used, _)| *is_used).map(|(_, text)| text.to_owned()));
         untried
+    }
+
+    /// The features that may have caused a failure, although the program is correct.
+    pub(super) fn doubts(&self) -> Vec<String> {
+        let mut doubts = Vec::new();
+        if self.has_waited_in_vain {
+            doubts.push(
+                "no thread outside the simulation has ended a host's wait within the `stall_limit`; raise that if one \
+                 needs longer"
+                    .to_owned(),
+            );
+        }
+        if self.has_woken_outsider {
+            doubts.push(format!(
+                "a host has given work to a thread outside the simulation, such as a pool that ran before it. Simulated \
+                 time does not wait for that thread, and its sockets are real. {OWN_POOL}"
+            ));
+        }
+        if !self.lost_threads.is_empty() {
+            doubts.push(format!(
+                "a global thread or pool has lost {} in an earlier run",
+                list(&self.lost_threads)
+            ));
+        }
+        doubts
     }
 
     pub(super) fn explain_nondeterminism(&self, symptom: &str) -> String {
@@ -114,7 +149,10 @@ impl Features {
                  {MAX_WORKERS}. If that does not help, look for global state. "
             );
         }
-        if !self.own_runtimes.is_empty() {
+        if self.has_inherited_file {
+            text += "A static, such as a global logger, keeps a file of an earlier run, so later runs do not create it. ";
+        }
+        if !self.own_runtimes.is_empty() && self.lost_threads.is_empty() {
             text +=
                 "In a thread's second `block_on`, a `select!` repeats only after a reading of the clock. ";
         }

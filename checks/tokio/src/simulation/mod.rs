@@ -201,7 +201,8 @@ impl Simulation {
     }
 
     /// Lets a server stop on purpose when its disk fails. If a call has failed with `EIO` or `ENOSPC` since its
-    /// start, its panic or `abort` is a crash, after which it restarts. By default, that fails the run.
+    /// start, its panic or `abort` is a crash, after which it restarts. By default, that fails the run. The panic of
+    /// any thread or task ends the whole process, as with `panic = "abort"`.
     pub fn fail_stop(mut self) -> Self {
         self.subject.settings.is_fail_stop = true;
         self

@@ -23,6 +23,11 @@ const TASK_DEVIATIONS: usize = 3;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
+const HELD_STATIC: &str = "a run does not finish, and now the default run does not either, so a lock in a static is still \
+                           held. That run may have deadlocked on it, or an earlier one has stopped the thread that held \
+                           it. Statics outlive a run, so no trace can show which: create the lock inside the closure of \
+                           `Simulation::new`";
+
 /// Why a search ends early.
 pub(super) enum Stop {
     Violated {
@@ -201,9 +206,7 @@ impl<'a> Search<'a> {
     fn rule_out_earlier_runs(&self, failed: &Run) -> Result<(), Stop> {
         let is_stuck = |run: &Run| matches!(run.failure, Some(Failure::Unfinished(_)));
         if is_stuck(failed) && is_stuck(&execute(self.subject, &[], Detail::Verdict)) {
-            let symptom =
-                "the default run no longer finishes, as if a stopped thread held a lock in a static";
-            return Err(Stop::Nondeterministic(symptom.to_owned()));
+            return Err(Stop::Unsupported(HELD_STATIC.to_owned()));
         }
         Ok(())
     }

@@ -106,8 +106,8 @@ impl Settings {
             let reason = if cfg!(tokio_unstable) { "turned off" } else { "they need `--cfg tokio_unstable`" };
             format!("other orders of tasks and choices of `select!` ({reason})")
         };
-        let threads = "races between plain statements or uncontended locks (threads switch only at intercepted \
-                       calls)";
+        let threads = "races between plain statements, uncontended locks or lookups of paths (threads switch only at \
+                       waits, wakes, and changes or repeated reads of files)";
         let mut untried = vec![
             format!("{}, most delays over {}", faults.join(", "), seconds(self.longest_delay())),
             tasks,

@@ -183,3 +183,78 @@ fn threads_of_each_run_are_not_taken_for_a_global_pool() {
     let caveats = caveats(simulation.deviations(2));
     assert!(!caveats.contains("global"), "{caveats}");
 }
+
+#[test]
+fn a_pool_of_two_threads_that_starts_after_a_deviation_is_not_blamed() {
+    static POOL: LazyLock<Writer> = LazyLock::new(|| {
+        let (pool, jobs) = mpsc::channel::<mpsc::Sender<()>>();
+        let jobs = Arc::new(Mutex::new(jobs));
+        for jobs in [Arc::clone(&jobs), jobs] {
+            let next = move || jobs.lock().unwrap().recv().ok();
+            thread::spawn(|| {
+                std::iter::from_fn(next).try_for_each(|done| {
+                    // The other thread now waits for the next job.
+                    thread::sleep(SECOND);
+                    done.send(())
+                })
+            });
+        }
+        pool
+    });
+
+    let simulation = blocking(|| {
+        let start = std::time::Instant::now();
+        thread::spawn(|| thread::sleep(SECOND)).join().unwrap();
+        if start.elapsed() > SECOND {
+            write_with(&POOL);
+        }
+    });
+    assert_stops(simulation.deviations(2), "leaves work undone");
+}
+
+#[test]
+fn a_pool_that_ran_before_the_check_is_named_beside_a_pass_and_a_failure() {
+    let simulation = |needs_answer: bool| {
+        let (pool, jobs) = mpsc::channel::<()>();
+        let (ids, id) = mpsc::channel();
+        thread::spawn(move || {
+            ids.send(fs::read_link("/proc/thread-self").unwrap()).unwrap();
+            jobs.into_iter().count()
+        });
+        let call = std::path::Path::new("/proc").join(id.recv().unwrap()).join("syscall");
+        while !fs::read_to_string(&call).unwrap().starts_with(&format!("{} ", libc::SYS_futex)) {
+            thread::yield_now();
+        }
+
+        Simulation::new(move |sim| {
+            let pool = pool.clone();
+            sim.blocking_client("app", move || {
+                pool.send(()).unwrap();
+                assert!(!needs_answer, "no answer");
+            });
+        })
+    };
+
+    assert!(caveats(simulation(false)).contains("the work of a thread outside the simulation"));
+    let lines = simulation(true).fails_with("no answer").check().lines;
+    assert!(lines.iter().any(|line| line.contains("given work to a thread outside")), "{lines:?}");
+    assert!(!caveats(blocking(|| thread::spawn(|| ()).join().unwrap())).contains("outside the simulation"));
+}
+
+#[test]
+fn a_deadlock_of_static_locks_stops_the_check_and_says_so() {
+    static LOCKS: [Mutex<()>; 2] = [Mutex::new(()), Mutex::new(())];
+    let simulation = blocking(|| {
+        let workers = [(0, 1), (1, 0)].map(|(first, second)| {
+            thread::spawn(move || {
+                let _first = LOCKS[first].lock().unwrap();
+                fs::write(folder("app").join("log"), "").unwrap();
+                drop(LOCKS[second].lock().unwrap());
+            })
+        });
+        for worker in workers {
+            worker.join().unwrap();
+        }
+    });
+    assert_stops(simulation.deviations(1), "That run may have deadlocked on it");
+}

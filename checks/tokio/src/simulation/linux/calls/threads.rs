@@ -119,7 +119,7 @@ pub(super) unsafe fn futex(
         FUTEX_WAKE | FUTEX_WAKE_BITSET => {
             // Threads outside the run may wait on the same word.
             let outside = from_c(real()).unwrap_or(0);
-            let inside = kernel(|kernel| wake(kernel, address, value as usize));
+            let inside = kernel(|kernel| wake(kernel, address, value as usize, outside));
             if inside > 0 {
                 offer_turn("after it wakes a thread");
             }
@@ -144,7 +144,10 @@ pub(super) unsafe fn futex(
     }
 }
 
-fn wake(kernel: &mut Kernel, address: usize, max: usize) -> usize {
+fn wake(kernel: &mut Kernel, address: usize, max: usize, woken_outside: usize) -> usize {
+    // Tests that run in parallel share the locks in statics, but hand each other no work through them.
+    kernel.journal.run.features.has_woken_outsider |= woken_outside > 0 && !is_static(address);
+
     let woken = kernel.wake_futex(address, max);
     if kernel.alive().is_ok()
         && let Some(mut thread) = lost::take(address)

@@ -2,7 +2,7 @@
 
 use super::Kernel;
 use super::net::Errno;
-use super::threads::{Blocker, Futex, Job, State, ThreadId};
+use super::threads::{Blocker, Futex, Job, State, Thread, ThreadId};
 use crate::simulation::features::StoppedThread;
 use crate::simulation::run::{FOREVER, Millis};
 
@@ -64,13 +64,20 @@ impl Kernel {
 
     /// The spawned threads that have not ended, each with the futex on which it waits.
     pub(crate) fn stopped_threads(&self) -> Vec<(StoppedThread, Option<Futex>)> {
+        let is_stopped = |thread: &Thread| thread.job == Job::Spawned && !thread.has_ended();
         let mut stopped = Vec::new();
         for (id, thread) in self.threads.all.iter().enumerate() {
-            if thread.job == Job::Spawned && !thread.has_ended() {
+            if is_stopped(thread) {
                 let name = self.thread_name(id);
                 let origin = thread.origin.clone();
                 let futex = thread.futex().or(thread.stopped_at);
-                stopped.push((StoppedThread { name, origin, has_answered: thread.has_answered }, futex));
+
+                // Which thread of a pool gets a job is arbitrary. Without their stacks, only the step tells siblings.
+                let is_sibling =
+                    |other: &&Thread| origin.is_none() && is_stopped(other) && other.birth == thread.birth;
+                let has_answered = thread.has_answered
+                    || self.threads.all.iter().filter(is_sibling).any(|other| other.has_answered);
+                stopped.push((StoppedThread { name, origin, has_answered }, futex));
             }
         }
         stopped

@@ -99,6 +99,8 @@ pub(crate) struct Thread {
     pub(super) stopped_at: Option<Futex>,
     /// The stack of the call that has spawned it, in a default run and in one that is logged.
     pub(super) origin: Option<Arc<Backtrace>>,
+    /// The step in which it was spawned. A pool starts its threads together.
+    pub(super) birth: u64,
     /// The stack of its latest wait, if the run is logged.
     pub(super) wait_stack: Option<Arc<Backtrace>>,
 }
@@ -144,6 +146,7 @@ impl Thread {
             call: Call::default(),
             stopped_at: None,
             origin: None,
+            birth: 0,
             wait_stack: None,
         }
     }
@@ -211,7 +214,8 @@ impl Kernel {
         let is_dead = self.threads.current().is_dead;
         let has_origin = job == Job::Spawned && (self.journal.is_default || self.journal.logs.is_captured());
         let origin = has_origin.then(|| Arc::new(Backtrace::force_capture()));
-        self.threads.all.push(Thread { is_dead, origin, ..Thread::new(host, job, number, seed) });
+        let birth = self.journal.run.length;
+        self.threads.all.push(Thread { is_dead, origin, birth, ..Thread::new(host, job, number, seed) });
         self.threads.make_ready(id, self.now, true);
         if is_first {
             self.agenda.sequel = Some(id);
