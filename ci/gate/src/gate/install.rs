@@ -1,12 +1,17 @@
 //! Packages the workspace, installs the programs `quorate` and `quorated` as a user would, and tries them in an empty directory.
+//! Other parts of the step do without our lock file: they install `quorated` again, and follow the [`guides`].
 //!
 //! Cargo builds a package against the others through a temporary registry in the target directory, and unpacks each version
 //! from there only once. Every `cargo package` therefore gets a new target directory, or it would see stale source.
+
+mod guides;
+mod page;
 
 use crate::job::{Job, Protocol, quote};
 use crate::tree;
 use anyhow::{Context, Result};
 use cargo_metadata::Package;
+use guides::GUIDES;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -49,19 +54,59 @@ fn package_command(packages: &[Package], target: &Path) -> Result<String> {
     ))
 }
 
-/// The sources from which the programs are installed.
+/// The parts of the step: the sources from which the programs are installed, and `guides/NAME` for each guide.
 pub(super) fn sources(_: &mut Job<'_>) -> Result<Vec<String>> {
-    Ok(vec!["git".to_owned(), "packages".to_owned()])
+    let guides = GUIDES.iter().map(|guide| format!("guides/{}", guide.name));
+    Ok(["git", "packages", "unlocked"].map(String::from).into_iter().chain(guides).collect())
 }
 
-pub(super) fn install(job: &mut Job<'_>, source: &str) -> Result<()> {
-    if source == "git" { install_from_git(job) } else { install_from_packages(job) }
+pub(super) fn install(job: &mut Job<'_>, part: &str) -> Result<()> {
+    match part {
+        "git" => install_from_git(job),
+        "packages" => install_from_packages(job),
+        "unlocked" => install_unlocked_server(job),
+        _ => {
+            let guide = GUIDES.iter().find(|guide| part.strip_prefix("guides/") == Some(guide.name));
+            guide.with_context(|| format!("the step has no part {part}"))?.follow(job)
+        }
+    }
+}
+
+fn git_url(root: &Path) -> String {
+    format!("file://{}", root.display().to_string().replace(' ', "%20"))
+}
+
+/// The command `cargo` for builds without our lock file. They are unoptimised, and share a target directory.
+/// `RUSTFLAGS` would override the flags that a guide sets.
+fn unlocked_cargo(root: &Path) -> Result<String> {
+    Ok(format!(
+        "env -u RUSTFLAGS CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_OPT_LEVEL=0 CARGO_PROFILE_DEV_DEBUG=false \
+         CARGO_TARGET_DIR={} cargo",
+        quote(root.join("target/quorate/unlocked"))?
+    ))
+}
+
+/// Installs `quorated` from the last commit, with the newest versions of its dependencies.
+fn install_unlocked_server(job: &mut Job<'_>) -> Result<()> {
+    let scratch = tempfile::tempdir()?;
+    let prefix = quote(scratch.path())?;
+    let cargo = unlocked_cargo(job.root)?;
+    let url = quote(git_url(job.root))?;
+    let commit = job.run("git rev-parse HEAD")?;
+
+    // As in `install_from_git`, cargo would reuse the build of another commit.
+    job.run(&format!("{cargo} clean --workspace --locked"))?;
+    job.run(&format!(
+        "cd {prefix} && {cargo} install --debug --root . --git {url} --rev {} quorate-server",
+        commit.trim()
+    ))?;
+    try_server(job, &format!("cd {prefix} && exec bin"))
 }
 
 /// Installs each program from the last commit, by a git URL.
 fn install_from_git(job: &mut Job<'_>) -> Result<()> {
     let scratch = tempfile::tempdir()?;
-    let url = quote(format!("file://{}", job.root.display().to_string().replace(' ', "%20")))?;
+    let url = quote(git_url(job.root))?;
     let commit = job.run("git rev-parse HEAD")?;
     let from_git = |package: &str| Ok(format!("--git {url} --rev {} {package}", commit.trim()));
 
@@ -118,18 +163,24 @@ fn install_and_try(job: &mut Job<'_>, source: impl Fn(&str) -> Result<String>, p
         ))?;
     }
     let bin = format!("cd {prefix}/empty && exec ../bin");
-    for protocol in [Protocol::ZooKeeper, Protocol::Consul] {
-        job.serve(&format!("{bin}/quorated --zk-addr 127.0.0.1:0 --http-addr 127.0.0.1:0"), protocol)?;
-    }
+    try_server(job, &bin)?;
     for selection in CHECKS {
         job.run(&format!("{bin}/quorate check {selection}"))?;
     }
     job.serve(&format!("{bin}/quorate explore --port 0"), Protocol::Http)
 }
 
+/// Probes both protocols of `quorated`. `bin` is the start of a command, up to the directory of the program.
+fn try_server(job: &mut Job<'_>, bin: &str) -> Result<()> {
+    for protocol in [Protocol::ZooKeeper, Protocol::Consul] {
+        job.serve(&format!("{bin}/quorated --zk-addr 127.0.0.1:0 --http-addr 127.0.0.1:0"), protocol)?;
+    }
+    Ok(())
+}
+
 #[cfg(all(test, unix))]
 mod tests {
-    use super::{install, package, sources};
+    use super::{install, package};
     use crate::fixture::{Fixture, assert_fails};
     use crate::job::Job;
 
@@ -163,21 +214,24 @@ mod tests {
             }
         }"#;
 
-    const COMMIT: &str =
+    pub(super) const COMMIT: &str =
         "git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit -qam test";
 
     /// Creates a job that has a private cargo home and no network access.
-    fn job(fixture: &Fixture) -> Job<'_> {
+    pub(super) fn job(fixture: &Fixture) -> Job<'_> {
         let mut job = Job::new(&fixture.root, "step");
         let (cargo, home) = (env!("CARGO"), fixture.root.join("target/home"));
-        let script = format!("#!/bin/sh\nCARGO_HOME={home:?} exec {cargo:?} \"$@\"\n");
-        fixture.write("target/bin/cargo", &script.replace("exec", "exec env -u CARGO_TARGET_DIR"));
+        // Only a target directory that the step chooses inside the fixture applies.
+        let unset =
+            format!("case $CARGO_TARGET_DIR in {:?}/*) ;; *) unset CARGO_TARGET_DIR; esac", fixture.root);
+        let script = format!("#!/bin/sh\n{unset}\nCARGO_HOME={home:?} exec {cargo:?} \"$@\"\n");
+        fixture.write("target/bin/cargo", &script);
         job.run("chmod +x target/bin/cargo").unwrap();
         job.programs = Some(fixture.root.join("target/bin"));
         job
     }
 
-    fn committed_workspace() -> Fixture {
+    pub(super) fn committed_workspace() -> Fixture {
         let mut fixture = Fixture::new();
         let dependency = "[dependencies]\nquorate-library = { path = '../library', version = '0.1.0' }";
         fixture.package("library", "quorate-library", "").package("checks", "quorate-checks", dependency);
@@ -196,15 +250,15 @@ mod tests {
     fn the_programs_are_installed_and_run_both_from_git_and_from_packages() {
         let fixture = committed_workspace();
         let mut both = job(&fixture);
-        for source in sources(&mut both).unwrap() {
-            install(&mut both, &source).unwrap();
+        for source in ["git", "packages"] {
+            install(&mut both, source).unwrap();
         }
         assert_eq!(fixture.read("target/quorate/gate/step.log").matches("Open http://127.0.0.1:").count(), 2);
         fixture.write("library/src/lib.rs", "pub const STATUS: u16 = 404;");
         both.run(COMMIT).unwrap();
-        for source in sources(&mut both).unwrap() {
+        for source in ["git", "packages"] {
             assert_fails(
-                install(&mut job(&fixture), &source),
+                install(&mut job(&fixture), source),
                 "expected status 200 with a body, got \"HTTP/1.1 404",
             );
         }
@@ -212,6 +266,16 @@ mod tests {
         assert_fails(install(&mut job(&fixture), "packages"), "expected \"imok\", got \"busy\"");
         fixture.write("server/src/bin/quorated.rs", &SERVER.replace("stored", "lost"));
         assert_fails(install(&mut job(&fixture), "packages"), "expected \"stored\", got \"lost\"");
+    }
+
+    #[test]
+    fn the_server_is_also_installed_from_the_last_commit_without_the_lock_file() {
+        let fixture = committed_workspace();
+        let mut unlocked = job(&fixture);
+        install(&mut unlocked, "unlocked").unwrap();
+        fixture.write("server/src/bin/quorated.rs", &SERVER.replace("imok", "busy"));
+        unlocked.run(COMMIT).unwrap();
+        assert_fails(install(&mut unlocked, "unlocked"), "expected \"imok\", got \"busy\"");
     }
 
     #[test]
