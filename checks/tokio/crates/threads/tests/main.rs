@@ -1,7 +1,9 @@
 //! Published crates that need threads or global state. Each finding is also shown on the real system.
 
+mod actix;
 mod globals;
 mod services;
+mod sqlite;
 mod storage;
 
 use std::time::Duration;

@@ -2,9 +2,12 @@
 
 use crate::SECOND;
 use fjall::{KeyspaceCreateOptions, PersistMode};
+use okaywal::{LogVoid, WriteAheadLog};
 use quorate_tokio::{Simulation, folder, reached};
 use redb::StorageBackend;
 use redb::backends::FileBackend;
+use rustix::process::{Resource, Rlimit, Signal, setrlimit};
+use std::fmt::Debug;
 use std::fs::File;
 use std::io;
 use std::os::unix::process::ExitStatusExt;
@@ -51,24 +54,64 @@ fn fjall_never_opens_after_a_kill_in_its_first_open() {
     fjall(false).kills(1).fails_with("AlreadyExists").check();
 }
 
-/// The child may not extend any file, so Linux kills it when it preallocates its journal.
-#[test]
-fn fjall_never_opens_after_a_real_kill() {
-    const FOLDER: &str = "QUORATE_TEST_FJALL_FOLDER";
-    if let Some(folder) = std::env::var_os(FOLDER) {
-        return drop(open_fjall(folder.as_ref()));
+/// Opens a new store in a child process, which Linux kills when a file would grow beyond `max_bytes`. Returns the
+/// error from opening that store again. The child runs the calling test, and does not return from this function.
+fn error_after_a_real_kill<T, E: Debug>(max_bytes: u64, open: fn(&Path) -> Result<T, E>) -> String {
+    const FOLDER: &str = "QUORATE_TEST_STORE_FOLDER";
+    if let Some(path) = std::env::var_os(FOLDER) {
+        for (resource, limit) in [(Resource::Core, 0), (Resource::Fsize, max_bytes)] {
+            setrlimit(resource, Rlimit { current: Some(limit), maximum: Some(limit) }).unwrap();
+        }
+        panic!("expected to be killed, got the error {:?}", open(path.as_ref()).err());
     }
 
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("data");
-    let mut child = Command::new("sh");
-    child.args(["-c", "ulimit -c 0; ulimit -f 1; exec \"$0\" fjall_never_opens_after_a_real"]);
-    let output =
-        child.arg(std::env::current_exe().unwrap()).env(FOLDER, &path).current_dir(&folder).output().unwrap();
-    assert!(output.status.signal().is_some(), "{output:?}");
+    let mut child = Command::new(std::env::current_exe().unwrap());
+    child.args(["--exact", std::thread::current().name().unwrap()]);
+    let output = child.env(FOLDER, &path).current_dir(&folder).output().unwrap();
+    assert_eq!(output.status.signal(), Some(Signal::XFSZ.as_raw()), "{output:?}");
 
-    let error = open_fjall(&path).err().expect("expected the database not to open");
-    assert!(format!("{error:?}").contains("AlreadyExists"), "{error:?}");
+    let errors =
+        [(); 2].map(|()| format!("{:?}", open(&path).err().expect("expected the store not to open")));
+    assert_eq!(errors[0], errors[1], "the first attempt has changed the store");
+    errors[0].clone()
+}
+
+/// The process dies when it preallocates its journal.
+#[test]
+fn fjall_never_opens_after_a_real_kill() {
+    let error = error_after_a_real_kill(512, open_fjall);
+    assert!(error.contains("AlreadyExists"), "{error}");
+}
+
+fn open_okaywal(path: &Path) -> io::Result<WriteAheadLog> {
+    // Each 8 KiB of a new segment take one write, and so add runs to a search.
+    okaywal::Configuration::default_for(path).preallocate_bytes(4096).open(LogVoid)
+}
+
+#[test]
+fn okaywal_never_opens_after_a_kill_in_its_first_open() {
+    let simulation = Simulation::new(|sim| {
+        sim.blocking_host("db", || drop(open_okaywal(&folder("db").join("data")).expect("it opens")));
+        sim.blocking_client("clock", || sleep(3 * SECOND));
+    });
+    simulation.deviations(1).kills(1).fails_with("it opens").check();
+}
+
+/// The process dies when it preallocates its first segment.
+#[test]
+fn okaywal_never_opens_after_a_real_kill() {
+    let error = error_after_a_real_kill(512, open_okaywal);
+    assert!(error.contains("UnexpectedEof"), "{error}");
+}
+
+/// The process dies after it has written its settings, and before it appends their checksum.
+#[test]
+fn sled_never_opens_after_a_real_kill() {
+    let settings = "segment_size: 524288\nuse_compression: false\nversion: 0.34\n";
+    let error = error_after_a_real_kill(settings.len() as u64, |path| sled::open(path));
+    assert!(error.contains("Corruption"), "{error}");
 }
 
 #[test]
