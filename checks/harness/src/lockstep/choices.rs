@@ -114,6 +114,10 @@ pub(crate) struct Passed {
     pub(crate) faults: u64,
     /// How often each claim was triggered or reached.
     pub(crate) triggers: Vec<(&'static str, u64)>,
+    /// Each claim, with whether the runs had to trigger it.
+    pub(crate) claims: Vec<(&'static str, bool)>,
+    /// Each kind of step, with whether the runs had to take it.
+    pub(crate) actions: Vec<(&'static str, bool)>,
     /// The caveats, and the remarks that the model makes about the runs.
     pub(crate) lines: Vec<String>,
 }
@@ -219,8 +223,14 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             return Err(format!("seed {}: {}", self.choices.seed, missing.join("; ")).into());
         }
 
-        let triggers = totals.claims.iter().map(|claim| (claim.id, claim.triggers)).collect();
-        Ok(Passed { steps: totals.steps, faults: totals.faults, triggers, lines: remarks.lines })
+        Ok(Passed {
+            steps: totals.steps,
+            faults: totals.faults,
+            triggers: totals.claims.iter().map(|claim| (claim.id, claim.triggers)).collect(),
+            claims: totals.claims.iter().map(|claim| (claim.id, is_demanded(&claim))).collect(),
+            actions: totals.kinds.obligations(required),
+            lines: remarks.lines,
+        })
     }
 
     /// Tries cases of at least `shortest` choices, and shrinks one that fails.

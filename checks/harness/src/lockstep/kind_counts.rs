@@ -34,6 +34,12 @@ impl KindCounts {
         failures
     }
 
+    /// Each declared kind, with whether it is among the `required` ones. `None` requires every kind.
+    pub(super) fn obligations(&self, required: Option<&[&'static str]>) -> Vec<(&'static str, bool)> {
+        let is_required = |kind| required.is_none_or(|required| required.contains(kind));
+        self.declared.iter().map(|kind| (*kind, is_required(kind))).collect()
+    }
+
     /// The line of a result that names the kinds that no case has taken.
     pub(super) fn caveat(&self) -> Option<String> {
         let untaken = Vec::from_iter(self.declared.difference(&self.taken).copied());

@@ -70,25 +70,45 @@ pub(super) const NEVER_PERFORMS: &str = "the code never performs ";
 
 const PERFORMED: &str = "the code performed: ";
 
+/// Follows the count of a kind of action that the code need not perform.
+const WAIVED: &str = " (waived)";
+
 /// How often random runs have performed each kind of action. A model reports this as a line of its remarks, and a check of
 /// many models adds those lines up.
 #[derive(Default)]
-pub(crate) struct Performed(Vec<(String, u64)>);
+pub(crate) struct Performed(Vec<PerformedKind>);
+
+struct PerformedKind {
+    name: String,
+    count: u64,
+    /// Whether every model that has this kind waives it.
+    is_waived: bool,
+}
 
 impl Performed {
     pub(super) fn of(adequacy: &Adequacy) -> Performed {
-        Performed(adequacy.hits.iter().map(|(kind, hits)| (kind.to_string(), *hits)).collect())
+        let performed = |&(kind, count): &(Kind, u64)| PerformedKind {
+            name: kind.to_string(),
+            count,
+            is_waived: adequacy.waived.iter().any(|waiver| waiver.kind == kind),
+        };
+        Performed(adequacy.hits.iter().map(performed).collect())
     }
 
     /// Adds the counts in `line`. Returns false if the line is about something else.
     pub(crate) fn add(&mut self, line: &str) -> bool {
-        let Some(counts) = line.strip_prefix(PERFORMED) else { return false };
+        let Some(entries) = line.strip_prefix(PERFORMED) else { return false };
 
-        for (kind, count) in counts.split(", ").filter_map(|entry| entry.rsplit_once(' ')) {
+        for entry in entries.split(", ") {
+            let is_waived = entry.ends_with(WAIVED);
+            let Some((name, count)) = entry.trim_end_matches(WAIVED).rsplit_once(' ') else { continue };
             let count = count.parse().unwrap_or(0);
-            match self.0.iter_mut().find(|(known, _)| known == kind) {
-                Some((_, total)) => *total += count,
-                None => self.0.push((kind.to_owned(), count)),
+            match self.0.iter_mut().find(|known| known.name == name) {
+                Some(known) => {
+                    known.count += count;
+                    known.is_waived &= is_waived;
+                }
+                None => self.0.push(PerformedKind { name: name.to_owned(), count, is_waived }),
             }
         }
         true
@@ -96,7 +116,12 @@ impl Performed {
 
     /// Whether `failure` misses a kind of action that these runs have performed.
     pub(crate) fn refutes(&self, failure: &str) -> bool {
-        self.0.iter().any(|(kind, count)| *count > 0 && failure.strip_prefix(NEVER_PERFORMS) == Some(kind))
+        self.0.iter().any(|kind| kind.count > 0 && failure.strip_prefix(NEVER_PERFORMS) == Some(&kind.name))
+    }
+
+    /// Each kind of action, with whether the code must perform it.
+    pub(crate) fn obligations(&self) -> impl Iterator<Item = (&str, bool)> {
+        self.0.iter().map(|kind| (kind.name.as_str(), !kind.is_waived))
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -106,7 +131,10 @@ impl Performed {
 
 impl fmt::Display for Performed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let counts: Vec<String> = self.0.iter().map(|(kind, count)| format!("{kind} {count}")).collect();
+        let entry = |PerformedKind { name, count, is_waived }: &PerformedKind| {
+            format!("{name} {count}{}", if *is_waived { WAIVED } else { "" })
+        };
+        let counts: Vec<String> = self.0.iter().map(entry).collect();
         write!(f, "{PERFORMED}{}", counts.join(", "))
     }
 }

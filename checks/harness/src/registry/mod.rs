@@ -22,6 +22,7 @@
 //! | `search.rs`, `running.rs` | exhaustive search: its builder, and the code that runs it |
 //! | `omitted.rs` | the part of an audit that finds fields that both `Hash` and `Eq` omit |
 //! | `sampling.rs`, `proptest_check.rs` | checks by seeded random runs, and by proptest |
+//! | `obligations.rs` | the claims and actions that those two require, and those that they excuse |
 //! | `induction.rs`, `lockstep_test.rs`, `demonstration.rs` | inductive invariants, lockstep tests, and example runs |
 //! | `timed_runs.rs` | checks by timed runs |
 //! | `aliases.rs` | earlier names of models and scopes |
@@ -69,6 +70,7 @@ mod matrix;
 mod measurement;
 mod naming;
 mod nearest;
+mod obligations;
 mod omitted;
 mod proptest_check;
 mod recorded;

@@ -5,6 +5,7 @@ use super::context::Context;
 use super::identity::Identity;
 use super::live::Live;
 use super::naming::{must_declare, naming_methods};
+use super::obligations::Obligations;
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
 use crate::faults::FAULTS;
 use crate::guard::quietly;
@@ -204,7 +205,8 @@ where
             result.cpu_seconds = result.wall_seconds;
             let mut lines = Vec::new();
             let result = match tried {
-                Ok(Passed { steps, faults, triggers, lines: remarks }) => {
+                Ok(Passed { steps, faults, triggers, claims, actions, lines: remarks }) => {
+                    Obligations { claims, actions }.record(&remarks, &mut result);
                     lines.extend(remarks);
                     let counts = Vec::from_iter(triggers.iter().map(|(id, count)| format!("{id} ×{count}")));
                     lines.push(format!("triggered: {}", counts.join(", ")));

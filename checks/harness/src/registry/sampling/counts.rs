@@ -1,6 +1,7 @@
 //! Formats the statistics of random runs. Nothing here is generic over a model, so it is compiled once.
 
 use crate::plural::plural;
+use crate::registry::obligations::Obligations;
 use crate::registry::result::Conclusion;
 use crate::stated::not_evaluated;
 use quorate_flat::Map;
@@ -55,6 +56,18 @@ impl Counts<'_> {
         let idle = [("never exercised", unexercised), ("never triggered", untested)];
         let idle = idle.into_iter().filter(|(_, names)| !names.is_empty());
         idle.map(|(what, names)| format!("{what}: {}", names.join(", "))).collect()
+    }
+
+    /// What [`Counts::idle`] demands of the claims and of the model's `kinds`. A tallied event counts as an action.
+    pub(super) fn obligations(
+        &self,
+        kinds: &[&'static str],
+        exercised: &[&'static str],
+    ) -> Obligations<'static> {
+        let claims = self.claims.iter().map(|claim| (claim.id, !self.is_waived(claim.id)));
+        let kinds = kinds.iter().map(|kind| (*kind, exercised.contains(kind)));
+        let tallied = self.tally.iter().map(|(name, _)| (*name, true));
+        Obligations { claims: claims.collect(), actions: kinds.chain(tallied).collect() }
     }
 
     /// Whether the step limit cut a run, and so kept it from testing an `at_end` claim that is not exempt.

@@ -10,6 +10,7 @@ use crate::registry::check::{Outcome, Property};
 use crate::registry::context::Context;
 use crate::registry::live::Live;
 use crate::registry::live_model::ClaimInfo;
+use crate::registry::obligations::Obligations;
 use crate::registry::result::{Conclusion, Expect, Judgement, PropertyResult};
 use crate::registry::search::Remarks;
 use crate::simulate::{Panicked, Plan, Sample, Sampled, Spread, Steering, runs_on, runs_together};
@@ -79,6 +80,9 @@ where
             None => self.after(),
             Some(_) => Remarks::default(),
         };
+        if !is_found && panicked.is_none() {
+            self.obligations(&counts).record(&lines, &mut result);
+        }
         if remote.is_some() {
             label_counts(&mut lines);
         }
@@ -214,6 +218,11 @@ where
         let limit = plural(self.plan.steps, "step");
         result.conclusion = Conclusion::Bounded { limit, frontier: counts.unfinished };
         result.judge(false)
+    }
+
+    fn obligations(&self, counts: &Counts<'_>) -> Obligations<'static> {
+        let kinds = Vec::from_iter(self.live.model().kinds().iter().map(|kind| kind.0));
+        counts.obligations(&kinds, &self.demands.exercised)
     }
 
     fn counts<'s>(&self, sample: &'s Sample<M>) -> Counts<'s> {

@@ -5,6 +5,7 @@ mod by_action;
 mod drawn;
 mod lamport;
 mod many;
+mod obligations;
 mod oracle;
 mod premises;
 mod regressions;
