@@ -278,10 +278,7 @@ fn a_step_tells_what_the_program_receives_and_replies() {
 
 #[test]
 fn the_panic_of_a_task_that_nobody_joins_is_a_violation() {
-    let parts = [
-        "a task of node 0 panics at checks/tokio/tests/election.rs:",
-        "the campaign is over",
-        "no-panic.html",
-    ];
+    let parts =
+        [concat!("a task of node 0 panics at ", file!(), ":"), "the campaign is over", "no-panic.html"];
     assert_panics(&parts, || quorate::test::complete(refinement(Election::UnwrapsSend, 0, 0)));
 }

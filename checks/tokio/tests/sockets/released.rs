@@ -84,9 +84,9 @@ fn wrong_waiter(is_fixed: bool) -> Simulation {
 
 impl Defect {
     fn file(&self, extension: &str) -> PathBuf {
-        // `checks/tokio/crates` runs these tests from another package.
+        // Two packages at different depths below `checks` compile these tests.
         let packages = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
-        let mut folders = packages.map(|package| package.join("tests/sockets/data/8c267fb9"));
+        let mut folders = packages.map(|package| package.join("tokio/tests/sockets/data/8c267fb9"));
         folders.find(|folder| folder.is_dir()).unwrap().join(format!("{}.{extension}", self.name))
     }
 
