@@ -1,5 +1,5 @@
-//! Compares the verdicts and state counts of the full tier with a committed file, so that a check cannot
-//! disappear or shrink unnoticed.
+//! The ledger of what each check finds and demands. The gate compares the full tier with it, so that a check cannot
+//! disappear, shrink or gain an excuse unnoticed. No other file has state counts.
 
 use crate::job::{fail_on, print};
 use anyhow::{Context, Result, ensure};
@@ -8,10 +8,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-const FILE: &str = "ci/expected-results.tsv";
+/// The results of the step `check` of the fast gate.
+pub(crate) const CHECK_JSON: &str = "target/quorate/check.json";
+
+/// The start of the rows for scopes that only mutants use. Those are not searched in the full tier.
+pub(crate) const MUTANT_SCOPE: &str = "mutant/";
+
+pub(crate) const FILE: &str = "ci/expected-results.tsv";
 const HEADER: &str = "\
 # The results of `quorate check`. After an intended change, rewrite this file with `quorate-ci pin`.
 # protocol/kind/model/scope\tstates (0 for random runs)\tverdict=properties
+# Property tests and random runs also list the claims and actions that they require, and those that they excuse.
+# The rows mutant/program/scope have the states of the scopes that only `quorate-ci mutants` searches.
 ";
 
 /// One line of `quorate check --json`.
@@ -27,17 +35,30 @@ struct PropertyResult {
     deviations: Option<u8>,
     unique_states: u64,
     trace: Option<String>,
+    #[serde(default)]
+    bounds: Obligations,
 }
 
-/// The state count and verdicts of each check as text, by the identity of the check.
-type Table = BTreeMap<String, String>;
+/// What random runs must trigger and perform, and what they need not. Each map has the keys `claims` and `actions`.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Obligations {
+    required: BTreeMap<String, Vec<String>>,
+    excused: BTreeMap<String, Vec<String>>,
+}
+
+/// The rows of the ledger: the rest of each line, by its first field.
+pub(crate) type Table = BTreeMap<String, String>;
 
 /// Fails if the results in the file `json` differ from the pinned ones, or if a violation has no reason.
 pub(crate) fn compare(root: &Path, json: &Path) -> Result<()> {
-    let pinned = fs::read_to_string(root.join(FILE)).with_context(|| format!("cannot read {FILE}"))?;
-    let mut problems = differences(&parse(&pinned), &summarise(&root.join(json))?);
+    let pinned = pinned(root)?;
+    let mut problems = differences(&pinned, &updated(&pinned, &root.join(json))?);
     if !problems.is_empty() {
-        problems.push(format!("if this is intended, rewrite {FILE}: cargo run --bin quorate-ci -- pin"));
+        problems.push(format!(
+            "if this is intended, rewrite {FILE}: cargo run --bin quorate-ci -- pin {}",
+            json.display()
+        ));
     }
     for result in read(&root.join(json))?.into_iter().filter(|result| result.verdict == "violated") {
         let Some(trace) = &result.trace else { continue };
@@ -77,29 +98,33 @@ fn lacks_reason(file: &Path) -> Result<bool> {
 
 /// Replaces the pinned results by those in the file `json`, and prints the differences.
 pub(crate) fn pin(root: &Path, json: &Path) -> Result<()> {
-    let found = summarise(&root.join(json))?;
-    let pinned = parse(&fs::read_to_string(root.join(FILE)).unwrap_or_default());
+    let pinned = pinned(root).unwrap_or_default();
+    let found = updated(&pinned, &root.join(json))?;
     differences(&pinned, &found).iter().for_each(|line| print(line));
-    let lines: String = found.iter().map(|(check, result)| format!("{check}\t{result}\n")).collect();
-    fs::write(root.join(FILE), format!("{HEADER}{lines}"))?;
-    print(&format!("{FILE}: {} checks", found.len()));
+    write(root, &found)?;
+    print(&format!("{FILE}: {} rows", found.len()));
     Ok(())
 }
 
-/// The pinned state count and the complete properties of each check.
-pub(crate) fn complete(root: &Path) -> Result<BTreeMap<String, (String, Vec<String>)>> {
-    let pinned = fs::read_to_string(root.join(FILE)).with_context(|| format!("cannot read {FILE}"))?;
+/// The complete properties of each check.
+pub(crate) fn complete(root: &Path) -> Result<BTreeMap<String, Vec<String>>> {
     let complete = |(check, row): (String, String)| {
-        let (states, verdicts) = row.split_once('\t')?;
+        let (_states, verdicts) = row.split_once('\t')?;
         let ids = verdicts.split(' ').find_map(|verdict| verdict.strip_prefix("complete="))?;
-        Some((check, (states.to_owned(), ids.split(',').map(String::from).collect())))
+        Some((check, ids.split(',').map(String::from).collect()))
     };
-    Ok(parse(&pinned).into_iter().filter_map(complete).collect())
+    Ok(pinned(root)?.into_iter().filter_map(complete).collect())
 }
 
-fn parse(text: &str) -> Table {
+pub(crate) fn pinned(root: &Path) -> Result<Table> {
+    let text = fs::read_to_string(root.join(FILE)).with_context(|| format!("cannot read {FILE}"))?;
     let rows = text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once('\t'));
-    rows.map(|(check, result)| (check.to_owned(), result.to_owned())).collect()
+    Ok(rows.map(|(name, rest)| (name.to_owned(), rest.to_owned())).collect())
+}
+
+pub(crate) fn write(root: &Path, table: &Table) -> Result<()> {
+    let lines: String = table.iter().map(|(name, rest)| format!("{name}\t{rest}\n")).collect();
+    Ok(fs::write(root.join(FILE), format!("{HEADER}{lines}"))?)
 }
 
 fn read(json: &Path) -> Result<Vec<PropertyResult>> {
@@ -119,8 +144,23 @@ fn by_check(json: &Path) -> Result<BTreeMap<String, Vec<PropertyResult>>> {
     Ok(checks)
 }
 
-fn summarise(json: &Path) -> Result<Table> {
-    Ok(by_check(json)?.into_iter().map(|(identity, results)| (identity, row(&results))).collect())
+/// The rows for the results in the file `json`, and the `pinned` rows of the mutants' scopes.
+fn updated(pinned: &Table, json: &Path) -> Result<Table> {
+    let mut table = pinned.clone();
+    table.retain(|name, _| name.starts_with(MUTANT_SCOPE));
+
+    for (check, results) in by_check(json)? {
+        for Obligations { required, excused } in results.iter().map(|result| &result.bounds) {
+            for (status, lists) in [("required", required), ("excused", excused)] {
+                for (what, names) in lists.iter().filter(|(_, names)| !names.is_empty()) {
+                    // The space sorts these rows directly below that of their check.
+                    table.insert(format!("{check} ({status} {what})"), names.join(","));
+                }
+            }
+        }
+        table.insert(check, row(&results));
+    }
+    Ok(table)
 }
 
 fn row(results: &[PropertyResult]) -> String {
@@ -137,8 +177,8 @@ fn row(results: &[PropertyResult]) -> String {
 fn differences(pinned: &Table, found: &Table) -> Vec<String> {
     let checks: BTreeSet<&String> = pinned.keys().chain(found.keys()).collect();
     let difference = |check: &String| match (pinned.get(check), found.get(check)) {
-        (Some(_), None) => Some(format!("{check}: is pinned, but did not run")),
-        (None, Some(_)) => Some(format!("{check}: is new")),
+        (Some(_), None) => Some(format!("{check}: is pinned, but is not among the results")),
+        (None, Some(new)) => Some(format!("{check}: is new, with {new}").replace('\t', " states, ")),
         (Some(old), Some(new)) if old != new => {
             Some(format!("{check}: expected {old}, got {new}").replace('\t', " states, "))
         }
@@ -199,6 +239,35 @@ mod tests {
     }
 
     #[test]
+    fn a_new_excuse_fails_until_it_is_pinned() {
+        let sampled = |required: &[&str], excused: &[&str]| {
+            let bounds = serde_json::json!({
+                "seed": 0,
+                "required": { "claims": ["S1"], "actions": required },
+                "excused": { "claims": [], "actions": excused },
+            });
+            result("a", "S1", "sampled").replace('{', &format!(r#"{{"bounds":{bounds},"#))
+        };
+        let fixture = Fixture::new();
+        fixture.write(FILE, "mutant/core/duel\t7\n").write("run.json", &sampled(&["Grant", "Wait"], &[]));
+        pin(&fixture.root, "run.json".as_ref()).unwrap();
+        compare(&fixture.root, "run.json".as_ref()).unwrap();
+
+        fixture.write("run.json", &sampled(&["Grant"], &["Wait"]));
+        assert_fails(compare(&fixture.root, "run.json".as_ref()), "a (excused actions): is new, with Wait");
+
+        pin(&fixture.root, "run.json".as_ref()).unwrap();
+        let expected = "
+lock/exhaustive/data tree/a\t120\tsampled=S1
+lock/exhaustive/data tree/a (excused actions)\tWait
+lock/exhaustive/data tree/a (required actions)\tGrant
+lock/exhaustive/data tree/a (required claims)\tS1
+mutant/core/duel\t7
+";
+        assert!(fixture.read(FILE).ends_with(expected), "{}", fixture.read(FILE));
+    }
+
+    #[test]
     fn every_difference_from_the_pinned_results_fails() {
         let (first, second, other) =
             (result("a", "S1", "complete"), result("a", "R1", "reached"), result("b", "S1", "violated"));
@@ -208,7 +277,7 @@ mod tests {
         assert!(fixture.read(FILE).contains("\nlock/exhaustive/data tree/a\t120\tcomplete=S1 reached=R1\n"));
         let check = |json: &str| compare(&fixture.write("run.json", json).root, "run.json".as_ref());
         check(&format!("{other}{second}{first}")).unwrap();
-        assert_fails(check(&format!("{first}{second}")), "tree/b: is pinned, but did not run");
+        assert_fails(check(&format!("{first}{second}")), "tree/b: is pinned, but is not among");
         assert_fails(check(&format!("{first}{other}")), "got 120 states, complete=S1\n");
         assert_fails(check(&all.replace("120", "119")), "expected 120 states, violated=S1, got 119 states");
         assert_fails(check(&all.replace("complete", "bounded")), "got 120 states, bounded=S1");

@@ -1,6 +1,7 @@
 //! Compares the sentence of every property with a committed file, so that a property cannot be narrowed unnoticed.
 
 use crate::job::{Job, fail_on, print};
+use crate::results::CHECK_JSON;
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
 use std::fs;
@@ -59,8 +60,8 @@ pub(crate) fn compare(root: &Path, found: &Sentences) -> Result<()> {
     let mut problems = differences(&pinned(root), found);
     if !problems.is_empty() {
         problems.push(format!(
-            "if this is intended, rewrite {FILE} (cargo run --bin quorate-ci -- pin), and name each narrowed property in \
-             the changelog"
+            "if this is intended, rewrite {FILE} (cargo run --bin quorate-ci -- pin {CHECK_JSON}), and name each narrowed \
+             property in the changelog"
         ));
     }
     fail_on(&problems)

@@ -11,6 +11,7 @@ mod patch;
 mod record;
 mod schema;
 mod sites;
+mod states;
 pub(crate) mod tested;
 #[cfg(all(test, unix))]
 mod tests;
@@ -19,30 +20,52 @@ mod workspace;
 use crate::job::{Job, fail_on, print};
 use anyhow::{Context, Result, ensure};
 use patch::Mutant;
-use record::{Record, Records, Searched};
+use record::Record;
 use schema::Schema;
+use states::States;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Instant;
 use workspace::{Report, Workspace};
 
+/// A detected mutant, and the search of its scope with the unmodified core.
+type Detected<'a> = (&'a Mutant, Report);
+
 /// Runs the named mutants, or all. With `write` it records the results, and otherwise compares them with the records.
 pub(crate) fn run(job: &Job<'_>, ids: &[String], trace: bool, write: bool) -> Result<()> {
     let root = job.root;
-    let (mutants, mut records) = (with_searches(root)?, record::read(root)?);
-    let (found, mut problems) = search_all(job, named(&mutants, ids)?, trace)?;
+    let mutants = with_searches(root)?;
+    let mut records = record::read(root)?;
+    let mut states = States::read(root)?;
+    let (detected, mut problems) = search_all(job, named(&mutants, ids)?, trace)?;
+
     if write {
-        records.extend(found);
+        for (mutant, baseline) in &detected {
+            records.insert(mutant.id.clone(), Record::new(mutant, baseline.bounds.clone()));
+            states.set(mutant, baseline.states);
+        }
         record::write(root, &mutants, &records)?;
+        states.write(root, &mutants)?;
     } else {
-        problems.extend(compare(&mutants, &records, &found));
+        problems.extend(unrecorded(root, &mutants)?);
     }
+
+    let differences =
+        detected.iter().filter_map(|(mutant, baseline)| states.difference(mutant, baseline.states));
+    problems.extend(differences);
     fail_on(&problems)
 }
 
 /// Checks that each patch applies and matches its record. It runs no mutant.
 pub(crate) fn step(job: &mut Job<'_>) -> Result<()> {
-    fail_on(&record::differences(&with_searches(job.root)?, &record::read(job.root)?))
+    fail_on(&unrecorded(job.root, &with_searches(job.root)?)?)
+}
+
+/// The differences between the patches, and their records and state counts.
+fn unrecorded(root: &Path, mutants: &[Mutant]) -> Result<Vec<String>> {
+    let mut problems = record::differences(mutants, &record::read(root)?);
+    problems.extend(States::read(root)?.problems(mutants));
+    Ok(problems)
 }
 
 /// The search programs that the patches name.
@@ -59,23 +82,25 @@ pub(crate) fn run_program(job: &mut Job<'_>, program: &str) -> Result<()> {
     run(job, &ids, false, false)
 }
 
-/// Copies each patch's metadata into its record in checks/mutants.json, and drops the records of deleted
-/// patches.
+/// Copies each patch's metadata into its record in checks/mutants.json, and drops the records and state
+/// counts of deleted patches.
 pub(crate) fn refresh(root: &Path) -> Result<()> {
     let mutants = with_searches(root)?;
     record::write(root, &mutants, &record::read(root)?)?;
-    fail_on(&record::differences(&mutants, &record::read(root)?))
+    States::read(root)?.write(root, &mutants)?;
+    fail_on(&unrecorded(root, &mutants)?)
 }
 
 /// Prints the named mutants, or all, as a Markdown table.
 pub(crate) fn list(root: &Path, ids: &[String]) -> Result<()> {
-    let (mutants, records) = (with_searches(root)?, record::read(root)?);
+    let mutants = with_searches(root)?;
+    let pinned = States::read(root)?;
     let mutants = named(&mutants, ids)?;
     print(
         "| mutant | defect | endangers | search | violates | steps | states |\n|---|---|---|---|---|--:|--:|",
     );
-    for Mutant { id, what, rule, program, scope, property, steps, .. } in mutants {
-        let states = records.get(id).map(|record| record.searched.states.to_string()).unwrap_or_default();
+    for mutant @ Mutant { id, what, rule, program, scope, property, steps, .. } in mutants {
+        let states = pinned.get(mutant).map(|count| count.to_string()).unwrap_or_default();
         let rule = rule.as_ref().unwrap_or(property);
         print(&format!("| {id} | {what} | {rule} | {program} {scope} | {property} | {steps} | {states} |"));
     }
@@ -97,41 +122,35 @@ fn named<'a>(mutants: &'a [Mutant], ids: &[String]) -> Result<Vec<&'a Mutant>> {
     if ids.is_empty() { Ok(mutants.iter().collect()) } else { ids.iter().map(find).collect() }
 }
 
-/// The differences between the records and the patches, and between the recorded and the present state counts.
-fn compare(mutants: &[Mutant], records: &Records, found: &Records) -> Vec<String> {
-    let mut problems = record::differences(mutants, records);
-    for (id, new) in found {
-        if let Some(old) = records.get(id).filter(|old| old.searched.states != new.searched.states) {
-            let (old, new) = (old.searched.states, new.searched.states);
-            problems.push(format!(
-                "{id}: expected {old} states, got {new}; if intended, run `quorate-ci mutants --write {id}`"
-            ));
-        }
-    }
-    problems
-}
-
-/// Searches each mutant. Returns a record for each detected mutant, and an error message for each of the
-/// others.
-fn search_all(job: &Job<'_>, mut mutants: Vec<&Mutant>, trace: bool) -> Result<(Records, Vec<String>)> {
+/// Searches each mutant. Returns the detected ones, and an error message for each of the others.
+fn search_all<'a>(
+    job: &Job<'_>,
+    mut mutants: Vec<&'a Mutant>,
+    trace: bool,
+) -> Result<(Vec<Detected<'a>>, Vec<String>)> {
     let workspace = Workspace::open(job)?;
     let schema = Schema::new(job.root, &patch::read_all(job.root)?)?;
-    let (mut found, mut problems) = (Records::new(), Vec::new());
+    let mut detected = Vec::new();
+    let mut problems = Vec::new();
     // Run the merged mutants of a program first, to minimise recompilation.
     mutants.sort_by_key(|&mutant| (&mutant.program, !schema.ids.contains(&mutant.id)));
     for group in mutants.chunk_by(|one, other| one.program == other.program) {
-        let baselines = baselines(&workspace, &schema, group);
-        for mutant in group {
-            let baseline = baselines.as_ref().map_err(|error| anyhow::anyhow!("{error:#}"));
-            match baseline
-                .and_then(|baselines| detect(&workspace, &schema, mutant, &baselines[&mutant.scope], trace))
-            {
-                Ok(searched) => drop(found.insert(mutant.id.clone(), Record::new(mutant, searched))),
+        let baselines = match baselines(&workspace, &schema, group) {
+            Ok(baselines) => baselines,
+            Err(error) => {
+                problems.push(format!("mutant-{}: {error:#}", group[0].program));
+                continue;
+            }
+        };
+        for &mutant in group {
+            let baseline = &baselines[&mutant.scope];
+            match detect(&workspace, &schema, mutant, baseline, trace) {
+                Ok(()) => detected.push((mutant, baseline.clone())),
                 Err(error) => problems.push(format!("{}: {error:#}", mutant.id)),
             }
         }
     }
-    Ok((found, problems))
+    Ok((detected, problems))
 }
 
 /// Runs the baselines for a group of mutants that share a search program: searches each of their scopes with
@@ -163,7 +182,7 @@ fn detect(
     mutant: &Mutant,
     baseline: &Report,
     trace: bool,
-) -> Result<Searched> {
+) -> Result<()> {
     let Mutant { id, program, scope, property, steps, .. } = mutant;
     let passes = baseline.ended == "complete" && baseline.violated.is_empty();
     ensure!(passes, "the unmodified core does not pass {program} {scope}: {baseline:?}");
@@ -178,5 +197,5 @@ fn detect(
         "detected{:>7.1} s  mutant {id}: violates {property} in {steps} steps",
         start.elapsed().as_secs_f64()
     ));
-    Ok(Searched { bounds: baseline.bounds.clone(), states: baseline.states })
+    Ok(())
 }

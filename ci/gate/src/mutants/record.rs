@@ -12,7 +12,7 @@ pub(super) const FILE: &str = "checks/mutants.json";
 /// The records by the id of their mutant.
 pub(super) type Records = BTreeMap<String, Record>;
 
-/// The fields of a [`Mutant`], and the result of its last recorded search.
+/// The fields of a [`Mutant`], and the bounds of its last recorded search.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Record {
     id: String,
@@ -25,20 +25,11 @@ pub(super) struct Record {
     file: String,
     line: String,
     patch: String,
-    #[serde(flatten)]
-    pub searched: Searched,
-}
-
-/// The fields of a mutant's record that come from running its search.
-#[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub(super) struct Searched {
-    pub bounds: String,
-    /// The number of states that the scope has with the unmodified core.
-    pub states: u64,
+    bounds: String,
 }
 
 impl Record {
-    pub(super) fn new(mutant: &Mutant, searched: Searched) -> Record {
+    pub(super) fn new(mutant: &Mutant, bounds: String) -> Record {
         Record {
             id: mutant.id.clone(),
             what: mutant.what.clone(),
@@ -49,7 +40,7 @@ impl Record {
             file: mutant.files.keys().next().cloned().unwrap_or_default(),
             line: mutant.line.clone(),
             patch: format!("{DIRECTORY}/{}.patch", mutant.id),
-            searched,
+            bounds,
         }
     }
 }
@@ -63,7 +54,7 @@ pub(super) fn read(root: &Path) -> Result<Records> {
 /// Writes the record file. It lists each mutant that has a result in `records`, with the current metadata of
 /// its patch.
 pub(super) fn write(root: &Path, mutants: &[Mutant], records: &Records) -> Result<()> {
-    let record = |mutant: &Mutant| Some(Record::new(mutant, records.get(&mutant.id)?.searched.clone()));
+    let record = |mutant: &Mutant| Some(Record::new(mutant, records.get(&mutant.id)?.bounds.clone()));
     let records: Vec<Record> = mutants.iter().filter_map(record).collect();
     Ok(fs::write(root.join(FILE), serde_json::to_string_pretty(&records)? + "\n")?)
 }
@@ -76,7 +67,7 @@ pub(super) fn differences(mutants: &[Mutant], records: &Records) -> Vec<String> 
             None => {
                 problems.push(format!("{id}: has no record in {FILE}; run `quorate-ci mutants --write {id}`"))
             }
-            Some(record) if *record != Record::new(mutant, record.searched.clone()) => {
+            Some(record) if *record != Record::new(mutant, record.bounds.clone()) => {
                 problems.push(format!(
                     "{id}: its record differs from its patch; run `quorate-ci mutants --refresh`"
                 ));

@@ -35,7 +35,7 @@ const REBUILT: [&str; 5] =
     ["quorate-core", "quorate-core-loom", "quorate-mutants", "quorate-mutants-threads", "quorate-runtime"];
 
 /// The line of JSON that a search program prints.
-#[derive(Deserialize, Debug)]
+#[derive(Clone, Deserialize, Debug)]
 pub(super) struct Report {
     pub bounds: String,
     pub ended: String,
@@ -46,7 +46,7 @@ pub(super) struct Report {
     pub vacuous: Vec<String>,
 }
 
-#[derive(Deserialize, Debug)]
+#[derive(Clone, Deserialize, Debug)]
 pub(super) struct Violation {
     pub property: String,
     pub steps: u64,

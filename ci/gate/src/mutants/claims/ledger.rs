@@ -1,8 +1,8 @@
-//! The claims that need a mutant, and the record of the mutants that break them.
+//! The record of the mutants that break claims, and the rule for which claims need one.
 
 use crate::mutants::patch::Mutant;
 use crate::results;
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::{fmt, fs};
@@ -10,8 +10,8 @@ use std::{fmt, fs};
 pub(in crate::mutants) const RECORD: &str = "checks/mutants/claims.tsv";
 pub(in crate::mutants) const EXEMPT: &str = "checks/mutants/exempt.tsv";
 const HEADER: &str = "\
-# The mutants that violate each property within the scope of each check. `quorate-ci claims --write` updates this file.
-# protocol/kind/model/scope\tstates\tproperty=mutant
+# A mutant for each property of a model, and one for each check. `quorate-ci claims --write` updates this file.
+# protocol/kind/model/scope\tproperty=mutant
 ";
 
 /// A property in one check.
@@ -30,6 +30,11 @@ impl Claim {
     pub(super) fn protocol(&self) -> &str {
         self.check.split('/').next().unwrap_or_default()
     }
+
+    /// The protocol, the model and the id. An id such as `refines` is another property in each model.
+    fn property_of_model(&self) -> [&str; 3] {
+        [self.protocol(), self.check.split('/').nth(2).unwrap_or_default(), &self.property]
+    }
 }
 
 impl fmt::Display for Claim {
@@ -42,48 +47,50 @@ impl fmt::Display for Claim {
 pub(super) type Pairs = BTreeSet<(Claim, String)>;
 
 pub(super) struct Ledger {
-    /// The complete claims that are not exempt, with the pinned state counts of their checks.
-    pub required: BTreeMap<Claim, String>,
-    /// The number of claims that are exempt by name.
-    pub exempt: usize,
+    /// The complete claims that are not exempt. Each of their properties, and each of their checks, needs a mutant.
+    pub claims: BTreeSet<Claim>,
     pub broken: Pairs,
-    /// The recorded pairs whose check has changed its state count, or whose claim or mutant is gone.
-    pub stale: Pairs,
+    /// The recorded pairs whose claim or mutant is gone.
+    stale: Pairs,
 }
 
-fn rows(root: &Path, file: &str) -> Result<Vec<[String; 3]>> {
+fn rows<const N: usize>(root: &Path, file: &str) -> Result<Vec<[String; N]>> {
     let text = fs::read_to_string(root.join(file)).with_context(|| format!("cannot read {file}"))?;
-    let row = |line: &str| match line.trim().split('\t').collect::<Vec<_>>()[..] {
-        [one, two, three] => Ok([one, two, three].map(String::from)),
-        _ => bail!("{file}: expected three fields separated by tabs, got {line:?}"),
+    let row = |line: &str| {
+        let fields = Vec::from_iter(line.trim().split('\t').map(String::from));
+        let row = fields.try_into().ok();
+        row.with_context(|| format!("{file}: expected {N} fields separated by tabs, got {line:?}"))
     };
     text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).map(row).collect()
 }
 
+/// The claims that are pinned as complete, without planted defects and exemptions.
+fn complete_claims(root: &Path) -> Result<BTreeSet<Claim>> {
+    let mut claims = BTreeSet::new();
+    for (check, ids) in results::complete(root)? {
+        claims.extend(ids.into_iter().map(|property| Claim { check: check.clone(), property }));
+    }
+    claims.retain(|claim| claim.check.split('/').nth(1) != Some("planted"));
+
+    for [prefix, id, _reason] in rows(root, EXEMPT)? {
+        let is_named = |claim: &Claim| claim.is_below(&prefix) && (id == "*" || id == claim.property);
+        let count = claims.extract_if(.., is_named).count();
+        ensure!(count > 0, "{EXEMPT}: {prefix} has no complete property {id}");
+    }
+    Ok(claims)
+}
+
 impl Ledger {
     pub(super) fn read(root: &Path, mutants: &[Mutant]) -> Result<Ledger> {
-        let mut required = BTreeMap::new();
-        for (check, (states, ids)) in results::complete(root)? {
-            required.extend(
-                ids.into_iter().map(|property| (Claim { check: check.clone(), property }, states.clone())),
-            );
-        }
-        required.retain(|claim, _| claim.check.split('/').nth(1) != Some("planted"));
-        let mut ledger = Ledger { required, exempt: 0, broken: Pairs::new(), stale: Pairs::new() };
-        for [prefix, id, _reason] in rows(root, EXEMPT)? {
-            let is_named = |claim: &Claim| claim.is_below(&prefix) && (id == "*" || id == claim.property);
-            let count = ledger.required.extract_if(.., |claim, _| is_named(claim)).count();
-            ensure!(count > 0, "{EXEMPT}: {prefix} has no complete property {id}");
-            ledger.exempt += if id == "*" { 0 } else { count };
-        }
-        for [check, states, pairs] in rows(root, RECORD)? {
+        let mut ledger = Ledger { claims: complete_claims(root)?, broken: Pairs::new(), stale: Pairs::new() };
+        for [check, pairs] in rows(root, RECORD)? {
             for pair in pairs.split(' ') {
                 let (property, id) = pair
                     .split_once('=')
                     .with_context(|| format!("{RECORD}: expected PROPERTY=MUTANT, got {pair:?}"))?;
                 let claim = Claim { check: check.clone(), property: property.to_owned() };
-                let is_current = ledger.required.get(&claim) == Some(&states)
-                    && mutants.iter().any(|mutant| mutant.id == id);
+                let is_current =
+                    ledger.claims.contains(&claim) && mutants.iter().any(|mutant| mutant.id == id);
                 let pairs = if is_current { &mut ledger.broken } else { &mut ledger.stale };
                 pairs.insert((claim, id.to_owned()));
             }
@@ -91,43 +98,61 @@ impl Ledger {
         Ok(ledger)
     }
 
-    /// Writes the record, without its stale pairs.
-    pub(super) fn write(&self, root: &Path) -> Result<()> {
-        let mut rows: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    /// Drops the stale pairs, and writes the record.
+    pub(super) fn write(&mut self, root: &Path) -> Result<()> {
+        self.stale.clear();
+        let mut rows: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for (claim, id) in &self.broken {
-            rows.entry((&claim.check, &self.required[claim]))
-                .or_default()
-                .push(format!("{}={id}", claim.property));
+            rows.entry(&claim.check).or_default().push(format!("{}={id}", claim.property));
         }
-        let rows =
-            rows.iter().map(|((check, states), pairs)| format!("{check}\t{states}\t{}\n", pairs.join(" ")));
+        let rows = rows.iter().map(|(check, pairs)| format!("{check}\t{}\n", pairs.join(" ")));
         Ok(fs::write(root.join(RECORD), HEADER.to_owned() + &rows.collect::<String>())?)
     }
 
-    /// The required claims that no recorded mutant breaks.
-    pub(super) fn open(&self) -> Vec<Claim> {
-        let broken = BTreeSet::from_iter(self.broken.iter().map(|(claim, _)| claim));
-        self.required.keys().filter(|claim| !broken.contains(claim)).cloned().collect()
+    fn has_mutant_for_check(&self, claim: &Claim) -> bool {
+        self.broken.iter().any(|(broken, _)| broken.check == claim.check)
+    }
+
+    fn has_mutant_for_property(&self, claim: &Claim) -> bool {
+        let mut namesakes = self.broken.iter().filter(|(broken, _)| broken.property == claim.property);
+        namesakes.any(|(broken, _)| broken.property_of_model() == claim.property_of_model())
+    }
+
+    /// Whether the record needs a pair of this claim and this mutant: for the check, for the property, or to detect the
+    /// mutant at all.
+    pub(super) fn needs(&self, claim: &Claim, mutant: &Mutant) -> bool {
+        !self.has_mutant_for_check(claim)
+            || !self.has_mutant_for_property(claim)
+            || (mutant.breaks.contains(&claim.property) && self.is_undetected(mutant))
     }
 
     /// Whether neither a search of its own nor a recorded claim detects the mutant.
-    pub(super) fn is_undetected(&self, mutant: &Mutant) -> bool {
+    fn is_undetected(&self, mutant: &Mutant) -> bool {
         let detects =
             |(claim, id): &(Claim, String)| *id == mutant.id && mutant.breaks.contains(&claim.property);
         !mutant.has_search() && !self.broken.iter().any(detects)
     }
 
     pub(super) fn problems(&self, mutants: &[Mutant]) -> Vec<String> {
-        let mut problems =
-            Vec::from_iter(self.open().iter().map(|claim| format!("{claim}: no recorded mutant breaks it")));
-        let stale = BTreeSet::from_iter(self.stale.iter().map(|(claim, _)| &claim.check));
-        problems.extend(stale.iter().map(|check| format!("{check}: its record is out of date")));
-        let undetected = mutants.iter().filter(|mutant| self.is_undetected(mutant));
-        problems.extend(
-            undetected.map(|mutant| {
-                format!("{}: is not recorded to break {}", mutant.id, mutant.breaks.join(" or "))
-            }),
-        );
+        let mut problems = BTreeSet::new();
+        for claim in &self.claims {
+            if !self.has_mutant_for_check(claim) {
+                problems
+                    .insert(format!("{}: no recorded mutant breaks a property of this check", claim.check));
+            }
+            if !self.has_mutant_for_property(claim) {
+                let [protocol, model, id] = claim.property_of_model();
+                problems.insert(format!("{protocol} {model}: no recorded mutant breaks {id}"));
+            }
+        }
+        for (claim, id) in &self.stale {
+            problems.insert(format!("{claim}: is recorded with {id}, but the claim or the mutant is gone"));
+        }
+        for Mutant { id, breaks, .. } in mutants.iter().filter(|mutant| self.is_undetected(mutant)) {
+            problems.insert(format!("{id}: is not recorded to break {}", breaks.join(" or ")));
+        }
+
+        let mut problems = Vec::from_iter(problems);
         if !problems.is_empty() {
             problems.push(format!("run `quorate-ci claims --write`; if it finds no mutant, add one, or give a reason in {EXEMPT}"));
         }

@@ -1,5 +1,5 @@
-//! Checks that every property that is complete on production code can fail where it is reported: some mutant must violate it
-//! within the scope of the same check. A *claim* here is a property in one check.
+//! Checks that the complete searches of production code can fail. Some mutant must violate each property of a model in one
+//! of its checks, and each check must detect some mutant. A *claim* here is a property in one check.
 
 pub(super) mod ledger;
 
@@ -30,7 +30,7 @@ pub(crate) fn step(job: &mut Job<'_>) -> Result<()> {
 pub(crate) fn models(job: &mut Job<'_>) -> Result<Vec<String>> {
     let ledger = Ledger::read(job.root, &patch::read_all(job.root)?)?;
     let model = |claim: &Claim| Vec::from_iter(claim.check.split('/').take(3)).join("/");
-    let models: BTreeSet<String> = ledger.required.keys().map(model).collect();
+    let models: BTreeSet<String> = ledger.claims.iter().map(model).collect();
     Ok(Vec::from_iter(models))
 }
 
@@ -39,8 +39,13 @@ pub(crate) fn run_model(job: &mut Job<'_>, model: &str) -> Result<()> {
     run(job, &[model.to_owned()], false)
 }
 
-fn summary(Ledger { required, exempt, .. }: &Ledger) -> String {
-    format!("{} claims have a recorded mutant, and {exempt} are exempt", required.len())
+/// Drops the recorded pairs whose claim or mutant is gone.
+pub(crate) fn drop_stale(root: &Path) -> Result<()> {
+    Ledger::read(root, &patch::read_all(root)?)?.write(root)
+}
+
+fn summary(ledger: &Ledger) -> String {
+    format!("each property and each check has a mutant, in {} recorded pairs", ledger.broken.len())
 }
 
 /// Runs the recorded mutants of the checks below `prefixes`, or of all checks. With `write` it looks for the missing mutants
@@ -51,51 +56,51 @@ pub(crate) fn run(job: &Job<'_>, prefixes: &[String], write: bool) -> Result<()>
     let mut ledger = Ledger::read(root, &mutants)?;
     for prefix in prefixes {
         ensure!(
-            ledger.required.keys().any(|claim| claim.is_below(prefix)),
+            ledger.claims.iter().any(|claim| claim.is_below(prefix)),
             "no check of production code is below {prefix}"
         );
     }
-    let (workspace, schema) = (Workspace::open(job)?, Schema::new(root, &mutants)?);
+
+    let workspace = Workspace::open(job)?;
+    let schema = Schema::new(root, &mutants)?;
     for Mutant { id, .. } in mutants.iter().filter(|mutant| !mutant.has_search()) {
         ensure!(
             schema.ids.contains(id),
             "{id}: a patch without `scope` may change only the bodies of plain functions"
         );
     }
+
     let mut runner = Runner { workspace, schema, programs: BTreeMap::new(), tried: BTreeSet::new() };
     let is_named =
         |claim: &Claim| prefixes.is_empty() || prefixes.iter().any(|prefix| claim.is_below(prefix));
-    let mut again: Pairs = ledger.broken.extract_if(.., |(claim, _)| !write && is_named(claim)).collect();
-    if write {
-        again.extend(
-            std::mem::take(&mut ledger.stale)
-                .into_iter()
-                .filter(|(claim, _)| ledger.required.contains_key(claim)),
-        );
-    }
-    for effort in EFFORTS {
-        for mutant in &mutants {
-            let own = again.difference(&ledger.broken).filter(|(_, id)| *id == mutant.id);
-            let claims = own.map(|(claim, _)| claim.clone()).collect();
-            ledger.broken.extend(runner.falsify(mutant, claims, effort)?);
-        }
-    }
     let mut problems = Vec::new();
     if write {
         find(root, &mut runner, &mut ledger, &mutants, &is_named)?;
     } else {
-        problems.extend(
-            again.difference(&ledger.broken).map(|(claim, id)| {
-                format!("{claim}: {id} no longer breaks it; delete that pair from {RECORD}")
-            }),
-        );
+        let recorded = ledger.broken.iter().filter(|(claim, _)| is_named(claim)).cloned().collect();
+        for (claim, id) in unconfirmed(&mut runner, &mutants, recorded)? {
+            problems.push(format!("{claim}: {id} no longer breaks it; delete that pair from {RECORD}"));
+        }
     }
     problems.extend(ledger.problems(&mutants));
     fail_on(&problems).inspect(|()| print(&summary(&ledger)))
 }
 
-/// Looks for a mutant for each claim that has none, and for a claim for each mutant that nothing detects. It writes the record
-/// after each round, so that an interruption loses little.
+/// The `pairs` whose mutant does not break their claim with any effort.
+fn unconfirmed(runner: &mut Runner<'_>, mutants: &[Mutant], mut pairs: Pairs) -> Result<Pairs> {
+    for effort in EFFORTS {
+        for mutant in mutants {
+            let own = pairs.iter().filter(|(_, id)| *id == mutant.id);
+            let claims = own.map(|(claim, _)| claim.clone()).collect();
+            for confirmed in runner.falsify(mutant, claims, effort)? {
+                pairs.remove(&confirmed);
+            }
+        }
+    }
+    Ok(pairs)
+}
+
+/// Looks for the pairs that the record needs. It writes the record after each round, so that an interruption loses little.
 fn find(
     root: &Path,
     runner: &mut Runner<'_>,
@@ -109,18 +114,21 @@ fn find(
     mutants.sort_by_key(|mutant| mutant.has_search());
     for (effort, tries_all) in [(brief, false), (longer, false), (brief, true), (exhaustive, false)] {
         for &mutant in &mutants {
-            let fits = |claim: &Claim| is_named(claim) && may_run(claim, mutant);
-            let is_aimed = |claim: &Claim| mutant.breaks.contains(&claim.property);
-            let claims =
-                ledger.open().into_iter().filter(|claim| fits(claim) && (tries_all || is_aimed(claim)));
-            ledger.broken.extend(runner.falsify(mutant, claims.collect(), effort)?);
-            if ledger.is_undetected(mutant) {
-                let claims = ledger.required.keys().filter(|claim| fits(claim) && is_aimed(claim));
-                ledger.broken.extend(runner.falsify(mutant, claims.cloned().collect(), effort)?);
+            let fits = |claim: &&Claim| {
+                (tries_all || mutant.breaks.contains(&claim.property))
+                    && is_named(claim)
+                    && may_run(claim, mutant)
+            };
+            let needed = ledger.claims.iter().filter(fits).filter(|claim| ledger.needs(claim, mutant));
+            for pair in runner.falsify(mutant, needed.cloned().collect(), effort)? {
+                // One pair may close the gap for which several claims were tried.
+                if ledger.needs(&pair.0, mutant) {
+                    ledger.broken.insert(pair);
+                }
             }
         }
         ledger.write(root)?;
-        print(&format!("{} claims have no mutant yet", ledger.open().len()));
+        print(&format!("{} pairs are recorded", ledger.broken.len()));
     }
     Ok(())
 }
