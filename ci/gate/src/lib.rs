@@ -80,8 +80,7 @@ fn run(root: &Path, command: Command) -> Result<()> {
             let page = if http { docs::performance::HTTP } else { docs::performance::MAIN };
             docs::performance::write(root, &page, measure)
         }
-        Command::Coverage { plain: true, .. } => coverage::report_plain(root),
-        Command::Coverage { quick, resume, .. } => coverage::write(root, quick, resume),
+        Command::Coverage { resume, plain, .. } => coverage::command(root, resume, !plain),
         Command::GeneratedMutants { .. } => bail!(
             "`generated-mutants` is replaced by `quorate-ci mutants`, which runs the patches in checks/mutants.\n\
              For generated mutants, use cargo-mutants itself: \

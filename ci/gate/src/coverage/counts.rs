@@ -1,16 +1,10 @@
-//! Reads the profiles with `llvm-cov`, and finds the strongest evidence for each line and branch of the core.
+//! Reads the output of `llvm-cov`, and finds the lines and branches of the shipped core that the checks execute.
 
-use super::runs::{Plan, Run};
-use super::tools::Tools;
-use super::{CORE, DIRECTORY, Evidence};
-use crate::job::{Job, quote};
+use super::CORE;
+use crate::mutants::drawn::NOT_SHIPPED;
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
-use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-
-/// The path by which the test program `core-units` compiles [`CORE`]. `llvm-cov` does not normalise it.
-const CORE_IN_UNIT_TESTS: &str = "impl/tests/core/../../core/src/";
+use std::collections::BTreeMap;
 
 /// A file, relative to [`CORE`], and a line number.
 pub(super) type Line = (String, usize);
@@ -33,84 +27,23 @@ pub(super) struct Table<T> {
 }
 
 pub(super) type Counts = Table<u64>;
-pub(super) type Coverage = Table<Evidence>;
 
-pub(super) fn read(job: &Job<'_>, tools: &Tools, plan: &Plan) -> Result<Coverage> {
-    let mut job = job.child("coverage-export");
-    let baseline = export(&mut job, tools, &[&plan.baseline])?;
-    let mut coverage = Coverage::new(&baseline);
-
-    let mut baselines = BTreeMap::from([(&plan.baseline.program, baseline)]);
-    for run in &plan.other_baselines {
-        baselines.insert(&run.program, export(&mut job, tools, &[run])?);
-    }
-
-    // The programs without a baseline are read together, because `llvm-cov` fails if it finds no counter at all.
-    let mut groups: BTreeMap<(Option<&String>, Evidence), Vec<&Run>> = BTreeMap::new();
-    for run in &plan.runs {
-        let program = baselines.contains_key(&run.program).then_some(&run.program);
-        groups.entry((program, run.evidence)).or_default().push(run);
-    }
-
-    let nothing = Counts::default();
-    for ((program, evidence), runs) in groups {
-        let baseline = program.map_or(&nothing, |program| &baselines[program]);
-        coverage.add(evidence, &export(&mut job, tools, &runs)?, baseline, runs.len() as u64);
-    }
-
-    ensure!(
-        coverage.lines.values().any(|evidence| *evidence == Evidence::Exhaustive),
-        "the profiles show no line of {CORE} that an exhaustive check executes"
-    );
-    Ok(coverage)
-}
+/// Whether the checks execute each line and branch.
+pub(super) type Coverage = Table<bool>;
 
 impl Coverage {
-    /// The lines and branches of `program`, without evidence. A program has those of unused functions too, but no
-    /// unit tests.
-    pub(super) fn new(program: &Counts) -> Coverage {
-        Table {
-            lines: program.lines.keys().map(|line| (line.clone(), Evidence::Nothing)).collect(),
-            branches: program.branches.keys().map(|branch| (branch.clone(), Evidence::Nothing)).collect(),
-        }
-    }
-
-    /// Leaves out the files whose paths begin with `prefix`.
-    pub(super) fn remove(&mut self, prefix: &str) {
-        self.lines.retain(|(file, _), _| !file.starts_with(prefix));
-        self.branches.retain(|branch, _| !branch.line.0.starts_with(prefix));
-    }
-
-    /// Adds `evidence` for whatever has `counts` above `times` the `baseline`. Each run of `quorate` begins by building
-    /// all scopes, including those with planted defects, and this must not count.
-    pub(super) fn add(&mut self, evidence: Evidence, counts: &Counts, baseline: &Counts, times: u64) {
-        fn add<K: Ord>(
-            all: &mut BTreeMap<K, Evidence>,
-            evidence: Evidence,
-            [counts, baseline]: [&BTreeMap<K, u64>; 2],
-            times: u64,
-        ) {
-            for (key, best) in all {
-                if counts.get(key).is_some_and(|count| *count > times * baseline.get(key).unwrap_or(&0)) {
-                    *best = evidence.min(*best);
-                }
-            }
-        }
-        add(&mut self.lines, evidence, [&counts.lines, &baseline.lines], times);
-        add(&mut self.branches, evidence, [&counts.branches, &baseline.branches], times);
+    /// Counts what `checks` execute more often than `baseline`. Each run begins by building all scopes, including those
+    /// with planted defects, and this must not count.
+    pub(super) fn new(baseline: &Counts, checks: &Counts) -> Result<Coverage> {
+        let lines = exceeded(&baseline.lines, &checks.lines);
+        ensure!(lines.values().any(|is_executed| *is_executed), "no line of {CORE} is executed by a check");
+        Ok(Table { lines, branches: exceeded(&baseline.branches, &checks.branches) })
     }
 }
 
-/// The sum of the counts of `runs`.
-fn export(job: &mut Job<'_>, tools: &Tools, runs: &[&Run]) -> Result<Counts> {
-    let profiles: Vec<String> = runs.iter().map(|run| run.profile()).collect();
-    let programs: BTreeSet<String> = runs.iter().map(|run| quote(&run.program)).collect::<Result<_>>()?;
-    let (sum, programs) = (format!("{DIRECTORY}/sum"), Vec::from_iter(programs).join(" -object "));
-    job.run(&format!("{} merge -sparse {} -o {sum}.profdata", tools.profdata, profiles.join(" ")))?;
-    let export = format!("{} export -skip-functions -instr-profile {sum}.profdata {programs}", tools.cov);
-    job.run(&format!("{export} -format lcov > {sum}.lcov && {export} -skip-expansions > {sum}.json"))?;
-    let read = |extension| fs::read_to_string(job.root.join(format!("{sum}.{extension}")));
-    parse(&read("lcov")?, &read("json")?)
+fn exceeded<K: Ord + Clone>(baseline: &BTreeMap<K, u64>, counts: &BTreeMap<K, u64>) -> BTreeMap<K, bool> {
+    let exceeds = |key, base| counts.get(key).is_some_and(|count| count > base);
+    baseline.iter().map(|(key, base)| (key.clone(), exceeds(key, base))).collect()
 }
 
 #[derive(Deserialize)]
@@ -133,11 +66,12 @@ struct File {
 /// lcov has no columns. The instances of a generic function are added up.
 pub(super) fn parse(lcov: &str, json: &str) -> Result<Counts> {
     let in_core = |path: &str| {
-        let (_, file) = path.rsplit_once(CORE).or_else(|| path.rsplit_once(CORE_IN_UNIT_TESTS))?;
-        // The checks of superseded code are in the deep tier, which is not measured.
-        (!file.starts_with("legacy/")).then(|| file.to_owned())
+        let (_, file) = path.rsplit_once(CORE)?;
+        let is_shipped = NOT_SHIPPED.iter().all(|(prefix, _)| !file.starts_with(prefix));
+        is_shipped.then(|| file.to_owned())
     };
-    let (mut counts, mut file) = (Counts::default(), None);
+    let mut counts = Counts::default();
+    let mut file = None;
     for record in lcov.lines() {
         if let Some(path) = record.strip_prefix("SF:") {
             file = in_core(path);
