@@ -3,9 +3,6 @@
 use clap::{Args, Parser};
 use std::path::PathBuf;
 
-/// The results of the step `check` of the fast gate.
-pub(crate) const CHECK_JSON: &str = "target/quorate/check.json";
-
 /// The gate: runs everything that must pass, and prints one line for each step.
 #[derive(Parser)]
 #[command(name = "quorate-ci")]
@@ -19,7 +16,7 @@ pub(crate) enum Command {
     ///
     /// It resumes: what has passed at this commit, with no uncommitted changes, does not run again.
     Deep {
-        /// Run only these steps, or parts of steps such as `check/paxos`.
+        /// Run only these groups (`ship`, `strength`, `hunt`), steps, or parts of steps such as `check/paxos`.
         only: Vec<String>,
         /// Also run what has already passed at this commit.
         #[arg(long)]
@@ -33,7 +30,7 @@ pub(crate) enum Command {
     /// Apply each mutant to a copy of the core, and check that the search named in its patch detects it.
     #[command(alias = "kills")]
     Mutants(Mutants),
-    /// Check that each property that is complete on production code is violated there by its recorded mutant.
+    /// Check that each property and each complete search of production code is violated by its recorded mutant.
     Claims {
         /// Only the checks below these prefixes of protocol/kind/model/scope; all if none is named.
         checks: Vec<String>,
@@ -51,11 +48,10 @@ pub(crate) enum Command {
     },
     /// Run every bench once, without measuring.
     BenchSmoke,
-    /// Rewrite ci/expected-results.tsv from the results of the full tier and ci/expected-properties.tsv from `quorate list`, and print what changed.
+    /// Rewrite every pinned file that needs no run of mutants: results, sentences, traces, the interface and the mutants' records.
     Pin {
-        /// The output of `quorate check --json`. The step `check` writes the default file.
-        #[arg(default_value = CHECK_JSON)]
-        results: PathBuf,
+        /// The results of the full tier, such as target/quorate/check.json from the step `check`. Without them, the checks run first.
+        results: Option<PathBuf>,
     },
     /// Write the figures of the last measurement into docs/reference/performance.md.
     #[command(alias = "readme")]
@@ -70,16 +66,16 @@ pub(crate) enum Command {
     /// Does nothing: docs/assurance/gaps.md has no generated part.
     #[command(hide = true)]
     Trusted,
-    /// Measure which lines and branches of the core the checks and tests execute, and write the summary into docs/assurance/overview.md.
+    /// Measure which lines and branches of the core the checks of plain `cargo test` execute, and write the table into docs/assurance/overview.md.
     Coverage {
-        /// Run only the checks of the quick tier.
-        #[arg(long)]
+        /// Has no effect: the checks are always those of the quick tier.
+        #[arg(long, hide = true)]
         quick: bool,
-        /// Build nothing, and keep the finished runs of the last measurement.
+        /// Report the last measurement again, if the core has not changed since.
         #[arg(long)]
         resume: bool,
-        /// Measure only the checks that plain `cargo test` runs, and leave the manual as it is.
-        #[arg(long, conflicts_with_all = ["quick", "resume"])]
+        /// Only print the table, and leave the manual as it is.
+        #[arg(long)]
         plain: bool,
     },
 }
@@ -91,7 +87,7 @@ pub(crate) struct Mutants {
     /// Print the counterexamples.
     #[arg(long)]
     pub trace: bool,
-    /// Record the results in checks/mutants.json.
+    /// Record the results in checks/mutants.json, and the state counts in ci/expected-results.tsv.
     #[arg(long)]
     pub write: bool,
     /// Print a table of the mutants, and run no search.

@@ -1,5 +1,6 @@
 //! Runs the shell commands of one step, keeps their log, and reports a failure with the command that reproduces it.
 
+mod cpu;
 mod limit;
 mod output;
 mod server;
@@ -50,6 +51,10 @@ pub(crate) struct Job<'a> {
     pub root: &'a Path,
     /// The numbers of tests that passed and that failed in this step's commands.
     pub tests: (u64, u64),
+    /// The seconds that each test program has run, with its name.
+    pub test_programs: Vec<(f64, String)>,
+    /// Whether the commands run at a low priority.
+    pub is_background: bool,
     /// Lines to print below the result of the step.
     pub notes: Vec<String>,
     /// The name of the missing tool, if the step was skipped for lack of one.
@@ -57,6 +62,10 @@ pub(crate) struct Job<'a> {
     /// A directory in which commands are looked up before `PATH`.
     pub programs: Option<PathBuf>,
     log: String,
+    /// The file that collects the CPU time of the commands.
+    cpu_times: PathBuf,
+    /// The CPU time of this thread when the job began.
+    thread_seconds: f64,
     limit: Option<Arc<Limit>>,
 }
 
@@ -78,13 +87,27 @@ impl<'a> Job<'a> {
     /// A job with an empty log.
     pub(crate) fn new(root: &'a Path, name: &str) -> Job<'a> {
         let log = format!("target/quorate/gate/{name}.log");
+        let cpu_times = root.join(format!("target/quorate/gate/{name}.cpu"));
         drop(fs::remove_file(root.join(&log)));
-        Job { root, tests: (0, 0), notes: Vec::new(), skipped: None, programs: None, log, limit: None }
+        drop(fs::remove_file(&cpu_times));
+        Job {
+            root,
+            tests: (0, 0),
+            test_programs: Vec::new(),
+            is_background: false,
+            notes: Vec::new(),
+            skipped: None,
+            programs: None,
+            log,
+            cpu_times,
+            thread_seconds: cpu::thread_seconds(),
+            limit: None,
+        }
     }
 
-    /// A job with a log of its own, under this job's time limit.
-    pub(crate) fn child(&self, name: &str) -> Job<'a> {
-        Job { limit: self.limit.clone(), ..Job::new(self.root, name) }
+    /// The CPU time of the finished commands, and of this thread since the job began.
+    pub(crate) fn cpu_seconds(&self) -> f64 {
+        cpu::recorded_seconds(&self.cpu_times) + cpu::thread_seconds() - self.thread_seconds
     }
 
     /// Runs `work`. If it takes longer than `duration`, its processes are killed and it fails.
@@ -101,8 +124,20 @@ impl<'a> Job<'a> {
         result
     }
 
-    /// A command under this job's time limit.
+    /// A command under this job's time limit and priority, whose CPU time is counted.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Result<Command> {
+        self.cpu_times.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let mut command = self.direct_command("bash")?;
+        command.args(["-c", cpu::MEASURE, "bash"]).arg(&self.cpu_times);
+        if self.is_background {
+            command.args(["nice", "-n", "10"]);
+        }
+        command.arg(program);
+        Ok(command)
+    }
+
+    /// A command under this job's time limit. No shell stands between the gate and its process, so it can be killed.
+    fn direct_command(&self, program: &str) -> Result<Command> {
         let mut command = plain_command(program);
         if let Some(limit) = &self.limit {
             limit.apply(&mut command)?;
@@ -117,11 +152,12 @@ impl<'a> Job<'a> {
 
     /// Like [`Job::run`], for a command that must exit with `code`.
     pub(crate) fn run_expecting(&mut self, line: &str, code: i32) -> Result<String> {
-        let mut process = self.spawn(line)?;
+        let mut process = self.spawn(self.command("bash")?, line)?;
         let status = process.child.wait()?;
         let text = self.output(&process)?;
         let (passed, failed) = output::count_tests(&text);
         self.tests = (self.tests.0 + passed, self.tests.1 + failed);
+        self.test_programs.extend(output::test_programs(&text));
         self.notes.extend(output::skips(&text));
         if status.code() != Some(code) {
             return Err(self.failure(&format!("expected exit status {code}, got {status}"), line, &text));
@@ -129,13 +165,12 @@ impl<'a> Job<'a> {
         Ok(text)
     }
 
-    fn spawn(&self, line: &str) -> Result<Process> {
+    fn spawn(&self, mut command: Command, line: &str) -> Result<Process> {
         let path = self.root.join(&self.log);
         path.parent().map_or(Ok(()), fs::create_dir_all)?;
         let mut log = File::options().create(true).append(true).open(path)?;
         writeln!(log, "$ {line}")?;
         let offset = usize::try_from(log.metadata()?.len())?;
-        let mut command = self.command("bash")?;
         command.args(["-e", "-o", "pipefail", "-c", line]).current_dir(self.root);
         // None of these variables makes cargo rebuild anything, so all steps share one build.
         command.envs([
@@ -188,6 +223,19 @@ mod tests {
     }
 
     #[test]
+    fn cpu_time_counts_for_the_job_that_has_spent_it() {
+        let fixture = Fixture::new();
+        let mut busy = Job::new(&fixture.root, "busy");
+        let idle = Job::new(&fixture.root, "idle");
+
+        // The limit ends the loop after one second of CPU time.
+        busy.run("(ulimit -t 1; while :; do :; done) || true").unwrap();
+
+        assert!((0.9..2.0).contains(&busy.cpu_seconds()), "{}", busy.cpu_seconds());
+        assert!(idle.cpu_seconds() < 0.5, "{}", idle.cpu_seconds());
+    }
+
+    #[test]
     fn a_failure_names_the_status_the_output_and_the_command() {
         let fixture = Fixture::new();
         let mut job = Job::new(&fixture.root, "step");
@@ -208,11 +256,7 @@ mod tests {
         let mut job = Job::new(&fixture.root, "step");
         let result = job.within(Duration::from_secs(2), |job| {
             // `output` returns only when the subshell has closed its standard output too.
-            let output = job
-                .child("child")
-                .command("bash")?
-                .args(["-c", "(sleep 60; echo survived) & wait"])
-                .output()?;
+            let output = job.command("bash")?.args(["-c", "(sleep 60; echo survived) & wait"]).output()?;
             assert_eq!(output.stdout, b"");
             assert_fails(job.run("true"), "timed out");
             Ok(())

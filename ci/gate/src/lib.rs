@@ -4,10 +4,10 @@
 //! |---|---|
 //! | `gate` | the steps of `fast` and `deep`, and their scheduling |
 //! | `tidy` | the design rules that clippy cannot express |
-//! | `results` | the pinned verdicts and state counts of the full tier |
+//! | `results` | the pinned verdicts, state counts and excuses of the full tier |
 //! | `sentences` | the pinned sentences of the properties |
 //! | `mutants` | defects patched into a copy of the core, each of which a search must detect |
-//! | `coverage` | the lines and branches of the core that checks and tests execute |
+//! | `coverage` | the lines and branches of the core that the checks of plain `cargo test` execute |
 //! | [`interface`] | the comparison of the public interface with the released one |
 //! | `docs` | the generated parts of the manual |
 
@@ -72,10 +72,7 @@ fn run(root: &Path, command: Command) -> Result<()> {
         }
         Command::Draw(draw) => mutants::drawn::run(root, &draw),
         Command::Claims { checks, write } => mutants::claims::run(&Job::new(root, "claims"), &checks, write),
-        Command::Pin { results } => {
-            results::pin(root, &results)?;
-            sentences::pin(root, &sentences::current(&mut Job::new(root, "pin"))?)
-        }
+        Command::Pin { results } => gate::pin(root, results.as_deref()),
         Command::Performance { measure, http } => {
             let page = if http { docs::performance::HTTP } else { docs::performance::MAIN };
             docs::performance::write(root, &page, measure)

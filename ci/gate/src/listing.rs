@@ -4,7 +4,6 @@ use anyhow::{Context, Result};
 
 pub(crate) struct Check<'a> {
     pub protocol: &'a str,
-    pub kind: &'a str,
     pub scope: &'a str,
     pub tier: &'a str,
 }
@@ -29,8 +28,8 @@ pub(crate) fn checks(list: &str) -> Result<Vec<Check<'_>>> {
 /// Parses a line such as `  core · refinement · duel (quick): two leaders`.
 fn check<'a>(protocol: &'a str, line: &'a str) -> Option<Check<'a>> {
     let (_model, rest) = line.split_once(" · ")?;
-    let (kind, rest) = rest.split_once(" · ")?;
+    let (_kind, rest) = rest.split_once(" · ")?;
     let (scope_and_tier, _description) = rest.split_once("):")?;
     let (scope, tier) = scope_and_tier.rsplit_once(" (")?;
-    Some(Check { protocol, kind, scope, tier })
+    Some(Check { protocol, scope, tier })
 }

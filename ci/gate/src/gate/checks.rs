@@ -1,45 +1,63 @@
-//! The steps `test` and `check` of the fast gate. Together they search each scope of the full tier once.
+//! The steps `test`, `search` and `check` of the fast gate. The first two search each scope of the full tier once, and
+//! the third compares their results with the pinned ones.
 
-use crate::cli::CHECK_JSON;
 use crate::job::Job;
-use crate::{results, sentences};
+use crate::results::{self, CHECK_JSON};
+use crate::sentences;
 use anyhow::Result;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// The folder in which the tests leave the results of the quick tier.
 const QUICK_RESULTS: &str = "target/quorate/quick-results";
 
+/// The results of the other checks.
+const SEARCH_JSON: &str = "target/quorate/search.json";
+
+/// The traces of the other checks. The tests run at the same time, and use the default folder.
+const SEARCH_TRACES: &str = "target/quorate/gate/traces";
+
 /// Whether this run of the gate has filled [`QUICK_RESULTS`]. An earlier run may have tested other code.
 static HAS_QUICK_RESULTS: AtomicBool = AtomicBool::new(false);
 
 /// Runs all tests, among them the checks of the quick tier.
 pub(super) fn test(job: &mut Job<'_>) -> Result<()> {
+    run_tests(job, "--no-fail-fast")
+}
+
+/// Runs `cargo test` with these arguments, and leaves only the results of this run in [`QUICK_RESULTS`].
+fn run_tests(job: &mut Job<'_>, arguments: &str) -> Result<()> {
     HAS_QUICK_RESULTS.store(true, Relaxed);
-    job.run(&with_results("cargo test --workspace --locked --no-fail-fast"))?;
+    job.run(&format!(
+        "rm -rf {QUICK_RESULTS} && mkdir -p {QUICK_RESULTS} && \
+         QUORATE_RESULTS=\"$PWD/{QUICK_RESULTS}\" cargo test --workspace --locked {arguments}"
+    ))?;
     Ok(())
 }
 
-/// The shell command that runs `tests`, and leaves only their results in [`QUICK_RESULTS`].
-fn with_results(tests: &str) -> String {
-    format!(
-        "rm -rf {QUICK_RESULTS} && mkdir -p {QUICK_RESULTS} && QUORATE_RESULTS=\"$PWD/{QUICK_RESULTS}\" {tests}"
-    )
+/// Runs the checks of the full tier that are not tests. The program links the libraries that the tests built, which have
+/// overflow checks.
+pub(super) fn search(job: &mut Job<'_>) -> Result<()> {
+    job.run(&format!(
+        "rm -f {SEARCH_JSON} {CHECK_JSON} && \
+         cargo run --locked --bin quorate -- check --skip-quick --json {SEARCH_JSON} --traces {SEARCH_TRACES}"
+    ))?;
+    Ok(())
 }
 
-/// Runs the checks that the tests have not run, and compares all results and sentences with the pinned ones. The program links the
-/// libraries that the tests built, which have overflow checks.
-pub(super) fn full_tier(job: &mut Job<'_>) -> Result<()> {
-    let check =
-        format!("rm -f {CHECK_JSON} && cargo run --locked --bin quorate -- check --json {CHECK_JSON}");
-    if HAS_QUICK_RESULTS.load(Relaxed) {
-        job.run(&format!("{check} --skip-quick && cat {QUICK_RESULTS}/* >> {CHECK_JSON}"))?;
-    } else {
-        // The program `quorate` lacks the checks of the runtime's replica.
-        let replica = with_results("cargo test --workspace --locked --test quick paxos::replica::");
-        job.run(&format!("{check} && {replica} && cat {QUICK_RESULTS}/* >> {CHECK_JSON}"))?;
+/// Joins the results of [`search`] and of the quick tier in [`CHECK_JSON`].
+pub(super) fn collect_results(job: &mut Job<'_>) -> Result<()> {
+    if !HAS_QUICK_RESULTS.load(Relaxed) {
+        run_tests(job, "--test quick --test other-quick")?;
     }
+    job.run(&format!("cat {SEARCH_JSON} {QUICK_RESULTS}/* > {CHECK_JSON}"))?;
+    Ok(())
+}
 
+/// Compares all results and sentences with the pinned ones.
+pub(super) fn compare(job: &mut Job<'_>) -> Result<()> {
+    collect_results(job)?;
     results::compare(job.root, CHECK_JSON.as_ref())?;
+
     let found = sentences::current(job)?;
     sentences::compare(job.root, &found)
 }

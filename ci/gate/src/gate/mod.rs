@@ -7,6 +7,7 @@ mod checks;
 mod commands;
 mod explorer;
 mod install;
+mod pin;
 mod plan;
 mod record;
 mod runner;
@@ -14,6 +15,8 @@ mod server;
 #[cfg(all(test, unix))]
 mod tests;
 mod tiers;
+
+pub(crate) use pin::pin;
 
 use crate::cli::Command;
 use crate::{coverage, interface, mutants, tidy};
@@ -31,8 +34,9 @@ const STEP_LIMIT: Duration = Duration::from_secs(40 * 60);
 
 /// The steps that must pass before a merge.
 ///
-/// `cargo test` and the browser mostly keep one core busy, so another lane runs beside each. Only one cargo command can
-/// compile at a time, so the steps that compile share a lane.
+/// The tests often wait, or keep only one core busy. The steps that have no timeouts run beside them at a low priority,
+/// so they fill that time without starving a test. Only one cargo command can compile at a time, so the steps that
+/// compile share a lane.
 const FAST: Plan = &[
     // The build embeds the explorer's page, so nothing may compile while `explorer-build` rewrites it.
     &[&[
@@ -49,62 +53,94 @@ const FAST: Plan = &[
         ],
     ],
     &[
+        &[Step::new("test", checks::test).needs("build")],
         &[
-            Step::new("test", checks::test).needs("build"),
-            Step::new("check", checks::full_tier).needs("build"),
-        ],
-        &[
+            // If clippy came first, `cargo test` could not start until clippy had released the build directory.
+            Step::new("search", checks::search).needs("build").in_background(),
             Step::shell(
                 "lint",
                 "cargo clippy --workspace --locked --all-targets --all-features --keep-going --message-format short -- -D warnings",
-            ),
-            Step::new("docs", interface::step).aliases(&["interface"]),
+            )
+            .in_background(),
+            Step::new("docs", interface::step).aliases(&["interface"]).in_background(),
             Step::new("claims", mutants::claims::step),
             Step::new("mutants", mutants::step).aliases(&["kills"]),
             BENCH_SMOKE.only_if_named(),
             PACKAGE.only_if_named(),
         ],
     ],
+    &[&[Step::new("check", checks::compare).needs("search")]],
 ];
 
 /// The steps that take too long to run for every change. The searches need most of the memory, so there is one lane.
-const DEEP: Plan = &[&[&[
+const DEEP: Plan = &[&[PROGRAMS], &[PACKAGES], &[SEARCHES], &[TESTS], &[MUTANTS], &[FUZZERS], &[SEEDS]];
+
+/// The groups of the deep gate. Each is meant to take at most two hours on two cores, including its builds.
+const GROUPS: [(&str, &[Step]); 7] = [
+    ("ship/programs", PROGRAMS),
+    ("ship/packages", PACKAGES),
+    ("strength/searches", SEARCHES),
+    ("strength/tests", TESTS),
+    ("strength/mutants", MUTANTS),
+    ("hunt/fuzzers", FUZZERS),
+    ("hunt/seeds", SEEDS),
+];
+
+/// Earlier releases, and other people's programs.
+const PROGRAMS: &[Step] = &[
+    BUILD,
+    Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
+    Step::new("patroni", server::patroni),
+    Step::new("prometheus", server::prometheus),
+    Step::new("traefik", server::traefik),
+    Step::shell("async-crates", "cd checks/tokio/crates && cargo test --locked --no-fail-fast"),
+];
+
+const PACKAGES: &[Step] = &[
+    BENCH_SMOKE.needs("build"),
+    PACKAGE,
+    Step::in_parts("install", install::sources, install::install),
+    Step::in_parts("commands", commands::pages, |job, page| commands::run(job, page, parse)).needs("build"),
+];
+
+const SEARCHES: &[Step] = &[
     Step::shell("check-build", "cargo build --release --locked --bin quorate"),
     Step::in_parts("check", tiers::check_parts, tiers::check).needs("check-build"),
-    BUILD,
+    Step::new("coverage-build", coverage::build_step),
+    Step::new("coverage", coverage::step).needs("coverage-build"),
+];
+
+const TESTS: &[Step] = &[
     Step::in_parts("test", tiers::test_parts, tiers::test).needs("build"),
-    Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
     Step::shell("shell-defects", "impl/tests/server/defects/run"),
+];
+
+const MUTANTS: &[Step] = &[
+    Step::in_parts("claims", mutants::claims::models, mutants::claims::run_model),
+    Step::in_parts("mutants", mutants::programs, mutants::run_program)
+        .aliases(&["kills", "generated-mutants"]),
+    Step::new("tested-mutants", mutants::tested::run),
+    Step::in_parts("deployment-mutants", mutants::deployment::ids, mutants::deployment::run),
+];
+
+const FUZZERS: &[Step] = &[Step::in_parts("fuzz", server::fuzzers, server::fuzz)];
+
+/// Fresh seeds, and soak tests.
+const SEEDS: &[Step] = &[
     // The memory of a simulated server is never freed, so 200 runs take eight processes.
     Step::shell(
         "server-simulation",
         "for _ in $(seq 8); do QUORATE_TIER=full cargo test --workspace --locked --test simulation || exit; done",
     ),
     Step::shell("deployment", "cargo run --release --locked --bin quorate-deployment -- --hours 50"),
-    Step::in_parts("deployment-mutants", mutants::deployment::ids, mutants::deployment::run),
-    Step::shell("async-crates", "cd checks/tokio/crates && cargo test --locked --no-fail-fast"),
-    Step::new("patroni", server::patroni),
-    Step::new("prometheus", server::prometheus),
-    Step::new("traefik", server::traefik),
     Step::shell(
         "balancer",
         "QUORATE_SCENARIOS=2000 cargo test --release --locked --test drawn -- --nocapture",
     ),
+    Step::shell("proptest", "QUORATE_SEED=$(date +%s) cargo test --workspace --locked --test quick proptest"),
     Step::shell("soak", "cargo test --workspace --locked --test soak"),
     Step::shell("runtime-soak", "cargo test --workspace --locked --test runtime-soak"),
-    Step::in_parts("fuzz", server::fuzzers, server::fuzz),
-    Step::in_parts("claims", mutants::claims::models, mutants::claims::run_model),
-    Step::in_parts("mutants", mutants::programs, mutants::run_program)
-        .aliases(&["kills", "generated-mutants"]),
-    Step::new("tested-mutants", mutants::tested::run),
-    Step::shell("proptest", "QUORATE_SEED=$(date +%s) cargo test --workspace --locked --test quick proptest"),
-    Step::new("coverage-build", coverage::build_step),
-    Step::new("coverage", coverage::step).needs("coverage-build"),
-    BENCH_SMOKE.needs("build"),
-    PACKAGE,
-    Step::in_parts("install", install::sources, install::install),
-    Step::in_parts("commands", commands::pages, |job, page| commands::run(job, page, parse)).needs("build"),
-]]];
+];
 
 const BUILD: Step = Step::shell("build", "cargo test --workspace --locked --no-run");
 
@@ -121,15 +157,39 @@ const PACKAGE: Step = Step::new("package", install::package);
 
 /// Parses the command line, and validates the names of its steps.
 pub(crate) fn parse(arguments: Vec<OsString>) -> Result<Command, clap::Error> {
-    let mut parser = Command::command();
-    for (gate, plan) in [("fast", FAST), ("deep", DEEP)] {
-        let resolve = move |name: &str| plan::resolve(plan, name);
-        let help = format!("Steps: {}", plan::step_names(plan));
-        parser = parser.mut_subcommand(gate, |gate| {
-            gate.after_help(help).mut_arg("only", |only| only.value_parser(resolve))
+    let fast_help = format!("Steps: {}", plan::names(plan::steps(FAST)));
+    let groups = GROUPS.map(|(group, steps)| format!("\n  {group}: {}", plan::names(steps)));
+    let deep_help = format!("Groups and their steps:{}", groups.concat());
+
+    let fast_step = |name: &str| plan::resolve(FAST, name);
+    let deep_step = |name: &str| match steps_of_group(name).next() {
+        Some(_) => Ok(name.to_owned()),
+        None => plan::resolve(DEEP, name),
+    };
+    let parser = Command::command()
+        .mut_subcommand("fast", |fast| {
+            fast.after_help(fast_help).mut_arg("only", |only| only.value_parser(fast_step))
+        })
+        .mut_subcommand("deep", |deep| {
+            deep.after_help(deep_help).mut_arg("only", |only| only.value_parser(deep_step))
         });
-    }
     Command::from_arg_matches(&parser.try_get_matches_from(arguments)?)
+}
+
+/// The steps of a group such as `ship/packages`, or of all groups below a name such as `ship`.
+fn steps_of_group(name: &str) -> impl Iterator<Item = &'static Step> {
+    let groups = GROUPS.into_iter().filter(move |(group, _)| plan::is_below(group, name));
+    groups.flat_map(|(_, steps)| steps)
+}
+
+/// Replaces each group among `names` by its steps.
+fn expand_groups(names: &[String]) -> Vec<String> {
+    let mut expanded = Vec::new();
+    for name in names {
+        let steps = Vec::from_iter(steps_of_group(name).map(|step| step.name.to_owned()));
+        expanded.extend(if steps.is_empty() { vec![name.clone()] } else { steps });
+    }
+    expanded
 }
 
 /// Runs the named steps of the fast gate, or all.
@@ -137,14 +197,15 @@ pub(crate) fn fast(root: &Path, names: &[String]) -> Result<()> {
     Runner::new(root, names).run(FAST)
 }
 
-/// Runs the named steps of the deep gate, or all. Those that have passed at this commit run only if `again` is set.
+/// Runs the named groups and steps of the deep gate, or all. Those that have passed at this commit run only if `again`
+/// is set.
 pub(crate) fn deep(root: &Path, names: &[String], again: bool) -> Result<()> {
     let record = Some(Record::open(root)?);
-    Runner { root, names, limit: Some(STEP_LIMIT), record, again }.run(DEEP)
+    Runner { root, names: &expand_groups(names), limit: Some(STEP_LIMIT), record, again }.run(DEEP)
 }
 
-/// Prints the record of the named steps of the deep gate, or of all.
+/// Prints the record of the named groups and steps of the deep gate, or of all.
 pub(crate) fn deep_status(root: &Path, names: &[String]) -> Result<()> {
-    let all: Vec<String> = plan::steps(DEEP).map(|step| step.name.to_owned()).collect();
-    record::show(root, if names.is_empty() { &all } else { names })
+    let all = plan::steps(DEEP).map(|step| step.name.to_owned()).collect();
+    record::show(root, &if names.is_empty() { all } else { expand_groups(names) })
 }

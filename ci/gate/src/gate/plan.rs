@@ -16,6 +16,8 @@ pub(super) struct Step {
     pub action: Action,
     /// The name of an earlier step that must not have failed. Selecting this step also selects that prerequisite.
     pub needs: Option<&'static str>,
+    /// Whether the step runs at a low priority, and so takes mostly the time that the other lanes leave idle.
+    pub is_background: bool,
     aliases: &'static [&'static str],
     runs_by_default: bool,
 }
@@ -28,7 +30,14 @@ pub(super) enum Action {
 
 impl Step {
     pub(super) const fn shell(name: &'static str, line: &'static str) -> Step {
-        Step { name, action: Action::Shell(line), aliases: &[], needs: None, runs_by_default: true }
+        Step {
+            name,
+            action: Action::Shell(line),
+            needs: None,
+            is_background: false,
+            aliases: &[],
+            runs_by_default: true,
+        }
     }
 
     pub(super) const fn new(name: &'static str, function: fn(&mut Job<'_>) -> Result<()>) -> Step {
@@ -49,16 +58,21 @@ impl Step {
         Step { needs: Some(step), ..self }
     }
 
+    pub(super) const fn in_background(self) -> Step {
+        Step { is_background: true, ..self }
+    }
+
     pub(super) const fn only_if_named(self) -> Step {
         Step { runs_by_default: false, ..self }
     }
 
-    /// Whether `names` select this step or one of its parts.
-    pub(super) fn is_selected(&self, names: &[String]) -> bool {
-        if names.is_empty() {
-            return self.runs_by_default;
-        }
-        names.iter().any(|name| is_below(name, self.name))
+    /// Whether `names` select this step, one of its parts, or a step of `plan` that needs it.
+    pub(super) fn is_selected(&self, plan: Plan, names: &[String]) -> bool {
+        let is_named = match names {
+            [] => self.runs_by_default,
+            names => names.iter().any(|name| is_below(name, self.name)),
+        };
+        is_named || steps(plan).any(|other| other.needs == Some(self.name) && other.is_selected(plan, names))
     }
 }
 
@@ -72,8 +86,8 @@ pub(super) fn steps(plan: Plan) -> impl Iterator<Item = &'static Step> {
 }
 
 /// The names of the steps, as a list for the user.
-pub(super) fn step_names(plan: Plan) -> String {
-    Vec::from_iter(steps(plan).map(|step| step.name)).join(", ")
+pub(super) fn names(steps: impl IntoIterator<Item = &'static Step>) -> String {
+    Vec::from_iter(steps.into_iter().map(|step| step.name)).join(", ")
 }
 
 /// Validates a name from the command line, and resolves an alias. The name of a part is validated when its step runs.
@@ -86,5 +100,5 @@ pub(super) fn resolve(plan: Plan, name: &str) -> Result<String, String> {
             return Ok(name.to_owned());
         }
     }
-    Err(format!("expected one of {}", step_names(plan)))
+    Err(format!("expected one of {}", names(steps(plan))))
 }

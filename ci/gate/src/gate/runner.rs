@@ -1,6 +1,6 @@
 //! Runs the selected steps of a plan, and prints their results.
 
-use super::plan::{Action, ListParts, Plan, RunPart, Step, is_below, steps};
+use super::plan::{Action, ListParts, Plan, RunPart, Step, is_below};
 use super::record::{Record, Verdict};
 use crate::job::{Job, print};
 use anyhow::{Result, bail, ensure};
@@ -19,12 +19,18 @@ pub(super) struct Runner<'a> {
     pub again: bool,
 }
 
+#[derive(Default)]
 struct Outcome {
     name: String,
     has_failed: bool,
     /// The numbers of tests that passed and that failed; `None` if the step passed in an earlier run.
     tests: Option<(u64, u64)>,
+    test_programs: Vec<(f64, String)>,
+    cpu_seconds: f64,
 }
+
+/// The number of test programs whose durations are printed.
+const SLOWEST: usize = 10;
 
 impl<'a> Runner<'a> {
     /// A runner without a time limit or a record.
@@ -46,7 +52,9 @@ impl<'a> Runner<'a> {
                 outcomes.extend(lane?);
             }
         }
-        print(&format!("{:>15.1} s  in total", start.elapsed().as_secs_f64()));
+        let cpu_seconds = outcomes.iter().map(|step| step.cpu_seconds).sum();
+        print(&headline("", start.elapsed().as_secs_f64(), cpu_seconds, "in total"));
+        print_slowest(&outcomes);
 
         let counts = || outcomes.iter().filter_map(|step| step.tests);
         let passed: u64 = counts().map(|(passed, _)| passed).sum();
@@ -66,9 +74,7 @@ impl<'a> Runner<'a> {
     fn run_lane(&self, plan: Plan, lane: &[Step], earlier: &[Outcome]) -> Result<Vec<Outcome>> {
         let mut outcomes = Vec::new();
         for step in lane {
-            let is_needed =
-                steps(plan).any(|other| other.needs == Some(step.name) && other.is_selected(self.names));
-            if step.is_selected(self.names) || is_needed {
+            if step.is_selected(plan, self.names) {
                 let has_failed = |name: &&str| {
                     earlier.iter().chain(&outcomes).any(|other| other.name == *name && other.has_failed)
                 };
@@ -84,8 +90,14 @@ impl<'a> Runner<'a> {
             (Some(other), _) => {
                 self.execute(step.name, |_| bail!("not run, because the step `{other}` failed"))
             }
-            (None, Action::Shell(line)) => self.resume(step.name, |job| job.run(line).map(drop)),
-            (None, Action::Function(function)) => self.resume(step.name, function),
+            (None, Action::Shell(line)) => self.resume(step.name, |job| {
+                job.is_background = step.is_background;
+                job.run(line).map(drop)
+            }),
+            (None, Action::Function(function)) => self.resume(step.name, |job| {
+                job.is_background = step.is_background;
+                function(job)
+            }),
             (None, Action::Parts(list, run)) => return self.run_parts(step.name, *list, *run),
         };
         Ok(vec![outcome?])
@@ -126,11 +138,9 @@ impl<'a> Runner<'a> {
         {
             let entry = record.get(name)?;
             if entry.verdict == Verdict::Passed {
-                print(&format!(
-                    "{}: passed earlier at this commit",
-                    headline(name, entry.verdict, entry.seconds)
-                ));
-                return Ok(Outcome { name: name.to_owned(), has_failed: false, tests: None });
+                let line = headline(entry.verdict.label(), 0.0, 0.0, name);
+                print(&format!("{line}: passed earlier at this commit, in {:.1} s", entry.seconds));
+                return Ok(Outcome { name: name.to_owned(), ..Outcome::default() });
             }
         }
         self.execute(name, work)
@@ -150,6 +160,7 @@ impl<'a> Runner<'a> {
         let mut job = Job::new(self.root, name);
         let result = self.limited(&mut job, work);
         let seconds = start.elapsed().as_secs_f64();
+        let cpu_seconds = job.cpu_seconds();
         let verdict = match (&result, job.skipped) {
             (Err(_), _) => Verdict::Failed,
             (Ok(()), Some(_)) => Verdict::Skipped,
@@ -157,9 +168,15 @@ impl<'a> Runner<'a> {
         };
 
         // A single write, so that the reports of concurrent lanes do not interleave.
-        print(&(headline(name, verdict, seconds) + &details(&job, &result)));
+        print(&(headline(verdict.label(), seconds, cpu_seconds, name) + &details(&job, &result)));
         record(verdict, seconds)?;
-        Ok(Outcome { name: name.to_owned(), has_failed: result.is_err(), tests: Some(job.tests) })
+        Ok(Outcome {
+            name: name.to_owned(),
+            has_failed: result.is_err(),
+            tests: Some(job.tests),
+            test_programs: job.test_programs,
+            cpu_seconds,
+        })
     }
 
     fn limited<T>(&self, job: &mut Job<'a>, work: impl FnOnce(&mut Job<'a>) -> Result<T>) -> Result<T> {
@@ -170,8 +187,19 @@ impl<'a> Runner<'a> {
     }
 }
 
-fn headline(name: &str, verdict: Verdict, seconds: f64) -> String {
-    format!("{:<8}{seconds:>7.1} s  {name}", verdict.label())
+fn headline(label: &str, seconds: f64, cpu_seconds: f64, name: &str) -> String {
+    format!("{label:<8}{seconds:>7.1} s {cpu_seconds:>7.1} CPU s  {name}")
+}
+
+fn print_slowest(outcomes: &[Outcome]) {
+    let mut programs = Vec::from_iter(outcomes.iter().flat_map(|step| &step.test_programs));
+    programs.sort_by(|(one, _), (other, _)| other.total_cmp(one));
+    if programs.len() > 1 {
+        print("the slowest test programs:");
+        for (seconds, name) in programs.iter().take(SLOWEST) {
+            print(&format!("{seconds:>15.1} s  {name}"));
+        }
+    }
 }
 
 fn details(job: &Job<'_>, result: &Result<()>) -> String {

@@ -3,8 +3,8 @@
 use super::plan::{Plan, Step, resolve, steps};
 use super::record::{self, Record};
 use super::runner::Runner;
-use super::{DEEP, FAST, parse, tiers};
-use crate::fixture::{Fixture, assert_fails, git};
+use super::{DEEP, FAST, expand_groups, parse, tiers};
+use crate::fixture::{Fixture, assert_fails, git, repository};
 use crate::job::Job;
 use anyhow::Result;
 use std::path::Path;
@@ -23,6 +23,7 @@ const PLAN: Plan = &[
     &[&[
         Step::shell("test", "echo test >> ran; echo '# pass 2'").needs("build").aliases(&["tests"]),
         Step::shell("lint", "echo lint >> ran"),
+        Step::shell("report", "echo report >> ran").needs("test").only_if_named(),
         Step::shell("slow", "echo slow >> ran").only_if_named(),
     ]],
 ];
@@ -37,7 +38,19 @@ fn steps_run(names: &[&str]) -> String {
 fn naming_a_step_runs_it_and_its_prerequisites() {
     assert_eq!(steps_run(&[]), "build\ntest\nlint\n");
     assert_eq!(steps_run(&["tests"]), "build\ntest\n");
+    assert_eq!(steps_run(&["report"]), "build\ntest\nreport\n");
     assert_eq!(steps_run(&["slow"]), "slow\n");
+}
+
+#[test]
+fn a_background_step_has_a_lower_priority() {
+    const PLAN: Plan =
+        &[&[&[Step::shell("front", "nice > front"), Step::shell("back", "nice > back").in_background()]]];
+    let fixture = Fixture::new();
+    run(&fixture.root, PLAN, &["front", "back"]).unwrap();
+
+    let [front, back] = ["front", "back"].map(|file| fixture.read(file).trim().parse::<i32>().unwrap());
+    assert_eq!(back, (front + 10).min(19));
 }
 
 #[test]
@@ -177,12 +190,40 @@ fn every_prerequisite_is_an_earlier_step() {
     }
 }
 
+fn expanded(names: &str) -> Vec<String> {
+    expand_groups(&Vec::from_iter(names.split(' ').map(String::from)))
+}
+
+#[test]
+fn the_three_groups_have_every_deep_step_once() {
+    assert_eq!(expanded("ship strength hunt"), Vec::from_iter(steps(DEEP).map(|step| step.name)));
+    assert_eq!(expanded("hunt/fuzzers check/full"), ["fuzz", "check/full"]);
+}
+
+#[test]
+fn the_script_installs_the_tools_of_a_step_for_its_group() {
+    let script = std::fs::read_to_string(repository().join(".ci/run")).unwrap();
+    let calls = Vec::from_iter(script.split("if runs_deep ").skip(1));
+    assert!(!calls.is_empty());
+
+    for call in calls {
+        let mut words = call.split([' ', ';']);
+        let step = words.next().unwrap();
+        let group = words.next().unwrap();
+        assert!(expanded(group).iter().any(|name| name == step), "{step} is not in {group}");
+    }
+}
+
 #[test]
 fn released_commands_and_step_names_are_accepted() {
     for line in [
         "fast format tidy build test check lint docs interface claims mutants kills bench-smoke package",
         "deep check test patroni prometheus traefik fuzz claims mutants kills coverage generated-mutants",
         "deep bench-smoke package install commands",
+        "deep ship strength hunt ship/packages",
+        "coverage --quick --resume",
+        "coverage --plain",
+        "pin target/quorate/check.json",
         "generated-mutants --seed 7 --viable 500",
         "trusted",
     ] {

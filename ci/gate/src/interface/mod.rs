@@ -27,7 +27,7 @@ mod signature;
 #[cfg(test)]
 mod tests;
 
-use crate::job::{Job, print};
+use crate::job::{Job, plain_command, print};
 use crate::tree;
 use anyhow::{Result, bail, ensure};
 use cargo_metadata::{Metadata, MetadataCommand};
@@ -35,8 +35,10 @@ use clap::{Parser, ValueEnum};
 use compare::Comparison;
 use record::Facts;
 use rustdoc::Warnings;
+use std::env;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 
 /// Compares the public interface of the libraries with the record of what has been released.
 #[derive(Parser)]
@@ -75,19 +77,38 @@ pub fn main() -> ExitCode {
 
 fn run(Arguments { action, workspace, record }: Arguments) -> Result<String> {
     let metadata = MetadataCommand::new().current_dir(workspace).no_deps().exec()?;
-    perform(action, &metadata, record, Warnings::Allow)
+    perform(action, plain_command(cargo()), &metadata, record, Warnings::Allow)
+}
+
+fn cargo() -> OsString {
+    env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
 }
 
 /// The gate's step `docs`. One run of rustdoc both lints the documentation and describes the interface.
 pub(crate) fn step(job: &mut Job<'_>) -> Result<()> {
-    let summary = perform(Action::Check, &tree::metadata(job.root)?, None, Warnings::Deny)?;
+    let mut cargo = job.command(cargo())?;
+    rustdoc::reuse_lint(&mut cargo);
+    let summary = perform(Action::Check, cargo, &tree::metadata(job.root)?, None, Warnings::Deny)?;
     job.notes.push(summary);
+    Ok(())
+}
+
+/// Records the additions to the interface, as `quorate-interface update` does.
+pub(crate) fn update(job: &Job<'_>) -> Result<()> {
+    print(&perform(
+        Action::Update,
+        job.command(cargo())?,
+        &tree::metadata(job.root)?,
+        None,
+        Warnings::Allow,
+    )?);
     Ok(())
 }
 
 /// Compares the workspace with the record, and returns a line that sums up the result.
 fn perform(
     action: Action,
+    cargo: Command,
     metadata: &Metadata,
     record: Option<PathBuf>,
     warnings: Warnings,
@@ -102,7 +123,8 @@ fn perform(
         directory.display()
     );
 
-    let index = index::Index::new(rustdoc::document(metadata, &record::exempt(&directory)?, warnings)?);
+    let index =
+        index::Index::new(rustdoc::document(cargo, metadata, &record::exempt(&directory)?, warnings)?);
     let current = describe::interface(&index, &names::Names::new(&index, &recorded));
     let current = names::undo_private_renames(&recorded, current);
     let comparison = Comparison::new(&recorded, &current);

@@ -1,14 +1,13 @@
 //! Runs rustdoc on the libraries of a workspace and reads its JSON.
 
-use crate::job::plain_command;
 use anyhow::{Context, Result, ensure};
 use cargo_metadata::{Metadata, Target};
 use rustdoc_types::{Crate, FORMAT_VERSION};
 use serde::Deserialize;
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::{env, fs};
 
 const FLAGS: &str = "-Zunstable-options --output-format json --document-hidden-items";
 
@@ -19,10 +18,22 @@ pub(super) enum Warnings {
     Deny,
 }
 
+/// Gives `cargo` the variables that `cargo clippy -- -D warnings` sets. They are a part of each library's fingerprint, so
+/// without them `cargo doc` would check the libraries of the workspace again after the step `lint`.
+pub(super) fn reuse_lint(cargo: &mut Command) {
+    let Ok(sysroot) = Command::new("rustc").args(["--print", "sysroot"]).output() else { return };
+    let driver = Path::new(String::from_utf8_lossy(&sysroot.stdout).trim()).join("bin/clippy-driver");
+    if driver.exists() {
+        cargo.env("RUSTC_WORKSPACE_WRAPPER", driver);
+        cargo.env("CLIPPY_ARGS", "-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
+    }
+}
+
 /// Documents the workspace, and returns every library whose package is not `exempt`.
 ///
 /// It uses the usual profile and target directory, so cargo reuses the dependencies that clippy has checked.
 pub(super) fn document(
+    mut cargo: Command,
     metadata: &Metadata,
     exempt: &BTreeSet<String>,
     warnings: Warnings,
@@ -44,7 +55,6 @@ pub(super) fn document(
         Warnings::Allow => "--cap-lints allow",
         Warnings::Deny => "-D warnings",
     };
-    let mut cargo = plain_command(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo
         .current_dir(&metadata.workspace_root)
         .args(["doc", "--quiet", "--workspace", "--no-deps", "--keep-going", "--target-dir"])

@@ -1,4 +1,4 @@
-//! Extracts test counts and failures from the output of cargo and node.
+//! Extracts test counts, durations and failures from the output of cargo and node.
 
 /// The numbers of passed and failed tests, from the closing lines of the test runners.
 pub(super) fn count_tests(text: &str) -> (u64, u64) {
@@ -10,6 +10,34 @@ pub(super) fn count_tests(text: &str) -> (u64, u64) {
         text.lines().filter_map(number).sum()
     };
     (count(" passed", " pass "), count(" failed", " fail "))
+}
+
+/// The seconds and the name of each test program that cargo has run.
+pub(super) fn test_programs(text: &str) -> Vec<(f64, String)> {
+    let mut programs: Vec<(f64, String)> = Vec::new();
+    for line in text.lines() {
+        if let Some(name) = started_program(line) {
+            programs.push((0.0, name));
+        } else if let (Some(seconds), Some((longest, _))) = (reported_seconds(line), programs.last_mut()) {
+            // A test may run another test program, whose result is then printed too.
+            *longest = longest.max(seconds);
+        }
+    }
+    programs
+}
+
+fn started_program(line: &str) -> Option<String> {
+    if let Some(library) = line.strip_prefix("   Doc-tests ") {
+        return Some(format!("doc tests of {library}"));
+    }
+    let (_, file) = line.strip_prefix("     Running ")?.strip_suffix(')')?.rsplit_once('/')?;
+    let (name, _hash) = file.rsplit_once('-')?;
+    Some(name.to_owned())
+}
+
+fn reported_seconds(line: &str) -> Option<f64> {
+    let (_, rest) = line.split_once("; finished in ").or_else(|| line.split_once("all doctests ran in "))?;
+    rest.split_once('s')?.0.parse().ok()
 }
 
 /// The reports of `quorate-skip`. One may begin in the middle of a line of the test runner.
@@ -40,7 +68,7 @@ pub(super) fn excerpt(text: &str, limit: usize) -> Vec<&str> {
 
 #[cfg(test)]
 mod tests {
-    use super::{count_tests, excerpt};
+    use super::{count_tests, excerpt, test_programs};
 
     const FAILED: &str = "\
 test good ... ok
@@ -60,6 +88,19 @@ test result: ok. 12 passed; 0 failed; 0 ignored
         assert_eq!(count_tests(FAILED), (13, 1));
         assert_eq!(count_tests("# tests 4\n# pass 3\n# fail 1\nℹ pass 5\n"), (8, 1));
         assert_eq!(count_tests("nothing ran"), (0, 0));
+    }
+
+    #[test]
+    fn each_test_program_has_its_duration() {
+        let text = "     Running tests/main.rs (target/debug/deps/server-0123abcd)
+test result: ok. 1 passed; 0 failed; finished in 0.50s
+test result: ok. 9 passed; 0 failed; finished in 61.25s
+   Doc-tests quorate
+test result: ok. 2 passed; 0 failed; finished in 1.00s
+all doctests ran in 7.50s; merged doctests compilation took 6.00s
+";
+        let expected = [(61.25, "server".to_owned()), (7.5, "doc tests of quorate".to_owned())];
+        assert_eq!(test_programs(text), expected);
     }
 
     #[test]

@@ -57,7 +57,7 @@ impl Job<'_> {
     /// The command must start the server with `exec`, because only the shell's own process is killed
     /// afterwards.
     pub(crate) fn serve(&mut self, line: &str, protocol: Protocol) -> Result<()> {
-        let mut process = self.spawn(line)?;
+        let mut process = self.spawn(self.direct_command("bash")?, line)?;
         let start = Instant::now();
         loop {
             let has_exited = process.child.try_wait()?.is_some();

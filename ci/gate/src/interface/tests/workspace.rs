@@ -1,6 +1,7 @@
 //! A temporary workspace of small libraries, on which tests run the interface checker.
 
-use crate::interface::{Action, Warnings, perform};
+use crate::interface::{Action, Warnings, cargo, perform};
+use crate::job::plain_command;
 use cargo_metadata::MetadataCommand;
 use clap::ValueEnum;
 use std::fs;
@@ -74,7 +75,7 @@ impl Workspace {
             .no_deps()
             .exec()
             .unwrap();
-        perform(Action::from_str(action, false)?, &metadata, None, Warnings::Allow)
+        perform(Action::from_str(action, false)?, plain_command(cargo()), &metadata, None, Warnings::Allow)
             .map_err(|error| format!("error: {error:#}\n"))
     }
 
