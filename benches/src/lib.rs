@@ -1,5 +1,5 @@
-//! Shared code of the benchmarks in `benches/` and `engine/`, which compare Quorate with other projects in
-//! the same run.
+//! Shared code of the benchmarks in `benches/`, `engine/` and `network/`, which compare Quorate with other
+//! projects in the same run.
 
 pub mod applied;
 pub mod clock;

@@ -12,7 +12,7 @@
 //! | the mapping | `checks/balance/src/refine/choose/claim.rs` |
 //! | proptest | `checks/balance/src/refine/proptest.rs` |
 //! | loom | `checks/tests/loom/tests/refine/balance.rs` |
-//! | the bench | `benches/benches/balance.rs` |
+//! | the bench | `benches/benches/balance/main.rs` |
 //!
 //! The server's blocking queries, probes and TTLs are a part of its node, and are checked in
 //! `checks/node/src/agent`.

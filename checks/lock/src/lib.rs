@@ -14,7 +14,7 @@
 //! | the scopes that are searched | `checks/node/src/locks/lock_scopes.rs` | `checks/lock/src/tree/scopes.rs` |
 //! | proptest | `checks/node/src/locks/proptest.rs` | `checks/lock/src/tree/mod.rs` |
 //! | loom, for the Rust client | `checks/tests/loom-lock/tests/refine/lock_client.rs` | |
-//! | the bench | `benches/benches/lock.rs` | the same |
+//! | the bench | `benches/benches/lock/main.rs` | the same |
 //!
 //! # Subjects
 //!

@@ -12,7 +12,7 @@
 //! | the mapping, and the scopes that are searched | `checks/paxos/src/log/refine/mapping.rs`, `checks/paxos/src/log/scopes.rs` |
 //! | proptest | `checks/paxos/src/log/proptest.rs`, with the cases of `checks/paxos/src/cases.rs` |
 //! | loom, for the libraries' server and its channel | `checks/tests/loom/tests/refine/paxos.rs` |
-//! | the bench | `benches/benches/paxos.rs` |
+//! | the bench | `benches/benches/paxos/main.rs` |
 //!
 //! `checks/node` checks the replica again as a part of the server's node, with membership changes.
 //! `checks/tests/quick/replica` checks the machine that the runtime runs.

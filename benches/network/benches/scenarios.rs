@@ -30,8 +30,16 @@ fn cell(results: &Results) -> String {
     }
 }
 
+fn main() -> Result<(), Box<dyn Error>> {
+    // `cargo test` runs a bench without this flag, and must not rewrite the committed plot.
+    if !std::env::args().any(|argument| argument == "--bench") {
+        return Ok(());
+    }
+    summary(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/scenarios.svg"))
+}
+
 /// Prints the table, and draws it into `file`.
-pub(super) fn summary(file: &Path) -> Result<(), Box<dyn Error>> {
+fn summary(file: &Path) -> Result<(), Box<dyn Error>> {
     println!(
         "\nThe p99 latency in milliseconds under overload and faults, with the share of failed requests:\n"
     );

@@ -5,8 +5,6 @@
 //! are Poisson, and service times are heavy-tailed, as in real services. The balancer is the real one; only
 //! time is simulated, so the results are the same on every machine.
 
-mod scenarios;
-
 use plotters::prelude::*;
 use quorate_core::balance::{Change, Config, Host, Outcome, Pick, PickRequest, Policy, Schedule, open};
 use std::cmp::Reverse;
@@ -192,12 +190,6 @@ fn file(name: &str) -> std::io::Result<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
     std::fs::create_dir_all(&folder)?;
     Ok(folder.join(name))
-}
-
-/// Prints the table of the scenarios, and writes its plot to `benches/docs`.
-pub(crate) fn overload() {
-    let file = file("scenarios.svg").expect("expected a writable folder");
-    scenarios::summary(&file).expect("expected to write the plot");
 }
 
 fn draw_tails(lines: &[Line]) -> Drawn {

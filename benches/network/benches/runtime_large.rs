@@ -11,7 +11,7 @@ use std::{env, fs, thread};
 use tempfile::TempDir;
 use tokio::runtime::{Builder, Runtime};
 
-include!("../../impl/runtime/examples/kv/store.rs");
+include!("../../../impl/runtime/examples/kv/store.rs");
 
 const MB: u64 = 1_000_000;
 const CLIENTS: u64 = 6;

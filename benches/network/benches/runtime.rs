@@ -6,10 +6,12 @@ use criterion::{Criterion, SamplingMode, Throughput};
 use quorate_benches::overview;
 use quorate_runtime::{Config, Replica};
 use quorate_server_fixtures::cluster::Port;
+// The included store derives its encoding.
+use serde as _;
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
 
-include!("../../impl/runtime/examples/kv/store.rs");
+include!("../../../impl/runtime/examples/kv/store.rs");
 
 /// Each client executes this many commands, one at a time. Returns their latencies.
 fn load(replicas: &[(Runtime, Replica<Store>)], clients: u64, commands: u64) -> Vec<Duration> {

@@ -1,6 +1,6 @@
 //! The text form of the measurements, with an explanation for readers who do not know the setup.
 
-use crate::WINDOWS;
+use crate::load::WINDOWS;
 
 /// The rate at which a replicated log decides commands.
 #[derive(serde::Serialize)]
