@@ -3,7 +3,7 @@
 //! [`paxos::server::Server`] executes the commands of a Paxos log on any [`quorate_machine::Replicated`] state machine.
 //! The crate `quorate-runtime` runs it on real sockets and files, and [`quorate_machine::cluster`] runs it in a test.
 //!
-//! The documentation of [`paxos`] follows a command from `submit` to `wait`, step by step.
+//! The documentation of [`paxos`] follows a command from `submit` to `wait`.
 //!
 //! # Modules
 //!

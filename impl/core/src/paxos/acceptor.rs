@@ -1,11 +1,13 @@
-//! The acceptor: promises (phase 1b) and votes (phase 2b).
+//! The acceptor of Multi-Paxos: promises (phase 1b) and votes (phase 2b). Two rules keep a chosen value chosen:
 //!
-//! Every promise, vote and `Reject` is sent behind a barrier, because it reveals a write: even a `Reject` reveals a
-//! promise. Chosen values, which the acceptor may send instead of a promise, need no barrier.
+//! 1. An acceptor that has promised a ballot never promises or votes at a lower one.
+//! 2. A promise reports the acceptor's votes, so that the new leader proposes those values again (`proposer.rs`).
+//!
+//! Both must survive a crash. So every promise, vote and `Reject` is sent behind a *barrier*, which holds it back until
+//! the earlier writes are on disk; even a `Reject` reveals a promise. Chosen values need no barrier.
 //!
 //! `chosen` and `upto` are exclusive slot bounds: `self.chosen()` is this replica's first unchosen slot. A slot
-//! `from` or `first` is inclusive. A *weight* is an approximate size in bytes. A *barrier* holds later messages
-//! back until the earlier writes are on disk.
+//! `from` or `first` is inclusive. A *weight* is an approximate size in bytes.
 
 use super::message::{
     Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Response, Slot, TimerKind, Value,
@@ -13,15 +15,6 @@ use super::message::{
 use super::state::{Replica, Role, Write};
 use crate::batch::Batch;
 use quorate_machine::{Effects, NodeId, Weigh};
-
-/// A proposal for consecutive slots: the contents of a `Message::Accept`.
-pub(super) struct Proposal<C> {
-    pub(super) ballot: Ballot,
-    pub(super) floor: Slot,
-    pub(super) first: Slot,
-    pub(super) values: Batch<Value<C>>,
-    pub(super) chosen: Slot,
-}
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
     /// Phase 1b (*Paxos Made Simple*, section 2.2): promise, and report what was accepted at lower ballots.
@@ -48,44 +41,6 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let chosen = self.chosen().min(from.after(accepted.len()));
         effects.barrier();
         effects.send(ballot.node, Message::Promise { ballot, chosen, first: from, accepted, more });
-    }
-
-    /// Builds the contents of a promise: the accepted entries from slot `from` on, as many as fit into a message. Also
-    /// returns whether more entries follow. The list has at least one entry if any exists, and never ends in `None`.
-    fn report(&self, from: Slot) -> (Vec<Option<Entry<C>>>, bool) {
-        let max_entries = self.config.chunk.max(1) as usize;
-        let max_bytes = u64::from(self.config.message_bytes);
-        let mut accepted = Vec::new();
-        let mut weight = 0;
-        let mut has_entry = false;
-
-        for (_, held) in self.durable.log.iter_from(from.0) {
-            let slot_weight = held.map_or(0, |(_, value)| value.weight());
-            // A limit of 0 means no limit.
-            let is_heavy = max_bytes > 0 && weight > 0 && weight + slot_weight > max_bytes;
-            if has_entry && (is_heavy || accepted.len() >= max_entries) {
-                break;
-            }
-
-            weight += slot_weight;
-            has_entry = has_entry || held.is_some();
-            accepted.push(held.map(|(ballot, value)| Entry { ballot, value: value.clone() }));
-        }
-
-        while let Some(None) = accepted.last() {
-            accepted.pop();
-        }
-
-        let more = from.after(accepted.len()) < self.durable.end();
-        (accepted, more)
-    }
-
-    /// Whether a candidate must catch up before it gets a promise. `from` is the candidate's first unchosen slot.
-    /// It must if it lags by more entries than fit into one `Learn`, or if it needs compacted slots. A promise
-    /// cannot report compacted slots, and omitting them would wrongly imply that nothing was accepted in them.
-    pub(super) fn needs_catch_up(&self, from: Slot) -> bool {
-        let needs_compacted_slots = from.0 < self.durable.log.offset();
-        needs_compacted_slots || self.chosen().since(from) > u64::from(self.config.chunk)
     }
 
     /// Phase 2b: vote for the proposal, unless a higher ballot was promised.
@@ -135,6 +90,44 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             effects.barrier();
             effects.send(ballot.node, Message::Accepted { ballot, upto });
         }
+    }
+
+    /// Builds the contents of a promise: the accepted entries from slot `from` on, as many as fit into a message. Also
+    /// returns whether more entries follow. The list has at least one entry if any exists, and never ends in `None`.
+    fn report(&self, from: Slot) -> (Vec<Option<Entry<C>>>, bool) {
+        let max_entries = self.config.chunk.max(1) as usize;
+        let max_bytes = u64::from(self.config.message_bytes);
+        let mut accepted = Vec::new();
+        let mut weight = 0;
+        let mut has_entry = false;
+
+        for (_, held) in self.durable.log.iter_from(from.0) {
+            let slot_weight = held.map_or(0, |(_, value)| value.weight());
+            // A limit of 0 means no limit.
+            let is_heavy = max_bytes > 0 && weight > 0 && weight + slot_weight > max_bytes;
+            if has_entry && (is_heavy || accepted.len() >= max_entries) {
+                break;
+            }
+
+            weight += slot_weight;
+            has_entry = has_entry || held.is_some();
+            accepted.push(held.map(|(ballot, value)| Entry { ballot, value: value.clone() }));
+        }
+
+        while let Some(None) = accepted.last() {
+            accepted.pop();
+        }
+
+        let more = from.after(accepted.len()) < self.durable.end();
+        (accepted, more)
+    }
+
+    /// Whether a candidate must catch up before it gets a promise. `from` is the candidate's first unchosen slot.
+    /// It must if it lags by more entries than fit into one `Learn`, or if it needs compacted slots. A promise
+    /// cannot report compacted slots, and omitting them would wrongly imply that nothing was accepted in them.
+    pub(super) fn needs_catch_up(&self, from: Slot) -> bool {
+        let needs_compacted_slots = from.0 < self.durable.log.offset();
+        needs_compacted_slots || self.chosen().since(from) > u64::from(self.config.chunk)
     }
 
     /// Tells replica `to` that this replica has promised a higher ballot. Does nothing unless `Config::rejects` is set.
@@ -217,4 +210,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.durable.apply(&write);
         effects.persist(write);
     }
+}
+
+/// A proposal for consecutive slots: the contents of a `Message::Accept`.
+pub(super) struct Proposal<C> {
+    pub(super) ballot: Ballot,
+    pub(super) floor: Slot,
+    pub(super) first: Slot,
+    pub(super) values: Batch<Value<C>>,
+    pub(super) chosen: Slot,
 }

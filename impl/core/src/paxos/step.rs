@@ -1,4 +1,14 @@
-//! Recovery, and the dispatch of every input to its handler.
+//! A replica of Multi-Paxos as a state machine: it recovers from its disk, and passes each input to its handler.
+//!
+//! | phase | message | handler |
+//! |---|---|---|
+//! | 1a | a candidate sends `Prepare` | `proposer.rs`: `campaign` |
+//! | 1b | an acceptor answers with `Promise` | `acceptor.rs`: `prepare` |
+//! | 2a | with a quorum of promises, the leader sends `Accept` | `proposer.rs`: `lead`; `leader.rs`: `propose` |
+//! | 2b | an acceptor answers with `Accepted` | `acceptor.rs`: `accept` |
+//! | | with a quorum of votes, the slot is chosen | `leader.rs`: `count_vote` |
+//!
+//! `mod.rs` explains the idea, and follows a command from a client to its reply.
 
 use super::acceptor::Proposal;
 use super::message::{Ballot, Chunk, Message, Notice, Payload, Request, Response, TimerKind};
@@ -18,6 +28,27 @@ impl<C: Payload, S: Chunk> Machine for Replica<C, S> {
     type Response = Response;
     type Notice = Notice<C>;
     type TimerKind = TimerKind;
+
+    /// Dispatches an input. A message that no correct replica could have sent is dropped.
+    #[inline]
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        match input {
+            Input::Start => self.start(effects),
+            Input::Message { from, message } => {
+                if message.is_plausible(from, self.id, self.config.members()) {
+                    self.receive(from, message, effects);
+                }
+            }
+            Input::Timer(TimerKind::Election) => self.election_timeout(effects),
+            Input::Timer(TimerKind::Heartbeat) => self.heartbeat(effects),
+            Input::Timer(TimerKind::Resend) => self.resend(effects),
+            Input::Timer(TimerKind::Capture) => {}
+            Input::Request { id, request: Request::Submit(command) } => self.submit(id, command, effects),
+            Input::Request { id, request: Request::Confirm } => self.confirm(id, effects),
+            Input::Request { id, request: Request::Transfer { to } } => self.transfer(id, to, effects),
+            Input::Request { id, request: Request::Stop } => self.stop(id, effects),
+        }
+    }
 
     /// Rebuilds a replica from its disk, as a follower in a new incarnation.
     fn recover(config: &Config, id: NodeId, durable: &Durable<C, S>) -> Self {
@@ -41,27 +72,6 @@ impl<C: Payload, S: Chunk> Machine for Replica<C, S> {
         }
     }
 
-    /// Dispatches an input. A message that no correct replica could have sent is dropped.
-    #[inline]
-    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
-        match input {
-            Input::Start => self.start(effects),
-            Input::Message { from, message } => {
-                if message.is_plausible(from, self.id, self.config.members()) {
-                    self.receive(from, message, effects);
-                }
-            }
-            Input::Timer(TimerKind::Election) => self.election_timeout(effects),
-            Input::Timer(TimerKind::Heartbeat) => self.heartbeat(effects),
-            Input::Timer(TimerKind::Resend) => self.resend(effects),
-            Input::Timer(TimerKind::Capture) => {}
-            Input::Request { id, request: Request::Submit(command) } => self.submit(id, command, effects),
-            Input::Request { id, request: Request::Confirm } => self.confirm(id, effects),
-            Input::Request { id, request: Request::Transfer { to } } => self.transfer(id, to, effects),
-            Input::Request { id, request: Request::Stop } => self.stop(id, effects),
-        }
-    }
-
     fn persist(durable: &mut Durable<C, S>, write: &Write<C, S>) {
         durable.apply(write);
     }
@@ -81,10 +91,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.introduce(effects);
     }
 
-    /// Dispatches a validated message to its handler.
-    // Inlined, so that the large message is read in place and not copied.
     /// Passes a plausible message to its handler. The parameter `from` is the sender; a message's field `from` is a
     /// slot.
+    // Inlined, so that the large message is read in place and not copied.
     #[inline(always)]
     pub(super) fn receive(&mut self, from: NodeId, message: Message<C, S>, effects: &mut Effects<Self>) {
         match message {
