@@ -16,7 +16,7 @@ pub(crate) const TICKS: u16 = 60;
 pub(crate) const ELECTION_TICKS: u16 = 3;
 
 pub(super) fn recovers(claims: &mut Claims<Model>) {
-    let text = "on one continuation: if faults stop after a crash, a partition or a stop entry, every member takes writes again, unless half of the voters' disks are lost";
+    let text = "on one continuation: if faults stop after a crash, a partition or a stop entry, every member takes writes again, unless half of the voters' disks are lost; a write that a snapshot interrupts is repeated once";
     claims
         .always_step("ND-L2", text, |model, before, event, after| {
             if is_critical(model, before, event, after) { recover(model, after) } else { Ok(()) }

@@ -195,7 +195,7 @@ fn pre_votes(claims: &mut Claims<Model>) {
     claims
         .every_step(
             "pre-vote",
-            "a replica campaigns only if a quorum has lost contact with the leader, or in a transfer",
+            "a replica campaigns only if a quorum has lost contact with the leader, or in a transfer; a leader that has stepped down counts as having lost contact, and with slow disks every grant counts",
             is_granted,
         )
         .because(why_not_granted)

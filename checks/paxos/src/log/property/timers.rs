@@ -17,7 +17,7 @@ use quorate_spec::Violation;
 
 pub(super) fn rearms(claims: &mut Claims<Model>) {
     claims
-        .every_step("re-arms", "a follower that hears from its leader restarts its election timer", restarts)
+        .every_step("re-arms", "a follower that hears from its leader restarts its election timer, unless it is an observer or its disk is not admitted yet", restarts)
         .because(why_not_restarted)
         .on(hears_of_leader);
 }

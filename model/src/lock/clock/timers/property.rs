@@ -8,7 +8,7 @@ pub(super) fn claims(claims: &mut Claims<Timers>) {
     claims
         .always(
             "LK-S10",
-            "no premature expiry: a session expires only after a full timeout without a heartbeat",
+            "no premature expiry: a session expires only after a full timeout without a heartbeat; a server's own heartbeat counts only if it is a member whose disk the leader has audited",
             no_premature_expiry,
         )
         .when(|_, state| !state.expired.is_empty())
