@@ -2,7 +2,7 @@
 
 use super::action::Action;
 use super::state::{Host, Request, State};
-use super::{Choose, kind};
+use super::{Choose, kinds};
 use quorate_spec::{Actor, Diagram};
 
 /// The id of the publisher's lane.
@@ -49,7 +49,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Action::Tick => (PUBLISHER.to_owned(), "the clock ticks".to_owned()),
         Action::Announce => (PUBLISHER.to_owned(), "announces the snapshot".to_owned()),
     };
-    Diagram { actor: Some(actor), kind: kind(action).to_string(), label, ..Diagram::default() }
+    Diagram { actor: Some(actor), kind: kinds::of(action).to_string(), label, ..Diagram::default() }
 }
 
 /// The label of a `Count` step.

@@ -1,6 +1,8 @@
 //! The model of picking a host from a snapshot. It shows what a balancer guarantees although all its inputs
 //! may be stale.
 //!
+//! `step.rs` has the guard and the effect of each action, and `property.rs` has the claims, beginning with availability.
+//!
 //! # The algorithm
 //!
 //! One publisher owns the list of hosts. After each change it installs a new immutable snapshot, and then
@@ -61,6 +63,7 @@
 
 pub mod action;
 mod diagram;
+mod kinds;
 mod mismatch;
 pub mod planted;
 pub mod property;
@@ -188,26 +191,12 @@ impl Spec for Choose {
         true
     }
 
-    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
-        let mut kinds = vec!["Look", "Decide", "Count", "Finish", "Fail", "Abandon", "Cancel"];
-        if self.policy != Policy::Random {
-            kinds.push("Read");
-        }
-        if self.changes > 0 {
-            kinds.extend(["Health", "Drain"]);
-        }
-        if self.ticks > 0 {
-            kinds.push("Tick");
-        }
-        if self.publishes() {
-            kinds.push("Announce");
-        }
-        kinds.into_iter().map(Kind).collect()
+        kinds::possible(self)
     }
 
     fn kind(&self, action: &Action) -> Kind {
-        kind(action)
+        kinds::of(action)
     }
 
     fn difference(&self, expected: &State, found: &State) -> Option<String> {
@@ -229,22 +218,4 @@ impl Spec for Choose {
     fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
         diagram::picture(action, after)
     }
-}
-
-/// The name by which reports and diagrams group this action.
-fn kind(action: &Action) -> Kind {
-    Kind(match action {
-        Action::Look { .. } => "Look",
-        Action::Read { .. } => "Read",
-        Action::Decide { .. } => "Decide",
-        Action::Count { .. } => "Count",
-        Action::Finish { .. } => "Finish",
-        Action::Fail { .. } => "Fail",
-        Action::Abandon { .. } => "Abandon",
-        Action::Cancel { .. } => "Cancel",
-        Action::Health { .. } => "Health",
-        Action::Drain { .. } => "Drain",
-        Action::Tick => "Tick",
-        Action::Announce => "Announce",
-    })
 }

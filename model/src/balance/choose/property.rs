@@ -1,4 +1,7 @@
-//! The properties of the model.
+//! The claims about the balancer. The main ones say that a pick finds a host if it can, and avoids those that are down.
+//!
+//! `claims` gives each its id and sentence. A claim's `when` must occur in some run, so that the claim cannot hold
+//! vacuously.
 
 mod reason;
 
@@ -6,6 +9,31 @@ use super::action::Action;
 use super::state::{Candidate, Host, HostStatus, Request, State};
 use super::{Choose, Panic, Policy};
 use quorate_spec::Claims;
+
+/// RB-S3: a pick returns a host whenever one is eligible. Compare envoy#7478, where requests failed although
+/// hosts were available.
+pub fn picks_if_it_can(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
+    let Some((snapshot, hosts)) = look(before, action) else { return true };
+    let has_host = match (is_panic(model, snapshot), model.panic) {
+        (true, Panic::Refuse) => false,
+        (true, Panic::Spread) => members(model, snapshot).next().is_some(),
+        (false, _) => available(model, snapshot).next().is_some(),
+    };
+    let finds_host = !hosts.is_empty();
+    finds_host == has_host
+}
+
+/// RB-S2: a pick avoids hosts that are known to be down, which means down in both of the last two snapshots.
+pub fn no_host_that_is_down(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
+    let Action::Look { hosts, .. } = action else { return true };
+    let snapshots = [&before.newest, &before.previous];
+    let is_normal = |snapshot: &&Vec<HostStatus>| {
+        available(model, snapshot).next().is_some() && !is_panic(model, snapshot)
+    };
+    let is_up = |host: &Host| snapshots.iter().any(|snapshot| snapshot[host.index()].is_up());
+    // In panic mode, or without an available host, the claim requires nothing.
+    !snapshots.iter().all(is_normal) || hosts.iter().all(is_up)
+}
 
 /// Adds the claims that apply to the configured balancer.
 pub(super) fn claims(model: &Choose, claims: &mut Claims<Choose>) {
@@ -114,31 +142,6 @@ fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
 /// removed connections were still used.
 pub fn no_replaced_snapshot(_: &Choose, before: &State, action: &Action, _: &State) -> bool {
     !matches!(action, Action::Look { is_behind: true, .. }) || !before.is_announced
-}
-
-/// RB-S2: a pick avoids hosts that are known to be down, which means down in both of the last two snapshots.
-pub fn no_host_that_is_down(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
-    let Action::Look { hosts, .. } = action else { return true };
-    let snapshots = [&before.newest, &before.previous];
-    let is_normal = |snapshot: &&Vec<HostStatus>| {
-        available(model, snapshot).next().is_some() && !is_panic(model, snapshot)
-    };
-    let is_up = |host: &Host| snapshots.iter().any(|snapshot| snapshot[host.index()].is_up());
-    // In panic mode, or without an available host, the claim requires nothing.
-    !snapshots.iter().all(is_normal) || hosts.iter().all(is_up)
-}
-
-/// RB-S3: a pick returns a host whenever one is eligible. Compare envoy#7478, where requests failed although
-/// hosts were available.
-pub fn picks_if_it_can(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
-    let Some((snapshot, hosts)) = look(before, action) else { return true };
-    let has_host = match (is_panic(model, snapshot), model.panic) {
-        (true, Panic::Refuse) => false,
-        (true, Panic::Spread) => members(model, snapshot).next().is_some(),
-        (false, _) => available(model, snapshot).next().is_some(),
-    };
-    let finds_host = !hosts.is_empty();
-    finds_host == has_host
 }
 
 /// RB-S4: panic mode applies only below the threshold, so a threshold of 0 disables it. Source: Envoy, *Panic

@@ -1,4 +1,9 @@
-//! Guard and effect of every action.
+//! The steps of the balancer's model. Each action has a guard and an effect, and any enabled action may come next.
+//!
+//! A pick takes several steps, so that other picks and changes of health can come between them. It draws candidates
+//! from a snapshot (`Look`), reads their loads (`Read`), chooses one (`Decide`), and counts itself as in flight
+//! (`Count`). A condition on `self.planted` is a deliberate defect, which a search must find; read it as false.
+//! `mod.rs` explains what is modelled.
 
 mod compare;
 mod publish;
@@ -11,6 +16,73 @@ use crate::guard::require;
 use compare::{is_close, read_load, unread};
 
 impl Choose {
+    /// The state after `action`, or `None` if the action is not enabled.
+    pub(super) fn apply(&self, state: &State, action: &Action) -> Option<State> {
+        let mut next = state.clone();
+        match action {
+            Action::Look { request, is_behind, hosts } => {
+                self.begin_pick(&mut next, *request, *is_behind, hosts)?;
+            }
+            Action::Read { request } => read_load(&mut next, *request)?,
+            Action::Decide { request } => self.decide(&mut next, *request)?,
+            Action::Count { request } => self.count_in_flight(&mut next, *request)?,
+            Action::Finish { request }
+            | Action::Fail { request }
+            | Action::Abandon { request }
+            | Action::Cancel { request } => self.end(&mut next, *request, action)?,
+            Action::Health { .. } | Action::Drain { .. } | Action::Tick => {
+                self.publish(&mut next, action)?;
+            }
+            Action::Announce if state.is_announced => return None,
+            Action::Announce => next.is_announced = true,
+        }
+        Some(next)
+    }
+
+    /// A request takes a snapshot, and draws `hosts` from it as its candidates.
+    fn begin_pick(&self, state: &mut State, request: u8, is_behind: bool, hosts: &[Host]) -> Option<()> {
+        let request = usize::from(request);
+        let snapshot = self.snapshot(state, is_behind)?;
+        require(*state.requests.get(request)? == Request::Waiting)?;
+        require(self.draws(&self.eligible(snapshot)).iter().any(|draw| draw == hosts))?;
+
+        // The defect mixes two versions: the hosts of one snapshot with the weights of the previous one.
+        let weights_from = if self.planted == Some(Defect::Torn) { &state.previous } else { snapshot };
+        let candidate = |host: &Host| Candidate {
+            host: *host,
+            weight: self.effective_weight(weights_from, *host),
+            load: None,
+        };
+        let candidates: Vec<Candidate> = hosts.iter().map(candidate).collect();
+
+        state.requests[request] =
+            if candidates.is_empty() { Request::Refused } else { Request::Comparing(candidates) };
+        Some(())
+    }
+
+    /// The hosts among which a pick chooses.
+    fn eligible(&self, snapshot: &[HostStatus]) -> Vec<Host> {
+        let (members, available) = self.members(snapshot);
+        match (self.is_panic(snapshot), self.panic) {
+            (false, _) => available,
+            (true, Panic::Refuse) => Vec::new(),
+            (true, Panic::Spread) if self.planted == Some(Defect::B05) => self.hosts().collect(),
+            (true, Panic::Spread) => members,
+        }
+    }
+
+    /// A request increments the counter of the host that it has chosen.
+    fn count_in_flight(&self, state: &mut State, request: u8) -> Option<()> {
+        let request = &mut state.requests[usize::from(request)];
+        let Request::Chosen(host) = *request else { return None };
+
+        *request = Request::Running(host);
+        if self.planted != Some(Defect::B13) {
+            state.in_flight[host.index()] += 1;
+        }
+        Some(())
+    }
+
     /// The actions that are enabled in `state`.
     pub(super) fn offer(&self, state: &State, actions: &mut Vec<Action>) {
         for (request, progress) in (0..).zip(&state.requests) {
@@ -62,62 +134,6 @@ impl Choose {
         }
     }
 
-    /// The state after `action`, or `None` if the action is not enabled.
-    pub(super) fn apply(&self, state: &State, action: &Action) -> Option<State> {
-        let mut next = state.clone();
-        match action {
-            Action::Look { request, is_behind, hosts } => {
-                self.begin_pick(&mut next, *request, *is_behind, hosts)?;
-            }
-            Action::Read { request } => read_load(&mut next, *request)?,
-            Action::Decide { request } => self.decide(&mut next, *request)?,
-            Action::Count { request } => self.count_in_flight(&mut next, *request)?,
-            Action::Finish { request }
-            | Action::Fail { request }
-            | Action::Abandon { request }
-            | Action::Cancel { request } => self.end(&mut next, *request, action)?,
-            Action::Health { .. } | Action::Drain { .. } | Action::Tick => {
-                self.publish(&mut next, action)?;
-            }
-            Action::Announce if state.is_announced => return None,
-            Action::Announce => next.is_announced = true,
-        }
-        Some(next)
-    }
-
-    /// A request takes a snapshot, and draws `hosts` from it as its candidates.
-    fn begin_pick(&self, state: &mut State, request: u8, is_behind: bool, hosts: &[Host]) -> Option<()> {
-        let request = usize::from(request);
-        let snapshot = self.snapshot(state, is_behind)?;
-        require(*state.requests.get(request)? == Request::Waiting)?;
-        require(self.draws(&self.eligible(snapshot)).iter().any(|draw| draw == hosts))?;
-
-        // The defect mixes two versions: the hosts of one snapshot with the weights of the previous one.
-        let weights_from = if self.planted == Some(Defect::Torn) { &state.previous } else { snapshot };
-        let candidate = |host: &Host| Candidate {
-            host: *host,
-            weight: self.effective_weight(weights_from, *host),
-            load: None,
-        };
-        let candidates: Vec<Candidate> = hosts.iter().map(candidate).collect();
-
-        state.requests[request] =
-            if candidates.is_empty() { Request::Refused } else { Request::Comparing(candidates) };
-        Some(())
-    }
-
-    /// A request increments the counter of the host that it has chosen.
-    fn count_in_flight(&self, state: &mut State, request: u8) -> Option<()> {
-        let request = &mut state.requests[usize::from(request)];
-        let Request::Chosen(host) = *request else { return None };
-
-        *request = Request::Running(host);
-        if self.planted != Some(Defect::B13) {
-            state.in_flight[host.index()] += 1;
-        }
-        Some(())
-    }
-
     fn hosts(&self) -> impl Iterator<Item = Host> + use<> {
         (0..self.weights.len() as u8).map(Host)
     }
@@ -155,17 +171,6 @@ impl Choose {
         match self.planted {
             Some(Defect::B09) => scaled_available <= scaled_threshold,
             _ => scaled_available < scaled_threshold,
-        }
-    }
-
-    /// The hosts among which a pick chooses.
-    fn eligible(&self, snapshot: &[HostStatus]) -> Vec<Host> {
-        let (members, available) = self.members(snapshot);
-        match (self.is_panic(snapshot), self.panic) {
-            (false, _) => available,
-            (true, Panic::Refuse) => Vec::new(),
-            (true, Panic::Spread) if self.planted == Some(Defect::B05) => self.hosts().collect(),
-            (true, Panic::Spread) => members,
         }
     }
 

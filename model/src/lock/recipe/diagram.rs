@@ -2,7 +2,7 @@
 
 use super::action::Action;
 use super::state::{Client, Phase, Server, State};
-use super::{Recipe, kind};
+use super::{Recipe, kinds};
 use quorate_spec::{Actor, Diagram};
 
 /// The diagram's lanes: the clients, the servers, the guarded resource.
@@ -42,7 +42,7 @@ pub(super) fn picture(model: &Recipe, action: &Action, after: &State) -> Diagram
         Action::Expire(_) => Some("expiry".to_owned()),
         _ => None,
     };
-    Diagram { actor: Some(actor), kind: kind(action).to_string(), label, fault, ..Diagram::default() }
+    Diagram { actor: Some(actor), kind: kinds::of(action).to_string(), label, fault, ..Diagram::default() }
 }
 
 /// The label of a `List` step: what the client concludes from the queue.

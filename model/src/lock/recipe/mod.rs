@@ -1,5 +1,8 @@
 //! ZooKeeper's lock recipe: clients share a lock through a queue of ephemeral nodes.
 //!
+//! `step.rs` has the guard and the effect of each action, and `property.rs` has the claims, beginning with mutual
+//! exclusion.
+//!
 //! # The algorithm
 //!
 //! Each client appends an ephemeral node to a queue. The owner of the first node holds the lock. Every other
@@ -56,6 +59,7 @@
 
 pub mod action;
 mod diagram;
+mod kinds;
 pub mod open;
 pub mod planted;
 pub mod property;
@@ -134,32 +138,12 @@ impl Spec for Recipe {
         true
     }
 
-    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
-        let mut kinds = vec!["Create", "List", "Notify", "Write", "Release"];
-        if self.expiries > 0 {
-            kinds.extend(["Expire", "Learn"]);
-        }
-        if self.losses > 0 {
-            kinds.push("Lose");
-        }
-        if self.losses > 0 || self.failovers > 0 {
-            kinds.push("Retry");
-        }
-        if self.moves > 0 {
-            kinds.push("Move");
-        }
-        if self.servers > 1 {
-            kinds.push("Apply");
-        }
-        if self.failovers > 0 {
-            kinds.push("Failover");
-        }
-        kinds.into_iter().map(Kind).collect()
+        kinds::possible(self)
     }
 
     fn kind(&self, action: &Action) -> Kind {
-        kind(action)
+        kinds::of(action)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
@@ -173,22 +157,4 @@ impl Spec for Recipe {
     fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
         diagram::picture(self, action, after)
     }
-}
-
-/// The name by which reports and diagrams group this action.
-fn kind(action: &Action) -> Kind {
-    Kind(match action {
-        Action::Create(_) => "Create",
-        Action::Lose(_) => "Lose",
-        Action::Retry(_) => "Retry",
-        Action::List(_) => "List",
-        Action::Notify(_) => "Notify",
-        Action::Write(_) => "Write",
-        Action::Release(_) => "Release",
-        Action::Expire(_) => "Expire",
-        Action::Learn(_) => "Learn",
-        Action::Move(..) => "Move",
-        Action::Apply(_) => "Apply",
-        Action::Failover => "Failover",
-    })
 }

@@ -1,4 +1,7 @@
-//! The properties of the model.
+//! The claims about the lock recipe. The main ones are mutual exclusion and fencing.
+//!
+//! `claims` gives each its id and sentence. A claim's `when` must occur in some run, so that the claim cannot hold
+//! vacuously.
 
 mod reason;
 
@@ -6,6 +9,28 @@ use super::Recipe;
 use super::action::Action;
 use super::state::{Client, Entry, Phase, State, Token};
 use quorate_spec::{Claims, Reason};
+
+/// LK-S1: at most one client with an open session holds the lock (ZooKeeper's recipes, *Locks*). A client
+/// whose session has ended may still believe that it holds the lock; see [`two_believe`].
+pub fn mutual_exclusion(_: &Recipe, state: &State) -> Result<(), Reason> {
+    let holders = || state.believers().filter(|(client, _)| !state.has_ended(*client, state.end()));
+    if holders().count() <= 1 {
+        return Ok(());
+    }
+
+    // Point at the holders in the state. `reason::mutual_exclusion` supplies the text.
+    let mut reason = Reason::default();
+    for (client, _) in holders() {
+        reason = reason.rests_on(format!("clients.{}.phase", client.0));
+    }
+    Err(reason)
+}
+
+/// LK-S2: the tokens of the writes that the guarded resource accepts never decrease. Sources: Kleppmann, *How
+/// to do distributed locking* (2016); Burrows, *The Chubby lock service* (OSDI'06) §2.4.
+pub fn fenced_writes(_: &Recipe, before: &State, _: &Action, after: &State) -> bool {
+    before.accepted <= after.accepted
+}
 
 /// Adds the claims that apply to the configured model.
 pub(super) fn claims(model: &Recipe, claims: &mut Claims<Recipe>) {
@@ -97,28 +122,6 @@ fn fault_claims(model: &Recipe, claims: &mut Claims<Recipe>) {
             )
             .sometimes("LK-R6", "a client is served by a lagging server", served_by_a_laggard);
     }
-}
-
-/// LK-S1: at most one client with an open session holds the lock (ZooKeeper's recipes, *Locks*). A client
-/// whose session has ended may still believe that it holds the lock; see [`two_believe`].
-pub fn mutual_exclusion(_: &Recipe, state: &State) -> Result<(), Reason> {
-    let holders = || state.believers().filter(|(client, _)| !state.has_ended(*client, state.end()));
-    if holders().count() <= 1 {
-        return Ok(());
-    }
-
-    // Point at the holders in the state. `reason::mutual_exclusion` supplies the text.
-    let mut reason = Reason::default();
-    for (client, _) in holders() {
-        reason = reason.rests_on(format!("clients.{}.phase", client.0));
-    }
-    Err(reason)
-}
-
-/// LK-S2: the tokens of the writes that the guarded resource accepts never decrease. Sources: Kleppmann, *How
-/// to do distributed locking* (2016); Burrows, *The Chubby lock service* (OSDI'06) §2.4.
-pub fn fenced_writes(_: &Recipe, before: &State, _: &Action, after: &State) -> bool {
-    before.accepted <= after.accepted
 }
 
 /// LK-S3: a later grant has a greater fencing token, like the lock generation number in Burrows §2.4. A

@@ -1,4 +1,8 @@
-//! Guard and effect of every step.
+//! The steps of the lock recipe's model. Each action has a guard and an effect, and any enabled action may come next.
+//!
+//! A client appends a node to the queue (`create`), and lists the queue (`list`). If its node is the first, it holds the
+//! lock. Otherwise it waits until its predecessor is gone (`notify`), and lists again. A condition on `self.planted` is
+//! a deliberate defect, which a search must find; read it as false. `mod.rs` explains what is modelled.
 
 use super::Recipe;
 use super::action::Action;
@@ -31,37 +35,6 @@ impl Recipe {
         (next != *state).then_some(next)
     }
 
-    /// Every action worth trying, in a fixed order.
-    pub(super) fn possible(&self, state: &State, actions: &mut Vec<Action>) {
-        for (client, member) in state.members() {
-            actions.extend(match member.phase {
-                Phase::Idle => vec![Action::Create(client)],
-                Phase::Asked(_) if self.losses > 0 => vec![Action::List(client), Action::Lose(client)],
-                Phase::Asked(_) => vec![Action::List(client)],
-                Phase::Unsure => vec![Action::Retry(client)],
-                Phase::Queued(_) => vec![Action::List(client)],
-                Phase::Waiting { .. } => vec![Action::Notify(client)],
-                Phase::Holding(_) => vec![Action::Write(client), Action::Release(client)],
-                Phase::Done | Phase::Lost => Vec::new(),
-            });
-            if self.expiries > 0 {
-                actions.extend([Action::Expire(client), Action::Learn(client)]);
-            }
-
-            if self.moves > 0 {
-                let others = (0..self.servers).map(Server).filter(|server| *server != member.server);
-                actions.extend(others.map(|server| Action::Move(client, server)));
-            }
-        }
-
-        if self.servers > 1 {
-            actions.extend((0..self.servers).map(|server| Action::Apply(Server(server))));
-        }
-        if self.failovers > 0 {
-            actions.push(Action::Failover);
-        }
-    }
-
     /// Creates the client's node. The leader checks that the session is open when the write takes effect.
     fn create(&self, state: &mut State, client: Client) {
         if state.has_ended(client, state.end()) {
@@ -69,36 +42,6 @@ impl Recipe {
         } else {
             let token = append(state, Entry::Create(client));
             set_phase(state, client, Phase::Asked(token));
-        }
-    }
-
-    /// Loses the reply to the client's create request.
-    fn lose(&self, state: &mut State, client: Client) -> Option<()> {
-        state.losses = state.losses.checked_sub(1)?;
-        set_phase(state, client, Phase::Unsure);
-        Some(())
-    }
-
-    /// Looks for the client's node after a lost reply; a node's name identifies its owner. The client first
-    /// makes its server catch up with the leader (`sync`). Otherwise a lagging server might not show the node
-    /// yet.
-    fn retry(&self, state: &mut State, client: Client) {
-        // The defect creates another node without looking for the first.
-        if self.planted == Some(Defect::L03) {
-            self.create(state, client);
-            return;
-        }
-
-        let upto = match self.planted {
-            Some(Defect::L03Sync) => state.view(client),
-            _ => sync(state, client),
-        };
-        let node = state.queue(upto).find(|(_, owner)| *owner == client);
-
-        match node {
-            Some((token, _)) => set_phase(state, client, Phase::Queued(token)),
-            None if state.has_ended(client, upto) => set_phase(state, client, Phase::Lost),
-            None => self.create(state, client),
         }
     }
 
@@ -133,15 +76,6 @@ impl Recipe {
         set_phase(state, client, Phase::Holding(node));
     }
 
-    /// The fencing token of a client that holds the lock through `node`.
-    pub(super) fn token(&self, node: Token) -> Token {
-        match self.planted {
-            // A counter that wraps around.
-            Some(Defect::L11) => Token(node.0 % 2),
-            _ => node,
-        }
-    }
-
     /// Delivers the watch event, after which the client must list the queue again. The deleted node may have
     /// belonged to an expired waiter rather than to the holder.
     fn notify(&self, state: &mut State, client: Client) -> Option<()> {
@@ -154,6 +88,76 @@ impl Recipe {
             _ => set_phase(state, client, Phase::Queued(node)),
         }
         Some(())
+    }
+
+    /// Every action worth trying, in a fixed order.
+    pub(super) fn possible(&self, state: &State, actions: &mut Vec<Action>) {
+        for (client, member) in state.members() {
+            actions.extend(match member.phase {
+                Phase::Idle => vec![Action::Create(client)],
+                Phase::Asked(_) if self.losses > 0 => vec![Action::List(client), Action::Lose(client)],
+                Phase::Asked(_) => vec![Action::List(client)],
+                Phase::Unsure => vec![Action::Retry(client)],
+                Phase::Queued(_) => vec![Action::List(client)],
+                Phase::Waiting { .. } => vec![Action::Notify(client)],
+                Phase::Holding(_) => vec![Action::Write(client), Action::Release(client)],
+                Phase::Done | Phase::Lost => Vec::new(),
+            });
+            if self.expiries > 0 {
+                actions.extend([Action::Expire(client), Action::Learn(client)]);
+            }
+
+            if self.moves > 0 {
+                let others = (0..self.servers).map(Server).filter(|server| *server != member.server);
+                actions.extend(others.map(|server| Action::Move(client, server)));
+            }
+        }
+
+        if self.servers > 1 {
+            actions.extend((0..self.servers).map(|server| Action::Apply(Server(server))));
+        }
+        if self.failovers > 0 {
+            actions.push(Action::Failover);
+        }
+    }
+
+    /// Loses the reply to the client's create request.
+    fn lose(&self, state: &mut State, client: Client) -> Option<()> {
+        state.losses = state.losses.checked_sub(1)?;
+        set_phase(state, client, Phase::Unsure);
+        Some(())
+    }
+
+    /// Looks for the client's node after a lost reply; a node's name identifies its owner. The client first
+    /// makes its server catch up with the leader (`sync`). Otherwise a lagging server might not show the node
+    /// yet.
+    fn retry(&self, state: &mut State, client: Client) {
+        // The defect creates another node without looking for the first.
+        if self.planted == Some(Defect::L03) {
+            self.create(state, client);
+            return;
+        }
+
+        let upto = match self.planted {
+            Some(Defect::L03Sync) => state.view(client),
+            _ => sync(state, client),
+        };
+        let node = state.queue(upto).find(|(_, owner)| *owner == client);
+
+        match node {
+            Some((token, _)) => set_phase(state, client, Phase::Queued(token)),
+            None if state.has_ended(client, upto) => set_phase(state, client, Phase::Lost),
+            None => self.create(state, client),
+        }
+    }
+
+    /// The fencing token of a client that holds the lock through `node`.
+    pub(super) fn token(&self, node: Token) -> Token {
+        match self.planted {
+            // A counter that wraps around.
+            Some(Defect::L11) => Token(node.0 % 2),
+            _ => node,
+        }
     }
 
     /// Writes to the guarded resource, which refuses a token smaller than one that it has already accepted.

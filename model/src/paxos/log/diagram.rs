@@ -7,7 +7,7 @@ use quorate_spec::{Actor, Diagram, DiagramMessage};
 
 use super::action::Action;
 use super::state::{Acceptor, Ballot, Incarnation, Learner, Replica, Slot, State, Value};
-use super::{Log, kind};
+use super::{Log, kinds};
 
 /// The lane of all clients.
 pub const CLIENTS: &str = "clients";
@@ -24,7 +24,7 @@ pub(super) fn actors(model: &Log) -> Vec<Actor> {
 
 /// The diagram of the step that `action` takes from `before` to `after`.
 pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &State) -> Diagram {
-    let mut diagram = Diagram { kind: kind(action).to_string(), ..Diagram::default() };
+    let mut diagram = Diagram { kind: kinds::of(action).to_string(), ..Diagram::default() };
     let acceptors = || after.acceptors().map(|acceptor| replica_id(model, Replica(acceptor.0)));
 
     match *action {

@@ -1,5 +1,6 @@
 //! The model of Multi-Paxos, or "Paxos over slots": the specification of the production log.
 //!
+//! `step.rs` has the guard and the effect of each action, and `property.rs` has the claims, beginning with agreement.
 //! The production server, which executes the log for clients, refines another model: [`super::agreed`].
 //!
 //! # The algorithm
@@ -99,6 +100,7 @@
 
 pub mod action;
 pub mod diagram;
+mod kinds;
 mod mismatch;
 pub mod planted;
 pub mod property;
@@ -290,38 +292,12 @@ impl Spec for Log {
         true
     }
 
-    /// The kinds of action that can occur in this configuration.
     fn kinds(&self) -> Vec<Kind> {
-        let mut kinds = ["Prepare", "Promise", "Propose", "Accept"].to_vec();
-        if !self.submitted_at_start {
-            kinds.push("Submit");
-        }
-        if self.learners > 0 {
-            kinds.push("Learn");
-        }
-        if self.disks {
-            kinds.extend(["Sync", "Tell"]);
-        }
-        if self.restarts > 0 {
-            kinds.push("Restart");
-        }
-        if self.executes() {
-            kinds.extend(["Decide", "Execute"]);
-        }
-        if self.executes() && self.commands > 0 {
-            kinds.push("Answer");
-        }
-        if self.snapshots {
-            kinds.extend(["Capture", "Install", "Compact"]);
-        }
-        if self.reads > 0 {
-            kinds.extend(["ReadIndex", "Confirm", "Read"]);
-        }
-        kinds.into_iter().map(Kind).collect()
+        kinds::possible(self)
     }
 
     fn kind(&self, action: &Action) -> Kind {
-        kind(action)
+        kinds::of(action)
     }
 
     fn difference(&self, expected: &State, found: &State) -> Option<String> {
@@ -343,30 +319,6 @@ impl Spec for Log {
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         diagram::picture(self, before, action, after)
     }
-}
-
-/// The name by which reports and diagrams group this action.
-fn kind(action: &Action) -> Kind {
-    Kind(match action {
-        Action::Submit { .. } => "Submit",
-        Action::Prepare { .. } => "Prepare",
-        Action::Promise { .. } => "Promise",
-        Action::Propose { .. } => "Propose",
-        Action::Accept { .. } => "Accept",
-        Action::Learn { .. } => "Learn",
-        Action::Sync { .. } => "Sync",
-        Action::Tell { .. } => "Tell",
-        Action::Restart { .. } => "Restart",
-        Action::Decide { .. } => "Decide",
-        Action::Execute { .. } => "Execute",
-        Action::Answer { .. } => "Answer",
-        Action::Capture { .. } => "Capture",
-        Action::Install { .. } => "Install",
-        Action::Compact { .. } => "Compact",
-        Action::ReadIndex { .. } => "ReadIndex",
-        Action::Confirm { .. } => "Confirm",
-        Action::Read { .. } => "Read",
-    })
 }
 
 #[doc(hidden)]

@@ -1,5 +1,8 @@
-//! The claims about Multi-Paxos. Each is a pure function of the configuration and of a state or step, so it
-//! also applies to states that were mapped from production code.
+//! The claims about Multi-Paxos. The main one is agreement; most others are the reasons why it holds.
+//!
+//! Each is a pure function of the configuration and of a state or step, so it also applies to states that were mapped
+//! from production code. `claims` gives each its id and sentence. A claim's `when` must occur in some run, so that the
+//! claim cannot hold vacuously.
 
 mod durable;
 mod execution;
@@ -18,6 +21,18 @@ use quorate_spec::{Claims, Reason};
 use super::Log;
 use super::action::Action;
 use super::state::{Acceptor, Ballot, Slot, State, Value};
+
+/// PX-S1. *Paxos Made Simple* §2.1, per slot (§3): at most one value is chosen, and learners agree with it.
+pub fn agreement(model: &Log, state: &State) -> Result<(), String> {
+    let all = Vec::from_iter(decisions(model, state));
+    let differs = |(slot, value): &&(Slot, Value)| {
+        all.iter().any(|(other_slot, other)| other_slot == slot && other != value)
+    };
+    match all.iter().find(differs) {
+        Some((slot, _)) => Err(reason::decided_in(model, state, *slot, |_| String::new())),
+        None => Ok(()),
+    }
+}
 
 /// Adds the claims that apply to the configured model.
 pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
@@ -135,18 +150,6 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
         )
         .because(reason::quorum_distinct)
         .when_step(is_propose_or_learn);
-}
-
-/// PX-S1. *Paxos Made Simple* §2.1, per slot (§3): at most one value is chosen, and learners agree with it.
-pub fn agreement(model: &Log, state: &State) -> Result<(), String> {
-    let all = Vec::from_iter(decisions(model, state));
-    let differs = |(slot, value): &&(Slot, Value)| {
-        all.iter().any(|(other_slot, other)| other_slot == slot && other != value)
-    };
-    match all.iter().find(differs) {
-        Some((slot, _)) => Err(reason::decided_in(model, state, *slot, |_| String::new())),
-        None => Ok(()),
-    }
 }
 
 /// PX-S2. *Paxos Made Simple* §2.1: only a proposed value is chosen; §3: or the no-op.

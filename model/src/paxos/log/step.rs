@@ -1,5 +1,8 @@
-//! The guard and effect of every action. This file has the actions for agreement; the submodules have those
-//! of the optional parts.
+//! The steps of the Multi-Paxos model. Each action has a guard and an effect, and any enabled action may come next.
+//!
+//! The algorithm is the five functions after `apply`: `prepare`, `promise`, `propose`, `accept` and `learn`. The
+//! submodules add disks, execution, snapshots and reads. A condition on `self.planted` is a deliberate defect, which a
+//! search must find; read it as false. `mod.rs` explains what is modelled.
 
 mod disk;
 mod execute;
@@ -42,22 +45,6 @@ impl Log {
         }
     }
 
-    /// A client submits a new command.
-    fn submit(&self, state: &State, command: u8) -> Option<State> {
-        if state.submitted.contains(&command) {
-            return None;
-        }
-
-        let mut next = state.clone();
-        next.submitted.insert(command);
-        // For linearizability, record which calls were answered before this one began. Only replicas answer.
-        if !state.replicas.is_empty() {
-            let call = Call { after: state.answered().collect(), ..Call::default() };
-            next.calls.insert(Operation::Command(command), call);
-        }
-        Some(next)
-    }
-
     /// Phase 1a: `owner` starts a ballot that no proposer has started.
     fn prepare(&self, state: &State, ballot: Ballot, owner: Incarnation) -> Option<State> {
         if ballot == Ballot::NONE || state.owner.contains_key(&ballot) {
@@ -97,6 +84,33 @@ impl Log {
         Some(next)
     }
 
+    /// Phase 2b: `acceptor` votes for the ballot's proposal in `slot`, unless it has promised a higher
+    /// ballot. A vote also raises its promise.
+    fn accept(&self, state: &State, acceptor: Acceptor, ballot: Ballot, slot: Slot) -> Option<State> {
+        require(state.has_acceptor(acceptor))?;
+        let value = *state.proposed.get(&(ballot, slot))?;
+        if ballot < state.believed(acceptor) || state.has_voted(acceptor, slot, ballot) {
+            return None;
+        }
+
+        let mut next = state.clone();
+        write_promise(&mut next, acceptor, ballot);
+        write_vote(&mut next, acceptor, (slot, ballot), value);
+        Some(next)
+    }
+
+    /// `learner` learns a value that is new to it, once a quorum has sent votes for that value.
+    fn learn(&self, state: &State, learner: Learner, slot: Slot, value: Value) -> Option<State> {
+        let is_known = state.learned.get(learner.0 as usize)?.get(&slot) == Some(&value);
+        if is_known || !self.looks_chosen(state, slot, value) {
+            return None;
+        }
+
+        let mut next = state.clone();
+        next.learned[learner.0 as usize].insert(slot, value);
+        Some(next)
+    }
+
     /// Whether `value` may be proposed in `slot` at `ballot`. Some phase-1 quorum must either report no vote
     /// in the slot, or report `value` as its vote with the highest ballot.
     fn shown_safe(&self, state: &State, ballot: Ballot, slot: Slot, value: Value) -> bool {
@@ -133,30 +147,19 @@ impl Log {
         (submitted && quorum_up_to(None)) || reports.any(adopted)
     }
 
-    /// Phase 2b: `acceptor` votes for the ballot's proposal in `slot`, unless it has promised a higher
-    /// ballot. A vote also raises its promise.
-    fn accept(&self, state: &State, acceptor: Acceptor, ballot: Ballot, slot: Slot) -> Option<State> {
-        require(state.has_acceptor(acceptor))?;
-        let value = *state.proposed.get(&(ballot, slot))?;
-        if ballot < state.believed(acceptor) || state.has_voted(acceptor, slot, ballot) {
+    /// A client submits a new command.
+    fn submit(&self, state: &State, command: u8) -> Option<State> {
+        if state.submitted.contains(&command) {
             return None;
         }
 
         let mut next = state.clone();
-        write_promise(&mut next, acceptor, ballot);
-        write_vote(&mut next, acceptor, (slot, ballot), value);
-        Some(next)
-    }
-
-    /// `learner` learns a value that is new to it, once a quorum has sent votes for that value.
-    fn learn(&self, state: &State, learner: Learner, slot: Slot, value: Value) -> Option<State> {
-        let is_known = state.learned.get(learner.0 as usize)?.get(&slot) == Some(&value);
-        if is_known || !self.looks_chosen(state, slot, value) {
-            return None;
+        next.submitted.insert(command);
+        // For linearizability, record which calls were answered before this one began. Only replicas answer.
+        if !state.replicas.is_empty() {
+            let call = Call { after: state.answered().collect(), ..Call::default() };
+            next.calls.insert(Operation::Command(command), call);
         }
-
-        let mut next = state.clone();
-        next.learned[learner.0 as usize].insert(slot, value);
         Some(next)
     }
 
