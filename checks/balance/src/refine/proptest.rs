@@ -1,11 +1,17 @@
-//! Property tests of picks, health checks, retries and the catalog against their models, with settings that proptest draws.
+//! Property tests of the balancer and the registry, each part against its model.
+//!
+//! * **Drawn:** settings, such as the policy and the hosts' weights, and then a run of requests, failures, changes of
+//!   health and ticks.
+//! * **Must hold:** each step of the production code is a step of its model (`refining`). For example, a pick takes only
+//!   a host that the model could have picked. A run that fails is shrunk.
+//! * **Catches**, for example, a draining host that gets new requests (the mutant `draining-host-picked`).
 
 use super::{catalog, choose, dispatch, overload};
 use crate::{PROTOCOL, health, requests};
 use quorate::proptest::collection::vec;
 use quorate::proptest::prelude::{Strategy, any};
 use quorate::proptest::sample::select;
-use quorate::registry::{ProptestCheck, Registry};
+use quorate::registry::{Check, ProptestCheck, Registry};
 use quorate::trace::Form;
 use quorate_core::balance::health::Config;
 use quorate_core::balance::{self, Retries};
@@ -21,52 +27,98 @@ const MAX_INPUTS: u8 = 30;
 
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
-    let check = ProptestCheck::drawn(
-        PROTOCOL,
-        "picks",
-        (balancers(), any::<bool>()),
-        picks,
-        Form::serde().beside_specification(),
-    );
-    let says =
-        "8 requests to 2 to 5 weighted hosts, with changes of health, ejections, slow start and panic mode";
-    registry.add(check.scope("balance-picks", says).steps(100).rare(&["Look", "Health", "Drain", "Tick"]));
-
-    let form = Form::serde().beside_specification();
-    let check = ProptestCheck::drawn(PROTOCOL, "health-check", thresholds(), health_check, form);
-    let says = "many probes, registrations and a restart, with thresholds of 1 to 3";
-    registry.add(check.scope("balance-health", says).cases(300).steps(120).rare(&["request", "crash"]));
-
-    let budgets = (0..=4_u32, 20..=60_u32).prop_map(|(burst, percent)| Retries { burst, percent });
-    let check =
-        ProptestCheck::drawn(PROTOCOL, "requests", budgets, retries, Form::serde().beside_specification());
-    registry.add(
-        check
-            .scope("balance-retries", "four requests to four hosts, with any small budget")
-            .cases(300)
-            .steps(80),
-    );
-
-    let outliers = overload::refining(Overload::new(Traffic::Alternating, MAX_INPUTS, None));
-    let check = ProptestCheck::new(PROTOCOL, "dispatcher", outliers, Form::serde().beside_specification());
-    let says = "under the default policy, bad requests among good ones eject hosts, which return";
-    registry.add(check.kind("proptest").scope("balance-outliers", says).steps(MAX_INPUTS.into()).rare(&[]));
-
-    let focuses = select(vec![Focus::Registry, Focus::Probes, Focus::Errors, Focus::Faults]);
-    let sick_hosts = |focus| dispatch::refining(Dispatch::new(focus, MAX_INPUTS, None));
-    let form = Form::serde().beside_specification();
-    let check = ProptestCheck::drawn(PROTOCOL, "dispatcher", focuses, sick_hosts, form);
-    let says = "under the default policy, hosts fail requests, probes and checks in every way, and recover";
-    registry.add(check.scope("balance-sick-hosts", says).cases(1_000).steps(MAX_INPUTS.into()));
-
-    let records = catalog::with_conditions(Catalog::new(MAX_TRANSACTIONS as u64, false, None));
-    let check = ProptestCheck::new(PROTOCOL, "records", records, Form::serde().beside_specification());
-    let says =
-        "long sequences of operations on two nodes, services, sessions and keys, with conditional writes";
-    registry.add(check.kind("proptest").scope("balance-catalog", says).steps(MAX_TRANSACTIONS).rare(&[]));
+    registry.add(picks_refine_the_model());
+    registry.add(health_checks_refine_the_model());
+    registry.add(retries_refine_the_model());
+    registry.add(ejections_refine_the_model());
+    registry.add(recoveries_refine_the_model());
+    registry.add(the_catalog_refines_the_model());
 }
 
-/// Without a dispatcher's costs, the default policy must pick as least requests does.
+/// The choice of a host, against the model `choose`.
+#[inline]
+fn picks_refine_the_model() -> Check {
+    let says =
+        "8 requests to 2 to 5 weighted hosts, with changes of health, ejections, slow start and panic mode";
+    let cases = (balancers(), any::<bool>());
+
+    ProptestCheck::drawn(PROTOCOL, "picks", cases, picks, Form::serde().beside_specification())
+        .scope("balance-picks", says)
+        .steps(100)
+        .rare(&["Look", "Health", "Drain", "Tick"])
+        .into()
+}
+
+/// The status that a series of probes gives an instance.
+#[inline]
+fn health_checks_refine_the_model() -> Check {
+    let form = Form::serde().beside_specification();
+
+    ProptestCheck::drawn(PROTOCOL, "health-check", thresholds(), health_check, form)
+        .scope("balance-health", "many probes, registrations and a restart, with thresholds of 1 to 3")
+        .cases(300)
+        .steps(120)
+        .rare(&["request", "crash"])
+        .into()
+}
+
+/// The attempts of a request, and the budget that limits them.
+#[inline]
+fn retries_refine_the_model() -> Check {
+    let budgets = (0..=4_u32, 20..=60_u32).prop_map(|(burst, percent)| Retries { burst, percent });
+
+    ProptestCheck::drawn(PROTOCOL, "requests", budgets, retries, Form::serde().beside_specification())
+        .scope("balance-retries", "four requests to four hosts, with any small budget")
+        .cases(300)
+        .steps(80)
+        .into()
+}
+
+/// The dispatcher's detection of outliers, against the model `overload`.
+#[inline]
+fn ejections_refine_the_model() -> Check {
+    let says = "under the default policy, bad requests among good ones eject hosts, which return";
+    let outliers = overload::refining(Overload::new(Traffic::Alternating, MAX_INPUTS, None));
+
+    ProptestCheck::new(PROTOCOL, "dispatcher", outliers, Form::serde().beside_specification())
+        .kind("proptest")
+        .scope("balance-outliers", says)
+        .steps(MAX_INPUTS.into())
+        .rare(&[])
+        .into()
+}
+
+/// The dispatcher's treatment of hosts that fail and recover, against the model `dispatch`.
+#[inline]
+fn recoveries_refine_the_model() -> Check {
+    let says = "under the default policy, hosts fail requests, probes and checks in every way, and recover";
+    let focuses = select(vec![Focus::Registry, Focus::Probes, Focus::Errors, Focus::Faults]);
+    let sick_hosts = |focus| dispatch::refining(Dispatch::new(focus, MAX_INPUTS, None));
+
+    ProptestCheck::drawn(PROTOCOL, "dispatcher", focuses, sick_hosts, Form::serde().beside_specification())
+        .scope("balance-sick-hosts", says)
+        .cases(1_000)
+        .steps(MAX_INPUTS.into())
+        .into()
+}
+
+/// The registry's records, against the model `catalog`.
+#[inline]
+fn the_catalog_refines_the_model() -> Check {
+    let says =
+        "long sequences of operations on two nodes, services, sessions and keys, with conditional writes";
+    let records = catalog::with_conditions(Catalog::new(MAX_TRANSACTIONS as u64, false, None));
+
+    ProptestCheck::new(PROTOCOL, "records", records, Form::serde().beside_specification())
+        .kind("proptest")
+        .scope("balance-catalog", says)
+        .steps(MAX_TRANSACTIONS)
+        .rare(&[])
+        .into()
+}
+
+/// The production balancer with the settings of `model`, and the claim that it refines that model. Without a
+/// dispatcher's costs, the default policy must pick as least requests does.
 fn picks((model, is_default): (Choose, bool)) -> choose::claim::Refining {
     if is_default && model.policy == Policy::LeastRequests {
         choose::claim::refining_with(balance::Config::without_panic().policy, model, None)

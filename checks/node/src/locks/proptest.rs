@@ -1,11 +1,17 @@
-//! Property tests of servers and lock clients against the model `recipe`, with clients that proptest draws.
+//! A property test of three servers and their lock clients against the model `recipe`.
+//!
+//! * **Drawn:** four to six clients, each with a server and a plan, and whether there is an election. Then a run of
+//!   hundreds of steps: deliveries, ticks and cut connections.
+//! * **Must hold:** each step is a step of the model (`refining`), and at most one client with an open session holds the
+//!   lock. The `PROPERTIES` hold too: for example, tokens grow and waiters are served in order. A run that fails is shrunk.
+//! * **Catches**, for example, a client that takes the lock when it is the last in the queue instead of the first (the
+//!   mutant `last-in-the-queue-holds`).
 
 use super::prelude::{InFlight, Prelude};
-use super::runs::PROPERTIES;
+use super::runs::{PROPERTIES, layers};
 use crate::client::locker::Plan;
 use crate::refine::{Refining, refining};
 use crate::scopes::{LEADER, settings, with_election, with_quiet_audit, with_ticks};
-use crate::start::Model;
 use crate::{BALLOT, PROTOCOL};
 use quorate::proptest::collection::vec;
 use quorate::proptest::prelude::{Strategy, any};
@@ -16,6 +22,25 @@ use quorate_machine::NodeId;
 
 const VOTERS: u16 = 3;
 
+#[inline]
+pub(super) fn register(registry: &mut Registry) {
+    registry.add(clients_refine_the_model());
+}
+
+#[inline]
+fn clients_refine_the_model() -> ProptestCheck<Refining> {
+    let says = "4 to 6 clients of three voters take, give up or keep the lock, with cut connections, expiries and an election";
+    let cases = (contenders(), any::<bool>());
+    let form = Form::serde().dotted(BALLOT).beside_specification();
+
+    ProptestCheck::drawn(PROTOCOL, "locks", cases, cluster, form)
+        .scope("lock-clients", says)
+        .cases(50)
+        .steps(400)
+        .rare(&["timer", "cut"])
+}
+
+/// A client that wants the lock.
 #[derive(Clone, Debug)]
 struct Contender {
     first_server: u16,
@@ -27,8 +52,8 @@ fn contenders() -> impl Strategy<Value = Vec<Contender>> {
     vec((0..VOTERS, plans).prop_map(|(first_server, plan)| Contender { first_server, plan }), 4..=6)
 }
 
-/// A client that keeps the lock has a short session, so that the others can get it.
-fn model((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
+/// The production servers and clients of one case, with the claim that they refine the model.
+fn cluster((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
     // The leader needs room for a command of every client.
     let mut nodes = settings(VOTERS, 0);
     for config in &mut nodes {
@@ -38,6 +63,7 @@ fn model((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
 
     let mut prelude = Prelude::with_folder(nodes);
     for Contender { first_server, plan } in contenders {
+        // A client that keeps the lock has a short session, so that the others can get it.
         if plan == Plan::Keep {
             prelude = prelude.short_lived();
         }
@@ -49,14 +75,10 @@ fn model((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
     // Only the first leader's clock ticks, so sessions expire mostly in the cases without an election.
     let scope = with_ticks(scope, &[(LEADER, 24)]);
     let scope = if has_election { with_election(scope) } else { scope };
-    let world = PROPERTIES.into_iter().fold(scope.world().forgetting(), Model::claim);
-    refining(world, super::runs::layers())
-}
 
-#[inline]
-pub(super) fn register(registry: &mut Registry) {
-    let says = "4 to 6 clients of three voters take, give up or keep the lock, with cut connections, expiries and an election";
-    let form = Form::serde().dotted(BALLOT).beside_specification();
-    let check = ProptestCheck::drawn(PROTOCOL, "locks", (contenders(), any::<bool>()), model, form);
-    registry.add(check.scope("lock-clients", says).cases(50).steps(400).rare(&["timer", "cut"]));
+    let mut world = scope.world().forgetting();
+    for property in PROPERTIES {
+        world = world.claim(property);
+    }
+    refining(world, layers())
 }

@@ -1,4 +1,10 @@
-//! Property tests of the replica against the model `log`, in clusters that proptest draws.
+//! Property tests of the Paxos replica against the model `log`.
+//!
+//! * **Drawn:** a cluster, and then a run of hundreds of steps: deliveries, timeouts, requests, losses and crashes.
+//! * **Must hold:** each step of the replicas is a step of the model (`refining`), and the model's claims hold in every
+//!   state. For example, no two values are chosen for one slot. A run that fails is shrunk.
+//! * **Catches**, for example, an acceptor that votes without comparing the ballot with its promise (the mutant
+//!   `accept-below-promise`).
 
 use super::history::Scope;
 use super::refine::claim::{Refining, executing, form, refining, refining_by};
@@ -12,40 +18,39 @@ use quorate::registry::{ProptestCheck, Registry};
 use quorate::spec::Kind;
 use quorate_core::paxos::{Config, Request, TimerKind};
 
-/// These steps are drawn rarely, because frequent ones would leave a leader no time to decide anything.
-const RARE: &[&str] = &["timer", "request", "crash", "drop", "duplicate"];
+#[inline]
+pub(super) fn register(registry: &mut Registry) {
+    registry.add(voters_refine_the_model());
+    registry.add(mechanisms_refine_the_model());
+}
 
-/// Like [`RARE`], with further faults. A kind that is listed twice is twice as likely.
-const RARE_OF_MECHANISMS: &[&str] = &[
-    "timer",
-    "timer",
-    "request",
-    "request",
-    "request",
-    "crash",
-    "crash-during",
-    "drop",
-    "duplicate",
-    "partition",
-    "heal",
-];
+/// The bare protocol, in clusters that are too large for an exhaustive search.
+#[inline]
+fn voters_refine_the_model() -> ProptestCheck<Refining> {
+    let says =
+        "3 to 5 voters, with up to 12 elections, 4 crashes, slow disks, and lost and repeated messages";
 
-const INSTALLS: &str = "only a few cases install a snapshot; the scope `paxos-server` requires that";
+    ProptestCheck::drawn(PROTOCOL, "core", clusters(), with_voters, form())
+        .scope("paxos-voters", says)
+        .cases(100)
+        .steps(400)
+        .rare(RARE)
+        .untested(UNTESTED)
+}
 
-const UNTESTED_MECHANISMS: &[(&str, &str)] = &[
-    ("PX-R6", INSTALLS),
-    ("PX-R5", "too rare for proptest's runs; larger checks reach it"),
-    ("full", "too rare for proptest's runs; the scope `wild-mechanisms` reaches it"),
-    ("suffix-lost", "few cases crash with unsynced writes; the scope `paxos-voters` requires it"),
-    ("gives-up", "too rare for proptest's runs; the scope `transfer` reaches it"),
-];
+/// The optional mechanisms, in combinations that `cases` draws.
+#[inline]
+fn mechanisms_refine_the_model() -> ProptestCheck<Refining> {
+    let says =
+        "each case draws among reads, snapshots, transfers, a stop, an observer, small thresholds and faults";
 
-const UNTESTED: &[(&str, &str)] = &[
-    ("PX-R5", "too rare for proptest's runs; larger checks reach it"),
-    ("full", "too rare for proptest's runs; larger checks reach it"),
-    ("read-index", "this scope has no reads; the scope `paxos-mechanisms` has them"),
-    ("PX-S20", "this scope has no reads; the scope `paxos-mechanisms` has them"),
-];
+    ProptestCheck::drawn(PROTOCOL, "core", cases(), with_mechanisms, form())
+        .scope("paxos-mechanisms", says)
+        .cases(200)
+        .steps(800)
+        .rare(RARE_OF_MECHANISMS)
+        .untested(UNTESTED_MECHANISMS)
+}
 
 #[derive(Clone, Debug)]
 struct Cluster {
@@ -60,7 +65,8 @@ fn clusters() -> impl Strategy<Value = Cluster> {
         .prop_map(|(voters, window, batch, has_pre_vote)| Cluster { voters, window, batch, has_pre_vote })
 }
 
-fn model(Cluster { voters, window, batch, has_pre_vote }: Cluster) -> Refining {
+/// The production replicas of this cluster, with the claim that they refine the model.
+fn with_voters(Cluster { voters, window, batch, has_pre_vote }: Cluster) -> Refining {
     let mut scope = Scope { replicas: voters, crash_within: false, ..scopes::wild() };
     let quorums = Config::new(voters).quorums;
     scope.config.core =
@@ -91,16 +97,38 @@ fn with_mechanisms(case: Case) -> Refining {
     refining_by(scope, mapping.waive(Waiver { kind: Kind("Install"), reason: INSTALLS }))
 }
 
-#[inline]
-pub(super) fn register(registry: &mut Registry) {
-    let says =
-        "3 to 5 voters, with up to 12 elections, 4 crashes, slow disks, and lost and repeated messages";
-    let check = ProptestCheck::drawn(PROTOCOL, "core", clusters(), model, form());
-    registry.add(check.scope("paxos-voters", says).cases(100).steps(400).rare(RARE).untested(UNTESTED));
+/// These steps are drawn rarely, because frequent ones would leave a leader no time to decide anything.
+const RARE: &[&str] = &["timer", "request", "crash", "drop", "duplicate"];
 
-    let says =
-        "each case draws among reads, snapshots, transfers, a stop, an observer, small thresholds and faults";
-    let check = ProptestCheck::drawn(PROTOCOL, "core", cases(), with_mechanisms, form());
-    let check = check.scope("paxos-mechanisms", says).cases(200).steps(800);
-    registry.add(check.rare(RARE_OF_MECHANISMS).untested(UNTESTED_MECHANISMS));
-}
+/// Like [`RARE`], with further faults. A kind that is listed twice is twice as likely.
+const RARE_OF_MECHANISMS: &[&str] = &[
+    "timer",
+    "timer",
+    "request",
+    "request",
+    "request",
+    "crash",
+    "crash-during",
+    "drop",
+    "duplicate",
+    "partition",
+    "heal",
+];
+
+/// A check fails if its runs never put one of its claims to the test. These claims are exempt, each with its reason.
+const UNTESTED: &[(&str, &str)] = &[
+    ("PX-R5", "too rare for proptest's runs; larger checks reach it"),
+    ("full", "too rare for proptest's runs; larger checks reach it"),
+    ("read-index", "this scope has no reads; the scope `paxos-mechanisms` has them"),
+    ("PX-S20", "this scope has no reads; the scope `paxos-mechanisms` has them"),
+];
+
+const UNTESTED_MECHANISMS: &[(&str, &str)] = &[
+    ("PX-R6", INSTALLS),
+    ("PX-R5", "too rare for proptest's runs; larger checks reach it"),
+    ("full", "too rare for proptest's runs; the scope `wild-mechanisms` reaches it"),
+    ("suffix-lost", "few cases crash with unsynced writes; the scope `paxos-voters` requires it"),
+    ("gives-up", "too rare for proptest's runs; the scope `transfer` reaches it"),
+];
+
+const INSTALLS: &str = "only a few cases install a snapshot; the scope `paxos-server` requires that";

@@ -1,4 +1,10 @@
 //! The refinement mapping from the production balancer to the model `choose`.
+//!
+//! `abstraction` maps the balancer's snapshots, counters and requests to a state of the model, and `witness` names the
+//! model's actions for each step. Those actions must be enabled, and must lead to the mapped state.
+//!
+//! The tutorial's trait, `Describes`, maps a `Machine` that exchanges messages. The balancer is shared memory instead,
+//! whose steps `system.rs` interleaves. So this mapping implements `Mapping`, which relates any two models.
 
 use super::{
     decision::CHANCE,
@@ -22,39 +28,6 @@ pub type Refining = Refinement<RefinesChoose>;
 /// The mapping from the production balancer to the model `choose`.
 #[derive(Clone, Debug)]
 pub struct RefinesChoose(Choose);
-
-/// The claim that the production code refines this model.
-pub fn refining(model: Choose, planted: Option<planted::Defect>) -> Refining {
-    let policy = match model.policy {
-        choose::Policy::Random => Policy::Random,
-        choose::Policy::TwoChoices => Policy::TwoChoices,
-        choose::Policy::LeastRequests => Policy::LeastRequests,
-    };
-    refining_with(policy, model, planted)
-}
-
-/// Like [`refining`], for code with this policy.
-pub(crate) fn refining_with(policy: Policy, model: Choose, planted: Option<planted::Defect>) -> Refining {
-    let ejection = Ejection {
-        failures: model.failures.into(),
-        ticks: Choose::EJECTION.into(),
-        percent: model.ejected.into(),
-    };
-    let config = Config {
-        policy,
-        panic_threshold: model.threshold.into(),
-        panic: match model.panic {
-            choose::Panic::Spread => quorate_core::balance::Panic::Spread,
-            choose::Panic::Refuse => quorate_core::balance::Panic::Refuse,
-        },
-        slow_start: model.slow_start.into(),
-        ejection: (model.failures > 0).then_some(ejection),
-        ..Config::default()
-    };
-    let weights = model.weights.iter().map(|weight| u32::from(*weight)).collect();
-    let Choose { requests, changes, ticks, .. } = model;
-    Refinement::new(System { config, weights, requests, changes, ticks, planted }, RefinesChoose(model))
-}
 
 impl Mapping for RefinesChoose {
     type Concrete = System;
@@ -127,6 +100,39 @@ impl Mapping for RefinesChoose {
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         wanted == named
     }
+}
+
+/// The claim that the production code refines this model.
+pub fn refining(model: Choose, planted: Option<planted::Defect>) -> Refining {
+    let policy = match model.policy {
+        choose::Policy::Random => Policy::Random,
+        choose::Policy::TwoChoices => Policy::TwoChoices,
+        choose::Policy::LeastRequests => Policy::LeastRequests,
+    };
+    refining_with(policy, model, planted)
+}
+
+/// Like [`refining`], for code with this policy.
+pub(crate) fn refining_with(policy: Policy, model: Choose, planted: Option<planted::Defect>) -> Refining {
+    let ejection = Ejection {
+        failures: model.failures.into(),
+        ticks: Choose::EJECTION.into(),
+        percent: model.ejected.into(),
+    };
+    let config = Config {
+        policy,
+        panic_threshold: model.threshold.into(),
+        panic: match model.panic {
+            choose::Panic::Spread => quorate_core::balance::Panic::Spread,
+            choose::Panic::Refuse => quorate_core::balance::Panic::Refuse,
+        },
+        slow_start: model.slow_start.into(),
+        ejection: (model.failures > 0).then_some(ejection),
+        ..Config::default()
+    };
+    let weights = model.weights.iter().map(|weight| u32::from(*weight)).collect();
+    let Choose { requests, changes, ticks, .. } = model;
+    Refinement::new(System { config, weights, requests, changes, ticks, planted }, RefinesChoose(model))
 }
 
 /// Converts a production host id to the model's host. Both are numbered from 0.

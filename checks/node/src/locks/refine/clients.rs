@@ -1,4 +1,8 @@
-//! Maps what the production clients say and send to the model.
+//! The clients' half of the lock's mapping: what a production client says and sends, as actions of the model `recipe`.
+//!
+//! Each arm of `follow_attempt` names an action (`take`), and records the phase that the client has really entered. The
+//! check then takes that action in the model, which must allow it and reach the same phase. So a client that claims the
+//! lock out of turn is a mismatch. `mod.rs` has the whole table.
 
 use super::queue::{NO_NODE, Queue};
 use crate::client::locker::LockEvent;
@@ -11,28 +15,7 @@ use quorate_model::lock::recipe::open::OpenAction;
 use quorate_model::lock::recipe::state::{Client, Phase, Token};
 
 impl Queue {
-    pub(super) fn follow_client(&mut self, at: NodeId, event: &LockEvent, findings: &mut Findings) {
-        let application = self.applications.entry(at).or_default();
-        match *event {
-            LockEvent::Saw(zxid) => {
-                let seen = std::mem::replace(&mut application.seen, zxid);
-                let why = || format!("a client gets a reply at zxid {} after one at {}", zxid.0, seen.0);
-                findings.judge(Rule::Monotonic, seen <= zxid, why);
-            }
-            LockEvent::Releases => application.is_releasing = true,
-            LockEvent::Told(Notice::Free | Notice::Lost) => application.is_releasing = false,
-            _ => {}
-        }
-
-        if let Some(client) = self.attempt(at) {
-            self.follow_attempt(client, event, findings);
-        } else if let LockEvent::Told(Notice::Holds(Zxid(token))) = event {
-            findings.judge(Rule::HolderHasNode, false, || {
-                format!("a client without a node gets the token {token}")
-            });
-        }
-    }
-
+    /// Follows an event of the production client whose current attempt is `client` in the model.
     fn follow_attempt(&mut self, client: Client, event: &LockEvent, findings: &mut Findings) {
         let ticket = self.nodes.values().find(|ticket| ticket.client == client);
         let node = ticket.map_or(NO_NODE, |ticket| ticket.token);
@@ -42,6 +25,7 @@ impl Queue {
                 let shown = self.zxids.partition_point(|entry| entry <= zxid);
                 self.show(client, shown as u8);
             }
+            // The client has reconnected without having seen its node, so the reply to its create was lost.
             (LockEvent::Told(Notice::Connected), Phase::Asked(_)) if self.state.view(client) <= node.0 => {
                 self.take(Action::Lose(client));
                 self.member(client).phase = Phase::Unsure;
@@ -69,6 +53,29 @@ impl Queue {
                 self.member(client).phase = Phase::Lost;
             }
             _ => {}
+        }
+    }
+
+    /// Follows an event of the production client `at`, which may have no node in the queue.
+    pub(super) fn follow_client(&mut self, at: NodeId, event: &LockEvent, findings: &mut Findings) {
+        let application = self.applications.entry(at).or_default();
+        match *event {
+            LockEvent::Saw(zxid) => {
+                let seen = std::mem::replace(&mut application.seen, zxid);
+                let why = || format!("a client gets a reply at zxid {} after one at {}", zxid.0, seen.0);
+                findings.judge(Rule::Monotonic, seen <= zxid, why);
+            }
+            LockEvent::Releases => application.is_releasing = true,
+            LockEvent::Told(Notice::Free | Notice::Lost) => application.is_releasing = false,
+            _ => {}
+        }
+
+        if let Some(client) = self.attempt(at) {
+            self.follow_attempt(client, event, findings);
+        } else if let LockEvent::Told(Notice::Holds(Zxid(token))) = event {
+            findings.judge(Rule::HolderHasNode, false, || {
+                format!("a client without a node gets the token {token}")
+            });
         }
     }
 

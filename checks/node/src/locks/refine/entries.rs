@@ -1,4 +1,8 @@
-//! Maps the chosen entries to the model.
+//! The servers' half of the lock's mapping: each chosen entry, as actions of the model `recipe`.
+//!
+//! An entry is judged by what it has changed in the tree. A new znode in the queue is a `Create`, a deleted one a
+//! `Release`, the end of its session an `Expire`, and new data of the guarded resource a `Write`. The model must allow
+//! each action (`take`), and reach the same log. `mod.rs` has the whole table.
 
 use super::queue::{Queue, Ticket};
 use crate::client::tree_action::Target;

@@ -1,7 +1,8 @@
 //! Nodes and their lock clients refine the model `recipe`.
 //!
-//! Each attempt to take the lock is a client of its own in the model, and begins when its znode is created. The abstraction takes the
-//! model's log from the executed tree, and each client's phase, token and predecessor from what the production client says and sends.
+//! Each attempt to take the lock is a client of its own in the model, and begins when its znode is created. The
+//! abstraction takes the model's log from the executed tree, and each client's phase, token and predecessor from what
+//! the production client says and sends.
 //!
 //! | observation | actions |
 //! |---|---|
@@ -14,6 +15,11 @@
 //! | a client reports that it holds the lock, or watches a node | `List` |
 //! | a waiting client asks for the queue again | `Notify` |
 //! | a client reports that its session or its node is gone | `Learn` |
+//!
+//! `entries.rs` has the first four rows, and `clients.rs` the others. This file passes each observation to them.
+//!
+//! The tutorial's trait, `Describes`, maps code to one model. A node refines several at once, so each mapping is an
+//! `Observer`, and `crate::refine` joins them into one `Refines`, which is compiled once.
 
 mod clients;
 mod entries;

@@ -23,6 +23,9 @@
 //!
 //! A ballot (round, replica, incarnation) is mapped to one small number, preserving order: with three
 //! replicas and no crash, 2.1.1 is 5. A failure message shows the real ballot again (`mapping/words.rs`).
+//!
+//! The tutorial's trait, `Describes`, only names actions. This mapping implements `Refines`, which also computes the
+//! model's state from the disks, so that a vote that was acknowledged but not stored is a mismatch.
 
 mod execution;
 mod words;
