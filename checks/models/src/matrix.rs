@@ -5,6 +5,8 @@ use quorate::registry::Registry;
 
 struct Column {
     protocol: &'static str,
+    /// The file of the production code that a reader should open first.
+    code: &'static str,
     /// The filters that select the searches of the main model, and of the code that refines it.
     model: &'static str,
     refinement: &'static str,
@@ -18,6 +20,7 @@ struct Column {
 const COLUMNS: [Column; 3] = [
     Column {
         protocol: "paxos",
+        code: "impl/core/src/paxos/acceptor.rs",
         model: "paxos::log",
         refinement: "core::refinement",
         // The defects with higher numbers break liveness.
@@ -27,6 +30,7 @@ const COLUMNS: [Column; 3] = [
     },
     Column {
         protocol: "lock",
+        code: "impl/core/src/lock/client/recipe.rs",
         model: "lock::recipe",
         refinement: "node::locks::refinement",
         planted: &[],
@@ -35,6 +39,7 @@ const COLUMNS: [Column; 3] = [
     },
     Column {
         protocol: "balance",
+        code: "impl/core/src/balance/choose/picker.rs",
         model: "balance::choose",
         refinement: "picks::refinement",
         planted: &["picks::planted"],
@@ -44,7 +49,9 @@ const COLUMNS: [Column; 3] = [
 ];
 
 pub(crate) fn describe(registry: &mut Registry) {
-    for Column { protocol, model, refinement, planted, threads, is_library } in COLUMNS {
+    for Column { protocol, code, model, refinement, planted, threads, is_library } in COLUMNS {
+        registry.matrix_cell(protocol, "code", &format!("`{code}`"), None);
+
         let mut cell = |stage: &str, text: &str, selects: &str| {
             registry.matrix_cell(protocol, stage, text, Some(selects));
         };

@@ -16,9 +16,9 @@ const REWRITE: &str = "QUORATE_PIN=1 cargo test --workspace --test checks counte
 
 /// The check and the property of each link, in the order of the page.
 const LINKS: [(&str, &str); 3] = [
-    ("paxos/planted/core/p01-duel", "refines"),
     ("lock/planted/recipe/L01", "LK-S1"),
     ("balance/planted/choose/down-and-used", "RB-S2"),
+    ("paxos/planted/core/p01-duel", "refines"),
 ];
 
 /// What precedes the trace in a link.

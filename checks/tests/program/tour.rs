@@ -99,7 +99,7 @@ fn the_overview_has_a_summary_of_every_model_and_recommends_traces_that_the_tour
 /// The cell of the matrix that has the check with this name.
 fn cell_of<'a>(overview: &'a serde_json::Value, name: &str) -> Option<(&'a str, &'a str)> {
     let selects = |cell: &&serde_json::Value| {
-        cell["selects"].as_str().unwrap().split('|').any(|filter| name.contains(filter))
+        cell["selects"].as_str().is_some_and(|filters| filters.split('|').any(|filter| name.contains(filter)))
     };
     let cell = overview["matrix"].as_array().unwrap().iter().find(selects)?;
     Some((cell["protocol"].as_str()?, cell["stage"].as_str()?))
@@ -199,13 +199,19 @@ fn the_description_of_a_scope_names_the_cause_of_its_counterexamples() {
 #[test]
 fn the_readme_shows_the_matrix_and_each_command_selects_checks_of_its_kind() {
     let registry = quorate_checks_quick::registry();
-    let readme = Vec::from_iter(include_str!("../../../README.md").lines().take(30)).join("\n");
+    let whole_readme = include_str!("../../../README.md");
+    let readme = Vec::from_iter(whole_readme.lines().take(30)).join("\n");
     let overview = overview(&registry);
     let cells = overview["matrix"].as_array().unwrap();
-    assert_eq!(cells.len(), 15);
+    assert_eq!(cells.len(), 18);
 
     for cell in cells {
         let text = cell["text"].as_str().unwrap();
+        if cell["stage"] == "code" {
+            let link = format!("]: {}\n", text.trim_matches('`'));
+            assert!(whole_readme.contains(&link), "the README has no link to {text}");
+            continue;
+        }
         assert!(readme.contains(text), "the README's first 30 lines lack {text}");
 
         let command = text.split('`').nth(1).unwrap();

@@ -15,6 +15,12 @@ import { count } from "./words.ts";
 const isSelected = (cell: Cell, name: string): boolean =>
   cell.selects?.split("|").some((filter) => name.includes(filter)) ?? false;
 
+/** The Rust file that a cell without checks names. `Cell::file` in the harness follows the same rule. */
+export function fileOf(cell: Cell): string | undefined {
+  const code = cell.text.split("`")[1];
+  return cell.selects === null && code?.endsWith(".rs") ? code : undefined;
+}
+
 export const checksOf = (overview: Overview, cell: Cell): CheckRecord[] =>
   overview.checks.filter(({ protocol, model, kind, scope }) =>
     isSelected(cell, [protocol, model, kind, scope].join("::")),

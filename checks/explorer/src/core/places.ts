@@ -25,12 +25,13 @@ export function ownerOf(trace: Trace, names: readonly string[]): { actor: Actor;
 /** Whether the evidence is only the checker's guess, because the property gives no reason. */
 export const isGuessed = (trace: Trace): boolean => because(trace) === "" && trace.evidence.length > 0;
 
+/** The values that the checker suspects, each with the step since which it has held. */
+export const suspects = (trace: Trace): string[] =>
+  trace.evidence.map((e) => `${briefly(trace, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`);
+
 /** Why a run violates its property: the claim's explanation, or else the checker's guess. */
 export function reasons(trace: Trace): string {
-  const values = trace.evidence.map(
-    (e) => `${briefly(trace, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`,
-  );
-  return isGuessed(trace) ? `A guess: ${values.join(", ")}` : because(trace);
+  return isGuessed(trace) ? `A guess: ${suspects(trace).join(", ")}` : because(trace);
 }
 
 /** Like `reading`, but a structured or truncated value is left to the state panel. */

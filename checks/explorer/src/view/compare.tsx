@@ -10,6 +10,7 @@ import { claimWords, count, stepWords, verdict, type Verdict } from "../core/wor
 import * as api from "./api.ts";
 import { hasModel, needsModel } from "./model.tsx";
 import { VerdictMark } from "./glyph.tsx";
+import { Aside, Muted } from "./muted.tsx";
 import { go, live, other, say, toast, trace, view } from "./store.ts";
 import { Still } from "./still.tsx";
 import { Difference } from "./tree.tsx";
@@ -60,7 +61,7 @@ export function ComparePage() {
           : first < 0
             ? "They are the same."
             : `Shared: steps 0 to ${plan.prefix}. First difference: step ${plan.prefix + 1}.`}{" "}
-        {moved > 0 && <span class="muted">{count(moved, "step")} in both runs, in a different order.</span>}
+        {moved > 0 && <Muted>{count(moved, "step")} in both runs, in a different order.</Muted>}
       </p>
       <div class="stills">
         <Still t={a} shared={plan.prefix} own={steps(plan.pairs, "a")} letter="A" />
@@ -107,8 +108,7 @@ function Runs({ a, b, split }: { a: Trace; b: Trace; split: number }) {
     <p class="which">
       <b class="letter">{name}</b>{" "}
       <VerdictMark verdict={t.check.verdict === "open" ? since(t, a, split) : verdict(t.check.verdict)} small />{" "}
-      {t.check.verdict === "open" ? claimWords(a) : claimWords(t)}{" "}
-      <span class="muted">{count(t.length - 1, "step")}</span>{" "}
+      {t.check.verdict === "open" ? claimWords(a) : claimWords(t)} <Muted>{count(t.length - 1, "step")}</Muted>{" "}
       <button class="steplink" onClick={() => go({ page: "trace", id: t.id })}>
         open
       </button>
@@ -196,8 +196,8 @@ function StateDifference({
       <h2>
         State A {i} against state B {j}
       </h2>
-      {change !== null && <p class="muted">Struck through: only in A. Bold: only in B.</p>}
-      {change === null ? <p class="muted">The same state.</p> : <Difference key={`${i}-${j}`} change={change} />}
+      {change !== null && <Aside>Struck through: only in A. Bold: only in B.</Aside>}
+      {change === null ? <Aside>The same state.</Aside> : <Difference key={`${i}-${j}`} change={change} />}
     </section>
   );
 }

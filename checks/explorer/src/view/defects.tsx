@@ -5,6 +5,7 @@ import { useEffect } from "preact/hooks";
 import { count } from "../core/words.ts";
 import * as api from "./api.ts";
 import { Glyph } from "./glyph.tsx";
+import { Aside, Muted } from "./muted.tsx";
 import { problem } from "./store.ts";
 
 const data = signal<api.Defects | null>(null);
@@ -33,7 +34,7 @@ export function DefectsPage() {
         <h1>{r?.title ?? "Known defects"}</h1>
       </div>
       {r === null ? (
-        <p class="muted">Loading …</p>
+        <Aside>Loading …</Aside>
       ) : (
         <>
           <p class="muted about">{r.says}</p>
@@ -82,8 +83,8 @@ export function DefectsPage() {
 }
 
 function Found({ f }: { f: api.Found }) {
-  const where = <span class="muted">{f.scope}</span>;
-  if (f.verdict === "escapes") return <p class="muted">escapes {where}</p>;
+  const where = <Muted>{f.scope}</Muted>;
+  if (f.verdict === "escapes") return <Aside>escapes {where}</Aside>;
   if (f.verdict === "missed")
     return (
       <p class="tone-violated">
@@ -101,7 +102,7 @@ function Found({ f }: { f: api.Found }) {
           <Glyph name="tick" />
         </span>
       ) : (
-        <span class="muted">recorded:</span>
+        <Muted>recorded:</Muted>
       )}{" "}
       {id === undefined ? (
         words

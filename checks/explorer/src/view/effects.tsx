@@ -2,6 +2,7 @@
 
 import type { Effect, Trace } from "../core/trace.ts";
 import { Entry } from "./logs.tsx";
+import { Muted } from "./muted.tsx";
 
 /** A longer list starts closed, because it would push the changes of the state out of the window. */
 const MAX_OPEN = 8;
@@ -32,7 +33,7 @@ function Callers({ t, effect }: { t: Trace; effect: Effect }) {
     <ul class="callers">
       {callers.map(({ name, place }, index) => (
         <Entry key={index} t={t} place={place}>
-          <span class="muted">within</span> {name}
+          <Muted>within</Muted> {name}
         </Entry>
       ))}
     </ul>

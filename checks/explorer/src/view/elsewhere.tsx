@@ -8,6 +8,7 @@ import { Ahead } from "./ahead.tsx";
 import * as api from "./api.ts";
 import { embedded } from "./embedded.ts";
 import { hasModel, LiveCommand, needsCommand } from "./model.tsx";
+import { Aside, Muted } from "./muted.tsx";
 import { go, live, say, select, step, view } from "./store.ts";
 
 /**
@@ -57,13 +58,13 @@ function Offers({ t, i }: { t: Trace; i: number }) {
   if (list.length === 0) {
     const end = live.value && i === t.length - 1;
     return (
-      <p class="muted">
+      <Aside>
         {end
           ? "No action is enabled in this state."
           : t.alternatives.length === 0
             ? "This trace does not record alternative actions."
             : "No alternatives were recorded for this state."}
-      </p>
+      </Aside>
     );
   }
   const all = ordered(list);
@@ -72,7 +73,7 @@ function Offers({ t, i }: { t: Trace; i: number }) {
   const idle = all.filter((a) => !a.effect && !a.taken);
   return (
     <>
-      {sorted.length === 0 && <p class="muted">No other step changes the state.</p>}
+      {sorted.length === 0 && <Aside>No other step changes the state.</Aside>}
       <ol class="offers">
         {families(t, sorted).map((family) =>
           family.of.length === 1 ? (
@@ -87,7 +88,7 @@ function Offers({ t, i }: { t: Trace; i: number }) {
             <li key={family.name} class="family">
               <details>
                 <summary>
-                  {family.name} <span class="muted">{family.of.length} variants</span>
+                  {family.name} <Muted>{family.of.length} variants</Muted>
                 </summary>
                 <ol class="offers">
                   {family.of.map(({ a, n }) => (
@@ -188,8 +189,8 @@ function Effect({ a }: { a: Alternative }) {
       </span>
     );
   if (a.taken) return <b class="muted">taken</b>;
-  if (a.outside) return <span class="muted">leaves the bounds</span>;
-  return a.effect ? null : <span class="muted">no effect</span>;
+  if (a.outside) return <Muted>leaves the bounds</Muted>;
+  return a.effect ? null : <Muted>no effect</Muted>;
 }
 
 /** Takes an alternative action: keeps the run up to state `at`, and continues it interactively with action `a`. */
@@ -267,7 +268,7 @@ export function BranchStrip() {
           aria-pressed={b.join(".") === now}
           onClick={() => go({ path: b, step: undefined as never })}
         >
-          {k === 0 ? "main" : `branch ${k}`} <span class="muted">{count(Math.max(0, b.length - 1), "step")}</span>
+          {k === 0 ? "main" : `branch ${k}`} <Muted>{count(Math.max(0, b.length - 1), "step")}</Muted>
         </button>
       ))}
     </div>

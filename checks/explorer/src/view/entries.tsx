@@ -3,6 +3,7 @@
 import { count, outcome, sentence } from "../core/words.ts";
 import type * as api from "./api.ts";
 import { VerdictMark } from "./glyph.tsx";
+import { Muted } from "./muted.tsx";
 import { visit } from "./store.ts";
 
 /** One run. `named` adds its protocol and model, for a list whose heading does not have them. */
@@ -51,7 +52,7 @@ export function UntracedItem({ f }: { f: api.Untraced }) {
         small
       />
       <span class="what">
-        {f.protocol !== "" && <span class="muted">{f.protocol} </span>}
+        {f.protocol !== "" && <Muted>{f.protocol} </Muted>}
         <b>{f.model}</b> {f.text || f.property}
         {f.text !== "" && <span class="id">{f.property}</span>}
         <span class="says">{f.reason}</span>
@@ -94,10 +95,8 @@ export function ModelList({ models }: { models: api.ListedModel[] }) {
       {models.map((m) => (
         <li key={m.name}>
           <span>
-            <span class="muted">{m.protocol}</span> <b>{m.model}</b>{" "}
-            <span class="muted">
-              {[m.kind === "exhaustive" ? "" : m.kind, m.scope].filter((x) => x !== "").join(" · ")}
-            </span>{" "}
+            <Muted>{m.protocol}</Muted> <b>{m.model}</b>{" "}
+            <Muted>{[m.kind === "exhaustive" ? "" : m.kind, m.scope].filter((x) => x !== "").join(" · ")}</Muted>{" "}
             {m.says}
           </span>
           <button aria-label={`explore ${m.name}`} onClick={() => visit("model", m.name)}>

@@ -5,6 +5,7 @@ import type { Trace } from "../core/itf.ts";
 import { at, same, show } from "../core/value.ts";
 import { changeLines, WIDTH } from "../core/variables.ts";
 import { laneVars } from "../core/adopt.ts";
+import { Muted } from "./muted.tsx";
 import { Changed, changedTitle, Modes, Variables } from "./state.tsx";
 import { asLanes, clear, go, hits, kept, pins, select, shownVars, step, view } from "./store.ts";
 
@@ -95,7 +96,7 @@ function Row({
       </th>
       {named && (
         <td>
-          {t.steps[k]?.label} <span class="muted">{t.steps[k]?.src}</span>
+          {t.steps[k]?.label} <Muted>{t.steps[k]?.src}</Muted>
         </td>
       )}
       {columns.map((path, column) => {

@@ -14,9 +14,10 @@ import {
   verdictStep,
 } from "../core/words.ts";
 import { isEnd } from "../core/culprits.ts";
-import { briefly, isGuessed } from "../core/places.ts";
+import { isGuessed, suspects } from "../core/places.ts";
 import { VerdictMark } from "./glyph.tsx";
 import { recorded } from "./historystore.ts";
+import { Aside, Muted } from "./muted.tsx";
 import { Renewed } from "./renewed.tsx";
 import { SearchBox } from "./searchbox.tsx";
 import { Menu } from "./menu.tsx";
@@ -90,7 +91,7 @@ function Title({ t }: { t: Trace }) {
     return (
       <h1>
         <span class="verdict tone-muted">EXPLORING</span> {t.check.model || view.value.id}{" "}
-        <span class="muted">{t.check.scope}</span>
+        <Muted>{t.check.scope}</Muted>
       </h1>
     );
   }
@@ -129,7 +130,7 @@ function Title({ t }: { t: Trace }) {
       )}
       {t.check.panic === undefined && (
         <p class="property">
-          <span class="muted">Expected:</span> {property}
+          <Muted>Expected:</Muted> {property}
         </p>
       )}
       {t.check.panic !== undefined && t.panicPlace !== undefined && (
@@ -163,9 +164,7 @@ function Sentence({ t }: { t: Trace }) {
     return (
       <div class="sentence">
         <Broken t={t} />
-        <p class="muted">
-          You can take any enabled action. The URL encodes the run: copy it to return here or to share it.
-        </p>
+        <Aside>You can take any enabled action. The URL encodes the run: copy it to return here or to share it.</Aside>
         <div class="facts">
           <Origin t={t} />
         </div>
@@ -225,18 +224,18 @@ function Sentence({ t }: { t: Trace }) {
             </Fact>
           ) : (
             <Fact name="Planted defect" kind="defect">
-              {sentence(c.says)} <span class="muted">({c.planted})</span>
+              {sentence(c.says)} <Muted>({c.planted})</Muted>
             </Fact>
           ))}
       </dl>
       <div class="facts">
-        <span class="muted">
+        <Muted>
           {sentence(origin(t))}
           {isEnd(t) && " Nothing more can happen after it."}
           {!open && at < t.length - 1 && <Linked t={t} text={` The verdict is reached at step ${at}.`} />}
           {c.expect === "violated" && c.unmet === undefined && " The check is meant to find this violation."}
           {point(t)}
-        </span>{" "}
+        </Muted>{" "}
         <Origin t={t} />
       </div>
     </div>
@@ -331,9 +330,7 @@ function Linked({ t, text }: { t: Trace; text: string }) {
 /** If the property gives no reason: the values that `trace/explain.rs` suspects. */
 function Guess({ t }: { t: Trace }) {
   if (because(t) !== "" || !isGuessed(t)) return null;
-  const values = t.evidence.map(
-    (e) => `${briefly(t, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`,
-  );
+  const values = suspects(t);
   return (
     <p class="reason guess">
       <b>A guess:</b> <Linked t={t} text={`${values.join("; ")}.`} />{" "}
@@ -345,9 +342,7 @@ function Guess({ t }: { t: Trace }) {
 function point(t: Trace) {
   const sure = t.risk.findIndex((r) => r >= 100);
   if (sure <= 0 || sure >= verdictStep(t)) return null;
-  return (
-    <span class="muted"> Point of no return: from step {sure} on, every sampled continuation has this outcome.</span>
-  );
+  return <Muted> Point of no return: from step {sure} on, every sampled continuation has this outcome.</Muted>;
 }
 
 /** Shows whether the run was replayed and matched the trace. It says "replayed" only after a successful replay. */

@@ -22,6 +22,7 @@ import {
   showTime,
   visible,
 } from "./historystore.ts";
+import { Aside, Muted } from "./muted.tsx";
 import { Link, ThemeButton } from "./navigation.tsx";
 import { Renewed } from "./renewed.tsx";
 import { copyLink, savePage } from "./share.tsx";
@@ -89,7 +90,7 @@ export function HistoryPage({ trace, history }: { trace: Trace; history: History
         {selected.value ? (
           <Details operation={selected.value} history={history} />
         ) : (
-          <p class="muted">Select a bar to see its operation.</p>
+          <Aside>Select a bar to see its operation.</Aside>
         )}
         {history.faults.length > 0 && <NemesisEvents history={history} />}
       </aside>
@@ -133,10 +134,10 @@ function Heading({ trace, history }: { trace: Trace; history: History }) {
         {isSpared ? `No violation was found for the key ${key.name}.` : (key?.finding?.summary ?? trace.description)}
       </p>
       {operations.value.length < total && (
-        <p class="muted">
+        <Aside>
           The trace keeps {count(operations.value.length, "operation")} of these {total.toLocaleString("en")}: those
           nearest to a finding, or to the end.
-        </p>
+        </Aside>
       )}
       <Notices />
       <Renewed />
@@ -187,9 +188,9 @@ function Contradiction({ finding }: { finding: Finding }) {
         </p>
       ))}
       {finding.state !== "" && (
-        <p class="muted">
+        <Aside>
           One order of the earlier responses ends in this state: <code>{finding.state}</code>
-        </p>
+        </Aside>
       )}
     </section>
   );
@@ -216,9 +217,7 @@ function Details({ operation, history }: { operation: TimedOperation; history: H
           </div>
         ))}
       </dl>
-      {operation.outcome === "unknown" && (
-        <p class="muted">It may take effect at any time after its invocation, or never.</p>
-      )}
+      {operation.outcome === "unknown" && <Aside>It may take effect at any time after its invocation, or never.</Aside>}
     </section>
   );
 }
@@ -234,11 +233,11 @@ function NemesisEvents({ history }: { history: History }) {
       </h2>
       {events.slice(0, MAX_LISTED_EVENTS).map(({ time, name, value }, index) => (
         <p key={index}>
-          <span class="muted">{formatTime(time, history.unit)}</span> {name} <code>{value}</code>
+          <Muted>{formatTime(time, history.unit)}</Muted> {name} <code>{value}</code>
         </p>
       ))}
       {events.length > MAX_LISTED_EVENTS && (
-        <p class="muted">Zoom in to see {count(events.length - MAX_LISTED_EVENTS, "more event")}.</p>
+        <Aside>Zoom in to see {count(events.length - MAX_LISTED_EVENTS, "more event")}.</Aside>
       )}
     </section>
   );

@@ -2,6 +2,7 @@
 
 import type { Incident, Trace } from "../core/itf.ts";
 import { count } from "../core/words.ts";
+import { Muted } from "./muted.tsx";
 import { select, step } from "./store.ts";
 
 const seconds = (ns: number): string => `${Number((ns / 1e9).toFixed(3))}\u00a0s`;
@@ -21,10 +22,7 @@ export function Incidents({ t }: { t: Trace }) {
   const row = ({ label, from, to }: Incident, index: number) => (
     <button type="button" key={index} onClick={() => jump(from)}>
       <span>
-        {label}{" "}
-        <span class="muted">
-          {to === undefined ? `from ${seconds(from)} on` : `${seconds(from)} to ${seconds(to)}`}
-        </span>
+        {label} <Muted>{to === undefined ? `from ${seconds(from)} on` : `${seconds(from)} to ${seconds(to)}`}</Muted>
       </span>
       <span class="track">
         <span class="lasting" style={{ left: share(from), width: share((to ?? end) - from) }} />
@@ -36,8 +34,7 @@ export function Incidents({ t }: { t: Trace }) {
   return (
     <details class="incidents" open>
       <summary>
-        <b>{count(t.incidents.length, "fault")}</b> in {seconds(end)}{" "}
-        <span class="muted">(the line is the selected step)</span>
+        <b>{count(t.incidents.length, "fault")}</b> in {seconds(end)} <Muted>(the line is the selected step)</Muted>
       </summary>
       <div>{t.incidents.toSorted((a, b) => a.from - b.from).map(row)}</div>
     </details>

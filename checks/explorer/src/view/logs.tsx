@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import type { Trace } from "../core/itf.ts";
 import { groupRepeats, repeats } from "../core/logs.ts";
+import { Muted } from "./muted.tsx";
 import { FileLink } from "./source.tsx";
 
 const TONES = new Map([
@@ -52,7 +53,7 @@ interface EntryProps {
 export function Entry({ t, place = "", isOpen = false, below, children }: EntryProps) {
   const text = (
     <>
-      {children} <span class="muted">{place}</span>
+      {children} <Muted>{place}</Muted>
     </>
   );
   const excerpt = t.excerpts.get(place);

@@ -18,6 +18,7 @@ import { Incidents } from "./incidents.tsx";
 import { listen } from "./keys.ts";
 import { Legend } from "./legend.tsx";
 import { compareWithList, follow, overview, runs } from "./library.ts";
+import { Aside } from "./muted.tsx";
 import { Navigation } from "./navigation.tsx";
 import { Panels } from "./panels.tsx";
 import { Problem, RunsPage, Welcome } from "./runs.tsx";
@@ -76,7 +77,7 @@ function Page() {
         <Welcome />
       ) : (
         <main class="runs">
-          <p class="muted">Loading …</p>
+          <Aside>Loading …</Aside>
         </main>
       )
     ) : (

@@ -1,6 +1,6 @@
 // The matrix of the home page: each kind of evidence for each protocol, with its stored results and its command.
 
-import { countedChecks, figures, measurementsOf, workload } from "../core/matrix.ts";
+import { countedChecks, figures, fileOf, measurementsOf, workload } from "../core/matrix.ts";
 import { type Cell, groupBy, type Overview } from "../core/overview.ts";
 import { Link } from "./navigation.tsx";
 import { Prose, Tally } from "./status.tsx";
@@ -41,6 +41,14 @@ export function Matrix({ overview }: { overview: Overview }) {
 
 /** The command stands outside the link, so that it can be selected and copied. */
 function Contents({ overview, cell }: { overview: Overview; cell: Cell }) {
+  if (fileOf(cell) !== undefined) {
+    return (
+      <Link class="cell" page="source" id={cell.protocol} settings={{ other: cell.stage }}>
+        <Prose text={cell.text} />
+      </Link>
+    );
+  }
+
   const measurements = measurementsOf(overview, cell);
   const checks = countedChecks(overview, cell);
 

@@ -20,6 +20,7 @@ import { Effects } from "./effects.tsx";
 import { Logs } from "./logs.tsx";
 import { Elsewhere } from "./elsewhere.tsx";
 import { canReplay, hasModel, needsCommand, needsModel } from "./model.tsx";
+import { Aside, Muted } from "./muted.tsx";
 import { hasBothSides } from "./refinement.tsx";
 import { everyProperty } from "./scene.ts";
 import { PropertyId } from "./source.tsx";
@@ -103,8 +104,8 @@ function Moment({ t, i }: { t: Trace; i: number }) {
   return (
     <p class="moment">
       {stepWords(t, i)}
-      {s.time !== undefined && <span class="muted"> at {duration(s.time)}</span>}
-      {s.src !== undefined && !t.excerpts.has(s.src) && <span class="muted"> ({s.src})</span>}
+      {s.time !== undefined && <Muted> at {duration(s.time)}</Muted>}
+      {s.src !== undefined && !t.excerpts.has(s.src) && <Muted> ({s.src})</Muted>}
     </p>
   );
 }
@@ -185,19 +186,19 @@ function Causes({ t, i, end }: { t: Trace; i: number; end: number }) {
     .filter((k) => k > 0 && k !== got?.sent && t.steps[k]?.kind !== "omitted")
     .reverse();
   const necessary = t.steps[i]?.necessary;
-  if (i === 0) return <p class="muted">The run begins here.</p>;
+  if (i === 0) return <Aside>The run begins here.</Aside>;
   if (t.check.engine === "quorate oracle" && i === end)
     return <p>No allowed order of the steps gets further than this one.</p>;
   if (t.foreign)
     return (
-      <p class="muted">
+      <Aside>
         The trace names no causes.{" "}
         {direct[0] !== undefined && (
           <>
             Previous step on this lane: <Step i={direct[0]} />.
           </>
         )}
-      </p>
+      </Aside>
     );
   return (
     <>
@@ -215,9 +216,7 @@ function Causes({ t, i, end }: { t: Trace; i: number; end: number }) {
           ))}
         </ol>
       )}
-      {!got && direct.length === 0 && (
-        <p class="muted">No message or earlier step of the same actor leads to this one.</p>
-      )}
+      {!got && direct.length === 0 && <Aside>No message or earlier step of the same actor leads to this one.</Aside>}
       {necessary !== undefined && i <= end && (
         <p>
           {necessary
@@ -225,7 +224,7 @@ function Causes({ t, i, end }: { t: Trace; i: number; end: number }) {
             : `Step ${end} also happens without step ${i}.`}
         </p>
       )}
-      {i > end && <p class="muted">The verdict was reached earlier, at step {end}.</p>}
+      {i > end && <Aside>The verdict was reached earlier, at step {end}.</Aside>}
     </>
   );
 }

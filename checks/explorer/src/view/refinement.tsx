@@ -5,6 +5,7 @@ import { unexplained, type Trace } from "../core/itf.ts";
 import { modelPart } from "../core/search.ts";
 import { at, show, type Value } from "../core/value.ts";
 import { modelAction, sentence, splitActions } from "../core/words.ts";
+import { Aside } from "./muted.tsx";
 import { Difference, Whole } from "./tree.tsx";
 
 /** Whether a trace has the states of both the code and its model. */
@@ -64,7 +65,7 @@ function Mismatch({ t, i }: { t: Trace; i: number }) {
       </p>
       {change !== null && (
         <>
-          <p class="muted">The model's state is struck through, and the state that the code maps to is bold.</p>
+          <Aside>The model's state is struck through, and the state that the code maps to is bold.</Aside>
           <Difference change={change} />
         </>
       )}

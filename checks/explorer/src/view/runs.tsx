@@ -9,6 +9,7 @@ import * as api from "./api.ts";
 import { ModelList, RunItem, UntracedItem } from "./entries.tsx";
 import { failed, overview, runs } from "./library.ts";
 import { checkCommand } from "../core/overview.ts";
+import { Aside, Muted } from "./muted.tsx";
 import { Renewed } from "./renewed.tsx";
 import { go, openFile, view } from "./store.ts";
 
@@ -95,7 +96,7 @@ export function RunsPage() {
   if (list === null)
     return (
       <main class="runs">
-        {failed.value === "" ? <p class="muted">Reading the traces …</p> : <p class="tone-violated">{failed.value}</p>}
+        {failed.value === "" ? <Aside>Reading the traces …</Aside> : <p class="tone-violated">{failed.value}</p>}
       </main>
     );
   const found = ranked(list.runs, q, (r) => ({
@@ -136,7 +137,7 @@ export function RunsPage() {
         </div>
       </div>
       <p class="sum">
-        {summary(list)} <span class="muted">{list.folder}</span>
+        {summary(list)} <Muted>{list.folder}</Muted>
       </p>
       {list.problem && <p class="tone-violated">{list.problem}</p>}
       {!isEmpty && <Filters all={[...list.runs, ...failures]} found={[...found, ...failures]} />}
@@ -145,7 +146,7 @@ export function RunsPage() {
       {odd.length + untraced.length > 0 && (
         <section class="unexpected">
           <h2>
-            Unexpected <span class="muted">{odd.length + untraced.length}</span>
+            Unexpected <Muted>{odd.length + untraced.length}</Muted>
           </h2>
           <RunList runs={odd} named />
           <ul>
@@ -155,7 +156,7 @@ export function RunsPage() {
           </ul>
         </section>
       )}
-      {!isEmpty && chosen.length + untraced.length === 0 && <p class="muted">No run matches.</p>}
+      {!isEmpty && chosen.length + untraced.length === 0 && <Aside>No run matches.</Aside>}
       {q === "" ? <Groups runs={rest} models={models} /> : <Matches runs={rest} models={models} />}
       {list.skipped?.length ? (
         <Fold id="skipped" title={`${count(list.skipped.length, "JSON file")} skipped`}>
@@ -192,12 +193,12 @@ function Filters({ all, found }: { all: Entry[]; found: Entry[] }) {
       disabled={n === 0 && view.value[key] !== value}
       onClick={() => go({ [key]: view.value[key] === value ? undefined : value }, "scrub")}
     >
-      {text} <span class="muted">{n}</span>
+      {text} <Muted>{n}</Muted>
     </button>
   );
   const row = (title: string, tabs: ComponentChildren) => (
     <div role="group" aria-label={title}>
-      <span class="muted">{title}</span>
+      <Muted>{title}</Muted>
       <div class="tabs">{tabs}</div>
     </div>
   );
@@ -287,7 +288,7 @@ function Groups({ runs, models }: Listed) {
     return (
       <section key={value}>
         <h2>
-          {facet.name(value)} <span class="muted">{own.length || ""}</span>
+          {facet.name(value)} <Muted>{own.length || ""}</Muted>
         </h2>
         {facet.key === "result" && <p class="muted about">{RESULTS[value]?.[2]}</p>}
         {[...new Set(own.map(key))].sort().map((id) => (
@@ -303,11 +304,7 @@ function Groups({ runs, models }: Listed) {
         {others.length > 0 && (
           <Fold
             id={`${facet.key} ${value}`}
-            title={
-              <span class="muted">
-                {count(others.length, own.length > 0 ? "other scope" : "scope")} to step through
-              </span>
-            }
+            title={<Muted>{count(others.length, own.length > 0 ? "other scope" : "scope")} to step through</Muted>}
           >
             <ModelList models={others} />
           </Fold>
@@ -337,7 +334,7 @@ function Model({ id, runs, models, open, named }: Listed & { id: string; open: b
     <Fold id={id} title={title} open={open}>
       <RunList runs={kinds.flatMap(({ own }) => own)} named={false} />
       {models.length > 0 && (
-        <Fold id={`${id} models`} title={<span class="muted">{count(models.length, "scope")} to step through</span>}>
+        <Fold id={`${id} models`} title={<Muted>{count(models.length, "scope")} to step through</Muted>}>
           <ModelList models={models} />
         </Fold>
       )}
@@ -352,7 +349,7 @@ function Empty({ folder }: { folder: string }) {
         No traces in <code>{folder}</code> yet. A check writes one for every counterexample and every witness:
       </p>
       {overview.value !== null && <pre>{checkCommand(overview.value, "quick")}</pre>}
-      <p class="muted">This page shows them as they appear.</p>
+      <Aside>This page shows them as they appear.</Aside>
     </section>
   );
 }

@@ -2,6 +2,7 @@
 
 import { useEffect, useRef } from "preact/hooks";
 import { keys } from "./keys.ts";
+import { Aside } from "./muted.tsx";
 import { sheet } from "./store.ts";
 
 export function Sheet() {
@@ -24,10 +25,10 @@ export function Sheet() {
           </div>
         ))}
       </dl>
-      <p class="muted">
+      <Aside>
         Click selects a step; Shift-click a second one to ask whether one is a cause of the other. Search accepts words,
         actor:, kind:, changed:, fails:, values (servers.s1.epoch &gt; 2), “A before B”, “A without B after”.
-      </p>
+      </Aside>
       <button onClick={() => (sheet.value = false)}>close</button>
     </dialog>
   );

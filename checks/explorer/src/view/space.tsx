@@ -7,6 +7,7 @@ import { modelPart } from "../core/search.ts";
 import { buildSpace, runTo, stateForKey, type Graph, type SpaceState, type Transition } from "../core/space.ts";
 import { count, offerWords, sentence } from "../core/words.ts";
 import * as api from "./api.ts";
+import { Aside, Muted } from "./muted.tsx";
 import { Link } from "./navigation.tsx";
 import { useRequest } from "./request.ts";
 import { SpaceMap } from "./spacemap.tsx";
@@ -34,10 +35,10 @@ export function SpacePage() {
   return (
     <main class="space">
       <h1>
-        State space of {check?.model ?? model} <span class="muted">{check?.scope}</span>
+        State space of {check?.model ?? model} <Muted>{check?.scope}</Muted>
       </h1>
       {loaded === null ? (
-        <p class="muted">Searching the first {count(MAX_STATES, "state")} …</p>
+        <Aside>Searching the first {count(MAX_STATES, "state")} …</Aside>
       ) : (
         <Explored graph={loaded[0]} initial={loaded[1]} />
       )}
@@ -84,7 +85,7 @@ function Explored({ graph, initial }: { graph: Graph; initial: Trace }) {
         <SpaceMap space={space} selected={selected} select={select} labelOf={labelOf} />
         <aside class="neighbours" aria-label="the selected state">
           <h2 aria-live="polite">
-            State {selected.index} <span class="muted">at depth {selected.depth}</span>
+            State {selected.index} <Muted>at depth {selected.depth}</Muted>
           </h2>
           {selected.breaks.length > 0 && <p class="tone-violated">✗ violates {selected.breaks.join(", ")}</p>}
           <Link page="model" id={model} settings={{ path: tokensTo(selected) }}>
@@ -93,9 +94,9 @@ function Explored({ graph, initial }: { graph: Graph; initial: Trace }) {
 
           <Transitions title="Reached by" end="from" list={selected.incoming} labelOf={labelOf} />
           <Transitions title="Leads to" end="to" list={selected.outgoing} labelOf={labelOf} />
-          {selected.isTerminal && <p class="muted">No action changes this state.</p>}
+          {selected.isTerminal && <Aside>No action changes this state.</Aside>}
           {graph.cut && !selected.isTerminal && selected.depth >= graph.levels.length - 2 && (
-            <p class="muted">Steps to states beyond the map are not listed.</p>
+            <Aside>Steps to states beyond the map are not listed.</Aside>
           )}
           <Variables model={model} state={selected} />
         </aside>

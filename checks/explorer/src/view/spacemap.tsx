@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { breakLines } from "../core/captions.ts";
 import { runTo, type Space, type SpaceState, type Transition } from "../core/space.ts";
 import { LegendItem } from "./legend.tsx";
+import { Muted } from "./muted.tsx";
 import { LABEL_LINE, textWidth } from "./scene.ts";
 
 /** Sizes in pixels. Zooming in ends when columns and rows have their full size. */
@@ -131,9 +132,9 @@ export function SpaceMap({ space, selected, select, labelOf }: Props) {
         </button>
         <button onClick={() => zoomBy(0)}>fit</button>
         <button onClick={() => zoomBy(Infinity)}>full size</button>
-        <span class="muted">
+        <Muted>
           Click a state, or drag. <kbd>←↑↓→</kbd> move, <kbd>e</kbd> next violation, <kbd>Enter</kbd> open its run
-        </span>
+        </Muted>
       </div>
 
       <svg

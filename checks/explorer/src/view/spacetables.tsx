@@ -3,6 +3,7 @@
 import type { Graph, Space } from "../core/space.ts";
 import { count } from "../core/words.ts";
 import { memo } from "./memo.ts";
+import { Muted } from "./muted.tsx";
 import { PropertyId } from "./source.tsx";
 
 interface Props {
@@ -86,7 +87,7 @@ function Properties({ graph, space, check }: Props) {
   const finding = (id: string, kind: string) => {
     const violations = space.states.filter((state) => state.breaks.includes(id)).length;
     if (violations > 0) return <span class="tone-violated">✗ fails in {count(violations, "state")}</span>;
-    return kind === "always" || kind === "always step" ? "no violation" : <span class="muted">not evaluated</span>;
+    return kind === "always" || kind === "always step" ? "no violation" : <Muted>not evaluated</Muted>;
   };
 
   return (

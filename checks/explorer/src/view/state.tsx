@@ -5,6 +5,7 @@ import { effects, type MessageChange } from "../core/effects.ts";
 import type { Trace } from "../core/itf.ts";
 import { modelPart } from "../core/search.ts";
 import { splitPath } from "../core/value.ts";
+import { Aside, Muted } from "./muted.tsx";
 import { hasBothSides, ModelSide } from "./refinement.tsx";
 import { clear, constantVars, go, hiddenVars, shownVars, view } from "./store.ts";
 import { Difference, Text, Whole } from "./tree.tsx";
@@ -133,7 +134,7 @@ function Changes({ t, from, to }: { t: Trace; from: number; to: number }) {
 
   return (
     <div class="diff">
-      {state === null ? <p class="muted">{unchanged}</p> : <Difference change={state} />}
+      {state === null ? <Aside>{unchanged}</Aside> : <Difference change={state} />}
       {messages.length > 0 && <Messages changes={messages} />}
       {bookkeeping !== null && (
         <details class="bookkeeping" open={bookkeeping.under.some(isEvidence)}>
@@ -150,7 +151,7 @@ function Messages({ changes }: { changes: MessageChange[] }) {
     <ul class="tree message-changes" aria-label="messages in flight">
       {changes.map(({ isSent, route, message }, k) => (
         <li key={k} class="leaf">
-          <span class="muted">{isSent ? "sent" : "no longer in flight"}</span> {route}{" "}
+          <Muted>{isSent ? "sent" : "no longer in flight"}</Muted> {route}{" "}
           <span class="values">
             <Text value={message} limit={100} />
           </span>

@@ -6,6 +6,7 @@ import type { Trace } from "../core/itf.ts";
 import { layout } from "../core/layout.ts";
 import { widthForLabels } from "../core/labels.ts";
 import { BarLabels, Events, Hatch, Lanes, LoopArrow, Messages } from "./drawing.tsx";
+import { Aside } from "./muted.tsx";
 import { StepText } from "./steptext.tsx";
 import { band, rooms, type Scene } from "./scene.ts";
 
@@ -70,7 +71,7 @@ export function Still({ t, shared, own, letter }: Props) {
           </text>
         ))}
       </svg>
-      {left > 0 && <p class="muted">{`and ${left} more steps`}</p>}
+      {left > 0 && <Aside>{`and ${left} more steps`}</Aside>}
     </div>
   );
 }

@@ -18,6 +18,7 @@ import {
 } from "../core/overview.ts";
 import { count, sentence } from "../core/words.ts";
 import { overview } from "./library.ts";
+import { Muted } from "./muted.tsx";
 import { Link, TraceLink } from "./navigation.tsx";
 import { PropertyId } from "./source.tsx";
 import { Prose, StatusMark, Tally } from "./status.tsx";
@@ -209,8 +210,7 @@ function Verdicts({ subject, claims }: { subject: Subject; claims: Claim[] }) {
 
 function ScopeNames({ claims, searched }: { claims: Claim[]; searched: number }) {
   const hasTraces = claims.some(({ property }) => property.result?.trace);
-  if (claims.length === searched && searched > 1 && !hasTraces)
-    return <span class="muted">in the {searched} scopes that ran</span>;
+  if (claims.length === searched && searched > 1 && !hasTraces) return <Muted>in the {searched} scopes that ran</Muted>;
 
   const names = claims.map(({ check, property }, index) => (
     <span key={check.name}>
@@ -218,7 +218,7 @@ function ScopeNames({ claims, searched }: { claims: Claim[]; searched: number })
       <TraceLink file={property.result?.trace}>{scopeName(check)}</TraceLink>
     </span>
   ));
-  if (claims.length <= FEW) return <span class="muted">in {names}</span>;
+  if (claims.length <= FEW) return <Muted>in {names}</Muted>;
 
   return (
     <details class="inline">

@@ -18,6 +18,7 @@ import {
   visible,
 } from "./historystore.ts";
 import { px } from "./memo.ts";
+import { Aside } from "./muted.tsx";
 
 /** An upper bound for the width of a Latin letter in a label. */
 const LETTER_PX = 7.3;
@@ -103,7 +104,7 @@ export function Timeline({ history }: { history: History }) {
         {rows.map((bars, index) => (
           <Row key={index} name={bars[0]?.process ?? ""} bars={bars} />
         ))}
-        {rows.length === 0 && <p class="muted">The trace has no operation at this time.</p>}
+        {rows.length === 0 && <Aside>The trace has no operation at this time.</Aside>}
       </div>
     </section>
   );

@@ -20,6 +20,7 @@ import { count, sentence } from "../core/words.ts";
 import { OneCell } from "./cell.tsx";
 import { failed, overview, runs } from "./library.ts";
 import { Matrix } from "./matrix.tsx";
+import { Muted } from "./muted.tsx";
 import { Link, TraceLink } from "./navigation.tsx";
 import { Prose, StatusMark, Tally } from "./status.tsx";
 import { view } from "./store.ts";
@@ -148,14 +149,19 @@ function Unexpected({ checks }: { checks: CheckRecord[] }) {
 }
 
 function AllProtocols() {
+  // A cell may select checks of another protocol, so a total beside the cells could be smaller than one of them.
+  const hasCells = (name: string) => overview.value?.matrix?.some((cell) => cell.protocol === name);
+
   return (
     <>
       <div class="tiles">
         {protocols.value.map(({ name, says, subjects, checks }) => (
           <Link key={name} class="tile" page="verified" id={name}>
             <b>{name} ›</b>
-            <span class="muted">{says && sentence(says)}</span>
-            <Tally checks={checks} isPartial={subjects.some((subject) => subject.checks.length === 0)} />
+            <Muted>{says && sentence(says)}</Muted>
+            {!hasCells(name) && (
+              <Tally checks={checks} isPartial={subjects.some((subject) => subject.checks.length === 0)} />
+            )}
           </Link>
         ))}
       </div>
@@ -199,7 +205,7 @@ function OneProtocol({ protocol }: { protocol: Protocol }) {
             {subjects.map((subject) => (
               <span key={subjectKey(subject)}>
                 <SubjectLink protocol={protocol} subject={subject} />{" "}
-                {!subject.checks.some(hasRun) && <span class="muted">not run</span>}
+                {!subject.checks.some(hasRun) && <Muted>not run</Muted>}
               </span>
             ))}
           </div>

@@ -36,6 +36,11 @@ test("the matrix is on the first screen, and words each kind of result", { skip 
     assert.equal(await words(cell(page, "benchmark")), "one lock: 123K hand-overs/s, p50 7.94 µs, p99 1.25 ms");
 
     assert.equal(await page.locator(".evidence .tone-ok").count(), 1, "only the complete search is green");
+    assert.equal(
+      await page.locator(".tile", { hasText: "Locks and" }).locator(".tally").count(),
+      0,
+      "a protocol with cells has no second count",
+    );
     const { y, height } = await page.locator(".evidence").boundingBox();
     assert.ok(y + height < 768);
     assert.doesNotMatch(await page.locator("main").textContent(), /production code/i);
@@ -70,8 +75,16 @@ test("the other cells open interleavings, a benchmark's source, or the command t
 
     await page.goBack();
     await cell(page, "benchmark").click();
-    await page.getByRole("link", { name: "benches/benches/lock.rs:2" }).click();
+    await page.getByRole("link", { name: "benches/benches/lock/main.rs:2" }).click();
     await page.waitForSelector(".source mark");
+  });
+});
+
+test("the row of code opens the file that it names", { skip }, async () => {
+  await on(server.url, async (page, seen) => {
+    await page.getByRole("link", { name: "impl/core/src/lock/client/recipe.rs" }).click();
+    await page.waitForSelector(".source mark");
+    assert.ok(seen.requests.some((url) => url.endsWith("/api/source/lock/code")));
   });
 });
 
@@ -99,7 +112,7 @@ test("a run whose model the program lacks names the program that wrote it, befor
 test("the page in the checkout opens a counterexample of each protocol without a server", { skip }, async () => {
   await on(new URL("../../../../docs/counterexamples.html", import.meta.url).href, async (page, seen) => {
     const index = page.url();
-    for (const [position, protocol] of ["paxos", "lock", "balance"].entries()) {
+    for (const [position, protocol] of ["lock", "balance", "paxos"].entries()) {
       await page.goto(index);
       await page.getByRole("link").nth(position).click();
       assert.ok((await page.locator(".crumbs").innerText()).startsWith(`${protocol} / `));

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fromJson, SCHEMA } from "../../src/core/itf.ts";
 import { parse, search } from "../../src/core/search.ts";
 import { load } from "./fixtures.ts";
 
@@ -27,6 +28,23 @@ test("queries support the temporal operators before and without", () => {
   assert.deepEqual(find("kind:Vote without kind:Restart after"), [17, 18]);
   assert.deepEqual(find("(crash or restart) before actor:p2"), [12, 15, 16]);
   assert.deepEqual(find("not actor:a2 kind:Vote"), [6, 17]);
+});
+
+test("all text that a step shows is found, also if it looks like a comparison", () => {
+  const steps = [
+    {},
+    { logs: [{ level: "WARN", text: 'elected term=7 name="a b" kind:vote' }] },
+    { logs: [{ level: "INFO", text: "elected term=70" }] },
+    { effects: [{ method: "persist", text: "Promise(3)" }], refines: "Grant(client 2)" },
+  ];
+  const states = [0, 0, 0, 1].map((round) => ({ node: { round, note: `${"x".repeat(80)} end${round}` } }));
+  const logged = fromJson({ states, harness: { schema: SCHEMA, actors: [], steps } });
+  const found = (query: string): number[] => search(logged, parse(query));
+
+  for (const query of ["term=7", "warn term=7", 'name="a b"', "kind:vote"]) assert.deepEqual(found(query), [1], query);
+  for (const query of ["persist", "Promise(3)", "grant", "round = 1", "end1"])
+    assert.deepEqual(found(query), [3], query);
+  assert.deepEqual(found("elected not term=7"), [2]);
 });
 
 test("malformed queries never throw", () => {

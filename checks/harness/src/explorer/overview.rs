@@ -49,7 +49,8 @@ fn checks(registry: &Registry, traces: &Path) -> Vec<LastRun> {
     checks
 }
 
-/// Responds with the Rust file that defines a property of a check, or a benchmark. A request cannot name a file itself.
+/// Responds with the Rust file that defines a property of a check or a benchmark, or that a cell of the matrix names.
+/// A request cannot name a file itself.
 pub(super) fn source(registry: &Registry, traces: &Path, check: &str, property: &str) -> HttpResponse {
     let place = place(registry, traces, check, property).unwrap_or_default();
     file_at(&place).unwrap_or_else(|| {
@@ -78,6 +79,10 @@ fn file_at(place: &str) -> Option<HttpResponse> {
 }
 
 fn place(registry: &Registry, traces: &Path, check: &str, property: &str) -> Option<String> {
+    if let Some(file) = registry.file_of_cell(check, property) {
+        return Some(format!("{file}:1"));
+    }
+
     if let Some(live) = drive::named(registry, check) {
         return live.claims().into_iter().find(|claim| claim.id == property).map(|claim| claim.place);
     }

@@ -70,29 +70,51 @@ impl Registry {
         protocols.iter().map(line).collect()
     }
 
-    /// Like [`Registry::count_by_protocol`], with the cells of the matrix below each protocol. A cell without a finished
-    /// check gives its command.
+    /// The lines of each protocol's cells in the matrix, or one line for a protocol without cells.
+    ///
+    /// A protocol with cells has no total, because a cell may select checks of another protocol. Its last line counts
+    /// the checks that are in none of its cells.
     pub(crate) fn count_by_cell(&self, finished: &[(Identity, Outcome)]) -> Vec<String> {
         let finished = self.with_checks(finished);
         let protocols = self.protocols_of(&finished, &[]);
-        let label = |cell: &Cell| format!("  {}", cell.stage);
-        let labels = Vec::from_iter(self.matrix.iter().map(label));
+        let labels = Vec::from_iter(self.matrix.iter().map(|cell| indented(&cell.stage)));
         let width = widest(labels.iter().map(String::as_str).chain(protocols.iter().copied()));
 
         let mut lines = Vec::new();
         for protocol in protocols {
-            lines.push(count(&finished, &|check| self.is_about(check, protocol)).line(protocol, width));
+            let cells = Vec::from_iter(self.matrix.iter().filter(|cell| cell.protocol == protocol));
+            let is_in_cell = |check: &Check| cells.iter().any(|cell| cell.selects(&check.identity));
+            let others = count(&finished, &|check| self.is_about(check, protocol) && !is_in_cell(check));
+            if cells.is_empty() {
+                lines.push(others.line(protocol, width));
+                continue;
+            }
 
-            for cell in self.matrix.iter().filter(|cell| cell.protocol == protocol) {
-                let counts = count(&finished, &|check| cell.selects(&check.identity));
-                lines.push(if counts.is_empty() {
-                    format!("  {:width$} {:>10} here: {}", label(cell), "not run", cell.text)
-                } else {
-                    counts.line(&label(cell), width)
-                });
+            lines.push(format!("  {protocol}"));
+            lines.extend(cells.iter().map(|cell| self.line_of(cell, &finished, width)));
+            if !others.is_empty() {
+                lines.push(others.line(&indented("other"), width));
             }
         }
         lines
+    }
+
+    /// The results of a cell. Without any, the line gives the cell's text.
+    fn line_of(&self, cell: &Cell, finished: &[Finished<'_>], width: usize) -> String {
+        let label = indented(&cell.stage);
+        let counts = count(finished, &|check| cell.selects(&check.identity));
+        if !counts.is_empty() {
+            return counts.line(&label, width);
+        }
+
+        let why = if cell.is_text_only() {
+            ""
+        } else if self.checks.iter().any(|check| cell.selects(&check.identity)) {
+            "not run here: "
+        } else {
+            "another program runs it: "
+        };
+        format!("  {label:width$}   {why}{}", cell.text)
     }
 
     fn with_checks<'a>(&'a self, finished: &'a [(Identity, Outcome)]) -> Vec<Finished<'a>> {
@@ -118,6 +140,10 @@ fn count(finished: &[Finished<'_>], is_counted: &dyn Fn(&Check) -> bool) -> Coun
         counts.add(check, outcome);
     }
     counts
+}
+
+fn indented(label: &str) -> String {
+    format!("  {label}")
 }
 
 fn widest<'a>(names: impl Iterator<Item = &'a str>) -> usize {

@@ -2,7 +2,7 @@
 
 use super::delegated::Delegated;
 use super::explore::test_command;
-use crate::caveats::ALSO_ASSUMES;
+use crate::caveats::{ALSO_ASSUMES, NOT_TRIED};
 use crate::escape::visible;
 use crate::plural::plural;
 use crate::registry::{Check, Identity, Outcome, Registry};
@@ -15,6 +15,8 @@ pub(super) struct Summary<'a> {
     matrix: Vec<String>,
     /// What was not evaluated, by its reason.
     unevaluated: BTreeMap<&'a str, BTreeSet<&'a str>>,
+    /// The checks that have not tried some faults or inputs, by their caveat. Other checks may have tried them.
+    untried: BTreeMap<&'a str, BTreeSet<String>>,
     /// The assumptions that the user did not state.
     assumed: BTreeSet<&'a str>,
     /// The checks above the tier that has run.
@@ -33,6 +35,7 @@ impl<'a> Summary<'a> {
         let mut summary = Summary {
             matrix: registry.count_by_cell(finished),
             unevaluated: BTreeMap::new(),
+            untried: BTreeMap::new(),
             assumed: BTreeSet::new(),
             larger: registry.checks().iter().filter(|check| check.tier() > super::tier()).collect(),
             delegated: registry.folds_delegated.then(|| Delegated::new(registry)),
@@ -43,14 +46,18 @@ impl<'a> Summary<'a> {
         for (own, outcome) in finished.iter().filter(|(own, _)| own.defect.is_none()) {
             for caveat in outcome.caveats() {
                 if !summary.delegated.as_mut().is_some_and(|delegated| delegated.add(own, caveat)) {
-                    summary.add_caveat(caveat);
+                    summary.add_caveat(own, caveat);
                 }
             }
         }
         summary
     }
 
-    fn add_caveat(&mut self, caveat: &'a str) {
+    fn add_caveat(&mut self, check: &Identity, caveat: &'a str) {
+        if caveat.starts_with(NOT_TRIED) {
+            self.untried.entry(caveat).or_default().insert(check.full_name());
+            return;
+        }
         if caveat.starts_with(ALSO_ASSUMES) {
             self.assumed.insert(caveat);
             return;
@@ -102,6 +109,9 @@ impl fmt::Display for Summary<'_> {
             } else {
                 open.push(format!("{}: {why}", Vec::from_iter(what).join(", ")));
             }
+        }
+        for (caveat, checks) in &self.untried {
+            open.push(format!("{}: {caveat}", Vec::from_iter(checks.iter().cloned()).join(", ")));
         }
         if self.delegated.is_none() && !self.larger.is_empty() {
             open.push(format!(

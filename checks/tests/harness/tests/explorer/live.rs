@@ -251,7 +251,9 @@ fn with_matrix(protocol: &str) -> Registry {
     registry.add(search("careful", false)).add(partial);
     registry.add(search("known", true).planted("careless").violated("L1", 6));
     registry.add(search("larger", false).in_tier(Tier::Full));
+    registry.matrix_cell(protocol, "code", "`src/lock.rs`", None);
     registry.matrix_cell(protocol, "model", "`cargo test model`", Some("careful::|known::"));
+    registry.matrix_cell(protocol, "large", "`cargo test large`", Some("larger::"));
     registry.matrix_cell(protocol, "loom", "`cargo test loom`", Some("::loom"));
     registry
 }
@@ -266,7 +268,9 @@ fn unfolded_summary_is_the_matrix_and_lists_all_that_is_left_out() {
     let text = Program::new().run("unfolded_summary", "");
     let words = Vec::from_iter(text.split_whitespace()).join(" ");
     for part in [
-        "model 2 checks 1 property holds in every state; 1 planted defect found loom not run here: `cargo test loom`",
+        "unfolded_summary code `src/lock.rs` model 2 checks 1 property holds in every state; 1 planted defect found",
+        "large not run here: `cargo test large` loom another program runs it: `cargo test loom` other 1 check",
+        "unfolded_summary/custom/partial",
         "L2: a search reaches it",
         "L1: too slow here",
         "1 check with larger bounds",

@@ -104,6 +104,15 @@ fn a_property_leads_to_the_line_that_defines_it() {
     }
 }
 
+#[test]
+fn a_cell_without_checks_serves_the_file_that_it_names() {
+    let mut registry = registry();
+    registry.matrix_cell("lock", "code", "the recipe, in `impl/core/src/lock/client/recipe.rs`", None);
+
+    let source = Folder::new().get(&registry, "/api/source/lock/code");
+    assert_eq!(source["file"], "impl/core/src/lock/client/recipe.rs");
+}
+
 /// The benches do not depend on the harness, so only this test ties their format to its reader.
 mod measured {
     include!("../../../../../benches/src/measured.rs");
@@ -131,17 +140,17 @@ fn a_benchmarks_figures_are_served_with_its_source_and_with_no_file_outside_the_
         measured.save(folder.0.path()).unwrap();
     };
 
-    store("benches/benches/balance.rs:1");
+    store("benches/benches/balance/main.rs:1");
     let mut served = folder.get(&registry(), "/api/overview")["measurements"].take();
     assert!(served[0]["written"].take().as_u64() > Some(0));
     let expected = json!({
         "name": "one pick", "unit": "picks", "says": "", "per_second": 2.5e7, "p50_ns": 40, "p99_ns": 90,
-        "place": "benches/benches/balance.rs:1", "written": null,
+        "place": "benches/benches/balance/main.rs:1", "written": null,
     });
     assert_eq!(served, json!([expected]));
     assert_eq!(
         folder.get(&registry(), "/api/source/one%20pick/benchmark")["file"],
-        "benches/benches/balance.rs"
+        "benches/benches/balance/main.rs"
     );
 
     store(&format!("{}:1", outside.display()));
