@@ -55,6 +55,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
     // The benches of the protocols build without the checker.
     ("benches", "impl/"),
+    ("benches/network", "benches impl/"),
     ("benches/engine", "benches checks/ impl/ model"),
     ("docs", "checks/ impl/ model"),
     ("ci", "ci/gate"),
