@@ -30,6 +30,8 @@ pub struct Config {
     /// Whether a checkpoint is decoded once, before it becomes the only copy of the state.
     pub(crate) verifies_checkpoints: bool,
     pub(crate) max_message_bytes: u32,
+    /// How long a node stays away from a peer to which another process has connected with its id.
+    pub(crate) displaced_backoff: Duration,
     pub(crate) cluster: String,
     pub(crate) versions: RangeInclusive<u32>,
     fixed: BTreeMap<String, String>,
@@ -58,6 +60,7 @@ impl Config {
             checkpoint_bytes: 8 << 20,
             verifies_checkpoints: true,
             max_message_bytes: 64 << 20,
+            displaced_backoff: Duration::from_secs(1),
             cluster: cluster.into(),
             versions: 1..=1,
             fixed: BTreeMap::new(),

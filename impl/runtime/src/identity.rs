@@ -3,6 +3,10 @@
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// The value of a fixed setting that a node must learn from its peers. Directories store this text.
+pub(crate) const UNKNOWN: &str = "unknown without the export";
 
 /// This type is stored, and sent in handshakes. Its encoding must not change.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -17,6 +21,17 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
+    /// This identity, with the values of `other` for the settings that are [`UNKNOWN`].
+    pub(crate) fn completed_by(&self, other: &Identity) -> Identity {
+        let mut completed = self.clone();
+        for (name, value) in completed.fixed.iter_mut().filter(|(_, value)| *value == UNKNOWN) {
+            if let Some(known) = other.fixed.get(name) {
+                value.clone_from(known);
+            }
+        }
+        completed
+    }
+
     /// Describes the first reason why this node cannot use the data of `other`.
     pub(crate) fn check_reads(&self, other: &Identity) -> Result<(), String> {
         for name in self.fixed.keys().chain(other.fixed.keys()) {
@@ -38,5 +53,35 @@ impl Identity {
             ));
         }
         Ok(())
+    }
+}
+
+/// A node's own identity. A handshake may complete it, and the next checkpoint then stores that.
+#[derive(Clone)]
+pub(crate) struct OwnIdentity(Arc<Mutex<Identity>>);
+
+impl OwnIdentity {
+    pub(crate) fn new(identity: Identity) -> OwnIdentity {
+        OwnIdentity(Arc::new(Mutex::new(identity)))
+    }
+
+    pub(crate) fn get(&self) -> Identity {
+        self.lock().clone()
+    }
+
+    /// Describes the first reason why `peer` belongs to another cluster. Otherwise learns the unknown settings from it.
+    pub(crate) fn admit(&self, peer: &Identity) -> Result<(), String> {
+        let mut own = self.lock();
+        let completed = own.completed_by(peer);
+        // During an upgrade, only the newer side knows that the versions are compatible.
+        if peer.check_reads(&completed).is_err() {
+            completed.check_reads(peer)?;
+        }
+        *own = completed;
+        Ok(())
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Identity> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

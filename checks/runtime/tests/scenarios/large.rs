@@ -8,6 +8,8 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
+const BYTE_TIME: Duration = Duration::from_nanos(2_500);
+
 /// A quarter of a second on a link.
 const COMMAND: usize = 100_000;
 
@@ -21,7 +23,7 @@ async fn cluster(builder: fn() -> ReplicaBuilder<Store>) -> (Vec<Replica<Store>>
     let mut replicas = Vec::new();
     let mut relays = Vec::new();
     for id in 0..3 {
-        let relay = Relay::start(address(id), address(10 + id), Duration::from_nanos(2_500)).await;
+        let relay = Relay::start(address(id), address(10 + id), BYTE_TIME).await;
         relays.push(relay);
         replicas.push(start(builder(), id, 0).await);
     }
@@ -103,5 +105,36 @@ fn a_snapshot_crosses_a_slow_link_once() {
         relays[id].take_bytes();
         wait_for_vote(&start(compacting(), id as u16, 1).await).await;
         assert_sent_once(&relays[id], 6);
+    });
+}
+
+#[test]
+fn a_catch_up_keeps_a_source_whose_answers_take_longer_than_its_timeout() {
+    run(|| async {
+        let start = |id, disk| Replica::<Store>::start(config(3, id, disk).listen(address(10 + id)));
+        let mut replicas = Vec::new();
+        let mut relays = Vec::new();
+        for id in 0..3 {
+            relays.push(Relay::start(address(id), address(10 + id), BYTE_TIME).await);
+            replicas.push(start(id, 0).await.unwrap());
+        }
+        for _ in 0..30 {
+            replicas[0].execute(put(COMMAND)).await.unwrap();
+        }
+
+        // After the first replacement, the commands lie in an earlier configuration.
+        let id = (replicas[0].status().await.unwrap().leader.unwrap() + 1) % 3;
+        let mut follower = replicas.remove(id.into());
+        for disk in [1, 2] {
+            follower.stop().await.unwrap();
+            relays[usize::from(id)].take_bytes();
+            let started = Instant::now();
+            follower = start(id, disk).await.unwrap();
+            wait_for_vote(&follower).await;
+            assert!(started.elapsed() < Duration::from_secs(11), "it took {:?}", started.elapsed());
+        }
+
+        // A second source has repeated the first message, of 1 MiB.
+        assert_sent_once(&relays[usize::from(id)], 35);
     });
 }

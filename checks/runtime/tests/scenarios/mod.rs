@@ -1,9 +1,12 @@
 //! Scripted runs of whole clusters in virtual time, in which minutes of waiting cost nothing.
 
+mod founding;
 mod large;
 mod relay;
 mod replacement;
 mod status;
+mod strangers;
+mod twins;
 mod upgrade;
 
 use quorate_runtime::{Config, Replica, ReplicaBuilder};
@@ -79,6 +82,14 @@ fn compacting() -> ReplicaBuilder<Store> {
 fn observed() -> ReplicaBuilder<Store> {
     Replica::builder().paxos(|paxos| {
         paxos.log.replicas = 3;
+        paxos.log.observers = 1;
+    })
+}
+
+/// One voter and an observer.
+fn observed_alone() -> ReplicaBuilder<Store> {
+    Replica::builder().paxos(|paxos| {
+        paxos.log.replicas = 1;
         paxos.log.observers = 1;
     })
 }

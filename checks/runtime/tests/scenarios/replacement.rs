@@ -1,14 +1,12 @@
 //! Lost disks, and the quorums with which they are replaced.
 
-use super::relay::Relay;
 use super::{
-    A_WHILE, Cluster, Store, address, assert_unavailable, compacting, config, observed, run, votes,
+    A_WHILE, Cluster, assert_unavailable, compacting, config, observed, observed_alone, run, votes,
     wait_for_vote, write,
 };
 use quorate_core::paxos::quorum::Quorums;
-use quorate_runtime::{ErrorKind, Replica};
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 #[test]
 fn each_disk_in_turn_is_lost_and_replaced() {
@@ -59,33 +57,6 @@ fn a_setting_turns_replacement_off() {
 }
 
 #[test]
-fn two_processes_with_one_id_neither_both_vote_nor_trade_the_vote() {
-    run(|| async {
-        let relay = Relay::start(address(2), address(10), Duration::ZERO).await;
-        let start = |disk| compacting().start(config(3, 2, disk).listen(address(10 + u16::from(disk))));
-        let mut twins = vec![start(0).await.unwrap()];
-        let cluster = Cluster::start(3, 2, compacting).await;
-        twins.push(start(1).await.unwrap());
-
-        // The address leads to each process in turn, for longer than a replacement takes.
-        let alternate = async |twins: &[Replica<Store>], voter: usize| {
-            for turn in 0..2 {
-                relay.redirect(address(10 + (voter as u16 + turn) % 2));
-                sleep(Duration::from_secs(4)).await;
-                write(&cluster.replicas[0]).await;
-            }
-            assert!(votes(&twins[voter]).await && !votes(&twins[1 - voter]).await);
-        };
-        alternate(&twins, 0).await;
-
-        twins[0].stop().await.unwrap();
-        wait_for_vote(&twins[1]).await;
-        twins[0] = start(0).await.unwrap();
-        alternate(&twins, 1).await;
-    });
-}
-
-#[test]
 fn empty_replicas_found_no_cluster_beside_a_member_with_data() {
     run(|| async {
         let mut cluster = Cluster::start(5, 5, compacting).await;
@@ -103,36 +74,9 @@ fn empty_replicas_found_no_cluster_beside_a_member_with_data() {
 }
 
 #[test]
-fn a_member_that_returns_to_a_second_cluster_stops_instead_of_mixing_two_logs() {
-    run(|| async {
-        let mut cluster = Cluster::start(5, 5, compacting).await;
-        cluster.stop(0..5).await;
-        for id in 1..5 {
-            cluster.restart(id, 1).await;
-        }
-        sleep(A_WHILE).await;
-        assert_eq!(write(&cluster.replicas[1]).await, 1);
-
-        cluster.restart(0, 0).await;
-        let error = timeout(A_WHILE, cluster.replicas[0].stopped()).await.unwrap().unwrap_err();
-        assert!(
-            error.kind() == ErrorKind::Mismatch && error.to_string().contains("another cluster"),
-            "{error}"
-        );
-        assert_eq!(write(&cluster.replicas[1]).await, 2);
-    });
-}
-
-#[test]
 fn a_sole_voter_that_lost_its_disk_serves_nothing_beside_its_observer() {
     run(|| async {
-        let builder = || {
-            Replica::builder().paxos(|paxos| {
-                paxos.log.replicas = 1;
-                paxos.log.observers = 1;
-            })
-        };
-        let mut cluster = Cluster::start(2, 2, builder).await;
+        let mut cluster = Cluster::start(2, 2, observed_alone).await;
         assert_eq!(write(&cluster.replicas[1]).await, 2);
         assert_unavailable(cluster.restart(0, 1).await).await;
     });
@@ -180,5 +124,51 @@ fn no_configuration_is_entered_that_could_not_elect_a_leader() {
         cluster.restart(absent, 0).await;
         wait_for_vote(&emptied).await;
         assert_eq!(write(&emptied).await, 3);
+    });
+}
+
+#[test]
+fn an_observer_that_misses_the_first_election_does_not_count_in_the_quorums() {
+    run(|| async {
+        // The voters hear it once, and it is gone before they have a leader.
+        let mut replicas = Vec::new();
+        for id in [3, 0, 1] {
+            replicas.push(observed().start(config(4, id, 0)).await.unwrap());
+        }
+        sleep(Duration::from_secs(1)).await;
+        replicas.push(observed().start(config(4, 2, 0)).await.unwrap());
+        sleep(Duration::from_millis(400)).await;
+        replicas[0].stop().await.unwrap();
+        sleep(Duration::from_secs(3)).await;
+        assert_eq!(write(&replicas[1]).await, 1);
+
+        let observer = observed().start(config(4, 3, 0)).await.unwrap();
+        sleep(Duration::from_secs(3)).await;
+        replicas[1].stop().await.unwrap();
+        assert_eq!(write(&observer).await, 2);
+    });
+}
+
+#[test]
+fn members_that_may_not_found_serve_nothing_on_unmounted_volumes() {
+    run(|| async {
+        let mut cluster = Cluster::start(3, 3, compacting).await;
+        cluster.builder = || compacting().may_found(false);
+        cluster.stop(0..3).await;
+        for id in 0..3 {
+            cluster.restart(id, 1).await;
+        }
+        sleep(A_WHILE).await;
+        let error = cluster.replicas[0].query("key".into()).await.unwrap_err().to_string();
+        assert!(error.contains("may only join a cluster that works"), "{error}");
+
+        // Two volumes return, and the third disk is replaced as usual.
+        cluster.restart(0, 0).await;
+        cluster.restart(1, 0).await;
+        wait_for_vote(&cluster.replicas[2]).await;
+        assert_eq!(write(&cluster.replicas[2]).await, 2);
+
+        let alone = (cluster.builder)().start(config(1, 0, 2)).await.unwrap_err();
+        assert!(alone.to_string().contains("`may_found` is off"), "{alone}");
     });
 }

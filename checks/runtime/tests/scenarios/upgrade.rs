@@ -236,7 +236,7 @@ fn empty_voters_found_no_cluster_beside_a_directory_of_format_1() {
 }
 
 #[test]
-fn an_old_cluster_with_an_observer_keeps_its_quorums() {
+fn the_upgrade_of_an_old_cluster_takes_its_observer_out_of_the_quorums() {
     run(|| async {
         let old = old_cluster(3, 1, |id| config(4, id, 0)).await;
         let mut new = Vec::new();
@@ -248,6 +248,8 @@ fn an_old_cluster_with_an_observer_keeps_its_quorums() {
         assert_eq!((write(&new[3]).await, format(3, 0)), (11, 2));
 
         new[0].stop().await.unwrap();
+        assert_eq!(write(&new[3]).await, 12);
+        new[1].stop().await.unwrap();
         assert_unavailable(&new[3]).await;
     });
 }

@@ -2,6 +2,9 @@
 //!
 //! An incarnation draws its name from 48 bits, and relies on getting one that no earlier incarnation had. A world cannot
 //! try so many, and a small range would repeat names. So the disk counts the starts, and that count answers the draw.
+//!
+//! A world has one node for each id. So a second process with the id [`TWINNED`] is a further node, the *twin*, which gets
+//! a copy of each message to that id. It is dormant until the world wipes its first disk.
 
 use quorate_core::paxos::member::{Member, Settings};
 use quorate_core::paxos::{self, Write::Admitted, Write::Known};
@@ -13,6 +16,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 type Inner = Service<List>;
+
+pub(super) const TWINNED: NodeId = NodeId(1);
+
+/// Each disk counts its starts in a range of its own.
+const STARTS_PER_NODE: u16 = 100;
+const STARTS_PER_DISK: u16 = 1_000;
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
+pub(super) struct Config {
+    pub(super) settings: Settings,
+    /// The node of the world that is a second process.
+    pub(super) twin: Option<NodeId>,
+}
 
 /// The commands so far. Outputs, answers and changes are the whole list, so each shows the state that it came from.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -61,13 +77,19 @@ impl Replicated for List {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Disk {
     starts: u16,
-    inner: <Inner as Machine>::Durable,
+    pub(super) inner: <Inner as Machine>::Durable,
 }
 
 impl Disk {
     /// The disk that a node gets after it has lost this many.
     pub(super) fn blank(node: NodeId, lost: u8) -> Disk {
-        Disk { starts: 1_000 * u16::from(lost), inner: paxos::Durable::blank(epoch(node, lost)).into() }
+        let starts = STARTS_PER_DISK * u16::from(lost) + STARTS_PER_NODE * node.0;
+        Disk { starts, inner: paxos::Durable::blank(epoch(node, lost)).into() }
+    }
+
+    /// Whether no process has started on it.
+    pub(super) fn is_blank(&self) -> bool {
+        self.starts.is_multiple_of(STARTS_PER_NODE)
     }
 
     /// A disk that has been admitted by the first disks of `N` nodes.
@@ -110,6 +132,8 @@ impl Environment for Fixed {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Replica {
     earlier_starts: u16,
+    node: NodeId,
+    twin: Option<NodeId>,
     inner: Inner,
 }
 
@@ -117,10 +141,27 @@ impl Replica {
     pub(super) fn member(&self) -> &Member<replica_service::State<List>> {
         &self.inner.log
     }
+
+    pub(super) fn is_dormant(&self) -> bool {
+        self.twin == Some(self.node) && self.earlier_starts < STARTS_PER_DISK
+    }
+
+    /// The nodes of the world that get a message to the member `to`.
+    fn receivers(&self, to: NodeId) -> Vec<NodeId> {
+        match self.twin.filter(|_| to == TWINNED) {
+            None => vec![to],
+            Some(twin) if [TWINNED, twin].contains(&self.node) => vec![self.node],
+            Some(twin) => vec![TWINNED, twin],
+        }
+    }
+}
+
+fn member_id(node: NodeId, twin: Option<NodeId>) -> NodeId {
+    if twin == Some(node) { TWINNED } else { node }
 }
 
 impl Machine for Replica {
-    type Config = Settings;
+    type Config = Config;
     type Message = <Inner as Machine>::Message;
     type Write = Write;
     type Durable = Disk;
@@ -129,17 +170,22 @@ impl Machine for Replica {
     type Notice = <Inner as Machine>::Notice;
     type TimerKind = <Inner as Machine>::TimerKind;
 
-    fn recover(settings: &Settings, id: NodeId, disk: &Disk) -> Replica {
-        Replica { earlier_starts: disk.starts, inner: Service::recover(settings, id, &disk.inner) }
+    fn recover(Config { settings, twin }: &Config, node: NodeId, disk: &Disk) -> Replica {
+        let inner = Service::recover(settings, member_id(node, *twin), &disk.inner);
+        Replica { earlier_starts: disk.starts, node, twin: *twin, inner }
     }
 
     fn handle(&mut self, input: Input<Replica>, effects: &mut Effects<Replica>) {
+        if self.is_dormant() {
+            return;
+        }
+
         let input = match input {
             Input::Start => {
                 effects.persist(Write::Start);
                 Input::Start
             }
-            Input::Message { from, message } => Input::Message { from, message },
+            Input::Message { from, message } => Input::Message { from: member_id(from, self.twin), message },
             Input::Timer(kind) => Input::Timer(kind),
             Input::Request { id, request } => Input::Request { id, request },
         };
@@ -150,7 +196,12 @@ impl Machine for Replica {
 
         for effect in inner_effects.drain() {
             effects.push(match effect {
-                Effect::Send { to, message } => Effect::Send { to, message },
+                Effect::Send { to, message } => {
+                    for to in self.receivers(to) {
+                        effects.push(Effect::Send { to, message: message.clone() });
+                    }
+                    continue;
+                }
                 Effect::Persist(write) => Effect::Persist(Write::Inner(write)),
                 Effect::Barrier => Effect::Barrier,
                 Effect::Reply { id, response } => Effect::Reply { id, response },

@@ -2,9 +2,10 @@
 //!
 //! Each request has a command of its own, and is a client of its own in the model. The mapping reads no slot and no
 //! session. A command is ordered when a list first contains it, so a command that is executed twice is ordered twice,
-//! which the model refuses.
+//! which the model refuses. Once a majority of the disks is lost, nothing is promised about the data, so every reply counts
+//! as lost.
 
-use super::machine::Replica;
+use super::machine::{Disk, Replica};
 use quorate::world::Observation;
 use quorate_core::paxos::{member, server};
 use quorate_flat::Set;
@@ -33,6 +34,10 @@ pub(super) struct Reader {
     pub(super) has_evicted: bool,
     /// Whether a replica other than the first has answered a query. In a search, only the first can lead.
     pub(super) has_forwarded: bool,
+    /// The replicas that have stopped since their last start, because they belong to another cluster than their peers.
+    pub(super) stopped: Set<NodeId>,
+    lost_voters: usize,
+    pub(super) has_lost_majority: bool,
 }
 
 impl LogReader for Reader {
@@ -41,12 +46,13 @@ impl LogReader for Reader {
     fn facts(&mut self, at: NodeId, seen: &Observation<Replica>, past: &Past) -> Vec<Fact> {
         match seen {
             Observation::Requested { id, request } => self.requested(at, *id, request),
+            Observation::Replied { id, .. } if self.has_lost_majority => vec![Fact::Lost(*id)],
             Observation::Replied { id, response } => {
                 self.has_forwarded |= at != NodeId(0) && matches!(response, Response::Answer(_));
                 replied(at, *id, response, past)
             }
             Observation::Published(Notice::Member(member::Notice::Server(notice))) => match notice {
-                server::Notice::Changed { changes, .. } => {
+                server::Notice::Changed { changes, .. } if !self.has_lost_majority => {
                     changes.iter().flat_map(|list| shows(at, list, past)).collect()
                 }
                 server::Notice::Evicted(_) => {
@@ -55,7 +61,16 @@ impl LogReader for Reader {
                 }
                 _ => Vec::new(),
             },
+            Observation::Published(Notice::Member(member::Notice::OtherCluster)) => {
+                self.stopped.insert(at);
+                Vec::new()
+            }
+            Observation::DiskLost(disk) => {
+                self.lose(at, disk);
+                Vec::new()
+            }
             Observation::Crashed => {
+                self.stopped.remove(&at);
                 self.draining.remove(&at);
                 past.waiting_at(at).map(Fact::Lost).collect()
             }
@@ -66,6 +81,14 @@ impl LogReader for Reader {
 }
 
 impl Reader {
+    fn lose(&mut self, at: NodeId, disk: &Disk) {
+        let voters = disk.inner.history.chosen.first().map_or(0, |(_, first)| first.disks.len());
+        if usize::from(at.0) < voters {
+            self.lost_voters += 1;
+            self.has_lost_majority |= 2 * self.lost_voters > voters;
+        }
+    }
+
     fn requested(&mut self, at: NodeId, id: RequestId, request: &Asked) -> Vec<Fact> {
         match request {
             Request::Execute(replica_service::Entry::Command { command, .. }) => {

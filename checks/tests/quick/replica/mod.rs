@@ -8,11 +8,15 @@
 //! | `machine.rs` | the machine with a clock and with names, and the replicated list |
 //! | `mapping.rs` | the meaning of its observations in the model |
 //! | `property.rs` | when a request may be refused, and that it is answered |
+//! | `membership.rs` | what the disks agree on, who votes, and what a stranger can do |
+//! | `incidents.rs` | the faults that take several steps: a lost majority, and a second process |
 //! | `scopes.rs` | the complete searches |
 //! | `proptest.rs` | the property test |
 
+mod incidents;
 mod machine;
 mod mapping;
+mod membership;
 mod property;
 mod proptest;
 mod scopes;

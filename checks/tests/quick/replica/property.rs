@@ -1,16 +1,16 @@
 //! The properties that the model `agreed` leaves open: it lets any request end without a result.
 
-use super::machine::Replica;
+use super::incidents::{has_moved, is_between_clusters};
+use super::machine::{Replica, TWINNED};
 use super::mapping::{Ghost, World};
 use quorate::spec::Claims;
 use quorate::world::{Event, LivenessTimers, Observation, WorldModel};
 use quorate_core::paxos::member::Timer;
 use quorate_core::paxos::{ReplicaRole, TimerKind};
-use quorate_machine::NodeId;
 use replica_service::Response;
 
 pub(super) type Model = WorldModel<Replica, Ghost>;
-type Step<'a> = quorate::world::Step<'a, Replica, Ghost>;
+pub(super) type Step<'a> = quorate::world::Step<'a, Replica, Ghost>;
 
 /// Enough for a new disk to wait for its peers, catch up and get a vote.
 const ROUNDS: usize = 120;
@@ -59,7 +59,9 @@ fn has_reasons(step: &Step) -> Result<(), String> {
 }
 
 pub(super) fn answers(claims: &mut Claims<Model>) {
-    let text = "on one continuation from every eighth request, unless a replica drains: all requests are answered, and all replicas become equal";
+    let text = "on one continuation from every eighth request, unless a replica drains or no cluster has formed since a lost majority: \
+                a member of an earlier cluster stops, and the other replicas, except one of two with the same id, answer all requests, \
+                become equal, and have a vote for each voter and the quorums of a new cluster";
     claims.every_step("answers-all", text, settles).on(is_sampled);
 }
 
@@ -67,20 +69,43 @@ pub(super) fn answers(claims: &mut Claims<Model>) {
 fn is_sampled(step: &Step) -> bool {
     matches!(step.event, Event::Request { id, .. } if id.0 % 8 == 7)
         && step.after.ghost().reader.draining.is_empty()
+        && !is_between_clusters(&step.model.scope().config, step.after)
 }
 
 fn settles(step: &Step) -> bool {
     let seldom = Timer::Log(TimerKind::Election);
-    let timers = LivenessTimers { rounds: ROUNDS, seldom, links_stay_down: false, is_settled };
+    let links_stay_down = has_moved(&step.model.scope().config, step.after);
+    let timers = LivenessTimers { rounds: ROUNDS, seldom, links_stay_down, is_settled };
     !is_sampled(step) || step.model.settles(step.after, &timers)
 }
 
 fn is_settled(model: &Model, world: &World) -> bool {
-    let servers =
-        (0..model.scope().replicas).map(|node| Some(world.machine(NodeId(node))?.member().server()));
-    let Some(servers) = servers.collect::<Option<Vec<_>>>() else { return false };
+    let config = &model.scope().config;
+    let members = config.settings.server.log.members();
+    let ghost = world.ghost();
 
-    world.ghost().past.waiting.is_empty()
-        && servers.iter().all(|server| server.state() == servers[0].state())
-        && servers.iter().all(|server| server.replica().is_admitted() || server.replica().is_observer())
+    let mut servers = Vec::new();
+    for node in model.ids() {
+        let Some(replica) = world.machine(node) else { return false };
+        let is_deaf = node == TWINNED && has_moved(config, world);
+        // Nobody sends the log to the id of the leader, so of two processes only the voter is sure to get it.
+        let log = replica.member().server().replica();
+        let is_spare = config.twin.is_some() && log.id() == TWINNED && !log.is_admitted();
+        if ghost.reader.has_lost_majority && !members.votes(node) {
+            if !ghost.reader.stopped.contains(&node) {
+                return false;
+            }
+        } else if !is_deaf && !is_spare {
+            if ghost.past.waiting_at(node).next().is_some() {
+                return false;
+            }
+            servers.push(replica.member().server());
+        }
+    }
+
+    let has_vote =
+        |id| servers.iter().any(|server| server.replica().id() == id && server.replica().is_admitted());
+    servers.iter().all(|server| server.state() == servers[0].state())
+        && servers.iter().all(|server| server.replica().config().quorums == config.settings.new_quorums)
+        && members.voters().all(has_vote)
 }

@@ -1,7 +1,9 @@
 //! A property test of whole clusters, from their founding, with the settings and faults that proptest draws.
 
-use super::machine::{Disk, Replica, Write};
+use super::incidents::{Event, Incident, is_held};
+use super::machine::{Config, Disk, Write};
 use super::mapping::{self, Asked, Reader, World};
+use super::membership;
 use super::property::{self, Model};
 use super::scopes::{MODEL, refining};
 use quorate::proptest::bool::weighted;
@@ -23,8 +25,6 @@ use quorate_model_checks::paxos::PROTOCOL;
 use quorate_model_checks::paxos::agreed::Refining;
 use replica_service::{Read, Request, defaults};
 
-type Event = quorate::world::Event<Replica>;
-
 const ELECTION: Timer = Timer::Log(TimerKind::Election);
 
 /// The events among which a step is chosen.
@@ -45,8 +45,8 @@ enum Fault {
     Crashes,
     SlowDisks,
     Partitions,
+    OneWayLinks,
     Drains,
-    LostDisk,
 }
 
 #[derive(Clone, Debug)]
@@ -54,6 +54,7 @@ struct Case {
     voters: u16,
     has_observer: bool,
     faults: Vec<Fault>,
+    incident: Option<Incident>,
     /// `None` for the runtime's defaults.
     sizes: Option<Sizes>,
 }
@@ -70,11 +71,18 @@ struct Sizes {
 }
 
 fn cases() -> impl Strategy<Value = Case> {
-    use Fault::{Crashes, Drains, Losses, LostDisk, Partitions, SlowDisks};
-    let faults = subsequence(vec![Losses, Crashes, SlowDisks, Partitions, Drains, LostDisk], 1..=4);
+    use Fault::{Crashes, Drains, Losses, OneWayLinks, Partitions, SlowDisks};
+    use Incident::{LostDisk, LostMajority, MovedAddress, Twin};
+    let faults = subsequence(vec![Losses, Crashes, SlowDisks, Partitions, OneWayLinks, Drains], 1..=3);
+    let incident = option::weighted(
+        0.7,
+        select(vec![LostDisk, LostDisk, LostMajority, LostMajority, Twin, MovedAddress]),
+    );
 
-    (select(vec![3, 3, 3, 1]), weighted(0.3), faults, option::weighted(0.8, sizes()))
-        .prop_map(|(voters, has_observer, faults, sizes)| Case { voters, has_observer, faults, sizes })
+    let parts = (select(vec![3, 3, 3, 1]), weighted(0.3), faults, incident, option::weighted(0.8, sizes()));
+    parts.prop_map(|(voters, has_observer, faults, incident, sizes)| {
+        Case { voters, has_observer, faults, incident, sizes }.with_premises()
+    })
 }
 
 fn sizes() -> impl Strategy<Value = Sizes> {
@@ -93,30 +101,49 @@ impl Case {
         self.faults.contains(&fault)
     }
 
-    fn replicas(&self) -> u16 {
+    /// Adjusts the case to what its incident needs.
+    fn with_premises(mut self) -> Case {
+        match self.incident {
+            None => {}
+            Some(Incident::LostMajority) => self.has_observer = true,
+            Some(Incident::LostDisk) => self.voters = 3,
+            Some(Incident::Twin | Incident::MovedAddress) => {
+                self.voters = 3;
+                self.faults.retain(|fault| !matches!(fault, Fault::Partitions | Fault::OneWayLinks));
+            }
+        }
+        self
+    }
+
+    fn members(&self) -> u16 {
         self.voters + u16::from(self.has_observer)
     }
 
+    fn has_twin(&self) -> bool {
+        matches!(self.incident, Some(Incident::Twin | Incident::MovedAddress))
+    }
+
+    fn processes(&self) -> u16 {
+        self.members() + u16::from(self.has_twin())
+    }
+
     fn settings(&self) -> Settings {
-        let mut server = defaults::server(self.voters);
+        let mut server = defaults::server(self.members());
+        server.log.replicas = self.voters;
         server.log.observers = self.has_observer.into();
-        let Some(sizes) = self.sizes else {
-            let mut settings = Settings::new(server, server.log.quorums, defaults::FOUNDING_TICKS);
-            settings.replace_ticks = Some(defaults::REPLACE_TICKS);
-            settings.snapshot_percent = 100;
-            return settings;
-        };
+        let Some(sizes) = self.sizes else { return defaults::settings(server, self.members()) };
 
         let mut log = paxos::Config { retain: 0, ..server.log };
         if sizes.is_cramped {
             log = paxos::Config { window: 3, batch: 2, chunks: 1, peer_window: 4, message_bytes: 8, ..log };
         }
 
-        let sessions = u32::from(self.replicas()) + sizes.spare_sessions;
+        let sessions = u32::from(self.processes()) + sizes.spare_sessions;
         let clients = Limits { residents: 0, sessions, pipeline: sizes.pipeline };
         let server = server::Config { log, clients, compact_every: sizes.compact_every };
 
-        let mut settings = Settings::new(server, log.quorums, 3);
+        let mut settings = defaults::settings(server, self.members());
+        settings.founding_ticks = 3;
         settings.replace_ticks = Some(2);
         settings.snapshot_percent = if sizes.is_cramped { 0 } else { 100 };
         settings
@@ -125,10 +152,14 @@ impl Case {
 
 fn model(case: Case) -> Steered<Refining<Reader>> {
     let budget = |fault, times| if case.has(fault) { times } else { 0 };
-    let mut scope = Scope::new("drawn", case.replicas(), case.settings())
+    let config =
+        Config { settings: case.settings(), twin: case.has_twin().then_some(NodeId(case.members())) };
+    let loses_connections = matches!(case.incident, Some(Incident::LostMajority | Incident::MovedAddress));
+    let mut scope = Scope::new("drawn", case.processes(), config)
         .clients(u16::MAX, requests)
-        .lossy(budget(Fault::Losses, 60), budget(Fault::Losses, 20))
+        .lossy(if loses_connections { u8::MAX } else { budget(Fault::Losses, 60) }, budget(Fault::Losses, 20))
         .partitions(budget(Fault::Partitions, 4))
+        .links(if case.has_twin() { 3 } else { budget(Fault::OneWayLinks, 4) })
         .crashes(12)
         .restarts_later();
     if case.has(Fault::SlowDisks) {
@@ -144,7 +175,7 @@ fn model(case: Case) -> Steered<Refining<Reader>> {
     }
 
     let scope = Scope { crash_takes: CrashLoss::Either, disk: Disk::blank, reduced: false, ..scope };
-    let model = refining(scope.world().forgetting().claim(property::answers), &[]);
+    let model = refining(scope.world().forgetting().claim(property::answers).claim(membership::claims), &[]);
     Steered::new(model, move |model, world, random| propose(&case, model.concrete(), world, random))
 }
 
@@ -159,7 +190,14 @@ fn propose(case: &Case, model: &Model, world: &World, random: &mut Random) -> Ve
         return vec![Event::Sync { node }];
     }
 
-    let is_enabled = |event: &Event| matches!(model.again(world, event), Counterpart::Here(_));
+    let config = &model.scope().config;
+    if let Some(event) = case.incident.and_then(|incident| incident.sequel(config, world)) {
+        return vec![event];
+    }
+
+    let is_enabled = |event: &Event| {
+        !is_held(config, world, event) && matches!(model.again(world, event), Counterpart::Here(_))
+    };
     (0..MAX_PICKS)
         .filter_map(|_| pick(case, model, world, random))
         .filter(is_enabled)
@@ -172,23 +210,14 @@ fn pick(case: &Case, model: &Model, world: &World, random: &mut Random) -> Optio
         0..6 if case.has(Fault::Crashes) => steer::crash(world, None, random),
         // A drained replica is idle until it restarts.
         6..40 => steer::crash(world, Some(*world.ghost().reader.draining.iter().next()?), random),
-        40..44 if case.has(Fault::LostDisk) && case.voters > 1 => wipe(world, random),
-        44..54 => steer::links(model, world, random),
+        40..48 => case.incident?.begin(&model.scope().config, world, random),
+        48..54 if !case.has_twin() => steer::links(model, world, random),
         54..120 => steer::restart(world, random),
         120..220 => request(case, model, world, random),
         220..420 => timer(world, random),
         420..720 => steer::sync(world, random),
         _ => steer::message(world, random),
     }
-}
-
-/// Loses the first disk, once the cluster has been founded.
-fn wipe(world: &World, random: &mut Random) -> Option<Event> {
-    let is_first = world.nodes().iter().all(|node| node.disks_lost() == 0);
-    let is_admitted =
-        |node: NodeId| world.machine(node).is_some_and(|it| it.member().server().replica().is_admitted());
-    let node = any(up(world), random)?;
-    (is_first && (0..3).map(NodeId).all(is_admitted)).then_some(Event::Wipe { node })
 }
 
 /// An election timer fires seldom only at a replica that knows a leader.
@@ -209,12 +238,22 @@ fn request(case: &Case, model: &Model, world: &World, random: &mut Random) -> Op
         16..45 => Request::Read(Read::Query(())),
         _ => mapping::command(world),
     };
-    Some(Event::Request { node: any(up(world), random)?, id: model.asks(world).0, request })
+    let awake = up(world).filter(|node| world.machine(*node).is_some_and(|replica| !replica.is_dormant()));
+    Some(Event::Request { node: any(awake, random)?, id: model.asks(world).0, request })
 }
 
 pub(super) fn register(registry: &mut Registry) {
     let says = "commands, queries and drains in a new cluster; each case draws its size, limits and faults";
     let check = ProptestCheck::drawn(PROTOCOL, MODEL, cases(), model, Form::debug());
     let check = check.scope("paxos-replica", says).cases(100).steps(1_500).rare(&[]).untested(UNTESTED);
-    registry.add(check.exercised(&["deliver", "request", "timer", "sync", "crash", "drop"]));
+    registry.add(check.exercised(&[
+        "deliver",
+        "request",
+        "timer",
+        "sync",
+        "crash",
+        "drop",
+        "wipe",
+        "link-down",
+    ]));
 }

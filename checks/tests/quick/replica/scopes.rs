@@ -1,6 +1,6 @@
 //! The complete searches. One voter and an observer are the fewest replicas that forward a command and lag.
 
-use super::machine::{Disk, Replica};
+use super::machine::{Config, Disk, Replica};
 use super::mapping::{self, Asked, Ghost, Reader, World};
 use super::property::{self, Model};
 use quorate::refine::{OnWorld, Refinement, Waiver};
@@ -38,7 +38,7 @@ fn scope(name: &'static str) -> Scope<Replica, Ghost> {
     let clients = Limits { residents: 0, sessions: 4, pipeline: 4 };
     let settings = Settings::new(server::Config { log, clients, compact_every: 0 }, log.quorums, 0);
 
-    let scope = Scope::new(name, 2, settings).no_other_timers().fifo(0).after_start();
+    let scope = Scope::new(name, 2, Config { settings, twin: None }).no_other_timers().fifo(0).after_start();
     // The observer forwards nothing until a heartbeat has named the leader.
     let scope = scope.timer(Timer::Log(TimerKind::Heartbeat), 1);
     Scope { disk: Disk::admitted::<2>, ..scope.timer(Timer::Log(TimerKind::Election), 1) }

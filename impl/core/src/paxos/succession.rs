@@ -134,6 +134,10 @@ impl CatchUp {
         self.0.is_some()
     }
 
+    pub(crate) fn is_from(&self, node: NodeId) -> bool {
+        self.0.is_some_and(|source| source.node == node)
+    }
+
     pub(crate) fn begin(&mut self, node: NodeId, configuration: u64) {
         self.0 = Some(Source { node, configuration, silence: 0 });
     }

@@ -5,7 +5,7 @@
 use super::frame::{self, Frames, invalid};
 use crate::config::{Config, TlsFiles};
 use crate::error::{Error, ErrorKind};
-use crate::identity::Identity;
+use crate::identity::{Identity, OwnIdentity};
 use quorate_machine::NodeId;
 use quorate_net::address::Address;
 use quorate_net::tcp;
@@ -14,6 +14,7 @@ use rustls::{ClientConfig, pki_types::CertificateDer};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 use std::{fs, io};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -39,17 +40,19 @@ pub(super) type Stream = Box<dyn Duplex>;
 
 /// A node's validated network settings.
 pub(crate) struct Endpoint {
-    pub(super) identity: Identity,
+    pub(super) id: NodeId,
+    pub(crate) identity: OwnIdentity,
     pub(super) members: Vec<Address>,
     /// `None` for a single node.
     listen: Option<Address>,
     pub(super) max_message_bytes: u32,
+    pub(super) displaced_backoff: Duration,
     tls: Option<(Arc<ClientConfig>, TlsAcceptor)>,
 }
 
 impl Endpoint {
     pub(crate) fn new(config: &Config) -> Result<Endpoint, Error> {
-        let identity = config.identity()?;
+        let identity = OwnIdentity::new(config.identity()?);
         let parse = |text: &String| text.parse::<Address>().map_err(Error::invalid);
         let members = config.members.iter().flatten().map(parse).collect::<Result<Vec<_>, _>>()?;
         for (index, member) in members.iter().enumerate() {
@@ -76,7 +79,15 @@ impl Endpoint {
 
         let own = members.get(usize::from(config.id.0));
         let tls = config.tls.as_ref().zip(own).map(|(files, own)| load_tls(files, &own.host)).transpose()?;
-        Ok(Endpoint { identity, members, listen, max_message_bytes: config.max_message_bytes, tls })
+        Ok(Endpoint {
+            id: config.id,
+            identity,
+            members,
+            listen,
+            max_message_bytes: config.max_message_bytes,
+            displaced_backoff: config.displaced_backoff,
+            tls,
+        })
     }
 
     pub(crate) async fn bind(&self) -> Result<Option<TcpListener>, Error> {
@@ -97,7 +108,7 @@ impl Endpoint {
         };
 
         let mut hello = PROTOCOL.to_vec();
-        frame::append(&Hello { from: self.identity.clone(), to }, MAX_HANDSHAKE_BYTES, &mut hello)?;
+        frame::append(&Hello { from: self.identity.get(), to }, MAX_HANDSHAKE_BYTES, &mut hello)?;
         send(&mut stream, &hello).await?;
 
         match Frames::new(MAX_HANDSHAKE_BYTES).read::<Verdict>(&mut stream).await {
@@ -136,7 +147,6 @@ impl Endpoint {
     }
 
     fn judge(&self, Hello { from, to }: &Hello, certificate: Option<&CertificateDer<'_>>) -> Verdict {
-        let own = &self.identity;
         let Some(Address { host, .. }) = self.members.get(usize::from(from.node.0)) else {
             return Err(format!(
                 "its id is {}, but there are only {} members",
@@ -148,12 +158,9 @@ impl Endpoint {
         if self.tls.is_some() && !certificate.is_some_and(|certificate| tls::is_for_host(certificate, host)) {
             return Err(format!("its certificate is not valid for {host}"));
         }
-        // During an upgrade, only the newer side knows that the versions are compatible.
-        if from.check_reads(own).is_err() {
-            own.check_reads(from)?;
-        }
-        if *to != own.node || from.node == own.node {
-            return Err(format!("the lists of members differ, and node {} has that address", own.node));
+        self.identity.admit(from)?;
+        if *to != self.id || from.node == self.id {
+            return Err(format!("the lists of members differ, and node {} has that address", self.id));
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use super::endpoint::{Endpoint, Stream, send};
 use super::frame::Frames;
-use super::{KEEPALIVE, SILENCE_LIMIT};
+use super::{DISPLACED, KEEPALIVE, SILENCE_LIMIT};
 use quorate_machine::{NodeId, Plain};
 use std::collections::BTreeMap;
 use std::io;
@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc::Sender;
+use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
@@ -37,9 +38,10 @@ pub(super) async fn serve<T: Plain>(
             Some(handshake) = handshakes.join_next() => {
                 // A refused dialer is told the reason, and logs it.
                 let Ok(Ok(Ok((peer, stream)))) = handshake else { continue };
-                let reader = readers.spawn(receive(peer, stream, endpoint.max_message_bytes, inbox.clone()));
-                if let Some(older) = newest.insert(peer, reader) {
-                    older.abort();
+                let (displace, displaced) = oneshot::channel();
+                readers.spawn(receive(peer, stream, Arc::clone(&endpoint), inbox.clone(), displaced));
+                if newest.insert(peer, displace).is_some_and(|older| older.send(()).is_ok()) {
+                    tracing::warn!("node {peer} has connected again; if this repeats, two processes have that id");
                 }
             }
             accepted = listener.accept(), if handshakes.len() < MAX_HANDSHAKES => match accepted {
@@ -56,7 +58,13 @@ pub(super) async fn serve<T: Plain>(
     }
 }
 
-async fn receive<T: Plain>(peer: NodeId, stream: Stream, limit: u32, inbox: Sender<Delivery<T>>) {
+async fn receive<T: Plain>(
+    peer: NodeId,
+    stream: Stream,
+    endpoint: Arc<Endpoint>,
+    inbox: Sender<Delivery<T>>,
+    displaced: oneshot::Receiver<()>,
+) {
     let (mut reader, mut writer) = tokio::io::split(stream);
     let keepalives = async {
         loop {
@@ -65,7 +73,7 @@ async fn receive<T: Plain>(peer: NodeId, stream: Stream, limit: u32, inbox: Send
         }
     };
     let messages = async {
-        let mut frames = Frames::new(limit);
+        let mut frames = Frames::new(endpoint.max_message_bytes);
         loop {
             let mut messages = vec![frames.read(&mut reader).await?];
             while let Some(message) = frames.buffered()? {
@@ -79,6 +87,15 @@ async fn receive<T: Plain>(peer: NodeId, stream: Stream, limit: u32, inbox: Send
 
     let result: io::Result<()> = tokio::select! {
         biased;
+        _ = displaced => {
+            // Closing with unread bytes would reset the connection, and the dialer might miss the reason.
+            let explain = async {
+                send(&mut writer, &[DISPLACED]).await?;
+                tokio::io::copy(&mut reader, &mut tokio::io::sink()).await
+            };
+            let _ = timeout(endpoint.displaced_backoff, explain).await;
+            Ok(())
+        }
         result = keepalives => result,
         result = messages => result,
     };

@@ -2,6 +2,9 @@
 //!
 //! Each node dials every peer, and sends its messages on that connection. The peer sends back only keepalives. Without
 //! them, a connection could stay in TCP's backoff for minutes after a partition.
+//!
+//! A peer reads only the newest connection of each id, since a node that has restarted cannot close its earlier one. If
+//! two processes have one id, they therefore displace each other. The peer tells them, and they back off.
 
 mod endpoint;
 mod frame;
@@ -22,6 +25,9 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 const KEEPALIVE: Duration = Duration::from_secs(1);
+
+/// The last byte on a connection that a newer one has replaced. To earlier releases, every byte is a keepalive.
+const DISPLACED: u8 = 1;
 
 /// The longest wait for a handshake or a keepalive.
 const SILENCE_LIMIT: Duration = Duration::from_secs(5);
@@ -46,7 +52,7 @@ impl<T: Plain> Network<T> {
 
         let mut links = BTreeMap::new();
         let members = (0..endpoint.members.len() as u16).map(NodeId);
-        for peer in members.filter(|member| *member != endpoint.identity.node) {
+        for peer in members.filter(|member| *member != endpoint.id) {
             let link = Arc::new(Link::new(Arc::clone(&endpoint), peer));
             tasks.spawn(Arc::clone(&link).run());
             links.insert(peer, link);

@@ -1,8 +1,7 @@
 //! Sends messages to one peer, and reconnects.
 
-use super::SILENCE_LIMIT;
 use super::endpoint::{Endpoint, Stream, send};
-use super::frame;
+use super::{DISPLACED, SILENCE_LIMIT, frame};
 use quorate_machine::{NodeId, Plain};
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -73,7 +72,8 @@ impl Link {
             };
 
             self.note_failure(&error);
-            sleep(backoff).await;
+            let is_displaced = error.kind() == io::ErrorKind::AlreadyExists;
+            sleep(if is_displaced { self.endpoint.displaced_backoff } else { backoff }).await;
             backoff = MAX_BACKOFF.min(backoff * 2);
         }
     }
@@ -92,7 +92,11 @@ impl Link {
         let (mut reader, mut writer) = tokio::io::split(stream);
         let keepalives = async {
             loop {
-                timeout(SILENCE_LIMIT, reader.read_u8()).await??;
+                if timeout(SILENCE_LIMIT, reader.read_u8()).await?? == DISPLACED {
+                    let reason =
+                        format!("another process has connected to it with the id {}", self.endpoint.id);
+                    return Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
+                }
             }
         };
         let messages = async {

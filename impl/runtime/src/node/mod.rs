@@ -7,7 +7,7 @@ mod timers;
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::network::{Endpoint, Link, Network};
-use crate::storage::{Layout, Recovered};
+use crate::storage::{Initial, Layout, Recovered};
 use quorate_core::channel::{self, Outcome};
 use quorate_machine::{Machine, NodeId, Output};
 use shell::{CheckNotice, Durations, NoStatus, OnNotice, SystemShell, no_duration};
@@ -74,7 +74,7 @@ impl<M: Machine> Node<M> {
     pub fn builder(settings: M::Config) -> NodeBuilder<M> {
         NodeBuilder {
             settings,
-            initial: M::Durable::default(),
+            initial: Initial::IfNew(M::Durable::default()),
             layout: Layout::plain(),
             durations: None,
             on_notice: Box::new(|_| {}),
@@ -167,7 +167,7 @@ impl<M: Machine> Node<M> {
 #[must_use]
 pub struct NodeBuilder<M: Machine> {
     settings: M::Config,
-    initial: M::Durable,
+    initial: Initial<M::Durable>,
     layout: Layout<M>,
     durations: Option<Durations<M::TimerKind>>,
     on_notice: OnNotice<M::Notice>,
@@ -186,7 +186,12 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
 
     /// The state of a new directory, instead of the default.
     pub fn initial(mut self, durable: M::Durable) -> Self {
-        self.initial = durable;
+        self.initial = Initial::IfNew(durable);
+        self
+    }
+
+    pub(crate) fn beginning_with(mut self, initial: Initial<M::Durable>) -> Self {
+        self.initial = initial;
         self
     }
 
@@ -218,7 +223,7 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
         let endpoint = Endpoint::new(&config)?;
         // A port that is taken often means a wrong id, which a new directory must not store.
         let listener = endpoint.bind().await?;
-        let recovered = Recovered::read(&config, initial, layout).await?;
+        let recovered = Recovered::read(&config, endpoint.identity.clone(), initial, layout).await?;
 
         // The directory changes only once the machine has accepted it, so that the previous program still opens it.
         let started = Started::<M>::new(&settings, config.id, recovered.durable())?;

@@ -1,14 +1,15 @@
 //! Starts a replica.
 
 use super::Replica;
-use super::export::{self, unreadable_snapshot};
+use super::export::unreadable_snapshot;
 use super::layout::layout;
+use super::origin::{Origin, first_slot};
 use super::service::{Notice, Service, State};
 use super::settings::{self, Adjustment};
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::node::Node;
-use crate::storage::blocking;
+use crate::storage::{blocking, has_log};
 use quorate_core::paxos::forwarder::Forwarder;
 use quorate_core::paxos::{self, member, server};
 use quorate_machine::{Agreed, LogEvent, Replicated};
@@ -25,6 +26,7 @@ pub struct ReplicaBuilder<A: Replicated> {
     election_timeout: Duration,
     adjustments: Vec<Adjustment>,
     replaces_lost_disks: bool,
+    may_found: bool,
     export: Option<PathBuf>,
     on_change: OnChange<A::Change>,
 }
@@ -35,6 +37,7 @@ impl<A: Replicated> ReplicaBuilder<A> {
             election_timeout: Duration::from_millis(500),
             adjustments: Vec::new(),
             replaces_lost_disks: true,
+            may_found: true,
             export: None,
             on_change: Box::new(|_| {}),
         }
@@ -49,7 +52,7 @@ impl<A: Replicated> ReplicaBuilder<A> {
 
     /// Adjusts the settings of Paxos, as in `.paxos(|paxos| paxos.compact_every = 10_000)`. The number of voters, the
     /// quorums and `clients` are unsafe to change, so a directory or a peer with other values is refused. Quorums that
-    /// are left as they were become majorities of the voters, in a new cluster.
+    /// are left as they were become majorities of the voters.
     pub fn paxos(mut self, adjust: impl FnOnce(&mut server::Config) + Send + 'static) -> Self {
         self.adjustments.push(Box::new(adjust));
         self
@@ -65,16 +68,25 @@ impl<A: Replicated> ReplicaBuilder<A> {
     /// Founds a new cluster, of any size, with the state in an [export](Replica::export). It needs a name of its
     /// own, and its log continues above the export's index.
     ///
-    /// Every member must start from the same file, and so must one that has lost its directory. A directory that
-    /// was founded from the file restarts with or without this setting. Any other that holds data is refused.
+    /// Every founding member needs the same file. Without a usable one, an empty directory joins the cluster once
+    /// that works, so keep this setting after you delete the file. A directory of that cluster restarts with or without
+    /// the setting. Any other that holds data is refused.
     pub fn found_from(mut self, file: impl Into<PathBuf>) -> Self {
         self.export = Some(file.into());
         self
     }
 
+    /// Whether an empty directory may take part in founding a cluster, from nothing or from an export. The default is
+    /// `true`. Turn it off once the cluster exists: if every member then starts on an unmounted volume, calls fail, and
+    /// no second cluster serves old or empty data. An empty directory still joins a cluster that works.
+    pub fn may_found(mut self, may_found: bool) -> Self {
+        self.may_found = may_found;
+        self
+    }
+
     /// Whether a replica that has lost its directory gets its vote back, once it has caught up and its earlier
-    /// directory has been silent for four election timeouts. The default is `true`. The leader's setting decides, so
-    /// use the same on every replica.
+    /// directory has been silent, or has heard no leader, for four election timeouts. The default is `true`. The leader's
+    /// setting decides, so use the same on every replica.
     pub fn replace_lost_disks(mut self, replaces: bool) -> Self {
         self.replaces_lost_disks = replaces;
         self
@@ -85,8 +97,14 @@ impl<A: Replicated> ReplicaBuilder<A> {
     /// # Errors
     /// If a setting is invalid, the port is taken, or the directory is refused.
     pub async fn start(self, config: Config) -> Result<Replica<A>, Error> {
-        let ReplicaBuilder { election_timeout, adjustments, replaces_lost_disks, export, mut on_change } =
-            self;
+        let ReplicaBuilder {
+            election_timeout,
+            adjustments,
+            replaces_lost_disks,
+            may_found,
+            export,
+            mut on_change,
+        } = self;
         if !(Duration::from_millis(10)..=Duration::from_hours(1)).contains(&election_timeout) {
             return Err(Error::invalid(format_args!(
                 "expected an election timeout from 10 ms to 1 h, got {election_timeout:?}"
@@ -95,8 +113,29 @@ impl<A: Replicated> ReplicaBuilder<A> {
 
         let mut settings = settings::settings(&config, adjustments, replaces_lost_disks)?;
         let config = settings::with_fixed(config, &settings.server);
-        let (mut config, initial) = blocking(move || export::origin::<A>(config, export.as_deref())).await?;
-        settings.origin = export::first_slot(&config.identity()?);
+        let find_origin = move || {
+            if !may_found && config.member_count()? == 1 && !has_log(&config.directory) {
+                let message = "the directory is empty, and `may_found` is off";
+                return Err(Error::in_file(ErrorKind::Invalid, &config.directory, message));
+            }
+            Origin::<A>::find(config, export.as_deref())
+        };
+        let Origin { mut config, initial, flaw } = blocking(find_origin).await?;
+
+        let first_slot = first_slot(&config.identity()?);
+        settings.origin = first_slot.unwrap_or_default();
+        settings.may_found = may_found && first_slot.is_some();
+        let founding_ban = match flaw {
+            Some(flaw) => {
+                tracing::warn!("this replica can only join a cluster that works, because of {flaw}");
+                Some(format!("it can only join a cluster that works, because of {flaw}").into())
+            }
+            None => (!settings.may_found)
+                .then(|| "it may only join a cluster that works, and not found one".into()),
+        };
+
+        // A voter that is displaced must be heard again well before its disk could be replaced.
+        config.displaced_backoff = election_timeout * 2;
         // Each of the user's values in a checkpoint was verified before.
         config.verifies_checkpoints = false;
 
@@ -105,7 +144,7 @@ impl<A: Replicated> ReplicaBuilder<A> {
         let changed = Arc::clone(&changes);
         let builder = Node::<Service<A>>::builder(settings)
             .layout(layout())
-            .initial(initial.into())
+            .beginning_with(initial)
             .timers(move |timer| settings::duration(timer, election_timeout))
             .check_notice(move |notice| check::<A>(notice, &directory))
             .on_notice(move |notice| match notice {
@@ -127,7 +166,7 @@ impl<A: Replicated> ReplicaBuilder<A> {
                 .with_hint("if a quorum of the others is intact, move the directory away and start again"),
             _ => error,
         })?;
-        Ok(Replica { node, config: Arc::new(config), changes, election_timeout })
+        Ok(Replica { node, config: Arc::new(config), changes, election_timeout, founding_ban })
     }
 }
 

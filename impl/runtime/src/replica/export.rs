@@ -1,23 +1,18 @@
-//! Exports a replica's state, and founds a cluster from an export.
+//! Exports a replica's state.
 
 use super::layout::layout;
 use super::service::State;
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::identity::Identity;
-use crate::storage::export::{self, ExportFile, Manifest};
+use crate::storage::export::{self, Manifest};
 use crate::storage::{inspect, stored_identity};
 use crate::system::random;
-use quorate_core::paxos::server::{self, Server, ServerChunk, clients::Limits};
-use quorate_core::paxos::{Durable, Slot, Snapshot};
-use quorate_machine::{Driver, Machine, NodeId, Replicated};
+use quorate_core::paxos::Slot;
+use quorate_core::paxos::server::{self, Server, clients::Limits};
+use quorate_machine::{Driver, NodeId, Replicated};
+use std::fmt;
 use std::path::Path;
-
-/// The fixed settings of a cluster that was founded from an export. They keep out the peers that were not.
-const EXPORT_ID: &str = "paxos.export.id";
-const EXPORT_INDEX: &str = "paxos.export.index";
-
-type Disk<A> = <Server<State<A>> as Machine>::Durable;
 
 /// The position in the log at which a state was exported.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -25,8 +20,23 @@ type Disk<A> = <Server<State<A>> as Machine>::Durable;
 pub struct Export {
     /// The state includes the entries before this index.
     pub index: u64,
-    /// The entries before this index were known to be committed. The later ones were only accepted.
+    /// The entries before this index are certainly committed. A directory seldom records that index, so for a stopped
+    /// replica it is a low bound: most of the later entries, or all, are committed too.
     pub committed: u64,
+}
+
+impl fmt::Display for Export {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Export { index, committed } = self;
+        write!(formatter, "the state before index {index}")?;
+        if committed < index {
+            write!(
+                formatter,
+                "; the directory does not record which entries from index {committed} on are committed"
+            )?;
+        }
+        Ok(())
+    }
 }
 
 pub(super) fn write<A: Replicated>(
@@ -86,59 +96,4 @@ fn client_limits(identity: &Identity) -> Option<Limits> {
 pub(super) fn unreadable_snapshot(path: &Path, upto: Slot) -> Error {
     let message = format!("`Replicated::restore` rejects the snapshot at index {upto}");
     Error::in_file(ErrorKind::Mismatch, path, message)
-}
-
-/// The slot at which the log of a cluster with this identity begins.
-pub(super) fn first_slot(identity: &Identity) -> Slot {
-    Slot(identity.fixed.get(EXPORT_INDEX).and_then(|index| index.parse().ok()).unwrap_or(0))
-}
-
-/// Adds the export from which the cluster was founded, if any, to the fixed settings. Also returns the state with
-/// which a new directory begins.
-pub(super) fn origin<A: Replicated>(
-    mut config: Config,
-    file: Option<&Path>,
-) -> Result<(Config, Disk<A>), Error> {
-    let stored = stored_identity(&config.directory);
-    let mut disk = Durable::blank(random().max(1));
-    let Some(path) = file else {
-        for (name, value) in stored.into_iter().flat_map(|identity| identity.fixed) {
-            if name == EXPORT_ID || name == EXPORT_INDEX {
-                config = config.fixed(name, value);
-            }
-        }
-        return Ok((config, disk));
-    };
-
-    let file = ExportFile::open(path)?;
-    let Manifest { id, ref cluster, version, index, .. } = file.manifest;
-    let id = format!("{id:016x}");
-    // A snapshot covers at least one slot.
-    let upto = Slot(index.max(1));
-    if *cluster == config.cluster {
-        let message =
-            format!("the new cluster needs another name than that of the exported one, {cluster:?}");
-        return Err(Error::in_file(ErrorKind::Invalid, path, message));
-    }
-
-    match stored {
-        Some(stored) if stored.fixed.get(EXPORT_ID) == Some(&id) => {}
-        Some(_) => {
-            let message = "founding needs an empty directory, but this one has data from elsewhere";
-            return Err(Error::in_file(ErrorKind::Mismatch, &config.directory, message));
-        }
-        None if !config.versions.contains(&version) => {
-            let message =
-                format!("the export has version {version}, but this program reads {:?}", config.versions);
-            return Err(Error::in_file(ErrorKind::Mismatch, path, message));
-        }
-        None => {
-            let mut chunks = Vec::new();
-            file.for_each_chunk(|chunk| chunks.push(ServerChunk::State(chunk)))?;
-            disk.snapshot = Some(Snapshot { upto, chunks });
-            disk.chosen = upto;
-            disk.log.cut(upto.0);
-        }
-    }
-    Ok((config.fixed(EXPORT_ID, id).fixed(EXPORT_INDEX, upto), disk))
 }

@@ -4,6 +4,7 @@
 mod builder;
 mod export;
 mod layout;
+mod origin;
 #[allow(unreachable_pub, reason = "`checks/tests/quick` compiles this folder as a library")]
 mod service;
 mod settings;
@@ -49,6 +50,8 @@ pub struct Replica<A: Replicated> {
     /// Signalled when the leader or this replica's role may have changed.
     changes: Arc<Notify>,
     election_timeout: Duration,
+    /// Why this replica may only join a cluster that works, if that is so.
+    founding_ban: Option<Arc<str>>,
 }
 
 impl<A: Replicated> Replica<A> {
@@ -140,9 +143,12 @@ impl<A: Replicated> Replica<A> {
         Err(match timeout(STATUS_TIMEOUT, self.status()).await {
             Ok(Ok(Status { is_voter: true, .. })) => error
                 .with_hint("a quorum must vote, and a peer that has lost its directory does not at first"),
-            Ok(Ok(_)) => error.with_hint(
-                "this replica does not vote: a new cluster waits for all members, or its directory was lost",
-            ),
+            Ok(Ok(_)) => error.with_hint(&format!(
+                "this replica does not vote: {}",
+                self.founding_ban
+                    .as_deref()
+                    .unwrap_or("a new cluster waits for all members, or its directory was lost")
+            )),
             _ => error,
         })
     }

@@ -1,11 +1,10 @@
 //! Turns the builder's options into the settings of the core, and gives the durations of its timers.
 
-use super::service::defaults::{self, FOUNDING_TICKS, REPLACE_TICKS};
+use super::service::defaults;
 use crate::config::Config;
 use crate::error::Error;
 use quorate_core::paxos::TimerKind;
 use quorate_core::paxos::member::{Settings, Timer};
-use quorate_core::paxos::quorum::Quorums;
 use quorate_core::paxos::server;
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -21,27 +20,14 @@ pub(super) fn settings(
     replaces: bool,
 ) -> Result<Settings, Error> {
     let members = config.member_count()?;
-    let defaults = defaults::server(members);
-    let mut server = defaults;
+    let mut server = defaults::server(members);
     for adjust in adjustments {
         adjust(&mut server);
     }
 
-    // The default quorums of configuration 0 count the observers. Directories and handshakes have them, so only the
-    // first stop entry of a new cluster can correct them.
-    let mut new_quorums = server.log.quorums;
-    if new_quorums == defaults.log.quorums {
-        new_quorums = Quorums::majority(server.log.replicas);
-        if !server.log.quorums.intersect(server.log.replicas) {
-            server.log.quorums = new_quorums;
-        }
-    }
-    validate(config, &server)?;
-
-    let snapshot_limits = |server: &server::Config| (server.compact_every, server.log.log_bytes);
-    let mut settings = Settings::new(server, new_quorums, FOUNDING_TICKS);
-    settings.replace_ticks = replaces.then_some(REPLACE_TICKS);
-    settings.snapshot_percent = if snapshot_limits(&server) == snapshot_limits(&defaults) { 100 } else { 0 };
+    let mut settings = defaults::settings(server, members);
+    validate(config, &settings.server)?;
+    settings.replace_ticks.take_if(|_| !replaces);
     Ok(settings)
 }
 

@@ -36,10 +36,15 @@ pub(crate) fn write<K: Plain>(
     manifest: &Manifest,
     chunk: impl Fn(u32) -> K,
 ) -> Result<(), Error> {
+    let failed = |error: io::Error| match error.kind() {
+        io::ErrorKind::AlreadyExists => {
+            Error::in_file(ErrorKind::Invalid, path, "the file exists, and an export replaces none")
+        }
+        _ => Error::in_file(ErrorKind::Io, path, format_args!("cannot write: {error}")),
+    };
     if path.symlink_metadata().is_ok() {
-        return Err(Error::in_file(ErrorKind::Invalid, path, "the file exists, and an export replaces none"));
+        return Err(failed(io::ErrorKind::AlreadyExists.into()));
     }
-    let failed = |error| Error::in_file(ErrorKind::Io, path, format_args!("cannot write: {error}"));
     let path = path::absolute(path).map_err(failed)?;
     let temporary = path.with_added_extension(format!("{:016x}.tmp", manifest.id));
 
@@ -55,7 +60,7 @@ pub(crate) fn write<K: Plain>(
         // An export that cannot be read must fail now, and not when it is needed.
         let verified = ExportFile::open(&temporary).and_then(|file| file.for_each_chunk(drop::<K>));
         verified.map_err(io::Error::other)?;
-        fs::rename(&temporary, &path)?;
+        rename_without_replacing(&temporary, &path)?;
         File::open(path.parent().unwrap_or(&path))?.sync_all()
     };
     write_all().map_err(|error| {
@@ -64,10 +69,20 @@ pub(crate) fn write<K: Plain>(
     })
 }
 
+/// Another export may have taken the name meanwhile. A link fails then, where a rename would replace that file.
+fn rename_without_replacing(from: &Path, to: &Path) -> io::Result<()> {
+    match fs::hard_link(from, to) {
+        Ok(()) => fs::remove_file(from),
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(error),
+        // The file system has no links, so an empty file reserves the name.
+        Err(_) => File::create_new(to).and_then(|_| fs::rename(from, to)),
+    }
+}
+
 /// An export of which only the manifest has been read.
 pub(crate) struct ExportFile<'a> {
     pub(crate) manifest: Manifest,
-    path: &'a Path,
+    pub(crate) path: &'a Path,
     reader: Reader<File>,
 }
 

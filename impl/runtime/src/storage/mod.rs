@@ -15,11 +15,11 @@ mod recover;
 
 pub(crate) use layout::Layout;
 pub(crate) use log::round_trip;
-pub(crate) use recover::{inspect, stored_identity};
+pub(crate) use recover::{has_log, inspect, stored_identity};
 
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
-use crate::identity::Identity;
+use crate::identity::OwnIdentity;
 use directory::Directory;
 use format::Header;
 use log::Log;
@@ -46,7 +46,7 @@ const MAX_FINAL_BACKLOG_BYTES: usize = 4 << 20;
 type Job<T> = Option<JoinHandle<Result<T, Error>>>;
 
 pub(crate) struct Storage<M: Machine> {
-    identity: Identity,
+    identity: OwnIdentity,
     layout: Layout<M>,
     /// The size of the log after the last job.
     pub(crate) log_bytes: Arc<AtomicU64>,
@@ -70,25 +70,39 @@ pub(crate) struct Storage<M: Machine> {
     seal_timer: Option<Pin<Box<Sleep>>>,
 }
 
+/// The state with which a node may begin.
+pub(crate) enum Initial<D> {
+    IfNew(D),
+    /// It replaces the state in the directory, from which the caller has derived it.
+    Amended(D),
+}
+
 /// A directory that is locked and read, but still unchanged.
 pub(crate) struct Recovered<M: Machine> {
     directory: Directory,
     /// `None` if no machine has run on the directory.
     header: Option<Header>,
-    identity: Identity,
+    identity: OwnIdentity,
     layout: Layout<M>,
     durable: M::Durable,
 }
 
 impl<M: Machine + 'static> Recovered<M> {
-    /// A new directory has the state `initial`.
-    pub(crate) async fn read(config: &Config, initial: M::Durable, layout: Layout<M>) -> Result<Self, Error> {
+    pub(crate) async fn read(
+        config: &Config,
+        identity: OwnIdentity,
+        initial: Initial<M::Durable>,
+        layout: Layout<M>,
+    ) -> Result<Self, Error> {
         let path = config.directory.clone();
-        let identity = config.identity()?;
         blocking(move || {
             let directory = Directory::create_and_lock(&path)?;
-            let (header, durable) = recover::read(&directory, &identity, layout)?.unzip();
-            Ok(Recovered { directory, header, identity, layout, durable: durable.unwrap_or(initial) })
+            let (header, stored) = recover::read(&directory, &identity.get(), layout)?.unzip();
+            let durable = match initial {
+                Initial::IfNew(initial) => stored.unwrap_or(initial),
+                Initial::Amended(amended) => amended,
+            };
+            Ok(Recovered { directory, header, identity, layout, durable })
         })
         .await
     }
@@ -111,7 +125,7 @@ impl<M: Machine + 'static> Recovered<M> {
             }
 
             let header = header.map_or_else(Header::first, Header::successor);
-            let mut log = Log::create(Arc::new(directory), header, &identity, &durable, layout)?;
+            let mut log = Log::create(Arc::new(directory), header, &identity.get(), &durable, layout)?;
             log.publish()?;
             Ok((log, identity, durable))
         });
@@ -215,7 +229,7 @@ impl<M: Machine + 'static> Storage<M> {
     fn begin_checkpoint(&mut self, log: &Log) {
         let directory = Arc::clone(&log.directory);
         let header = log.header.successor();
-        let identity = self.identity.clone();
+        let identity = self.identity.get();
         let durable = mem::take(&mut self.durable);
         let verifies = self.verifies_checkpoints;
         let layout = self.layout;

@@ -27,6 +27,10 @@ pub(crate) fn stored_identity(directory: &Path) -> Option<Identity> {
     postcard::from_bytes(record).ok()
 }
 
+pub(crate) fn has_log(directory: &Path) -> bool {
+    directory.join(LOG).exists()
+}
+
 /// The state of a directory on which no node is running.
 pub(crate) fn inspect<M: Machine>(
     path: &Path,
@@ -123,7 +127,7 @@ fn read_checkpoint<M: Machine>(
 
     let stored: Identity = decode(identity_offset, stored).map_err(failed)?;
     let refused = |reason| Error::in_file(ErrorKind::Mismatch, path, reason);
-    identity.check_reads(&stored).map_err(refused)?;
+    identity.check_reads(&stored.completed_by(identity)).map_err(refused)?;
     if stored.node != identity.node {
         return Err(refused(format!(
             "it belongs to node {}, but this is node {}",

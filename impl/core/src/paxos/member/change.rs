@@ -3,11 +3,11 @@
 use super::durable::{Configuration, Succession};
 use super::message::{Message, Report};
 use super::survey::Survey;
-use super::{Member, Notice, Stop, Timer, Write};
+use super::{LogMessage, Member, Notice, Stop, Timer, Write};
 use crate::paxos::forwarder::IGNORED;
 use crate::paxos::server::clients::{ClientId, CommandId, Sequence};
 use crate::paxos::server::{Command, Request};
-use crate::paxos::{Slot, Value};
+use crate::paxos::{self, Slot, Value};
 use quorate_machine::{Effects, Input, NodeId, Replicated};
 
 /// A stop entry is a command of a client that never has a session, so executing it changes no state.
@@ -15,18 +15,20 @@ const NO_CLIENT: CommandId =
     CommandId { client: ClientId(u64::MAX), sequence: Sequence(0), acknowledged: Sequence(0) };
 
 /// A catch-up gives up on its source after this many silent ticks. A chunk takes longer to send than entries do, and
-/// another source would have to restart the transfer.
+/// another source would have to restart the transfer. On a slow link, so do entries.
 const ENTRY_TICKS: u32 = 8;
 const CHUNK_TICKS: u32 = 40;
 
 impl<A: Replicated<Command: Stop>> Member<A> {
     pub(super) fn report(&self) -> Report {
         let replica = self.replica();
+        // A process whose address has moved can still send, so only it can tell that its vote is of no use.
+        let is_deaf = self.history.entered > 0 && replica.leading().is_none() && self.survey.misses_leader();
         Report {
             cluster: self.history.cluster(),
             configuration: self.history.entered,
             disk: replica.durable().epoch,
-            votes: replica.is_admitted() && !replica.is_observer(),
+            votes: replica.is_admitted() && !replica.is_observer() && !is_deaf,
             has_data: replica.durable().end() > self.settings.origin,
             applied: self.server().applied(),
         }
@@ -40,14 +42,14 @@ impl<A: Replicated<Command: Stop>> Member<A> {
 
     pub(super) fn tick(&mut self, effects: &mut Effects<Self>) {
         effects.set_timer(Timer::Tick);
-        self.survey.tick(&self.settings, self.server().applied());
+        self.survey.tick(&self.settings, self.server().applied(), self.replica().leading().is_some());
         self.alerted.clear();
         self.report_to_all(effects);
         self.send_markers(effects);
         self.propose_change(effects);
 
-        let has_chunks = self.replica().durable().partial.is_some();
-        self.catch_up.tick(if has_chunks { CHUNK_TICKS } else { ENTRY_TICKS });
+        let is_slow = self.has_slow_source || self.replica().durable().partial.is_some();
+        self.catch_up.tick(if is_slow { CHUNK_TICKS } else { ENTRY_TICKS });
         self.continue_catch_up(effects);
 
         if self.history.chosen.is_empty() && !self.replica().is_admitted() {
@@ -56,15 +58,10 @@ impl<A: Replicated<Command: Stop>> Member<A> {
     }
 
     pub(super) fn receive_report(&mut self, from: NodeId, report: Report, effects: &mut Effects<Self>) {
+        self.note_speaker(from, report);
         if self.history.is_foreign(report.cluster) {
-            // A single stray directory must not stop a cluster that works.
-            self.strangers.insert(from);
-            if self.strangers.len() * 2 > self.transit.len() {
-                self.fail(effects);
-            }
-            return;
+            return self.stop_if_outvoted(effects);
         }
-        self.strangers.remove(&from);
         self.survey.note_report(from, report, self.history.current());
 
         if report.configuration < self.history.entered {
@@ -127,9 +124,25 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         (is_committed && names_another) || has_older_data
     }
 
-    fn fail(&mut self, effects: &mut Effects<Self>) {
-        self.has_failed = true;
-        effects.publish(Notice::OtherCluster);
+    /// Whether a peer that is no longer the source of the catch-up sends just what this member lacks next. Only data can show
+    /// that a link is slow and not dead, because the peer's reports wait behind it.
+    pub(super) fn is_late_answer(&self, from: NodeId, configuration: u64, message: &LogMessage<A>) -> bool {
+        let is_known_successor =
+            (self.history.entered + 1..=self.history.chosen.len() as u64).contains(&configuration);
+        if !is_known_successor || self.catch_up.is_from(from) {
+            return false;
+        }
+
+        let chosen = self.replica().chosen();
+        match message {
+            paxos::Message::Learn { first, entries, .. } => {
+                (*first..first.after(entries.len())).contains(&chosen)
+            }
+            paxos::Message::Snapshot { upto, at: 0, .. } => {
+                *upto > chosen && self.replica().durable().partial.is_none()
+            }
+            _ => false,
+        }
     }
 
     fn continue_catch_up(&mut self, effects: &mut Effects<Self>) {
@@ -183,6 +196,7 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         self.record(Succession::Entered { number, upto, admitted }, effects);
         self.survey = Survey::new(&self.settings, upto);
         self.stopping_ballot = None;
+        self.has_slow_source &= number < self.history.chosen.len() as u64;
 
         // The leader campaigns at once, so that commands need not wait for an election timeout.
         let was_leader = self.replica().leading().is_some();

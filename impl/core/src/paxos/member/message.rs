@@ -54,7 +54,7 @@ pub struct Report {
     pub configuration: u64,
     /// The epoch of its disk.
     pub disk: u64,
-    /// Whether it votes in its configuration.
+    /// Whether it votes in its configuration. After configuration 0, it must also hear a leader.
     pub votes: bool,
     /// Whether it holds an entry of the cluster's log.
     pub has_data: bool,

@@ -18,6 +18,7 @@
 //! | `mod.rs` | the machine, and the routing of its inputs |
 //! | `change.rs` | proposing and entering configurations; catching up with a later one |
 //! | `survey.rs` | the reports of the members, and when a disk may get a vote |
+//! | `strangers.rs` | keeping out the members of another cluster |
 //! | `output.rs`, `pacing.rs` | tagging messages; limits on the data in transit; when a snapshot is due |
 //! | `message.rs`, `durable.rs` | what is sent, and what is stored |
 
@@ -26,6 +27,7 @@ mod durable;
 mod message;
 mod output;
 mod pacing;
+mod strangers;
 mod survey;
 
 pub use durable::{Configuration, Durable, History, Stop, Succession, Write};
@@ -41,6 +43,7 @@ use pacing::{Transit, Window};
 use quorate_flat::Set;
 use quorate_machine::{Effects, Input, Machine, NodeId, Replicated, Weigh};
 use serde::{Deserialize, Serialize};
+use strangers::Speaker;
 use survey::Survey;
 
 type LogMessage<A> = <Server<A> as Machine>::Message;
@@ -52,9 +55,9 @@ const HEAVY: u64 = 16 << 10;
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Settings {
-    /// The settings of the server. Its quorums are those of configuration 0, and a cluster with a log keeps them.
+    /// The settings of the server. Its quorums are those of configuration 0.
     pub server: server::Config,
-    /// The quorums of a cluster whose first entry is a stop entry.
+    /// The quorums by which a stop entry replaces those of configuration 0.
     pub new_quorums: Quorums,
     /// The slot at which the cluster's log begins.
     pub origin: Slot,
@@ -62,6 +65,8 @@ pub struct Settings {
     pub replace_ticks: Option<u32>,
     /// For how many ticks a new disk waits for the members that it has not heard, since they may have data.
     pub founding_ticks: u32,
+    /// Whether a disk without data may take part in founding a cluster. It may always join one that works.
+    pub may_found: bool,
     /// No snapshot begins until the log has grown by this percentage of the last one.
     pub snapshot_percent: u32,
 }
@@ -75,6 +80,7 @@ impl Settings {
             origin: Slot(0),
             replace_ticks: None,
             founding_ticks,
+            may_found: true,
             snapshot_percent: 0,
         }
     }
@@ -113,12 +119,14 @@ pub struct Member<A: Replicated> {
     history: History,
     survey: Survey,
     catch_up: CatchUp,
+    /// Whether an answer of the running catch-up has arrived after its source was given up.
+    has_slow_source: bool,
     /// The peers that were sent a report since the last tick, because they are in another configuration.
     alerted: Set<NodeId>,
     /// The ballot with which this member has proposed a stop entry in its configuration.
     stopping_ballot: Option<Ballot>,
-    /// The peers whose last report came from another cluster.
-    strangers: Set<NodeId>,
+    /// By node id.
+    speakers: Vec<Speaker>,
     has_failed: bool,
     /// By node id.
     transit: Vec<Transit>,
@@ -152,11 +160,12 @@ impl<A: Replicated<Command: Stop>> Machine for Member<A> {
             forwarder: Forwarder::recover(&config, id, &durable.log),
             history: durable.history.clone(),
             transit: survey.nodes().map(|_| Transit::default()).collect(),
+            speakers: survey.nodes().map(|_| Speaker::default()).collect(),
             survey,
             catch_up: CatchUp::default(),
+            has_slow_source: false,
             alerted: Set::new(),
             stopping_ballot: None,
-            strangers: Set::new(),
             has_failed: false,
             window: Window::new(config.log.message_bytes),
             snapshot_bytes: durable.log.snapshot.as_ref().map_or(0, output::encoded_size),
@@ -211,7 +220,7 @@ impl<A: Replicated<Command: Stop>> Member<A> {
     }
 
     /// The report that a peer has sent within the last few ticks, if any. A vote in an
-    /// earlier configuration does not count.
+    /// earlier configuration does not count, nor does that of a peer which hears no leader.
     pub fn report_of(&self, peer: NodeId) -> Option<Report> {
         let report = self.survey.recent(peer)?;
         Some(Report { votes: report.votes && report.configuration >= self.history.entered, ..report })
@@ -258,9 +267,11 @@ impl<A: Replicated<Command: Stop>> Member<A> {
 
     /// Whether a new disk may take a vote in configuration 0.
     fn may_join(&self) -> bool {
+        // A disk may know where the log begins without having the state before it.
+        let may_found = self.settings.may_found && self.replica().chosen() >= self.settings.origin;
         self.history.chosen.is_empty()
             && !self.replica().is_refused()
-            && self.survey.may_join(&self.settings, self.report().has_data)
+            && self.survey.may_join(&self.settings, self.report().has_data, may_found)
     }
 
     /// A sole voter admits its own disk, so it is kept from leading instead.
@@ -274,7 +285,11 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         }
         self.survey.note_message(from);
 
-        let mut forward = |message| self.drive(Input::Message { from, message }, effects);
+        let mut forward = |message| {
+            if self.shares_sessions_with(from) {
+                self.drive(Input::Message { from, message }, effects);
+            }
+        };
         match message {
             Message::Open(name) => forward(ForwarderMessage::Open(name)),
             Message::Forward { stamp, command } => forward(ForwarderMessage::Forward { stamp, command }),
@@ -282,8 +297,11 @@ impl<A: Replicated<Command: Stop>> Member<A> {
                 Some(report) => self.receive_report(from, report, effects),
                 None => forward(ForwarderMessage::Opened { name, session }),
             },
+            Message::Log(_) if !self.shares_first_log_with(from) => {}
             Message::Log(message) => self.route(from, 0, message, effects),
-            Message::Tagged { cluster, .. } if self.history.is_foreign(cluster) => {}
+            Message::Tagged { cluster, .. } if self.history.is_foreign(cluster) => {
+                self.note_foreign_tag(from, cluster)
+            }
             Message::Tagged { configuration, message, .. } => {
                 self.route(from, configuration, message, effects)
             }
@@ -305,6 +323,15 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         message: LogMessage<A>,
         effects: &mut Effects<Self>,
     ) {
+        if self.is_late_answer(from, configuration, &message) {
+            self.has_slow_source = true;
+            self.catch_up.begin(from, configuration);
+        }
+        // Heartbeats may wait behind data for a long time, so data counts too.
+        if configuration >= self.history.entered && comes_from_leading(&message) {
+            self.survey.note_leader();
+        }
+
         match self.catch_up.route(self.history.entered, from, configuration, &message) {
             Route::Within => self.receive_log(from, message, effects),
             // The source may have moved on since it sent its configurations.
@@ -383,4 +410,10 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         self.translate(is_capture, effects);
         self.enter_if_due(stop, effects);
     }
+}
+
+/// Whether the message shows that its receiver follows a leader's log.
+fn comes_from_leading<C, S>(message: &paxos::Message<C, S>) -> bool {
+    use paxos::Message::{Accept, Commit, Learn, Snapshot};
+    matches!(message, Commit { .. } | Accept { .. } | Learn { .. } | Snapshot { .. })
 }
