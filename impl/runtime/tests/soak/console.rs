@@ -1,0 +1,106 @@
+//! A replica in a process of its own, which answers one question for each line of its input.
+
+use super::cluster::Process;
+use super::{ELECTION_TIMEOUT, Put, Store, this_program};
+use quorate_runtime::{Config, Replica};
+use quorate_server_fixtures::cluster::{DEADLINE, wait_until};
+use std::fs::{self, File};
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::process::{ChildStdout, Command, Stdio};
+use tempfile::TempDir;
+
+/// The variable that makes this program such a replica.
+pub(super) const ROLE: &str = "QUORATE_SOAK_CONSOLE";
+
+pub(super) fn serve(role: &[&str]) {
+    let [id, directory, listen, export, members @ ..] = role else { panic!("invalid role {role:?}") };
+    tracing_subscriber::fmt().with_writer(io::stderr).init();
+
+    // A fourth member is an observer.
+    let observers = members.len().saturating_sub(3) as u16;
+    let mut builder =
+        Replica::<Store>::builder().election_timeout(ELECTION_TIMEOUT * 2).paxos(move |paxos| {
+            paxos.log.replicas = 3;
+            paxos.log.observers = observers;
+        });
+    let mut name = "first";
+    if !export.is_empty() {
+        builder = builder.found_from(export);
+        name = "restored";
+    }
+
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let config = Config::new(name, directory).members(id.parse().unwrap(), members).listen(listen);
+    let store = runtime.block_on(builder.start(config.timeout(DEADLINE))).unwrap();
+    for line in io::stdin().lines() {
+        println!("{}", runtime.block_on(answer(&store, &line.unwrap())));
+    }
+}
+
+async fn answer(store: &Replica<Store>, question: &str) -> String {
+    let put = Put { key: "key".into(), value: "value".into() };
+    match question.split_once(' ').unwrap_or((question, "")) {
+        ("put", _) => store.execute(put).await.unwrap().to_string(),
+        ("begin-put", _) => {
+            let store = store.clone();
+            tokio::spawn(async move { store.execute(put).await }).id().to_string()
+        }
+        ("version", _) => store.query(put.key).await.unwrap().unwrap_or_default().version.to_string(),
+        ("export", path) => format!("{:?}", store.export(path).await.unwrap()),
+        ("leader", _) => format!("{:?}", store.status().await.unwrap().leader),
+        ("applied", _) => store.status().await.unwrap().applied.to_string(),
+        ("votes", _) => store.status().await.unwrap().is_voter.to_string(),
+        ("voting-peers", _) => {
+            store.status().await.unwrap().peers.iter().filter(|peer| peer.is_voter).count().to_string()
+        }
+        ("stopped", _) => format!("{:?}", tokio::time::timeout(DEADLINE, store.stopped()).await),
+        _ => panic!("invalid question {question:?}"),
+    }
+}
+
+/// The test's side of such a process, which begins with an empty directory.
+pub(super) struct Console {
+    process: Process,
+    answers: BufReader<ChildStdout>,
+    home: TempDir,
+}
+
+impl Console {
+    pub(super) fn start(
+        id: usize,
+        listen: SocketAddr,
+        members: &[SocketAddr],
+        export: Option<&Path>,
+    ) -> Console {
+        let home = TempDir::new().unwrap();
+        let directory = home.path().join("data");
+        let export = export.unwrap_or(Path::new(""));
+        let members = Vec::from_iter(members.iter().map(SocketAddr::to_string)).join("\n");
+        let role = format!("{id}\n{}\n{listen}\n{}\n{members}", directory.display(), export.display());
+
+        let mut command = Command::new(this_program());
+        command.env(ROLE, role).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut child = command.stderr(File::create(home.path().join("log")).unwrap()).spawn().unwrap();
+        let answers = BufReader::new(child.stdout.take().unwrap());
+        Console { process: Process(child), answers, home }
+    }
+
+    pub(super) fn ask(&mut self, question: &str) -> String {
+        let _ = writeln!(self.process.0.stdin.as_mut().unwrap(), "{question}");
+        let mut answer = String::new();
+        self.answers.read_line(&mut answer).unwrap();
+        assert!(!answer.is_empty(), "no answer to {question:?}:\n{}", self.log());
+        answer.trim_end().to_owned()
+    }
+
+    #[track_caller]
+    pub(super) fn wait_for(&mut self, question: &str, answer: &str) {
+        wait_until(&format!("the answer {answer} to {question}"), || self.ask(question) == answer);
+    }
+
+    pub(super) fn log(&self) -> String {
+        fs::read_to_string(self.home.path().join("log")).unwrap()
+    }
+}

@@ -1,0 +1,148 @@
+//! Strangers, lost exports and twins, as real processes. The simulated scenarios in `checks/runtime` have more variants.
+
+use super::ELECTION_TIMEOUT;
+use super::console::Console;
+use super::relay::Relay;
+use quorate_server_fixtures::cluster::{Port, wait_until};
+use std::fs;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tempfile::TempDir;
+use tokio::runtime::Runtime;
+
+pub(super) fn run() {
+    let runtime = Runtime::new().unwrap();
+    the_command_of_a_stranger_does_not_run(&runtime);
+    a_restored_cluster_replaces_every_disk_without_its_file();
+    twins_seldom_displace_each_other_and_say_why(&runtime);
+    the_vote_follows_an_address_that_has_moved(&runtime);
+    println!("incidents: all passed");
+}
+
+/// Also returns the reservations.
+fn addresses<const N: usize>() -> ([SocketAddr; N], [Port; N]) {
+    let ports = [(); N].map(|()| Port::reserve());
+    (ports.each_ref().map(Port::addr), ports)
+}
+
+fn relay(runtime: &Runtime, address: SocketAddr, target: SocketAddr) -> Arc<Relay> {
+    runtime.block_on(Relay::start(address.to_string(), target.to_string(), Duration::ZERO))
+}
+
+fn start_voters(members: &[SocketAddr], export: Option<&Path>) -> [Console; 3] {
+    let mut voters = [0, 1, 2].map(|id| Console::start(id, members[id], members, export));
+    for voter in &mut voters {
+        voter.wait_for("voting-peers", "2");
+        wait_until("the first stop entry", || voter.ask("applied") != "0");
+    }
+    voters
+}
+
+fn the_command_of_a_stranger_does_not_run(runtime: &Runtime) {
+    let (members, _members) = addresses::<4>();
+    let ([a, b, c, own, nowhere], _others) = addresses();
+    let outbound = [(a, 0), (b, 1), (c, 2)].map(|(address, id)| relay(runtime, address, members[id]));
+    let inbound = relay(runtime, members[3], own);
+    let mut observer = Console::start(3, own, &[a, b, c, members[3]], None);
+    let mut voters = start_voters(&members, None);
+    assert_eq!(observer.ask("put"), "1");
+    let old_leader = observer.ask("leader");
+
+    for relay in outbound.iter().chain([&inbound]) {
+        relay.redirect(nowhere.to_string());
+    }
+
+    // The observer forwards only to the leader that it knows, so clusters are formed until that id leads one.
+    loop {
+        drop(voters);
+        voters = start_voters(&members, None);
+        assert_eq!(voters[0].ask("put"), "1");
+        if voters[0].ask("leader") == old_leader {
+            break;
+        }
+    }
+
+    for (relay, member) in outbound.iter().zip(members) {
+        relay.redirect(member.to_string());
+    }
+    let healed = Instant::now();
+    let mut has_called = false;
+    while healed.elapsed() < ELECTION_TIMEOUT * 30 {
+        // A command is sent only once on each link that stays silent, so the link must be up first.
+        if !has_called && healed.elapsed() > ELECTION_TIMEOUT * 20 {
+            has_called = true;
+            observer.ask("begin-put");
+        }
+        assert_eq!(voters[1].ask("version"), "1");
+    }
+    assert_eq!(voters[0].ask("put"), "2");
+
+    inbound.redirect(own.to_string());
+    let end = observer.ask("stopped");
+    assert!(end.contains("Mismatch"), "{end}");
+}
+
+fn a_restored_cluster_replaces_every_disk_without_its_file() {
+    let (members, _members) = addresses::<3>();
+    let folder = TempDir::new().unwrap();
+    let file = folder.path().join("backup");
+    let mut voters = start_voters(&members, None);
+    assert_eq!(voters[0].ask("put"), "1");
+    voters[0].ask(&format!("export {}", file.display()));
+    drop(voters);
+
+    let mut voters = Vec::from(start_voters(&members, Some(&file)));
+    assert_eq!(voters[0].ask("put"), "2");
+    fs::remove_file(&file).unwrap();
+    for id in 0..3 {
+        voters.remove(id);
+        voters.insert(id, Console::start(id, members[id], &members, Some(&file)));
+        voters[id].wait_for("votes", "true");
+        assert_eq!(voters[id].ask("put"), (3 + id).to_string());
+    }
+}
+
+fn twins_seldom_displace_each_other_and_say_why(runtime: &Runtime) {
+    let ([a, b, c, relayed, spare], _ports) = addresses();
+    let mut voters = start_voters(&[a, b, c], None);
+    assert_eq!(voters[0].ask("put"), "1");
+
+    let relay = relay(runtime, relayed, a);
+    let twin = Console::start(2, spare, &[relayed, b, c], None);
+    let started = Instant::now();
+    let mut connections = 0;
+    wait_until("five connections of the twin", || {
+        voters[0].ask("put");
+        connections += relay.take_connections();
+        connections >= 5
+    });
+
+    // Each displacement costs two election timeouts of these replicas.
+    assert!(started.elapsed() > ELECTION_TIMEOUT * 4 * 3, "{:?}", started.elapsed());
+    for process in [&twin, &voters[2]] {
+        let log = process.log();
+        assert!(log.contains("another process has connected to it with the id 2"), "{log}");
+    }
+    assert!(voters[0].log().contains("two processes have that id"), "{}", voters[0].log());
+}
+
+fn the_vote_follows_an_address_that_has_moved(runtime: &Runtime) {
+    let ([a, b, c, old, new], _ports) = addresses();
+    let members = [a, b, c];
+    let address = relay(runtime, c, old);
+    let mut voters =
+        Vec::from([(0, a), (1, b), (2, old)].map(|(id, at)| Console::start(id, at, &members, None)));
+    assert_eq!(voters[2].ask("put"), "1");
+    voters[0].wait_for("voting-peers", "2");
+
+    address.redirect(new.to_string());
+    voters[0].wait_for("voting-peers", "1");
+    let mut moved = Console::start(2, new, &members, None);
+    moved.wait_for("votes", "true");
+    assert_eq!(moved.ask("put"), "2");
+
+    voters.remove(0);
+    assert_eq!(moved.ask("put"), "3");
+}
