@@ -16,10 +16,10 @@ use super::{Member, Notice, Stop};
 use quorate_machine::{Effects, NodeId, Replicated};
 use serde::Serialize;
 
-/// Who has last spoken under an id.
+/// The cluster and disk that the latest messages from a node id have named.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub(super) struct Speaker {
-    /// 0 if it has named none.
+    /// 0 if no message has named a cluster.
     cluster: u64,
     disk: u64,
 }
