@@ -57,10 +57,12 @@ fn latencies(policy: Policy, hosts: u64) -> Vec<f64> {
     let mut random = Random(1);
     let capacity = WORKERS as f64 * (hosts / 10) as f64 * (9.0 + 1.0 / SLOWER) / 3.0;
     let mut free = vec![vec![0.0_f64; WORKERS]; hosts as usize];
+
     // The requests in flight, ordered by their completion time in microseconds.
-    let (mut ends, mut running) =
-        (BinaryHeap::<Reverse<(u64, usize)>>::new(), Vec::<Option<(Pick, f64)>>::new());
-    let (mut now, mut all) = (0.0, Vec::with_capacity(REQUESTS));
+    let mut ends = BinaryHeap::<Reverse<(u64, usize)>>::new();
+    let mut running = Vec::<Option<(Pick, f64)>>::new();
+    let mut now = 0.0;
+    let mut all = Vec::with_capacity(REQUESTS);
     for number in 0..REQUESTS {
         now -= random.share().ln() / (capacity * UTILISATION);
         while let Some(&Reverse((end, ended))) = ends.peek()
@@ -98,7 +100,9 @@ fn errors(policy: Policy) -> Vec<f64> {
     let (mut publisher, mut picker) = open(config).expect("expected a valid configuration");
     let hosts = (0..).zip(weights).map(|(id, weight)| Host::new(id, weight));
     publisher.publish(&[Change::Hosts(hosts.collect())]);
-    let (mut random, mut counts) = (Random(1), [0.0; 3]);
+
+    let mut random = Random(1);
+    let mut counts = [0.0; 3];
     let picks = (1..=140).map(|number| {
         let pick = picker.pick(random.next()).expect("expected hosts");
         counts[pick.host().0 as usize] += 1.0;
@@ -112,12 +116,14 @@ fn errors(policy: Policy) -> Vec<f64> {
 /// How far smooth round robin deviates from the weights, in requests. Returns the largest overshoot and
 /// undershoot of a host's share since the start of a cycle, and the largest deviation in any window of picks.
 fn share_errors(weights: &[u64]) -> [f64; 3] {
-    let (schedule, total) = (Schedule::new(weights), weights.iter().sum::<u64>() as f64);
+    let schedule = Schedule::new(weights);
+    let total = weights.iter().sum::<u64>() as f64;
     let mut hosts = vec![(0.0, 0.0_f64, 0.0_f64); weights.len()];
     let cycle = std::iter::successors(Some(0), |turn| Some(schedule.after(*turn)));
     for (before, turn) in (0..schedule.cycle()).zip(cycle) {
         let host = schedule.host(turn);
-        let ((count, over, under), share) = (&mut hosts[host], weights[host] as f64 / total);
+        let share = weights[host] as f64 / total;
+        let (count, over, under) = &mut hosts[host];
         *under = under.max(before as f64 * share - *count);
         *count += 1.0;
         *over = over.max(*count - (before + 1) as f64 * share);
@@ -212,19 +218,7 @@ fn draw_tails(lines: &[Line]) -> Drawn {
             .x_desc("percentile")
             .y_desc("latency (ms)")
             .draw()?;
-        for (index, (name, points)) in lines.iter().enumerate() {
-            let style = Palette99::pick(index).stroke_width(2);
-            chart
-                .draw_series(LineSeries::new(points.iter().copied(), style))?
-                .label(*name)
-                .legend(move |(x, y)| PathElement::new([(x, y), (x + 20, y)], style));
-        }
-        chart
-            .configure_series_labels()
-            .position(SeriesLabelPosition::UpperLeft)
-            .background_style(WHITE)
-            .border_style(BLACK)
-            .draw()?;
+        draw_lines(&mut chart, lines)?;
         root.present()?;
     }
     Ok(file)
@@ -244,20 +238,30 @@ fn draw_shares(lines: &[Line]) -> Drawn {
             .y_label_area_size(64)
             .build_cartesian_2d(0.0..140.0, 0.0..most.ceil())?;
         chart.configure_mesh().x_desc("requests").y_desc("deviation (requests)").draw()?;
-        for (index, (name, points)) in lines.iter().enumerate() {
-            let style = Palette99::pick(index).stroke_width(2);
-            chart
-                .draw_series(LineSeries::new(points.iter().copied(), style))?
-                .label(*name)
-                .legend(move |(x, y)| PathElement::new([(x, y), (x + 20, y)], style));
-        }
-        chart
-            .configure_series_labels()
-            .position(SeriesLabelPosition::UpperLeft)
-            .background_style(WHITE)
-            .border_style(BLACK)
-            .draw()?;
+        draw_lines(&mut chart, lines)?;
         root.present()?;
     }
     Ok(file)
+}
+
+/// Draws each line in a colour of its own, and adds a legend.
+fn draw_lines<'a, 'b: 'a>(
+    chart: &mut ChartContext<'a, SVGBackend<'b>, impl CoordTranslate<From = (f64, f64)>>,
+    lines: &[Line],
+) -> Result<(), Box<dyn std::error::Error>> {
+    for (index, (name, points)) in lines.iter().enumerate() {
+        let style = Palette99::pick(index).stroke_width(2);
+        chart
+            .draw_series(LineSeries::new(points.iter().copied(), style))?
+            .label(*name)
+            .legend(move |(x, y)| PathElement::new([(x, y), (x + 20, y)], style));
+    }
+
+    chart
+        .configure_series_labels()
+        .position(SeriesLabelPosition::UpperLeft)
+        .background_style(WHITE)
+        .border_style(BLACK)
+        .draw()?;
+    Ok(())
 }

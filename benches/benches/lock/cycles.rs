@@ -3,7 +3,7 @@
 use crate::timing::each;
 use criterion::{Criterion, Throughput};
 use quorate_benches::rounding::rounded;
-use quorate_benches::{applied::Applied, clock::timed, trio::Trio};
+use quorate_benches::{applied::Applied, clock, trio::Trio};
 use quorate_core::lock::{
     Caller, Command, Demand, Entry, LockReply, LockRequest, Output, Service, ServiceOutput, SessionId, Zxid,
 };
@@ -34,16 +34,22 @@ pub(crate) fn summary() {
 /// Nanoseconds per acquire-release cycle on one state machine, with `sessions` sessions competing for the
 /// lock.
 fn cycle_cost(sessions: u64, cycles: u64) -> f64 {
-    let (mut service, mut index) = (Service::default(), 0);
+    let mut service = Service::default();
+    let mut next_index = 0;
     let mut apply = |entry: &Entry| {
-        index += 1;
-        service.apply(index - 1, entry)
+        let output = service.apply(next_index, entry);
+        next_index += 1;
+        output
     };
+
     for _ in 0..sessions {
         apply(&Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] }));
     }
     let sessions: Vec<SessionId> = (1..=sessions).map(SessionId).collect();
-    sessions.iter().for_each(|session| drop(apply(&lock_entry(*session, 0, acquire()))));
+    for session in &sessions {
+        apply(&lock_entry(*session, 0, acquire()));
+    }
+
     // The first holder's fencing token is the zxid of its acquire request. Each later holder's token is the
     // zxid of the release that passed the lock on.
     let mut token = Zxid(sessions.len() as u64 + 1);
@@ -73,26 +79,31 @@ fn through_servers(clients: usize, cycles: usize) -> f64 {
             sessions[client as usize] = session;
         }
     }
-    let (mut held, mut done) = (vec![None; clients], 0);
-    let ((), time) = timed(|| {
-        while done < cycles {
-            let next = |client: u32| {
-                let what = held[client as usize].map_or_else(acquire, LockRequest::Release);
-                lock_entry(sessions[client as usize], client, what)
+
+    let mut held = vec![None; clients];
+    let mut done = 0;
+    let start = clock::now();
+    while done < cycles {
+        let next = |client: u32| {
+            let what = held[client as usize].map_or_else(acquire, LockRequest::Release);
+            lock_entry(sessions[client as usize], client, what)
+        };
+        while trio.send_from(next).is_some() {}
+        trio.exchange();
+        for (client, output) in &trio.host.answered {
+            held[*client as usize] = match output {
+                ServiceOutput::Lock(LockReply::Holds(token)) => Some(*token),
+                ServiceOutput::Lock(LockReply::Free) => None,
+                other => panic!("{other:?}"),
             };
-            while trio.send_from(next).is_some() {}
-            trio.exchange();
-            for (client, output) in &trio.host.answered {
-                held[*client as usize] = match output {
-                    ServiceOutput::Lock(LockReply::Holds(token)) => Some(*token),
-                    ServiceOutput::Lock(LockReply::Free) => None,
-                    other => panic!("{other:?}"),
-                };
-                done += usize::from(held[*client as usize].is_none());
+            if held[*client as usize].is_none() {
+                done += 1;
             }
         }
-    });
-    cycles as f64 / time.as_secs_f64()
+    }
+
+    let elapsed = clock::now() - start;
+    cycles as f64 / elapsed.as_secs_f64()
 }
 
 /// The log entry for a session's request to a lock.

@@ -45,22 +45,28 @@ pub(crate) fn summary() {
     for nodes in [1_000, 1_000_000] {
         let (mut log, bytes) = retained(|| Log::with(nodes));
         let own: usize = log.tree.nodes().map(|(path, node)| path.as_str().len() + node.data.len()).sum();
+
         let folders = nodes / CHILDREN;
         let folder = |at: u64| at * 7_919 % folders;
         let create = each(100_000, |at| log.create_and_delete(folder(at)));
-        let set = each(100_000, |at| drop(log.apply(&log.set(folder(at)))));
+        let set = each(100_000, |at| log.set(folder(at)));
         let request = ReadRequest { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
-        let list = each(10_000, |_| drop(black_box(log.tree.query(&request))));
+        let list = each(10_000, |_| {
+            black_box(log.tree.query(&request));
+        });
+
         let (view, snapshot) = timed(|| log.tree.view());
         // The most expensive write is a create that splits a page of the tree's copy-on-write map.
         let mut write = |at| match at % 2 {
-            0 => drop(log.apply(&log.set(folder(at)))),
+            0 => log.set(folder(at)),
             _ => log.create_and_delete(folder(at)),
         };
         let slowest = (0..1_000).map(|at| timed(|| write(at)).1).max().unwrap_or_default();
+
         let chunks: Vec<_> = (0..Tree::chunks(&view)).map(|at| Tree::chunk(&view, at)).collect();
         let (restored, restore) = timed(|| Tree::restore(&chunks));
         assert_eq!(restored.as_ref(), Some(&view));
+
         let [create, set, list] = [create, set, list].map(rounded);
         println!(
             "| {nodes} | {create:.0} ns | {set:.0} ns | {list:.0} ns | {snapshot:.0?} | {slowest:.0?} | {restore:.0?} | {} B |",
@@ -112,17 +118,17 @@ impl Log {
     }
 
     fn create(&self, path: String) -> Command {
-        let (data, acl) = (vec![7; DATA].into(), Grant::open());
+        let data = vec![7; DATA].into();
+        let acl = Grant::open();
         let lifetime = Lifetime::Persistent;
         self.write(Operation::Create(Create { path, data, acl, lifetime, sequential: false }))
     }
 
-    fn set(&self, folder: u64) -> Command {
-        self.write(Operation::Set {
-            path: format!("/{folder:06}"),
-            data: vec![8; DATA].into(),
-            expected: None,
-        })
+    /// Replaces the data of a parent node.
+    fn set(&mut self, folder: u64) {
+        let path = format!("/{folder:06}");
+        let data = vec![8; DATA].into();
+        self.apply(&self.write(Operation::Set { path, data, expected: None }));
     }
 
     /// Creates a node and deletes it.
