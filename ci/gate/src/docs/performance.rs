@@ -22,6 +22,8 @@ pub(crate) const MAIN: Page = Page {
         ("shipped", "cargo bench --bench paxos --bench lock --bench balance -- --brief"),
         ("server", "cargo bench --bench peers -- --summary"),
         ("data", "cargo bench --bench peers -- --summary data"),
+        ("large", "cargo bench --bench peers -- --summary large"),
+        ("memory", "cargo bench --bench peers -- memory"),
         ("engine", "cargo run --release --bin engine_peers"),
         ("unreduced", "cargo run --release --bin engine_peers -- unreduced"),
         ("liveness", "cargo run --release --bin engine_peers -- liveness"),
@@ -43,7 +45,7 @@ pub(crate) const HTTP: Page = Page {
 /// The sections that show only one table of their bench, with the beginnings of the rows that they keep.
 const EXCERPTS: &[(&str, &[&str])] = &[
     ("shipped", &["paxos: ", "lock: ", "balance: "]),
-    ("data", &["small tree: writes/s, 3 ", "contended lock", "large tree", "writes/s of"]),
+    ("data", &["small tree: writes/s, 3 ", "contended lock", "large tree"]),
     ("paxos", &["quorate | owned", "omnipaxos | owned", "raft-rs |"]),
     ("lock", &["1000 |", "1000000 |"]),
     ("balance", &["adaptive", "least requests |", "two choices |", "hash with", "`tower`", "publishing"]),

@@ -2,7 +2,7 @@
 
 use crate::cluster::{Cluster, SERVERS, bounded};
 use crate::load::{self, Limit, Load, READS, Round, WRITES};
-use crate::protocol::Request;
+use crate::protocol::{LARGE_VALUE, Request};
 use crate::system::System;
 use crate::table::{self, median, number};
 use anyhow::{Result, ensure};
@@ -22,7 +22,11 @@ static SMALL_TREE: [(&str, Work); 4] = [
     ("contended lock: hand-overs/s, 15 sessions", Work::Lock { sessions: 15 }),
 ];
 
-const LARGE_WRITES: Load = Load { request: Request::WriteLarge, sessions: 15, keys: 15, ..WRITES };
+const LARGE_WRITES: Load =
+    Load { request: Request::WriteLarge(LARGE_VALUE.len()), sessions: 15, keys: 15, ..WRITES };
+
+/// The rounds of large writes. Each writes 300 MB to every server, and ZooKeeper deletes none of it.
+const LARGE_ROUNDS: usize = 3;
 
 /// The rows that are measured. A part of the table also gets its latencies.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,6 +34,7 @@ pub(crate) enum Part {
     All,
     Writes,
     Lock,
+    LargeWrites,
 }
 
 impl Part {
@@ -38,6 +43,7 @@ impl Part {
             Part::All => &SMALL_TREE,
             Part::Writes => &SMALL_TREE[..2],
             Part::Lock => &SMALL_TREE[3..],
+            Part::LargeWrites => &[],
         }
     }
 }
@@ -53,6 +59,8 @@ pub(crate) struct Plan {
     pub(crate) parents: usize,
     /// The writes to the large tree in each round. All rounds together must make every server take a snapshot.
     pub(crate) writes: usize,
+    /// The writes of 100 kB in each round. One round must span several snapshots of the large tree.
+    pub(crate) large_writes: usize,
     pub(crate) requires_snapshots: bool,
 }
 
@@ -96,21 +104,12 @@ pub(crate) async fn run(plan: Plan, systems: &[System]) -> Result<String> {
         eprintln!("creating the large tree in {}", cluster.system.name());
         bounded("creating the large tree", create_large_tree(cluster, plan.parents)).await?;
     }
-    comparison.measure_random_writes().await?;
-
-    if plan.part == Part::All {
-        let listings =
-            Load { request: Request::List, sessions: 15, keys: plan.parents, key: random_parent, ..READS };
-        comparison
-            .measure("large tree: listings/s of 1,000 children, 15 sessions", Work::Requests(listings))
-            .await?;
+    if plan.part != Part::LargeWrites {
+        comparison.measure_large_tree().await?;
     }
 
-    let peaks = comparison.clusters.iter().map(Cluster::peak_mb).collect::<Result<Vec<_>>>()?;
-    comparison.add_row("large tree: peak memory of a server, MB", peaks);
-
-    // These come last, so that they do not count towards the peak.
-    comparison.measure("writes/s of 100 kB each, 15 sessions", Work::Requests(LARGE_WRITES)).await?;
+    // These come last, so that they do not count towards the peak memory.
+    comparison.measure_large_writes().await?;
     Ok(table::render(&comparison.lines))
 }
 
@@ -150,6 +149,44 @@ impl Comparison {
             self.add_row("… p99, ms", medians(|round| round.p99_ms));
         }
         self.add_row("… server CPU, µs each", medians(|round| round.cpu_us));
+        Ok(())
+    }
+
+    async fn measure_large_tree(&mut self) -> Result<()> {
+        self.measure_random_writes().await?;
+
+        if self.plan.part == Part::All {
+            let label = "large tree: listings/s of 1,000 children, 15 sessions";
+            let keys = self.plan.parents;
+            let listings = Load { request: Request::List, sessions: 15, keys, key: random_parent, ..READS };
+            self.measure(label, Work::Requests(listings)).await?;
+        }
+
+        let peaks = self.clusters.iter().map(Cluster::peak_mb).collect::<Result<Vec<_>>>()?;
+        self.add_row("large tree: peak memory of a server, MB", peaks);
+        Ok(())
+    }
+
+    /// Adds the medians of rounds with a fixed number of writes. A short round could end before a snapshot is due.
+    async fn measure_large_writes(&mut self) -> Result<()> {
+        let label = "writes/s of 100 kB each, 15 sessions";
+        let work = Work::Requests(LARGE_WRITES);
+
+        // This round warms the servers up, and does not count.
+        self.take_turns(label, work, Limit::time(self.plan.round), 1).await?;
+
+        let limit = Limit { duration: Duration::MAX, requests: self.plan.large_writes };
+        let results = self.take_turns(label, work, limit, LARGE_ROUNDS).await?;
+        let medians =
+            |figure: fn(&Round) -> f64| results.iter().map(move |rounds| median(rounds.iter().map(figure)));
+
+        self.add_row(label, medians(|round| round.per_second));
+        if self.plan.part != Part::All {
+            self.add_row("… p50, ms", medians(|round| round.p50_ms));
+            self.add_row("… p99, ms", medians(|round| round.p99_ms));
+        }
+        self.add_row("… server CPU, µs each", medians(|round| round.cpu_us));
+        self.add_row("… slowest write, ms", medians(|round| round.slowest_ms));
         Ok(())
     }
 

@@ -141,7 +141,9 @@ impl Protocol for Client {
             }
             Request::Read => ("/etcdserverpb.KV/Range", [SERIALIZABLE_TAG, 1], &[], VALUE.len()),
             Request::Close => return None,
-            Request::WriteLarge | Request::List => unreachable!("only ZooKeeper is compared on {request:?}"),
+            Request::WriteLarge(_) | Request::List => {
+                unreachable!("only ZooKeeper is compared on {request:?}")
+            }
         };
         let (stream, start, key) = (2 * self.streams + 1, self.queued.len(), key.as_bytes());
         self.streams += 1;

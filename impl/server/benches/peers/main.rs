@@ -6,6 +6,8 @@
 //! | `--summary data` | a large tree, listings, large values and a lock beside ZooKeeper, in about five minutes; without `--summary`, `quorated` alone |
 //! | `writes` | only the writes of that table, with their latencies, in about four minutes |
 //! | `lock` | only its lock, with the latencies, in a minute |
+//! | `--summary large` | only its writes of 100 kB beside the large tree, in three minutes; without `--summary`, `quorated` alone |
+//! | `memory` | the memory of `quorated` while its values are rewritten and grow, in a few seconds |
 //! | `restart` | the table of growing trees, with a single snapshot cycle for each size |
 //! | `consul` | Consul's API beside three servers of Consul, for `docs/reference/performance-http.md`, in two minutes |
 //! | `agents` | a host's agent beside Consul's, and 100 to 1,000 simulated agents, for `docs/server/agent.md`, in two minutes |
@@ -24,6 +26,7 @@ mod etcd;
 mod load;
 #[cfg(unix)]
 mod lock;
+mod memory;
 mod protocol;
 mod scale;
 mod session;
@@ -41,7 +44,7 @@ use system::System;
 const PARTS: [&str; 3] = ["load", "failover", "scale"];
 
 /// These words select a full measurement, also without `--summary`.
-const SELECTIONS: [&str; 6] = ["writes", "lock", "restart", "consul", "agents", "stress"];
+const SELECTIONS: [&str; 7] = ["writes", "lock", "memory", "restart", "consul", "agents", "stress"];
 
 const MEASUREMENT: (compare::Plan, scale::Plan) = (
     compare::Plan {
@@ -72,6 +75,7 @@ const DATA: data::Plan = data::Plan {
     rounds: 5,
     parents: 500,
     writes: 90_000,
+    large_writes: 3_000,
     requires_snapshots: true,
 };
 const DATA_BRIEF: data::Plan = data::Plan { rounds: 1, writes: DATA.rounds * DATA.writes, ..DATA };
@@ -82,6 +86,7 @@ const DATA_SMOKE_TEST: data::Plan = data::Plan {
     rounds: 1,
     parents: 3,
     writes: 200,
+    large_writes: 15,
     requires_snapshots: false,
 };
 
@@ -113,7 +118,7 @@ async fn run(arguments: &[String]) -> Result<()> {
     let has_filter = arguments.iter().any(|argument| !argument.starts_with('-'));
     let [load, failover, scale] = PARTS.map(|part| !has_filter || has(part));
     let is_selected = SELECTIONS.into_iter().any(has);
-    if has("--list") || !(load || failover || scale || has("data") || is_selected) {
+    if has("--list") || !(load || failover || scale || has("data") || has("large") || is_selected) {
         return Ok(());
     }
     if !cfg!(target_os = "linux") {
@@ -138,10 +143,16 @@ async fn run(arguments: &[String]) -> Result<()> {
     if has("data") || (is_smoke_test && !has_filter) {
         println!("{}", data::run(data_plan, systems).await?);
     }
-    for (word, part) in [("writes", data::Part::Writes), ("lock", data::Part::Lock)] {
+    for (word, part) in
+        [("writes", data::Part::Writes), ("lock", data::Part::Lock), ("large", data::Part::LargeWrites)]
+    {
         if has(word) {
             println!("{}", data::run(data::Plan { part, ..data_plan }, systems).await?);
         }
+    }
+    if has("memory") || (is_smoke_test && !has_filter) {
+        let keys = if is_smoke_test { 40 } else { 4_000 };
+        println!("{}", cluster::bounded("rewriting values", memory::run(keys)).await?);
     }
     if has("consul") || (is_smoke_test && !has_filter) {
         println!("{}", consul::run(if is_smoke_test { &CONSUL_SMOKE_TEST } else { &CONSUL }).await?);

@@ -13,8 +13,8 @@ pub(crate) enum Request {
     CreateEphemeral,
     /// Replaces the value of a key that exists.
     Write,
-    /// Like `Write`, with [`LARGE_VALUE`].
-    WriteLarge,
+    /// Like `Write`, with this many bytes of [`LARGE_VALUE`].
+    WriteLarge(usize),
     /// Reads a value from the state of the connected server.
     Read,
     /// Lists the children of a node.

@@ -37,7 +37,9 @@ impl Protocol for Client {
             Request::CreateEphemeral => create(1),
             Request::Write => Operation::SetData { path, data, version: -1 },
             Request::Read => Operation::GetData { path, watch: false },
-            Request::WriteLarge => Operation::SetData { path, data: Some(&LARGE_VALUE), version: -1 },
+            Request::WriteLarge(bytes) => {
+                Operation::SetData { path, data: Some(&LARGE_VALUE[..bytes]), version: -1 }
+            }
             Request::List => Operation::GetChildren { path, watch: false, with_stat: true },
             Request::Close => Operation::CloseSession,
         };
