@@ -4,7 +4,6 @@ use std::process::ExitCode;
 
 #[cfg(unix)]
 fn main() -> ExitCode {
-    quorate_allocator::avoid_huge_pages();
     quorate_proxy::main_with_version(
         "quorate-proxy",
         quorate_version::version!(),

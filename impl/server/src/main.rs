@@ -9,11 +9,6 @@ fn main() -> ExitCode {
     let mut arguments = std::env::args_os().skip(1);
     let command = arguments.next().unwrap_or_default();
 
-    // `quorated lock` runs a user's program, which would inherit the setting.
-    if command != "lock" {
-        quorate_allocator::avoid_huge_pages();
-    }
-
     if command == "proxy" {
         return quorate_proxy::main_with_version("quorated proxy", version, arguments);
     }

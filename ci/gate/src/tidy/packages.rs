@@ -23,7 +23,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/tests/skip", ""),
     ("impl/internal/memory", ""),
     ("impl/internal/version", ""),
-    ("impl/proxy", "impl/core impl/internal/allocator impl/internal/net impl/tower impl/internal/version"),
+    ("impl/proxy", "impl/core impl/internal/net impl/tower impl/internal/version"),
     ("impl/tests/core", "impl/core impl/filter impl/flat impl/machine impl/wire"),
     ("impl/tests/library", "impl/core impl/tests/core impl/machine"),
     ("impl/server", "impl/"),

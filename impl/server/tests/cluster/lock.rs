@@ -49,23 +49,6 @@ fn assert_exit(process: &mut Server, code: i32, message: &str) {
     assert!(process.log().contains(message), "expected {message:?}");
 }
 
-/// The line of a process's status that says whether it may get transparent huge pages. Linux has it since version 5.0.
-fn huge_pages(process: &str) -> Option<String> {
-    let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap();
-    status.lines().find_map(|line| Some(line.strip_prefix("THP_enabled:")?.trim().to_owned()))
-}
-
-#[test]
-fn a_server_turns_huge_pages_off_but_a_locked_command_keeps_them() {
-    let cluster = Cluster::start(1);
-    let holder = lock(&[&cluster[0]], PATIENT, HOLD);
-    let child = number(&holder, "child");
-
-    let own = huge_pages("self");
-    assert_eq!(huge_pages(&child.to_string()), own);
-    assert_eq!(huge_pages(&cluster[0].pid().to_string()), own.and(Some("0".to_owned())));
-}
-
 #[test]
 fn holder_and_waiter_outlast_their_server_and_then_hand_over() {
     let mut cluster = Cluster::start(3);
