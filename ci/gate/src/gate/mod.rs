@@ -15,6 +15,7 @@ mod server;
 #[cfg(all(test, unix))]
 mod tests;
 mod tiers;
+mod upgrades;
 
 pub(crate) use pin::pin;
 
@@ -90,6 +91,7 @@ const GROUPS: [(&str, &[Step]); 7] = [
 const PROGRAMS: &[Step] = &[
     BUILD,
     Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
+    Step::in_parts("runtime-upgrade", upgrades::versions, upgrades::run),
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),
     Step::new("traefik", server::traefik),

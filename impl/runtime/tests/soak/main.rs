@@ -3,6 +3,7 @@
 //!
 //! To test an upgrade, build this test at an earlier commit. The arguments `upgrade PROGRAM` then move a loaded cluster from
 //! that program to this one, and `rollback PROGRAM` also moves it back.
+//! The argument `incidents` or `memory` runs only that part.
 
 mod cluster;
 mod console;
@@ -34,6 +35,7 @@ fn main() {
         ["upgrade", earlier] => upgrade(Path::new(earlier)).verify(),
         ["rollback", earlier] => upgrade_and_roll_back(Path::new(earlier)),
         ["incidents"] => incidents::run(),
+        ["memory"] => disk_and_memory_level_off(),
         _ => {
             incidents::run();
             faults_lose_and_repeat_no_command();
