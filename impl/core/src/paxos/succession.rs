@@ -59,6 +59,20 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.request_missing(peer, Slot::LIMIT, effects);
     }
 
+    /// Whether the message has the entry or the snapshot chunk that this replica needs next.
+    pub(crate) fn needs_next(&self, message: &Message<C, S>) -> bool {
+        match message {
+            Message::Learn { first, entries, .. } => {
+                (*first..first.after(entries.len())).contains(&self.chosen)
+            }
+            Message::Snapshot { upto, at, .. } => match self.receiving() {
+                Some(partial) => partial.upto == *upto && partial.next() == *at,
+                None => *upto > self.chosen && *at == 0,
+            },
+            _ => false,
+        }
+    }
+
     /// Handles a catch-up message of another instance. Its sender need not be a member of this one.
     pub(crate) fn receive_across(
         &mut self,
@@ -152,12 +166,13 @@ impl CatchUp {
         self.0.map(|source| source.node)
     }
 
-    /// Counts one more tick without data from the source, and gives up on it after the timeout.
-    pub(crate) fn tick(&mut self, timeout_ticks: u32) {
-        self.0.take_if(|source| {
+    /// Counts one more tick without data from the source. After the timeout, gives up on it and returns it.
+    pub(crate) fn tick(&mut self, timeout_ticks: u32) -> Option<NodeId> {
+        let expired = self.0.take_if(|source| {
             source.silence += 1;
             source.silence > timeout_ticks
         });
+        expired.map(|source| source.node)
     }
 
     /// Routes a message that `sender` has sent in `configuration`, to a replica in the configuration `current`.

@@ -57,6 +57,12 @@ pub(super) struct Cluster {
     /// one per peer and tick.
     alerted: BTreeSet<NodeId>,
     source: CatchUp,
+    /// The sources that the catch-up has given up. Their answers may still be on a slow link.
+    #[serde(default)]
+    expired_sources: BTreeSet<NodeId>,
+    /// Whether such an answer has arrived.
+    #[serde(default)]
+    has_slow_source: bool,
     /// Each peer's latest reply to a progress poll, with the tick at which the poll was sent. Replies are
     /// kept only while a membership request needs them.
     replies: BTreeMap<NodeId, (u64, Progress)>,
@@ -250,6 +256,8 @@ impl Node {
         if sender != self.id() && !self.take_space_for(&message) {
             return;
         }
+
+        self.resume_slow_source(sender, configuration, &message);
 
         let from = self.cluster.replica_of(&self.config, sender);
         let current = self.cluster.configuration();

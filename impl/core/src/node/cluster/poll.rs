@@ -9,9 +9,12 @@
 //! them.
 
 use crate::node::Node;
-use crate::node::message::{Notice, Peer};
+use crate::node::message::{LogMessage, Notice, Peer};
 use crate::node::report::{Progress, Report};
 use quorate_machine::{Effects, NodeId};
+
+/// A source whose link is known to be slow may be silent for this many times `Config::ready_ticks`.
+const SLOW_SOURCE_FACTOR: u32 = 5;
 
 impl Node {
     /// The progress of this node.
@@ -47,22 +50,51 @@ impl Node {
     /// Counts one more tick without data from the peer that this node is catching up from, and gives up on
     /// that peer after a timeout.
     fn expire_silent_source(&mut self) {
-        // Allow more time during a snapshot transfer. A chunk takes longer to send than entries do, and
-        // another source would have to restart the transfer.
-        let has_chunks = self.replica.durable().partial.is_some();
-        let timeout_ticks = if has_chunks { self.config.ready_ticks } else { self.config.retry_ticks };
-        self.cluster.source.tick(timeout_ticks);
+        let timeout_ticks = if self.cluster.has_slow_source {
+            self.config.ready_ticks.saturating_mul(SLOW_SOURCE_FACTOR)
+        } else if self.replica.durable().partial.is_some() {
+            // A chunk takes longer to send than entries do, and another source would have to restart the
+            // transfer.
+            self.config.ready_ticks
+        } else {
+            self.config.retry_ticks
+        };
+
+        let expired = self.cluster.source.tick(timeout_ticks);
+        self.cluster.expired_sources.extend(expired);
+    }
+
+    /// Returns to a source that was given up, if it sends what this node needs next. Only data can show that
+    /// a link is slow and not dead, because the peer's reports wait behind it.
+    ///
+    /// No other peer becomes the source this way, since only a report shows whether this node is superseded.
+    pub(super) fn resume_slow_source(&mut self, sender: NodeId, configuration: u64, message: &LogMessage) {
+        let is_late_answer = configuration > self.cluster.configuration()
+            && self.cluster.expired_sources.contains(&sender)
+            && self.replica.needs_next(message);
+
+        if is_late_answer && !self.is_removed() {
+            self.cluster.has_slow_source = true;
+            self.cluster.source.begin(sender, configuration);
+        }
     }
 
     /// Requests the next missing entries from the catch-up source. Ends the catch-up once this node has
     /// reached the source's configuration, or was removed.
     pub(super) fn continue_catch_up(&mut self) {
+        if !self.is_behind() {
+            return;
+        }
         if self.is_removed() {
             self.cluster.source.end();
         }
+
         if let Some(source) = self.cluster.source.source(self.cluster.configuration()) {
             let replica = self.cluster.replica_of(&self.config, source);
             self.replica.ask_successor(replica, &mut self.from_log);
+        } else {
+            self.cluster.expired_sources.clear();
+            self.cluster.has_slow_source = false;
         }
     }
 

@@ -7,7 +7,7 @@ use super::{LogMessage, Member, Notice, Stop, Timer, Write};
 use crate::paxos::forwarder::IGNORED;
 use crate::paxos::server::clients::{ClientId, CommandId, Sequence};
 use crate::paxos::server::{Command, Request};
-use crate::paxos::{self, Slot, Value};
+use crate::paxos::{Slot, Value};
 use quorate_machine::{Effects, Input, NodeId, Replicated};
 
 /// A stop entry is a command of a client that never has a session, so executing it changes no state.
@@ -129,20 +129,7 @@ impl<A: Replicated<Command: Stop>> Member<A> {
     pub(super) fn is_late_answer(&self, from: NodeId, configuration: u64, message: &LogMessage<A>) -> bool {
         let is_known_successor =
             (self.history.entered + 1..=self.history.chosen.len() as u64).contains(&configuration);
-        if !is_known_successor || self.catch_up.is_from(from) {
-            return false;
-        }
-
-        let chosen = self.replica().chosen();
-        match message {
-            paxos::Message::Learn { first, entries, .. } => {
-                (*first..first.after(entries.len())).contains(&chosen)
-            }
-            paxos::Message::Snapshot { upto, at: 0, .. } => {
-                *upto > chosen && self.replica().durable().partial.is_none()
-            }
-            _ => false,
-        }
+        is_known_successor && !self.catch_up.is_from(from) && self.replica().needs_next(message)
     }
 
     fn continue_catch_up(&mut self, effects: &mut Effects<Self>) {

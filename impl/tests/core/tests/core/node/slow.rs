@@ -1,9 +1,10 @@
 //! Slow disks, slow links and silent clients, in virtual time.
 
 use crate::node::cluster::{create_with, data, set};
+use crate::node::fleet::voter;
 use crate::node::timed::Timed;
 use quorate_core::lock::Lifetime;
-use quorate_core::node::{ClientRequest, Config, FORMAT, Timing};
+use quorate_core::node::{ClientRequest, Config, Edit, FORMAT, Membership, MembershipRequest, Timing};
 
 const HUNG: u64 = u64::MAX;
 
@@ -275,6 +276,48 @@ fn catch_up_on_a_slow_link_sends_each_byte_once() {
     for config in [by_log, by_snapshot] {
         let bytes = catch_up_bytes(config, true);
         assert!((12_000_000..12_100_000).contains(&bytes), "{bytes} bytes");
+    }
+}
+
+/// A follower misses 3 MB and a membership change. On its link of 3 Mbit/s, each message of the catch-up takes
+/// longer than the timeout for a silent source.
+#[test]
+fn catch_up_with_a_later_configuration_keeps_a_slow_source() {
+    let by_log = Config::new(3);
+    let mut by_snapshot = by_log;
+    by_snapshot.log.retain = 0;
+    by_snapshot.snapshot_bytes = 2_500_000;
+
+    for config in [by_log, by_snapshot] {
+        let mut cluster = Timed::new(config, FORMAT);
+        let [leader, follower, _] = cluster.roles();
+        for node in 0..3 {
+            cluster.operate(node, MembershipRequest::Start(Membership::initial((0..3).map(voter)).into()));
+        }
+
+        let client = cluster.connect(leader, 40_000);
+        cluster.host(follower).is_cut_off = true;
+        for index in 0..30 {
+            cluster
+                .send(client, create_with(&format!("/{index}"), data(&[7; 100_000]), Lifetime::Persistent));
+            cluster.run(25);
+        }
+
+        let mut moved = voter(leader);
+        moved.client_addr = Some("host:2181".into());
+        cluster.operate(leader, MembershipRequest::Change(vec![Edit::Put(moved)]));
+        cluster.run_until(|cluster| cluster.node(leader).progress().configuration == 1);
+
+        cluster.host(follower).bytes_per_ms = 375;
+        cluster.host(follower).received_bytes = 0;
+        cluster.reconnect();
+
+        let caught_up_ms = cluster.run_until(|cluster| cluster.node(follower).progress().configuration == 1);
+        let bytes = cluster.host(follower).received_bytes;
+        assert!(caught_up_ms < 10_000, "{caught_up_ms} ms");
+
+        // A second source may repeat the first message, of 1 MiB.
+        assert!(bytes < 4_200_000, "{bytes} bytes");
     }
 }
 

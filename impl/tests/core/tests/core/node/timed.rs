@@ -3,8 +3,8 @@
 use crate::node::cluster::{Client, data, disk_of, set};
 use quorate_core::catalog::{self, Member, Service};
 use quorate_core::node::{
-    Body, CatalogReply, CatalogRequest, ClientRequest, Config, ConnectRequest, Message, Node, Request, Timer,
-    Write,
+    Body, CatalogReply, CatalogRequest, ClientRequest, Config, ConnectRequest, MembershipRequest, Message,
+    Node, Request, Timer, Write,
 };
 use quorate_core::paxos::{self, ReplicaRole, TimerKind};
 use quorate_machine::{Connection, Driver, NodeId, Output, RequestId};
@@ -156,6 +156,13 @@ impl Timed {
 
     pub(crate) fn send(&mut self, client: Client, request: ClientRequest) {
         self.deliver(CLIENTS, client.node, Message::Call { on: client.on, xid: 1, request });
+    }
+
+    /// Sends an operator's request, and ignores the reply.
+    pub(crate) fn operate(&mut self, node: u16, request: MembershipRequest) {
+        self.connections += 1;
+        let on = Connection { client: CLIENTS, number: self.connections };
+        self.deliver(CLIENTS, node, Message::MembershipCall(on, request.into()));
     }
 
     /// Whether the node takes the heartbeat of a host's agent.
