@@ -4,18 +4,23 @@ use super::machine::{Config, Replica, TWINNED};
 use super::mapping::World;
 use quorate::simulate::Random;
 use quorate::simulate::steer::any;
-use quorate_core::paxos::ReplicaRole;
 use quorate_core::paxos::member::Message;
-use quorate_machine::NodeId;
+use quorate_core::paxos::{self, ReplicaRole};
+use quorate_machine::{Machine, NodeId};
 
 pub(super) type Event = quorate::world::Event<Replica>;
+pub(super) type Envelope = quorate::world::Envelope<<Replica as Machine>::Message>;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Incident {
     /// One replica loses its disk.
     LostDisk,
+    /// A voter loses its disk once the first stop entry is compacted, so the new disk skips that entry.
+    LateLostDisk,
     /// Every voter loses its disk. They form a new cluster, which then hears from the observer of the old one.
     LostMajority,
+    /// Likewise, but the observer's reports reach the empty disks, which must then take no vote.
+    HeardSurvivor,
     /// A second process starts with a voter's id, and both get its messages.
     Twin,
     /// Likewise, but the first process no longer hears its peers.
@@ -31,6 +36,14 @@ fn have_entered(config: &Config, world: &World) -> bool {
     voters(config).all(|node| world.node(node).durable().inner.history.entered > 0)
 }
 
+/// Whether every voter has replaced the first stop entry by a snapshot.
+fn have_compacted(config: &Config, world: &World) -> bool {
+    voters(config).all(|node| {
+        let disk = &world.node(node).durable().inner;
+        disk.history.chosen.first().is_some_and(|(first, _)| disk.log.log.offset() >= first.0)
+    })
+}
+
 /// Whether the voters have lost their disks, and have not all entered a new cluster.
 pub(super) fn is_between_clusters(config: &Config, world: &World) -> bool {
     world.ghost().reader.has_lost_majority && !have_entered(config, world)
@@ -41,7 +54,25 @@ pub(super) fn has_moved(config: &Config, world: &World) -> bool {
     config.twin.is_some() && !world.down().is_none()
 }
 
+/// Whether a message asks a new disk for a vote that it does not have. Such a message is delayed until the disk has a
+/// vote in a later configuration, where it would do harm.
+fn is_straggler(world: &World, sent: &Envelope) -> bool {
+    let Message::Tagged { message, .. } = &sent.message else { return false };
+    let asks_for_a_vote = matches!(message, paxos::Message::Prepare { .. } | paxos::Message::Accept { .. });
+    asks_for_a_vote && awaits_a_vote(world, sent.to)
+}
+
+/// Whether the node has lost a disk, and the new one has no vote yet.
+pub(super) fn awaits_a_vote(world: &World, node: NodeId) -> bool {
+    let node = world.node(node);
+    node.disks_lost() > 0 && !node.durable().inner.log.admitted
+}
+
 impl Incident {
+    pub(super) fn loses_majority(self) -> bool {
+        matches!(self, Incident::LostMajority | Incident::HeardSurvivor)
+    }
+
     /// The first step, if it is possible now.
     pub(super) fn begin(self, config: &Config, world: &World, random: &mut Random) -> Option<Event> {
         let log = &config.settings.server.log;
@@ -54,17 +85,23 @@ impl Incident {
         }
 
         let node = match self {
-            // With an observer, the quorums of configuration 0 need every voter.
-            Incident::LostDisk if log.observers > 0 && !have_entered(config, world) => return None,
+            // With an observer, the default quorums of configuration 0 need every voter. The guide states that limit.
+            Incident::LostDisk if log.observers > 0 && !have_entered(config, world) => NodeId(log.replicas),
             Incident::LostDisk => any(members, random)?,
+            Incident::LateLostDisk => {
+                any(voters(config), random).filter(|_| have_compacted(config, world))?
+            }
             // In configuration 0 no voter reports that it is deaf, and the founding may choose either process.
             Incident::Twin | Incident::MovedAddress => config.twin.filter(|_| have_entered(config, world))?,
-            Incident::LostMajority => {
+            Incident::LostMajority | Incident::HeardSurvivor => {
                 let is_founded = members
                     .into_iter()
                     .all(|node| !world.node(node).durable().inner.history.chosen.is_empty());
                 let can_finish = u16::from(world.left().crashes.of(NodeId(0))) >= log.replicas;
-                (is_founded && can_finish).then_some(NodeId(0))?
+                // Only then does the observer forward its commands to the next cluster.
+                let observer = world.machine(NodeId(log.replicas))?.member().server();
+                let knows_a_leader = observer.replica().leader().is_some();
+                (is_founded && can_finish && knows_a_leader).then_some(NodeId(0))?
             }
         };
         Some(Event::Wipe { node })
@@ -74,7 +111,7 @@ impl Incident {
     pub(super) fn sequel(self, config: &Config, world: &World) -> Option<Event> {
         let is_wiped = |node: NodeId| world.node(node).disks_lost() > 0;
         match self {
-            Incident::LostMajority if is_wiped(NodeId(0)) => {
+            Incident::LostMajority | Incident::HeardSurvivor if is_wiped(NodeId(0)) => {
                 if let Some(node) = voters(config).find(|node| !is_wiped(*node)) {
                     return Some(Event::Wipe { node });
                 }
@@ -93,16 +130,27 @@ impl Incident {
             _ => None,
         }
     }
-}
 
-/// Whether the event must wait. Empty voters found no cluster once they have heard from a member with data, and
-/// only a leader can be misled by a stranger's request.
-pub(super) fn is_held(config: &Config, world: &World, event: &Event) -> bool {
-    let (Event::Deliver(sent) | Event::Duplicate(sent)) = event else { return false };
-    let crosses = world.node(sent.from).disks_lost() != world.node(sent.to).disks_lost();
-    let is_request = matches!(sent.message, Message::Open(_) | Message::Forward { .. });
-    let leads = |replica: &Replica| replica.member().server().replica().standing() == ReplicaRole::Leader;
-    let is_early =
-        is_request && world.ghost().reader.has_lost_majority && !world.machine(sent.to).is_some_and(leads);
-    crosses && (is_early || is_between_clusters(config, world))
+    /// Whether the message must wait. After a lost majority, empty voters found no cluster once they have heard from a
+    /// member with data, and only a leader can be misled by a stranger's request.
+    pub(super) fn holds_back(self, config: &Config, world: &World, sent: &Envelope) -> bool {
+        if !self.loses_majority() {
+            return is_straggler(world, sent);
+        }
+        if world.node(sent.from).disks_lost() == world.node(sent.to).disks_lost() {
+            return false;
+        }
+
+        let receiver = world.machine(sent.to).map(|replica| replica.member().server().replica());
+        let is_between = is_between_clusters(config, world);
+        match sent.message {
+            Message::Report(_) if self == Incident::HeardSurvivor => {
+                is_between && receiver.is_some_and(|replica| replica.is_admitted())
+            }
+            Message::Open(_) | Message::Forward { .. } if world.ghost().reader.has_lost_majority => {
+                is_between || receiver.is_none_or(|replica| replica.standing() != ReplicaRole::Leader)
+            }
+            _ => is_between,
+        }
+    }
 }

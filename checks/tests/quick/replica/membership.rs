@@ -1,11 +1,13 @@
 //! The properties of configurations. The model `agreed` sees only clients, and a disk that votes by mistake seldom
 //! changes what they see. These follow the model `reconfiguration`, and the guards in `paxos::member`.
 
+use super::machine::Replica;
 use super::mapping::World;
 use super::property::{Model, Step};
 use quorate::spec::Claims;
-use quorate::world::Event;
+use quorate::world::{Event, Observation};
 use quorate_core::paxos::member::{History, Message};
+use quorate_core::paxos::{self, Slot};
 use quorate_machine::NodeId;
 
 pub(super) fn claims(claims: &mut Claims<Model>) {
@@ -14,6 +16,11 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
 
     let text = "after configuration 0, a disk votes exactly if its configuration names it";
     claims.always("named-voters", text, named_disks_vote).when(has_configuration);
+
+    let text = "in configuration 0, an empty disk takes no vote beside a member that reports data";
+    claims
+        .every_step("joins-with-data", text, |step| !is_vouched_beside_data(step) || is_ignored(step))
+        .on(is_vouched_beside_data);
 
     let text = "once its writes are synced, a replica has the promise, the vote and the end of the log that are on its disk";
     claims.always("as-stored", text, memory_is_as_stored).when(has_configuration);
@@ -77,6 +84,17 @@ fn named_disks_vote(model: &Model, world: &World) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+/// Whether a witness confirms an empty disk without a vote, whose replica has a recent report of data.
+fn is_vouched_beside_data(step: &Step) -> bool {
+    let (Event::Deliver(sent) | Event::Duplicate(sent)) = step.event else { return false };
+    let Message::Log(paxos::Message::Known { epoch }) = sent.message else { return false };
+    let Some(member) = step.before.machine(sent.to).map(|replica| replica.member()) else { return false };
+
+    let disk = member.server().replica().durable();
+    let is_new = disk.epoch == epoch && !disk.admitted && disk.end() == Slot(0);
+    is_new && step.model.ids().filter_map(|peer| member.report_of(peer)).any(|report| report.has_data)
 }
 
 fn memory_is_as_stored(model: &Model, world: &World) -> Result<(), String> {
@@ -146,7 +164,19 @@ fn is_ignored(step: &Step) -> bool {
         let server = world.machine(step.event.node()?)?.member().server();
         Some((server.replica().durable(), server.clients(), server.applied()))
     });
-    before == after
+    before == after && !proposes_a_request(step)
+}
+
+/// Whether a peer's request makes a leader propose. Its log changes only later, when it gets its own proposal.
+fn proposes_a_request(step: &Step) -> bool {
+    let (Event::Deliver(sent) | Event::Duplicate(sent)) = step.event else { return false };
+    let is_proposal = |seen: &Observation<Replica>| match seen {
+        Observation::Sent { message: Message::Log(message) | Message::Tagged { message, .. }, .. } => {
+            matches!(message, paxos::Message::Accept { .. })
+        }
+        _ => false,
+    };
+    matches!(sent.message, Message::Open(_) | Message::Forward { .. }) && step.seen().iter().any(is_proposal)
 }
 
 fn only_strangers_stop(_: &Model, world: &World) -> Result<(), String> {

@@ -9,10 +9,12 @@
 //! | `mapping.rs` | the meaning of its observations in the model |
 //! | `property.rs` | when a request may be refused, and that it is answered |
 //! | `membership.rs` | what the disks agree on, who votes, and what a stranger can do |
-//! | `incidents.rs` | the faults that take several steps: a lost majority, and a second process |
+//! | `incidents.rs` | the faults that take several steps: lost disks, and a second process |
 //! | `scopes.rs` | the complete searches |
 //! | `proptest.rs` | the property test |
+//! | `case.rs`, `steering.rs` | what its cases draw; how they choose their steps |
 
+mod case;
 mod incidents;
 mod machine;
 mod mapping;
@@ -20,6 +22,7 @@ mod membership;
 mod property;
 mod proptest;
 mod scopes;
+mod steering;
 
 use quorate::registry::Registry;
 

@@ -59,9 +59,10 @@ fn has_reasons(step: &Step) -> Result<(), String> {
 }
 
 pub(super) fn answers(claims: &mut Claims<Model>) {
-    let text = "on one continuation from every eighth request, unless a replica drains or no cluster has formed since a lost majority: \
-                a member of an earlier cluster stops, and the other replicas, except one of two with the same id, answer all requests, \
-                become equal, and have a vote for each voter and the quorums of a new cluster";
+    let text = "on one continuation from every eighth request, the replicas answer all requests, become equal, and have \
+                a vote for each voter and the quorums of a new cluster; a member of an earlier cluster stops instead, and \
+                of two processes with one id, only the one that votes and hears its peers must answer and be equal; \
+                not checked while a replica drains, or between a lost majority and the first stop entry of the next cluster";
     claims.every_step("answers-all", text, settles).on(is_sampled);
 }
 

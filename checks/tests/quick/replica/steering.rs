@@ -1,0 +1,111 @@
+//! The weights with which a case of the property test chooses its steps.
+
+use super::case::{Case, Fault};
+use super::incidents::{Envelope, Event, awaits_a_vote, is_between_clusters};
+use super::machine::{Config, Write};
+use super::mapping::{self, World};
+use super::property::Model;
+use quorate::simulate::Random;
+use quorate::simulate::steer::{self, any, up};
+use quorate::spec::{Counterpart, Spec};
+use quorate_core::paxos::TimerKind;
+use quorate_core::paxos::member::Timer;
+use quorate_machine::NodeId;
+use replica_service::{Read, Request};
+
+const ELECTION: Timer = Timer::Log(TimerKind::Election);
+
+/// The events among which a step is chosen.
+const PROPOSALS: usize = 2;
+
+/// Bounds the search for enabled events.
+const MAX_PICKS: usize = 400;
+
+pub(super) fn propose(case: &Case, model: &Model, world: &World, random: &mut Random) -> Vec<Event> {
+    // The count of starts is synced first, so that no crash loses it.
+    if let Some(node) = up(world).find(|node| world.node(*node).unsynced().contains(&Write::Start)) {
+        return vec![Event::Sync { node }];
+    }
+
+    let config = &model.scope().config;
+    if let Some(event) = case.incident.and_then(|incident| incident.sequel(config, world)) {
+        return vec![event];
+    }
+
+    let is_enabled = |event: &Event| matches!(model.again(world, event), Counterpart::Here(_));
+    (0..MAX_PICKS)
+        .filter_map(|_| pick(case, model, world, random))
+        .filter(is_enabled)
+        .take(PROPOSALS)
+        .collect()
+}
+
+fn pick(case: &Case, model: &Model, world: &World, random: &mut Random) -> Option<Event> {
+    let config = &model.scope().config;
+    match random.below(2_000) {
+        0..6 if case.has(Fault::Crashes) => steer::crash(world, None, random),
+        // A drained replica is idle until it restarts.
+        6..40 => steer::crash(world, Some(*world.ghost().reader.draining.iter().next()?), random),
+        40..46 if !case.has_twin() => steer::links(model, world, random),
+        46..62 => case.incident?.begin(config, world, random),
+        // A second founding takes much of a run, so it begins early, and little else happens meanwhile.
+        62..120 if case.loses_majority() && !world.ghost().reader.has_lost_majority => {
+            case.incident?.begin(config, world, random).or_else(|| steer::restart(world, random))
+        }
+        62..120 => steer::restart(world, random),
+        120..220 if is_between_clusters(config, world) => {
+            stranger_request(case, model, world).or_else(|| steer::restart(world, random))
+        }
+        120..220 => request(case, model, world, random),
+        220..420 => timer(world, random),
+        420..720 => steer::sync(world, random),
+        // A new disk needs several ticks to get a vote.
+        720..800 if (0..case.voters).any(|node| awaits_a_vote(world, NodeId(node))) => {
+            Some(Event::Timer { node: any(up(world), random)?, kind: Timer::Tick })
+        }
+        _ => message(case, config, world, random),
+    }
+}
+
+/// The messages that an incident holds back are drawn again, or they would crowd out the others.
+fn message(case: &Case, config: &Config, world: &World, random: &mut Random) -> Option<Event> {
+    let Some(incident) = case.incident else { return steer::message(world, random) };
+    let is_free = |sent: &Envelope| !incident.holds_back(config, world, sent);
+    if !world.network().messages().iter().any(|sent| is_free(sent)) {
+        return None;
+    }
+
+    (0..MAX_PICKS).filter_map(|_| steer::message(world, random)).find(|event| match event {
+        Event::Deliver(sent) | Event::Duplicate(sent) | Event::Drop(sent) => is_free(sent),
+        _ => true,
+    })
+}
+
+/// An election timer fires seldom only at a replica that knows a leader.
+fn timer(world: &World, random: &mut Random) -> Option<Event> {
+    let node = any(up(world), random)?;
+    let driver = world.node(node).driver()?;
+    let kind = any(driver.armed().iter().copied(), random)?;
+
+    let has_leader = driver.machine().member().server().replica().leader().is_some();
+    (kind != ELECTION || !has_leader || random.below(4) == 0).then_some(Event::Timer { node, kind })
+}
+
+fn request(case: &Case, model: &Model, world: &World, random: &mut Random) -> Option<Event> {
+    let request = match random.below(100) {
+        0..3 if case.has(Fault::Drains) => Request::Drain,
+        3..6 => Request::Status,
+        6..16 => Request::Read(Read::View),
+        16..45 => Request::Read(Read::Query(())),
+        _ => mapping::command(world),
+    };
+    let awake = up(world).filter(|node| world.machine(*node).is_some_and(|replica| !replica.is_dormant()));
+    Some(Event::Request { node: any(awake, random)?, id: model.asks(world).0, request })
+}
+
+/// A command at the observer of a lost cluster, unless one is waiting there.
+fn stranger_request(case: &Case, model: &Model, world: &World) -> Option<Event> {
+    let node = NodeId(case.voters);
+    let is_idle = world.ghost().past.waiting_at(node).next().is_none();
+    is_idle.then(|| Event::Request { node, id: model.asks(world).0, request: mapping::command(world) })
+}
