@@ -99,13 +99,19 @@ fn request(case: &Case, model: &Model, world: &World, random: &mut Random) -> Op
         16..45 => Request::Read(Read::Query(())),
         _ => mapping::command(world),
     };
-    let awake = up(world).filter(|node| world.machine(*node).is_some_and(|replica| !replica.is_dormant()));
-    Some(Event::Request { node: any(awake, random)?, id: model.asks(world).0, request })
+    let running = up(world).filter(|node| is_running(world, *node));
+    Some(Event::Request { node: any(running, random)?, id: model.asks(world).0, request })
+}
+
+/// Whether the node stands for a process. The runtime ends one that finds itself in another cluster.
+fn is_running(world: &World, node: NodeId) -> bool {
+    let has_started = world.machine(node).is_some_and(|replica| !replica.is_dormant());
+    has_started && !world.ghost().reader.stopped.contains(&node)
 }
 
 /// A command at the observer of a lost cluster, unless one is waiting there.
 fn stranger_request(case: &Case, model: &Model, world: &World) -> Option<Event> {
     let node = NodeId(case.voters);
-    let is_idle = world.ghost().past.waiting_at(node).next().is_none();
+    let is_idle = is_running(world, node) && world.ghost().past.waiting_at(node).next().is_none();
     is_idle.then(|| Event::Request { node, id: model.asks(world).0, request: mapping::command(world) })
 }
