@@ -35,8 +35,12 @@ pub(crate) fn show_all<'a>(caveats: impl Iterator<Item = &'a str>) {
     let thread = std::thread::current();
     let test = thread.name().unwrap_or("a test");
     for caveat in caveats {
-        let line = format!("quorate: {test}: {}\n", visible(caveat));
-        // libtest captures `eprintln!`, but not a write to the stream itself.
-        let _ = std::io::stderr().write_all(line.as_bytes());
+        show_now(&format!("{test}: {caveat}"));
     }
+}
+
+/// Prints one line. libtest captures `eprintln!`, but not a write to the stream itself.
+pub(crate) fn show_now(text: &str) {
+    let line = format!("quorate: {}\n", visible(text));
+    let _ = std::io::stderr().write_all(line.as_bytes());
 }

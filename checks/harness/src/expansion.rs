@@ -15,6 +15,7 @@ thread_local! {
     static STATE: Cell<usize> = const { Cell::new(0) };
     /// Whether `VALUES` has an entry. It has no destructor, so it is cheaper to read.
     static HAS_VALUES: Cell<bool> = const { Cell::new(false) };
+    static IS_JUDGING: Cell<bool> = const { Cell::new(false) };
     /// The values computed from that state, each with the id of its [`PerState`].
     static VALUES: RefCell<Vec<(u64, Rc<dyn Any>)>> = const { RefCell::new(Vec::new()) };
 }
@@ -40,6 +41,29 @@ impl Drop for Expansion<'_> {
     #[inline]
     fn drop(&mut self) {
         mark(0);
+    }
+}
+
+/// Marks the evaluation of a state's claims until it is dropped, so that a world can tell their calls from the search's own.
+pub(crate) struct Judging(());
+
+impl Judging {
+    #[inline]
+    pub(crate) fn begin() -> Self {
+        IS_JUDGING.set(true);
+        Judging(())
+    }
+
+    #[inline]
+    pub(crate) fn is_active() -> bool {
+        IS_JUDGING.get()
+    }
+}
+
+impl Drop for Judging {
+    #[inline]
+    fn drop(&mut self) {
+        IS_JUDGING.set(false);
     }
 }
 

@@ -35,6 +35,26 @@ pub(crate) fn is_quiet() -> bool {
 /// # Errors
 /// The message, if `act` panics.
 pub(crate) fn caught<T>(act: impl FnOnce() -> T) -> Result<T, String> {
+    call_once(act, catch)
+}
+
+/// Passes `act` to `guard`, which is compiled once for all closures.
+#[inline]
+fn call_once<T>(
+    act: impl FnOnce() -> T,
+    guard: fn(&mut dyn FnMut()) -> Result<(), String>,
+) -> Result<T, String> {
+    let mut act = Some(act);
+    let mut result = None;
+    guard(&mut || {
+        if let Some(act) = act.take() {
+            result = Some(act());
+        }
+    })?;
+    Ok(result.expect("expected a call that has returned to have a result"))
+}
+
+fn catch(act: &mut dyn FnMut()) -> Result<(), String> {
     catch_unwind(AssertUnwindSafe(act)).map_err(|panic| panic_message(&*panic))
 }
 
@@ -43,8 +63,12 @@ pub(crate) fn caught<T>(act: impl FnOnce() -> T) -> Result<T, String> {
 /// # Errors
 /// The message, if `act` panics.
 pub(crate) fn quietly<T>(act: impl FnOnce() -> T) -> Result<T, String> {
+    call_once(act, catch_quietly)
+}
+
+fn catch_quietly(act: &mut dyn FnMut()) -> Result<(), String> {
     let before = QUIET.replace(true);
-    let seen = caught(act);
+    let seen = catch(act);
     QUIET.set(before);
     seen
 }

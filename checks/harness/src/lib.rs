@@ -104,6 +104,7 @@ pub mod logs;
 pub mod oracle;
 mod plural;
 pub mod prelude;
+mod probe;
 mod random;
 pub mod refine;
 pub mod registry;

@@ -43,7 +43,7 @@
 pub use crate::adapter::Adapter;
 pub use crate::linear::Sequential;
 pub use crate::oracle::Oracle;
-pub use crate::refine::{Describes, OnWorld, Refinement, Refines, Walk};
+pub use crate::refine::{Describes, OnWorld, Refinement, Refines, Waiver, Walk};
 pub use crate::registry::{LockstepTest, ProptestCheck, Registry, Sampling, Search};
 pub use crate::trace::Form;
 pub use crate::world::{

@@ -45,6 +45,10 @@ pub(crate) fn replaced<M: Spec>(model: &M) -> Option<String> {
             names.push(property.name);
         }
     }
+    line_of_replaced(&names)
+}
+
+fn line_of_replaced(names: &[&str]) -> Option<String> {
     let line = || format!("not evaluated: {REPLACED} ({})", names.join(", "));
     (!names.is_empty()).then(line)
 }
@@ -70,7 +74,18 @@ pub(crate) fn not_evaluated(ids: &[&str], why: &str) -> Option<String> {
 
 /// An id that no claim in `claims` has: `wanted`, with a number if necessary.
 pub(crate) fn free_id<M: Model>(claims: &Claims<M>, wanted: &'static str) -> &'static str {
-    let is_free = |id: &str| !id.trim().is_empty() && claims.as_slice().iter().all(|claim| claim.id() != id);
+    first_free_id(wanted, &|id| {
+        for claim in claims.as_slice() {
+            if claim.id() == id {
+                return true;
+            }
+        }
+        false
+    })
+}
+
+fn first_free_id(wanted: &'static str, is_taken: &dyn Fn(&str) -> bool) -> &'static str {
+    let is_free = |id: &str| !id.trim().is_empty() && !is_taken(id);
     if is_free(wanted) {
         return wanted;
     }

@@ -12,6 +12,17 @@
 //!
 //! [`main`] runs all checks of a registry as tests.
 //!
+//! # Threads
+//!
+//! A search that has taken a second borrows the cores that the other checks of its program leave idle. Its verdicts and
+//! counterexamples do not depend on their number. `QUORATE_THREADS` sets the number of cores, and 1 keeps each search on
+//! its test's thread. That is the default under nextest.
+//!
+//! Code may rely on the test's thread, as with a mock clock in a thread-local. So a search first repeats a sample of its
+//! steps on a borrowed thread, and stays on one thread if any differs. It also confirms each failure on the test's thread.
+//! A thread-local that changes only a few late steps can escape the sample, and hide a violation: set `QUORATE_THREADS=1`
+//! for such a test, or move the value into the machine's configuration.
+//!
 //! # The explorer
 //!
 //! A failed search or check prints a command such as `QUORATE_EXPLORE=1 cargo test --workspace --test lock -- --exact mutex`.
@@ -19,12 +30,14 @@
 //! from any state of the run. The value 1 means port 7777, or a free one if that is taken. Any larger value is the port.
 //! A check that passes is served too. `QUORATE_EXPLORE_SKIP=N` lets the first N checks of a test pass without that.
 
+mod cores;
 mod delegated;
 mod explore;
 mod regression;
 mod report;
 mod rerun;
 mod runner;
+mod searched;
 mod summary;
 mod timed;
 mod written;
@@ -41,20 +54,19 @@ pub use timed::timed_runs;
 pub(crate) use written::Written;
 
 use crate::caveats;
-use crate::engine::{Ended, Limits, Options, Report, Stop, search_with};
+use crate::engine::{Limits, Report};
 use crate::escape::{file_name, printable};
-use crate::graph_limit::POSTPONED;
 use crate::guard::hush;
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
-use crate::registry::{Check, Conclusion, Context, Judgement, Lent, Outcome, PropertyResult, TEST};
+use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult, TEST};
 use crate::stated::titled;
 use crate::trace::{CheckInfo, Form, Trace};
 use crate::validate::{Validation, Validator};
-use crate::verdict::{Run, Verdict};
 use crate::world::WorldModel;
 use explore::Turn;
 use quorate_spec::{Spec, Tier};
+use searched::must_pass;
 use std::fmt::{Debug, Write};
 use std::hash::Hash;
 use std::io::{IsTerminal, stderr};
@@ -63,9 +75,6 @@ use std::path::{Path, PathBuf};
 /// The default limits of searches in tests, so that an unbounded model neither hangs a test nor exhausts memory.
 pub const LIMITS: Limits =
     Limits { states: Some(5_000_000), depth: None, seconds: None, bytes: Some(4 << 30), process: None };
-
-/// A model with fewer states than this is searched to its end even after a violation.
-const SMALL: u64 = 20_000;
 
 /// Logs, effects and state changes are printed only for this many final steps, because a random run can be very long.
 const DETAILED: usize = 20;
@@ -144,125 +153,6 @@ where
     must_pass(model, Form::debug(), LIMITS, Some(deviations))
 }
 
-#[track_caller]
-fn must_pass<M>(model: M, form: Form<M>, limits: Limits, deviations: Option<u8>) -> Report<M>
-where
-    M: Spec + Sync,
-    M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
-    M::Action: Clone + Debug + Send + Sync + 'static,
-{
-    hush();
-    let _silence = crate::logs::silence();
-    let turn = Turn::next();
-    let name = short_name::<M>();
-    let lend = |runs: &[&Run<M>], borrower: &mut dyn FnMut(&Lent)| {
-        Lent::during((&model, form), [&name, &test_name().unwrap_or_default()], runs, borrower);
-    };
-    let rerun = rerun::wanted(&turn);
-    if let Some(rerun) = &rerun {
-        lend(&[], &mut |lent| rerun.replay(&lent.check()));
-    }
-
-    let report = search_until_violated(&model, limits, deviations);
-    let failures = failures(&report);
-    let verdict = if failures.is_empty() { "" } else { "FAILED" };
-    let bounds = [verdict.to_owned(), name.clone(), model.bounds(), report.summary()];
-    let bounds = bounds.iter().filter(|part| !part.is_empty()).map(|part| printable(part));
-    eprintln!("quorate: {}", bounds.collect::<Vec<_>>().join(": "));
-    for line in report.remarks.lines.iter().filter(|line| !failures.is_empty() || !caveats::is_caveat(line)) {
-        eprintln!("  {}", printable(line));
-    }
-    if failures.is_empty() {
-        caveats::show(&report.remarks.lines);
-        if rerun.is_some() {
-            rerun::end(None);
-        }
-        if turn.serves_pass() {
-            lend(&[], &mut |lent| turn.serve_pass(Some(lent.check()), None));
-        }
-        return report;
-    }
-    let mut message = format!("{name}:");
-    for failure in &failures {
-        let _ = write!(message, "\n  {}", printable(failure));
-    }
-    if limits == LIMITS && deviations.is_none() && matches!(report.ended, Ended::Bounded { .. }) {
-        message.push_str(
-            "\n  (these are the default limits of quorate::test; use complete_within to change them)",
-        );
-    }
-    let assumptions = failed_assumptions(&report);
-
-    let (findings, runs): (Vec<_>, Vec<_>) = bad_runs(&report).into_iter().unzip();
-    lend(&runs, &mut |lent| {
-        let growth = if report.is_too_large() { lent.growth(&|| model.growth()) } else { None };
-        for line in growth.iter().flat_map(|why| why.lines()) {
-            let _ = write!(message, "\n  {}", printable(line));
-        }
-        message.push_str(&assumptions);
-        add_traces(&mut message, lent, &turn, &name, &findings);
-    });
-    panic!("{message}");
-}
-
-/// Saves the trace of each finding, adds its steps to `message`, and offers the explorer.
-fn add_traces(message: &mut String, lent: &Lent, turn: &Turn, model: &str, findings: &[Finding]) {
-    let mut first = None;
-    for (index, (property, panic)) in findings.iter().enumerate() {
-        let (mut trace, problems) = lent.trace(index, property, panic.clone());
-        turn.origin().add_to(&mut trace);
-        for problem in problems {
-            let _ = write!(message, "\n  {}", printable(&problem));
-        }
-
-        let stem = file_name(&[test_name().as_deref().unwrap_or(model), property]);
-        let file = folder().join(format!("{stem}.itf.json"));
-        let _ = write!(message, "\n  {}{}", printable(&trace.description), steps_of(&trace, usize::MAX));
-        message.push_str(&save(&trace, &file));
-        turn.written.add(&file);
-        first.get_or_insert(file);
-    }
-    turn.offer(message, Some(lent.check()), first.as_deref());
-}
-
-/// Searches `model`, and stops at the first violation. If few states are left then, searches all of them, so that the
-/// report has a verdict for every claim.
-fn search_until_violated<M>(model: &M, limits: Limits, deviations: Option<u8>) -> Report<M>
-where
-    M: Spec + Sync,
-    M::State: Clone + Hash + Eq + Send + Sync + 'static,
-    M::Action: Clone + Send + Sync + 'static,
-{
-    let options = Options { limits, progress: stderr().is_terminal(), ..Options::single() };
-    let first = search_with(model, deviations, &Options { stop: Stop::FirstViolation, ..options.clone() });
-    // A longer search would build the large local graph that this one has avoided.
-    let has_large_graph = first.remarks.lines.iter().any(|line| line == POSTPONED);
-    if !matches!(first.ended, Ended::Stopped) || first.unique_states >= SMALL || has_large_graph {
-        return first;
-    }
-    let limits = Limits { states: Some(limits.states.map_or(SMALL, |states| states.min(SMALL))), ..limits };
-    let whole = search_with(model, deviations, &Options { limits, ..options });
-    let is_cut = matches!(whole.ended, Ended::Bounded { .. }) && whole.deviations().is_none();
-    if is_cut || whole.failures_unless(true).is_empty() { first } else { whole }
-}
-
-/// The failures of a report. If the search stopped at a violation, the claims that it left open share one line.
-fn failures<M: Spec>(report: &Report<M>) -> Vec<String> {
-    let mut failures = report.failures_unless(true);
-    if matches!(report.ended, Ended::Stopped) {
-        let open =
-            report.findings.iter().filter(|finding| matches!(finding.verdict, Verdict::Bounded { .. }));
-        let open: Vec<&str> = open.map(|finding| finding.claim.id()).collect();
-        let is_open = |failure: &str| open.iter().any(|id| failure.starts_with(&format!("{id}: ")));
-        // A longer search might still take the other kinds of action.
-        failures.retain(|failure| !is_open(failure) && !failure.starts_with("no step of kind "));
-        if !open.is_empty() {
-            failures.push(format!("undecided, because the search stopped there: {}", open.join(", ")));
-        }
-    }
-    failures
-}
-
 /// Searches the whole of `world`, and panics unless its machines refine the specification of `mapping`: see
 /// [`complete`], and [`Refinement`] for the claims. An action of the specification that the machines never
 /// perform fails the test, too.
@@ -304,7 +194,8 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     origin.command.take_if(|_| !has_runs);
     origin.test.take_if(|_| check.live().is_none());
 
-    let outcome = origin.during(|| crate::cli::run_unregistered(&check, &context, &file));
+    let run = |context: &Context| crate::cli::run_unregistered(&check, context, &file);
+    let outcome = origin.during(|| cores::run_check(&context, &run));
     let traces = || outcome.results.iter().filter_map(|result| result.trace.as_deref());
     for trace in traces() {
         turn.written.add(trace);
@@ -407,47 +298,6 @@ fn searched(outcome: &Outcome) -> String {
     );
     parts.extend(outcome.lines.iter().filter(|line| !caveats::is_caveat(line)).cloned());
     Vec::from_iter(parts.iter().map(|part| printable(part))).join(" · ")
-}
-
-/// Formats the states that disprove an assumption of the search: determinism, a correct `Hash`, or symmetry.
-fn failed_assumptions<M: Spec>(report: &Report<M>) -> String
-where
-    M::State: Debug,
-{
-    let mut text = String::new();
-    for impurity in &report.impure {
-        if let Some(state) = &impurity.at {
-            let _ = write!(text, "\n  two identical calls disagree: {}\n    in {state:?}", impurity.says);
-        }
-        if let Some((one, other)) = &impurity.values {
-            let _ = write!(text, "\n    first {one:?}\n    then  {other:?}");
-        }
-    }
-    let hash = [
-        ("differ and have the same hash", &report.sample.alike),
-        ("are equal and hash differently", &report.sample.apart),
-    ];
-    for (what, pair) in hash.into_iter().chain([("are merged", &report.merged)]) {
-        if let Some((one, other)) = pair {
-            let _ = write!(text, "\n  two states {what}:\n    {one:?}\n    {other:?}");
-        }
-    }
-    Vec::from_iter(text.split('\n').map(printable)).join("\n")
-}
-
-/// A property that fails, with the message if the failure is a panic.
-type Finding = (&'static str, Option<String>);
-
-/// The runs of a report that show a failure.
-fn bad_runs<M: Spec>(report: &Report<M>) -> Vec<(Finding, &Run<M>)> {
-    let mut runs = Vec::new();
-    for finding in report.findings.iter().filter(|finding| !finding.verdict.is_green()) {
-        runs.extend(finding.verdict.run().map(|run| ((finding.claim.id(), None), run)));
-    }
-    if let Ended::Panicked { message, run, .. } = &report.ended {
-        runs.push((("no-panic", Some(message.clone())), run));
-    }
-    runs
 }
 
 /// Validates the run that is recorded in `files`, one for each process.

@@ -16,6 +16,9 @@ use std::{
 /// The work of one thread.
 pub(crate) type Work<'a> = Box<dyn FnOnce() + Send + 'a>;
 
+/// The stack size of a worker. It matches a main thread's, because deeply nested states recurse.
+pub(crate) const STACK: usize = 8 << 20;
+
 /// Runs `here` on this thread and each of the `others` on its own thread. Returns when all have finished.
 ///
 /// # Panics
@@ -23,10 +26,11 @@ pub(crate) type Work<'a> = Box<dyn FnOnce() + Send + 'a>;
 pub(crate) fn at_once<'a>(here: Option<Box<dyn FnOnce() + 'a>>, others: Vec<Work<'a>>) {
     thread::scope(|scope| {
         let spawn = |work: Work<'a>| {
-            scope.spawn(|| {
+            let thread = thread::Builder::new().stack_size(STACK).spawn_scoped(scope, || {
                 let _silence = crate::logs::silence();
                 work();
-            })
+            });
+            thread.expect("expected the system to start a thread")
         };
         let threads: Vec<_> = others.into_iter().map(spawn).collect();
         if let Some(here) = here {
@@ -41,8 +45,20 @@ pub(crate) fn at_once<'a>(here: Option<Box<dyn FnOnce() + 'a>>, others: Vec<Work
 /// A counting semaphore for the idle threads that concurrent searches share.
 #[derive(Debug)]
 pub struct ThreadBudget {
-    free: Mutex<usize>,
+    /// It is negative while more tests run than the budget has threads.
+    free: Mutex<isize>,
     returned: Condvar,
+    /// Set if tests share this budget.
+    pub(crate) sharing: Option<Sharing>,
+}
+
+/// The terms on which the search of a test borrows threads. Other work in a test stays on the test's thread.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Sharing {
+    /// The most threads of one search, including the test's own.
+    pub(crate) threads: usize,
+    /// How long a search works alone before it borrows.
+    pub(crate) patience: Duration,
 }
 
 /// Threads borrowed from a [`ThreadBudget`]. Dropping this value returns them.
@@ -57,10 +73,21 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 impl ThreadBudget {
     /// A budget of `threads` threads, all idle.
     pub(crate) fn new(threads: usize) -> ThreadBudget {
-        ThreadBudget { free: Mutex::new(threads), returned: Condvar::new() }
+        ThreadBudget { free: Mutex::new(threads.cast_signed()), returned: Condvar::new(), sharing: None }
     }
 
-    fn free(&self) -> MutexGuard<'_, usize> {
+    /// The budget of the tests of one program.
+    pub(crate) fn of_tests(sharing: Sharing) -> ThreadBudget {
+        ThreadBudget { sharing: Some(sharing), ..ThreadBudget::new(sharing.threads) }
+    }
+
+    /// Counts the calling thread as busy, even if the budget has no idle one.
+    pub(crate) fn occupy(&self) -> Lent<'_> {
+        *self.free() -= 1;
+        Lent { budget: Some(self), threads: 1 }
+    }
+
+    fn free(&self) -> MutexGuard<'_, isize> {
         self.free.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -68,8 +95,8 @@ impl ThreadBudget {
     pub(crate) fn lend(budget: Option<&ThreadBudget>, wanted: usize) -> Lent<'_> {
         let threads = budget.map_or(wanted, |budget| {
             let mut free = budget.free();
-            let threads = wanted.min(*free);
-            *free -= threads;
+            let threads = wanted.min(usize::try_from(*free).unwrap_or(0));
+            *free -= threads.cast_signed();
             threads
         });
         Lent { budget, threads }
@@ -83,7 +110,7 @@ impl ThreadBudget {
                 return Some(lent);
             }
             let budget = budget.filter(|_| !is_over())?;
-            drop(budget.returned.wait_timeout_while(budget.free(), POLL_INTERVAL, |free| *free == 0));
+            drop(budget.returned.wait_timeout_while(budget.free(), POLL_INTERVAL, |free| *free <= 0));
         }
     }
 }
@@ -91,7 +118,7 @@ impl ThreadBudget {
 impl Drop for Lent<'_> {
     fn drop(&mut self) {
         if let Some(budget) = self.budget.filter(|_| self.threads > 0) {
-            *budget.free() += self.threads;
+            *budget.free() += self.threads.cast_signed();
             budget.returned.notify_all();
         }
     }
@@ -111,5 +138,16 @@ mod tests {
         drop((first, more));
         assert_eq!(ThreadBudget::lend(Some(&budget), 5).threads, 2);
         assert_eq!(ThreadBudget::lend(None, 5).threads, 5, "without a budget, every request is granted");
+    }
+
+    #[test]
+    fn nothing_is_lent_while_more_tests_run_than_there_are_threads() {
+        let budget = ThreadBudget::new(2);
+        let mut tests = Vec::from_iter((0..3).map(|_| budget.occupy()));
+
+        for idle in [0, 0, 1] {
+            assert_eq!(ThreadBudget::lend(Some(&budget), 5).threads, idle);
+            tests.pop();
+        }
     }
 }

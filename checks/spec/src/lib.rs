@@ -229,6 +229,8 @@ pub trait Spec: Model + Sized {
 
     /// Called between the levels of a search that has taken this many steps. Returns whether the model has prepared a
     /// reduction that omits steps, with which the search should start again.
+    ///
+    /// It is also called with 0 before [`Spec::before_search`], unless a claim is about ends or liveness, or the depth is limited.
     #[doc(hidden)]
     fn try_reduction(&self, _transitions: u64) -> bool {
         false

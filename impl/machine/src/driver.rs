@@ -139,7 +139,7 @@ impl<M: Machine> Driver<M> {
     pub fn shrink_to_fit(&mut self) {
         self.effects = Effects::default();
         self.held.shrink_to_fit();
-        self.own.shrink_to_fit();
+        self.own = VecDeque::new();
     }
 
     /// Gives this driver the node id `id`, for a model checker's symmetry reduction. The closure `machine`
@@ -306,8 +306,16 @@ impl<M: Machine> Driver<M> {
     /// Whether an equal message to the same node is already waiting for the newest write to become durable.
     fn is_held(&self, to: NodeId, message: &M::Message) -> bool {
         let same = |effect: &Effect<M>| matches!(effect, Effect::Send { to: other, message: held } if (*other, held) == (to, message));
-        let newest = self.held.iter().rposition(|held| held.writes > 0).unwrap_or(0);
-        self.held.range(newest..).any(|held| same(&held.effect))
+        for index in (0..self.held.len()).rev() {
+            let held = &self.held[index];
+            if same(&held.effect) {
+                return true;
+            }
+            if held.writes > 0 {
+                break;
+            }
+        }
+        false
     }
 
     /// Performs an effect that does not have to wait.

@@ -7,6 +7,7 @@ use super::{Failure, fail, rerun};
 use crate::{
     engine::ThreadBudget,
     registry::{Check, Context, Outcome, Registry},
+    threads::STACK,
 };
 use std::{
     collections::BTreeMap,
@@ -18,9 +19,6 @@ use std::{
     },
     thread::{Builder, scope},
 };
-
-/// The stack size of a worker. It matches a main thread's, because writing deeply nested states recurses.
-const STACK: usize = 8 << 20;
 
 /// Runs `checks`, and passes their outcomes to `take` in the same order. Returns the number of checks that
 /// did not run because of an interrupt.

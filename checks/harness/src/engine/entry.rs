@@ -62,7 +62,7 @@ where
 }
 
 /// Searches with or without a bound on deviations.
-pub(crate) fn search_with<M>(model: &M, deviations: Option<u8>, options: &Options) -> Report<M>
+fn search_with<M>(model: &M, deviations: Option<u8>, options: &Options) -> Report<M>
 where
     M: Spec + Sync,
     M::State: Clone + Hash + Eq + Send + Sync + 'static,

@@ -57,7 +57,7 @@ pub use checkpoint::format::CheckpointError;
 #[doc(hidden)]
 pub use checkpoint::{Checkpoint, search_resumable};
 pub use entry::search;
-pub(crate) use entry::{search_as, search_symmetric_as, search_with};
+pub(crate) use entry::{search_as, search_symmetric_as};
 #[doc(hidden)]
 pub use entry::{
     search_encoded, search_model, search_packed, search_symmetric, search_typed, search_within_deviations,
@@ -71,10 +71,12 @@ pub use hash_audit::Audit;
 pub use inductive::{Induction, inductive};
 pub(crate) use liveness::{Steps, assumptions, loop_of};
 pub use options::{Limits, Options, Stop, Store};
+pub(crate) use report::convert::Recast;
 pub use report::{Ended, Finding, Report};
+pub(crate) use search::borrowing::confirmed;
 pub(crate) use search::conclude::MERGED;
 pub use search::interrupt::on_ctrl_c;
-pub(crate) use search::omitted_steps::OMITTED;
+pub(crate) use search::omitted_steps::{OMITTED, name_of_omitted_delays};
 pub(crate) use search::resources::{full, resident_bytes, thread_nanoseconds};
 pub use soundness::determinism::Impurity;
 pub use soundness::symmetry::Symmetry;

@@ -15,8 +15,11 @@ use crate::verdict::Run;
 use proptest::strategy::{SBoxedStrategy, Strategy};
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
 use quorate_spec::{Claim, Remarks, Spec};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt;
+
+/// Shrinking a case tries no further candidates once they have taken this many steps.
+const MAX_SHRINKING_STEPS: u64 = 50_000;
 
 const NO_START: &str = "the model has no initial state within its boundary";
 
@@ -74,8 +77,15 @@ where
     M::Action: Clone + fmt::Debug,
 {
     let _silence = crate::logs::silence();
-    let trial =
-        Trial { model, family: None, choices, rare: None, exercised: None, is_same: steps::incomparable };
+    let trial = Trial {
+        model,
+        family: None,
+        choices,
+        rare: None,
+        exercised: None,
+        is_same: steps::incomparable,
+        on_failure: &|_| (),
+    };
     let passed =
         trial.run(demanded, &|_| false).map_err(|failure| failure.text.clone() + &failure.steps(model))?;
     caveats::show(&passed.lines);
@@ -134,6 +144,8 @@ pub(crate) struct Trial<'a, M: Spec> {
     /// The kinds of step that must occur. By default those are all kinds of drawn cases, and none of a fixed model.
     pub(crate) exercised: Option<&'static [&'static str]>,
     pub(crate) is_same: Same<M::State>,
+    /// Gets the reason of the first failure, before that is shrunk.
+    pub(crate) on_failure: &'a dyn Fn(&str),
 }
 
 /// What is known of one claim over all cases.
@@ -238,14 +250,15 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
         let seed = self.choices.seed;
         let values = self.family.map_or_else(nothing, |family| family.strategy.clone());
         let mut walk = |value: &Value, list: &[u16]| {
-            let (_, walked) = self.case(value, list, totals);
-            walked.map_err(|message| format!("{} panics: {message}", culprit(self.model.runs_code())))
+            let (run, walked) = self.case(value, list, totals);
+            (run.map_or(0, |run| run.len()), failure(walked, self.model.runs_code()))
         };
-        let (found, (value, list)) = match try_lists(self.choices, values, shortest, &mut walk) {
-            Ok(()) => return Ok(()),
-            Err(TestError::Abort(reason)) => return Err(format!("seed {seed}: {reason}").into()),
-            Err(TestError::Fail(found, case)) => (found, case),
-        };
+        let (found, (value, list)) =
+            match try_lists(self.choices, values, shortest, &mut walk, self.on_failure) {
+                Ok(()) => return Ok(()),
+                Err(TestError::Abort(reason)) => return Err(format!("seed {seed}: {reason}").into()),
+                Err(TestError::Fail(found, case)) => (found, case),
+            };
 
         let (run, walked) = self.case(&value, &list, totals);
         let drawn = self.family.map(|_| value);
@@ -323,20 +336,45 @@ fn unfinished(ends: &[&str], cut: u64, choices: Choices) -> Option<String> {
 /// The result of running one list of choices: the violated claim, if any, or the message of a panic.
 type Walked = Result<Option<&'static str>, String>;
 
+fn failure(walked: Walked, runs_code: bool) -> Option<String> {
+    match walked {
+        Ok(broken) => broken.map(|claim| format!("{claim} is broken")),
+        Err(message) => Some(format!("{} panics: {message}", culprit(runs_code))),
+    }
+}
+
+/// Runs one case. Returns the number of its steps, and the reason if it fails.
+type RunCase<'a> = &'a mut dyn FnMut(&Value, &[u16]) -> (usize, Option<String>);
+
 /// Tries random lists of at least `shortest` choices, and shrinks one that fails. Not generic over the model, so
 /// that proptest's runner is compiled once.
 fn try_lists(
     choices: Choices,
     values: SBoxedStrategy<Value>,
     shortest: usize,
-    walk: &mut dyn FnMut(&Value, &[u16]) -> Walked,
+    walk: RunCase<'_>,
+    on_failure: &dyn Fn(&str),
 ) -> Result<(), TestError<(Value, Vec<u16>)>> {
     let walk = RefCell::new(walk);
+    // `None` until a case has failed.
+    let steps_left: Cell<Option<u64>> = Cell::new(None);
     let lists = proptest::collection::vec(0..=u16::MAX, shortest..=choices.longest);
-    runner(choices).run(&(values, lists), |(value, list)| match walk.borrow_mut()(&value, &list) {
-        Ok(None) => Ok(()),
-        Ok(Some(claim)) => Err(TestCaseError::fail(format!("{claim} is broken"))),
-        Err(message) => Err(TestCaseError::fail(message)),
+
+    runner(choices).run(&(values, lists), |(value, list)| {
+        // proptest keeps the last case that has failed.
+        if steps_left.get() == Some(0) {
+            return Ok(());
+        }
+
+        let (steps, failure) = walk.borrow_mut()(&value, &list);
+        steps_left.set(steps_left.get().map(|left| left.saturating_sub(steps as u64)));
+        let Some(reason) = failure else { return Ok(()) };
+
+        if steps_left.get().is_none() {
+            on_failure(&reason);
+            steps_left.set(Some(MAX_SHRINKING_STEPS));
+        }
+        Err(TestCaseError::fail(reason))
     })
 }
 

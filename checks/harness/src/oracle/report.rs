@@ -22,6 +22,9 @@ const TEXT: &str = "the model allows what the code did";
 const NO_ACTION: &str =
     "no run took an action of the model, so nothing was checked: does the mapping name any?";
 
+/// An oracle with one run may have been created for a single case of proptest, and the empty case takes no action.
+const CREATE_OUTSIDE: &str = "\n  If proptest or loom repeats this code, create the oracle outside the repeated body, and only start its runs inside.";
+
 /// A failure prints the state changes of this many final steps.
 const DETAILED: usize = 20;
 
@@ -200,7 +203,8 @@ impl Drop for Totals {
             store(check, place, &self.outcome(check.identity()));
         }
         let omissions = self.reported.omissions();
-        assert!(!is_vacuous, "{NO_ACTION}{}", hint(&omissions));
+        let advice = if self.runs <= 1 { CREATE_OUTSIDE } else { "" };
+        assert!(!is_vacuous, "{NO_ACTION}{}{advice}", hint(&omissions));
         repeat(self.receive());
 
         if self.failure.is_none() {

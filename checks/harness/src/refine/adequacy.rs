@@ -68,6 +68,10 @@ impl fmt::Display for Adequacy {
 /// The start of the failure for a kind of action that was neither performed nor waived.
 pub(super) const NEVER_PERFORMS: &str = "the code never performs ";
 
+/// The end of that failure.
+pub(super) const HOW_TO_WAIVE: &str =
+    ": if this scope cannot have it, return a `Waiver` from the mapping's `waived`";
+
 const PERFORMED: &str = "the code performed: ";
 
 /// Follows the count of a kind of action that the code need not perform.
@@ -116,7 +120,8 @@ impl Performed {
 
     /// Whether `failure` misses a kind of action that these runs have performed.
     pub(crate) fn refutes(&self, failure: &str) -> bool {
-        self.0.iter().any(|kind| kind.count > 0 && failure.strip_prefix(NEVER_PERFORMS) == Some(&kind.name))
+        let missed = failure.strip_prefix(NEVER_PERFORMS).and_then(|rest| rest.strip_suffix(HOW_TO_WAIVE));
+        self.0.iter().any(|kind| kind.count > 0 && missed == Some(&kind.name))
     }
 
     /// Each kind of action, with whether the code must perform it.

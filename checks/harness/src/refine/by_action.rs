@@ -1,10 +1,12 @@
 //! Checks a world by a [`Describes`] mapping. The model itself is the ghost, so the user only names actions.
 
-use super::describes::{Sight, observe};
+use super::describes::{Sight, observe, starts_of};
 use super::{Describes, OnWorld, Refinement, Refines, Shadow, Waiver, Walk};
+use crate::guard::quietly;
 use crate::world::{Checkable, Observation, Scope, World, WorldModel};
 use quorate_machine::{Input, NodeId};
 use quorate_spec::Claims;
+use std::borrow::Cow;
 use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,15 +23,31 @@ impl<M: Checkable, S: Describes<M>> ByAction<M, S> {
     /// The mapping from `M` to `model`.
     ///
     /// # Panics
-    /// Unless the model has exactly one initial state.
+    /// Unless the code [starts in](Describes::starts_in) exactly one initial state of the model.
     #[track_caller]
     pub fn new(model: S) -> Self {
-        let count = model.init_states().len();
+        let count = starts_of::<M, S>(&model).len();
         assert!(
             count == 1,
-            "expected a model with one initial state, got {count}: choose it by a parameter, or implement `Refines`"
+            "expected a model with one initial state, got {count}: choose it by `Describes::starts_in`, or implement `Refines`"
         );
         ByAction { model: Arc::new(model), machine: PhantomData }
+    }
+
+    /// The actions that `map_input` names for a start of node `at` in `state`.
+    fn start<'a>(&'a self, at: NodeId, state: &'a S::State) -> Walk<'a, S> {
+        let mut walk = Walk::new(&*self.model, &[], Cow::Borrowed(state));
+        self.model.map_input(at, &Input::Start, &mut walk);
+        walk
+    }
+
+    /// Whether the model refuses the first start of node `at`, or changes its state for it.
+    fn notices_start(&self, at: NodeId, initial: &S::State) -> bool {
+        let mut walk = Walk::new(&*self.model, &[], Cow::Borrowed(initial));
+        observe::<M, S>(at, &Observation::Restarted, None, &mut walk);
+
+        let has_changed = walk.refused().is_none() && walk.state() != initial;
+        has_changed || self.start(at, initial).refused().is_some()
     }
 }
 
@@ -48,7 +66,13 @@ impl<M: Checkable, S: Describes<M>> Refines for ByAction<M, S> {
             world.show_inputs();
         }
 
-        world.begin_with(Shadow::new(Arc::clone(&self.model), sight));
+        // A panic of the mapping occurs again in the check.
+        let initial = starts_of::<M, S>(&self.model).swap_remove(0);
+        if world.ids().any(|at| quietly(|| self.notices_start(at, &initial)) == Ok(true)) {
+            world.map_starts();
+        }
+
+        world.begin_with(Shadow::new(Arc::clone(&self.model), initial, sight));
         world.add_claims(|claims: &mut Claims<WorldModel<M, Shadow<S>>>| {
             claims.always(
                 "agrees",
@@ -68,6 +92,13 @@ impl<M: Checkable, S: Describes<M>> Refines for ByAction<M, S> {
 
     fn witness_input(&self, at: NodeId, input: &Input<M>, _: &Shadow<S>, walk: &mut Walk<'_, S>) {
         self.model.map_input(at, input, walk);
+    }
+
+    /// A mapping may take every [`Observation::Restarted`] for a restart, but `map_input` sees starts as such.
+    fn witness_first_start(&self, at: NodeId, shadow: &Shadow<S>, walk: &mut Walk<'_, S>) {
+        if self.start(at, shadow.state()).refused().is_some() {
+            self.model.map_input(at, &Input::Start, walk);
+        }
     }
 
     fn witness_tick(&self, at: NodeId, now: Duration, _: &Shadow<S>, walk: &mut Walk<'_, S>) {
@@ -111,7 +142,7 @@ impl<M: Checkable> Scope<M> {
     /// Builds the world, with the claim that it refines `model`. See [`Describes`].
     ///
     /// # Panics
-    /// Unless the model has exactly one initial state. Also if the scope has a `bound` or `clients`: such a scope begins
+    /// Unless the code [starts in](Describes::starts_in) exactly one initial state of the model. Also if the scope has a `bound` or `clients`: such a scope begins
     /// with `.ghost::<Shadow<S>>()`, and ends with `.world().following(model)`.
     #[track_caller]
     pub fn following<S: Describes<M>>(self, model: S) -> Followed<M, S> {
@@ -123,7 +154,7 @@ impl<M: Checkable, S: Describes<M>> WorldModel<M, Shadow<S>> {
     /// Like [`Scope::following`], for a world that has claims of its own, or whose scope reads the model's state.
     ///
     /// # Panics
-    /// Unless the model has exactly one initial state.
+    /// Unless the code [starts in](Describes::starts_in) exactly one initial state of the model.
     #[track_caller]
     pub fn following(self, model: S) -> Followed<M, S> {
         Refinement::new(self, OnWorld(ByAction::new(model)))

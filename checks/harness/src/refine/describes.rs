@@ -56,6 +56,12 @@ impl<S> Specification for S where
 /// with those of the model. Implement [`Refines`](super::Refines) instead if the model's state must be computed from the
 /// disks.
 pub trait Describes<M: Machine>: Specification<State: Serialize> {
+    /// Whether the start of the code stands for this initial state. A model with several, such as one for each choice of
+    /// votes, must accept exactly one.
+    fn starts_in(&self, _initial: &Self::State) -> bool {
+        true
+    }
+
     /// The action that the observation `seen` of node `at` stands for, or `None` for a stutter. Put the code's result
     /// into the action, so that the model can refuse a wrong one.
     fn action(&self, _at: NodeId, _seen: &Observation<M>) -> Option<Self::Action> {
@@ -75,7 +81,7 @@ pub trait Describes<M: Machine>: Specification<State: Serialize> {
     ///
     /// It sees every delivery, even one that the node ignores, so a search with this mapping drops no dead message. The
     /// default network repeats messages without end; use `.lossy` or `.fifo` if the model receives each only once. A
-    /// node's messages to itself are not seen.
+    /// node's messages to itself are not seen. Each start is an input, the first one too.
     fn map_input(&self, _at: NodeId, _input: &Input<M>, walk: &mut Walk<'_, Self>) {
         walk.met_default = true;
     }
@@ -151,7 +157,7 @@ impl Sight {
     /// Calls each method once, and sees whether the default has marked the walk. A declaration by the user could be
     /// forgotten, and the method would then be ignored in silence.
     pub(crate) fn of<M: Machine, S: Describes<M>>(model: &S) -> Sight {
-        let initial = model.init_states();
+        let initial = starts_of::<M, S>(model);
         let overrides = |call: &dyn Fn(&mut Walk<'_, S>)| {
             let Some(state) = initial.first() else { return false };
             let mut walk = Walk::new(model, &[], Cow::Borrowed(state));
@@ -175,6 +181,13 @@ impl Sight {
                 _ => true,
             }
     }
+}
+
+/// The initial states of `model` for which the start of the code may stand.
+pub(crate) fn starts_of<M: Machine, S: Describes<M>>(model: &S) -> Vec<S::State> {
+    let mut initial = model.init_states();
+    initial.retain(|state| model.starts_in(state));
+    initial
 }
 
 /// Takes the actions that the mapping names for `seen`. `request` is the request of a reply, if the mapping reads that.

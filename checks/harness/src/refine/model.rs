@@ -8,7 +8,7 @@
 
 use super::{
     Adequacy, Mapping, Mismatch, Walk,
-    adequacy::{NEVER_PERFORMS, Tally},
+    adequacy::{HOW_TO_WAIVE, NEVER_PERFORMS, Tally},
     allowed::{Allowed, Counters},
     index_set::IndexSet,
 };
@@ -211,7 +211,7 @@ impl<R: Mapping> Refinement<R> {
         if adequacy.hits.is_empty() && adequacy.stutters == adequacy.steps && has_actions() {
             return vec![format!("{NEVER_PERFORMS}any action")];
         }
-        adequacy.missed().into_iter().map(|kind| format!("{NEVER_PERFORMS}{kind}")).collect()
+        adequacy.missed().into_iter().map(|kind| format!("{NEVER_PERFORMS}{kind}{HOW_TO_WAIVE}")).collect()
     }
 
     /// The coverage of the specification's actions in the most recent search or random runs.

@@ -83,6 +83,17 @@ pub trait Refines: Sync {
     ) {
     }
 
+    /// Replaces [`Refines::witness`] for a first start that leaves the history unchanged.
+    #[doc(hidden)]
+    fn witness_first_start(&self, _at: NodeId, _ghost: &Self::Ghost, _walk: &mut Walk<'_, Self::Abstract>) {}
+
+    /// Whether [`Refines::witness`] names no action for `seen`, whatever the history. If a step ends with such observations,
+    /// the history need not be updated for them.
+    #[doc(hidden)]
+    fn never_witnesses(&self, _seen: &Observation<Self::Machine>) -> bool {
+        false
+    }
+
     /// Like [`Refines::witness`], for a tick after which the clock of replica `at` reads `now`. By default a tick is a
     /// stutter.
     fn witness_tick(
@@ -181,7 +192,8 @@ impl<R: Refines> Mapping for OnWorld<R> {
                 ghost.insert(R::Ghost::clone(before.ghost())).observe_input(node, input);
             }
 
-            let observations = &outputs.seen;
+            let last = outputs.seen.iter().rposition(|seen| !self.0.never_witnesses(seen));
+            let observations = &outputs.seen[..last.map_or(0, |last| last + 1)];
             for (index, seen) in observations.iter().enumerate() {
                 if index > 0 {
                     let updated = ghost.get_or_insert_with(|| R::Ghost::clone(before.ghost()));
@@ -191,9 +203,10 @@ impl<R: Refines> Mapping for OnWorld<R> {
                 let current = ghost.as_ref().unwrap_or(before.ghost());
                 // A first start is no restart, unless the history records it as one.
                 if index == 0 && before.is_starting() && ignores(current, node, seen) {
-                    continue;
+                    self.0.witness_first_start(node, current, walk);
+                } else {
+                    self.0.witness(node, seen, current, walk);
                 }
-                self.0.witness(node, seen, current, walk);
             }
         });
     }

@@ -21,8 +21,7 @@ pub struct Shadow<S: Spec> {
 }
 
 impl<S: Specification> Shadow<S> {
-    pub(super) fn new(model: Arc<S>, sight: Sight) -> Self {
-        let initial = model.init_states().swap_remove(0);
+    pub(super) fn new(model: Arc<S>, initial: S::State, sight: Sight) -> Self {
         let unanswered = sight.requests.then(Unanswered::default);
         Shadow { model_and_state: Some((model, initial)), unanswered: AssertUnwindSafe(unanswered) }
     }

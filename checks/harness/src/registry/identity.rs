@@ -34,8 +34,11 @@ impl Identity {
 
     /// Like [`Identity::new`], and takes `runs_code` and the bounds from `model`.
     pub(super) fn of(protocol: &str, kind: &str, name: &str, model: &impl Spec) -> Identity {
-        let identity = Identity { runs_code: model.runs_code(), ..Identity::new(protocol, kind, name) };
-        let bounds = model.bounds();
+        Identity::new(protocol, kind, name).of_model(model.runs_code(), model.bounds())
+    }
+
+    fn of_model(self, runs_code: bool, bounds: String) -> Identity {
+        let identity = Identity { runs_code, ..self };
         if bounds.is_empty() { identity } else { identity.bound("scope", bounds) }
     }
 

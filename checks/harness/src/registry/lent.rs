@@ -16,10 +16,9 @@ use std::sync::Arc;
 /// The protocol and the kind of check in a trace that a test wrote without a [`Check`].
 pub(crate) const TEST: &str = "test";
 
-/// A borrowed model, with some of its runs.
+/// A borrowed model.
 pub(crate) struct Lent {
     live: Arc<AnyLive>,
-    runs: Vec<Run<Untyped>>,
 }
 
 impl Lent {
@@ -27,7 +26,6 @@ impl Lent {
     pub(crate) fn during<M>(
         (model, form): (&M, Form<M>),
         [name, scope]: [&str; 2],
-        runs: &[&Run<M>],
         borrower: &mut dyn FnMut(&Lent),
     ) where
         M: Spec + Sync,
@@ -35,21 +33,31 @@ impl Lent {
         M::Action: Clone + Debug + Send + Sync + 'static,
     {
         let identity = Identity::of(TEST, TEST, name, model).scope(scope, "");
-        Untyped::lend(model, form, &mut |untyped| {
-            let live = Arc::new(AnyLive::new(untyped, identity.clone(), None));
-            borrower(&Lent { live, runs: runs.iter().map(|run| Untyped::run(run)).collect() });
-        });
+        Untyped::lend(model, form, &mut |untyped| borrower(&Lent::new(untyped, &identity)));
     }
 
-    /// The trace of the run at `index`, and the problems that recording it has met.
-    pub(crate) fn trace(&self, index: usize, property: &str, panic: Option<String>) -> (Trace, Vec<String>) {
+    fn new(untyped: (Untyped, Form<Untyped>), identity: &Identity) -> Lent {
+        Lent { live: Arc::new(AnyLive::new(untyped, identity.clone(), None)) }
+    }
+
+    pub(crate) fn model(&self) -> &Untyped {
+        &self.live.model
+    }
+
+    /// The trace of `run`, and the problems that recording it has met.
+    pub(crate) fn trace(
+        &self,
+        run: &Run<Untyped>,
+        property: &str,
+        panic: Option<String>,
+    ) -> (Trace, Vec<String>) {
         let about = CheckInfo {
             property: property.to_owned(),
             expect: "holds".to_owned(),
             panic,
             ..self.live.about()
         };
-        (self.live.record(&self.runs[index], about), self.live.take_panics())
+        (self.live.record(run, about), self.live.take_panics())
     }
 
     /// Why the state space may be infinite.

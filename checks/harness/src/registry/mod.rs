@@ -45,7 +45,7 @@
 //! | `any_live.rs`, `shorten.rs`, `nearest.rs` | `AnyLive`: the only implementation of `LiveModel` |
 //! | `untyped.rs` | `Untyped`: the type-erased model on which `AnyLive` is built |
 //! | `live.rs` | `Live<M>`: an `AnyLive` together with the typed model, for custom checks |
-//! | `lent.rs` | `Lent`: an `AnyLive` for the model of a failed test |
+//! | `lent.rs` | `Lent`: an `AnyLive` for the model of a test |
 //! | `stateright.rs` | an adapter that shows any model in stateright's Explorer |
 //! | `small_search.rs`, `risk.rs` | searches and random runs from one state, for the explorer |
 //! | `falsify.rs` | random runs that find out which claims a defect breaks |
@@ -108,6 +108,7 @@ pub use small_search::{Edge, Found, Goal, Graph, Node};
 pub use summary::Summary;
 pub use timed_runs::TimedRuns;
 pub use untraced::Untraced;
+pub(crate) use untyped::{Action, State, Untyped};
 
 use crate::escape::file_name;
 use crate::trace::{CheckInfo, digest};

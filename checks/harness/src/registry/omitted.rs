@@ -1,70 +1,76 @@
 //! The part of an audit that finds a field that both `Hash` and `Eq` omit.
 //!
-//! The engine cannot see such a field, because it has only `Hash` and `Eq`. A registered search also has a [`Form`],
+//! The engine cannot see such a field, because it has only `Hash` and `Eq`. A registered search also has a trace format,
 //! so it can test that equal states are written alike. Hash sets list their elements in any order, so the order of
 //! lists is ignored.
 
+use super::any_live::AnyLive;
 use super::untyped::{State, Untyped};
-use crate::engine::{Report, fingerprint};
+use crate::engine::Report;
 use crate::sorting::SharedSort;
-use crate::trace::{Form, canonical, changes};
+use crate::trace::{canonical, changes};
 use crate::verdict::Verdict;
 use hashbrown::HashMap;
 use serde_json::Value;
-use stateright::Model;
-use std::hash::Hash;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 /// The first state that had some hash, with the hash of its written form.
-type First<S> = Arc<(S, Option<u128>)>;
+type First = Arc<(State, Option<u128>)>;
 
-/// Compares each state of a search with the first state that had the same hash.
-pub(super) struct Omitted<'m, M: Model> {
-    model: &'m M,
-    form: Form<M>,
-    /// The names of the fields that may differ.
-    uncompared: &'static [&'static str],
-    first: Mutex<HashMap<u128, First<M::State>>>,
-    /// Two equal states that are written differently, and their first difference.
-    found: OnceLock<(M::State, M::State, String)>,
+/// A state that the search has reached. It is boxed only if it must be kept or written.
+pub(super) struct Reached<'s> {
+    pub(super) hash: u128,
+    /// The hash of its written form.
+    pub(super) written: Option<u128>,
+    pub(super) equals: &'s dyn Fn(&State) -> bool,
+    pub(super) boxed: &'s dyn Fn() -> State,
 }
 
-impl<'m, M: Model> Omitted<'m, M>
-where
-    M::State: Clone + Hash + Eq + Send + Sync + 'static,
-{
-    pub(super) fn new(model: &'m M, form: Form<M>, uncompared: &'static [&'static str]) -> Self {
-        Omitted { model, form, uncompared, first: Mutex::default(), found: OnceLock::new() }
+/// Compares each state of a search with the first state that had the same hash.
+pub(super) struct Omitted<'m> {
+    live: &'m AnyLive,
+    /// The names of the fields that may differ.
+    uncompared: &'static [&'static str],
+    first: Mutex<HashMap<u128, First>>,
+    /// Two equal states that are written differently, and their first difference.
+    found: OnceLock<(State, State, String)>,
+}
+
+impl<'m> Omitted<'m> {
+    pub(super) fn new(live: &'m AnyLive, uncompared: &'static [&'static str]) -> Self {
+        Omitted { live, uncompared, first: Mutex::default(), found: OnceLock::new() }
     }
 
-    /// Records `state` if its hash is new, and otherwise compares it with the recorded state.
-    pub(super) fn compare(&self, state: &M::State) {
+    /// Records a state if its hash is new, and otherwise compares it with the recorded state.
+    pub(super) fn compare(&self, &Reached { hash, written, equals, boxed }: &Reached<'_>) {
         if self.found.get().is_some() {
             return;
         }
-        let (hash, written) = (fingerprint(state), (self.form.written)(state));
         let first = {
             let mut all = self.first.lock().unwrap_or_else(PoisonError::into_inner);
             let Some(first) = all.get(&hash) else {
-                all.insert(hash, Arc::new((state.clone(), written)));
+                all.insert(hash, Arc::new((boxed(), written)));
                 return;
             };
             Arc::clone(first)
         };
+
         // The engine reports states that have the same hash and are not equal.
-        if (written.is_some() && written == first.1) || first.0 != *state {
+        if (written.is_some() && written == first.1) || !equals(&first.0) {
             return;
         }
-        let vars = |state| Value::Object(self.form.vars(self.model, state));
-        if let Some(difference) = difference([vars(&first.0), vars(state)], self.uncompared) {
-            self.found.get_or_init(|| (first.0.clone(), state.clone(), difference));
+
+        let state = boxed();
+        let vars = |state| Value::Object(self.live.form.vars(&self.live.model, state));
+        if let Some(difference) = difference([vars(&first.0), vars(&state)], self.uncompared) {
+            self.found.get_or_init(|| (first.0.clone(), state, difference));
         }
     }
 
     /// Adds the finding, if there is one, to the report of the search.
     pub(super) fn add_to(self, report: &mut Report<Untyped>) {
         if let Some((one, other, difference)) = self.found.into_inner() {
-            mark(report, (State::of(one), State::of(other)), &difference);
+            mark(report, (one, other), &difference);
         }
     }
 }

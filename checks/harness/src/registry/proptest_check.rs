@@ -7,6 +7,7 @@ use super::live::Live;
 use super::naming::{must_declare, naming_methods};
 use super::obligations::Obligations;
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
+use crate::caveats;
 use crate::faults::FAULTS;
 use crate::guard::quietly;
 use crate::lockstep::{Choices, Failure, Family, Passed, Trial, example};
@@ -41,6 +42,9 @@ use std::time::Instant;
 ///
 /// Every claim is evaluated, and the result is listed under one of them
 /// ([`ProptestCheck::property`]). With a planted defect, some run must break the listed claim.
+///
+/// A failure is printed at once, with its seed. Shrinking then takes about 50,000 steps at most to simplify the case, and
+/// 200,000 to remove steps from its run.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct ProptestCheck<M: Spec> {
     identity: Identity,
@@ -198,8 +202,9 @@ where
             result.bounds.insert("cases".to_owned(), choices.cases.into());
 
             let model = live.model();
-            let trial =
-                Trial { model, family: family.as_ref(), choices, rare, exercised, is_same: same_hash };
+            let on_failure = &|reason: &str| announce(live.identity(), listed.expect, reason, choices.seed);
+            let family = family.as_ref();
+            let trial = Trial { model, family, choices, rare, exercised, is_same: same_hash, on_failure };
             let tried = trial.run(&[&listed.id], &is_tested);
             result.wall_seconds = start.elapsed().as_secs_f64();
             result.cpu_seconds = result.wall_seconds;
@@ -215,7 +220,7 @@ where
                     let conclusion = Conclusion::Sampled { seeds: choices.cases.into(), steps, faults };
                     PropertyResult { conclusion, triggers, transitions: steps, ..result }.judge(false)
                 }
-                Err(failure) => match (family.as_ref(), failure.drawn.clone()) {
+                Err(failure) => match (family, failure.drawn.clone()) {
                     (Some(family), Some(value)) if failure.broken.is_some() => {
                         let case = format!("the shrunk case is {value:?}");
                         let own = Identity { bounds: result.bounds.clone(), ..live.identity().clone() };
@@ -239,6 +244,14 @@ where
         };
         let check = Check::custom(identity, properties, run).replays_in(replays).sampled();
         Check { tier, covered, draws_models, ..check }
+    }
+}
+
+/// Prints an unexpected failure at once, because shrinking it can take a minute.
+fn announce(identity: &Identity, expect: Expect, reason: &str, seed: u64) {
+    if expect == Expect::Holds {
+        let name = identity.full_name();
+        caveats::show_now(&format!("{name}: {reason} with QUORATE_SEED={seed}; shrinking the run"));
     }
 }
 

@@ -6,14 +6,15 @@ use super::context::Context;
 use super::identity::Identity;
 use super::live::Live;
 use super::live_model::LiveModel;
-use super::omitted::Omitted;
+use super::omitted::{Omitted, Reached};
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
-use super::search::{Remarks, Search, Terms};
+use super::search::{AfterFn, Remarks, Search, SearchFn, Terms};
 use super::untyped::{Action, State, Untyped};
 use crate::caveats::ALSO_ASSUMES;
-use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, Watch, assumptions, search_as};
+use crate::engine::{
+    Ended, Finding, Limits, Options, Report, Stop, Store, Watch, assumptions, fingerprint, search_as,
+};
 use crate::guard::{caught, quietly};
-use crate::stated;
 use crate::trace::{CheckInfo, NO_PANIC, explain_growth};
 use crate::verdict::{PANIC, Run, Verdict};
 use quorate_spec::{Claim, Claims, Fairness, Kind, Spec};
@@ -31,47 +32,94 @@ where
     fn from(search: Search<M>) -> Check {
         let Search { model, form, terms, stop, limits, after, rust, uncompared, symmetric } = search;
         let live = Live::with(Arc::clone(&model), form, terms.identity.clone(), rust);
-        let grown = Arc::clone(&model);
-        let typed = Typed {
-            after: after.map(|after| {
-                let model = Arc::clone(&model);
-                Box::new(move || after(&model)) as _
-            }),
-            growth: Box::new(move || grown.growth()),
-            search: Box::new(move |options, deviations, claims| {
-                let is_audit = options.store == Store::Audit;
-                let needs_cycles = symmetric.is_some() && stated::has_liveness(&*model);
-                if let Some(search) = symmetric.as_ref().filter(|_| !needs_cycles && deviations.is_none()) {
-                    let mut report = search(&model, options, claims);
-                    let unaudited = "not audited: a search with symmetry compares only canonical forms";
-                    report.remarks.lines.extend(is_audit.then(|| unaudited.to_owned()));
-                    return report;
-                }
-                let omitted = Omitted::new(&*model, form, uncompared);
-                let watch: Watch<'_, M> = &|state| omitted.compare(state);
-                let subject = (&*model, is_audit.then_some(watch));
-                let mut report =
-                    search_as::<M, Untyped>(subject, deviations, options, (State::of, Action::of), claims);
-                omitted.add_to(&mut report);
-                let unreduced = "the symmetry reduction is off, because liveness needs every cycle";
-                report.remarks.lines.extend(needs_cycles.then(|| unreduced.to_owned()));
-                report
-            }),
-        };
-        check(Arc::new(typed), live.untyped, terms, (stop, limits))
+        let typed = Typed { model, written: form.written, after, symmetric };
+        check(Arc::new(typed), live.untyped, terms, Settings { stop, limits, uncompared })
     }
 }
 
-type SearchFn = Box<dyn Fn(&Options, Option<u8>, &[Claim<Untyped>]) -> Report<Untyped> + Send + Sync>;
-
 /// The parts of a check that need the model's concrete types. Everything else is compiled once for all models.
-struct Typed {
-    search: SearchFn,
-    after: Option<Box<dyn Fn() -> Remarks + Send + Sync>>,
-    growth: Box<dyn Fn() -> Option<String> + Send + Sync>,
+struct Typed<M: Spec> {
+    model: Arc<M>,
+    written: fn(&M::State) -> Option<u128>,
+    after: Option<AfterFn<M>>,
+    symmetric: Option<SearchFn<M>>,
 }
 
-fn check(typed: Arc<Typed>, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, Limits)) -> Check {
+/// The type-erased interface of [`Typed`].
+trait Searched: Send + Sync {
+    /// An audit passes each state to `omitted`.
+    fn search(
+        &self,
+        options: &Options,
+        deviations: Option<u8>,
+        claims: &[Claim<Untyped>],
+        omitted: &Omitted<'_>,
+    ) -> Report<Untyped>;
+    fn has_symmetry(&self) -> bool;
+    /// Returns `None` without a symmetry.
+    fn search_symmetric(&self, options: &Options, claims: &[Claim<Untyped>]) -> Option<Report<Untyped>>;
+    fn has_after(&self) -> bool;
+    fn after(&self) -> Remarks;
+    fn growth(&self) -> Option<String>;
+}
+
+impl<M> Searched for Typed<M>
+where
+    M: Spec + Send + Sync + 'static,
+    M::State: Clone + Hash + Eq + Send + Sync + 'static,
+    M::Action: Clone + Debug + Send + Sync + 'static,
+{
+    fn search(
+        &self,
+        options: &Options,
+        deviations: Option<u8>,
+        claims: &[Claim<Untyped>],
+        omitted: &Omitted<'_>,
+    ) -> Report<Untyped> {
+        let watch: Watch<'_, M> = &|state| {
+            omitted.compare(&Reached {
+                hash: fingerprint(state),
+                written: (self.written)(state),
+                equals: &|other| other.typed::<M::State>() == state,
+                boxed: &|| State::of(state.clone()),
+            });
+        };
+        let watch = if options.store == Store::Audit { Some(watch) } else { None };
+        search_as::<M, Untyped>((&self.model, watch), deviations, options, (State::of, Action::of), claims)
+    }
+
+    fn has_symmetry(&self) -> bool {
+        self.symmetric.is_some()
+    }
+
+    fn search_symmetric(&self, options: &Options, claims: &[Claim<Untyped>]) -> Option<Report<Untyped>> {
+        Some(self.symmetric.as_ref()?(&self.model, options, claims))
+    }
+
+    fn has_after(&self) -> bool {
+        self.after.is_some()
+    }
+
+    fn after(&self) -> Remarks {
+        match &self.after {
+            Some(after) => after(&self.model),
+            None => Remarks::default(),
+        }
+    }
+
+    fn growth(&self) -> Option<String> {
+        self.model.growth()
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Settings {
+    stop: Stop,
+    limits: Limits,
+    uncompared: &'static [&'static str],
+}
+
+fn check(typed: Arc<dyn Searched>, live: Arc<AnyLive>, terms: Terms, settings: Settings) -> Check {
     let replays = Arc::<AnyLive>::clone(&live);
     // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
     let claims = quietly(|| live.claims()).unwrap_or_default();
@@ -79,24 +127,22 @@ fn check(typed: Arc<Typed>, live: Arc<AnyLive>, terms: Terms, (stop, limits): (S
     let properties =
         claims.map(|claim| Property { expect: terms.expectation(&claim), id: claim.id, text: claim.text });
     let (identity, properties, tier) = (terms.identity.clone(), properties.collect(), terms.tier);
-    let has_after = typed.after.is_some();
+    let has_after = typed.has_after();
     let is_bounded = terms.deviations.is_some();
 
     let with_deviations = {
         let typed = Arc::clone(&typed);
         let live = Arc::clone(&live);
         let terms = terms.clone();
-        move |max| check(Arc::clone(&typed), Arc::clone(&live), terms.with_deviations(max), (stop, limits))
+        move |max| check(Arc::clone(&typed), Arc::clone(&live), terms.with_deviations(max), settings)
     };
 
     let run = move |context: &Context, stem: &str| {
         let running = Running { terms: &terms, live: &live, context, stem };
-        let mut claims = Claims::default();
-        live.model.claims(&mut claims);
-        let report = (typed.search)(&running.options(stop, limits), terms.deviations, claims.as_slice());
-        let mut outcome = running.outcome(&report, typed.after.as_ref().map(caught));
+        let report = running.search(&*typed, settings);
+        let mut outcome = running.outcome(&report, has_after.then(|| caught(|| typed.after())));
         if report.is_too_large() {
-            outcome.add_to_cut(|| explain_growth(&live.model, live.form, &typed.growth));
+            outcome.add_to_cut(|| explain_growth(&live.model, live.form, &|| typed.growth()));
         }
         outcome
     };
@@ -121,10 +167,34 @@ struct Running<'a> {
 }
 
 impl Running<'_> {
-    fn options(&self, stop: Stop, limits: Limits) -> Options {
+    fn search(
+        &self,
+        typed: &dyn Searched,
+        Settings { stop, limits, uncompared }: Settings,
+    ) -> Report<Untyped> {
         let Identity { protocol, model, .. } = &self.terms.identity;
         let limits = limits.or(self.context.limits);
-        Options { stop, limits, ..self.context.options(&format!("{protocol} {model}")) }
+        let options = &Options { stop, limits, ..self.context.options(&format!("{protocol} {model}")) };
+        let mut claims = Claims::default();
+        self.live.model.claims(&mut claims);
+        let claims = claims.as_slice();
+
+        let needs_cycles = typed.has_symmetry() && claims.iter().any(|claim| claim.liveness().is_some());
+        if !needs_cycles
+            && self.terms.deviations.is_none()
+            && let Some(mut report) = typed.search_symmetric(options, claims)
+        {
+            let unaudited = "not audited: a search with symmetry compares only canonical forms";
+            report.remarks.lines.extend((options.store == Store::Audit).then(|| unaudited.to_owned()));
+            return report;
+        }
+
+        let omitted = Omitted::new(self.live, uncompared);
+        let mut report = typed.search(options, self.terms.deviations, claims, &omitted);
+        omitted.add_to(&mut report);
+        let unreduced = "the symmetry reduction is off, because liveness needs every cycle";
+        report.remarks.lines.extend(needs_cycles.then(|| unreduced.to_owned()));
+        report
     }
 
     /// Builds the results. `after` is the result of the [`Search::after`] callback, or its panic message.

@@ -19,8 +19,8 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::sync::Arc;
 
-type AfterFn<M> = Box<dyn Fn(&M) -> Remarks + Send + Sync>;
-type SearchFn<M> = Box<dyn Fn(&M, &Options, &[Claim<Untyped>]) -> Report<Untyped> + Send + Sync>;
+pub(super) type AfterFn<M> = Box<dyn Fn(&M) -> Remarks + Send + Sync>;
+pub(super) type SearchFn<M> = Box<dyn Fn(&M, &Options, &[Claim<Untyped>]) -> Report<Untyped> + Send + Sync>;
 
 /// A search of a model, with the expected results. By default, a claim is expected to hold, and a `sometimes` claim to
 /// be reached. With a planted defect, list every claim that it breaks with [`Search::violated`].
@@ -65,16 +65,7 @@ where
         Search {
             model: Arc::new(model),
             form,
-            terms: Terms {
-                identity,
-                expect: BTreeMap::new(),
-                only: Vec::new(),
-                tier: Tier::Quick,
-                waived: Vec::new(),
-                hash_broken: false,
-                deviations: None,
-                survives: false,
-            },
+            terms: Terms::new(identity),
             stop: Stop::Exhausted,
             limits: Limits::default(),
             after: None,
@@ -239,6 +230,19 @@ where
 }
 
 impl Terms {
+    fn new(identity: Identity) -> Terms {
+        Terms {
+            identity,
+            expect: BTreeMap::new(),
+            only: Vec::new(),
+            tier: Tier::Quick,
+            waived: Vec::new(),
+            hash_broken: false,
+            deviations: None,
+            survives: false,
+        }
+    }
+
     /// Whether a property may pass although a limit cut the search.
     pub(super) fn accepts_cut(&self) -> bool {
         self.tier == Tier::Deep && self.deviations.is_none()

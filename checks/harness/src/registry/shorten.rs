@@ -6,10 +6,10 @@ use super::untyped::{Action, Untyped};
 use crate::guard::quietly;
 use crate::trace::{CheckInfo, Recorder, verify};
 use crate::verdict::Run;
-use std::time::{Duration, Instant};
 
-/// The time after which no more steps are removed. Each attempt replays the run, so thousands of slow steps would take hours.
-const TIME_LIMIT: Duration = Duration::from_secs(120);
+/// No more steps are removed once the attempts have replayed this many. Each attempt replays the run, so thousands of slow
+/// steps would take hours. A limit on the time would give another run on another machine.
+const MAX_REPLAYED_STEPS: usize = 200_000;
 
 impl AnyLive {
     /// Shortens `run` by removing the steps that its finding does not need. Also searches up to `states` states
@@ -32,9 +32,14 @@ impl AnyLive {
             quietly(|| Recorder::new(&self.model, self.form).take_possible(&run.init, kept)).ok()
         };
 
-        let deadline = Instant::now() + TIME_LIMIT;
+        let mut replayed = 0;
         let kept = crate::trace::minimise(&actions, |kept| {
-            Instant::now() < deadline && goes(kept).is_some_and(|run| shows(&run).is_some())
+            if replayed >= MAX_REPLAYED_STEPS {
+                return false;
+            }
+            let Some(run) = goes(kept) else { return false };
+            replayed += run.len();
+            shows(&run).is_some()
         });
 
         let mut method = "drop-one";

@@ -23,15 +23,15 @@ use std::sync::{Arc, OnceLock};
 
 /// A type-erased model.
 #[derive(Clone)]
-pub(super) struct Untyped(Arc<dyn Object>);
+pub(crate) struct Untyped(Arc<dyn Object>);
 
 /// A state of an [`Untyped`] model.
 #[derive(Clone)]
-pub(super) struct State(Arc<dyn AnyState>);
+pub(crate) struct State(Arc<dyn AnyState>);
 
 /// An action of an [`Untyped`] model.
 #[derive(Clone)]
-pub(super) struct Action(Arc<dyn AnyAction>);
+pub(crate) struct Action(Arc<dyn AnyAction>);
 
 trait AnyState: Any + Send + Sync {
     fn fingerprint(&self) -> u128;
@@ -60,22 +60,22 @@ impl Debug for Action {
 }
 
 impl State {
-    pub(super) fn of<S: Hash + Any + Send + Sync>(state: S) -> State {
+    pub(crate) fn of<S: Hash + Any + Send + Sync>(state: S) -> State {
         State(Arc::new(state))
     }
 
-    fn typed<S: Any>(&self) -> &S {
+    pub(crate) fn typed<S: Any>(&self) -> &S {
         let any: &dyn Any = &*self.0;
         any.downcast_ref().expect("expected a state of this model")
     }
 }
 
 impl Action {
-    pub(super) fn of<A: Any + Debug + Send + Sync>(action: A) -> Action {
+    pub(crate) fn of<A: Any + Debug + Send + Sync>(action: A) -> Action {
         Action(Arc::new(action))
     }
 
-    fn typed<A: Any>(&self) -> &A {
+    pub(crate) fn typed<A: Any>(&self) -> &A {
         let any: &dyn Any = &*self.0;
         any.downcast_ref().expect("expected an action of this model")
     }
@@ -415,9 +415,11 @@ impl Untyped {
         M::State: Clone + Hash + Send + Sync + 'static,
         M::Action: Clone + Debug + Send + Sync + 'static,
     {
-        let steps = run.steps.iter();
-        let steps = steps.map(|(action, next)| (Action::of(action.clone()), State::of(next.clone())));
-        Run { init: State::of(run.init.clone()), steps: steps.collect() }
+        let mut steps = Vec::new();
+        for (action, next) in &run.steps {
+            steps.push((Action::of(action.clone()), State::of(next.clone())));
+        }
+        Run { init: State::of(run.init.clone()), steps }
     }
 }
 

@@ -1,9 +1,9 @@
 //! Runs each check of a registry as a test.
 
 use super::summary::Summary;
-use super::{context, explore, failure, folder, tier};
+use super::{context, cores, explore, failure, folder, tier};
 use crate::guard::{hush, note_place};
-use crate::registry::{Check, Conclusion, Identity, Judgement, Outcome, Registry};
+use crate::registry::{Check, Conclusion, Context, Identity, Judgement, Outcome, Registry};
 use crate::trace::Origin;
 use libtest_mimic::{Arguments, Failed, Trial};
 use std::path::Path;
@@ -39,6 +39,7 @@ const DETAILED: usize = 3;
 /// |---|---|
 /// | `QUORATE_EXPLORE` | [serves the explorer](super#the-explorer) with the stored results. If there are none, or a filter selects checks, those run first |
 /// | `QUORATE_TIER` | `full` or `deep` adds the checks up to that [tier] |
+/// | `QUORATE_THREADS` | the number of [cores that searches share](super#threads) |
 /// | `QUORATE_RESULTS` | names a folder in which each test writes its results, as `check --json` prints them |
 ///
 /// # Panics
@@ -118,8 +119,9 @@ struct Runner {
 impl Runner {
     fn test(&self, check: &Check) -> Result<(), Failed> {
         let command = explore::command(Some(&test_name(check)));
+        let run = |context: &Context| crate::cli::run_check(check, context, &self.registry.stem(check));
         let outcome = Origin { command: Some(command.clone()), test: None }
-            .during(|| crate::cli::run_check(check, &context(), &self.registry.stem(check)));
+            .during(|| cores::run_check(&context(), &run));
 
         if let Some(folder) = env::var_os("QUORATE_RESULTS") {
             save(Path::new(&folder), check, &outcome)?;

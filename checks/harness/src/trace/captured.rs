@@ -5,6 +5,8 @@
 
 use serde::ser::{self, Serialize, Serializer};
 use std::fmt::Display;
+use std::hash::{Hash, Hasher};
+use std::mem::discriminant;
 
 /// The maximum nesting depth that is captured. The limit keeps a very deep value, such as a long linked list,
 /// from overflowing the stack. Each level becomes at most three levels of JSON, which stays within the trace
@@ -40,7 +42,26 @@ pub(super) enum Captured {
     Whole(Whole),
 }
 
+impl Hash for Captured {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        discriminant(self).hash(hasher);
+        match self {
+            Captured::Bool(value) => value.hash(hasher),
+            Captured::Signed(value) => value.hash(hasher),
+            Captured::Unsigned(value) => value.hash(hasher),
+            Captured::Single(value) => value.to_bits().hash(hasher),
+            Captured::Double(value) => value.to_bits().hash(hasher),
+            Captured::Text(text) => text.hash(hasher),
+            Captured::Bytes(bytes) => bytes.hash(hasher),
+            Captured::Tag(tag) => tag.hash(hasher),
+            Captured::Whole(whole) => whole.hash(hasher),
+            Captured::None | Captured::Unit | Captured::TooDeep => {}
+        }
+    }
+}
+
 /// A compound value.
+#[derive(Hash)]
 pub(super) struct Whole {
     pub(super) shape: Shape,
     /// The variant's name, if the value is an enum.
@@ -51,7 +72,7 @@ pub(super) struct Whole {
 }
 
 /// The kind of a compound value.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Hash)]
 pub(super) enum Shape {
     /// `Some`, with one inner value.
     Some,

@@ -54,7 +54,7 @@ impl<M: Model> Form<M> {
             names,
             state: |_, state| tree_or_debug(capture(state), state),
             named_state: |_, state| tree_or_debug(capture(state), state),
-            written: |state| postcard::to_extend(state, Vec::new()).ok().map(|bytes| fingerprint(&bytes)),
+            written: |state| digest_of_tree(capture(state)),
             action: |_, action| tree_or_debug(capture(action), action),
             event: |_, action| event(capture(action)),
             marks: None,
@@ -74,7 +74,7 @@ impl<M: Model> Form<M> {
             names,
             state: |_, state| without_name(from_debug(state)),
             named_state: |_, state| from_debug(state),
-            written: |state| Some(fingerprint(&format!("{state:?}"))),
+            written: |state| Some(digest_of_debug(state)),
             action: |_, action| from_debug(action),
             event: |_, _| None,
             marks: None,
@@ -115,6 +115,14 @@ impl<M: Model> Form<M> {
     pub(crate) fn picks(&self, model: &M, action: &M::Action) -> Map<String, Value> {
         picks(&(self.action)(model, action))
     }
+}
+
+fn digest_of_tree(captured: Result<Captured, CaptureError>) -> Option<u128> {
+    captured.ok().map(|captured| fingerprint(&captured))
+}
+
+fn digest_of_debug(value: &dyn Debug) -> u128 {
+    fingerprint(&format!("{value:?}"))
 }
 
 fn tree_or_debug(captured: Result<Captured, CaptureError>, value: &dyn Debug) -> Value {

@@ -15,7 +15,6 @@ use super::options::Options;
 use super::report::{Ended, IMPURE, Report};
 use super::search::conclude::continue_search;
 use super::search::{Progress, Search};
-use super::soundness::determinism::Purity;
 use super::subject::{ByPart, BySpec, Subject};
 use format::CheckpointError;
 use quorate_spec::Spec;
@@ -57,8 +56,7 @@ where
     let keep = Encoded::new();
     let path = checkpoint.path.as_path();
     let subject = ByPart { resumed: path.exists() };
-    let claims = BySpec.claims(model);
-    let search = Search { model, keep: &keep, subject, claims, options, purity: Purity::new() };
+    let search = Search::new(model, &keep, subject, options);
     let identity = identity(model, &checkpoint.configuration);
 
     let (mut progress, earlier_flaws) = if subject.resumed {

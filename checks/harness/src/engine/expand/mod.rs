@@ -26,12 +26,12 @@ use super::store::recent::Recent;
 use super::store::unstored_states::{Ancestors, Policy};
 use super::store::visited::{LinkRule, Seen, Table};
 use super::subject::Subject;
+use crate::expansion::Judging;
 use crate::steps::Same;
 use quorate_spec::{Claim, Previews, Shape};
 use stateright::Model;
 use std::any::Any;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use tally::{Position, Tally};
+use tally::{Position, Tally, Threshold};
 
 /// The position of a state in the search, and the work to do for it.
 pub(super) struct Visit<'a> {
@@ -52,8 +52,8 @@ pub(super) struct Visit<'a> {
     pub(super) expands: bool,
     /// Whether a violation ends the expansion of this level.
     pub(super) stops_at_violation: bool,
-    /// Set once a violation has ended the expansion of this level.
-    pub(super) only_examine: &'a AtomicBool,
+    /// The rank at which a violation has ended the expansion of this level.
+    pub(super) expands_below: &'a Threshold,
     /// Whether the state is examined again after its expansion, to test that the model is deterministic
     /// (`soundness/determinism.rs`).
     pub(super) is_reexamined: bool,
@@ -72,6 +72,8 @@ pub(super) struct Notes {
     pub(super) batch: Vec<(u128, u64)>,
     /// The index of the action being taken, for the panic report.
     pub(super) current_action: Option<u32>,
+    /// Whether the claims of the current state have been evaluated, and its expansion has begun.
+    pub(super) is_expanding: bool,
     /// The number of successors left in the initial phase, in which every state is compared by `Eq`. Later
     /// states are only sampled.
     early: u32,
@@ -90,6 +92,7 @@ impl Notes {
             policy: Policy::default(),
             batch: Vec::new(),
             current_action: None,
+            is_expanding: false,
             early: sample::EARLY,
             previews: Previews::default(),
             has_wrong_preview: false,
@@ -210,15 +213,18 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         identify: impl Fn(&Notes, &M::State) -> u128,
         is_same: Same<M::State>,
     ) -> bool {
+        let judging = Judging::begin();
         let is_violated = notes.tally.state(self.model, self.claims, state, visit.at);
+        drop(judging);
         if is_violated && visit.stops_at_violation {
             // Tell all threads to evaluate only the state claims in the rest of the level.
-            visit.only_examine.store(true, Relaxed);
+            visit.expands_below.lower(visit.at.rank);
         }
-        if !visit.expands || visit.only_examine.load(Relaxed) {
+        if !visit.expands || visit.at.rank >= visit.expands_below.rank() {
             return false;
         }
 
+        notes.is_expanding = true;
         let is_terminal = self.expand(state, visit, notes, buffers, identify, is_same);
         if is_terminal {
             // `at_end` claims are evaluated only in terminal states.

@@ -8,6 +8,7 @@
 use super::coverage::Coverage;
 use quorate_spec::{Claim, Kind, Shape, Truth};
 use stateright::Model;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 /// The state or step, within one level, at which a claim was violated or reached. Positions are ordered as a
 /// single thread would visit them.
@@ -19,6 +20,31 @@ pub(crate) struct Position {
     pub(crate) action: Option<u32>,
     /// The state's id in the table of states.
     pub(crate) id: u32,
+}
+
+/// The lowest rank at which any thread has met some event, such as a violation. A search ends with that level.
+pub(crate) struct Threshold(AtomicU32);
+
+impl Default for Threshold {
+    fn default() -> Self {
+        Threshold(AtomicU32::new(u32::MAX))
+    }
+}
+
+impl Threshold {
+    pub(crate) fn lower(&self, rank: u32) {
+        self.0.fetch_min(rank, Relaxed);
+    }
+
+    /// It is above every rank until it has been lowered.
+    #[inline]
+    pub(crate) fn rank(&self) -> u32 {
+        self.0.load(Relaxed)
+    }
+
+    pub(crate) fn is_set(&self) -> bool {
+        self.rank() != u32::MAX
+    }
 }
 
 /// The counts of one thread, or the sum over all threads.

@@ -12,8 +12,9 @@
 //! * *Remarks* are the model's own account of a search. With `again` it asks for a restart.
 //! * `cycles` is the graph that was recorded for liveness claims, and a *lasso* is a counterexample in it.
 
+use super::borrowing::{Borrowing, STAYED};
 use super::control::Control;
-use super::omitted_steps::{OMITTED, restore};
+use super::omitted_steps::{count_omitted_delays, omits_steps, restore};
 use super::replay::{shows, unrecorded, without_interning, without_merging, without_reduction};
 use super::resources;
 use super::{Decision, Progress, Search};
@@ -23,7 +24,7 @@ use crate::engine::hash_audit::Audit;
 use crate::engine::liveness::{Cycles, Replayer};
 use crate::engine::options::{Options, Stop};
 use crate::engine::report::{Ended, Finding, Report};
-use crate::engine::soundness::determinism::{Examiner, Impurity, Initial, Purity};
+use crate::engine::soundness::determinism::{Examiner, Impurity, Initial};
 use crate::engine::store::visited::Table;
 use crate::engine::subject::Subject;
 use crate::expansion::Expansion;
@@ -58,6 +59,7 @@ where
     // The reported time covers all attempts.
     let mut cpu_seconds = 0.0;
     let mut wall_seconds = 0.0;
+    let borrowing = Borrowing::of(options);
     let mut settle = |options: &Options| {
         let mut searches = 1;
         let mut stage = 0;
@@ -65,11 +67,14 @@ where
             let _limit = GraphLimit::set(STAGES[stage]);
             // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
             // sample.
-            let claims = subject.claims(model);
-            let mut report =
-                search_once(&Search { model, keep, subject, claims, options, purity: Purity::new() });
+            let borrowing = borrowing.as_ref().filter(|borrowing| !borrowing.is_refused());
+            let mut report = search_once(&Search { borrowing, ..Search::new(model, keep, subject, options) });
             cpu_seconds += report.cpu_seconds;
             wall_seconds += report.wall_seconds;
+
+            if borrowing.is_some_and(Borrowing::is_refused) {
+                continue;
+            }
 
             if GraphLimit::is_postponed() && !report.remarks.again {
                 if needs_reduction(&report, options) {
@@ -91,9 +96,12 @@ where
     };
 
     let mut report = settle(options);
-    if names(&report.remarks, OMITTED) {
+    if omits_steps(&report.remarks) {
         let _unreduced = Unreduced::request();
         report = restore(model, subject, options, report, &mut settle);
+    }
+    if borrowing.is_some_and(|borrowing| borrowing.is_refused()) {
+        report.remarks.lines.push(STAYED.to_owned());
     }
     Report { cpu_seconds, wall_seconds, ..report }
 }
@@ -132,7 +140,7 @@ where
     // Preparation may run the code under test. While this guard lives, those steps fill the same
     // caches as the steps of the search. An exact search uses no caches.
     let expansion = (!search.keep.is_exact()).then(|| Expansion::of(&()));
-    search.subject.before(search.model);
+    search.prepare();
     let begun = search.begin();
     drop(expansion);
     let preparation = stopwatch.elapsed();
@@ -242,7 +250,7 @@ where
         let is_confirmed = without_merging(search.model, &is_finding, &mut findings, &mut ended);
         // Search again if a run was spurious and the model can make its reduction more precise.
         remarks.again = !is_confirmed && search.subject.sharpen(search.model);
-    } else if names(&remarks, OMITTED) {
+    } else if omits_steps(&remarks) {
         // These runs lack steps, which `conclude` restores.
     } else if !remarks.reductions.is_empty() && !remarks.again {
         remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
@@ -277,6 +285,7 @@ where
         deviations: None,
         ended,
     };
+    count_omitted_delays(&report.remarks, &mut report.coverage);
     report.mark_unsound();
     report
 }

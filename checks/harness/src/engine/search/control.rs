@@ -2,7 +2,8 @@
 
 use super::resources;
 use super::resources::Meter;
-use crate::engine::options::Options;
+use crate::engine::expand::tally::Threshold;
+use crate::engine::options::{Options, Stop};
 use crate::plural::plural;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::*};
@@ -21,6 +22,8 @@ pub(crate) struct Caught {
     pub(crate) id: u32,
     /// The index of the action being taken, if the panic came from an action.
     pub(crate) action: Option<u32>,
+    /// Whether the panic came from the expansion of the state.
+    pub(crate) is_in_expansion: bool,
     /// The panic message.
     pub(crate) message: String,
 }
@@ -40,12 +43,13 @@ pub(crate) struct Control<'a> {
     polls: AtomicU64,
     halted: AtomicBool,
     reason: Mutex<Option<String>>,
-    /// Set after the first violation, if the search is to stop at one. The threads then evaluate claims on the
-    /// rest of the level, but generate no more successors.
-    pub(crate) only_examine: AtomicBool,
-    /// The lowest rank (position within the level) at which the model panicked. Later states are skipped.
-    pub(crate) panicked_at: AtomicU32,
-    panic: Mutex<Option<Caught>>,
+    /// The rank (position within the level) of the first violation, if the search is to stop at one. The threads evaluate
+    /// claims on the rest of the level, but generate no more successors.
+    pub(crate) expands_below: Threshold,
+    /// The rank of the first panic that one thread would certainly have met. Later states are skipped.
+    pub(crate) panicked_at: Threshold,
+    /// The first panic in the evaluation of a state's claims, and the first in an expansion.
+    panics: Mutex<[Option<Caught>; 2]>,
     meter: Meter,
 }
 
@@ -62,9 +66,9 @@ impl<'a> Control<'a> {
             polls: AtomicU64::new(0),
             halted: AtomicBool::new(false),
             reason: Mutex::new(None),
-            only_examine: AtomicBool::new(false),
-            panicked_at: AtomicU32::new(u32::MAX),
-            panic: Mutex::new(None),
+            expands_below: Threshold::default(),
+            panicked_at: Threshold::default(),
+            panics: Mutex::default(),
             meter: Meter::new(options),
         }
     }
@@ -93,17 +97,27 @@ impl<'a> Control<'a> {
         self.reason.lock().expect("expected an unpoisoned lock").clone()
     }
 
-    /// Records a panic of the model. If there are several, keeps the one that comes first in the level.
-    pub(crate) fn panicked(&self, caught: Caught) {
-        self.panicked_at.fetch_min(caught.rank, Relaxed);
-        let mut panic = self.panic.lock().expect("expected an unpoisoned lock");
-        if panic.as_ref().is_none_or(|known| caught.rank < known.rank) {
-            *panic = Some(caught);
+    /// Records a panic of the model. `is_in_order` says that all earlier states of the level have been examined.
+    pub(crate) fn panicked(&self, caught: Caught, is_in_order: bool) {
+        // An earlier state may yet violate a claim, and one thread would then not have expanded this one.
+        let is_doubtful = caught.is_in_expansion && !is_in_order && self.options.stop == Stop::FirstViolation;
+        if !is_doubtful {
+            self.panicked_at.lower(caught.rank);
+        }
+
+        let mut panics = self.panics.lock().expect("expected an unpoisoned lock");
+        let first = &mut panics[usize::from(caught.is_in_expansion)];
+        if first.as_ref().is_none_or(|known| caught.rank < known.rank) {
+            *first = Some(caught);
         }
     }
 
+    /// The panic that one thread would have met first in the finished level.
     pub(crate) fn take_panic(&self) -> Option<Caught> {
-        self.panic.lock().expect("expected an unpoisoned lock").take()
+        let [in_claim, in_expansion] =
+            std::mem::take(&mut *self.panics.lock().expect("expected an unpoisoned lock"));
+        let in_expansion = in_expansion.filter(|caught| caught.rank < self.expands_below.rank());
+        in_claim.into_iter().chain(in_expansion).min_by_key(|caught| caught.rank)
     }
 
     /// Reports the states that a thread found and examined since its last report, and enforces the limits.

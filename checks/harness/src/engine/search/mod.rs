@@ -14,6 +14,7 @@
 //! * To *examine* a state is to evaluate its claims; to *expand* it is to generate its successors.
 //! * `reach` records steps for `at_end` claims, and `cycles` records the graph for liveness claims.
 
+pub(super) mod borrowing;
 pub(super) mod conclude;
 pub(super) mod control;
 pub(super) mod interrupt;
@@ -31,7 +32,7 @@ use super::hash_audit::sample;
 use super::liveness::Cycles;
 use super::options::{Options, Stop};
 use super::report::Ended;
-use super::soundness::determinism::{Initial, Purity};
+use super::soundness::determinism::{Examiner, Initial, Purity};
 use super::store::dead_ends::Reach;
 use super::store::frontier::{CHUNK, Chunk, Frontier, Queue, link};
 use super::store::unstored_states::Policy;
@@ -40,8 +41,9 @@ use super::subject::Subject;
 use crate::expansion::Expansion;
 use crate::graph_limit::GraphLimit;
 use crate::guard::panic_message;
-use crate::threads::{ThreadBudget, Work, at_once};
+use crate::threads::{Lent, ThreadBudget, Work, at_once};
 use crate::verdict::PANIC;
+use borrowing::Borrowing;
 use control::{Caught, Control};
 use level::Level;
 use quorate_spec::{Claim, Shape};
@@ -102,9 +104,11 @@ pub(super) struct Search<'a, M: Model, K, S> {
     pub(super) claims: Vec<Claim<M>>,
     pub(super) options: &'a Options,
     pub(super) purity: Purity<M>,
+    /// Set for the search of a test, unless it must stay on the test's thread.
+    borrowing: Option<&'a Borrowing>,
 }
 
-impl<M, K, S> Search<'_, M, K, S>
+impl<'a, M, K, S> Search<'a, M, K, S>
 where
     M: Model + Sync,
     M::State: Clone + Send + Sync,
@@ -112,6 +116,22 @@ where
     K: Keep<M>,
     S: Subject<M> + Send,
 {
+    pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options) -> Self {
+        let claims = subject.claims(model);
+        Search { model, keep, subject, claims, options, purity: Purity::new(), borrowing: None }
+    }
+
+    /// Lets the model prepare its reductions. Those that leave delays out need claims that no delay can change, and a
+    /// limit on the depth counts every step.
+    pub(super) fn prepare(&self) {
+        let is_about_runs =
+            |claim: &Claim<M>| claim.liveness().is_some() || matches!(claim.shape(), Shape::AtEnd(_));
+        if self.options.limits.depth.is_none() && !self.claims.iter().any(is_about_runs) {
+            self.subject.try_reduction(self.model, 0);
+        }
+        self.subject.before(self.model);
+    }
+
     /// Lists the initial states.
     ///
     /// # Errors
@@ -185,7 +205,7 @@ where
         control: &Control<'_>,
         after_level: &mut dyn FnMut(&Progress<K::Queue>),
     ) -> (Ended<M>, f64) {
-        let threads = self.options.threads.max(1);
+        let threads = self.borrowing.map_or(self.options.threads, Borrowing::threads).max(1);
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut workers: Vec<Worker<M, K::Queue>> =
             (0..threads).map(|number| Worker::new(number, threads, tally.clone())).collect();
@@ -209,7 +229,9 @@ where
                 worker.notes.policy = policy;
             }
 
-            seconds += self.run_level(progress, control, &mut workers, expand);
+            let Some(loan) = self.borrow(progress, threads) else { return (Ended::Stopped, seconds) };
+            seconds += self.run_level(progress, control, &mut workers[..=loan.threads], expand);
+            drop(loan);
             // If replaying took too many steps, the policy goes back to storing states.
             let rebuild_steps =
                 workers.iter_mut().map(|worker| std::mem::take(&mut worker.rebuilder.steps)).sum();
@@ -236,6 +258,24 @@ where
         self.options.limits.depth.is_none() && self.subject.try_reduction(self.model, transitions)
     }
 
+    /// Borrows the further threads for the next level. Returns `None` if the search must start again on one thread.
+    fn borrow(&self, progress: &Progress<K::Queue>, threads: usize) -> Option<Lent<'a>> {
+        let Search { model, keep, subject, ref claims, .. } = *self;
+        let share = if subject.runs_code(model) { CODE_STATES_PER_THREAD } else { STATES_PER_THREAD };
+        let useful = threads.min(progress.frontier.len().div_ceil(share)).max(1);
+        // Searches that run side by side share a budget of threads, so fewer may be granted.
+        let lend = |wanted| ThreadBudget::lend(self.options.crew.as_deref(), wanted);
+        let Some(borrowing) = self.borrowing else { return Some(lend(useful - 1)) };
+
+        if !borrowing.is_due() {
+            return Some(lend(0));
+        }
+
+        let loan = lend(useful - 1);
+        let agrees = || self.purity.is_confirmed_here(&Examiner { model, keep, subject, claims });
+        (loan.threads == 0 || borrowing.allows(&agrees)).then_some(loan)
+    }
+
     /// Examines a level, and generates the next one. Returns the CPU seconds of the threads that it started.
     fn run_level(
         &self,
@@ -249,12 +289,7 @@ where
         control.level.store(progress.levels.len() as u32, Relaxed);
         control.open.store(size as u64, Relaxed);
 
-        let share =
-            if self.subject.runs_code(self.model) { CODE_STATES_PER_THREAD } else { STATES_PER_THREAD };
-        let useful_threads = workers.len().min(size.div_ceil(share)).max(1);
-        // Searches that run side by side share a budget of threads, so fewer may be granted.
-        let loan = ThreadBudget::lend(self.options.crew.as_deref(), useful_threads - 1);
-        let mut thread_count = 1 + loan.threads;
+        let mut thread_count = workers.len();
 
         // A level that was halted continues under the rule with which it began.
         let (mut produced, link_rule) = match progress.begun.take() {
@@ -439,7 +474,7 @@ where
 
         // After a violation the rest of the level is examined but not expanded, so its successors are not in
         // the frontier.
-        let is_partial = control.only_examine.load(Relaxed);
+        let is_partial = control.expands_below.is_set();
         let has_work_left = is_partial || progress.frontier.len() > 0;
         (should_stop && has_work_left).then_some(Ended::Stopped)
     }

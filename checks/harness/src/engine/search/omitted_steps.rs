@@ -2,6 +2,8 @@
 //!
 //! A world may omit the deliveries of dead messages. They are inserted into each reported run where it needs them. Such
 //! a *padded* run may not be the shortest, so for a counterexample an unreduced search looks for a shorter one.
+//!
+//! A world may also omit *delays*: losses, and deliveries without effect. No shortest run has one.
 
 use super::replay::shows;
 use crate::engine::options::{Limits, Options};
@@ -9,13 +11,16 @@ use crate::engine::report::{Ended, Report};
 use crate::engine::subject::Subject;
 use crate::guard::quietly;
 use crate::verdict::{Run, Verdict};
-use quorate_spec::Shape;
+use quorate_spec::{Kind, Remarks, Shape};
 use stateright::Model;
 
 /// How a world begins the name of its reduction that omits steps.
 pub(crate) const OMITTED: &str = "deliveries of dead messages omitted";
 
-/// The kinds of the steps that it omits.
+/// The name of the reduction that omits delays, before the kinds of those that were enabled.
+const DELAYS: &str = "ignored messages left in flight and none lost, which omits steps of kind ";
+
+/// The kinds of the steps that these reductions omit.
 const OMITTED_KINDS: [&str; 3] = ["deliver", "drop", "crash-during"];
 
 /// The search for a shorter counterexample gives up after this many states.
@@ -26,6 +31,25 @@ const PANIC: &str = "the panic";
 
 /// A padded run: the id of its claim, and its length if it is a counterexample.
 type Padded = (&'static str, Option<usize>);
+
+pub(crate) fn name_of_omitted_delays(kinds: &[Kind]) -> String {
+    let kinds: Vec<&str> = kinds.iter().map(|kind| kind.0).collect();
+    format!("{DELAYS}{}", kinds.join(" and "))
+}
+
+pub(super) fn omits_steps(remarks: &Remarks) -> bool {
+    remarks.reductions.iter().any(|name| name.starts_with(OMITTED) || name.starts_with(DELAYS))
+}
+
+/// Counts a kind of step as taken once, if it was enabled but always omitted.
+pub(super) fn count_omitted_delays(remarks: &Remarks, coverage: &mut [(Kind, u64)]) {
+    let Some(omitted) = remarks.reductions.iter().find_map(|name| name.strip_prefix(DELAYS)) else { return };
+    for (kind, count) in coverage {
+        if *count == 0 && omitted.split(" and ").any(|name| name == kind.0) {
+            *count = 1;
+        }
+    }
+}
 
 /// Completes `report`, or replaces it by one of `unreduced`.
 pub(super) fn restore<M: Model<State: Clone, Action: Clone>>(

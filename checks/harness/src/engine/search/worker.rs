@@ -167,6 +167,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         S: Subject<M>,
     {
         let control = context.control;
+        let is_in_order = level.link_rule == LinkRule::First;
         // The number of states until the next report to `control`, which then checks the limits.
         let mut until_poll = POLL;
         // The state to blame if the final insertion panics.
@@ -177,7 +178,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             let Some((id, rank)) = positions.next() else { break };
             // A single thread would have stopped at the panic, so the states after it in the level
             // are skipped.
-            if rank > control.panicked_at.load(Relaxed) {
+            if rank > control.panicked_at.rank() {
                 chunk.kept.pop();
                 continue;
             }
@@ -187,12 +188,9 @@ impl<M: Model, T: Queue> Worker<M, T> {
             let outcome =
                 catch_unwind(AssertUnwindSafe(|| self.visit(context, level, &mut chunk.kept, at, table)));
             if let Err(panic) = outcome {
-                control.panicked(Caught {
-                    rank,
-                    id,
-                    action: self.notes.current_action,
-                    message: panic_message(&*panic),
-                });
+                let Notes { current_action: action, is_expanding: is_in_expansion, .. } = self.notes;
+                let message = panic_message(&*panic);
+                control.panicked(Caught { rank, id, action, is_in_expansion, message }, is_in_order);
             }
 
             until_poll -= 1;
@@ -205,12 +203,9 @@ impl<M: Model, T: Queue> Worker<M, T> {
         // Insert the rest of the batch. Catch panics, because encoding or comparing states runs the model's
         // code.
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.insert(context, level, table))) {
-            control.panicked(Caught {
-                rank: last.rank,
-                id: last.id,
-                action: None,
-                message: panic_message(&*panic),
-            });
+            let Position { rank, id, .. } = last;
+            let message = panic_message(&*panic);
+            control.panicked(Caught { rank, id, action: None, is_in_expansion: false, message }, is_in_order);
         }
 
         let (ids, ranks) = positions.unzip();
@@ -235,6 +230,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         S: Subject<M>,
     {
         self.notes.current_action = None;
+        self.notes.is_expanding = false;
         self.notes.tally.examined += 1;
 
         // Only the ids of this level were stored. Replaying the links puts the state into `queue`.
@@ -266,7 +262,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             records_graph: context.records_graph,
             expands: level.expand,
             stops_at_violation: context.stop == Stop::FirstViolation,
-            only_examine: &context.control.only_examine,
+            expands_below: &context.control.expands_below,
             // The determinism test samples this thread's first states, and then one in 256.
             is_reexamined: self.early > 0 || at.id % 256 == 255,
         };

@@ -17,7 +17,7 @@ use super::replay::repeat;
 use super::summary::{End, Flaws, Location, Merged, Summary};
 use crate::distributed::{Next, SearchShare, decode, encode, take_evidence};
 use crate::engine::expand::representation::Keep;
-use crate::engine::expand::tally::{Position, Tally};
+use crate::engine::expand::tally::{Position, Tally, Threshold};
 use crate::engine::expand::{Buffers, Notes, Rules, Visit};
 use crate::engine::hash_audit::sample;
 use crate::engine::options::{Options, Stop};
@@ -26,7 +26,7 @@ use crate::engine::search::control::Control;
 use crate::engine::search::resources::thread_nanoseconds;
 use crate::engine::search::{Progress, Search};
 use crate::engine::soundness::determinism;
-use crate::engine::soundness::determinism::{Examiner, Initial, Purity};
+use crate::engine::soundness::determinism::{Examiner, Initial};
 use crate::engine::store::frontier::{Queue, unlink};
 use crate::engine::subject::Subject;
 use crate::expansion::Expansion;
@@ -36,7 +36,7 @@ use quorate_spec::Shape;
 use stateright::Model;
 use std::collections::VecDeque;
 use std::mem::take;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
 
 /// This process's progress in the current level.
 #[derive(Default)]
@@ -52,7 +52,7 @@ struct Level {
     has_diverged: bool,
     /// Whether the expanded states are kept, as parents of the next level.
     retains: bool,
-    only_examine: AtomicBool,
+    expands_below: Threshold,
 }
 
 /// A panic of the model at the state with this index in the level.
@@ -92,13 +92,13 @@ where
 {
     /// The share of the process with this index; 0 is the coordinator.
     pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options, process: usize) -> Self {
-        let claims = subject.claims(model);
-        let tally = Tally::new(claims.len(), &subject.kinds(model));
+        let search = Search::new(model, keep, subject, options);
+        let tally = Tally::new(search.claims.len(), &subject.kinds(model));
         let mut notes = Notes::new(tally.clone());
         // Successors are reported by fingerprint and rebuilt later, so they are not stored.
         notes.policy.discards = true;
         Share {
-            search: Search { model, keep, subject, claims, options, purity: Purity::new() },
+            search,
             control: Control::new(options, 0),
             progress: None,
             merged: Merged::new(tally),
@@ -145,7 +145,7 @@ where
     /// Evaluates the claims in each queued state, and expands it.
     fn visit_queued(&mut self) {
         let expands = self.expands();
-        let Search { model, keep, subject, ref claims, options, ref purity } = self.search;
+        let Search { model, keep, subject, ref claims, options, ref purity, .. } = self.search;
         let rules = Rules { model, subject, claims };
         let level = &mut self.level;
         let has_end_claims = claims.iter().any(|claim| matches!(claim.shape(), Shape::AtEnd(_)));
@@ -167,7 +167,7 @@ where
                 records_graph: false,
                 expands,
                 stops_at_violation: options.stop == Stop::FirstViolation,
-                only_examine: &level.only_examine,
+                expands_below: &level.expands_below,
                 // This makes the visit return the state.
                 is_reexamined: is_sampled || level.retains,
             };
@@ -238,10 +238,10 @@ where
     /// Prepares the model. Returns the fingerprint of each distinct initial state, with its index
     /// in the model's list. A panic marks the level as diverged.
     fn begin(&mut self) -> Vec<(u128, u32)> {
-        let Search { model, keep, subject, .. } = self.search;
+        let Search { model, keep, .. } = self.search;
         let roots = quietly(|| {
             let _expansion = Expansion::of(&());
-            subject.before(model);
+            self.search.prepare();
             let progress = self.progress.insert(self.search.begin().ok()?);
             // The states are rebuilt from their paths, so the stored ones are not needed.
             progress.frontier.chunks.clear();
@@ -379,7 +379,7 @@ where
             evidence: level.evidence.iter().copied().filter_map(path).collect(),
             panic: level.panic.and_then(|panic| Some((locate(panic.index, panic.action)?, panic.message))),
             limit: self.control.reason().map(|limit| limit.replace("this process", &process_name)),
-            is_partial: level.only_examine.into_inner(),
+            is_partial: level.expands_below.is_set(),
             is_void: self.search.subject.is_void(self.search.model),
             has_diverged: level.has_diverged,
         })
@@ -486,9 +486,8 @@ where
         keep.take_flaws();
 
         // A local search runs into the same unsound reduction, so that this process's model corrects it.
-        let claims = subject.claims(model);
         let options = &Options { threads: 1, ..options.clone() };
-        let search = Search { model, keep, subject, claims, options, purity: Purity::new() };
+        let search = Search::new(model, keep, subject, options);
         self.attempts < MAX_SEARCHES && caught(|| search_once(&search).remarks.again) == Ok(true)
     }
 }

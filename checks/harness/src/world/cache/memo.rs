@@ -70,7 +70,8 @@ pub(crate) type Value = Arc<dyn Any + Send + Sync>;
 
 #[inline]
 pub(crate) fn typed<V: Any + Send + Sync>(value: Value) -> Arc<V> {
-    value.downcast().unwrap_or_else(|_| unreachable!("a key belongs to values of one type"))
+    let Ok(value) = value.downcast() else { unreachable!("a key belongs to values of one type") };
+    value
 }
 
 /// The entries that a table drops when it needs room.

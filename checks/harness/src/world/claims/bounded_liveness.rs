@@ -7,6 +7,8 @@
 //! A timer misses its turn if a more frequent one has restarted it since its last turn, directly or through messages. So a
 //! heartbeat holds off an election timer here, as it does in a real cluster.
 
+use crate::caveats::NOTE;
+use crate::plural::plural;
 use crate::world::state::node::Transition;
 use crate::world::state::remaining_budgets::MAX_TIMER_BUDGETS;
 use crate::world::state::timer_pace::Pace;
@@ -16,6 +18,7 @@ use crate::world::{
 };
 use quorate_machine::{Connection, Machine, NodeId};
 use std::collections::{BTreeSet, VecDeque};
+use std::sync::atomic::Ordering::Relaxed;
 
 /// The maximum number of deliveries between two rounds of timers. Beyond this limit, the network is assumed
 /// never to quiesce, and the goal counts as not reached.
@@ -51,7 +54,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// clients send no new requests.
     ///
     /// The schedule is deterministic, so a claim may call this method, and its counterexample replays like
-    /// any other.
+    /// any other. But it is only one schedule, and misses a livelock that needs other timing, such as a heartbeat at every
+    /// third tick. A [liveness claim](quorate_spec::Claims::eventually) covers all fair schedules.
     ///
     /// ```
     /// use quorate::world::{LivenessTimers, Checkable, Ghost, World, WorldModel};
@@ -71,6 +75,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Like [`WorldModel::settles`], but returns the state in which the goal is reached; `None` if it is not
     /// reached.
     pub fn settled(&self, world: &World<M, G>, timers: &LivenessTimers<M, G>) -> Option<World<M, G>> {
+        self.note_looking_ahead();
+        let rounds = timers.rounds.saturating_add(1);
+        // The load spares all later calls a contended write.
+        if self.settling_rounds.load(Relaxed) < rounds {
+            self.settling_rounds.fetch_max(rounds, Relaxed);
+        }
+
         let mut run = Continuation { model: self, world: world.clone(), set: BTreeSet::new() };
         run.end_faults(timers.links_stay_down);
 
@@ -102,6 +113,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
         }
         None
+    }
+
+    /// The line of a result that says which schedule [`WorldModel::settles`] has tried, if a claim has called it.
+    pub(crate) fn settling_note(&self) -> Option<String> {
+        let rounds = plural(self.settling_rounds.load(Relaxed).checked_sub(1)?, "round");
+        Some(format!(
+            "{NOTE}`settles` tried one schedule of up to {rounds}, in which each timer fires once a round and no message \
+             is late; a livelock that needs other timing takes a liveness claim"
+        ))
     }
 }
 

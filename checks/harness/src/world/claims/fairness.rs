@@ -46,27 +46,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// The default assumptions for the kinds of event that can occur, except those that the user has dropped.
     pub(crate) fn assumptions(&self) -> Vec<Fairness> {
-        // An idle timer is disabled whenever a message is in flight, although a real timer keeps running. Under weak
-        // fairness, the messages that one such timer causes could starve another forever.
-        let timers = if self.scope().has_pace(Pace::Idle) { Fairness::strong } else { Fairness::weak };
-        let all = [
-            Fairness::strong("deliver").per("message"),
-            timers("timer").per("timer"),
-            Fairness::weak("request"),
-            Fairness::weak("sync").per("node"),
-            Fairness::weak("restart").per("node"),
-            Fairness::weak("heal"),
-            Fairness::weak("close").per("connection"),
-        ];
-
-        let mut kinds = self.kinds();
-        kinds.retain(|kind| !self.is_unfair(*kind));
-
-        // Each of the assumptions above names exactly one kind.
-        let assumed: Vec<_> =
-            all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect();
-        // An empty list would select the default assumption of progress.
-        if assumed.is_empty() { vec![Fairness::none()] } else { assumed }
+        let is_unfair = |kind| self.is_unfair(kind);
+        assumptions(self.kinds(), &is_unfair, self.scope().has_pace(Pace::Idle))
     }
 
     /// The message, timer, node or connection for which fairness is assumed separately.
@@ -203,10 +184,19 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let Some(driver) = world.node(id).driver() else { return format!("{name} is down") };
 
         let mut waits = Vec::new();
-        let on_connections = world.connections().map_or_else(Vec::new, |connections| connections.messages());
-        for sent in world.network.messages().iter().chain(on_connections).filter(|sent| sent.to == id) {
+        let mut messages = Vec::new();
+        for sent in world.network.messages() {
+            messages.push(sent);
+        }
+        if let Some(connections) = world.connections() {
+            messages.append(&mut connections.messages());
+        }
+
+        for sent in messages {
             // A message is listed only with a reason why it may never arrive. An idle delivery is one without effect.
-            let why = if world.is_cut(sent.from, id) {
+            let why = if sent.to != id {
+                continue;
+            } else if world.is_cut(sent.from, id) {
                 "the network blocks"
             } else if self.scope().network == NetworkKind::Monotone && !self.idle_delivery(world, sent) {
                 "the default network may never deliver (use `.lossy`)"
@@ -252,4 +242,30 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             "changes nothing"
         }
     }
+}
+
+fn assumptions(
+    mut kinds: Vec<Kind>,
+    is_unfair: &dyn Fn(Kind) -> bool,
+    has_idle_timers: bool,
+) -> Vec<Fairness> {
+    // An idle timer is disabled whenever a message is in flight, although a real timer keeps running. Under weak
+    // fairness, the messages that one such timer causes could starve another forever.
+    let timers = if has_idle_timers { Fairness::strong } else { Fairness::weak };
+    let all = [
+        Fairness::strong("deliver").per("message"),
+        timers("timer").per("timer"),
+        Fairness::weak("request"),
+        Fairness::weak("sync").per("node"),
+        Fairness::weak("restart").per("node"),
+        Fairness::weak("heal"),
+        Fairness::weak("close").per("connection"),
+    ];
+
+    kinds.retain(|kind| !is_unfair(*kind));
+
+    // Each of the assumptions above names exactly one kind.
+    let assumed: Vec<_> = all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect();
+    // An empty list would select the default assumption of progress.
+    if assumed.is_empty() { vec![Fairness::none()] } else { assumed }
 }

@@ -19,7 +19,8 @@ use super::state::network::Envelope;
 use super::state::node::inputs::NodeInputs;
 use super::state::node::{Outputs, Transition};
 use super::{Checkable, Event, Ghost, Memo, NetworkKind, Observation, Scope, Shared, Streams, World};
-use crate::{expansion::PerState, guard::quietly, stated};
+use crate::expansion::{Judging, PerState};
+use crate::{guard::quietly, stated};
 use quorate_machine::NodeId;
 use quorate_spec::{Claim, Claims, Kind};
 use recorded_steps::Repeats;
@@ -27,7 +28,7 @@ use stateright::Model;
 use std::{
     fmt,
     panic::AssertUnwindSafe,
-    sync::{Arc, OnceLock, atomic::Ordering::Relaxed},
+    sync::{Arc, OnceLock, atomic::AtomicUsize, atomic::Ordering::Relaxed},
 };
 
 /// A function that adds claims. It is pure, so a panic leaves nothing half changed.
@@ -75,6 +76,10 @@ pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     pub(super) own_claims: OnceLock<Vec<Claim<Self>>>,
     /// The kinds of event of which no fairness is assumed.
     pub(super) unfair: Vec<Kind>,
+    /// One more than the most rounds with which the running check has called [`WorldModel::settles`]; 0 if it has not.
+    pub(super) settling_rounds: AtomicUsize,
+    /// Whether a mapping names an action for some first start, so that no start counts as silent.
+    pub(super) are_starts_mapped: bool,
 }
 
 impl<M: Checkable, G: Ghost<M>> fmt::Debug for WorldModel<M, G> {
@@ -117,6 +122,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             max_local_steps: MAX_STEPS,
             own_claims: OnceLock::new(),
             unfair: Vec::new(),
+            settling_rounds: AtomicUsize::new(0),
+            are_starts_mapped: false,
         }
     }
 
@@ -125,6 +132,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     pub fn forgetting(mut self) -> Self {
         self.steps = None;
         self.interner.is_digested = false;
+        self
+    }
+
+    /// Searches as if the local graph were too large to build. Benchmarks use this.
+    #[doc(hidden)]
+    pub fn without_local_graph(mut self) -> Self {
+        self.max_local_steps = 0;
         self
     }
 
@@ -276,11 +290,14 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
     }
 
     fn actions(&self, world: &Self::State, events: &mut Vec<Self::Action>) {
+        self.note_looking_ahead();
         let reduction = self.reduction();
-        // A search whose reduction is refuted gets no more events, so that it ends and restarts.
-        if reduction
-            .as_ref()
-            .is_some_and(|reduction| reduction.is_over() || self.reducing.was_read.load(Relaxed))
+
+        // A search whose reduction is refuted gets no more events, so that it ends and restarts. A claim still gets them.
+        let is_over =
+            |reduction: &Arc<Reducer<M>>| reduction.is_over() || self.reducing.was_read.load(Relaxed);
+        if reduction.as_ref().is_some_and(is_over)
+            || (self.reducing.has_noticed_delays() && !Judging::is_active())
         {
             return;
         }
@@ -293,6 +310,7 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
     }
 
     fn next_state(&self, world: &Self::State, event: Self::Action) -> Option<Self::State> {
+        self.note_looking_ahead();
         self.after(world, &event, self.reduction())
     }
 }

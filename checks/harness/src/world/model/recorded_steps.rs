@@ -2,8 +2,8 @@
 
 use crate::world::state::node::{CrashPoint, Step, Transition, Writes};
 use crate::world::{Node, Shared};
+use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -31,7 +31,7 @@ pub(crate) struct Recorded<M: Machine> {
 pub(crate) struct Repeats<M: Machine> {
     pub(crate) total: usize,
     is_recording: AtomicBool,
-    steps: Mutex<BTreeMap<u128, Recorded<M>>>,
+    steps: Mutex<Map<u128, Recorded<M>>>,
 }
 
 impl<M: Machine> Default for Repeats<M> {
@@ -55,14 +55,16 @@ impl<M: Machine> Repeats<M> {
         }
 
         let mut steps = self.steps.lock().unwrap_or_else(PoisonError::into_inner);
-        steps.entry(key).or_insert_with(step);
+        if !steps.contains_key(&key) {
+            steps.insert(key, step());
+        }
         if steps.len() >= self.total / MIN_REPEATS {
             self.is_recording.store(false, Relaxed);
         }
     }
 
     /// Stops recording, and takes the recorded steps.
-    pub(crate) fn end(&self) -> BTreeMap<u128, Recorded<M>> {
+    pub(crate) fn end(&self) -> Map<u128, Recorded<M>> {
         self.is_recording.store(false, Relaxed);
         std::mem::take(&mut self.steps.lock().unwrap_or_else(PoisonError::into_inner))
     }

@@ -1,8 +1,10 @@
 //! The state of the dead-message reduction during a search: its method, its statistics, and any assumptions
 //! that failed.
 
+use super::delays::Delays;
 use super::local::{Checked, FIRST_DEPTH, MissingStep, Reduction, Refuted};
 use super::trial::Trial;
+use crate::probe::Probe;
 use crate::world::state::node::{Step, Transition};
 use crate::world::{Checkable, Event};
 use quorate_machine::Machine;
@@ -66,6 +68,9 @@ pub(crate) struct Reducing<M: Machine> {
     /// The number of hits in the step cache, up to [`EARLY_HITS`].
     pub(crate) cache_hits: AtomicU64,
     trial: Mutex<Trial<M>>,
+    pub(crate) delays: Delays,
+    /// The number of omitted delays that were checked against claims and bounds.
+    pub(crate) delays_compared: AtomicU64,
     /// On a lossy or FIFO network: whether user code has read something that dead messages affect.
     pub(crate) was_read: Arc<AtomicBool>,
     /// The number of dropped messages that were checked against claims and bounds.
@@ -82,6 +87,8 @@ impl<M: Machine> Default for Reducing<M> {
             depth: FIRST_DEPTH.into(),
             cache_hits: AtomicU64::new(0),
             trial: Mutex::default(),
+            delays: Delays::default(),
+            delays_compared: AtomicU64::new(0),
             was_read: Arc::default(),
             tried: AtomicU64::new(0),
             failures: Mutex::default(),
@@ -112,10 +119,20 @@ impl<M: Checkable> Reducing<M> {
 
     /// Whether the running search must start again: with a reduction, with a corrected one, or without one.
     pub(crate) fn is_void(&self) -> bool {
+        if self.has_noticed_delays() {
+            return true;
+        }
+
         match self.current() {
             Some(reducer) => reducer.is_void() || self.was_read.load(Relaxed),
             None => self.trial().graph.is_some(),
         }
+    }
+
+    /// Whether the running search omits delays, although user code can tell.
+    #[inline]
+    pub(crate) fn has_noticed_delays(&self) -> bool {
+        self.delays.are_omitted() && (self.delays.are_noticed() || self.was_read.load(Relaxed))
     }
 
     pub(crate) fn set(&self, reduction: Option<Reducer<M>>) {
@@ -132,7 +149,7 @@ impl<M: Checkable> Reducing<M> {
         let early = if M::IS_REPLAYED { EARLY_REPLAYED_HITS } else { EARLY_HITS };
         // The load spares all later hits a contended write.
         let is_early = self.cache_hits.load(Relaxed) < early && self.cache_hits.fetch_add(1, Relaxed) < early;
-        is_early || self.is_always_sampled(key)
+        is_early || self.is_always_sampled(key) || Probe::is_active()
     }
 
     #[inline]
@@ -149,6 +166,9 @@ impl<M: Checkable> Reducing<M> {
 
     /// Records that `step` gave two different results.
     pub(crate) fn fail_determinism(&self, step: &Step<M>) {
+        if Probe::is_active() {
+            return Probe::note_difference();
+        }
         self.fail(format!(
             "the machine is not a function of its state and input: {step:?} led to two different results"
         ));

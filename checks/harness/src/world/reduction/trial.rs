@@ -5,8 +5,8 @@
 //! succeeds, the search starts again. Work is counted in steps, so the result depends on no clock and on no thread.
 
 use super::local::Reduction;
+use quorate_flat::Map;
 use quorate_machine::{Machine, RequestId};
-use std::collections::BTreeMap;
 
 /// A search with fewer transitions is not worth a second start.
 const FIRST_ATTEMPT: u64 = 20_000;
@@ -29,12 +29,12 @@ pub(crate) struct Trial<M: Machine> {
     /// The graph with which the search is about to start again.
     pub(crate) graph: Option<Reduction<M>>,
     /// The requests that unscripted clients have sent, by digest.
-    pub(crate) requests: BTreeMap<u128, (RequestId, M::Request)>,
+    pub(crate) requests: Map<u128, (RequestId, M::Request)>,
 }
 
 impl<M: Machine> Default for Trial<M> {
     fn default() -> Self {
-        Trial { due: Some(FIRST_ATTEMPT), max_steps: 0, repairs: 0, graph: None, requests: BTreeMap::new() }
+        Trial { due: Some(FIRST_ATTEMPT), max_steps: 0, repairs: 0, graph: None, requests: Map::new() }
     }
 }
 

@@ -10,6 +10,7 @@ use crate::world::state::timer_pace::Pace;
 use crate::world::{Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel};
 use crate::{plural::plural, stated};
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Previews, Remarks, Spec, short};
+use std::sync::atomic::Ordering::Relaxed;
 
 /// Work in flight finishes before new work begins. Faults end before timers fire, or retries could pile up without end.
 const DEFAULT_ORDER: &[Kind] = &[
@@ -163,6 +164,9 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn try_reduction(&self, transitions: u64) -> bool {
+        if transitions == 0 {
+            self.permit_omitting_delays();
+        }
         self.attempt_reduction(transitions)
     }
 
@@ -268,12 +272,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.sent_requests.reset();
         self.sent_variants.reset();
         self.excluded.reset();
+        self.settling_rounds.store(0, Relaxed);
     }
 
     /// Adds what the scope does not model, and what its custom bound excluded.
     fn report_scope_limits(&self, remarks: &mut Remarks) {
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
         remarks.lines.extend(self.unsearched_starts().map(str::to_owned));
+        remarks.lines.extend(self.settling_note());
         if let Some((description, _)) = self.scope().bound
             && let Some(line) = self.excluded.line(description)
         {

@@ -191,6 +191,9 @@ pub struct Scope<M: Machine, G = ()> {
     /// On a lossy or FIFO network, a search drops dead messages once it has become large. It keeps them if a claim is
     /// about steps or liveness, or if user code reads the network or a budget for losses.
     ///
+    /// On a lossy network, a search also takes no loss, and leaves a message in flight while its receiver ignores it, as long as
+    /// no claim can tell. With `false`, it takes every step.
+    ///
     /// The reduction is off with [`Scope::streams`], because a dead message on a connection still blocks
     /// those behind it. It is also off with [`Scope::outlasts`](Scope#method.outlasts), because a message's
     /// only effect may be to reset a timer.

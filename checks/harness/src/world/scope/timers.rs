@@ -1,6 +1,6 @@
 //! Timers that fire without a budget, or that need not fire. Liveness claims need them.
 
-use crate::world::state::timer_pace::Pace;
+use crate::world::state::timer_pace::{self, Pace};
 use crate::world::{MAX_TIMER_BUDGETS, NetworkKind, Scope, Streams, digest};
 use quorate_machine::{Machine, NodeId};
 
@@ -54,13 +54,17 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    fn paces(&self) -> impl Iterator<Item = &(u128, Pace)> {
-        self.streams.iter().flat_map(|streams| streams.paces.iter().flatten())
+    fn paces(&self) -> &[Option<(u128, Pace)>] {
+        match &self.streams {
+            Some(streams) => &streams.paces,
+            None => &[],
+        }
     }
 
     /// The pace of a kind of timer.
     pub(crate) fn pace(&self, kind: M::TimerKind) -> Option<Pace> {
-        self.paces().find(|(other, _)| *other == digest(&kind)).map(|(_, pace)| *pace)
+        let paces = self.paces();
+        if paces.is_empty() { None } else { timer_pace::of_kind(paces, digest(&kind)) }
     }
 
     /// The pace of a timer of the node `id`; `None` if the node's role has its own budget.
@@ -77,7 +81,7 @@ impl<M: Machine, G> Scope<M, G> {
 
     /// Whether some kind of timer has this pace.
     pub(crate) fn has_pace(&self, wanted: Pace) -> bool {
-        self.paces().any(|(_, pace)| *pace == wanted)
+        self.streams.is_some() && timer_pace::is_among(self.paces(), wanted)
     }
 
     pub(crate) fn has_endless_timers(&self) -> bool {

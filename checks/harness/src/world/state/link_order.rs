@@ -51,6 +51,11 @@ impl<T> Queued<T> {
         Queued { ends, message, precedes_crash: false, is_merged: false }
     }
 
+    #[inline]
+    fn shares_link(&self, other: &Self) -> bool {
+        self.ends == other.ends
+    }
+
     /// Its term in [`Order::sum`], at this index of its link. An unmarked head has none, since the other terms imply it.
     #[inline]
     fn term(&self, index: usize) -> u128
@@ -85,8 +90,15 @@ impl<T> Order<T> {
     /// The positions of a link's messages in `queued`.
     #[inline]
     fn range(&self, ends: Ends) -> Range<usize> {
-        let start = self.queued.partition_point(|queued| queued.ends < ends);
-        start..start + self.queued[start..].iter().take_while(|queued| queued.ends == ends).count()
+        let mut range = 0..0;
+        for queued in &self.queued {
+            if queued.ends > ends {
+                break;
+            }
+            range.start += usize::from(queued.ends < ends);
+            range.end += 1;
+        }
+        range
     }
 
     #[inline]
@@ -175,13 +187,22 @@ impl<T> Order<T> {
             *cuts += 1;
             self.reconnect(ends);
         }
-        (0..count).map(|_| self.take(ends, index)).collect()
+
+        let mut lost = Vec::new();
+        for _ in 0..count {
+            lost.push(self.take(ends, index)?);
+        }
+        Some(lost)
     }
 
     /// Breaks the connections of the node `id`, one of `nodes` nodes.
     pub(crate) fn crash(&mut self, id: NodeId, nodes: u16) {
-        for peer in (0..nodes).map(NodeId).filter(|peer| *peer != id) {
-            self.queued.drain(self.range((peer, id)));
+        for peer in (0..nodes).map(NodeId) {
+            if peer == id {
+                continue;
+            }
+
+            while self.take((peer, id), 0).is_some() {}
             self.gaps.insert((peer, id), Gap::Crash);
             if let Some(newest) = self.range((id, peer)).next_back() {
                 self.queued[newest].precedes_crash = true;
@@ -197,12 +218,15 @@ impl<T> Order<T> {
         let mut absorbed = Vec::new();
         // Each link is rebuilt from its oldest entry on. The pile at its end absorbs any message that it already has.
         for mut queued in std::mem::take(&mut self.queued) {
-            let link = self.link(queued.ends);
-            let copies = link.iter().filter(|older| older.message == queued.message).count();
-            let mut pile = link.iter().rev().take_while(|older| older.is_merged && !older.precedes_crash);
-            if pile.any(|older| older.message == queued.message)
-                && let Some(newest) = self.queued.last_mut()
-            {
+            let mut copies = 0;
+            let mut is_in_last_pile = false;
+            for older in self.link(queued.ends) {
+                let is_copy = older.message == queued.message;
+                copies += usize::from(is_copy);
+                is_in_last_pile = older.is_merged && !older.precedes_crash && (is_copy || is_in_last_pile);
+            }
+
+            if is_in_last_pile && let Some(newest) = self.queued.last_mut() {
                 // The mark of a crash must outlive the absorbed entry.
                 newest.precedes_crash = queued.precedes_crash;
                 absorbed.push(queued.message);
@@ -220,8 +244,15 @@ impl<T> Order<T> {
     where
         T: PartialEq,
     {
-        let before_crash = self.link(ends).iter().take(self.until_crash(ends).unwrap_or(usize::MAX));
-        before_crash.take_while(|queued| queued.is_merged).position(|queued| queued.message == *message)
+        for (index, queued) in self.link(ends).iter().enumerate() {
+            if queued.is_merged && queued.message == *message {
+                return Some(index);
+            }
+            if !queued.is_merged || queued.precedes_crash {
+                break;
+            }
+        }
+        None
     }
 
     /// Whether nothing separates the head of a link from the messages that are sent next.
@@ -261,21 +292,31 @@ impl<T> Order<T> {
     }
 }
 
+/// Every term of [`Order::sum`] hashes a `u64` first, so that none equals the digest of a message, which begins with node ids.
+fn sum_of_gaps(gaps: &Map<Ends, Gap>) -> u128 {
+    gaps.iter().map(|gap| fingerprint(&(u64::MAX, gap))).fold(0, u128::wrapping_add)
+}
+
 impl<T: Hash> Order<T> {
     /// The order's part in the digest of a network. It is a sum, so that a step changes only a few terms.
     pub(crate) fn sum(&self) -> u128 {
-        let links = self.queued.chunk_by(|one, other| one.ends == other.ends);
-        let terms = links.flat_map(|link| link.iter().enumerate()).map(|(index, queued)| queued.term(index));
-        // Every term hashes a `u64` first, so that none equals the digest of a message, which begins with node ids.
-        terms.chain(self.gaps.iter().map(|gap| fingerprint(&(u64::MAX, gap)))).fold(0, u128::wrapping_add)
+        let mut sum = sum_of_gaps(&self.gaps);
+        for link in self.queued.chunk_by(Queued::shares_link) {
+            for (index, queued) in link.iter().enumerate() {
+                sum = sum.wrapping_add(queued.term(index));
+            }
+        }
+        sum
     }
 
     /// What the sum gains if the link `taken` loses its head, and the links to `to` keep only what `keep` accepts.
     pub(crate) fn gain_by_removal(&self, to: NodeId, taken: Option<Ends>, keep: impl Fn(&T) -> bool) -> u128 {
         let mut gain = 0_u128;
-        for link in
-            self.queued.chunk_by(|one, other| one.ends == other.ends).filter(|link| link[0].ends.1 == to)
-        {
+        for link in self.queued.chunk_by(Queued::shares_link) {
+            if link[0].ends.1 != to {
+                continue;
+            }
+
             let mut kept = 0;
             for (index, queued) in link.iter().enumerate() {
                 if (index == 0 && taken == Some(queued.ends)) || !keep(&queued.message) {

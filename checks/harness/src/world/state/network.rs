@@ -239,7 +239,11 @@ impl<M: Machine> Network<M> {
     /// All that the network's digest depends on. It is a sum, so that a step changes only a few terms.
     pub(crate) fn sum(&self) -> u128 {
         let order = if self.order.is_empty() { 0 } else { self.order.sum() };
-        self.messages.iter().map(Shared::digest).fold(order, u128::wrapping_add)
+        let mut sum = order;
+        for sent in &self.messages {
+            sum = sum.wrapping_add(sent.digest());
+        }
+        sum
     }
 
     /// Whether user code has read the network.
@@ -286,12 +290,20 @@ impl<M: Machine> Network<M> {
     }
 
     pub(crate) fn copies(&self, envelope: &Shared<Envelope<M::Message>>) -> usize {
-        self.messages.iter().filter(|sent| *sent == envelope).count()
+        let mut copies = 0;
+        for sent in &self.messages {
+            copies += usize::from(sent == envelope);
+        }
+        copies
     }
 
     /// The greatest number of copies of one message.
     pub(crate) fn most_copies(&self) -> usize {
-        self.messages.chunk_by(Shared::eq).map(<[_]>::len).max().unwrap_or(0)
+        let mut most = 0;
+        for copies in self.messages.chunk_by(Shared::equals) {
+            most = most.max(copies.len());
+        }
+        most
     }
 
     /// Adds a message. On a monotone network, adding a duplicate has no effect.

@@ -16,3 +16,12 @@ pub(crate) enum Pace {
 /// The kinds of timer that have a [`Pace`], each by its digest. The kinds themselves would change the auto traits of
 /// the public type that holds this list.
 pub(crate) type Paces = [Option<(u128, Pace)>; MAX_TIMER_BUDGETS];
+
+/// The pace of the kind with this digest.
+pub(crate) fn of_kind(paces: &[Option<(u128, Pace)>], digest: u128) -> Option<Pace> {
+    paces.iter().flatten().find(|(kind, _)| *kind == digest).map(|(_, pace)| *pace)
+}
+
+pub(crate) fn is_among(paces: &[Option<(u128, Pace)>], wanted: Pace) -> bool {
+    paces.iter().flatten().any(|(_, pace)| *pace == wanted)
+}

@@ -97,7 +97,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 && self.scope().may_omit_deliveries()
                 && self.interner.is_active()
             {
-                self.reducing.trial().requests.entry(digest(step)).or_insert_with(|| (*id, request.clone()));
+                self.reducing.trial().requests.insert(digest(step), (*id, request.clone()));
             }
             return transition;
         };

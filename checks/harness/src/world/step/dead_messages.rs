@@ -21,7 +21,7 @@ use crate::world::reduction::trial::Trial;
 use crate::world::state::node::{Step, Transition};
 use crate::world::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel};
 use quorate_machine::{NodeId, RequestId};
-use quorate_spec::{Claim, Claims, Remarks, Spec};
+use quorate_spec::{Claim, Claims, Remarks, Shape, Spec};
 use stateright::Model;
 use std::cell::Cell;
 use std::sync::PoisonError;
@@ -29,7 +29,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 /// The first this many dropped messages are all tested, to confirm that no claim or bound depends on them.
 /// After that, one in 256 is tested.
-const EARLY_DROPS: u64 = 2_000;
+pub(super) const EARLY_DROPS: u64 = 2_000;
 
 thread_local! {
     /// Whether this thread is evaluating claims with a dropped message restored.
@@ -43,6 +43,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let graph = self.reducing.trial().graph.take();
         self.reducing.tried.store(0, Relaxed);
         self.reducing.was_read.store(false, Relaxed);
+        self.reducing.delays_compared.store(0, Relaxed);
+        self.reducing.delays.begin(!Unreduced::is_requested());
         if let Some(graph) = graph {
             return self.reducing.set(Some(Reducer::Graph(graph)));
         }
@@ -76,6 +78,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// The local graph, unless it is too large for this stage of the search.
     fn affordable_graph(&self) -> Option<Reduction<M>> {
+        if self.max_local_steps == 0 {
+            return None;
+        }
+
         let Some(limit) = GraphLimit::steps().filter(|limit| *limit < self.max_local_steps) else {
             return self.local_graph(self.max_local_steps);
         };
@@ -125,6 +131,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             None => {}
         }
 
+        if self.reducing.has_noticed_delays() {
+            self.reducing.delays.notice();
+        }
+        self.reducing.delays.end(&mut remarks);
         self.reducing.set(None);
         let failures = self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner);
         remarks.failures.extend(failures.iter().cloned());
@@ -211,7 +221,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
 
         let scripted = requests.len() as u64;
-        requests.extend(self.reducing.trial().requests.values().filter(|(id, _)| id.0 >= scripted).cloned());
+        for (_, (id, request)) in &self.reducing.trial().requests {
+            if id.0 >= scripted {
+                requests.push((*id, request.clone()));
+            }
+        }
+
         for missing in learned {
             if let Step::Request { id, request } = &missing.step
                 && !requests.contains(&(*id, request.clone()))
@@ -367,7 +382,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Compares the world `next` with `restored`, which is the same world with the dropped message restored.
     /// Returns a description of the bound, client function or claim that gives different results in the two, if
     /// any.
-    fn differs(
+    pub(super) fn differs(
         &self,
         world: &World<M, G>,
         event: &Event<M>,
@@ -393,6 +408,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 || claim.over_step(self, world, event, next) != claim.over_step(self, world, event, restored)
         };
         self.own_claims().iter().find(differs).map(|claim| format!("claim {}", claim.id()))
+    }
+
+    pub(super) fn has_step_claims(&self) -> bool {
+        self.own_claims().iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_)))
     }
 
     /// The world's claims, listed once and cached.

@@ -38,7 +38,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         // Hashing shows the finder the numbers in the results. If one resembles the current time, the repeats wait for
         // a later second, so that a reading of the wall clock differs.
         let mut finder = TimestampFinder::new();
-        for recorded in steps.values() {
+        for (_, recorded) in &steps {
             if let Some(result) = &recorded.result {
                 (result.node.driver(), result.node.unsynced(), &result.seen).hash(&mut finder);
             }
@@ -46,9 +46,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         finder.wait_if_found();
 
         let times = self.repeats.total.div_ceil(steps.len().max(MIN_SHARES));
-        for recorded in steps.values() {
+        for (_, recorded) in &steps {
             // The step did not panic in the search, so a panic is a different result too.
-            let is_same = quietly(|| (0..times).all(|_| self.has_same_result(recorded)));
+            let is_same = holds_each_time(times, &|| self.has_same_result(recorded));
             if is_same != Ok(true) {
                 self.reducing.fail_determinism(&recorded.step);
                 if M::IS_REPLAYED {
@@ -78,4 +78,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             None => stage.is_idle(node),
         }
     }
+}
+
+/// The error is the message of a panic.
+fn holds_each_time(times: usize, holds: &dyn Fn() -> bool) -> Result<bool, String> {
+    quietly(|| (0..times).all(|_| holds()))
 }

@@ -103,6 +103,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         if self.scope().network == NetworkKind::Monotone && self.scope().shows_inputs() {
             self.push_all_deliveries(world, events);
+        } else if self.reducing.delays.are_omitted() {
+            self.push_effective_deliveries(world, events);
         } else {
             self.push_deliveries(world, events);
         }

@@ -3,7 +3,7 @@
 //! The nodes start before anything else happens, in any order. Runs begin after that. They also begin before it if a start
 //! matters as a step: a crash can interrupt it, a step claim is about it, or it performs an action of a specification.
 //!
-//! * A node is *acting* if its first start does more than set timers, and *silent* otherwise. Only the order of the
+//! * A node is *acting* if its first start does more than set timers or is mapped to an action, and *silent* otherwise. Only the order of the
 //!   acting nodes can matter.
 //! * The starts are *shown* if runs also begin before them. Each is then a `Restart` event of an *unstarted* node.
 //! * In an *after-start* scope, the starts only prepare the initial state, and no node counts as acting.
@@ -11,6 +11,7 @@
 
 use super::node_step;
 use crate::guard::quietly;
+use crate::world::model::FirstStart;
 use crate::world::model::recorded_steps::Recorded;
 use crate::world::state::node;
 use crate::world::state::node::{Step, Transition};
@@ -61,6 +62,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
         }
         worlds
+    }
+
+    /// Makes every node acting, because its start stands for an action of a specification.
+    pub(crate) fn map_starts(&mut self) {
+        self.are_starts_mapped = true;
+        self.first_start = FirstStart::default();
     }
 
     /// Makes the first starts steps of the runs.
@@ -129,7 +136,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             for id in self.ids() {
                 let booted = self.boot(id, node::Writes::ATOMIC);
                 // Every start is observed as `Restarted`. Any further observation, or a choice, makes the node acting.
-                if !matches!(booted.seen[..], [Observation::Restarted]) || !booted.asked.is_empty() {
+                let is_silent =
+                    matches!(booted.seen[..], [Observation::Restarted]) && booted.asked.is_empty();
+                if !is_silent || self.are_starts_mapped {
                     acting.push(id);
                 }
             }
@@ -140,21 +149,26 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// The orders in which all nodes start, without those that lead only to the same worlds as earlier orders.
     fn distinct_orders(&self) -> &[Vec<NodeId>] {
         self.first_start.orders.get_or_init(|| {
-            let mut orders = whole_orders(self.scope().replicas, self.acting());
-            if orders.len() > 1 {
-                let mut results = Vec::new();
-                orders.retain(|order| {
-                    let known = results.len();
-                    for left in RemainingBudgets::of(self.scope()) {
-                        let world = self.started(left, order);
-                        if !results.contains(&world) {
-                            results.push(world);
-                        }
-                    }
-                    results.len() > known
-                });
+            let orders = whole_orders(self.scope().replicas, self.acting());
+            if orders.len() == 1 {
+                return orders;
             }
-            orders
+
+            let mut distinct = Vec::new();
+            let mut results = Vec::new();
+            for order in orders {
+                let known = results.len();
+                for left in RemainingBudgets::of(self.scope()) {
+                    let world = self.started(left, &order);
+                    if !results.contains(&world) {
+                        results.push(world);
+                    }
+                }
+                if results.len() > known {
+                    distinct.push(order);
+                }
+            }
+            distinct
         })
     }
 
@@ -183,7 +197,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
         let mut clocks = Clocks::default();
         let mut connections = Connections::default();
-        let mut started = vec![None; scope.replicas.into()];
+        let mut started = Vec::new();
 
         for &id in order {
             let writes =
@@ -220,14 +234,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 owner != id || booted.node.driver().is_some_and(|driver| driver.armed().contains(&kind))
             };
             clocks = clocks.after(id, &booted.set, id.0..id.0 + 1, &is_running, &scope.outlasts);
-            started[usize::from(id.0)] = Some(booted.node.clone());
+            started.push(booted.node.clone());
         }
 
         let mut nodes = Vec::new();
-        for (id, node) in self.ids().zip(started) {
-            nodes.push(
-                node.unwrap_or_else(|| Shared::new(node_step::unstarted(scope, id, &self.first_inputs))),
-            );
+        for id in self.ids() {
+            nodes.push(match position(order, id) {
+                Some(index) => started[index].clone(),
+                None => Shared::new(node_step::unstarted(scope, id, &self.first_inputs)),
+            });
         }
 
         World {
@@ -241,6 +256,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             ghost: Shared::new(ghost),
         }
     }
+}
+
+fn position(order: &[NodeId], id: NodeId) -> Option<usize> {
+    order.iter().position(|other| *other == id)
 }
 
 /// The nodes that are not among `acting`.

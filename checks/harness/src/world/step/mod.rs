@@ -14,6 +14,7 @@ pub(super) mod initial;
 pub(super) mod network_change;
 pub(super) mod node_input;
 pub(super) mod node_step;
+mod omitted_delays;
 mod omitted_deliveries;
 pub(super) mod preconditions;
 mod preview;

@@ -46,8 +46,8 @@ impl<'a, M: Checkable> Change<'a, M> {
         }
     }
 
-    pub(crate) fn dropped(&self) -> impl Iterator<Item = &'a Sent<M>> {
-        self.unsent.iter().chain(&self.dead).copied()
+    pub(crate) fn dropped(&self) -> [&[&'a Sent<M>]; 2] {
+        [&self.unsent, &self.dead]
     }
 
     fn taken(&self) -> Option<&'a Sent<M>> {
@@ -61,9 +61,15 @@ impl<'a, M: Checkable> Change<'a, M> {
     /// What [`Network::sum`] gains; `None` if a gap of a FIFO link ends. The step must not crash or merge messages.
     #[inline]
     pub(crate) fn gain(&self, is_fifo: bool) -> Option<u128> {
-        let mut gain = self.added.iter().map(|sent| sent.digest()).fold(0, u128::wrapping_add);
-        for removed in self.dead.iter().copied().chain(self.taken()) {
-            gain = gain.wrapping_sub(removed.digest());
+        let mut gain = 0_u128;
+        for added in &self.added {
+            gain = gain.wrapping_add(added.digest());
+        }
+        for dead in &self.dead {
+            gain = gain.wrapping_sub(dead.digest());
+        }
+        if let Some(taken) = self.taken() {
+            gain = gain.wrapping_sub(taken.digest());
         }
         if !is_fifo {
             return Some(gain);
@@ -75,7 +81,10 @@ impl<'a, M: Checkable> Change<'a, M> {
             return None;
         }
         for (index, sent) in self.added.iter().enumerate() {
-            let earlier = self.added[..index].iter().filter(|other| other.to == sent.to).count();
+            let mut earlier = 0;
+            for other in &self.added[..index] {
+                earlier += usize::from(other.to == sent.to);
+            }
             gain = gain.wrapping_add(order.gain_by_send((sent.from, sent.to), earlier, sent));
         }
         Some(gain.wrapping_add(order.gain_by_removal(self.step?.id, link, |sent| self.survives(sent))))
@@ -177,7 +186,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for number in [change.taken, threshold, Some(change.added.len())] {
             key = key.and(number.unwrap_or(usize::MAX) as u64);
         }
-        for sent in change.added.iter().chain(&change.dead) {
+        for sent in &change.added {
+            key = key.and(sent.serial());
+        }
+        for sent in &change.dead {
             key = key.and(sent.serial());
         }
         if let Some(step) = fifo_step {

@@ -7,7 +7,6 @@
 use crate::stated;
 use crate::world::reduction::local::Reduction;
 use crate::world::{Checkable, Event, Ghost, World, WorldModel};
-use quorate_spec::Shape;
 use std::sync::atomic::Ordering::Relaxed;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
@@ -20,10 +19,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return false;
         };
 
-        let has_step_claims =
-            self.own_claims().iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_)));
         let is_excluded =
-            has_step_claims || stated::has_liveness(self) || self.reducing.was_read.load(Relaxed);
+            self.has_step_claims() || stated::has_liveness(self) || self.reducing.was_read.load(Relaxed);
         !is_excluded && self.prepare_graph(max_steps)
     }
 

@@ -42,8 +42,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             self.note_dead(reduction, world, spent.left.crashes, &mut change);
         }
         let next = self.apply(world, event, &spent, step, &change);
-        for envelope in change.dropped() {
-            self.check_drop(world, event, &next, envelope);
+        for dropped in change.dropped() {
+            for envelope in dropped {
+                self.check_drop(world, event, &next, envelope);
+            }
         }
 
         // The bound does not apply to the first starts of the nodes.

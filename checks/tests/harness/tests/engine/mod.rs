@@ -8,6 +8,7 @@ mod impure;
 mod limits;
 mod quotients;
 mod rebuilt;
+mod threads;
 mod timing;
 mod toy;
 mod types;

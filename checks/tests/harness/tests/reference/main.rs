@@ -4,6 +4,7 @@
 
 mod case;
 mod checkers;
+mod delays;
 mod deviations;
 mod expected;
 mod fairness;

@@ -154,8 +154,8 @@ fn actions_count_over_all_drawn_cases() {
     let check = |requests| run(ProptestCheck::drawn("sums", "adder", requests, one_request, Form::debug()));
 
     assert!(failed(&check(1..3_u32)).is_empty());
-    let expected = Judgement::Unmet("seed 0: the code never performs Even".to_owned());
-    assert_eq!(check(1..2).results[0].judgement, expected);
+    let Judgement::Unmet(reason) = &check(1..2).results[0].judgement else { panic!("expected a failure") };
+    assert!(reason.starts_with("seed 0: the code never performs Even: "), "{reason}");
 }
 
 #[test]

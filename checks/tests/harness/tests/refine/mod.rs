@@ -9,6 +9,7 @@ mod obligations;
 mod oracle;
 mod premises;
 mod regressions;
+mod starts;
 mod store;
 
 use quorate::engine::{Limits, Options, Stop, search};
@@ -170,7 +171,7 @@ fn idle() -> Refinement<AsLock> {
     server(false, false, false)
 }
 
-const MISSED: &str = "the code never performs Release";
+const MISSED: &str = "the code never performs Release: if this scope cannot have it, return a `Waiver` from the mapping's `waived`";
 
 fn failures(model: &Refinement<AsLock>, options: &Options) -> Vec<String> {
     search(model, options).failures()

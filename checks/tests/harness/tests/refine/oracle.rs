@@ -44,6 +44,12 @@ fn a_mapping_that_names_no_action_fails_but_one_empty_run_does_not() {
 }
 
 #[test]
+#[should_panic(expected = "create the oracle outside the repeated body")]
+fn an_oracle_for_one_empty_case_says_where_to_create_it() {
+    Oracle::new(RISING).start().finish();
+}
+
+#[test]
 fn a_call_without_an_outcome_fails() {
     assert!(
         failure(RISING, |run| drop(run.call("client"))).unwrap().contains("a call of client has no outcome")

@@ -12,3 +12,4 @@ mod memory;
 mod names;
 mod panics;
 mod reasons;
+mod shrinking;

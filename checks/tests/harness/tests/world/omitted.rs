@@ -64,13 +64,49 @@ fn length(report: &Report<WorldModel<Rally>>) -> Option<usize> {
     report.findings[0].verdict.run().map(|run| run.len())
 }
 
+/// With a claim about ends, a search delivers the messages that a node ignores.
+fn ends(claims: &mut Claims<WorldModel<Rally>>) {
+    claims.at_end("ends", "a run may end anywhere", |_, _| true);
+}
+
+#[test]
+fn ignored_messages_stay_in_flight_and_omitted_kinds_count_as_taken() {
+    let report = search(&rally(18, 18).lossy(1, 0).claim(finishes), &Options::single());
+    assert!(report.is_green(), "{report:?}");
+    assert_eq!((report.unique_states, length(&report)), (3, Some(2)));
+    assert_eq!(
+        report.remarks.reductions,
+        ["ignored messages left in flight and none lost, which omits steps of kind deliver and drop"]
+    );
+}
+
+#[test]
+fn outside_a_search_every_step_is_offered() {
+    let model = rally(3, 3).lossy(1, 0).claim(finishes);
+    let report = search(&model, &Options::single());
+
+    let (_, sent) = &report.findings[0].verdict.run().unwrap().steps[0];
+    assert_eq!(quorate::steps::offers(&model, sent).len(), 8, "four messages can each arrive or be lost");
+}
+
+#[test]
+fn a_claim_that_prints_the_world_gets_every_step() {
+    let [reduced, whole] = [true, false].map(|reduced| {
+        let model = Scope { reduced, ..rally(6, 6).lossy(1, 0) }.claim(|claims| {
+            claims.always("printed", "", |_, world| format!("{world:?}").matches("Envelope").count() != 6);
+        });
+        search(&model, &Options::single()).unique_states
+    });
+    assert_eq!(reduced, whole);
+}
+
 #[test]
 fn only_a_large_search_starts_again_without_dead_messages() {
-    let small = search(&rally(4, 4).lossy(0, 0).claim(finishes), &Options::single());
+    let small = search(&rally(4, 4).lossy(0, 0).claim(finishes).claim(ends), &Options::single());
     assert!(small.remarks.reductions.is_empty());
     assert_eq!(small.unique_states, 1 + 32);
 
-    let large = rally(18, 18).lossy(0, 0).claim(finishes);
+    let large = rally(18, 18).lossy(0, 0).claim(finishes).claim(ends);
     for threads in [1, 2] {
         let report = search(&large, &Options { threads, ..Options::default() });
         assert!(report.is_green() && report.summary().contains("dead messages omitted"), "{report:?}");

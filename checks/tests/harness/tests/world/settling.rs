@@ -1,5 +1,6 @@
 //! `settles` fires no timer that a more frequent one keeps restarting.
 
+use quorate::engine::{Options, search};
 use quorate::prelude::*;
 use quorate::world::{LivenessTimers, Scope};
 use serde::{Deserialize, Serialize};
@@ -70,4 +71,28 @@ fn heartbeats_hold_off_a_slower_timer_only_while_they_last() {
             assert_eq!(suspects(ordered.clone(), Timer::Unused), is_suspected, "{beats:?}: {ordered}");
         }
     }
+}
+
+#[test]
+fn a_result_says_which_schedule_settles_has_tried() {
+    let model = Scope::<Watch>::new("watch", 2, Some(1))
+        .timer(Timer::Beat, 1)
+        .timer(Timer::Suspect, 1)
+        .claim(|claims| {
+            claims.always("settles", "the world settles", |model, world| {
+                let timers = LivenessTimers {
+                    rounds: 12,
+                    seldom: Timer::Suspect,
+                    links_stay_down: false,
+                    is_settled: |_, _| true,
+                };
+                model.settles(world, &timers)
+            });
+        });
+
+    let lines = search(&model, &Options::single()).remarks.lines;
+    assert!(
+        lines.iter().any(|line| line.starts_with("note: `settles` tried one schedule of up to 12 rounds")),
+        "{lines:?}"
+    );
 }

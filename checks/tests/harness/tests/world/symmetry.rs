@@ -2,7 +2,7 @@
 
 use quorate::engine::{Options, Report, Symmetry, search, search_symmetric};
 use quorate::prelude::*;
-use quorate::world::{Checkable, Member, Members, Renaming, Symmetric};
+use quorate::world::{Checkable, Member, Members, NetworkKind, Renaming, Symmetric};
 use quorate_flat::Set;
 use quorate_machine::{Connected, Connection};
 use serde::{Deserialize, Serialize};
@@ -241,12 +241,15 @@ fn scopes(defect: Defect) -> Vec<Scope<Party, Granted>> {
 #[test]
 fn symmetry_reduction_visits_each_class_once_and_preserves_verdicts() {
     for scope in [Defect::None, Defect::Hasty].into_iter().flat_map(scopes) {
+        let with_reductions = by_classes(&lock(scope.clone()));
+        let scope = Scope { reduced: scope.reduced && scope.network == NetworkKind::Monotone, ..scope };
         let (states, classes) = counted(&lock(scope.clone()));
         let (whole, reduced) =
             (search(&lock(scope.clone()), &Options::single()), by_classes(&lock(scope.clone())));
         assert_eq!((&reduced.asymmetries, verdicts(&reduced)), (&Vec::new(), verdicts(&whole)), "{scope}");
         assert_eq!((whole.unique_states, reduced.unique_states), (states, classes), "{scope}");
         assert!(classes < states, "{scope}");
+        assert_eq!(verdicts(&with_reductions), verdicts(&whole), "{scope}");
     }
 }
 
@@ -269,7 +272,8 @@ fn nodes_of_two_symmetric_roles_are_exchanged_only_within_their_role() {
         1 | 3 => Role::CLIENT.symmetric(),
         _ => Role { crashes: false, ..Role::CLIENT.symmetric() },
     };
-    let world = || lock(scope(4, Defect::None).roles(roles).lossy(0, 0).crashes(1));
+    let world =
+        || lock(Scope { reduced: false, ..scope(4, Defect::None).roles(roles).lossy(0, 0).crashes(1) });
     let report = by_classes(&world());
     assert!(report.is_green(), "{:?}", report.failures());
     assert_eq!(report.unique_states, counted(&world()).1);

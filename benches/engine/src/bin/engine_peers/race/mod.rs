@@ -108,16 +108,15 @@ impl<P: Protocol> Actor for Node<P> {
 }
 
 /// Checks the invariant with Quorate, and returns the number of states.
-pub(crate) fn ours<P: Protocol>(size: Size, net: Net, threads: usize, is_reduced: bool) -> u64 {
-    let mut scope =
-        quorate::world::Scope::<Node<P>>::new("race", size.nodes.into(), size).timer((), size.active);
-    scope.reduced = is_reduced;
+pub(crate) fn ours<P: Protocol>(size: Size, net: Net, threads: usize, has_graph: bool) -> u64 {
+    let scope = quorate::world::Scope::<Node<P>>::new("race", size.nodes.into(), size).timer((), size.active);
     let scope = match net {
         Net::Repeating => scope,
         Net::Once => scope.lossy(0, 0),
         Net::Fifo => scope.fifo(0),
     };
-    let model = scope.world().claim(|claims| {
+    let world = if has_graph { scope.world() } else { scope.world().without_local_graph() };
+    let model = world.claim(|claims| {
         claims.always("safe", "the invariant holds", |_, world: &World<Node<P>>| {
             P::is_safe(world.nodes().iter().filter_map(|node| Some(&node.driver()?.machine().state)))
         });

@@ -14,6 +14,7 @@
 //! one of them finds it missing, and starts again with a deeper graph.
 
 use super::Reduction;
+use super::depths::Depths;
 use super::label::{Budgets, Used};
 use super::parts::{MissingStep, is_idle};
 use super::transitions::{Dirty, Edge, Local, LocalGraph};
@@ -21,7 +22,6 @@ use crate::world::cache::shared::next_serial;
 use crate::world::scope::CrashLoss;
 use crate::world::state::node::{CrashPoint, Step, Transition};
 use crate::world::{Checkable, Envelope, Node, Shared};
-use hashbrown::HashMap;
 use quorate_flat::Map;
 use quorate_machine::{Driver, Machine, NodeId, RequestId};
 use std::sync::Arc;
@@ -79,8 +79,7 @@ pub(crate) struct Builder<'a, M: Machine> {
     deferred: Vec<(u32, Step<M>, StepOptions)>,
     /// The steps that were explored after the shallow graph was complete.
     deep_steps: Option<Vec<Arc<Transition<M>>>>,
-    /// The depth of each node and message, by digest.
-    depths: HashMap<u128, usize>,
+    depths: Depths,
     graph: LocalGraph,
     /// The local states and each replica's incoming messages, stored at the indices that `graph` uses for them.
     nodes: Vec<Shared<Node<M>>>,
@@ -115,7 +114,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
             max_depth: FIRST_DEPTH,
             deferred: Vec::new(),
             deep_steps: None,
-            depths: HashMap::new(),
+            depths: Depths::default(),
             graph: LocalGraph::new(budgets, replicas),
             nodes: Vec::new(),
             inboxes,
@@ -165,15 +164,15 @@ impl<'a, M: Checkable> Builder<'a, M> {
 
         let max_steps = self.max_steps.min(self.steps * MAX_GROWTH);
         self.deep_steps = Some(Vec::new());
-        for (state, step, options) in std::mem::take(&mut self.deferred) {
-            self.explore_step(state, &step, options);
+        for (state, step, options) in &std::mem::take(&mut self.deferred) {
+            self.explore_step(*state, step, *options);
         }
         let deep = self.explore(max_steps);
         if deep.is_whole() {
             return deep;
         }
 
-        for transition in self.deep_steps.into_iter().flatten() {
+        for transition in self.deep_steps.as_deref().unwrap_or_default() {
             transition.graph.store(u64::MAX, Relaxed);
         }
         shallow
@@ -259,14 +258,17 @@ impl<'a, M: Checkable> Builder<'a, M> {
             return;
         };
 
-        for (index, (kind, _)) in self.timers.clone().into_iter().enumerate() {
+        let timers = std::mem::take(&mut self.timers);
+        for (index, (&kind, _)) in timers.iter().enumerate() {
             if driver.armed().contains(&kind) {
                 let used = Used { timer: Some(index), ..Used::default() };
                 self.explore_step(state, &Step::Timer(kind), StepOptions::using(used));
             }
         }
+        self.timers = timers;
 
-        for (id, request) in self.requests.clone() {
+        for index in 0..self.requests.len() {
+            let (id, request) = self.requests[index].clone();
             let used = Used { request: Some(id.0 as usize), ..Used::default() };
             self.explore_step(state, &Step::Request { id, request }, StepOptions::using(used));
         }
@@ -321,18 +323,12 @@ impl<'a, M: Checkable> Builder<'a, M> {
 
     /// Records the depths of a step's results, unless one of them is new and too deep.
     fn admit_depth(&mut self, node: &Shared<Node<M>>, step: &Step<M>, transition: &Transition<M>) -> bool {
-        let depth_of = |digest| self.depths.get(&digest).copied().unwrap_or(0);
-        let message_depth = if let Step::Message(envelope) = step { depth_of(envelope.digest()) } else { 0 };
-        let depth = 1 + depth_of(node.digest()).max(message_depth);
-
-        let mut results = transition.sends.iter().map(Shared::digest).chain([transition.node.digest()]);
-        if depth > self.max_depth {
-            return results.all(|digest| self.depths.contains_key(&digest));
+        let message = if let Step::Message(envelope) = step { Some(envelope.digest()) } else { None };
+        let mut results = vec![transition.node.digest()];
+        for sent in &transition.sends {
+            results.push(sent.digest());
         }
-        for digest in results {
-            self.depths.entry(digest).and_modify(|known| *known = depth.min(*known)).or_insert(depth);
-        }
-        true
+        self.depths.admit(node.digest(), message, &results, self.max_depth)
     }
 
     /// Performs one step from a local state, including every crash between its outputs, and records the

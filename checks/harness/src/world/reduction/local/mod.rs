@@ -25,6 +25,7 @@
 mod alive;
 mod bits;
 mod checked;
+mod depths;
 mod graph;
 mod label;
 mod parts;

@@ -1,0 +1,249 @@
+//! Searches the model of a test, and explains a failure. Only [`must_pass`] is compiled for each model.
+
+use super::explore::Turn;
+use super::{LIMITS, cores, folder, rerun, save, short_name, steps_of, test_name};
+use crate::caveats;
+use crate::engine::{Ended, Limits, Options, Recast, Report, Stop, confirmed, search_as};
+use crate::escape::{file_name, printable};
+use crate::graph_limit::POSTPONED;
+use crate::guard::hush;
+use crate::registry::{Action, Lent, State, Untyped};
+use crate::stated;
+use crate::trace::Form;
+use crate::verdict::{Run, Verdict};
+use quorate_spec::{Claim, Claims, Spec};
+use std::fmt::{Debug, Write};
+use std::hash::Hash;
+use std::io::{IsTerminal, stderr};
+
+/// A model with fewer states than this is searched to its end even after a violation.
+const SMALL: u64 = 20_000;
+
+/// Searches `model`, and panics unless every result is green.
+#[track_caller]
+pub(super) fn must_pass<M>(model: M, form: Form<M>, limits: Limits, deviations: Option<u8>) -> Report<M>
+where
+    M: Spec + Sync,
+    M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
+    M::Action: Clone + Debug + Send + Sync + 'static,
+{
+    let searched = Searched {
+        name: short_name::<M>(),
+        limits,
+        deviations,
+        lend: &|names, borrower| Lent::during((&model, form), names, borrower),
+        search: &|options, claims| {
+            search_as((&model, None), deviations, options, (State::of, Action::of), claims)
+        },
+        bounds: &|| model.bounds(),
+        growth: &|| model.growth(),
+        debug: |state| state.typed::<M::State>(),
+    };
+    let report = searched.must_pass();
+
+    let recast: Recast<Untyped, M> = Recast {
+        state: Box::new(|state| state.typed::<M::State>().clone()),
+        action: Box::new(|action| action.typed::<M::Action>().clone()),
+    };
+    recast.report(report, stated::claims(&model).as_slice())
+}
+
+type Lend<'a> = &'a dyn Fn([&str; 2], &mut dyn FnMut(&Lent));
+type Search<'a> = &'a dyn Fn(&Options, &[Claim<Untyped>]) -> Report<Untyped>;
+
+/// The search of a test, without the types of its model.
+struct Searched<'a> {
+    name: String,
+    limits: Limits,
+    deviations: Option<u8>,
+    lend: Lend<'a>,
+    search: Search<'a>,
+    bounds: &'a dyn Fn() -> String,
+    growth: &'a dyn Fn() -> Option<String>,
+    debug: fn(&State) -> &dyn Debug,
+}
+
+impl Searched<'_> {
+    #[track_caller]
+    fn must_pass(&self) -> Report<Untyped> {
+        hush();
+        let _silence = crate::logs::silence();
+        let turn = Turn::next();
+
+        let mut result = None;
+        (self.lend)([&self.name, &test_name().unwrap_or_default()], &mut |lent| {
+            result = Some(self.run(lent, &turn))
+        });
+        match result.expect("expected the model to be lent") {
+            Ok(report) => report,
+            Err(message) => panic!("{message}"),
+        }
+    }
+
+    /// The error is the message with which the test fails.
+    fn run(&self, lent: &Lent, turn: &Turn) -> Result<Report<Untyped>, String> {
+        let rerun = rerun::wanted(turn);
+        if let Some(rerun) = &rerun {
+            rerun.replay(&lent.check());
+        }
+
+        let report = self.search_until_violated(lent.model());
+        let failures = failures(&report);
+        self.print(&report, !failures.is_empty());
+        if !failures.is_empty() {
+            return Err(self.explain(lent, turn, &report, &failures));
+        }
+
+        caveats::show(&report.remarks.lines);
+        if rerun.is_some() {
+            rerun::end(None);
+        }
+        if turn.serves_pass() {
+            turn.serve_pass(Some(lent.check()), None);
+        }
+        Ok(report)
+    }
+
+    /// Stops at the first violation. If few states are left then, searches all of them, so that the report has a verdict for
+    /// every claim.
+    fn search_until_violated(&self, model: &Untyped) -> Report<Untyped> {
+        let mut claims = Claims::default();
+        model.claims(&mut claims);
+        let search = |options: &Options| {
+            let search = |crew| (self.search)(&Options { crew, ..options.clone() }, claims.as_slice());
+            confirmed(cores::budget(), search, needs_confirmation)
+        };
+
+        let options = Options { limits: self.limits, progress: stderr().is_terminal(), ..Options::single() };
+        let first = search(&Options { stop: Stop::FirstViolation, ..options.clone() });
+
+        // A longer search would build the large local graph that this one has avoided.
+        let has_large_graph = first.remarks.lines.iter().any(|line| line == POSTPONED);
+        if !matches!(first.ended, Ended::Stopped) || first.unique_states >= SMALL || has_large_graph {
+            return first;
+        }
+
+        let states = Some(self.limits.states.map_or(SMALL, |states| states.min(SMALL)));
+        let whole = search(&Options { limits: Limits { states, ..self.limits }, ..options });
+        let is_cut = matches!(whole.ended, Ended::Bounded { .. }) && whole.deviations().is_none();
+        if is_cut || whole.failures_unless(true).is_empty() { first } else { whole }
+    }
+
+    fn print(&self, report: &Report<Untyped>, has_failed: bool) {
+        let verdict = if has_failed { "FAILED" } else { "" };
+        let parts = [verdict.to_owned(), self.name.clone(), (self.bounds)(), report.summary()];
+        let parts = parts.iter().filter(|part| !part.is_empty()).map(|part| printable(part));
+        eprintln!("quorate: {}", parts.collect::<Vec<_>>().join(": "));
+
+        for line in report.remarks.lines.iter().filter(|line| has_failed || !caveats::is_caveat(line)) {
+            eprintln!("  {}", printable(line));
+        }
+    }
+
+    fn explain(&self, lent: &Lent, turn: &Turn, report: &Report<Untyped>, failures: &[String]) -> String {
+        let mut message = format!("{}:", self.name);
+        for failure in failures {
+            let _ = write!(message, "\n  {}", printable(failure));
+        }
+        if self.limits == LIMITS && self.deviations.is_none() && matches!(report.ended, Ended::Bounded { .. })
+        {
+            message.push_str(
+                "\n  (these are the default limits of quorate::test; use complete_within to change them)",
+            );
+        }
+
+        let growth = if report.is_too_large() { lent.growth(self.growth) } else { None };
+        for line in growth.iter().flat_map(|why| why.lines()) {
+            let _ = write!(message, "\n  {}", printable(line));
+        }
+        message.push_str(&failed_assumptions(report, self.debug));
+        self.add_traces(&mut message, lent, turn, report);
+        message
+    }
+
+    /// Saves the trace of each finding, adds its steps to `message`, and offers the explorer.
+    fn add_traces(&self, message: &mut String, lent: &Lent, turn: &Turn, report: &Report<Untyped>) {
+        let mut first = None;
+        for ((property, panic), run) in bad_runs(report) {
+            let (mut trace, problems) = lent.trace(run, property, panic);
+            turn.origin().add_to(&mut trace);
+            for problem in problems {
+                let _ = write!(message, "\n  {}", printable(&problem));
+            }
+
+            let stem = file_name(&[test_name().as_deref().unwrap_or(&self.name), property]);
+            let file = folder().join(format!("{stem}.itf.json"));
+            let _ = write!(message, "\n  {}{}", printable(&trace.description), steps_of(&trace, usize::MAX));
+            message.push_str(&save(&trace, &file));
+            turn.written.add(&file);
+            first.get_or_insert(file);
+        }
+        turn.offer(message, Some(lent.check()), first.as_deref());
+    }
+}
+
+/// Whether the search has failed, and not only by reaching a limit.
+fn needs_confirmation(report: &Report<Untyped>) -> bool {
+    let is_cut = matches!(report.ended, Ended::Bounded { .. }) && report.deviations().is_none();
+    if is_cut {
+        return !bad_runs(report).is_empty()
+            || !report.impure.is_empty()
+            || !report.remarks.failures.is_empty();
+    }
+    !failures(report).is_empty()
+}
+
+/// The failures of a report. If the search stopped at a violation, the claims that it left open share one line.
+fn failures(report: &Report<Untyped>) -> Vec<String> {
+    let mut failures = report.failures_unless(true);
+    if matches!(report.ended, Ended::Stopped) {
+        let open =
+            report.findings.iter().filter(|finding| matches!(finding.verdict, Verdict::Bounded { .. }));
+        let open: Vec<&str> = open.map(|finding| finding.claim.id()).collect();
+        let is_open = |failure: &str| open.iter().any(|id| failure.starts_with(&format!("{id}: ")));
+        // A longer search might still take the other kinds of action.
+        failures.retain(|failure| !is_open(failure) && !failure.starts_with("no step of kind "));
+        if !open.is_empty() {
+            failures.push(format!("undecided, because the search stopped there: {}", open.join(", ")));
+        }
+    }
+    failures
+}
+
+/// Formats the states that disprove an assumption of the search: determinism, a correct `Hash`, or symmetry.
+fn failed_assumptions(report: &Report<Untyped>, debug: fn(&State) -> &dyn Debug) -> String {
+    let mut text = String::new();
+    for impurity in &report.impure {
+        if let Some(state) = impurity.at.as_ref().map(debug) {
+            let _ = write!(text, "\n  two identical calls disagree: {}\n    in {state:?}", impurity.says);
+        }
+        if let Some((one, other)) = &impurity.values {
+            let _ = write!(text, "\n    first {:?}\n    then  {:?}", debug(one), debug(other));
+        }
+    }
+    let hash = [
+        ("differ and have the same hash", &report.sample.alike),
+        ("are equal and hash differently", &report.sample.apart),
+    ];
+    for (what, pair) in hash.into_iter().chain([("are merged", &report.merged)]) {
+        if let Some((one, other)) = pair {
+            let _ = write!(text, "\n  two states {what}:\n    {:?}\n    {:?}", debug(one), debug(other));
+        }
+    }
+    Vec::from_iter(text.split('\n').map(printable)).join("\n")
+}
+
+/// A property that fails, with the message if the failure is a panic.
+type Finding = (&'static str, Option<String>);
+
+/// The runs of a report that show a failure.
+fn bad_runs(report: &Report<Untyped>) -> Vec<(Finding, &Run<Untyped>)> {
+    let mut runs = Vec::new();
+    for finding in report.findings.iter().filter(|finding| !finding.verdict.is_green()) {
+        runs.extend(finding.verdict.run().map(|run| ((finding.claim.id(), None), run)));
+    }
+    if let Ended::Panicked { message, run, .. } = &report.ended {
+        runs.push((("no-panic", Some(message.clone())), run));
+    }
+    runs
+}
