@@ -195,7 +195,7 @@ fn pre_votes(claims: &mut Claims<Model>) {
     claims
         .every_step(
             "pre-vote",
-            "a replica campaigns only if a quorum has lost contact with the leader, or in a transfer; a leader that has stepped down counts as having lost contact, and with slow disks every grant counts",
+            "a replica campaigns only if a quorum has lost contact with the leader, or in a transfer; a leader that has stepped down counts as having lost contact until it answers another, and with slow disks every grant counts",
             is_granted,
         )
         .because(why_not_granted)
@@ -219,7 +219,7 @@ fn is_granted(step: &Step) -> bool {
         return true;
     };
     // A grant counts only if its sender had lost its leader. The history clears that flag when it sees the
-    // sender promise another replica's ballot. With asynchronous disks it sees promises late, so the flag is
+    // sender promise or vote. With asynchronous disks it sees promises late, so the flag is
     // unreliable and every grant counts.
     let is_late = step.model.scope().persistence == Persistence::Asynchronous;
     let others = execution.granted.get(&ballot);

@@ -63,8 +63,8 @@ pub struct Replica {
     pub leads: bool,
     /// One past the last slot that was ever sent to this replica in a `Learn` message.
     pub taught: Slot,
-    /// Whether the replica has lost contact with its leader. This is set when it requests pre-votes, and
-    /// cleared when it promises another replica's ballot.
+    /// Whether the replica has lost contact with its leader. This is set when it requests pre-votes or steps
+    /// down, and cleared when it promises, votes or confirms a leader.
     pub misses: bool,
     /// The ballot promised on disk at the last restart, unless the replica had voted at that ballot. A vote
     /// or a new promise resets this field.
@@ -156,9 +156,7 @@ impl Execution {
                     self.execute(past, at, slot, value);
                 }
             }
-            Observation::Published(Notice::Role(standing)) => {
-                self.of(at).leads = *standing == ReplicaRole::Leader
-            }
+            Observation::Published(Notice::Role(standing)) => self.change_role(at, *standing),
             Observation::Restarted => self.restart(past, at),
             Observation::Requested { request: Request::Transfer { .. } | Request::Stop, .. }
             | Observation::Replied { .. }
@@ -183,6 +181,14 @@ impl Execution {
 
     fn of(&mut self, node: NodeId) -> &mut Replica {
         self.replicas.entry(node).or_default()
+    }
+
+    /// A leader that steps down has no leader either, although it has requested no pre-votes. If another leader has
+    /// deposed it, then the promise, the vote or the confirmation that follows clears the flag.
+    fn change_role(&mut self, at: NodeId, standing: ReplicaRole) {
+        let replica = self.of(at);
+        replica.misses |= replica.leads && standing == ReplicaRole::Follower;
+        replica.leads = standing == ReplicaRole::Leader;
     }
 
     fn note_waiting(&mut self, past: &History, at: NodeId, seen: &Observation) {
@@ -257,6 +263,10 @@ impl Execution {
     fn sent(&mut self, at: NodeId, to: NodeId, message: &Message<u8, Part>) {
         match message {
             Message::Alive { ballot, round } => {
+                if let Some(replica) = self.replicas.get_mut(&at) {
+                    replica.misses = false;
+                }
+
                 let waiting = |id: &u64, calls: &Map<Asked, Call>| {
                     calls.get(&Asked::Read(*id)).is_some_and(|call| call.answers.is_empty())
                 };
@@ -271,12 +281,7 @@ impl Execution {
             }
             Message::PreVote { .. } => self.of(at).misses = true,
             Message::PreGrant { ballot } => {
-                // A leader that has stepped down has no leader either, although it has requested no pre-votes.
-                let has_stepped_down = |replica: &Replica| {
-                    replica.promised != Ballot::ZERO && replica.promised.node == at && !replica.leads
-                };
-                let misses =
-                    self.replica(at).is_some_and(|replica| replica.misses || has_stepped_down(replica));
+                let misses = self.replica(at).is_some_and(|replica| replica.misses);
                 *self.granted.entry(*ballot).or_default().entry(at).or_default() |= misses;
             }
             Message::TimeoutNow { .. } => drop(self.successors.insert(to)),
@@ -332,7 +337,7 @@ impl Execution {
     fn promise(&mut self, at: NodeId, ballot: Ballot) {
         let replica = self.of(at);
         replica.promised = replica.promised.max(ballot);
-        replica.misses &= ballot.node == at;
+        replica.misses = false;
         replica.unvoted = Ballot::ZERO;
     }
 

@@ -4,7 +4,7 @@
 //! A leader must fill gaps in the log (*Paxos Made Simple*, section 3), and any server must answer its
 //! clients. A safety claim cannot check this, because a core that does nothing is safe.
 //!
-//! A world is quiescent, or *at rest*, if no enabled event changes anything but the network: all messages
+//! A world is quiescent if its run has ended, because no enabled event changes it: all messages
 //! are delivered, everything is synced, and each timer is disarmed or has used up its budget. With a larger
 //! budget the protocol might go on, so the claims do not require anything that needs another timer to fire.
 
@@ -15,10 +15,8 @@ use quorate::world::NetworkKind;
 use quorate_core::paxos::{Ballot, ReplicaRole, Request, Slot, TimerKind};
 use quorate_machine::NodeId;
 use quorate_spec::Violation;
-use stateright::Model as _;
-use std::borrow::Cow;
 
-/// Whether the scope is small enough to test for quiescence, which tries every enabled event in every state.
+/// Whether the runs of the scope end only after all that the protocol can do: it loses no message, and has no crash.
 pub(super) fn is_small(scope: &Scope) -> bool {
     let is_plain = scope.network == NetworkKind::Monotone && scope.crashes == 0;
     is_plain && scope.replicas == VOTERS && (keeps_execution(scope) || !scope.config.core.commit_messages)
@@ -26,44 +24,16 @@ pub(super) fn is_small(scope: &Scope) -> bool {
 
 pub(super) fn progress(claims: &mut Claims<Model>) {
     claims
-        .always(
+        .at_end(
             "PX-L2",
             "holes are filled: at quiescence, the last leader has learned every slot up to the last chosen",
             no_hole,
         )
-        .when(at_rest_with_a_leader);
+        .when(has_a_leader);
 }
 
-fn at_rest_with_a_leader(model: &Model, world: &World) -> bool {
-    first_unchosen(world).is_some() && is_at_rest(model, world)
-}
-
-/// Whether the world is quiescent: no enabled event changes a replica, the history or a budget.
-///
-/// If an event only sends a message, the test continues from the resulting world, because delivering the
-/// message may have an effect. Messages without any effect are ignored, because the dead-message reduction
-/// may or may not have dropped them.
-fn is_at_rest(model: &Model, world: &World) -> bool {
-    let is_same = |next: &World| {
-        next.nodes() == world.nodes() && next.ghost() == world.ghost() && next.left() == world.left()
-    };
-    let mut world = Cow::Borrowed(world);
-    loop {
-        let mut events = Vec::new();
-        model.actions(&world, &mut events);
-        let mut sent = None;
-        for event in events {
-            let Some(next) = model.next_state(&world, event) else { continue };
-            if !is_same(&next) {
-                return false;
-            }
-            sent = sent.or_else(|| (next != *world).then_some(next));
-        }
-        match sent {
-            Some(next) => world = Cow::Owned(next),
-            None => return true,
-        }
-    }
+fn has_a_leader(_: &Model, world: &World) -> bool {
+    first_unchosen(world).is_some()
 }
 
 /// The first unchosen slot of the replica with the highest promise, if that replica leads.
@@ -100,17 +70,17 @@ fn no_hole(_: &Model, world: &World) -> Result<(), String> {
 /// the leader knows that slot to be chosen.
 pub(super) fn requests_are_answered(claims: &mut Claims<Model>) {
     claims
-        .always(
+        .at_end(
             "PX-L7",
             "every request is answered: at quiescence, if it went to a leader with a majority",
             is_answered,
         )
         .because(why_not_answered)
-        .when(at_rest_after_a_request);
+        .when(has_a_request);
 }
 
-fn at_rest_after_a_request(model: &Model, world: &World) -> bool {
-    world.left().next_request > 0 && is_at_rest(model, world)
+fn has_a_request(_: &Model, world: &World) -> bool {
+    world.left().next_request > 0
 }
 
 fn is_answered(model: &Model, world: &World) -> bool {

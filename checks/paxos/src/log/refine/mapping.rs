@@ -264,6 +264,16 @@ impl Refines for RefinesLog {
         }
     }
 
+    fn never_witnesses(&self, seen: &Observation) -> bool {
+        match seen {
+            Observation::Sent { message, .. } => {
+                !matches!(message, Message::Prepare { .. } | Message::Accept { .. } | Message::Alive { .. })
+            }
+            Observation::Published(notice) => !matches!(notice, Notice::Chosen { .. }),
+            _ => false,
+        }
+    }
+
     /// Whether two actions are equivalent. Two `Prepare` actions for one ballot are, whatever their owners:
     /// the owner does not affect later steps, and a walk of the model always uses the same owner.
     fn same(&self, wanted: &Action, named: &Action) -> bool {
