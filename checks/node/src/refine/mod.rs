@@ -58,7 +58,7 @@ impl Layer {
         self
     }
 
-    /// The node need take only actions of these kinds, as far as the model has them.
+    /// The node need take only actions of these kinds, as far as the model has them. `clock Hear` is `Hear` of the model `clock` alone.
     pub(crate) fn waive_all_but(self, kinds: &'static [&'static str], reason: &'static str) -> Layer {
         Layer { required: Some((kinds, reason)), ..self }
     }
@@ -93,7 +93,11 @@ impl Mapped {
             }
 
             if let Some((required, reason)) = layer.required {
-                let others = model.kinds().into_iter().filter(|kind| !required.contains(&kind.0));
+                let is_required = |kind: &Kind| {
+                    let qualified = format!("{} {kind}", layer.name);
+                    required.contains(&kind.0) || required.contains(&qualified.as_str())
+                };
+                let others = model.kinds().into_iter().filter(|kind| !is_required(kind));
                 layer.waived = others.map(|kind| Waiver { kind, reason }).collect();
             }
 

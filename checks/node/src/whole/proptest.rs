@@ -120,10 +120,13 @@ impl Subject {
         self != Subject::SmallDisks || !matches!(ingredient, Catalog | Locks | LostDisks | MemberChanges)
     }
 
-    /// The actions of the models that the cases must take. A name counts for every model that has such an action.
+    /// The actions of the models that the cases must take. A name counts for every model that has such an action, unless
+    /// it begins with the name of one.
     fn actions(self) -> &'static [&'static str] {
         match self {
-            Subject::Sessions => &["Order", "Tick", "Answer", "Join", "Create", "List", "Notify", "Release"],
+            Subject::Sessions => {
+                &["Order", "Tick", "clock Hear", "Answer", "Join", "Create", "List", "Notify", "Release"]
+            }
             Subject::Catalog => &["Append", "Look", "Replace", "Register", "Probe", "Count"],
             Subject::Members => &["Answer", "Promise", "Vote", "Execute", "Enter"],
             Subject::SmallDisks => &["Answer", "Vote", "Execute"],
