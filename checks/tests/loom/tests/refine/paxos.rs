@@ -1,4 +1,7 @@
-//! Threads submit, cancel and read through the channel to a Paxos server. The model is `agreed`.
+//! Threads submit, cancel and read through the channel to a Paxos server.
+//!
+//! Each interleaving must be a run of the model `agreed`, which describes what clients see of the log. One server is enough,
+//! because the threads share only the channel. The model `log` covers the replicas behind it.
 
 use super::explore;
 use super::shell::{Handle, ask, serve, stamp};
@@ -13,43 +16,37 @@ use std::collections::BTreeSet;
 /// Clients see only the leader.
 const LEADER: Server = Server(0);
 
-/// Counts the commands. Each returns its position, which is the model's form of a reply.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, serde::Serialize, serde::Deserialize)]
-struct Counter(u64);
+#[test]
+fn a_command_that_is_cancelled_and_retried_takes_effect_once() {
+    let positions =
+        race("retry", "a thread cancels and retries a command, while another executes one", Client::execute);
+    assert_eq!(positions, [0, 1].map(|index| Some(Index(index))).into());
+}
 
-impl Replicated for Counter {
-    type Command = u64;
-    type Output = u64;
-    type Query = ();
-    type Answer = u64;
-    type View = u64;
-    type Chunk = u64;
-    type Change = ();
+#[test]
+fn a_read_sees_every_answered_command_and_may_see_a_cancelled_one() {
+    let counts =
+        race("read", "a thread cancels a command and reads, while another executes one", Client::read);
+    assert_eq!(counts, [0, 1, 2].map(|index| Some(Index(index))).into());
+}
 
-    fn apply(&mut self, _: u64, _: &u64) -> u64 {
-        self.0 += 1;
-        self.0 - 1
-    }
+/// One thread cancels its command and then calls `next`, while another executes a command. Returns the results of `next`.
+fn race(scope: &str, says: &str, next: fn(&Client) -> Option<Index>) -> BTreeSet<Option<Index>> {
+    let model = Agreed { servers: 1, reads: 1, snapshots: false, ..Agreed::new() };
 
-    fn query(&self, (): &()) -> u64 {
-        self.0
-    }
+    explore(Identity::new("paxos", "loom", "server").scope(scope, says), model, 2, move |run| {
+        let (handle, serving) = serve::<Counter>(Vec::new());
+        let [first, second] = [0, 1].map(|id| Client { id, handle: handle.clone(), run: run.clone() });
 
-    fn view(&self) -> u64 {
-        self.0
-    }
+        let other = loom::thread::spawn(move || second.execute());
+        first.cancel();
+        let result = next(&first);
 
-    fn chunks(_: &u64) -> u32 {
-        1
-    }
-
-    fn chunk(view: &u64, _: u32) -> u64 {
-        *view
-    }
-
-    fn restore(chunks: &[u64]) -> Option<Counter> {
-        chunks.first().copied().map(Counter)
-    }
+        other.join().unwrap();
+        handle.close();
+        serving.join().unwrap();
+        result
+    })
 }
 
 /// A thread with one command and one read.
@@ -113,35 +110,41 @@ impl Client {
     }
 }
 
-/// One thread cancels its command and then calls `next`, while another executes a command. Returns the results of `next`.
-fn race(scope: &str, says: &str, next: fn(&Client) -> Option<Index>) -> BTreeSet<Option<Index>> {
-    let model = Agreed { servers: 1, reads: 1, snapshots: false, ..Agreed::new() };
+/// Counts the commands. Each returns its position, which is the model's form of a reply.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, serde::Serialize, serde::Deserialize)]
+struct Counter(u64);
 
-    explore(Identity::new("paxos", "loom", "server").scope(scope, says), model, 2, move |run| {
-        let (handle, serving) = serve::<Counter>(Vec::new());
-        let [first, second] = [0, 1].map(|id| Client { id, handle: handle.clone(), run: run.clone() });
+impl Replicated for Counter {
+    type Command = u64;
+    type Output = u64;
+    type Query = ();
+    type Answer = u64;
+    type View = u64;
+    type Chunk = u64;
+    type Change = ();
 
-        let other = loom::thread::spawn(move || second.execute());
-        first.cancel();
-        let result = next(&first);
+    fn apply(&mut self, _: u64, _: &u64) -> u64 {
+        self.0 += 1;
+        self.0 - 1
+    }
 
-        other.join().unwrap();
-        handle.close();
-        serving.join().unwrap();
-        result
-    })
-}
+    fn query(&self, (): &()) -> u64 {
+        self.0
+    }
 
-#[test]
-fn a_command_that_is_cancelled_and_retried_takes_effect_once() {
-    let positions =
-        race("retry", "a thread cancels and retries a command, while another executes one", Client::execute);
-    assert_eq!(positions, [0, 1].map(|index| Some(Index(index))).into());
-}
+    fn view(&self) -> u64 {
+        self.0
+    }
 
-#[test]
-fn a_read_sees_every_answered_command_and_may_see_a_cancelled_one() {
-    let counts =
-        race("read", "a thread cancels a command and reads, while another executes one", Client::read);
-    assert_eq!(counts, [0, 1, 2].map(|index| Some(Index(index))).into());
+    fn chunks(_: &u64) -> u32 {
+        1
+    }
+
+    fn chunk(view: &u64, _: u32) -> u64 {
+        *view
+    }
+
+    fn restore(chunks: &[u64]) -> Option<Counter> {
+        chunks.first().copied().map(Counter)
+    }
 }
