@@ -1,10 +1,11 @@
 //! Lost disks, and the quorums with which they are replaced.
 
 use super::{
-    A_WHILE, Cluster, assert_unavailable, compacting, config, observed, observed_alone, run, votes,
-    wait_for_vote, write,
+    A_WHILE, Cluster, Store, assert_unavailable, compacting, config, directory, observed, observed_alone,
+    run, votes, wait_for_vote, write,
 };
 use quorate_core::paxos::quorum::Quorums;
+use quorate_runtime::{Config, Replica, ReplicaBuilder};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -127,25 +128,63 @@ fn no_configuration_is_entered_that_could_not_elect_a_leader() {
     });
 }
 
+/// Three voters that serve without a stop entry. They hear their observer once, and it is gone before they have a leader.
+async fn without_a_stop_entry(builder: fn() -> ReplicaBuilder<Store>) -> Cluster {
+    let observer = builder().start(config(4, 3, 0)).await.unwrap();
+    let mut replicas = Vec::new();
+    for id in 0..2 {
+        replicas.push(builder().start(config(4, id, 0)).await.unwrap());
+    }
+    sleep(Duration::from_secs(1)).await;
+    replicas.push(builder().start(config(4, 2, 0)).await.unwrap());
+    sleep(Duration::from_millis(400)).await;
+    observer.stop().await.unwrap();
+
+    sleep(Duration::from_secs(3)).await;
+    assert_eq!(write(&replicas[0]).await, 1);
+    replicas.push(observer);
+    Cluster { members: 4, builder, replicas }
+}
+
 #[test]
 fn an_observer_that_misses_the_first_election_does_not_count_in_the_quorums() {
     run(|| async {
-        // The voters hear it once, and it is gone before they have a leader.
-        let mut replicas = Vec::new();
-        for id in [3, 0, 1] {
-            replicas.push(observed().start(config(4, id, 0)).await.unwrap());
-        }
-        sleep(Duration::from_secs(1)).await;
-        replicas.push(observed().start(config(4, 2, 0)).await.unwrap());
-        sleep(Duration::from_millis(400)).await;
-        replicas[0].stop().await.unwrap();
+        let mut cluster = without_a_stop_entry(observed).await;
+        cluster.restart(3, 0).await;
         sleep(Duration::from_secs(3)).await;
-        assert_eq!(write(&replicas[1]).await, 1);
+        cluster.stop([0]).await;
+        assert_eq!(write(&cluster.replicas[3]).await, 2);
+    });
+}
 
-        let observer = observed().start(config(4, 3, 0)).await.unwrap();
-        sleep(Duration::from_secs(3)).await;
-        replicas[1].stop().await.unwrap();
-        assert_eq!(write(&observer).await, 2);
+#[test]
+fn a_disk_that_is_lost_while_an_observer_counts_in_the_quorums_needs_an_export() {
+    run(|| async {
+        let mut cluster = without_a_stop_entry(observed).await;
+        cluster.restart(1, 1).await;
+        cluster.restart(3, 0).await;
+        sleep(A_WHILE).await;
+        assert_unavailable(&cluster.replicas[0]).await;
+
+        cluster.stop(0..4).await;
+        let file = directory(9, 0);
+        Replica::<Store>::export_directory(config(4, 2, 0), &file).await.unwrap();
+        let restored =
+            compacting().found_from(file).start(Config::new("new", directory(0, 1))).await.unwrap();
+        assert_eq!(write(&restored).await, 2);
+    });
+}
+
+#[test]
+fn with_majorities_of_the_voters_a_disk_may_be_lost_before_the_first_stop_entry() {
+    run(|| async {
+        let builder = || observed().paxos(|paxos| paxos.log.quorums = Quorums::majority(3));
+        let mut cluster = without_a_stop_entry(builder).await;
+        let emptied = cluster.restart(1, 1).await.clone();
+        assert_eq!(write(&emptied).await, 2);
+
+        cluster.restart(3, 0).await;
+        wait_for_vote(&emptied).await;
     });
 }
 
