@@ -14,8 +14,9 @@
 //!
 //! # Threads
 //!
-//! A search that has taken a second borrows the cores that the other checks of its program leave idle. Its verdicts and
-//! counterexamples do not depend on their number. `QUORATE_THREADS` sets the number of cores, and 1 keeps each search on
+//! A search that has taken a second borrows the cores that the other checks of its program leave idle. If the code behaves
+//! alike on every thread, the verdicts and counterexamples do not depend on their number.
+//! `QUORATE_THREADS` sets the number of cores, and 1 keeps each search on
 //! its test's thread. That is the default under nextest.
 //!
 //! Code may rely on the test's thread, as with a mock clock in a thread-local. So a search first repeats a sample of its
@@ -195,7 +196,8 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     origin.test.take_if(|_| check.live().is_none());
 
     let run = |context: &Context| crate::cli::run_unregistered(&check, context, &file);
-    let outcome = origin.during(|| cores::run_check(&context, &run));
+    let (outcome, has_borrowed) = origin.during(|| cores::run_check(&context, &run));
+    cores::mention(has_borrowed);
     let traces = || outcome.results.iter().filter_map(|result| result.trace.as_deref());
     for trace in traces() {
         turn.written.add(trace);

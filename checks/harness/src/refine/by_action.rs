@@ -29,7 +29,7 @@ impl<M: Checkable, S: Describes<M>> ByAction<M, S> {
         let count = starts_of::<M, S>(&model).len();
         assert!(
             count == 1,
-            "expected a model with one initial state, got {count}: choose it by `Describes::starts_in`, or implement `Refines`"
+            "expected the code to start in one initial state of the model, got {count}: choose it by `Describes::starts_in`, or implement `Refines`"
         );
         ByAction { model: Arc::new(model), machine: PhantomData }
     }

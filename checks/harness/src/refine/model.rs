@@ -129,7 +129,8 @@ impl<R: Mapping> Refinement<R> {
             let is_initial = initial.contains(&mapping.abstraction(&concrete, &state));
             assert!(
                 is_initial || searches_start,
-                "an initial state of the code corresponds to no initial state of the specification"
+                "an initial state of the code corresponds to no initial state of the specification: if a start stands for an \
+                 action, the scope must not be `.after_start()`"
             );
         }
 

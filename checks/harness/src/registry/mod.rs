@@ -79,6 +79,7 @@ mod risk;
 mod running;
 mod sampling;
 mod search;
+mod searched;
 mod shorten;
 mod small_search;
 mod stateright;

@@ -6,18 +6,17 @@ use super::context::Context;
 use super::identity::Identity;
 use super::live::Live;
 use super::live_model::LiveModel;
-use super::omitted::{Omitted, Reached};
+use super::omitted::Omitted;
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
-use super::search::{AfterFn, Remarks, Search, SearchFn, Terms};
-use super::untyped::{Action, State, Untyped};
+use super::search::{Remarks, Search, Terms};
+use super::searched::{Searched, Typed};
+use super::untyped::{State, Untyped};
 use crate::caveats::ALSO_ASSUMES;
-use crate::engine::{
-    Ended, Finding, Limits, Options, Report, Stop, Store, Watch, assumptions, fingerprint, search_as,
-};
+use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, assumptions};
 use crate::guard::{caught, quietly};
 use crate::trace::{CheckInfo, NO_PANIC, explain_growth};
 use crate::verdict::{PANIC, Run, Verdict};
-use quorate_spec::{Claim, Claims, Fairness, Kind, Spec};
+use quorate_spec::{Claims, Fairness, Kind, Spec};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::path::PathBuf;
@@ -34,81 +33,6 @@ where
         let live = Live::with(Arc::clone(&model), form, terms.identity.clone(), rust);
         let typed = Typed { model, written: form.written, after, symmetric };
         check(Arc::new(typed), live.untyped, terms, Settings { stop, limits, uncompared })
-    }
-}
-
-/// The parts of a check that need the model's concrete types. Everything else is compiled once for all models.
-struct Typed<M: Spec> {
-    model: Arc<M>,
-    written: fn(&M::State) -> Option<u128>,
-    after: Option<AfterFn<M>>,
-    symmetric: Option<SearchFn<M>>,
-}
-
-/// The type-erased interface of [`Typed`].
-trait Searched: Send + Sync {
-    /// An audit passes each state to `omitted`.
-    fn search(
-        &self,
-        options: &Options,
-        deviations: Option<u8>,
-        claims: &[Claim<Untyped>],
-        omitted: &Omitted<'_>,
-    ) -> Report<Untyped>;
-    fn has_symmetry(&self) -> bool;
-    /// Returns `None` without a symmetry.
-    fn search_symmetric(&self, options: &Options, claims: &[Claim<Untyped>]) -> Option<Report<Untyped>>;
-    fn has_after(&self) -> bool;
-    fn after(&self) -> Remarks;
-    fn growth(&self) -> Option<String>;
-}
-
-impl<M> Searched for Typed<M>
-where
-    M: Spec + Send + Sync + 'static,
-    M::State: Clone + Hash + Eq + Send + Sync + 'static,
-    M::Action: Clone + Debug + Send + Sync + 'static,
-{
-    fn search(
-        &self,
-        options: &Options,
-        deviations: Option<u8>,
-        claims: &[Claim<Untyped>],
-        omitted: &Omitted<'_>,
-    ) -> Report<Untyped> {
-        let watch: Watch<'_, M> = &|state| {
-            omitted.compare(&Reached {
-                hash: fingerprint(state),
-                written: (self.written)(state),
-                equals: &|other| other.typed::<M::State>() == state,
-                boxed: &|| State::of(state.clone()),
-            });
-        };
-        let watch = if options.store == Store::Audit { Some(watch) } else { None };
-        search_as::<M, Untyped>((&self.model, watch), deviations, options, (State::of, Action::of), claims)
-    }
-
-    fn has_symmetry(&self) -> bool {
-        self.symmetric.is_some()
-    }
-
-    fn search_symmetric(&self, options: &Options, claims: &[Claim<Untyped>]) -> Option<Report<Untyped>> {
-        Some(self.symmetric.as_ref()?(&self.model, options, claims))
-    }
-
-    fn has_after(&self) -> bool {
-        self.after.is_some()
-    }
-
-    fn after(&self) -> Remarks {
-        match &self.after {
-            Some(after) => after(&self.model),
-            None => Remarks::default(),
-        }
-    }
-
-    fn growth(&self) -> Option<String> {
-        self.model.growth()
     }
 }
 

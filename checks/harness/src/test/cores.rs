@@ -22,8 +22,17 @@ pub(super) fn budget() -> &'static Arc<ThreadBudget> {
         .get_or_init(|| Arc::new(ThreadBudget::of_tests(Sharing { threads: threads(), patience: PATIENCE })))
 }
 
-/// Runs a check whose searches may borrow idle cores.
-pub(super) fn run_check(context: &Context, run: &dyn Fn(&Context) -> Outcome) -> Outcome {
+/// Says so if a result rests on borrowed threads. libtest captures this line.
+pub(super) fn mention(has_borrowed: bool) {
+    if has_borrowed {
+        eprintln!(
+            "quorate: borrowed idle cores; if the code reads a thread-local of the test, set QUORATE_THREADS=1"
+        );
+    }
+}
+
+/// Runs a check whose searches may borrow idle cores. Also returns whether its outcome rests on them.
+pub(super) fn run_check(context: &Context, run: &dyn Fn(&Context) -> Outcome) -> (Outcome, bool) {
     // That a limit has cut the check needs no confirmation.
     let has_failed = |outcome: &Outcome| {
         outcome.results.iter().any(|result| matches!(result.judgement, Judgement::Unmet(_)))

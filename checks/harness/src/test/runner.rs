@@ -120,7 +120,7 @@ impl Runner {
     fn test(&self, check: &Check) -> Result<(), Failed> {
         let command = explore::command(Some(&test_name(check)));
         let run = |context: &Context| crate::cli::run_check(check, context, &self.registry.stem(check));
-        let outcome = Origin { command: Some(command.clone()), test: None }
+        let (outcome, has_borrowed) = Origin { command: Some(command.clone()), test: None }
             .during(|| cores::run_check(&context(), &run));
 
         if let Some(folder) = env::var_os("QUORATE_RESULTS") {
@@ -128,6 +128,7 @@ impl Runner {
         }
         if self.is_verbose {
             print!("{}", describe(check, &outcome));
+            cores::mention(has_borrowed);
         }
 
         let failure = failure(&outcome, DETAILED);

@@ -111,7 +111,9 @@ impl Searched<'_> {
         model.claims(&mut claims);
         let search = |options: &Options| {
             let search = |crew| (self.search)(&Options { crew, ..options.clone() }, claims.as_slice());
-            confirmed(cores::budget(), search, needs_confirmation)
+            let (report, has_borrowed) = confirmed(cores::budget(), search, needs_confirmation);
+            cores::mention(has_borrowed);
+            report
         };
 
         let options = Options { limits: self.limits, progress: stderr().is_terminal(), ..Options::single() };

@@ -57,16 +57,18 @@ impl Borrowing {
 }
 
 /// Calls `search` with the idle threads of `budget`. If it has borrowed one and `has_failed`, calls it again without them.
+/// Also returns whether the result rests on a borrowed thread.
 pub(crate) fn confirmed<T>(
     budget: &Arc<ThreadBudget>,
     search: impl Fn(Option<Arc<ThreadBudget>>) -> T,
     has_failed: impl Fn(&T) -> bool,
-) -> T {
+) -> (T, bool) {
     let _thread = budget.occupy();
     HAS_BORROWED.set(false);
 
     let result = search(Some(Arc::clone(budget)));
-    if HAS_BORROWED.get() && has_failed(&result) { search(None) } else { result }
+    let has_borrowed = HAS_BORROWED.get();
+    if has_borrowed && has_failed(&result) { (search(None), false) } else { (result, has_borrowed) }
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use stateright::Model;
 pub(crate) const OMITTED: &str = "deliveries of dead messages omitted";
 
 /// The name of the reduction that omits delays, before the kinds of those that were enabled.
-const DELAYS: &str = "ignored messages left in flight and none lost, which omits steps of kind ";
+const DELAYS: &str = "ignored messages left in flight and none lost, which omits some steps of kind ";
 
 /// The kinds of the steps that these reductions omit.
 const OMITTED_KINDS: [&str; 3] = ["deliver", "drop", "crash-during"];

@@ -76,7 +76,7 @@ fn ignored_messages_stay_in_flight_and_omitted_kinds_count_as_taken() {
     assert_eq!((report.unique_states, length(&report)), (3, Some(2)));
     assert_eq!(
         report.remarks.reductions,
-        ["ignored messages left in flight and none lost, which omits steps of kind deliver and drop"]
+        ["ignored messages left in flight and none lost, which omits some steps of kind deliver and drop"]
     );
 }
 

@@ -114,8 +114,9 @@ fn a_failure_that_only_a_borrowed_thread_sees_is_not_reported() {
     let tree = Tree::new(|number| number < 1 << 13 || IS_TEST_THREAD.get());
     let options = options(4, Duration::ZERO);
     let search = |crew| search(&tree, &Options { crew, ..options.clone() });
-    let report = confirmed(options.crew.as_ref().unwrap(), search, |report| !report.is_green());
-    assert!(report.is_green() && tree.has_borrowed(), "{report:?}");
+    let (report, has_borrowed) =
+        confirmed(options.crew.as_ref().unwrap(), search, |report| !report.is_green());
+    assert!(report.is_green() && tree.has_borrowed() && !has_borrowed, "{report:?}");
 }
 
 /// Counts its requests. With the defect, which only the test's thread switches on, each counts twice.
