@@ -192,8 +192,14 @@ impl Timers {
     /// Call this after the node has handled a timer. After an election timeout, a follower's next election
     /// timeout is short.
     pub fn fired(&mut self, timer: Timer, node: &Node, now: u64) {
-        if timer == ELECTION {
-            self.suspect_leader(node, now);
+        if timer != ELECTION {
+            return;
+        }
+        self.suspect_leader(node, now);
+
+        // A sole voter stays a follower if it is stopping or its disk is full. Its timer would then fire without end.
+        if let Some((_, deadline)) = self.armed.iter_mut().find(|(timer, _)| *timer == ELECTION) {
+            *deadline = (now + QUICK_ELECTION_MS.start).max(*deadline);
         }
     }
 
