@@ -183,11 +183,14 @@ impl Execution {
         self.replicas.entry(node).or_default()
     }
 
-    /// A leader that steps down has no leader either, although it has requested no pre-votes. If another leader has
-    /// deposed it, then the promise, the vote or the confirmation that follows clears the flag.
+    /// A leader that steps down has no leader either, although it has requested no pre-votes. That ends with
+    /// its promise, vote or confirmation for another leader.
     fn change_role(&mut self, at: NodeId, standing: ReplicaRole) {
+        // Without pre-votes the flag is never read, and would only split states.
+        let has_pre_votes = !self.granted.is_empty();
         let replica = self.of(at);
-        replica.misses |= replica.leads && standing == ReplicaRole::Follower;
+        let steps_down = replica.leads && standing == ReplicaRole::Follower;
+        replica.misses |= has_pre_votes && steps_down && replica.promised.node == at;
         replica.leads = standing == ReplicaRole::Leader;
     }
 
