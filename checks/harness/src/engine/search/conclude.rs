@@ -253,7 +253,7 @@ where
     } else if omits_steps(&remarks) {
         // These runs lack steps, which `conclude` restores.
     } else if !remarks.reductions.is_empty() && !remarks.again {
-        remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
+        remarks.failures.extend(without_reduction(search.model, search.subject, &mut findings, &mut ended));
     } else if search.subject.runs_code(search.model) && !remarks.again && impure.is_empty() {
         without_interning(search.model, &mut findings);
     }

@@ -2,7 +2,9 @@
 
 use crate::engine::liveness::UNRECORDED;
 use crate::engine::report::{Ended, Finding};
+use crate::engine::subject::Subject;
 use crate::guard::quietly;
+use crate::steps;
 use crate::verdict::{Run, Verdict};
 use quorate_spec::{Claim, Shape, Truth};
 use stateright::Model;
@@ -17,6 +19,7 @@ pub(super) fn unrecorded<M: Model>() -> Verdict<M> {
 /// that the reduction is unsound.
 pub(super) fn without_reduction<M: Model>(
     model: &M,
+    subject: impl Subject<M>,
     findings: &mut [Finding<M>],
     ended: &mut Ended<M>,
 ) -> Vec<String>
@@ -33,7 +36,11 @@ where
         }
 
         let (Verdict::Violated(run) | Verdict::Reached(run)) = &mut finding.verdict else { continue };
-        match replay(model, run) {
+        let mut replayed = replay(model, run);
+        if let (Shape::AtEnd(_), Some(replayed)) = (claim.shape(), &mut replayed) {
+            continue_to_end(model, subject, replayed);
+        }
+        match replayed {
             Some(replayed) if shows(model, &claim, &replayed) => *run = replayed,
             _ => failures.push(format!("{}: its run is not possible without the reduction", claim.id())),
         }
@@ -46,6 +53,28 @@ where
         }
     }
     failures
+}
+
+/// A step that only sends dead messages changes nothing in a reduced search, so its runs may end sooner than real ones.
+/// Appends those steps to `run`, unless they do not lead to an end.
+fn continue_to_end<M: Model<Action: Clone>>(model: &M, subject: impl Subject<M>, run: &mut Run<M>) {
+    const MAX_STEPS: usize = 1_000;
+
+    let next_step = |state: &M::State| {
+        let mut actions = steps::offers(model, state);
+        actions.retain(|action| !subject.is_fault(model, action));
+        actions.into_iter().find_map(|action| {
+            let next = model.next_state(state, action.clone())?;
+            (!subject.is_stutter(model, state, &next)).then_some((action, next))
+        })
+    };
+
+    let length = run.len();
+    for _ in 0..MAX_STEPS {
+        let Some(step) = next_step(run.last()) else { return };
+        run.steps.push(step);
+    }
+    run.steps.truncate(length);
 }
 
 /// Replays every reported run with all copies of its messages. A finding that this does not confirm becomes bounded.

@@ -86,7 +86,8 @@ impl Renaming {
 /// }
 ///
 /// let roles = |(): &(), id| if id == SERVER { Role::SERVER } else { Role::CLIENT.symmetric() };
-/// let world = World::of::<Party>(6).roles(roles).lossy(0, 0).claim(|claims| {
+/// let scope = Scope { reduced: false, ..World::of::<Party>(6).roles(roles).lossy(0, 0) };
+/// let world = scope.claim(|claims| {
 ///     claims.always("one", "at most one client wins", |_, world| {
 ///         (1..6).filter(|id| world.machine(NodeId(*id)) == Some(&Party::Client { has_won: true })).count() <= 1
 ///     });

@@ -170,3 +170,44 @@ fn a_claim_that_can_notice_dead_messages_gets_them() {
         assert!(length(&report).is_some() && report.remarks.reductions.is_empty(), "{report:?}");
     }
 }
+
+#[test]
+fn a_counterexample_about_ends_includes_the_steps_that_only_send_dead_messages() {
+    // Node 1 answers the number 1 with 2, and node 0 ignores that.
+    #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+    struct Echo(NodeId);
+
+    impl Machine for Echo {
+        type Config = ();
+        type Message = u8;
+        type Write = ();
+        type Durable = ();
+        type Request = ();
+        type Response = ();
+        type Notice = ();
+        type TimerKind = ();
+
+        fn recover((): &(), id: NodeId, (): &()) -> Self {
+            Echo(id)
+        }
+
+        fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+            match input {
+                Input::Start if self.0 == NodeId(0) => effects.send(NodeId(1), 1),
+                Input::Message { from, message: 1 } => effects.send(from, 2),
+                _ => {}
+            }
+        }
+
+        fn persist((): &mut (), (): &()) {}
+    }
+
+    let model = World::of::<Echo>(2).claim(|claims| {
+        claims.at_end("never", "no run ends", |_, _| false);
+    });
+    let report = search(&model, &Options::single());
+
+    let run = report.findings[0].verdict.run().unwrap();
+    assert_eq!((report.unique_states, run.len()), (1, 1));
+    assert!(quorate::steps::is_end(&model, run.last()));
+}
