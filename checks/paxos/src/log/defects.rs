@@ -80,7 +80,7 @@ fn agreement() -> Vec<Case> {
         // earlier ballot. The leader of that earlier ballot had voted too, so the value was already chosen,
         // and every later ballot proposes it. The searches of the models do catch P15.
         case!(P15, scopes::duel(), None).in_tier(Tier::Full),
-        case!(P17, scopes::holes(), "PX-L2", None).in_tier(Tier::Full),
+        case!(P17, scopes::holes(), "PX-L2", Some(13)).in_tier(Tier::Full),
         // P17 goes undetected with one slot, because the log cannot have a hole.
         case!(P17, scopes::two_ballots(scopes::duel()), "PX-L2", None).in_tier(Tier::Full),
         case!(P27, scopes::gap(), Some(7)).in_tier(Tier::Full),
