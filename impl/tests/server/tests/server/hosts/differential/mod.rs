@@ -24,6 +24,12 @@ struct Side<'s> {
     node: &'static str,
 }
 
+/// What a step has led to.
+struct Outcome {
+    refusal: Option<String>,
+    state: Value,
+}
+
 /// These fields of each row of a list or a map, by id. Empty ones are left out.
 fn table(rows: &Value, id: &str, fields: &str) -> Value {
     let rows =
@@ -38,6 +44,14 @@ fn table(rows: &Value, id: &str, fields: &str) -> Value {
 }
 
 impl Side<'_> {
+    /// Takes the steps, and then removes all that they have registered.
+    fn run(&mut self, steps: &[Step]) -> Vec<Outcome> {
+        let outcomes =
+            steps.iter().map(|step| Outcome { refusal: self.take(step), state: self.state() }).collect();
+        self.reset();
+        outcomes
+    }
+
     /// Returns the reason if the step is refused.
     fn take(&mut self, step: &Step) -> Option<String> {
         for (name, text) in &step.files {
@@ -75,6 +89,24 @@ impl Side<'_> {
     }
 }
 
+/// Describes the first difference, and the steps that lead to it.
+fn first_difference(steps: &[Step], ours: &[Outcome], theirs: &[Outcome]) -> Option<String> {
+    let mut history = String::new();
+    for (step, (ours, theirs)) in steps.iter().zip(ours.iter().zip(theirs)) {
+        history += &format!("{step}\n");
+
+        let found = if ours.refusal.is_some() == theirs.refusal.is_some() {
+            difference(&ours.state, &theirs.state)
+        } else {
+            Some(format!("refusals: ours {:?}, Consul's {:?}", ours.refusal, theirs.refusal))
+        };
+        if let Some(found) = found {
+            return Some(format!("{history}=> {found}\n"));
+        }
+    }
+    None
+}
+
 #[test]
 fn random_definitions_have_the_effect_that_they_have_in_consul() {
     if !require(reference::version().is_some_and(|version| version.starts_with("1.7.")), "consul 1.7") {
@@ -83,38 +115,26 @@ fn random_definitions_have_the_effect_that_they_have_in_consul() {
     let (consul, theirs) = Consul::start();
     let cluster = Cluster::start(1);
     let (agent, ours) = start_agent(&cluster, 1, "--log-level error --host-timeout-ms 60000");
-    let mut sides = [
-        Side { process: &agent, client: ours, node: "host-1" },
-        Side { process: &consul.server, client: theirs, node: "server-1" },
-    ];
+    let mut ours = Side { process: &agent, client: ours, node: "host-1" };
+    let mut theirs = Side { process: &consul.server, client: theirs, node: "server-1" };
 
     let mut draw = Draw(seeded());
     let mut counts = BTreeMap::new();
     let mut differences = Vec::new();
     for _ in 0..if is_full_tier() { 100 } else { 25 } {
-        let mut history = String::new();
-        for _ in 0..6 {
-            let step = draw.step();
-            history += &format!("{step}\n");
-            let refusals = sides.each_mut().map(|side| side.take(&step));
-            let is_accepted = refusals[1].is_none();
-            *counts
-                .entry((if step.files.is_empty() { "call" } else { "reload" }, is_accepted))
-                .or_insert(0) += 1;
-
-            let found = if refusals[0].is_none() == is_accepted {
-                let [ours, theirs] = sides.each_mut().map(Side::state);
-                difference(&ours, &theirs)
-            } else {
-                Some(format!("refusals: {refusals:?}"))
-            };
-            if let Some(found) = found {
-                differences.push(format!("{history}=> {found}\n"));
-                break;
-            }
+        let steps = Vec::from_iter((0..6).map(|_| draw.step()));
+        let outcomes = ours.run(&steps);
+        for (step, outcome) in steps.iter().zip(&outcomes) {
+            let kind = if step.files.is_empty() { "call" } else { "reload" };
+            *counts.entry((kind, outcome.refusal.is_none())).or_insert(0) += 1;
         }
-        for side in &mut sides {
-            side.reset();
+
+        // Consul's anti-entropy runs just after its start, and then every minute or two. It gives a service with
+        // `EnableTagOverride` the tags in the catalog, even if those of a reload have not yet got there. So Consul,
+        // but not our agent, gets a second run.
+        let mut compare = || first_difference(&steps, &outcomes, &theirs.run(&steps));
+        if compare().is_some() {
+            differences.extend(compare());
         }
     }
 
