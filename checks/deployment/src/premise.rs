@@ -170,6 +170,27 @@ pub(crate) fn may_lose_ping(at: &At, server: NodeId, answered: Duration) -> bool
     })
 }
 
+/// The total length of the stalls that have ended within the period.
+pub(crate) fn ended_stalls(at: &At, period: Duration) -> Duration {
+    let stalls =
+        at.plan.incidents.iter().filter(|(span, incident)| {
+            matches!(incident, Incident::Stall(_)) && is_within(at, period, span.end)
+        });
+    stalls.map(|(span, _)| span.end - span.start).sum()
+}
+
+/// Whether a disk has become slower within the period.
+pub(crate) fn has_disk_slowed(at: &At, period: Duration) -> bool {
+    at.plan.incidents.iter().any(|(span, incident)| {
+        matches!(incident, Incident::SlowDisks(..)) && is_within(at, period, span.start)
+    })
+}
+
+/// Whether a time lies in the period that ends now.
+pub(crate) fn is_within(at: &At, period: Duration, time: Duration) -> bool {
+    time <= at.now && at.now < time + period
+}
+
 /// Whether the filler's largest key exists, which a small volume cannot hold. A write that has timed out at a stalled server can
 /// still take effect after the filler has deleted its keys.
 fn has_largest_key(at: &At) -> bool {

@@ -91,11 +91,16 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
                 at.world.ghost().quarantined.contains(&at.node) && view::node(at.world, at.node).is_some()
             })
             .for_each(setup.servers()),
-        Property::new("AV-9", "idle and refused clients write at most 40 entries in 10 s", AT_ONCE, is_quiet)
-            .when(|at| Health::over(at, RECOVERY).is_calm_for(at, at.node)),
+        Property::new(
+            "AV-9",
+            "idle and refused clients write at most 40 entries in 10 s, and one for each second of a stall",
+            AT_ONCE,
+            is_quiet,
+        )
+        .when(|at| Health::over(at, RECOVERY).is_calm_for(at, at.node)),
         Property::new(
             "AV-10",
-            "an agent is at rest within 30 s, even if syncs take 3 s",
+            "an agent is at rest within 30 s, even if syncs take 3 s, but may be cut off as they slow down",
             AT_ONCE,
             is_at_rest,
         )
@@ -323,13 +328,18 @@ fn is_quarantined(at: &At) -> Verdict {
 
 fn is_quiet(at: &At) -> Verdict {
     let growth = at.world.ghost().growth();
-    require(growth <= MAX_GROWTH, || format!("the log has grown by {growth} entries in {GROWTH_SECONDS} s"))
+
+    // When a stall ends, all the requests that it has held back arrive at once. The growth may be a second old.
+    let backlog = premise::ended_stalls(at, Duration::from_secs(GROWTH_SECONDS as u64 + 1)).as_secs() as i64;
+    require(growth <= MAX_GROWTH + backlog, || {
+        format!("the log has grown by {growth} entries in {GROWTH_SECONDS} s, after stalls of {backlog} s")
+    })
 }
 
 /// Whether for the whole bound nothing has happened to the host, the servers or the quota, except that disks were slow.
 fn is_undisturbed(at: &At) -> bool {
     let client = view::client(at.world);
-    let is_recent = |time: Duration| time <= at.now && at.now < time + CONVERGENCE;
+    let is_recent = |time| premise::is_within(at, CONVERGENCE, time);
     let has_news = at.plan.incidents.iter().any(|(span, incident)| match incident {
         Incident::Request(node, _) | Incident::Toggle(node, ..) => {
             [at.node, client.setup.client()].contains(node) && (is_recent(span.start) || is_recent(span.end))
@@ -368,7 +378,12 @@ fn is_at_rest(at: &At) -> Verdict {
     }
 
     let status = host.status().map(|(status, _)| status);
-    require(status == Some(SyncStatus::Current), || format!("the agent of node {} is {status:?}", at.node))
+    let is_expected = match status {
+        // Until their timeouts have adapted to slower disks, the servers may have no leader.
+        Some(SyncStatus::CutOff) => premise::has_disk_slowed(at, RECOVERY),
+        _ => status == Some(SyncStatus::Current),
+    };
+    require(is_expected, || format!("the agent of node {} is {status:?}", at.node))
 }
 
 fn has_raised_quota(at: &At) -> Verdict {

@@ -84,6 +84,16 @@ fn a_proposal_that_a_stalled_connection_loses_is_resent_promptly() {
 }
 
 #[test]
+fn the_handshakes_of_a_long_stall_may_arrive_at_once() {
+    assert_passes(556_192_826);
+}
+
+#[test]
+fn an_agent_may_be_cut_off_when_all_disks_slow_down_at_once() {
+    assert_passes(556_192_662);
+}
+
+#[test]
 fn a_seed_always_gives_the_same_run() {
     let run = || Deployment::draw(1, LENGTH / 2).run();
     assert_eq!(run(), run());
