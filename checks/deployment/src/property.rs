@@ -100,7 +100,7 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
         .when(|at| Health::over(at, RECOVERY).is_calm_for(at, at.node)),
         Property::new(
             "AV-10",
-            "an agent is at rest within 30 s, even if syncs take 3 s, but may be cut off as they slow down",
+            "an agent is at rest within 30 s, even if syncs take 3 s; a slowdown may cut it off for 20 s",
             AT_ONCE,
             is_at_rest,
         )
