@@ -37,7 +37,7 @@
 //! No model has request limits, zones or costs. `fleets`, `outages` and `sickness` state their claims directly on
 //! the code, and loom races two threads for a host's last permit. No model has reloads either:
 //! `handles` searches reloads of the policy and the limit, loom races a reload with a request, and
-//! `impl/tests/core/tests/core/balance/reload.rs` tests the other settings.
+//! `impl/core/tests/shipped/tests/core/balance/reload.rs` tests the other settings.
 //!
 //! # Which known defects are planted where
 //!

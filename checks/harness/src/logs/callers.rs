@@ -145,7 +145,7 @@ mod tests {
         let callers = Vec::from_iter(callers.iter().map(|it| (it.function.as_str(), it.place.as_deref())));
         assert_eq!(
             callers,
-            [("count_vote", Some("checks/tests/harness/src/lib.rs:7")), ("receive", None), ("handle", None)]
+            [("count_vote", Some("checks/harness/tests/src/lib.rs:7")), ("receive", None), ("handle", None)]
         );
     }
 
@@ -169,6 +169,6 @@ mod tests {
 ";
         let callers = of_program(backtrace);
         let callers = Vec::from_iter(callers.iter().map(|it| (it.function.as_str(), it.place.as_deref())));
-        assert_eq!(callers, [("append", Some("checks/tests/harness/src/lib.rs:7")), ("serve", None)]);
+        assert_eq!(callers, [("append", Some("checks/harness/tests/src/lib.rs:7")), ("serve", None)]);
     }
 }

@@ -19,15 +19,8 @@ const DIRECTORY: &str = "target/quorate/mutants";
 
 /// The directories that are copied rather than linked. Patches change the first two. The others compile their files by
 /// a relative path, which would lead from a link to the unpatched source.
-const COPIED: [&str; 7] = [
-    "impl/core",
-    "impl/runtime",
-    "checks/tests/loom",
-    "checks/tests/loom-lock",
-    "checks/tests/quick",
-    "impl/tests/core",
-    "impl/tests/library",
-];
+const COPIED: [&str; 5] =
+    ["impl/core", "impl/runtime", "checks/tests/loom", "checks/tests/loom-lock", "checks/tests/quick"];
 
 /// The packages that are compiled again when a patch changes. With incremental builds in small units, only the functions that
 /// the patch affects are optimised again.

@@ -124,8 +124,9 @@ pub(super) fn legacy(workspace: &Workspace, findings: &mut Findings) -> Result<(
 }
 
 fn is_shipped(path: &str) -> bool {
-    let is_exempt =
-        ["impl/core/src/legacy/", CORE_ALIASES, "impl/tests/core/"].iter().any(|it| path.starts_with(it));
+    let is_exempt = ["impl/core/src/legacy/", CORE_ALIASES, "impl/core/tests/shipped/"]
+        .iter()
+        .any(|it| path.starts_with(it));
     path.starts_with("impl/") && path.contains("/src/") && !is_exempt
 }
 

@@ -20,23 +20,23 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/tower", "impl/core impl/flat impl/machine impl/internal/net"),
     ("impl/runtime", "impl/core impl/flat impl/internal/ impl/machine impl/wire"),
     ("impl/internal/allocator", ""),
-    ("impl/tests/skip", ""),
+    ("impl/internal/skip", ""),
     ("impl/internal/memory", ""),
     ("impl/internal/version", ""),
     ("impl/proxy", "impl/core impl/internal/net impl/tower impl/internal/version"),
-    ("impl/tests/core", "impl/core impl/filter impl/flat impl/machine impl/wire"),
-    ("impl/tests/library", "impl/core impl/tests/core impl/machine"),
+    ("impl/core/tests/shipped", "impl/core impl/filter impl/flat impl/machine impl/wire"),
+    ("impl/core/tests/library", "impl/core impl/core/tests/shipped impl/machine"),
     ("impl/server", "impl/"),
-    ("impl/tests/fixtures", "impl/wire"),
-    ("impl/tests/traffic", "impl/tower"),
-    ("impl/tests/server", "impl/"),
+    ("impl/server/tests/fixtures", "impl/wire"),
+    ("impl/tower/tests/traffic", "impl/tower"),
+    ("impl/server/tests/long", "impl/"),
     ("impl/", "impl/core impl/flat impl/machine"),
     ("model", "checks/spec impl/flat"),
     ("checks/spec", ""),
     ("checks/tests/loom", "impl/flat impl/machine"),
     ("checks/harness", "checks/spec impl/flat impl/machine impl/internal/memory impl/wire"),
     (
-        "checks/tests/harness",
+        "checks/harness/tests",
         "checks/harness checks/spec impl/flat impl/machine impl/internal/memory impl/wire",
     ),
     ("checks/distributed", "checks/harness"),
@@ -51,7 +51,7 @@ const ALLOWED: &[(&str, &str)] = &[
     (
         "checks/",
         "checks/ impl/core impl/filter impl/flat impl/machine impl/runtime impl/tower impl/wire model \
-         impl/internal/allocator impl/internal/memory impl/internal/version impl/tests/skip",
+         impl/internal/allocator impl/internal/memory impl/internal/version impl/internal/skip",
     ),
     // The benches of the protocols build without the checker.
     ("benches", "impl/"),
@@ -66,17 +66,17 @@ const ALLOWED: &[(&str, &str)] = &[
 /// Each row has a package, and a further workspace member that only its tests may depend on.
 const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     // The fault test gives the histories of real processes to the harness's linearizability checker.
-    ("impl/tests/server", "checks/harness"),
-    ("impl/tests/server", "checks/server"),
-    ("impl/tests/server", "checks/tokio"),
-    ("checks/tests/harness", "impl/tests/skip"),
+    ("impl/server/tests/long", "checks/harness"),
+    ("impl/server/tests/long", "checks/server"),
+    ("impl/server/tests/long", "checks/tokio"),
+    ("checks/harness/tests", "impl/internal/skip"),
     ("checks/tests/loom", "checks/harness"),
     ("checks/tests/loom", "impl/core"),
     ("checks/tests/loom", "model"),
-    ("ci/gate", "impl/tests/skip"),
-    ("impl/runtime", "impl/tests/fixtures"),
-    ("impl/runtime", "impl/tests/skip"),
-    ("impl/proxy", "impl/tests/traffic"),
+    ("ci/gate", "impl/internal/skip"),
+    ("impl/runtime", "impl/server/tests/fixtures"),
+    ("impl/runtime", "impl/internal/skip"),
+    ("impl/proxy", "impl/tower/tests/traffic"),
 ];
 
 /// Each row has a package, and the only third-party crates that it may depend on outside tests.

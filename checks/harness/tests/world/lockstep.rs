@@ -1,0 +1,63 @@
+//! Tests of lockstep with a world. A misconfigured scope must fail, and must not count as catching a planted
+//! defect.
+
+use quorate::prelude::*;
+
+include!("../../snippets/tickets.rs");
+include!("../../snippets/mapping.rs");
+
+fn scope() -> Scope<Tickets, Issued> {
+    World::of::<Tickets>(1).config(Config::Hasty).ghost::<Issued>().requests([Take, Take])
+}
+
+fn lockstep(scope: Scope<Tickets, Issued>) -> LockstepTest<OnWorld<Mapped>> {
+    LockstepTest::new("tickets", "server", Refinement::new(scope.world(), OnWorld(Mapped)))
+}
+
+#[test]
+#[should_panic(expected = "needs a budget above 0")]
+fn lockstep_requires_timer_budgets() {
+    quorate::test::check(lockstep(scope().outlasts((), ())));
+}
+
+#[test]
+#[should_panic(expected = "needs a budget above 0")]
+fn a_missing_budget_does_not_count_as_catching_a_defect() {
+    quorate::test::check(lockstep(scope().outlasts((), ())).planted("none"));
+}
+
+#[test]
+#[should_panic(expected = "panics: one is enough")]
+fn a_panic_in_a_walk_does_not_count_as_catching_a_defect() {
+    let scope = scope().bound("one ticket", |world| world.ghost().0.len() < 2 || panic!("one is enough"));
+    quorate::test::check(lockstep(scope).planted("none"));
+}
+
+#[test]
+fn lockstep_reports_the_model_actions_that_the_code_could_not_perform() {
+    let lines = quorate::test::check(lockstep(scope()).seeds(0..1)).lines;
+    assert!(lines[1].starts_with("never followed: ") && lines[1].contains(" 0 of 1,"), "{lines:?}");
+}
+
+#[test]
+#[should_panic(expected = "raise `.steps(…)`, or shorten `.requests(…)`")]
+fn lockstep_runs_too_short_to_send_all_requests_fail_with_advice() {
+    quorate::test::check(lockstep(scope().requests(vec![Take; 12])).steps(2));
+}
+
+#[test]
+fn a_search_warns_that_a_missing_sync_barrier_is_only_detected_with_slow_disk() {
+    let warns = |scope: Scope<Tickets, Issued>| {
+        let report = quorate::engine::search(&scope.world(), &quorate::engine::Options::single());
+        report.remarks.lines.iter().any(|line| line.contains("only `.slow_disk()` finds it"))
+    };
+    assert!(warns(scope().crashes(1)));
+    assert!(!warns(scope().crashes(1).config(Config::Careful)), "this server has its barrier");
+    assert!(!warns(scope().crashes(1).slow_disk()) && !warns(scope()));
+}
+
+#[test]
+fn a_planted_refinement_is_named_after_its_defect() {
+    let search = Search::refinement("tickets", "server", scope().world(), Mapped).planted("hasty");
+    assert_eq!(quorate::registry::Check::from(search).identity().scope, "hasty");
+}
