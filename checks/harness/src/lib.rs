@@ -104,7 +104,6 @@ pub mod logs;
 pub mod oracle;
 mod plural;
 pub mod prelude;
-mod probe;
 mod random;
 pub mod refine;
 pub mod registry;

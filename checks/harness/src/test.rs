@@ -14,15 +14,11 @@
 //!
 //! # Threads
 //!
-//! A search that has taken a second borrows the cores that the other checks of its program leave idle. If the code behaves
-//! alike on every thread, the verdicts and counterexamples do not depend on their number.
-//! `QUORATE_THREADS` sets the number of cores, and 1 keeps each search on
-//! its test's thread. That is the default under nextest.
+//! A check runs on its test's thread, so the code under test sees the test's thread-locals.
 //!
-//! Code may rely on the test's thread, as with a mock clock in a thread-local. So a search first repeats a sample of its
-//! steps on a borrowed thread, and stays on one thread if any differs. It also confirms each failure on the test's thread.
-//! A thread-local that changes only a few late steps can escape the sample, and hide a violation: set `QUORATE_THREADS=1`
-//! for such a test, or move the value into the machine's configuration.
+//! With `QUORATE_THREADS=N`, the checks of a program share N threads, and each borrows those that the others leave idle.
+//! The code and its claims must then behave alike on every thread. A mock clock or the switch of a defect in a
+//! thread-local does not, and can hide a violation: move such a value into the machine's configuration.
 //!
 //! # The explorer
 //!
@@ -196,8 +192,7 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     origin.test.take_if(|_| check.live().is_none());
 
     let run = |context: &Context| crate::cli::run_unregistered(&check, context, &file);
-    let (outcome, has_borrowed) = origin.during(|| cores::run_check(&context, &run));
-    cores::mention(has_borrowed);
+    let outcome = origin.during(|| cores::run_check(&context, &run));
     let traces = || outcome.results.iter().filter_map(|result| result.trace.as_deref());
     for trace in traces() {
         turn.written.add(trace);

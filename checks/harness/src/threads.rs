@@ -19,11 +19,12 @@ pub(crate) type Work<'a> = Box<dyn FnOnce() + Send + 'a>;
 /// The stack size of a worker. It matches a main thread's, because deeply nested states recurse.
 pub(crate) const STACK: usize = 8 << 20;
 
-/// Runs `here` on this thread and each of the `others` on its own thread. Returns when all have finished.
+/// Runs `here` on this thread and each of the `others` on its own thread. Returns when all have finished. Without
+/// `others` no thread is started, so the code under test sees the caller's thread-locals.
 ///
 /// # Panics
 /// If one of them panics, with the same payload.
-pub(crate) fn at_once<'a>(here: Option<Box<dyn FnOnce() + 'a>>, others: Vec<Work<'a>>) {
+pub(crate) fn at_once<'a>(here: Box<dyn FnOnce() + 'a>, others: Vec<Work<'a>>) {
     thread::scope(|scope| {
         let spawn = |work: Work<'a>| {
             let thread = thread::Builder::new().stack_size(STACK).spawn_scoped(scope, || {
@@ -33,9 +34,8 @@ pub(crate) fn at_once<'a>(here: Option<Box<dyn FnOnce() + 'a>>, others: Vec<Work
             thread.expect("expected the system to start a thread")
         };
         let threads: Vec<_> = others.into_iter().map(spawn).collect();
-        if let Some(here) = here {
-            here();
-        }
+        let _silence = crate::logs::silence();
+        here();
         for thread in threads {
             thread.join().unwrap_or_else(|panic| resume_unwind(panic));
         }
@@ -48,17 +48,6 @@ pub struct ThreadBudget {
     /// It is negative while more tests run than the budget has threads.
     free: Mutex<isize>,
     returned: Condvar,
-    /// Set if tests share this budget.
-    pub(crate) sharing: Option<Sharing>,
-}
-
-/// The terms on which the search of a test borrows threads. Other work in a test stays on the test's thread.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Sharing {
-    /// The most threads of one search, including the test's own.
-    pub(crate) threads: usize,
-    /// How long a search works alone before it borrows.
-    pub(crate) patience: Duration,
 }
 
 /// Threads borrowed from a [`ThreadBudget`]. Dropping this value returns them.
@@ -73,12 +62,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 impl ThreadBudget {
     /// A budget of `threads` threads, all idle.
     pub(crate) fn new(threads: usize) -> ThreadBudget {
-        ThreadBudget { free: Mutex::new(threads.cast_signed()), returned: Condvar::new(), sharing: None }
-    }
-
-    /// The budget of the tests of one program.
-    pub(crate) fn of_tests(sharing: Sharing) -> ThreadBudget {
-        ThreadBudget { sharing: Some(sharing), ..ThreadBudget::new(sharing.threads) }
+        ThreadBudget { free: Mutex::new(threads.cast_signed()), returned: Condvar::new() }
     }
 
     /// Counts the calling thread as busy, even if the budget has no idle one.

@@ -141,8 +141,7 @@ where
             lock(&panicked).get_or_insert(message);
         }
     };
-    // With `None`, the calling thread takes no share of the work.
-    at_once(None, (0..threads.max(1)).map(|_| -> Work<'_> { Box::new(work) }).collect());
+    at_once(Box::new(work), (1..threads).map(|_| -> Work<'_> { Box::new(work) }).collect());
 
     if let Some(message) = lock(&panicked).take() {
         panic!("{message}");

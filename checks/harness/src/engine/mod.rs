@@ -73,7 +73,6 @@ pub(crate) use liveness::{Steps, assumptions, loop_of};
 pub use options::{Limits, Options, Stop, Store};
 pub(crate) use report::convert::Recast;
 pub use report::{Ended, Finding, Report};
-pub(crate) use search::borrowing::confirmed;
 pub(crate) use search::conclude::MERGED;
 pub use search::interrupt::on_ctrl_c;
 pub(crate) use search::omitted_steps::{OMITTED, name_of_omitted_delays};

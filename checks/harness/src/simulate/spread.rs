@@ -51,6 +51,7 @@ where
     };
     // The first thread already holds a slot in the thread budget.
     let work = |is_first: bool| {
+        let began = thread_nanoseconds().unwrap_or(0);
         loop {
             let _slot = if is_first { None } else { ThreadBudget::wait(crew, &is_done) };
             let at = next.fetch_add(1, Relaxed);
@@ -58,7 +59,7 @@ where
             // Run the first block even if the seed range is empty, to detect a model that cannot start at all.
             if is_over.load(Relaxed) || (at > 0 && start >= plan.seeds.end) {
                 let mut sum = nanoseconds.lock().unwrap_or_else(PoisonError::into_inner);
-                *sum = sum.zip(thread_nanoseconds()).map(|(sum, own): (u64, u64)| sum + own);
+                *sum = sum.zip(thread_nanoseconds()).map(|(sum, own): (u64, u64)| sum + own - began);
                 return;
             }
             let seeds = start..start.saturating_add(BLOCK).min(plan.seeds.end);
@@ -70,7 +71,8 @@ where
             is_over.store(whole.is_over, Relaxed);
         }
     };
-    at_once(None, (0..threads.max(1)).map(|at| -> Work<'_> { Box::new(move || work(at == 0)) }).collect());
+    let others = (1..threads).map(|_| -> Work<'_> { Box::new(|| work(false)) });
+    at_once(Box::new(|| work(true)), others.collect());
     let nanoseconds = nanoseconds.into_inner().unwrap_or_else(PoisonError::into_inner);
     let whole = whole.into_inner().unwrap_or_else(PoisonError::into_inner);
     let Some((sample, panicked)) = whole.so_far else { unreachable!("the first block is always merged") };

@@ -1,57 +1,62 @@
-//! The cores that the tests of one program share.
+//! The threads of the checks in a test program: each test's own, unless `QUORATE_THREADS` asks for more.
 
-use crate::engine::confirmed;
+use crate::caveats;
 use crate::registry::{Context, Judgement, Outcome};
-use crate::threads::{Sharing, ThreadBudget};
+use crate::threads::ThreadBudget;
 use std::env;
 use std::num::NonZero;
-use std::sync::{Arc, OnceLock};
-use std::thread::available_parallelism;
-use std::time::Duration;
+use std::sync::{Arc, Once, OnceLock};
 
-/// A shorter search gains little from more threads, and would take them from the tests that follow.
-const PATIENCE: Duration = Duration::from_secs(1);
+const VARIABLE: &str = "QUORATE_THREADS";
 
-/// The budget of all tests in this process. Each running check occupies one of its threads.
+/// A search that takes this long mentions the variable.
+const LONG_SECONDS: f64 = 10.0;
+
+const ADVICE: &str = "a test searches on its own thread; QUORATE_THREADS=N lets it use N, if the code under test \
+                      reads no thread-local of the test";
+
+/// Calls `check` with its number of threads, and the budget that all tests of this process share.
 ///
 /// # Panics
 /// If `QUORATE_THREADS` is not a positive number.
-pub(super) fn budget() -> &'static Arc<ThreadBudget> {
+pub(super) fn with_threads<T>(check: impl FnOnce(usize, Option<Arc<ThreadBudget>>) -> T) -> T {
     static BUDGET: OnceLock<Arc<ThreadBudget>> = OnceLock::new();
-    BUDGET
-        .get_or_init(|| Arc::new(ThreadBudget::of_tests(Sharing { threads: threads(), patience: PATIENCE })))
+
+    let Some(threads) = requested() else { return check(1, None) };
+    let budget = BUDGET.get_or_init(|| Arc::new(ThreadBudget::new(threads)));
+    let _own = budget.occupy();
+    check(threads, Some(Arc::clone(budget)))
 }
 
-/// Says so if a result rests on borrowed threads. libtest captures this line.
-pub(super) fn mention(has_borrowed: bool) {
-    if has_borrowed {
-        eprintln!(
-            "quorate: borrowed idle cores; if the code reads a thread-local of the test, set QUORATE_THREADS=1"
-        );
+/// Runs a check on the threads of a test.
+pub(super) fn run_check(context: &Context, run: &dyn Fn(&Context) -> Outcome) -> Outcome {
+    let mut outcome = with_threads(|threads, crew| run(&Context { threads, crew, ..context.clone() }));
+
+    let searched = || outcome.results.iter().filter(|result| result.unique_states > 0);
+    mention_if_long(searched().map(|result| result.wall_seconds).fold(0.0, f64::max));
+    if searched().any(|result| matches!(result.judgement, Judgement::Cut(_))) {
+        outcome.lines.extend(advice().map(str::to_owned));
+    }
+    outcome
+}
+
+/// The line that mentions the variable, unless the user has set it.
+pub(super) fn advice() -> Option<&'static str> {
+    requested().is_none().then_some(ADVICE)
+}
+
+/// Prints that line after the first long search of this process, even if its test passes.
+pub(super) fn mention_if_long(seconds: f64) {
+    static MENTIONED: Once = Once::new();
+
+    if let Some(advice) = advice().filter(|_| seconds >= LONG_SECONDS) {
+        MENTIONED.call_once(|| caveats::show_now(advice));
     }
 }
 
-/// Runs a check whose searches may borrow idle cores. Also returns whether its outcome rests on them.
-pub(super) fn run_check(context: &Context, run: &dyn Fn(&Context) -> Outcome) -> (Outcome, bool) {
-    // That a limit has cut the check needs no confirmation.
-    let has_failed = |outcome: &Outcome| {
-        outcome.results.iter().any(|result| matches!(result.judgement, Judgement::Unmet(_)))
-    };
-    confirmed(budget(), |crew| run(&Context { crew, ..context.clone() }), has_failed)
-}
-
-fn threads() -> usize {
-    if let Some(text) = env::var_os("QUORATE_THREADS") {
-        let threads: Option<NonZero<u16>> = text.to_str().and_then(|text| text.parse().ok());
-        let Some(threads) = threads else {
-            panic!("QUORATE_THREADS must be a number from 1 to 65535, got {text:?}");
-        };
-        return threads.get().into();
-    }
-
-    // nextest runs each test in a process of its own, which cannot know whether a core is idle.
-    if env::var_os("NEXTEST").is_some() {
-        return 1;
-    }
-    available_parallelism().map_or(1, NonZero::get)
+fn requested() -> Option<usize> {
+    let text = env::var_os(VARIABLE)?;
+    let threads: Option<NonZero<u16>> = text.to_str().and_then(|text| text.parse().ok());
+    let Some(threads) = threads else { panic!("{VARIABLE} must be a number from 1 to 65535, got {text:?}") };
+    Some(threads.get().into())
 }

@@ -39,7 +39,7 @@ const DETAILED: usize = 3;
 /// |---|---|
 /// | `QUORATE_EXPLORE` | [serves the explorer](super#the-explorer) with the stored results. If there are none, or a filter selects checks, those run first |
 /// | `QUORATE_TIER` | `full` or `deep` adds the checks up to that [tier] |
-/// | `QUORATE_THREADS` | the number of [cores that searches share](super#threads) |
+/// | `QUORATE_THREADS` | the number of [threads that the checks share](super#threads); by default each has only its own |
 /// | `QUORATE_RESULTS` | names a folder in which each test writes its results, as `check --json` prints them |
 ///
 /// # Panics
@@ -120,7 +120,7 @@ impl Runner {
     fn test(&self, check: &Check) -> Result<(), Failed> {
         let command = explore::command(Some(&test_name(check)));
         let run = |context: &Context| crate::cli::run_check(check, context, &self.registry.stem(check));
-        let (outcome, has_borrowed) = Origin { command: Some(command.clone()), test: None }
+        let outcome = Origin { command: Some(command.clone()), test: None }
             .during(|| cores::run_check(&context(), &run));
 
         if let Some(folder) = env::var_os("QUORATE_RESULTS") {
@@ -128,7 +128,6 @@ impl Runner {
         }
         if self.is_verbose {
             print!("{}", describe(check, &outcome));
-            cores::mention(has_borrowed);
         }
 
         let failure = failure(&outcome, DETAILED);

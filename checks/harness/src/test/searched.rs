@@ -3,7 +3,7 @@
 use super::explore::Turn;
 use super::{LIMITS, cores, folder, rerun, save, short_name, steps_of, test_name};
 use crate::caveats;
-use crate::engine::{Ended, Limits, Options, Recast, Report, Stop, confirmed, search_as};
+use crate::engine::{Ended, Limits, Options, Recast, Report, Stop, search_as};
 use crate::escape::{file_name, printable};
 use crate::graph_limit::POSTPONED;
 use crate::guard::hush;
@@ -110,9 +110,10 @@ impl Searched<'_> {
         let mut claims = Claims::default();
         model.claims(&mut claims);
         let search = |options: &Options| {
-            let search = |crew| (self.search)(&Options { crew, ..options.clone() }, claims.as_slice());
-            let (report, has_borrowed) = confirmed(cores::budget(), search, needs_confirmation);
-            cores::mention(has_borrowed);
+            let report = cores::with_threads(|threads, crew| {
+                (self.search)(&Options { threads, crew, ..options.clone() }, claims.as_slice())
+            });
+            cores::mention_if_long(report.wall_seconds);
             report
         };
 
@@ -153,6 +154,12 @@ impl Searched<'_> {
                 "\n  (these are the default limits of quorate::test; use complete_within to change them)",
             );
         }
+        if matches!(report.ended, Ended::Bounded { .. })
+            && report.deviations().is_none()
+            && let Some(advice) = cores::advice()
+        {
+            let _ = write!(message, "\n  ({advice})");
+        }
 
         let growth = if report.is_too_large() { lent.growth(self.growth) } else { None };
         for line in growth.iter().flat_map(|why| why.lines()) {
@@ -182,17 +189,6 @@ impl Searched<'_> {
         }
         turn.offer(message, Some(lent.check()), first.as_deref());
     }
-}
-
-/// Whether the search has failed, and not only by reaching a limit.
-fn needs_confirmation(report: &Report<Untyped>) -> bool {
-    let is_cut = matches!(report.ended, Ended::Bounded { .. }) && report.deviations().is_none();
-    if is_cut {
-        return !bad_runs(report).is_empty()
-            || !report.impure.is_empty()
-            || !report.remarks.failures.is_empty();
-    }
-    !failures(report).is_empty()
 }
 
 /// The failures of a report. If the search stopped at a violation, the claims that it left open share one line.

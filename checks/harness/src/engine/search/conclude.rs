@@ -12,7 +12,6 @@
 //! * *Remarks* are the model's own account of a search. With `again` it asks for a restart.
 //! * `cycles` is the graph that was recorded for liveness claims, and a *lasso* is a counterexample in it.
 
-use super::borrowing::{Borrowing, STAYED};
 use super::control::Control;
 use super::omitted_steps::{count_omitted_delays, omits_steps, restore};
 use super::replay::{shows, unrecorded, without_interning, without_merging, without_reduction};
@@ -59,7 +58,6 @@ where
     // The reported time covers all attempts.
     let mut cpu_seconds = 0.0;
     let mut wall_seconds = 0.0;
-    let borrowing = Borrowing::of(options);
     let mut settle = |options: &Options| {
         let mut searches = 1;
         let mut stage = 0;
@@ -67,14 +65,9 @@ where
             let _limit = GraphLimit::set(STAGES[stage]);
             // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
             // sample.
-            let borrowing = borrowing.as_ref().filter(|borrowing| !borrowing.is_refused());
-            let mut report = search_once(&Search { borrowing, ..Search::new(model, keep, subject, options) });
+            let mut report = search_once(&Search::new(model, keep, subject, options));
             cpu_seconds += report.cpu_seconds;
             wall_seconds += report.wall_seconds;
-
-            if borrowing.is_some_and(Borrowing::is_refused) {
-                continue;
-            }
 
             if GraphLimit::is_postponed() && !report.remarks.again {
                 if needs_reduction(&report, options) {
@@ -99,9 +92,6 @@ where
     if omits_steps(&report.remarks) {
         let _unreduced = Unreduced::request();
         report = restore(model, subject, options, report, &mut settle);
-    }
-    if borrowing.is_some_and(|borrowing| borrowing.is_refused()) {
-        report.remarks.lines.push(STAYED.to_owned());
     }
     Report { cpu_seconds, wall_seconds, ..report }
 }

@@ -14,7 +14,6 @@
 //! * To *examine* a state is to evaluate its claims; to *expand* it is to generate its successors.
 //! * `reach` records steps for `at_end` claims, and `cycles` records the graph for liveness claims.
 
-pub(super) mod borrowing;
 pub(super) mod conclude;
 pub(super) mod control;
 pub(super) mod interrupt;
@@ -32,7 +31,7 @@ use super::hash_audit::sample;
 use super::liveness::Cycles;
 use super::options::Options;
 use super::report::Ended;
-use super::soundness::determinism::{Examiner, Initial, Purity};
+use super::soundness::determinism::{Initial, Purity};
 use super::store::dead_ends::Reach;
 use super::store::frontier::{CHUNK, Chunk, Frontier, Queue, link};
 use super::store::unstored_states::Policy;
@@ -41,8 +40,7 @@ use super::subject::Subject;
 use crate::expansion::Expansion;
 use crate::graph_limit::GraphLimit;
 use crate::guard::panic_message;
-use crate::threads::{Lent, ThreadBudget, Work, at_once};
-use borrowing::Borrowing;
+use crate::threads::{ThreadBudget, Work, at_once};
 use control::Control;
 use level::Level;
 use quorate_spec::{Claim, Shape};
@@ -103,8 +101,6 @@ pub(super) struct Search<'a, M: Model, K, S> {
     pub(super) claims: Vec<Claim<M>>,
     pub(super) options: &'a Options,
     pub(super) purity: Purity<M>,
-    /// Set for the search of a test, unless it must stay on the test's thread.
-    borrowing: Option<&'a Borrowing>,
 }
 
 impl<'a, M, K, S> Search<'a, M, K, S>
@@ -117,7 +113,7 @@ where
 {
     pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options) -> Self {
         let claims = subject.claims(model);
-        Search { model, keep, subject, claims, options, purity: Purity::new(), borrowing: None }
+        Search { model, keep, subject, claims, options, purity: Purity::new() }
     }
 
     /// Lets the model prepare its reductions. Those that leave delays out need claims that no delay can change, and a
@@ -204,7 +200,7 @@ where
         control: &Control<'_>,
         after_level: &mut dyn FnMut(&Progress<K::Queue>),
     ) -> (Ended<M>, f64) {
-        let threads = self.borrowing.map_or(self.options.threads, Borrowing::threads).max(1);
+        let threads = self.options.threads.max(1);
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut workers: Vec<Worker<M, K::Queue>> =
             (0..threads).map(|number| Worker::new(number, threads, tally.clone())).collect();
@@ -228,7 +224,9 @@ where
                 worker.notes.policy = policy;
             }
 
-            let Some(loan) = self.borrow(progress, threads) else { return (Ended::Stopped, seconds) };
+            // Searches that run side by side share a budget of threads, so fewer may be granted.
+            let wanted = self.useful_threads(progress).min(threads);
+            let loan = ThreadBudget::lend(self.options.crew.as_deref(), wanted - 1);
             seconds += self.run_level(progress, control, &mut workers[..=loan.threads], expand);
             drop(loan);
             // If replaying took too many steps, the policy goes back to storing states.
@@ -257,22 +255,11 @@ where
         self.options.limits.depth.is_none() && self.subject.try_reduction(self.model, transitions)
     }
 
-    /// Borrows the further threads for the next level. Returns `None` if the search must start again on one thread.
-    fn borrow(&self, progress: &Progress<K::Queue>, threads: usize) -> Option<Lent<'a>> {
-        let Search { model, keep, subject, ref claims, .. } = *self;
-        let share = if subject.runs_code(model) { CODE_STATES_PER_THREAD } else { STATES_PER_THREAD };
-        let useful = threads.min(progress.frontier.len().div_ceil(share)).max(1);
-        // Searches that run side by side share a budget of threads, so fewer may be granted.
-        let lend = |wanted| ThreadBudget::lend(self.options.crew.as_deref(), wanted);
-        let Some(borrowing) = self.borrowing else { return Some(lend(useful - 1)) };
-
-        if !borrowing.is_due() {
-            return Some(lend(0));
-        }
-
-        let loan = lend(useful - 1);
-        let agrees = || self.purity.is_confirmed_here(&Examiner { model, keep, subject, claims });
-        (loan.threads == 0 || borrowing.allows(&agrees)).then_some(loan)
+    /// The number of threads that the next level can use.
+    fn useful_threads(&self, progress: &Progress<K::Queue>) -> usize {
+        let share =
+            if self.subject.runs_code(self.model) { CODE_STATES_PER_THREAD } else { STATES_PER_THREAD };
+        progress.frontier.len().div_ceil(share).max(1)
     }
 
     /// Examines a level, and generates the next one. Returns the CPU seconds of the threads that it started.
@@ -389,7 +376,7 @@ where
 
         // The calling thread is a worker too, so that each share of the work stays on the same OS thread in
         // every level.
-        at_once(Some(Box::new(|| first.work(context, level))), others.collect());
+        at_once(Box::new(|| first.work(context, level)), others.collect());
         nanoseconds.into_inner() as f64 / 1e9
     }
 

@@ -13,9 +13,8 @@
 use crate::engine::expand::representation::Keep;
 use crate::engine::hash_audit::sample::lock;
 use crate::engine::subject::Subject;
-use crate::guard::{panic_message, quietly};
+use crate::guard::panic_message;
 use crate::plural::plural;
-use crate::probe::Probe;
 use quorate_spec::{Claim, Kind, Truth};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -248,18 +247,6 @@ where
     /// Records evidence of nondeterminism that another part of the search found.
     pub(crate) fn note(&self, says: String) {
         lock(&self.difference).push(says);
-    }
-
-    /// Whether the states that have been sampled so far give the same results on this thread. The sample stays.
-    pub(crate) fn is_confirmed_here<K: Keep<M>, S: Subject<M>>(
-        &self,
-        examiner: &Examiner<'_, M, K, S>,
-    ) -> bool {
-        let probe = Probe::begin();
-        lock(&self.seen).iter().all(|(state, before)| {
-            let is_same = quietly(|| examiner.compare(state, before, &examiner.examine(state)).is_none());
-            is_same == Ok(true) && !probe.has_found_a_difference()
-        })
     }
 
     /// Examines every sampled state again. Returns the differences, and the number of states.

@@ -4,7 +4,6 @@
 use super::delays::Delays;
 use super::local::{Checked, FIRST_DEPTH, MissingStep, Reduction, Refuted};
 use super::trial::Trial;
-use crate::probe::Probe;
 use crate::world::state::node::{Step, Transition};
 use crate::world::{Checkable, Event};
 use quorate_machine::Machine;
@@ -149,7 +148,7 @@ impl<M: Checkable> Reducing<M> {
         let early = if M::IS_REPLAYED { EARLY_REPLAYED_HITS } else { EARLY_HITS };
         // The load spares all later hits a contended write.
         let is_early = self.cache_hits.load(Relaxed) < early && self.cache_hits.fetch_add(1, Relaxed) < early;
-        is_early || self.is_always_sampled(key) || Probe::is_active()
+        is_early || self.is_always_sampled(key)
     }
 
     #[inline]
@@ -166,9 +165,6 @@ impl<M: Checkable> Reducing<M> {
 
     /// Records that `step` gave two different results.
     pub(crate) fn fail_determinism(&self, step: &Step<M>) {
-        if Probe::is_active() {
-            return Probe::note_difference();
-        }
         self.fail(format!(
             "the machine is not a function of its state and input: {step:?} led to two different results"
         ));
