@@ -90,7 +90,8 @@ where
 /// A failure, with the index of its state in the enumeration.
 struct Failure<M: Model> {
     index: u64,
-    result: Induction<M>,
+    /// The error is the message of a panic.
+    result: Result<Induction<M>, String>,
 }
 
 #[derive(Default)]
@@ -243,8 +244,7 @@ impl<M: Model<State: Hash, Action: Clone>> InductionCheck<'_, M> {
         let mut successors = Vec::new();
         for (index, state) in (start..).zip(batch) {
             counts.states += 1;
-            let failure = caught(|| self.check_state(state, counts, &mut successors))
-                .unwrap_or_else(|message| panic!("in enumerated state {index}: {message}"));
+            let failure = caught(|| self.check_state(state, counts, &mut successors)).transpose();
 
             if let Some(result) = failure {
                 let mut first = lock(&self.first_failure);
@@ -301,8 +301,8 @@ impl<M: Model<State: Hash, Action: Clone>> InductionCheck<'_, M> {
     /// The verdict after all threads have finished. The earliest failure takes precedence; without
     /// one, some step must have been taken, and every successor must have been enumerated.
     fn into_result(self) -> Induction<M> {
-        if let Some(failure) = lock(&self.first_failure).take() {
-            return failure.result;
+        if let Some(Failure { index, result }) = lock(&self.first_failure).take() {
+            return result.unwrap_or_else(|message| panic!("in enumerated state {index}: {message}"));
         }
 
         let Counts { states, satisfying, steps } = *lock(&self.total);

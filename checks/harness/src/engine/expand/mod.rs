@@ -18,7 +18,7 @@ pub(super) mod restore;
 pub(super) mod retrace;
 pub(super) mod tally;
 
-use super::hash_audit::sample;
+use super::hash_audit::sample::{self, Rate};
 use super::store::dead_ends::Steps;
 use super::store::edges::Recording;
 use super::store::frontier::link;
@@ -77,13 +77,16 @@ pub(super) struct Notes {
     /// The number of successors left in the initial phase, in which every state is compared by `Eq`. Later
     /// states are only sampled.
     early: u32,
+    /// The rate of that sample in this level.
+    pub(super) rate: Rate,
     previews: Previews,
     /// Whether a successor that was built did not have the fingerprint of its preview.
     pub(super) has_wrong_preview: bool,
 }
 
 impl Notes {
-    pub(super) fn new(tally: Tally) -> Self {
+    /// The records of the thread or process with the index `number`. Only the first has an initial phase.
+    pub(super) fn new(number: usize, tally: Tally) -> Self {
         Notes {
             tally,
             steps: Steps::default(),
@@ -93,7 +96,8 @@ impl Notes {
             batch: Vec::new(),
             current_action: None,
             is_expanding: false,
-            early: sample::EARLY,
+            early: if number == 0 { sample::EARLY } else { 0 },
+            rate: Rate::HIGHEST,
             previews: Previews::default(),
             has_wrong_preview: false,
         }
@@ -102,7 +106,13 @@ impl Notes {
     /// Whether a state with this fingerprint belongs to the sample that is compared by `Eq`.
     #[inline]
     pub(super) fn is_sampled(&self, fingerprint: u128) -> bool {
-        self.early > 0 || sample::is_always_sampled(fingerprint)
+        self.samples_all() || self.rate.selects(fingerprint)
+    }
+
+    /// Whether the initial phase lasts.
+    #[inline]
+    pub(super) fn samples_all(&self) -> bool {
+        self.early > 0
     }
 
     /// Records a step whose successor is known by its preview. Returns false if the successor must be built.
@@ -124,7 +134,7 @@ impl Notes {
     /// `action` is the step's index among the state's actions, and `fingerprint` identifies the successor.
     #[inline(always)]
     fn admit(&mut self, visit: &Visit<'_>, action: u32, fingerprint: u128) -> bool {
-        // A thread's first successors are all compared by `Eq`, to detect a faulty `Hash`. Once this
+        // A search's first successors are all compared by `Eq`, to detect a faulty `Hash`. Once this
         // countdown reaches 0, only a sample is.
         self.early = self.early.saturating_sub(1);
         if visit.records_steps {

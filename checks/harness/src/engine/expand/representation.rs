@@ -9,7 +9,7 @@
 use super::{Buffers, Notes, Rules, Visit};
 use crate::engine::hash_audit::Audit;
 use crate::engine::hash_audit::exact_store::Audited;
-use crate::engine::hash_audit::sample::{Like, Sample, is_always_sampled};
+use crate::engine::hash_audit::sample::{Like, Rate, Sample};
 use crate::engine::store::frontier::{Chunk, Queue};
 use crate::engine::store::visited::Seen;
 use crate::engine::subject::Subject;
@@ -361,7 +361,7 @@ where
 
     fn compare_sampled(&self, _: &M, hash: u128, state: &M::State) {
         self.sample.compare_sampled(hash, state, fingerprint);
-        if is_always_sampled(hash) {
+        if Rate::HIGHEST.selects(hash) {
             assert_round_trip(state, &encode(state));
         }
     }

@@ -1,8 +1,8 @@
 //! Compares a sample of the reached states by `Eq`, so that every search can detect a `Hash` that omits a
 //! field.
 //!
-//! The first states that each thread reaches are compared in full, later ones only if eight bits of their fingerprint
-//! are zero. States with equal fingerprints are therefore both in the sample or both outside it, in any order.
+//! The first states of a search are all compared, later ones only if some bits of their fingerprint are zero. That rule
+//! changes only between levels, and the store has no capacity to race for, so any number of threads takes the same sample.
 //!
 //! `hash_broken` counts different states with one hash, and `alike` is such a pair. `eq_broken` counts equal
 //! states with different hashes, and `apart` is such a pair.
@@ -13,19 +13,33 @@ use stateright::Model;
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Each thread compares all of its first this many states by `Eq`. After that it samples states by fingerprint.
+/// A search compares all of its first this many successors by `Eq`, and stays on one thread until it has.
 pub(crate) const EARLY: u32 = 10_000;
-/// The maximum number of states stored. It is twice `EARLY`, so that the later part of a large search is
-/// covered too.
-const MAX_KEPT: usize = 20_000;
 /// The number of recent states that a new state is compared with, even if their fingerprints differ.
 const RECENT: usize = 16;
 
-/// Whether a state with this fingerprint is always sampled. That is true for one fingerprint in 256.
-#[inline(always)]
-pub(crate) fn is_always_sampled(fingerprint: u128) -> bool {
-    // Use bits that neither the state table nor the recent-state cache uses as an index.
-    (fingerprint >> 40) as u8 == 0
+/// Selects the later states by their fingerprints.
+#[derive(Clone, Copy)]
+pub(crate) struct Rate {
+    mask: u32,
+}
+
+impl Rate {
+    /// One fingerprint in 256. Every lower rate selects a subset of these.
+    pub(crate) const HIGHEST: Rate = Rate { mask: 0xff };
+
+    /// The rate of a level that begins with this many states found. From four million on, it halves whenever the search
+    /// doubles, so the sample grows by about 8,000 states each time.
+    pub(crate) fn after(found: u64) -> Rate {
+        let bits = found.max(1).ilog2().saturating_sub(13).clamp(8, 24);
+        Rate { mask: (1 << bits) - 1 }
+    }
+
+    #[inline(always)]
+    pub(crate) fn selects(self, fingerprint: u128) -> bool {
+        // Use bits that neither the state table nor the recent-state cache uses as an index.
+        (fingerprint >> 40) as u32 & self.mask == 0
+    }
 }
 
 /// A state that can be compared with a stored state of type `S`, and cloned into an `S`.
@@ -44,7 +58,7 @@ impl<S: Clone + Eq> Like<S> for S {
     }
 }
 
-/// A map from fingerprints to values, with a maximum size.
+/// A map from fingerprints to the first sampled state of each.
 pub(crate) struct Store<T> {
     by_fingerprint: HashMap<u128, T>,
 }
@@ -61,14 +75,11 @@ impl<T> Store<T> {
         self.by_fingerprint.get(&fingerprint)
     }
 
-    /// Whether another value can be stored.
-    pub(crate) fn has_room(&self) -> bool {
-        self.by_fingerprint.len() < MAX_KEPT
-    }
-
     /// Stores a value.
     pub(crate) fn put(&mut self, fingerprint: u128, value: T) {
         self.by_fingerprint.insert(fingerprint, value);
+        // Another process may meet another state with this fingerprint, so the coordinator must see both.
+        crate::distributed::note_evidence();
     }
 
     pub(crate) fn clear(&mut self) {
@@ -128,9 +139,6 @@ where
                 kept.result.hash_broken += 1;
                 kept.result.alike.get_or_insert_with(|| (known.clone(), state.stored()));
             }
-            return;
-        }
-        if !kept.states.has_room() {
             return;
         }
 

@@ -27,7 +27,7 @@ pub(super) mod worker;
 use super::expand::representation::Keep;
 use super::expand::retrace::ROOT;
 use super::expand::tally::{Position, Tally};
-use super::hash_audit::sample;
+use super::hash_audit::sample::{self, Rate};
 use super::liveness::Cycles;
 use super::options::Options;
 use super::report::Ended;
@@ -86,6 +86,13 @@ pub(super) struct Progress<T> {
 }
 
 impl<T: Queue> Progress<T> {
+    /// Whether the search has found `limit` states after this level, if the level grows half again as fast as the last.
+    fn may_reach(&self, limit: u64) -> bool {
+        let [.., previous, current] = self.levels[..] else { return true };
+        let expected = current.saturating_mul(current) / previous.max(1);
+        self.total.found + expected + expected / 2 >= limit
+    }
+
     /// The result of the search if it is stopped now by `limit`.
     fn cut<M: Model>(&self, limit: String) -> Ended<M> {
         let produced = self.begun.as_ref().map_or(0, |(chunks, _)| chunks.iter().map(Chunk::len).sum());
@@ -170,7 +177,7 @@ where
             // Two tests of the model: `initial` is compared with a second listing after the search, and a
             // sample of states shows whether one fingerprint covers states that it should not.
             initial.note(fingerprint);
-            if number < sample::EARLY as usize || sample::is_always_sampled(fingerprint) {
+            if number < sample::EARLY as usize || Rate::HIGHEST.selects(fingerprint) {
                 self.keep.compare_sampled(self.model, fingerprint, &state);
             }
 
@@ -208,6 +215,7 @@ where
         // Decides for each level whether its states are stored, or dropped and later rebuilt by replaying the
         // actions that led to them (`store/unstored_states.rs`).
         let mut policy = Policy::default();
+        let mut earlier_states: u64 = progress.levels.iter().rev().skip(1).sum();
 
         loop {
             // A resumed search may have used up its frontier while the next level still waits in `begun`.
@@ -222,13 +230,21 @@ where
             policy.begin(size, || self.keep.can_rebuild(self.model) && control.is_memory_scarce());
             for worker in workers.iter_mut() {
                 worker.notes.policy = policy;
+                worker.notes.rate = Rate::after(progress.total.found);
+                worker.earlier_states = earlier_states;
             }
 
             // Searches that run side by side share a budget of threads, so fewer may be granted.
-            let wanted = self.useful_threads(progress).min(threads);
+            let wanted = self.useful_threads(progress, &workers[0]).min(threads);
             let loan = ThreadBudget::lend(self.options.crew.as_deref(), wanted - 1);
             seconds += self.run_level(progress, control, &mut workers[..=loan.threads], expand);
             drop(loan);
+
+            // One thread would have sampled nothing beyond the violation or the panic that ends the search.
+            let last_rank = control.expands_below.rank().min(control.panicked_at.rank());
+            self.purity.truncate(earlier_states + u64::from(last_rank));
+            earlier_states += progress.levels[depth as usize - 1];
+
             // If replaying took too many steps, the policy goes back to storing states.
             let rebuild_steps =
                 workers.iter_mut().map(|worker| std::mem::take(&mut worker.rebuilder.steps)).sum();
@@ -256,7 +272,13 @@ where
     }
 
     /// The number of threads that the next level can use.
-    fn useful_threads(&self, progress: &Progress<K::Queue>) -> usize {
+    fn useful_threads(&self, progress: &Progress<K::Queue>, first: &Worker<M, K::Queue>) -> usize {
+        // Which states come first, and which lie before the limit, is defined only in the order of one thread.
+        let may_be_cut = self.options.limits.states.is_some_and(|limit| progress.may_reach(limit));
+        if first.notes.samples_all() || may_be_cut {
+            return 1;
+        }
+
         let share =
             if self.subject.runs_code(self.model) { CODE_STATES_PER_THREAD } else { STATES_PER_THREAD };
         progress.frontier.len().div_ceil(share).max(1)

@@ -69,9 +69,9 @@ where
     S: Subject<M>,
 {
     /// Adds `state` to the sample for the determinism test.
-    fn examine(&self, state: &M::State) {
+    fn examine(&self, ordinal: u64, state: &M::State) {
         let WorkerContext { model, keep, subject, claims, .. } = *self;
-        self.purity.examine(&Examiner { model, keep, subject, claims }, state);
+        self.purity.examine(&Examiner { model, keep, subject, claims }, ordinal, state);
     }
 }
 
@@ -97,9 +97,8 @@ pub(crate) struct Worker<M: Model, T> {
     pub(crate) replaced: Vec<Replacement<M::State>>,
     pub(crate) ids: Ids,
     pub(crate) rebuilder: Rebuilder,
-    /// The number of states left in the initial phase, in which every state is examined twice. Later states are
-    /// only sampled.
-    early: u32,
+    /// The number of states in the levels before the current one.
+    pub(crate) earlier_states: u64,
     buffers: Buffers<M>,
     /// The result of inserting each state of the batch into the table.
     seen: Vec<Seen>,
@@ -111,7 +110,7 @@ pub(crate) struct Worker<M: Model, T> {
 impl<M: Model, T: Queue> Worker<M, T> {
     /// The worker with the index `number` among `threads` workers.
     pub(crate) fn new(number: usize, threads: usize, tally: Tally) -> Self {
-        let mut notes = Notes::new(tally);
+        let mut notes = Notes::new(number, tally);
         notes.graph = Recording::new(number, threads);
         Worker {
             number,
@@ -121,7 +120,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             replaced: Vec::new(),
             ids: Ids::default(),
             rebuilder: Rebuilder::default(),
-            early: determinism::EARLY,
+            earlier_states: 0,
             buffers: Buffers::<M>::new(),
             seen: Vec::new(),
             reported_found: 0,
@@ -168,8 +167,6 @@ impl<M: Model, T: Queue> Worker<M, T> {
     {
         let control = context.control;
         let is_in_order = level.link_rule == LinkRule::First;
-        // The number of states until the next report to `control`, which then checks the limits.
-        let mut until_poll = POLL;
         // The state to blame if the final insertion panics.
         let mut last = Position { rank: 0, action: None, id: chunk.ids.first().copied().unwrap_or(0) };
         let mut positions = chunk.ids.into_iter().zip(chunk.ranks);
@@ -193,9 +190,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 control.panicked(Caught { rank, id, action, is_in_expansion, message }, is_in_order);
             }
 
-            until_poll -= 1;
-            if until_poll == 0 {
-                until_poll = POLL;
+            if self.is_report_due() {
                 self.report(control);
             }
         }
@@ -251,6 +246,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             || context.records_graph
             || context.keep.is_exact()
             || context.keep.is_quotient();
+        let ordinal = self.earlier_states + u64::from(at.rank);
         let visit = Visit {
             at,
             known: table.as_deref().filter(|_| !needs_successors).map(|table| (table, level.link_rule)),
@@ -263,17 +259,15 @@ impl<M: Model, T: Queue> Worker<M, T> {
             expands: level.expand,
             stops_at_violation: context.stop == Stop::FirstViolation,
             expands_below: &context.control.expands_below,
-            // The determinism test samples this thread's first states, and then one in 256.
-            is_reexamined: self.early > 0 || at.id % 256 == 255,
+            is_reexamined: determinism::is_sampled(ordinal),
         };
 
         // The state is handed back only if it belongs to that sample.
         if let Some(state) = context.keep.visit(&rules, queue, &visit, &mut self.notes, &mut self.buffers) {
-            self.early = self.early.saturating_sub(1);
-            context.examine(&state);
+            context.examine(ordinal, &state);
         }
 
-        if self.notes.batch.len() >= BATCH {
+        if self.notes.batch.len() >= BATCH || self.is_report_due() {
             self.insert(context, level, table);
         }
     }
@@ -379,6 +373,12 @@ impl<M: Model, T: Queue> Worker<M, T> {
             context.wants_growth.store(false, Relaxed);
             drop(growing);
         }
+    }
+
+    /// Whether `control` must now check the limits. Chunks and batches depend on the threads of the previous level, so
+    /// they have no say in where a limit cuts this one.
+    fn is_report_due(&self) -> bool {
+        self.notes.tally.examined.is_multiple_of(POLL.into())
     }
 
     /// Tells `control` the progress since the last report.

@@ -17,20 +17,29 @@ use crate::guard::panic_message;
 use crate::plural::plural;
 use quorate_spec::{Claim, Kind, Truth};
 use stateright::Model;
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
-/// Each thread samples its first this many states for the determinism test. Later states are sampled by id.
+/// The first this many states of a search are all sampled.
 pub(crate) const EARLY: u32 = 500;
-/// The maximum number of states kept for a second examination.
-const MAX_KEPT: u32 = 4_000;
 /// The number of initial states whose fingerprints are recorded.
 const INITIAL: usize = 1_000;
 /// How often a nondeterministic step is retried in order to observe both of its results.
 const TRIES: usize = 16;
 /// The maximum number of differences reported.
 const MAX_LINES: usize = 10;
+
+/// Whether to sample the state with this *ordinal*: its place in the order in which one thread examines all states.
+///
+/// After the first states, one in 256 is sampled. From a million on, the sample grows by 1,024 states whenever the search
+/// doubles.
+#[inline]
+pub(crate) fn is_sampled(ordinal: u64) -> bool {
+    let number = ordinal + 1;
+    let zeros = if number < 1 << 20 { 8 } else { number.ilog2() - 10 };
+    number <= EARLY.into() || number.trailing_zeros() >= zeros
+}
 
 /// Evidence that a model is nondeterministic.
 pub struct Impurity<M: Model> {
@@ -216,8 +225,8 @@ fn describe(truth: Truth) -> &'static str {
 
 /// The sample of states, with the result of their first examination.
 pub(crate) struct Purity<M: Model> {
-    seen: Mutex<Vec<(M::State, Examination)>>,
-    count: AtomicU32,
+    /// By ordinal.
+    seen: Mutex<BTreeMap<u64, (M::State, Examination)>>,
     /// Evidence of nondeterminism from other parts of the search, such as the replay of a run.
     difference: Mutex<Vec<String>>,
 }
@@ -228,20 +237,23 @@ where
     M::Action: Clone,
 {
     pub(crate) fn new() -> Self {
-        Purity { seen: Mutex::default(), count: AtomicU32::new(0), difference: Mutex::default() }
+        Purity { seen: Mutex::default(), difference: Mutex::default() }
     }
 
-    /// Examines a state for the first time, unless the sample is full.
+    /// Examines the state with this ordinal for the first time.
     pub(crate) fn examine<K: Keep<M>, S: Subject<M>>(
         &self,
         examiner: &Examiner<'_, M, K, S>,
+        ordinal: u64,
         state: &M::State,
     ) {
-        if self.count.load(Relaxed) < MAX_KEPT {
-            self.count.fetch_add(1, Relaxed);
-            let examination = examiner.examine(state);
-            lock(&self.seen).push((state.clone(), examination));
-        }
+        let examination = examiner.examine(state);
+        lock(&self.seen).insert(ordinal, (state.clone(), examination));
+    }
+
+    /// Discards the states from this ordinal on.
+    pub(crate) fn truncate(&self, ordinal: u64) {
+        lock(&self.seen).split_off(&ordinal);
     }
 
     /// Records evidence of nondeterminism that another part of the search found.
@@ -254,7 +266,6 @@ where
         &self,
         examiner: &Examiner<'_, M, K, S>,
     ) -> (Vec<Impurity<M>>, u64) {
-        self.count.store(0, Relaxed);
         // Begin with what other parts of the search have noted, such as a run that did not replay.
         let difference = std::mem::take(&mut *lock(&self.difference)).into_iter();
         let mut impurities: Vec<Impurity<M>> =
@@ -262,7 +273,7 @@ where
 
         let sample = std::mem::take(&mut *lock(&self.seen));
         let sample_size = sample.len() as u64;
-        for (state, before) in sample {
+        for (state, before) in sample.into_values() {
             if impurities.len() >= MAX_LINES {
                 break;
             }

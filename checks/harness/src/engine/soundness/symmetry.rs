@@ -239,10 +239,7 @@ where
     fn compare_with_first(&self, hash: u128, state: &M::State) {
         let mut classes = lock(&self.classes);
         let Some((facts, first)) = classes.get(hash) else {
-            if classes.has_room() {
-                let facts = self.facts(state);
-                classes.put(hash, (facts, state.clone()));
-            }
+            classes.put(hash, (self.facts(state), state.clone()));
             return;
         };
         if first == state {
@@ -310,8 +307,9 @@ where
     /// Records an asymmetry for the report.
     fn note(&self, line: String) {
         let mut lines = lock(&self.asymmetries);
-        if lines.len() < MAX_LINES {
-            lines.insert(line);
+        lines.insert(line);
+        if lines.len() > MAX_LINES {
+            lines.pop_last();
         }
     }
 }

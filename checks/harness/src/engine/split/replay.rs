@@ -5,6 +5,7 @@
 //! * While an `Expansion` guard lives, the model may answer steps from its caches.
 
 use crate::engine::expand::representation::Keep;
+use crate::engine::hash_audit::sample::Rate;
 use crate::engine::search::Search;
 use crate::engine::soundness::determinism::Examiner;
 use crate::engine::store::unstored_states::Ancestors;
@@ -14,8 +15,9 @@ use crate::guard::quietly;
 use crate::steps;
 use stateright::Model;
 
-/// Expands the states at `paths` without counting them, so that this process's model sees their steps.
-pub(super) fn repeat<M, K, S>(search: &Search<'_, M, K, S>, paths: &[Vec<u32>])
+/// Expands the states at `paths` without counting them, so that this process's model sees their steps, and its
+/// sample those of their successors that `rate` selects.
+pub(super) fn repeat<M, K, S>(search: &Search<'_, M, K, S>, paths: &[Vec<u32>], rate: Rate)
 where
     M: Model<State: Clone, Action: Clone>,
     K: Keep<M, Kept = M::State>,
@@ -40,14 +42,15 @@ where
             (_, previous) = path.split_last()?;
             examiner.exercise(&state);
 
-            // The test of a symmetry looks one step further.
-            if keep.is_quotient() {
-                for action in steps::offers(model, &state) {
-                    if let Some(next) = model.next_state(&state, action)
-                        && model.within_boundary(&next)
-                    {
-                        examiner.exercise(&next);
-                    }
+            for action in steps::offers(model, &state) {
+                let Some(next) = steps::take(model, &state, action) else { continue };
+                let fingerprint = keep.fingerprint(model, &next);
+                if rate.selects(fingerprint) {
+                    keep.compare_sampled(model, fingerprint, &next);
+                }
+                // The test of a symmetry looks one step further.
+                if keep.is_quotient() {
+                    examiner.exercise(&next);
                 }
             }
             Some(())

@@ -10,7 +10,7 @@
 //! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * While an `Expansion` guard lives, the model may answer steps from its caches.
 //! * `merged` is the sum of all processes' summaries of the finished levels.
-//! * *Evidence* is a state whose steps changed the model's own records, so the coordinator must repeat them.
+//! * *Evidence* is a state whose steps changed the model's own records or the sample, so the coordinator must repeat them.
 //! * A level has *diverged* if its states could not be rebuilt as they were found.
 
 use super::replay::repeat;
@@ -19,7 +19,7 @@ use crate::distributed::{Next, SearchShare, decode, encode, take_evidence};
 use crate::engine::expand::representation::Keep;
 use crate::engine::expand::tally::{Position, Tally, Threshold};
 use crate::engine::expand::{Buffers, Notes, Rules, Visit};
-use crate::engine::hash_audit::sample;
+use crate::engine::hash_audit::sample::{self, Rate};
 use crate::engine::options::{Options, Stop};
 use crate::engine::search::conclude::{MAX_SEARCHES, search_once};
 use crate::engine::search::control::Control;
@@ -94,7 +94,7 @@ where
     pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options, process: usize) -> Self {
         let search = Search::new(model, keep, subject, options);
         let tally = Tally::new(search.claims.len(), &subject.kinds(model));
-        let mut notes = Notes::new(tally.clone());
+        let mut notes = Notes::new(process, tally.clone());
         // Successors are reported by fingerprint and rebuilt later, so they are not stored.
         notes.policy.discards = true;
         Share {
@@ -154,8 +154,7 @@ where
         while level.visited < level.queued {
             let index = level.visited;
             let number = self.merged.total.examined + u64::from(index);
-            // The determinism test samples the first states, and then one in 256.
-            let is_sampled = number < u64::from(determinism::EARLY) || number % 256 == 255;
+            let is_sampled = determinism::is_sampled(number);
             let visit = Visit {
                 // A state's index in this process's part of the level stands in for its rank and its id.
                 at: Position { rank: index, action: None, id: index },
@@ -178,7 +177,7 @@ where
                 keep.visit(&rules, &mut self.queue, &visit, &mut self.notes, &mut self.buffers)
             {
                 if is_sampled {
-                    purity.examine(&Examiner { model, keep, subject, claims }, &state);
+                    purity.examine(&Examiner { model, keep, subject, claims }, number, &state);
                 }
                 if level.retains {
                     self.parents.push_back(state);
@@ -409,7 +408,7 @@ where
             // The coordinator's model writes the remarks, so it must see the steps that changed a
             // worker's records.
             if self.process == 0 && process > 0 && !self.merged.is_partial {
-                repeat(&self.search, &summary.evidence);
+                repeat(&self.search, &summary.evidence, self.notes.rate);
             }
             self.merged.add(process, summary, &is_about_states);
         }
@@ -423,6 +422,7 @@ where
         // Resize the cache of recent states. One thread visits in order, so links need no comparing
         // (`false`).
         self.notes.recent.prepare(total.found, false);
+        self.notes.rate = Rate::after(total.found);
         self.control.level.store(levels.len() as u32, Relaxed);
         self.control.open.store(found, Relaxed);
 
