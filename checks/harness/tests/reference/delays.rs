@@ -10,6 +10,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use quorate::engine::{Limits, Options, Report, fingerprint, search, search_within_deviations};
 use quorate::prelude::{Claims, Model, World};
+use quorate::steps::offers;
 use quorate::world::{Event, LivenessTimers, Scope, WorldModel};
 use std::collections::HashSet;
 
@@ -40,6 +41,9 @@ enum Witness {
     Settles,
     Actions,
     NextState,
+    SettlesElsewhere,
+    ActionsElsewhere,
+    NextStateElsewhere,
 }
 
 const WITNESSES: &[Witness] = {
@@ -62,6 +66,9 @@ const WITNESSES: &[Witness] = {
         Settles,
         Actions,
         NextState,
+        SettlesElsewhere,
+        ActionsElsewhere,
+        NextStateElsewhere,
     ]
 };
 
@@ -93,6 +100,27 @@ fn has_notice(_: &Drawn, world: &State) -> bool {
     view(world).1.is_some()
 }
 
+fn settles(model: &Drawn, world: &State) -> bool {
+    model.settles(
+        world,
+        &LivenessTimers { rounds: 0, seldom: 1, links_stay_down: false, is_settled: has_notice },
+    )
+}
+
+fn has_actions(model: &Drawn, world: &State) -> bool {
+    !offers(model, world).is_empty()
+}
+
+fn keeps_first_step(model: &Drawn, world: &State) -> bool {
+    let first = offers(model, &model.init_states()[0]).pop();
+    is_usual(world, 2) || first.is_none_or(|event| model.next_state(world, event).is_some())
+}
+
+/// Another world with the same scope, which knows nothing of the search.
+fn second(model: &Drawn) -> Drawn {
+    model.scope().clone().world().forgetting()
+}
+
 fn claims(claims: &mut Claims<Drawn>, witness: Witness) {
     record_states(claims);
     claims.always("planted", "an arbitrary view is never reached", |_, world| is_usual(world, 12));
@@ -114,23 +142,14 @@ fn claims(claims: &mut Claims<Drawn>, witness: Witness) {
         Witness::BudgetClaim => {
             claims.always(id, "a loss remains", |_, world| is_usual(world, 3) || world.left().drops > 0)
         }
-        Witness::Settles => claims.always(id, "a notice comes once faults end", |model, world| {
-            model.settles(
-                world,
-                &LivenessTimers { rounds: 0, seldom: 1, links_stay_down: false, is_settled: has_notice },
-            )
-        }),
-        Witness::Actions => claims.always(id, "something can happen", |model, world| {
-            let mut events = Vec::new();
-            model.actions(world, &mut events);
-            !events.is_empty()
-        }),
-        Witness::NextState => claims.always(id, "the first step remains possible", |model, world| {
-            let mut events = Vec::new();
-            let initial = &model.init_states()[0];
-            model.actions(initial, &mut events);
-            is_usual(world, 2) || events.pop().is_none_or(|event| model.next_state(world, event).is_some())
-        }),
+        Witness::Settles => claims.always(id, "a notice comes once faults end", settles),
+        Witness::Actions => claims.always(id, "something can happen", has_actions),
+        Witness::NextState => claims.always(id, "the first step remains possible", keeps_first_step),
+        Witness::SettlesElsewhere => claims.always(id, "", |model, world| settles(&second(model), world)),
+        Witness::ActionsElsewhere => claims.always(id, "", |model, world| has_actions(&second(model), world)),
+        Witness::NextStateElsewhere => {
+            claims.always(id, "", |model, world| keeps_first_step(&second(model), world))
+        }
         _ => return,
     };
 }

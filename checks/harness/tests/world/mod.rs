@@ -15,6 +15,7 @@ mod links;
 mod lockstep;
 mod misuse;
 mod omitted;
+mod omitted_losses;
 mod out_of_scope;
 mod postponed;
 mod reduction;

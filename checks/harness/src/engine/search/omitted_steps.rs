@@ -10,8 +10,9 @@ use crate::engine::options::{Limits, Options};
 use crate::engine::report::{Ended, Report};
 use crate::engine::subject::Subject;
 use crate::guard::quietly;
+use crate::steps;
 use crate::verdict::{Run, Verdict};
-use quorate_spec::{Kind, Remarks, Shape};
+use quorate_spec::{Claim, Kind, Remarks, Shape};
 use stateright::Model;
 
 /// How a world begins the name of its reduction that omits steps.
@@ -133,16 +134,53 @@ fn pad_all<M: Model<State: Clone, Action: Clone>>(
         }
     }
 
-    if let Ended::Panicked { run, during, .. } = &mut report.ended {
+    if let Ended::Panicked { run, during, message } = &mut report.ended {
         let length = run.len();
         replay(run)?;
-        // A claim that panics may be about ends, and need all deliveries. The unreduced search settles that.
-        pad(run, Some(during.as_ref()?))?;
+        if during.is_some() {
+            pad(run, during.as_ref())?;
+        } else {
+            // A claim has panicked, or a handler while the reduction tried a delivery. A claim about ends needs all
+            // deliveries first.
+            let claims = subject.claims(model);
+            (*during, *message) = first_panic(model, subject, &claims, run.last()).or_else(|| {
+                pad(run, None)?;
+                first_panic(model, subject, &claims, run.last())
+            })?;
+        }
         if run.len() > length {
             padded.push((PANIC, Some(run.len())));
         }
     }
     Some(padded)
+}
+
+/// Examines `state` as an unreduced search does. Returns the action that panics, if it is one, and the message.
+fn first_panic<M: Model<Action: Clone>>(
+    model: &M,
+    subject: impl Subject<M>,
+    claims: &[Claim<M>],
+    state: &M::State,
+) -> Option<(Option<M::Action>, String)> {
+    let mut during = None;
+    let examined = quietly(|| {
+        for claim in claims {
+            claim.at_state(model, state);
+        }
+
+        for action in steps::offers(model, state) {
+            during = Some(action.clone());
+            model.next_state(state, action);
+        }
+        during = None;
+
+        if is_end(model, subject, state) {
+            for claim in claims {
+                claim.at_end(model, state);
+            }
+        }
+    });
+    Some((during, examined.err()?))
 }
 
 fn is_end<M: Model>(model: &M, subject: impl Subject<M>, state: &M::State) -> bool {

@@ -75,7 +75,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Like [`WorldModel::settles`], but returns the state in which the goal is reached; `None` if it is not
     /// reached.
     pub fn settled(&self, world: &World<M, G>, timers: &LivenessTimers<M, G>) -> Option<World<M, G>> {
-        self.note_looking_ahead();
+        self.note_looking_ahead(world);
         let rounds = timers.rounds.saturating_add(1);
         // The load spares all later calls a contended write.
         if self.settling_rounds.load(Relaxed) < rounds {

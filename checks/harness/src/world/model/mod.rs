@@ -290,7 +290,7 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
     }
 
     fn actions(&self, world: &Self::State, events: &mut Vec<Self::Action>) {
-        self.note_looking_ahead();
+        self.note_looking_ahead(world);
         let reduction = self.reduction();
 
         // A search whose reduction is refuted gets no more events, so that it ends and restarts. A claim still gets them.
@@ -310,7 +310,7 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
     }
 
     fn next_state(&self, world: &Self::State, event: Self::Action) -> Option<Self::State> {
-        self.note_looking_ahead();
+        self.note_looking_ahead(world);
         self.after(world, &event, self.reduction())
     }
 }

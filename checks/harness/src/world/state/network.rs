@@ -230,6 +230,15 @@ impl<M: Machine> Network<M> {
         }
     }
 
+    /// Records that a world computes steps from this network. That is a read, unless the search that reduces the network
+    /// is that world's own, and so has one of the flags `own`.
+    #[inline]
+    pub(crate) fn mark_continued(&self, own: [&Arc<AtomicBool>; 2]) {
+        if self.read.search.as_ref().is_some_and(|flag| !own.iter().any(|own| Arc::ptr_eq(own, flag))) {
+            self.mark_read();
+        }
+    }
+
     /// Makes this network and its successors set `was_read` when user code reads them.
     pub(crate) fn report_reads(&mut self, was_read: &Arc<AtomicBool>, covers_budgets: bool) {
         self.read.search = Some(Arc::clone(was_read));

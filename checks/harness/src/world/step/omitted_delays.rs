@@ -20,7 +20,7 @@
 //! | a claim is about ends or liveness | a run that keeps a message has not ended, and a lost one may be missed for ever | `Search::prepare` |
 //! | the depth or the deviations are limited | these limits count delays | the same |
 //! | user code reads the network or the budget for losses | it can see a delay | during the search |
-//! | a claim looks ahead, by `settles`, `actions` or `next_state` | a message in flight can rescue a stuck world | the same |
+//! | a claim looks ahead, by `settles`, `actions` or `next_state` of any scope | a message in flight can rescue a stuck world | the same |
 //!
 //! In the last two cases the search starts again. It also compares the claims before and after a sample of the delays,
 //! which finds a claim that sees the network in another way, such as by a hash of the world.
@@ -42,9 +42,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// Called where the steps from a world are computed.
+    /// Called where the steps from `world` are computed. It may belong to the search of another scope.
     #[inline]
-    pub(crate) fn note_looking_ahead(&self) {
+    pub(crate) fn note_looking_ahead(&self, world: &World<M, G>) {
+        world.network.mark_continued([&self.reducing.was_read, &self.merging.was_read]);
         if self.reducing.delays.are_omitted() && Judging::is_active() {
             self.reducing.delays.notice();
         }
