@@ -1,7 +1,7 @@
 //! The models on which proptest's cases run: one for all cases, or one that is built from each drawn value.
 
 use crate::refine::Performed;
-use crate::world::NEVER_SENT;
+use crate::world::{FILTERED, NEVER_SENT};
 use proptest::strategy::{Just, SBoxedStrategy, Strategy};
 use quorate_spec::Remarks;
 use std::any::Any;
@@ -60,7 +60,7 @@ pub(super) struct MergedRemarks {
 impl MergedRemarks {
     pub(super) fn add(&mut self, mut remarks: Remarks) {
         let is_lasting = |line: &String| {
-            ["not evaluated: ", "scope limit: ", "timers that are set"]
+            ["not evaluated: ", "scope limit: ", "timers that are set", FILTERED]
                 .iter()
                 .any(|start| line.starts_with(start))
         };

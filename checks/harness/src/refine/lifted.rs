@@ -145,7 +145,7 @@ fn exclusion<R: Mapping>(refinement: &Refinement<R>, id: &str) -> Option<&'stati
     is_restated.then_some("the code's claim with this id replaces it")
 }
 
-/// One line for each property and fairness condition that the refinement does not evaluate.
+/// One line for each property that the refinement does not evaluate, and one for the fairness conditions.
 pub(super) fn gaps<R: Mapping>(refinement: &Refinement<R>) -> Vec<String> {
     let mut lines = Vec::new();
     for claim in refinement.abstract_claims().iter().filter(|claim| is_about_progress(claim)) {
@@ -154,11 +154,12 @@ pub(super) fn gaps<R: Mapping>(refinement: &Refinement<R>) -> Vec<String> {
         }
     }
 
-    for fairness in refinement.mapping().specification().fairness() {
-        if fairness != Fairness::none() {
-            let why = "the code may stop short of these steps, unless a liveness claim needs them";
-            lines.push(format!("not evaluated: the specification's {fairness} ({why})"));
-        }
+    let mut conditions = refinement.mapping().specification().fairness();
+    conditions.retain(|fairness| *fairness != Fairness::none());
+    if !conditions.is_empty() {
+        let conditions = Vec::from_iter(conditions.iter().map(Fairness::to_string)).join(", ");
+        let why = "the code may stop short of these steps, unless a liveness claim needs them";
+        lines.push(format!("not evaluated: the specification's {conditions} ({why})"));
     }
 
     // A stateright property is not evaluated either if a claim of the same name replaces it.

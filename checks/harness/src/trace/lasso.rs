@@ -7,6 +7,7 @@ use crate::engine::{Steps, assumptions, loop_of};
 use crate::guard::quietly;
 use crate::steps;
 use crate::verdict::Run;
+use crate::world::NO_REQUEST;
 use quorate_spec::{Claim, Fairness, Spec};
 use serde_json::Value;
 use std::fmt::Debug;
@@ -34,9 +35,12 @@ impl<M: Spec<Action: Clone + Debug, State: Clone>> Recorder<'_, M> {
         let Some(harness) = &mut trace.harness else { return };
         let own = harness.properties.iter().find(|row| row.name == harness.check.property);
         let ends_badly = own.is_some_and(|row| row.kind == "at end" && row.values.ends_with('F'));
-        if ends_badly || trace.loop_start == Some(run.len()) {
-            let waits =
+        let stops = ends_badly || trace.loop_start == Some(run.len());
+        if stops || trace.loop_start.is_some() {
+            let mut waits =
                 self.guarded("explaining a deadlock", || self.model.waits(run.last()), |_| Vec::new());
+            // In a loop the nodes keep acting, and only the clients have stopped.
+            waits.retain(|wait| stops || wait.starts_with(NO_REQUEST));
             harness.extra.extend((!waits.is_empty()).then(|| (WAITS.to_owned(), waits.into())));
         }
         if let Some(start) = trace.loop_start {

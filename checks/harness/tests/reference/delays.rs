@@ -38,6 +38,8 @@ enum Witness {
     BudgetClaim,
     FullNetwork,
     Client,
+    FilterOnNodes,
+    FilterOnNetwork,
     Settles,
     Actions,
     NextState,
@@ -63,6 +65,8 @@ const WITNESSES: &[Witness] = {
         BudgetClaim,
         FullNetwork,
         Client,
+        FilterOnNodes,
+        FilterOnNetwork,
         Settles,
         Actions,
         NextState,
@@ -164,7 +168,12 @@ fn searched(case: &Case, witness: Witness, reduced: bool) -> (Report<Drawn>, Has
         }
         _ => scope,
     };
-    let model = scope.world().repeats(0).claim_with(move |all| claims(all, witness));
+    let model = match witness {
+        Witness::FilterOnNodes => scope.asking(|world, node, ()| is_usual(world, 2 + u128::from(node.0))),
+        Witness::FilterOnNetwork => scope.asking(|world, _, ()| world.network().is_empty()),
+        _ => scope.world(),
+    };
+    let model = model.repeats(0).claim_with(move |all| claims(all, witness));
 
     let depth = (witness == Witness::Depth).then_some(3);
     let limits = Limits { states: Some(MAX_STATES), depth, ..Limits::default() };

@@ -1,6 +1,7 @@
 //! The world keeps its contract. Crashes lose unsynced writes, and can occur between any two outputs.
 //! Networks lose, duplicate and reorder messages. Codecs and log recovery are checked too.
 
+mod asking;
 mod bounds;
 mod calls;
 mod clocks;

@@ -19,6 +19,9 @@ use quorate_spec::{Fairness, Kind, Spec, short};
 /// A world that is not idle after this many deliveries and syncs counts as busy forever.
 const MAX_DRAINING_STEPS: usize = 200;
 
+/// The start of the sentence that says why clients have stopped.
+pub(crate) const NO_REQUEST: &str = "no further request comes, because ";
+
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Drops the assumption that events of this kind happen in the end. For example, `"restart"` lets a crashed
     /// replica stay down, and `"heal"` lets a partition last.
@@ -225,6 +228,23 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         } else {
             format!("{name} waits for {}", waits.join(", and for "))
         }
+    }
+
+    /// Why the scope sends no request in `world`. Correct code may wait for one, such as the release of a lock.
+    pub(crate) fn describe_script(&self, world: &World<M, G>) -> Option<String> {
+        let scope = self.scope();
+        let total = scope.requests.len() + scope.clients.map_or(0, |(times, _)| usize::from(times));
+        if total > 0 && usize::from(world.left.next_request) >= total {
+            return Some(format!(
+                "{NO_REQUEST}the script has ended (if the goal needs one, such as a release, add it to `.requests` \
+                 and choose its node with `.asking`, or let the node act on a timer)"
+            ));
+        }
+
+        self.filter.as_ref()?;
+        let (_, requests) = self.asks(world);
+        let next = requests.first().filter(|_| self.allowed_requests(world).is_empty())?;
+        Some(format!("{NO_REQUEST}the filter `asking` lets no running node get {}", short(next)))
     }
 
     /// Why an armed timer does not end the wait, worded to follow "its timer, which".

@@ -182,6 +182,14 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         self
     }
 
+    /// See [`Scope::asking`].
+    pub fn asking(
+        self,
+        allows: impl Fn(&World<M, G>, NodeId, &M::Request) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        ExtendedWorld { plain: self.plain.asking(allows), ..self }
+    }
+
     /// See [`WorldModel::forgetting`].
     pub fn forgetting(self) -> Self {
         ExtendedWorld { plain: self.plain.forgetting(), ..self }

@@ -1,5 +1,6 @@
 //! The world as a model: which events are enabled, and what each does.
 
+pub(super) mod asking;
 pub(super) mod builder;
 pub(super) mod recorded_steps;
 pub(super) mod shorthand;
@@ -58,6 +59,8 @@ pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     pub(super) serial: u64,
     /// The requests that may be sent in the state that is being expanded.
     pub(super) offered: PerState,
+    /// Which node may get a request; `None` if any may.
+    pub(super) filter: Option<asking::Filter<M, G>>,
     pub(super) reducing: Reducing<M>,
     pub(super) merging: Merging,
     pub(super) first_start: FirstStart,
@@ -108,6 +111,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             interner: Interner::new(),
             serial: next_serial(),
             offered: PerState::default(),
+            filter: None,
             reducing: Reducing::default(),
             merging: Merging::default(),
             first_start: FirstStart::default(),
@@ -214,6 +218,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     pub(super) fn for_timed_runs(mut self) -> Self {
         self.scope.network = NetworkKind::Lossy { drops: 0, duplicates: 0 };
         self.scope.foretold = false;
+        self.filter = None;
         self.scope.outlasts.clear();
         if let Some(streams) = &mut self.scope.streams {
             streams.is_fifo = false;

@@ -7,7 +7,7 @@
 use super::diagram;
 use crate::world::scope::{CrashLoss, RestartPolicy};
 use crate::world::state::timer_pace::Pace;
-use crate::world::{Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel};
+use crate::world::{Checkable, Event, FILTERED, Ghost, NetworkKind, Persistence, WorldModel};
 use crate::{plural::plural, stated};
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Previews, Remarks, Spec, short};
 use std::sync::atomic::Ordering::Relaxed;
@@ -96,7 +96,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn bounds(&self) -> String {
-        format!("{}: {}", self.scope().name, self.scope())
+        let filter = if self.filter.is_some() { ", requests filtered by `asking`" } else { "" };
+        format!("{}: {}{filter}", self.scope().name, self.scope())
     }
 
     fn forget(&self) {
@@ -230,6 +231,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         for id in self.ids() {
             waits.push(self.describe_wait(world, id));
         }
+        waits.extend(self.describe_script(world));
         waits
     }
 
@@ -280,6 +282,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
         remarks.lines.extend(self.unsearched_starts().map(str::to_owned));
         remarks.lines.extend(self.settling_note());
+        if self.filter.is_some() {
+            remarks.lines.push(FILTERED.to_owned());
+        }
         if let Some((description, _)) = self.scope().bound
             && let Some(line) = self.excluded.line(description)
         {
@@ -310,11 +315,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             Some((description, _)) => format!(" within the bound `{description}`"),
             None => String::new(),
         };
+        let filter = if self.filter.is_some() { " under the filter `asking`" } else { "" };
         let others = match scope.requests.len() - index - 1 {
             0 => String::new(),
             others => format!(", nor the {} after it", plural(others, "request")),
         };
-        Some(format!("request {index} of the script, {request}, {NEVER_SENT}{within}{others}"))
+        Some(format!("request {index} of the script, {request}, {NEVER_SENT}{within}{filter}{others}"))
     }
 }
 

@@ -401,6 +401,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if self.scope().clients.is_some() && self.asks(next) != self.asks(restored) {
             return Some("the choice of client requests".to_owned());
         }
+        if self.filter.is_some() && self.allowed_requests(next) != self.allowed_requests(restored) {
+            return Some("the filter `asking`".to_owned());
+        }
 
         let differs = |claim: &&Claim<Self>| {
             claim.at_state(self, next) != claim.at_state(self, restored)

@@ -141,7 +141,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             || usize::from(world.left.next_request) < self.scope().requests.len();
         if has_requests && self.scope().role_of(id).is_asked {
             let (number, requests) = &*self.cached_requests(world);
-            for request in requests {
+            for request in requests.iter().filter(|request| self.may_get(world, id, request)) {
                 events.push(Event::Request { node: id, id: *number, request: request.clone() });
             }
         }

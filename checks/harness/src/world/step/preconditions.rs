@@ -167,7 +167,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 let runs = is_up || matches!(**event, Event::Restart { .. });
                 scope.may_crash(id) && runs && self.possible(world, event)
             }
-            Event::Request { .. } => scope.role_of(id).is_asked && is_up,
+            Event::Request { request, .. } => self.may_get(world, id, request),
             // On a lossy network a message to a replica that is down is lost; a monotone one keeps it.
             Event::Deliver(envelope) | Event::Duplicate(envelope) => {
                 (is_up || lossy) && !world.is_cut(envelope.from, envelope.to)

@@ -1,10 +1,11 @@
 //! The bounds of a scope that a timed run ignores.
 
-use crate::world::{NetworkKind, Scope};
-use quorate_machine::{Machine, NodeId};
+use crate::world::{Checkable, Ghost, NetworkKind, WorldModel};
+use quorate_machine::NodeId;
 
 /// Their names, worded to follow "the scope's".
-pub(super) fn bounds<M: Machine, G>(scope: &Scope<M, G>) -> Vec<&'static str> {
+pub(super) fn bounds<M: Checkable, G: Ghost<M>>(world: &WorldModel<M, G>) -> Vec<&'static str> {
+    let scope = world.scope();
     let (has_losses, has_duplicates) = match scope.network {
         NetworkKind::Monotone => (scope.replicas > 1, scope.replicas > 1),
         NetworkKind::Lossy { drops, duplicates } => (drops > 0, duplicates > 0),
@@ -14,6 +15,7 @@ pub(super) fn bounds<M: Machine, G>(scope: &Scope<M, G>) -> Vec<&'static str> {
     let bounds = [
         (!scope.requests.is_empty(), "requests"),
         (scope.clients.is_some(), "clients"),
+        (world.filter.is_some(), "filter `asking`"),
         (!scope.timers.is_empty() || !scope.role_timers.is_empty() || scope.omits_timers, "timer budgets"),
         (!scope.outlasts.is_empty(), "timer order"),
         (scope.crashes > 0, "crashes"),

@@ -91,7 +91,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
             is_fifo: world.scope().is_fifo(),
         };
         Timed {
-            ignored: ignored::bounds(world.scope()),
+            ignored: ignored::bounds(&world),
             model: world.for_timed_runs(),
             world: |world| world,
             gaps: |_| Vec::new(),
