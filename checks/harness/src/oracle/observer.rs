@@ -3,12 +3,12 @@
 use super::mapped::Mapped;
 use super::witness::Witness;
 use crate::guard::quietly;
-use crate::refine::describes::Sight;
+use crate::refine::describes::{Sight, first_start};
 use crate::refine::{Describes, Unanswered};
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId, Output};
 use std::any::type_name;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Why a run may lack the request of a reply.
 const UNREPORTED: &str = "report it with `input` before its only reply";
@@ -18,6 +18,8 @@ const UNREPORTED: &str = "report it with `input` before its only reply";
 pub(super) struct Observer {
     /// By the name of the machine, since one model may describe several.
     sights: BTreeMap<&'static str, Sight>,
+    /// The nodes of which something was reported, so that a start is a restart.
+    started: BTreeSet<(&'static str, NodeId)>,
     unanswered: Unanswered,
     pub(super) reported: Reported,
 }
@@ -70,6 +72,7 @@ impl Observer {
         seen: &Observation<M>,
     ) -> Option<Witness<S>> {
         let sight = self.sight(model);
+        self.started.insert((type_name::<M>(), at));
         self.reported.has_write |= matches!(seen, Observation::Durable(_));
 
         let mut request = None;
@@ -93,7 +96,14 @@ impl Observer {
         at: NodeId,
         input: &Input<M>,
     ) -> Option<Witness<S>> {
+        let is_new = self.started.insert((type_name::<M>(), at));
         let mapped = match input {
+            Input::Start if is_new => {
+                let start = Mapped::of(at, (), |at, (), walk| first_start::<M, S>(at, walk));
+                return self
+                    .observation(model, at, &Observation::<M>::Restarted)
+                    .map(|_| Witness::mapped(start));
+            }
             Input::Start => return self.observation(model, at, &Observation::<M>::Restarted),
             Input::Request { id, request } => {
                 let seen = Observation::<M>::Requested { id: *id, request: request.clone() };

@@ -1,6 +1,6 @@
 //! Checks a world by a [`Describes`] mapping. The model itself is the ghost, so the user only names actions.
 
-use super::describes::{Sight, observe, starts_of};
+use super::describes::{Sight, first_start, observe, starts_of};
 use super::{Describes, OnWorld, Refinement, Refines, Shadow, Waiver, Walk};
 use crate::guard::quietly;
 use crate::world::{Checkable, Observation, Scope, World, WorldModel};
@@ -34,20 +34,11 @@ impl<M: Checkable, S: Describes<M>> ByAction<M, S> {
         ByAction { model: Arc::new(model), machine: PhantomData }
     }
 
-    /// The actions that `map_input` names for a start of node `at` in `state`.
-    fn start<'a>(&'a self, at: NodeId, state: &'a S::State) -> Walk<'a, S> {
-        let mut walk = Walk::new(&*self.model, &[], Cow::Borrowed(state));
-        self.model.map_input(at, &Input::Start, &mut walk);
-        walk
-    }
-
     /// Whether the model refuses the first start of node `at`, or changes its state for it.
     fn notices_start(&self, at: NodeId, initial: &S::State) -> bool {
         let mut walk = Walk::new(&*self.model, &[], Cow::Borrowed(initial));
-        observe::<M, S>(at, &Observation::Restarted, None, &mut walk);
-
-        let has_changed = walk.refused().is_none() && walk.state() != initial;
-        has_changed || self.start(at, initial).refused().is_some()
+        first_start::<M, S>(at, &mut walk);
+        walk.refused().is_some() || walk.state() != initial
     }
 }
 
@@ -94,10 +85,9 @@ impl<M: Checkable, S: Describes<M>> Refines for ByAction<M, S> {
         self.model.map_input(at, input, walk);
     }
 
-    /// A mapping may take every [`Observation::Restarted`] for a restart, but `map_input` sees starts as such.
     fn witness_first_start(&self, at: NodeId, shadow: &Shadow<S>, walk: &mut Walk<'_, S>) {
-        if self.start(at, shadow.state()).refused().is_some() {
-            self.model.map_input(at, &Input::Start, walk);
+        if self.notices_start(at, shadow.state()) {
+            first_start::<M, S>(at, walk);
         }
     }
 

@@ -1,5 +1,6 @@
 //! [`Describes`], the short form of a mapping, and the order in which its methods see a step.
 
+use super::walk::Method;
 use super::{Waiver, Walk};
 use crate::guard::quietly;
 use crate::world::Observation;
@@ -71,7 +72,7 @@ pub trait Describes<M: Machine>: Specification<State: Serialize> {
     /// Replaces [`Describes::action`] by a general form: it may read [`Walk::state`], and [`Walk::take`] any number of
     /// actions.
     fn map_observation(&self, at: NodeId, seen: &Observation<M>, walk: &mut Walk<'_, Self>) {
-        walk.met_default = true;
+        walk.met_default = Some(Method::Observation.of::<M>());
         if let Some(action) = self.action(at, seen) {
             walk.take_unlocated(action);
         }
@@ -83,14 +84,14 @@ pub trait Describes<M: Machine>: Specification<State: Serialize> {
     /// default network repeats messages without end; use `.lossy` or `.fifo` if the model receives each only once. A
     /// node's messages to itself are not seen. Each start is an input, the first one too.
     fn map_input(&self, _at: NodeId, _input: &Input<M>, walk: &mut Walk<'_, Self>) {
-        walk.met_default = true;
+        walk.met_default = Some(Method::Input.of::<M>());
     }
 
     /// Takes the actions that a reply of node `at` stands for, given its request.
     ///
     /// The unanswered requests become part of each state. A reply to any other request fails the check.
     fn map_reply(&self, _at: NodeId, _exchange: &Exchange<'_, M>, walk: &mut Walk<'_, Self>) {
-        walk.met_default = true;
+        walk.met_default = Some(Method::Reply.of::<M>());
     }
 
     /// The action that a tick stands for, after which the clock of node `at` reads `now`. By default a tick has no action.
@@ -158,17 +159,19 @@ impl Sight {
     /// forgotten, and the method would then be ignored in silence.
     pub(crate) fn of<M: Machine, S: Describes<M>>(model: &S) -> Sight {
         let initial = starts_of::<M, S>(model);
-        let overrides = |call: &dyn Fn(&mut Walk<'_, S>)| {
+        let overrides = |method: Method, call: &dyn Fn(&mut Walk<'_, S>)| {
             let Some(state) = initial.first() else { return false };
             let mut walk = Walk::new(model, &[], Cow::Borrowed(state));
-            quietly(|| call(&mut walk)).is_err() || !walk.met_default
+            quietly(|| call(&mut walk)).is_err() || walk.met_default != Some(method.of::<M>())
         };
 
         let at = NodeId(0);
         Sight {
-            inputs: overrides(&|walk| model.map_input(at, &Input::Start, walk)),
-            requests: overrides(&|walk| model.map_reply(at, &Exchange { parts: None }, walk)),
-            state: overrides(&|walk| model.map_observation(at, &Observation::Restarted, walk)),
+            inputs: overrides(Method::Input, &|walk| model.map_input(at, &Input::Start, walk)),
+            requests: overrides(Method::Reply, &|walk| model.map_reply(at, &Exchange { parts: None }, walk)),
+            state: overrides(Method::Observation, &|walk| {
+                model.map_observation(at, &Observation::Restarted, walk)
+            }),
         }
     }
 
@@ -209,4 +212,19 @@ pub(crate) fn observe<M: Machine, S: Describes<M>>(
         _ => {}
     }
     model.map_observation(at, seen, walk);
+}
+
+/// Takes the actions of the first start of node `at`. A mapping may take every [`Observation::Restarted`] for a restart,
+/// so its actions count only if the model allows them. Those of `map_input` always count.
+pub(crate) fn first_start<M: Machine, S: Describes<M>>(at: NodeId, walk: &mut Walk<'_, S>) {
+    let mut trial = Walk::new(walk.model(), &[], Cow::Borrowed(walk.state()));
+    observe::<M, S>(at, &Observation::Restarted, None, &mut trial);
+    let is_refused = trial.refused().is_some();
+    drop(trial);
+
+    if is_refused {
+        walk.model().map_input(at, &Input::Start, walk);
+    } else {
+        observe::<M, S>(at, &Observation::Restarted, None, walk);
+    }
 }

@@ -83,9 +83,14 @@ pub trait Refines: Sync {
     ) {
     }
 
-    /// Replaces [`Refines::witness`] for a first start that leaves the history unchanged.
+    /// Replaces [`Refines::witness`] for a first start, which is no restart unless the history records it as one.
     #[doc(hidden)]
-    fn witness_first_start(&self, _at: NodeId, _ghost: &Self::Ghost, _walk: &mut Walk<'_, Self::Abstract>) {}
+    fn witness_first_start(&self, at: NodeId, ghost: &Self::Ghost, walk: &mut Walk<'_, Self::Abstract>) {
+        let seen = Observation::<Self::Machine>::Restarted;
+        if !ignores(ghost, at, &seen) {
+            self.witness(at, &seen, ghost, walk);
+        }
+    }
 
     /// Whether [`Refines::witness`] names no action for `seen`, whatever the history. If a step ends with such observations,
     /// the history need not be updated for them.
@@ -201,8 +206,7 @@ impl<R: Refines> Mapping for OnWorld<R> {
                 }
 
                 let current = ghost.as_ref().unwrap_or(before.ghost());
-                // A first start is no restart, unless the history records it as one.
-                if index == 0 && before.is_starting() && ignores(current, node, seen) {
+                if index == 0 && before.is_starting() && matches!(seen, Observation::Restarted) {
                     self.0.witness_first_start(node, current, walk);
                 } else {
                     self.0.witness(node, seen, current, walk);

@@ -1,6 +1,6 @@
 //! [`Shadow`]: the ghost that holds the state of a model.
 
-use super::describes::{Sight, observe};
+use super::describes::{Sight, first_start, observe};
 use super::{Describes, Specification, Unanswered, Walk};
 use crate::world::{Ghost, Observation};
 use quorate_machine::{Input, Machine, NodeId};
@@ -65,7 +65,11 @@ impl<S: Specification> Shadow<S> {
 
 impl<M: Machine, S: Describes<M>> Ghost<M> for Shadow<S> {
     fn observe(&mut self, at: NodeId, seen: &Observation<M>) {
-        self.advance(|shadow, walk| observe(at, seen, shadow.request_of(seen), walk));
+        match seen {
+            // A later start differs from the first only if the model refuses it, which the refinement reports.
+            Observation::Restarted => self.advance(|_, walk| first_start::<M, S>(at, walk)),
+            _ => self.advance(|shadow, walk| observe(at, seen, shadow.request_of(seen), walk)),
+        }
         if let Some(unanswered) = &mut *self.unanswered {
             unanswered.note(seen);
         }

@@ -20,6 +20,22 @@ fn name<T>() -> &'static str {
     name.split_once('<').map_or(name, |(name, _)| name)
 }
 
+/// A method of [`Describes`](super::Describes) whose default marks the walk.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Method {
+    Observation,
+    Input,
+    Reply,
+}
+
+impl Method {
+    /// The mark of this method's default for the machine `M`. A mapping may forward to the default of another method or
+    /// another machine, but it cannot call the one that it overrides.
+    pub(super) fn of<M>(self) -> (Method, &'static str) {
+        (self, std::any::type_name::<M>())
+    }
+}
+
 /// Tracks the specification's state while a mapping takes the actions that correspond to one concrete step.
 pub struct Walk<'m, S: Spec<State: Clone>> {
     model: &'m S,
@@ -30,8 +46,8 @@ pub struct Walk<'m, S: Spec<State: Clone>> {
     refused: Option<(S::Action, String)>,
     /// Where the mapping took the refused action, or else the last one.
     pub(super) place: Option<&'static Location<'static>>,
-    /// Whether a method of [`Describes`](super::Describes) that the mapping does not override has had this walk.
-    pub(super) met_default: bool,
+    /// The last method of [`Describes`](super::Describes) that the mapping does not override and that has had this walk.
+    pub(super) met_default: Option<(Method, &'static str)>,
 }
 
 impl<'m, S: Spec> Walk<'m, S>
@@ -41,7 +57,7 @@ where
 {
     /// A walk that starts in `state`. The step claims among `claims` are checked along the way.
     pub fn new(model: &'m S, claims: &'m [Claim<S>], state: Cow<'m, S::State>) -> Self {
-        Walk { model, claims, state, taken: Vec::new(), refused: None, place: None, met_default: false }
+        Walk { model, claims, state, taken: Vec::new(), refused: None, place: None, met_default: None }
     }
 
     /// The specification.
