@@ -6,6 +6,7 @@ mod cycles;
 mod documents;
 mod imports;
 mod packages;
+mod selections;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -44,6 +45,7 @@ const RULES: &[Rule] = &[
     documents::dependency_table,
     documents::machine_paths,
     documents::harness_examples,
+    selections::not_empty,
 ];
 
 /// Fails with one line for each violation. Otherwise returns the advice.

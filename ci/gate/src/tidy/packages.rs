@@ -18,7 +18,10 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/core", "impl/flat impl/machine"),
     ("impl/internal/net", "impl/core"),
     ("impl/tower", "impl/core impl/flat impl/machine impl/internal/net"),
-    ("impl/runtime", "impl/core impl/flat impl/internal/ impl/machine impl/wire"),
+    (
+        "impl/runtime",
+        "impl/core impl/flat impl/internal/auth impl/internal/log impl/internal/net impl/machine impl/wire",
+    ),
     ("impl/internal/allocator", ""),
     ("impl/internal/skip", ""),
     ("impl/internal/memory", ""),
@@ -177,7 +180,7 @@ pub(super) fn nesting(workspace: &Workspace, findings: &mut Findings) -> Result<
     for manifest in
         workspace.files.keys().filter(|path| path.ends_with("/Cargo.toml") && path.contains("/src/"))
     {
-        findings.add(manifest, 1, "this package is inside the src/ of another");
+        findings.add(manifest, 1, "this package is inside the `src/` of another");
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! Plants a violation of each rule in a small workspace, beside code that the rule must allow.
 
-use super::{RULES, Rule, code, documents, findings, imports, packages, units};
+use super::{RULES, Rule, code, documents, findings, imports, packages, selections, units};
 use crate::fixture::{Fixture, repository};
 use std::process::Command;
 
@@ -462,4 +462,17 @@ fn clippy_enforces_the_rules_that_tidy_does_not_check() {
             assert_eq!(is_reported, index >= first_banned, "{message} in {directory}:\n{output}");
         }
     }
+}
+
+#[test]
+fn a_rule_that_selects_no_file_is_reported() {
+    let rule = r#"const KEPT: [&str; 4] = ["ci/gate ci/gate/src/", "ci/gate/src/lib.rs", "quorate_gate", "/tests/"];
+        const MOVED: &str = "ci/gate ci/ga";
+        fn selects(name: &str) -> bool { matches!(name, "quorate_renamed") }"#;
+    let fixture = package("ci/gate", "quorate-gate", &[("src/tidy/rule.rs", rule), ("src/other.rs", rule)]);
+    let expected = [
+        "ci/gate/src/tidy/rule.rs:2: this rule names ci/ga,",
+        "ci/gate/src/tidy/rule.rs:3: this rule names quorate_renamed,",
+    ];
+    expect(&fixture, selections::not_empty, &expected);
 }
