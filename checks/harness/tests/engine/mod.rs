@@ -5,6 +5,7 @@ mod deviations;
 mod ends;
 mod hashes;
 mod impure;
+mod late;
 mod limits;
 mod quotients;
 mod rebuilt;

@@ -161,7 +161,8 @@ fn accepts_starts(model: Room, nodes: &[u16]) -> bool {
         }
         run.finish();
     });
-    started.is_ok()
+    // The oracle also fails if it has skipped every start.
+    started.err().is_none_or(|panic| panic.downcast_ref::<String>().unwrap().contains("nothing was checked"))
 }
 
 #[test]

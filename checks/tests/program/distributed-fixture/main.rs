@@ -2,6 +2,7 @@
 
 mod grid;
 mod lottery;
+mod mirror;
 
 use grid::{Counters, Grid, Quirk};
 use lottery::{Message, Prize};
@@ -87,6 +88,7 @@ fn faults(registry: &mut Registry) {
         .add(search("flaws", "complains", 4, Quirk::Complains))
         .add(runs("flaws", "complains", 1, Quirk::Complains))
         .add(search("flaws", "wavers", 4, Quirk::Wavers))
+        .add(Search::new("hashes", "mirror", mirror::Mirror, Form::debug()))
         .add(search("limits", "states", 20, Quirk::None).limits(Limits { states: Some(20_000), ..none }))
         .add(search("limits", "interrupted", 20, Quirk::Signals("INT", false)))
         .add(search("killed", "during", 4, killed))

@@ -92,6 +92,12 @@ fn a_flaw_that_only_a_worker_sees_fails_the_check() {
 }
 
 #[test]
+fn a_hash_that_merges_the_states_of_two_processes_fails_the_check() {
+    check("hashes").assert(1, "omits part of the state");
+    check("hashes --processes 3").assert(1, "omits part of the state");
+}
+
+#[test]
 fn limits_and_ctrl_c_cut_the_search() {
     check("limits --scope states --processes 2").assert(3, "20000 states");
     check("limits --scope interrupted --processes 2").assert(3, "interrupted");

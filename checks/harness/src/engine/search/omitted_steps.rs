@@ -162,25 +162,25 @@ fn first_panic<M: Model<Action: Clone>>(
     claims: &[Claim<M>],
     state: &M::State,
 ) -> Option<(Option<M::Action>, String)> {
-    let mut during = None;
     let examined = quietly(|| {
         for claim in claims {
             claim.at_state(model, state);
         }
 
         for action in steps::offers(model, state) {
-            during = Some(action.clone());
-            model.next_state(state, action);
+            if let Err(message) = quietly(|| model.next_state(state, action.clone())) {
+                return Some((Some(action), message));
+            }
         }
-        during = None;
 
         if is_end(model, subject, state) {
             for claim in claims {
                 claim.at_end(model, state);
             }
         }
+        None
     });
-    Some((during, examined.err()?))
+    examined.unwrap_or_else(|message| Some((None, message)))
 }
 
 fn is_end<M: Model>(model: &M, subject: impl Subject<M>, state: &M::State) -> bool {
