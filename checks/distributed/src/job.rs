@@ -95,6 +95,8 @@ impl Peers for Job {
     fn sample(&self, seeds: Range<u64>, share: &mut dyn RunShare) -> Ending {
         self.together(&mut |mesh| {
             let (index, processes) = (self.index as u64, mesh.links.processes() as u64);
+            // A worker on another host does not have the coordinator's `QUORATE_SEED`.
+            let seeds = mesh.gather(&seeds)?.swap_remove(0);
             let (mut next, mut most, mut assigned) = (seeds.start, SEEDS.0, 0);
             while next < seeds.end {
                 let each = (seeds.end - next).div_ceil(processes).min(most);

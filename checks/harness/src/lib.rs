@@ -109,6 +109,7 @@ pub mod refine;
 pub mod registry;
 mod renamed;
 pub mod replicated;
+mod seed;
 pub mod simulate;
 mod sorting;
 mod source;

@@ -57,6 +57,7 @@ use crate::guard::hush;
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult, TEST};
+use crate::seed::Pinned;
 use crate::stated::titled;
 use crate::trace::{CheckInfo, Form, Trace};
 use crate::validate::{Validation, Validator};
@@ -183,7 +184,10 @@ pub fn check(check: impl Into<Check>) -> Outcome {
 
     let own = check.identity();
     let stem = file_name(&[&own.protocol, &own.model, &own.kind, &own.scope]);
-    let seeds = rerun.as_ref().and_then(rerun::Rerun::seeds);
+    let seed = rerun.as_ref().and_then(rerun::Rerun::seed);
+    let _pinned = seed.map(|seed| Pinned::to(Some(seed)));
+    // Only this seed draws the model again, even if the check expects a violation.
+    let seeds = seed.filter(|_| check.draws_models()).map(|seed| seed..seed.saturating_add(1));
     let context = Context { progress: stderr().is_terminal(), seeds, ..context() };
     let file = test_name().map_or_else(|| stem.clone(), |test| file_name(&[&test, &stem]));
     let has_runs = check.live().is_some() || check.is_sampled();

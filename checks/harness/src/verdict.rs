@@ -100,6 +100,9 @@ where
 /// message may follow.
 pub(crate) const PANIC: &str = "a panic";
 
+/// The `limit` of a check that a signal or `--time` has stopped. No tier accepts such a cut.
+pub(crate) const INTERRUPTED: &str = "interrupted";
+
 /// The result of one search for one claim.
 #[must_use]
 pub enum Verdict<M: Model> {

@@ -4,6 +4,7 @@ mod adapter;
 mod claims;
 mod commands;
 mod engine;
+mod environment;
 mod explorer;
 mod foreign;
 mod inputs;

@@ -6,6 +6,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use quorate_spec::Tier;
 use std::ops::Range;
 use std::path::PathBuf;
+use std::time::Duration;
 
 /// The text below the list of commands in `--help`: examples and exit codes.
 pub(super) fn after_help(program: &str) -> String {
@@ -21,7 +22,7 @@ Exit codes:
   0  every result is as expected
   1  a result is not as expected, or a trace does not replay
   2  invalid usage, an unknown name, or a file that cannot be read or written
-  3  undecided: the run was interrupted, a limit cut a search short, or --seeds gave too few seeds"
+  3  undecided: the run was interrupted or out of time, a limit cut a search short, or --seeds gave too few seeds"
     )
 }
 
@@ -110,6 +111,9 @@ pub(super) struct CheckArgs {
     /// Memory limit for the process, in GB or with a unit such as 512MiB; a check that would exceed it is cut short
     #[arg(long, value_name = "SIZE", default_value_t = 8.0, value_parser = gigabytes)]
     pub(super) memory: f64,
+    /// Stop after this time, in seconds or with a unit such as 10m or 2h, and print the summary so far
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    pub(super) time: Option<Duration>,
     /// Total number of worker threads [default: all cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub(super) threads: Option<u16>,
@@ -137,6 +141,18 @@ impl CheckArgs {
             Tier::Full => !self.quick,
             _ => self.deep || (self.scope.is_some() && !self.quick),
         }
+    }
+}
+
+/// Parses seconds, or a number with the unit `s`, `m` or `h`.
+fn duration(text: &str) -> Result<Duration, String> {
+    let units = [("s", 1.0), ("m", 60.0), ("h", 3_600.0)];
+    let with_unit = units.into_iter().find_map(|(unit, seconds)| Some((text.strip_suffix(unit)?, seconds)));
+    let (number, seconds) = with_unit.unwrap_or((text, 1.0));
+
+    match number.parse().map(|number: f64| Duration::try_from_secs_f64(number * seconds)) {
+        Ok(Ok(time)) if !time.is_zero() => Ok(time),
+        _ => Err("expected a time above 0, such as 600, 90s, 10m or 1.5h".to_owned()),
     }
 }
 
@@ -259,7 +275,18 @@ fn gigabytes(text: &str) -> Result<f64, String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{gigabytes, seeds};
+    use super::{duration, gigabytes, seeds};
+
+    #[test]
+    fn a_time_is_positive_and_may_have_a_unit() {
+        assert_eq!(
+            ["600", "90s", "10m", "1.5h"].map(|text| duration(text).unwrap().as_secs()),
+            [600, 90, 600, 5_400]
+        );
+        for text in ["", "0", "-1", "m", "10ms", "nan", "inf", "1e30h"] {
+            assert!(duration(text).is_err(), "{text}");
+        }
+    }
 
     #[test]
     fn memory_is_in_gigabytes_unless_it_has_a_unit() {

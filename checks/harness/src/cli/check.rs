@@ -6,9 +6,10 @@ use super::names::suggestions;
 use super::out::Out;
 use super::paint::Paint;
 use super::property::nearest;
+use super::stop::Stopper;
 use super::text::{MANY, Totals, Widths, below, heading, line, name};
 use super::{Failure, fail, schedule};
-use crate::engine::{Limits, on_ctrl_c};
+use crate::engine::Limits;
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Context, Identity, Judgement, Outcome, Registry};
 use crate::sorting::{SharedSort, inserted};
@@ -26,6 +27,7 @@ pub(super) fn check(
     out: &mut Out<'_>,
     paint: Paint,
 ) -> Result<u8, Failure> {
+    crate::seed::from_environment().map_err(fail)?;
     let (selected, left_out) = select(registry, args)?;
     let bounded = args.deviations.map(|max| with_deviations(&selected, max)).transpose()?;
     let selected = bounded.as_ref().map_or(selected, |checks| checks.iter().collect());
@@ -36,7 +38,8 @@ pub(super) fn check(
     std::fs::create_dir_all(&args.traces).map_err(|error| {
         fail(format!("cannot create the traces folder {}: {error}", args.traces.display()))
     })?;
-    let context = context(registry, args);
+    let stopper = Stopper::new(args.time, super::distributed::cluster().is_some());
+    let context = context(registry, args, &stopper);
     if to_stdout {
         // The JSON goes to standard output, so the text goes to standard error.
         let mut stderr = std::io::stderr();
@@ -228,7 +231,7 @@ fn in_scope<'a>(
         checks.retain(|check| check.is_sampled());
         if checks.is_empty() {
             return Err(fail(
-                "--seeds needs a randomized check, and none is selected; lockstep tests use fixed seeds"
+                "--seeds needs a randomized check, and none is selected; lockstep tests use fixed seeds, or QUORATE_SEED"
                     .to_owned(),
             ));
         }
@@ -254,7 +257,7 @@ fn json_sink(args: &CheckArgs) -> Result<Option<Box<dyn Write>>, Failure> {
     Ok(Some(Box::new(file)))
 }
 
-fn context(registry: &Registry, args: &CheckArgs) -> Context {
+fn context(registry: &Registry, args: &CheckArgs, stopper: &Stopper) -> Context {
     let plain = Context::default();
     Context {
         threads: args.threads.map_or(plain.threads, usize::from),
@@ -264,7 +267,7 @@ fn context(registry: &Registry, args: &CheckArgs) -> Context {
         property: args.property.clone(),
         program: registry.program().to_owned(),
         seeds: args.seeds.clone(),
-        interrupt: Some(on_ctrl_c()),
+        interrupt: Some(stopper.flag.clone()),
         limits: Limits { process: Some(cut_at(args.memory)), ..plain.limits },
         crew: None,
     }

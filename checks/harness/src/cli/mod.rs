@@ -37,6 +37,7 @@ mod paint;
 mod property;
 mod rerun;
 mod schedule;
+mod stop;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -66,7 +67,7 @@ fn fail(message: String) -> Failure {
     Failure(message)
 }
 
-/// Runs the command line with the arguments of this process.
+/// Runs the command line with the arguments of this process. For `check`, it handles SIGTERM as it does Ctrl-C.
 pub fn main(registry: Registry) -> ExitCode {
     main_or(registry, &[])
 }
@@ -90,6 +91,9 @@ pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
             }
         }
     }));
+    if arguments.get(1).is_some_and(|command| command == "check") {
+        stop::handle_sigterm();
+    }
     ExitCode::from(painted(&registry, arguments, &mut std::io::stdout(), Paint::for_stdout()))
 }
 

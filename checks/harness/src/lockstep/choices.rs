@@ -11,7 +11,7 @@ use crate::plural::plural;
 use crate::stated;
 use crate::steps::{self, Same};
 use crate::trace::{NO_PANIC, steps_of_run};
-use crate::verdict::Run;
+use crate::verdict::{INTERRUPTED, Run};
 use proptest::strategy::{SBoxedStrategy, Strategy};
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
 use quorate_spec::{Claim, Remarks, Spec};
@@ -85,6 +85,7 @@ where
         exercised: None,
         is_same: steps::incomparable,
         on_failure: &|_| (),
+        is_interrupted: &|| false,
     };
     let passed =
         trial.run(demanded, &|_| false).map_err(|failure| failure.text.clone() + &failure.steps(model))?;
@@ -146,6 +147,8 @@ pub(crate) struct Trial<'a, M: Spec> {
     pub(crate) is_same: Same<M::State>,
     /// Gets the reason of the first failure, before that is shrunk.
     pub(crate) on_failure: &'a dyn Fn(&str),
+    /// Once it holds, the remaining cases are skipped, and only a violation means anything.
+    pub(crate) is_interrupted: &'a dyn Fn() -> bool,
 }
 
 /// What is known of one claim over all cases.
@@ -253,12 +256,18 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             let (run, walked) = self.case(value, list, totals);
             (run.map_or(0, |run| run.len()), failure(walked, self.model.runs_code()))
         };
-        let (found, (value, list)) =
-            match try_lists(self.choices, values, shortest, &mut walk, self.on_failure) {
-                Ok(()) => return Ok(()),
-                Err(TestError::Abort(reason)) => return Err(format!("seed {seed}: {reason}").into()),
-                Err(TestError::Fail(found, case)) => (found, case),
-            };
+        let (found, (value, list)) = match try_lists(
+            self.choices,
+            values,
+            shortest,
+            &mut walk,
+            self.on_failure,
+            self.is_interrupted,
+        ) {
+            Ok(()) => return Ok(()),
+            Err(TestError::Abort(reason)) => return Err(format!("seed {seed}: {reason}").into()),
+            Err(TestError::Fail(found, case)) => (found, case),
+        };
 
         let (run, walked) = self.case(&value, &list, totals);
         let drawn = self.family.map(|_| value);
@@ -354,6 +363,7 @@ fn try_lists(
     shortest: usize,
     walk: RunCase<'_>,
     on_failure: &dyn Fn(&str),
+    is_interrupted: &dyn Fn() -> bool,
 ) -> Result<(), TestError<(Value, Vec<u16>)>> {
     let walk = RefCell::new(walk);
     // `None` until a case has failed.
@@ -361,8 +371,12 @@ fn try_lists(
     let lists = proptest::collection::vec(0..=u16::MAX, shortest..=choices.longest);
 
     runner(choices).run(&(values, lists), |(value, list)| {
+        // proptest aborts after a thousand rejections, however many cases are left.
+        if is_interrupted() && steps_left.get().is_none() {
+            return Err(TestCaseError::reject(INTERRUPTED));
+        }
         // proptest keeps the last case that has failed.
-        if steps_left.get() == Some(0) {
+        if steps_left.get() == Some(0) || is_interrupted() {
             return Ok(());
         }
 

@@ -90,7 +90,7 @@ where
     <R::Abstract as Model>::State: std::fmt::Debug,
 {
     let _silence = crate::logs::silence();
-    let Walks { lockstep, untested, .. } = walks(refinement, plan, reach);
+    let Walks { lockstep, untested, .. } = walks(refinement, plan, reach, &|| false);
     let mut lines = refinement.gaps();
     lines.extend(stated::not_evaluated(&untested, "no walk triggered or reached them"));
     caveats::show(&lines);
@@ -108,15 +108,20 @@ pub(crate) struct Walks<R: Mapping> {
     pub(crate) untested: Vec<&'static str>,
 }
 
-/// As [`model_driven`].
-pub(crate) fn walks<R>(refinement: &Refinement<R>, plan: &Plan, reach: Reach) -> Walks<R>
+/// As [`model_driven`]. It begins no walk once `is_interrupted` holds.
+pub(crate) fn walks<R>(
+    refinement: &Refinement<R>,
+    plan: &Plan,
+    reach: Reach,
+    is_interrupted: &dyn Fn() -> bool,
+) -> Walks<R>
 where
     R: Mapping,
     Event<R>: std::fmt::Debug,
 {
     let (mut lockstep, mut claims) = (Lockstep::default(), Watched::new(refinement));
     refinement.concrete().before_runs();
-    for seed in plan.seeds.clone() {
+    for seed in plan.seeds.clone().take_while(|_| !is_interrupted()) {
         lockstep.walks += 1;
         let mut trail = Trail { run: None, events: Vec::new() };
         let walked =

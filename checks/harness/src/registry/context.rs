@@ -79,11 +79,21 @@ impl Context {
         self.property.as_deref().is_none_or(|only| only.eq_ignore_ascii_case(property))
     }
 
+    /// The seeds of a check: those of this context, or else those from `QUORATE_SEED` on. A check that must find a defect
+    /// ignores the variable, since other seeds may miss the defect.
+    pub(super) fn seeds_for(&self, own: &Range<u64>, must_find_defect: bool) -> Range<u64> {
+        match &self.seeds {
+            Some(seeds) => seeds.clone(),
+            None if must_find_defect => own.clone(),
+            None => crate::seed::range(own),
+        }
+    }
+
     /// How to repeat one seed of a check: a command, or a builder call in a test.
     pub(super) fn reproduce_hint(&self, check: &Identity, seed: u64) -> String {
         let seeds = seed..seed.saturating_add(1);
         if self.program.is_empty() {
-            return format!("reproduce: add `.seeds({seeds:?})` to the check");
+            return format!("reproduce: add `.seeds({seeds:?})` to the check, or set QUORATE_SEED={seed}");
         }
 
         let scope = if check.scope.is_empty() { String::new() } else { format!(" --scope {}", check.scope) };

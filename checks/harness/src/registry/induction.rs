@@ -169,10 +169,16 @@ where
     let start = Instant::now();
     let Inductive { model, invariant, states, typed, .. } = &live.model().0;
     let others = ThreadBudget::lend(context.crew.as_deref(), context.threads.max(1) - 1);
-    let found = inductive(model, *invariant, *typed, states(), 1 + others.threads);
+    let states = states().take_while(|_| !context.is_interrupted());
+    let found = inductive(model, *invariant, *typed, states, 1 + others.threads);
     drop(others);
     result.wall_seconds = start.elapsed().as_secs_f64();
     let run = match found {
+        Induction::Inductive { .. } | Induction::NotClosed(_) | Induction::Vacuous
+            if context.is_interrupted() =>
+        {
+            return result.interrupted();
+        }
         Induction::Inductive { states, satisfying, steps } => {
             (result.unique_states, result.triggers, result.transitions) = (states, satisfying, steps);
             result.conclusion = Conclusion::Complete;

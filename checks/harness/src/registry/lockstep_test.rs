@@ -67,7 +67,8 @@ where
         self
     }
 
-    /// The seeds, one for each walk.
+    /// The seeds, one for each walk. The environment variable `QUORATE_SEED` replaces their start, unless a defect is
+    /// planted.
     pub fn seeds(mut self, seeds: Range<u64>) -> Self {
         self.walks.seeds = seeds;
         self
@@ -105,11 +106,22 @@ where
         let run = move |context: &Context, stem: &str| {
             let start = Instant::now();
             let result = PropertyResult::new(live.identity(), ID, TEXT, expect);
-            let Walks { lockstep, violation, panic, untested } = walks(live.model(), &plan, reach);
+            let seeds =
+                if expect == Expect::Holds { crate::seed::range(&plan.seeds) } else { plan.seeds.clone() };
+            let plan = Plan { seeds, ..plan };
+            let Walks { lockstep, violation, panic, untested } =
+                walks(live.model(), &plan, reach, &|| context.is_interrupted());
+            if context.is_interrupted() && lockstep.broken.is_none() {
+                return Outcome { results: vec![result.interrupted()], ..Outcome::default() };
+            }
+
             let wall_seconds = start.elapsed().as_secs_f64();
             let mut outcome = outcome(&lockstep, PropertyResult { wall_seconds, ..result });
             outcome.lines.extend(not_evaluated(&untested, "no walk triggered or reached them"));
             outcome.lines.extend(live.model().gaps());
+            if expect == Expect::Holds && !lockstep.failures().is_empty() {
+                outcome.lines.push(format!("reproduce: QUORATE_SEED={}", plan.seeds.start));
+            }
             if let (Some(violation), Some((seed, _))) = (violation, lockstep.broken) {
                 save(&live, (seed, violation), panic, &mut outcome.results[0], context, stem);
             }

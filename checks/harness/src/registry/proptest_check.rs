@@ -142,8 +142,8 @@ impl<M: Spec> ProptestCheck<M> {
         self
     }
 
-    /// The seed from which all runs are generated. The environment variable `QUORATE_SEED` replaces it. So does the
-    /// start of `--seeds`, which also raises the number of runs to the length of its range.
+    /// The seed from which all runs are generated. The environment variable `QUORATE_SEED` replaces it, unless the
+    /// check expects a violation. The start of `--seeds` always does, and the length of that range raises the number of runs.
     pub fn seed(mut self, seed: u64) -> Self {
         self.choices.seed = seed;
         self
@@ -187,7 +187,8 @@ where
         let live = Live::new(Arc::new(model), form, identity.clone());
         // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
         let claims = quietly(|| live.claims()).unwrap_or_default();
-        let listed = Property::representative(&claims, property, expect.unwrap_or(Expect::of(&identity)));
+        let expect = expect.unwrap_or(Expect::of(&identity));
+        let listed = Property::representative(&claims, property, expect);
         let (properties, replays) = (vec![listed.clone()], live.replays());
         let is_tested = move |id: &str| untested.iter().all(|(waived, _)| *waived != id);
         let mut covered = listed.covered(&claims);
@@ -196,7 +197,7 @@ where
         let run = move |context: &Context, stem: &str| {
             let listed = listed.or_selected(&others, context);
             let start = Instant::now();
-            let choices = with_seeds(choices, context);
+            let choices = with_seeds(choices, context, expect);
             let mut result = PropertyResult::new(live.identity(), &listed.id, &listed.text, listed.expect);
             result.bounds.insert("seed".to_owned(), choices.seed.into());
             result.bounds.insert("cases".to_owned(), choices.cases.into());
@@ -204,12 +205,25 @@ where
             let model = live.model();
             let on_failure = &|reason: &str| announce(live.identity(), listed.expect, reason, choices.seed);
             let family = family.as_ref();
-            let trial = Trial { model, family, choices, rare, exercised, is_same: same_hash, on_failure };
+            let is_interrupted = &|| context.is_interrupted();
+            let trial = Trial {
+                model,
+                family,
+                choices,
+                rare,
+                exercised,
+                is_same: same_hash,
+                on_failure,
+                is_interrupted,
+            };
             let tried = trial.run(&[&listed.id], &is_tested);
             result.wall_seconds = start.elapsed().as_secs_f64();
             result.cpu_seconds = result.wall_seconds;
             let mut lines = Vec::new();
             let result = match tried {
+                Ok(_) | Err(Failure { broken: None, panic: None, .. }) if is_interrupted() => {
+                    result.interrupted()
+                }
                 Ok(Passed { steps, faults, triggers, claims, actions, lines: remarks }) => {
                     Obligations { claims, actions }.record(&remarks, &mut result);
                     lines.extend(remarks);
@@ -255,16 +269,15 @@ fn announce(identity: &Identity, expect: Expect, reason: &str, seed: u64) {
     }
 }
 
-/// Applies `--seeds`, or else `QUORATE_SEED`.
-fn with_seeds(choices: Choices, context: &Context) -> Choices {
+/// Applies `--seeds`, or else `QUORATE_SEED`. Another seed may miss a defect that the check must find.
+fn with_seeds(choices: Choices, context: &Context, expect: Expect) -> Choices {
     if let Some(seeds) = &context.seeds {
         let count = u32::try_from(seeds.end.saturating_sub(seeds.start)).unwrap_or(u32::MAX);
         return Choices { seed: seeds.start, cases: choices.cases.max(count), ..choices };
     }
 
-    let Ok(text) = std::env::var("QUORATE_SEED") else { return choices };
-    let seed = text.parse().unwrap_or_else(|_| panic!("QUORATE_SEED expects an integer, got {text:?}"));
-    Choices { seed, ..choices }
+    let requested = crate::seed::requested().filter(|_| expect == Expect::Holds);
+    Choices { seed: requested.unwrap_or(choices.seed), ..choices }
 }
 
 /// Turns a proptest failure into a result. The failure counts as expected only if it violates the claim that
@@ -302,7 +315,7 @@ where
     result.conclusion = Conclusion::Violated;
     result.transitions = run.len() as u64;
     result.triggers = 1;
-    let about = CheckInfo {
+    let mut about = CheckInfo {
         property: id.to_owned(),
         panic: failure.panic,
         expect: result.expect.word().to_owned(),
@@ -310,6 +323,8 @@ where
         engine: "proptest".to_owned(),
         ..live.about()
     };
+    // The seed and the number of cases may not be the registered ones.
+    about.config.extend(result.bounds.clone());
     let (steps, trace, sentence) = live.save_shortened(run, about, context, stem, id);
     PropertyResult { trace_steps: Some(steps), trace, sentence: Some(sentence), ..result }.judge(false)
 }

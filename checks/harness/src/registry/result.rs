@@ -5,7 +5,7 @@ use crate::engine::deviation_limit;
 use crate::guard::culprit;
 use crate::plural::plural;
 use crate::trace::NO_PANIC;
-use crate::verdict::PANIC;
+use crate::verdict::{INTERRUPTED, PANIC};
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::path::PathBuf;
@@ -238,8 +238,14 @@ impl PropertyResult {
         }
     }
 
+    /// This result, for a check that was stopped before it had one.
+    pub(super) fn interrupted(self) -> PropertyResult {
+        let conclusion = Conclusion::Bounded { limit: INTERRUPTED.to_owned(), frontier: 0 };
+        PropertyResult { conclusion, ..self }.judge(false)
+    }
+
     /// Compares the actual result with the expected one. If `deep` is set, the check is in the deep tier, and a
-    /// search that was cut short still meets [`Expect::Holds`].
+    /// search that was cut short by a limit still meets [`Expect::Holds`].
     pub fn judge(mut self, deep: bool) -> PropertyResult {
         let accepts_cut = deep || self.deviations().is_some();
         self.judgement = judge(self.expect, &self.conclusion, self.trace_steps, accepts_cut);
@@ -289,6 +295,7 @@ fn judge(expect: Expect, conclusion: &Conclusion, steps: Option<usize>, deep: bo
         (_, Conclusion::Vacuous) => unmet("vacuous: its trigger never fired".to_owned()),
         (_, Conclusion::Unsound { why }) => unmet(why.clone()),
         (_, Conclusion::Bounded { limit, .. }) if limit.starts_with(PANIC) => unmet(PANICKED.to_owned()),
+        (_, Conclusion::Bounded { limit, .. }) if limit == INTERRUPTED => Judgement::Cut(limit.clone()),
         (Expect::Violated { .. }, Conclusion::Bounded { limit, .. }) if deep => {
             unmet(format!("not refuted before the search was cut ({limit})"))
         }

@@ -15,7 +15,7 @@ use crate::caveats::ALSO_ASSUMES;
 use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, assumptions};
 use crate::guard::{caught, quietly};
 use crate::trace::{CheckInfo, NO_PANIC, explain_growth};
-use crate::verdict::{PANIC, Run, Verdict};
+use crate::verdict::{INTERRUPTED, PANIC, Run, Verdict};
 use quorate_spec::{Claims, Fairness, Kind, Spec};
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -191,7 +191,9 @@ impl Running<'_> {
         }
         result.conclusion = match (&report.ended, conclusion(&finding.verdict)) {
             // The claim was not triggered before the search was cut; it may be triggered later.
-            (Ended::Bounded { limit, frontier }, Conclusion::Vacuous) if !self.terms.accepts_cut() => {
+            (Ended::Bounded { limit, frontier }, Conclusion::Vacuous)
+                if !self.terms.accepts_cut() || limit == INTERRUPTED =>
+            {
                 Conclusion::Bounded { limit: limit.clone(), frontier: *frontier }
             }
             (_, conclusion) => conclusion,

@@ -96,7 +96,8 @@ impl<M: Spec> Sampling<M> {
 
     naming_methods!();
 
-    /// The seeds, one for each run. [`Context::seeds`] may replace them.
+    /// The seeds, one for each run. [`Context::seeds`] may replace them. The environment variable `QUORATE_SEED`
+    /// replaces their start, unless the check expects a violation.
     pub fn seeds(mut self, seeds: Range<u64>) -> Self {
         self.plan.seeds = seeds;
         self
@@ -216,7 +217,7 @@ where
         let (properties, covered, replays) = (vec![listed.clone()], listed.covered(&claims), live.replays());
         let others = covered.clone();
         let run = move |context: &Context, stem: &str| {
-            let seeds = context.seeds.clone().unwrap_or_else(|| plan.seeds.clone());
+            let seeds = context.seeds_for(&plan.seeds, expect != Expect::Holds);
             let plan = Plan { seeds, steps: plan.steps };
             let listed = listed.or_selected(&others, context).clone();
             let steering = Steering { until: to_break(live.model(), &listed), ..steering };

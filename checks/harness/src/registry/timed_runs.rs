@@ -7,6 +7,7 @@ use super::identity::Identity;
 use super::naming::naming_methods;
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
 use crate::engine::{full, resident_bytes};
+use crate::verdict::INTERRUPTED;
 use crate::world::timed::{Failure, Incident, Plan, Report, TRACE_KIND, Timed};
 use crate::world::{Checkable, Event, Ghost, World, WorldModel};
 use quorate_spec::{Spec, Tier};
@@ -63,7 +64,8 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
     naming_methods!();
 
-    /// The seeds, one for each run. [`Context::seeds`] may replace them.
+    /// The seeds, one for each run. [`Context::seeds`] may replace them. The environment variable `QUORATE_SEED`
+    /// replaces their start, unless the check expects a violation.
     pub fn seeds(self, seeds: Range<u64>) -> Self {
         TimedRuns { seeds, ..self }
     }
@@ -92,7 +94,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
     fn run(&self, context: &Context, stem: &str) -> Outcome {
         let start = Instant::now();
-        let seeds = context.seeds.as_ref().unwrap_or(&self.seeds);
+        let seeds = context.seeds_for(&self.seeds, self.violated.is_some());
         let mut report = Report::default();
         let mut outcome = match self.sample(seeds.clone(), context, &mut report) {
             Ok(conclusion) => self.without_violation(&conclusion, &report, context),
@@ -116,7 +118,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         self.timed.model.before_runs();
 
         for seed in seeds {
-            let interrupt = context.is_interrupted().then(|| "interrupted".to_owned());
+            let interrupt = context.is_interrupted().then(|| INTERRUPTED.to_owned());
             if let Some(limit) = interrupt.or_else(|| full(&context.limits, held)) {
                 return Ok(Conclusion::Bounded { limit, frontier: 0 });
             }

@@ -4,9 +4,9 @@ use super::explore::{CHECKS, Turn};
 use super::steps_of;
 use crate::escape::printable;
 use crate::registry::{Check, Expect, Outcome, PropertyResult};
+use crate::seed::Pinned;
 use crate::trace::NO_PANIC;
 use std::cell::RefCell;
-use std::ops::Range;
 use std::panic::{catch_unwind, resume_unwind};
 
 thread_local! {
@@ -23,7 +23,7 @@ pub(super) struct Rerun {
 enum Source {
     /// The tokens of a trace.
     Steps(Vec<String>),
-    /// The seed from which a proptest check has drawn its cases.
+    /// The seed with which a random check has found the run.
     Seed(u64),
 }
 
@@ -46,7 +46,7 @@ pub fn replay_in<T>(test: fn() -> T, earlier: usize, property: &str, steps: &[&s
 }
 
 /// Like [`replay_in`], for a check that [draws its models](crate::registry::ProptestCheck::drawn). A trace cannot rebuild
-/// such a model, so the check runs with the `seed` that has drawn it.
+/// such a model, so the check runs with the `seed` that has drawn it. The same serves a panic in a random run.
 ///
 /// # Panics
 /// If the check fails or violates `property`, or `test` has no such check.
@@ -58,6 +58,7 @@ pub fn redraw_in<T>(test: fn() -> T, earlier: usize, property: &str, seed: u64) 
 #[track_caller]
 fn rerun_in<T>(test: fn() -> T, earlier: usize, property: &str, source: Source) {
     WANTED.set(Some(Rerun { earlier: CHECKS.get() + earlier, property: property.to_owned(), source }));
+    let _own_seeds = Pinned::to(None);
     let ending = catch_unwind(test);
     WANTED.take();
 
@@ -113,10 +114,10 @@ impl Rerun {
         }
     }
 
-    /// The seeds with which the check must run.
-    pub(super) fn seeds(&self) -> Option<Range<u64>> {
+    /// The seed with which the check must begin.
+    pub(super) fn seed(&self) -> Option<u64> {
         match self.source {
-            Source::Seed(seed) => Some(seed..seed.saturating_add(1)),
+            Source::Seed(seed) => Some(seed),
             Source::Steps(_) => None,
         }
     }

@@ -40,6 +40,7 @@ const DETAILED: usize = 3;
 /// | `QUORATE_EXPLORE` | [serves the explorer](super#the-explorer) with the stored results. If there are none, or a filter selects checks, those run first |
 /// | `QUORATE_TIER` | `full` or `deep` adds the checks up to that [tier] |
 /// | `QUORATE_THREADS` | the number of [threads that the checks share](super#threads); by default each has only its own |
+/// | `QUORATE_SEED` | the first seed of each random check that expects no violation |
 /// | `QUORATE_RESULTS` | names a folder in which each test writes its results, as `check --json` prints them |
 ///
 /// # Panics

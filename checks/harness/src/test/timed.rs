@@ -17,6 +17,9 @@ const LISTED: usize = 40;
 
 /// Runs each plan, and panics unless every claim is triggered and holds. The message is that of [`Timed::explain`].
 ///
+/// If there are several plans, the environment variable `QUORATE_SEED` numbers their seeds from its value on. That varies
+/// their delays; [`TimedRuns`](crate::registry::TimedRuns) also draws other plans.
+///
 /// # Panics
 /// At the first violation; or if no run triggers a claim, or performs an action of the specification; or if
 /// the scope has requests, and no run has one.
@@ -30,10 +33,20 @@ where
     let turn = Turn::next();
     let mut first = None;
     let mut report = Report::default();
-    for plan in plans {
+    let mut plans = plans.into_iter().zip(0..).peekable();
+    while let Some((mut plan, number)) = plans.next() {
+        // A single plan replays one run.
+        let requested = crate::seed::requested().filter(|_| number > 0 || plans.peek().is_some());
+        if let Some(seed) = requested {
+            plan.seed = seed.wrapping_add(number);
+        }
+
         report.add(timed.run(&plan));
         if !report.failures.is_empty() {
             let (mut message, trace) = timed.save(&plan);
+            if let Some(seed) = requested {
+                message += &format!("\n  reproduce: QUORATE_SEED={seed}");
+            }
             turn.offer(&mut message, None, Some(&trace));
             panic!("{message}");
         }

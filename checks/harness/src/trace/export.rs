@@ -106,8 +106,10 @@ fn test_beside((function, earlier): (String, usize), harness: &Harness) -> Strin
 
     let mut out = format!("// Put this test beside `{function}`, which builds the model.\n");
     let _ = writeln!(out, "#[test]\nfn {name}() {{");
-    if let Some(seed) = seed_of_drawn_model(&harness.check) {
-        let _ = writeln!(out, "    // With this seed, {}.", one_line(&harness.check.says));
+    if let Some(seed) = seed_of_drawn_model(&harness.check).or_else(|| seed_of_panic(&harness.check)) {
+        let finding =
+            if harness.check.scope.ends_with(SHRUNK) { &harness.check.says } else { "a run panics" };
+        let _ = writeln!(out, "    // With this seed, {}.", one_line(finding));
         return out
             + &format!("    quorate::test::redraw_in({function}, {earlier}, {property:?}, {seed});\n}}\n");
     }
@@ -125,6 +127,16 @@ pub(crate) const SHRUNK: &str = "shrunk";
 fn seed_of_drawn_model(check: &CheckInfo) -> Option<u64> {
     let is_drawn = check.engine == "proptest" && check.scope.ends_with(SHRUNK);
     check.config.get("seed")?.as_u64().filter(|_| is_drawn)
+}
+
+/// The seed of a random run that panics. Its trace lacks the step that panics, and the check's own seeds may miss it.
+fn seed_of_panic(check: &CheckInfo) -> Option<u64> {
+    check.panic.as_ref()?;
+    if check.engine == "proptest" {
+        check.config.get("seed")?.as_u64()
+    } else {
+        check.seed.as_ref()?.parse().ok()
+    }
 }
 
 /// The run as Markdown: the finding, a Mermaid sequence diagram if there are actors, and the steps with their changes.

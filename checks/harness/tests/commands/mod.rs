@@ -7,6 +7,7 @@ mod hostile;
 mod other_tools;
 mod sampled;
 mod searched;
+mod stopped;
 mod summary;
 mod tiers;
 mod toys;

@@ -159,6 +159,15 @@ fn a_closed_pipe_is_not_an_error() {
 
 #[test]
 fn an_interrupted_run_exits_3_and_says_so() {
+    ends_with_its_summary(&["-INT"]);
+}
+
+#[test]
+fn sigterm_ends_a_run_with_its_summary_even_if_it_comes_twice() {
+    ends_with_its_summary(&["-TERM", "-TERM"]);
+}
+
+fn ends_with_its_summary(signals: &[&str]) {
     use std::io::{BufRead, BufReader, Read};
     let folder = Folder::new();
     let mut child = folder.command(&["check", "paxos"]).stdout(std::process::Stdio::piped()).spawn().unwrap();
@@ -168,8 +177,11 @@ fn an_interrupted_run_exits_3_and_says_so() {
         line.clear();
         stdout.read_line(&mut line).unwrap();
     }
-    let interrupted = std::process::Command::new("kill").args(["-INT", &child.id().to_string()]).status();
-    assert!(interrupted.unwrap().success());
+    for signal in signals {
+        let sent =
+            std::process::Command::new("kill").args([signal, child.id().to_string().as_str()]).status();
+        assert!(sent.unwrap().success());
+    }
     let mut rest = String::new();
     stdout.read_to_string(&mut rest).unwrap();
     assert_eq!(child.wait().unwrap().code(), Some(3), "{rest}");

@@ -5,6 +5,7 @@ use super::resources::Meter;
 use crate::engine::expand::tally::Threshold;
 use crate::engine::options::{Options, Stop};
 use crate::plural::plural;
+use crate::verdict::INTERRUPTED;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::*};
 use std::time::Instant;
@@ -131,7 +132,7 @@ impl<'a> Control<'a> {
             self.halt(plural(max, "state"));
         }
         if self.options.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed)) {
-            self.halt("interrupted".to_owned());
+            self.halt(INTERRUPTED.to_owned());
         }
         if let Some(max) = limits.seconds.filter(|max| self.seconds() >= *max) {
             self.halt(plural(max, "second"));

@@ -16,7 +16,7 @@ use crate::registry::search::Remarks;
 use crate::simulate::{Panicked, Plan, Sample, Sampled, Spread, Steering, runs_on, runs_together};
 use crate::stated;
 use crate::trace::{CheckInfo, NO_PANIC};
-use crate::verdict::{PANIC, Run};
+use crate::verdict::{INTERRUPTED, PANIC, Run};
 use quorate_spec::{Claim, Shape, Spec, Violation};
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -115,6 +115,11 @@ where
         }
         lines.extend(counts.triggers(self.demands.triggered));
         lines.extend(self.reproduce_hint(&sample, panicked.as_ref()));
+        if result.conclusion == Conclusion::Unreached
+            && crate::seed::requested() == Some(self.plan.seeds.start)
+        {
+            lines.push(format!("reproduce: QUORATE_SEED={}", self.plan.seeds.start));
+        }
         if sample.runs == 0 && sample.cut.is_some() {
             lines = vec![format!("seeds {:?}, cut before the first run", self.plan.seeds)];
         }
@@ -154,7 +159,7 @@ where
         let held = resident_bytes().unwrap_or(0);
         let limits = self.context.limits.or(Limits { bytes: Some(MAX_BYTES), ..Limits::default() });
         move || match self.context.is_interrupted() {
-            true => Some("interrupted".to_owned()),
+            true => Some(INTERRUPTED.to_owned()),
             false => full(&limits, held),
         }
     }
