@@ -6,6 +6,7 @@ use quorate::engine::{Ended, Induction, Limits, Options, Stop, fingerprint, indu
 use quorate::prelude::*;
 use std::hash::{BuildHasher, Hash, Hasher, RandomState};
 use std::ops::Range;
+use std::sync::Barrier;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 /// The last logs that have successors begin here.
@@ -160,10 +161,17 @@ fn drawn_mistakes_fail_as_on_one_thread() {
 
 #[test]
 fn an_induction_reports_a_failure_before_a_later_panic() {
-    let model = Appender::new(&[(Mistake::Panic, 4_097..LATE)]);
-    for threads in [1, 2, 8, 8, 8] {
-        let logs = (1..LATE).map(|bits| Log { bits, is_torn: false });
-        let found = inductive(&model, |_, log| log.bits != 2 * 4_096, |_, _| true, logs, threads);
-        assert!(matches!(found, Induction::NotPreserved { .. }), "{found:?}");
-    }
+    // One thread finds the failure only when the other is about to panic.
+    static MEETING: Barrier = Barrier::new(2);
+    let invariant = |_: &Appender, log: &Log| {
+        if [2, LATE].contains(&log.bits) {
+            MEETING.wait();
+        }
+        assert_ne!(log.bits, LATE);
+        log.bits != 2
+    };
+
+    let logs = (1..LATE).map(|bits| Log { bits, is_torn: false });
+    let found = inductive(&Appender::new(&[]), invariant, |_, _| true, logs, 2);
+    assert!(matches!(found, Induction::NotPreserved { .. }), "{found:?}");
 }
