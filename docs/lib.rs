@@ -102,6 +102,10 @@ mod tests {
         for entry in folders.flatten() {
             let path = entry.unwrap().path();
             let name = path.strip_prefix(root).unwrap().to_string_lossy().replace('\\', "/");
+            // The tests of `checks/tla` run the listings of its guide.
+            if name == "check/tla.md" {
+                continue;
+            }
             if name.ends_with(".md") && fs::read_to_string(&path).unwrap().contains("```rust") {
                 let line = format!("#[doc = include_str!(\"{name}\")]");
                 assert!(include_str!("lib.rs").contains(&line), "expected {line} in docs/lib.rs");

@@ -1,0 +1,21 @@
+//! The error type, and how an error ends a running check.
+
+/// Why a specification or its configuration cannot be used. The message names the text and the cause.
+#[derive(Clone, thiserror::Error)]
+#[error("{0}")]
+#[non_exhaustive]
+pub struct Error(pub(crate) String);
+
+pub(crate) type Result<T> = std::result::Result<T, Error>;
+
+/// `unwrap` prints this form, which would otherwise double every backslash of a formula.
+impl std::fmt::Debug for Error {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// The value of `result`. An error ends the check by a panic, which no claim can take for a refusal or a violation.
+pub(crate) fn or_stop<T>(result: Result<T>) -> T {
+    result.unwrap_or_else(|error| panic!("TLA+ error, so there is no verdict: {error}"))
+}

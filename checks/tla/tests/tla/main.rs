@@ -1,0 +1,15 @@
+//! Tests of `quorate-tla`. The counts of states in `tests/specs` are TLC's.
+
+mod errors;
+mod fixture;
+mod guide;
+mod refinement;
+mod searches;
+mod steps;
+
+/// The library of the guide.
+#[allow(unreachable_pub, reason = "the guide's package exports these items")]
+mod blocks {
+    include!("../../snippets/allocator.rs");
+    include!("../../snippets/mapping.rs");
+}
