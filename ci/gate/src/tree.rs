@@ -60,3 +60,11 @@ pub(crate) fn metadata(root: &Path) -> Result<Metadata> {
     let locked = root.join("Cargo.lock").exists().then(|| "--locked".to_owned());
     Ok(MetadataCommand::new().current_dir(root).other_options(Vec::from_iter(locked)).exec()?)
 }
+
+/// The workspace of `quorate-tla`, if the checkout has it. Its manifest says why it is separate.
+pub(crate) fn tla_metadata(root: &Path) -> Result<Option<Metadata>> {
+    let directory = root.join("checks/tla");
+    let read =
+        || metadata(&directory).context("cannot resolve checks/tla: try `cargo update --workspace` there");
+    directory.exists().then(read).transpose()
+}

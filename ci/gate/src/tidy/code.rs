@@ -163,7 +163,9 @@ pub(super) fn tests_that_never_run(workspace: &Workspace, findings: &mut Finding
     let tested = crates.iter().filter(|krate| krate.target.test).flat_map(|krate| krate.modules.values());
     let tested: BTreeSet<&str> = tested.map(|(path, _)| *path).collect();
     for (path, source) in &workspace.sources {
-        if tested.contains(path.as_str()) || is_async_crate_test(path) {
+        // `checks/tla/tests/tla/guide.rs` includes these listings.
+        let is_included = path.starts_with("checks/tla/snippets/");
+        if tested.contains(path.as_str()) || is_included || is_async_crate_test(path) {
             continue;
         }
         if let Some(test) = source.attributes.iter().find(|attribute| attribute.is_test()) {

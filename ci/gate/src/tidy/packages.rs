@@ -40,6 +40,7 @@ const ALLOWED: &[(&str, &str)] = &[
         "checks/harness checks/spec impl/flat impl/machine impl/internal/memory impl/wire",
     ),
     ("checks/distributed", "checks/harness"),
+    ("checks/tla", "checks/harness"),
     ("checks/tokio", "checks/harness"),
     ("checks/foreign", "checks/harness checks/spec"),
     ("checks/models", "checks/harness checks/spec impl/flat impl/machine model"),

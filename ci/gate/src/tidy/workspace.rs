@@ -2,7 +2,7 @@
 
 use super::source::{Reference, Source};
 use crate::tree::{self, Files};
-use anyhow::{Result, anyhow};
+use anyhow::{Result, anyhow, ensure};
 use cargo_metadata::{Metadata, Package, Target};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -55,7 +55,7 @@ impl Workspace {
                 .map_err(|error| anyhow!("{path}:{}: {error}", error.span().start().line))?;
             sources.insert(path.clone(), source);
         }
-        Ok(Workspace { root: root.to_owned(), files, sources, metadata: tree::metadata(root)? })
+        Ok(Workspace { root: root.to_owned(), files, sources, metadata: all_packages(root)? })
     }
 
     /// The path of a package's manifest.
@@ -88,6 +88,19 @@ impl Workspace {
         }
         crates
     }
+}
+
+/// The main workspace, with `quorate-tla` as a further member, so that the same rules apply to it.
+fn all_packages(root: &Path) -> Result<Metadata> {
+    let mut metadata = tree::metadata(root)?;
+    for package in tree::tla_metadata(root)?.iter().flat_map(Metadata::workspace_packages) {
+        let shares_version =
+            metadata.workspace_packages().iter().any(|member| member.version == package.version);
+        ensure!(shares_version, "expected the workspace's version in {}", package.manifest_path);
+        metadata.workspace_members.push(package.id.clone());
+        metadata.packages.push(package.clone());
+    }
+    Ok(metadata)
 }
 
 impl Crate<'_> {
