@@ -44,6 +44,11 @@ jobs:
         with:
           rust-version: "1.95"
           arguments: --workspace --locked
+      - uses: EmbarkStudios/cargo-deny-action@v2
+        with:
+          rust-version: "1.95"
+          manifest-path: checks/tla/Cargo.toml
+          arguments: --locked
 
   # The deep gate may outlast GitHub's limit of six hours for a job, so a second job can resume it.
   deep:

@@ -30,11 +30,19 @@ pub(super) const PROGRAMS: [Program; 2] = [
 /// What the installed `quorate` checks: a refinement by shipped code, and a defect, whose trace the explorer then serves.
 const CHECKS: [&str; 2] = ["paxos --scope short-duel", "naive-n1 --quick"];
 
+/// `quorate-tla` is a workspace of its own, so the temporary registry cannot give it the harness.
+const PACKAGE_TLA: &str = r#"cd checks/tla && cargo package --locked --allow-dirty --no-metadata \
+    --config "patch.crates-io.quorate.path='$PWD/../harness'""#;
+
 /// Builds each member that may be published from its package alone.
 pub(super) fn package(job: &mut Job<'_>) -> Result<()> {
     let scratch = tempfile::tempdir()?;
     let command = package_command(&publishable(job.root)?, scratch.path())?;
-    job.run(&format!("CARGO_PROFILE_DEV_OPT_LEVEL=0 CARGO_PROFILE_DEV_DEBUG=false {command}")).map(drop)
+    job.run(&format!("CARGO_PROFILE_DEV_OPT_LEVEL=0 CARGO_PROFILE_DEV_DEBUG=false {command}"))?;
+    if tree::tla_metadata(job.root)?.is_some() {
+        job.run(PACKAGE_TLA)?;
+    }
+    Ok(())
 }
 
 /// The members that may be published. The others are tests and tools, and some of them compile files of their neighbours.

@@ -63,6 +63,7 @@ const FAST: Plan = &[
                 "cargo clippy --workspace --locked --all-targets --all-features --keep-going --message-format short -- -D warnings",
             )
             .in_background(),
+            TLA.in_background(),
             Step::new("docs", interface::step).aliases(&["interface"]).in_background(),
             Step::new("claims", mutants::claims::step),
             Step::new("mutants", mutants::step).aliases(&["kills"]),
@@ -145,6 +146,13 @@ const SEEDS: &[Step] = &[
 ];
 
 const BUILD: Step = Step::shell("build", "cargo test --workspace --locked --no-run");
+
+/// `quorate-tla` is a workspace of its own, which `format`, `test` and `lint` do not reach.
+const TLA: Step = Step::shell(
+    "tla",
+    "cd checks/tla && cargo fmt -- --check -l && cargo test --locked --no-fail-fast \
+     && cargo clippy --locked --all-targets --message-format short -- -D warnings",
+);
 
 /// Runs each bench once. It uses the test profile, because the bench profile would compile every package
 /// again.

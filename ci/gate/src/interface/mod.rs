@@ -77,7 +77,16 @@ pub fn main() -> ExitCode {
 
 fn run(Arguments { action, workspace, record }: Arguments) -> Result<String> {
     let metadata = MetadataCommand::new().current_dir(workspace).no_deps().exec()?;
-    perform(action, plain_command(cargo()), &metadata, record, Warnings::Allow)
+    let workspaces = match record {
+        Some(record) => vec![(metadata, record)],
+        None => workspaces(metadata)?,
+    };
+
+    let mut summaries = Vec::new();
+    for (metadata, record) in workspaces {
+        summaries.push(perform(action, plain_command(cargo()), &metadata, &record, Warnings::Allow)?);
+    }
+    Ok(summaries.join("\n"))
 }
 
 fn cargo() -> OsString {
@@ -86,23 +95,30 @@ fn cargo() -> OsString {
 
 /// The gate's step `docs`. One run of rustdoc both lints the documentation and describes the interface.
 pub(crate) fn step(job: &mut Job<'_>) -> Result<()> {
-    let mut cargo = job.command(cargo())?;
-    rustdoc::reuse_lint(&mut cargo);
-    let summary = perform(Action::Check, cargo, &tree::metadata(job.root)?, None, Warnings::Deny)?;
-    job.notes.push(summary);
+    for (metadata, record) in workspaces(tree::metadata(job.root)?)? {
+        let mut cargo = job.command(cargo())?;
+        rustdoc::reuse_lint(&mut cargo);
+        job.notes.push(perform(Action::Check, cargo, &metadata, &record, Warnings::Deny)?);
+    }
     Ok(())
 }
 
 /// Records the additions to the interface, as `quorate-interface update` does.
 pub(crate) fn update(job: &Job<'_>) -> Result<()> {
-    print(&perform(
-        Action::Update,
-        job.command(cargo())?,
-        &tree::metadata(job.root)?,
-        None,
-        Warnings::Allow,
-    )?);
+    for (metadata, record) in workspaces(tree::metadata(job.root)?)? {
+        print(&perform(Action::Update, job.command(cargo())?, &metadata, &record, Warnings::Allow)?);
+    }
     Ok(())
+}
+
+/// The main workspace and that of `quorate-tla`, each with the directory of its record.
+fn workspaces(main: Metadata) -> Result<Vec<(Metadata, PathBuf)>> {
+    let root = PathBuf::from(&main.workspace_root);
+    let mut workspaces = vec![(main, root.join("ci/interface/released"))];
+    if let Some(tla) = tree::tla_metadata(&root)? {
+        workspaces.push((tla, root.join("ci/interface/tla")));
+    }
+    Ok(workspaces)
 }
 
 /// Compares the workspace with the record, and returns a line that sums up the result.
@@ -110,12 +126,11 @@ fn perform(
     action: Action,
     cargo: Command,
     metadata: &Metadata,
-    record: Option<PathBuf>,
+    directory: &Path,
     warnings: Warnings,
 ) -> Result<String> {
-    let directory = record.unwrap_or_else(|| metadata.workspace_root.join("ci/interface/released").into());
-    let recorded = record::read(&directory)?;
-    history::ensure_nothing_dropped(&directory, &recorded)?;
+    let recorded = record::read(directory)?;
+    history::ensure_nothing_dropped(directory, &recorded)?;
     let is_first = recorded.is_empty();
     ensure!(
         !is_first || action == Action::Update,
@@ -123,8 +138,7 @@ fn perform(
         directory.display()
     );
 
-    let index =
-        index::Index::new(rustdoc::document(cargo, metadata, &record::exempt(&directory)?, warnings)?);
+    let index = index::Index::new(rustdoc::document(cargo, metadata, &record::exempt(directory)?, warnings)?);
     let current = describe::interface(&index, &names::Names::new(&index, &recorded));
     let current = names::undo_private_renames(&recorded, current);
     let comparison = Comparison::new(&recorded, &current);
@@ -132,7 +146,7 @@ fn perform(
     if !is_first {
         comparison.ensure_new_types_can_grow()?;
     }
-    conclude(action, &directory, &recorded, &comparison.added)
+    conclude(action, directory, &recorded, &comparison.added)
 }
 
 fn conclude(action: Action, directory: &Path, recorded: &Facts, added: &Facts) -> Result<String> {

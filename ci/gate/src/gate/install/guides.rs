@@ -51,7 +51,7 @@ const ASYNC_THREADS: Guide = Guide {
     ..Guide::new("async-threads", "docs/check/async-threads.md", &[Outcome::Finds("a lost write")])
 };
 
-pub(super) const GUIDES: [Guide; 9] = [
+pub(super) const GUIDES: [Guide; 10] = [
     Guide::new("readme", "README.md", &[Outcome::Finds("ticket 1 occurs twice")]),
     ASYNC,
     ASYNC_THREADS,
@@ -61,6 +61,7 @@ pub(super) const GUIDES: [Guide; 9] = [
         continues: Some("docs/check/tutorial.md"),
         ..Guide::new("runtime", "docs/libraries/runtime.md", &[Outcome::Succeeds])
     },
+    Guide::new("tla", "docs/check/tla.md", &[Outcome::Finds("Blocks does not allow `Allocate(c2, 1)")]),
     Guide::new("paxos", "docs/libraries/paxos.md", &[Outcome::Builds]),
     Guide::new("locks", "docs/libraries/locks.md", &[Outcome::Builds]),
     Guide::new("tower", "docs/libraries/balancing.md", &[Outcome::Succeeds]),
@@ -93,6 +94,9 @@ impl Guide {
                 Outcome::Finds(defect) => run_to_defect(job, &line, defect)?,
             }
         }
+        if package.join("tests/checks.rs").exists() {
+            job.run(&format!("{cargo} test --test checks"))?;
+        }
         Ok(fs::remove_dir_all(package)?)
     }
 
@@ -112,6 +116,10 @@ impl Guide {
             config.add(block)?;
         }
         write(package, ".cargo/config.toml", &config.to_string())?;
+
+        for (path, text) in &page.files {
+            write(package, path, text)?;
+        }
 
         let expected = self.outcomes.len();
         let programs = page.programs.get(..expected).with_context(|| {
@@ -249,6 +257,15 @@ fn main() { assert_eq!(STATUS, 404, "{}", env!("DEFECT")) }
         job(&fixture).run(COMMIT).unwrap();
         assert_guide_fails(&fixture, GUIDE, "expected exit status 101");
         correct.follow(&mut job(&fixture)).unwrap();
+    }
+
+    #[test]
+    fn the_listings_that_name_a_file_are_joined_and_their_tests_must_pass() {
+        let fixture = committed_workspace();
+        let files = "\n```rust\n// tests/checks.rs\nconst ONE: u8 = 1;\n```\n\
+            ```rust\n// tests/checks.rs, continued\n#[test] fn wrong() { assert_eq!(ONE, 2) }\n```";
+        fixture.write("setup.md", SETUP).write("check.md", &format!("{CHECK}{files}"));
+        assert_guide_fails(&fixture, GUIDE, "left: 1");
     }
 
     #[test]

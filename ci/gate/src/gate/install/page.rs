@@ -18,6 +18,8 @@ pub(super) struct Page {
     pub config: Vec<String>,
     /// The `rust` blocks that have a function `main`.
     pub programs: Vec<String>,
+    /// The other blocks whose first line is a comment with a path, joined by that path.
+    pub files: BTreeMap<String, String>,
 }
 
 impl Page {
@@ -45,9 +47,19 @@ impl Page {
             "toml" if code.starts_with(CONFIG_COMMENT) => self.config.push(code),
             "toml" => self.manifest.push(code),
             "rust" if code.contains("fn main(") => self.programs.push(code),
-            _ => {}
+            _ => {
+                if let Some(path) = named_file(&code) {
+                    *self.files.entry(path.to_owned()).or_default() += &code;
+                }
+            }
         }
     }
+}
+
+/// The path in a first line such as `// src/lib.rs, continued`, or in the same comment of TLA+.
+fn named_file(code: &str) -> Option<&str> {
+    let comment = code.strip_prefix("// ").or_else(|| code.strip_prefix("\\* "))?;
+    comment.split([',', '\n']).next().filter(|path| path.starts_with("src/") || path.starts_with("tests/"))
 }
 
 /// A TOML file to which a reader adds block after block. Each setting takes one line, and replaces an earlier

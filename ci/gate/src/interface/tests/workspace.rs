@@ -75,7 +75,8 @@ impl Workspace {
             .no_deps()
             .exec()
             .unwrap();
-        perform(Action::from_str(action, false)?, plain_command(cargo()), &metadata, None, Warnings::Allow)
+        let record = metadata.workspace_root.join("ci/interface/released").into_std_path_buf();
+        perform(Action::from_str(action, false)?, plain_command(cargo()), &metadata, &record, Warnings::Allow)
             .map_err(|error| format!("error: {error:#}\n"))
     }
 
