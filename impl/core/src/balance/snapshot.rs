@@ -1,5 +1,7 @@
 //! A snapshot of the hosts: everything that a pick needs, prepared once and never changed.
 //!
+//! This is where health affects balancing: `skip_reason` leaves out the hosts that are unhealthy, ejected or draining.
+//!
 //! `hosts` are the *eligible* hosts, which take new requests. A snapshot's `passed` lists the others, each with the
 //! reason. `near` is the preferred zone, and `far` a snapshot of the other zones. *Panic mode* applies when too few
 //! hosts are up. A comparison's `of` is the number of hosts that a pick compares.
@@ -12,6 +14,20 @@ use super::ring::Ring;
 use super::schedule::{Schedule, Shares, gcd};
 use super::state::{Member, Members};
 use serde::{Deserialize, Serialize};
+
+/// Why a host gets no new requests; `None` if the host is eligible. `panic` is set only in panic mode.
+fn skip_reason(member: &Member, panic: Option<Panic>) -> Option<SkipReason> {
+    match (member, panic) {
+        (Member { weight: 0, .. }, _) => Some(SkipReason::Weightless),
+        (Member { is_draining: true, .. }, _) => Some(SkipReason::Draining),
+        // Spreading ignores health and ejection.
+        (_, Some(Panic::Spread)) => None,
+        (Member { is_healthy: false, .. }, _) => Some(SkipReason::Unhealthy),
+        (Member { ejected: ticks @ 1.., .. }, _) => Some(SkipReason::Ejected { ticks: *ticks }),
+        (_, Some(Panic::Refuse)) => Some(SkipReason::Panic),
+        (_, None) => None,
+    }
+}
 
 /// The upper limit on the common multiple of the weights from which `Candidate::factor` is computed.
 const MAX_COMMON_MULTIPLE: u64 = 1 << 20;
@@ -197,20 +213,6 @@ impl<L> Snapshot<L> {
             _ if turn + 1 < self.cycle() => turn + 1,
             _ => 0,
         }
-    }
-}
-
-/// Why a host gets no new requests; `None` if the host is eligible. `panic` is set only in panic mode.
-fn skip_reason(member: &Member, panic: Option<Panic>) -> Option<SkipReason> {
-    match (member, panic) {
-        (Member { weight: 0, .. }, _) => Some(SkipReason::Weightless),
-        (Member { is_draining: true, .. }, _) => Some(SkipReason::Draining),
-        // Spreading ignores health and ejection.
-        (_, Some(Panic::Spread)) => None,
-        (Member { is_healthy: false, .. }, _) => Some(SkipReason::Unhealthy),
-        (Member { ejected: ticks @ 1.., .. }, _) => Some(SkipReason::Ejected { ticks: *ticks }),
-        (_, Some(Panic::Refuse)) => Some(SkipReason::Panic),
-        (_, None) => None,
     }
 }
 
