@@ -11,6 +11,7 @@ mod half_hashed;
 mod interning;
 mod ledger;
 mod letters;
+mod liar;
 mod links;
 mod lockstep;
 mod misuse;
