@@ -170,6 +170,9 @@ fn the_protocols_come_first_and_the_naive_versions_of_paxos_share_the_last_row()
 
     let rows = Vec::from_iter(text.lines().filter_map(|line| line.strip_prefix("✓ ")?.split("  ").next()));
     assert_eq!(rows, ["duel", "choose", "naive Paxos"], "{text}");
+
+    let after_table = text.lines().skip_while(|line| !line.starts_with("  total")).skip(1);
+    assert!((1..=12).contains(&after_table.count()), "{text}");
 }
 
 #[test]

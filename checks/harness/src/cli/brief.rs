@@ -119,6 +119,22 @@ impl Brief {
         }
         Some(row)
     }
+
+    /// The sum of each column.
+    pub(super) fn totals(&self) -> [usize; 4] {
+        std::array::from_fn(|column| self.sums.values().map(|sum| sum.counts.columns()[column]).sum())
+    }
+
+    /// The last row.
+    pub(super) fn foot(&self, paint: Paint) -> String {
+        let width = self.width + 2 + SUBJECT;
+        paint.strong(format!("  {:width$}{}", "total", cells(self.totals())).trim_end())
+    }
+}
+
+fn cells(counts: [usize; 4]) -> String {
+    let cell = |count: usize| format!("{:>9}", if count == 0 { String::new() } else { count.to_string() });
+    counts.map(cell).concat()
 }
 
 fn line((_, model, subject): &Name, sum: &Sum, width: usize, paint: Paint) -> String {
@@ -127,8 +143,7 @@ fn line((_, model, subject): &Name, sum: &Sum, width: usize, paint: Paint) -> St
         (true, true) => paint.warn("~"),
         (true, false) => paint.good("✓"),
     };
-    let count = |count: &usize| format!("{:>9}", if *count == 0 { String::new() } else { count.to_string() });
-    let counts: String = sum.counts.columns().iter().map(count).collect();
+    let counts = cells(sum.counts.columns());
     let name = format!("{model:<width$}");
     let label = format!("{subject:<SUBJECT$}");
     // Randomized checks do not count states, so their cell stays empty.

@@ -96,9 +96,9 @@ fn run_and_print(
     paint: Paint,
     args: &CheckArgs,
 ) -> Result<Totals, Failure> {
-    let mut brief =
-        (selected.len() > MANY && !args.verbose).then(|| Brief::of(registry, selected, &args.protocols));
-    if let Some(brief) = &brief {
+    let mut brief = Brief::of(registry, selected, &args.protocols);
+    let is_brief = selected.len() > MANY && !args.verbose;
+    if is_brief {
         for text in brief.head(paint) {
             out.line(text);
         }
@@ -108,11 +108,11 @@ fn run_and_print(
     let mut totals = Totals::default();
     let mut finished = Vec::new();
     let not_run = schedule::run(registry, selected, context, |check, outcome| {
-        if brief.is_none() {
+        if !is_brief {
             out.line("");
             heading(check, context.seeds.as_ref(), paint).into_iter().for_each(|text| out.line(text));
         }
-        let protocol = brief.as_mut().and_then(|brief| brief.protocol(registry, check, paint));
+        let protocol = brief.protocol(registry, check, paint).filter(|_| is_brief);
         protocol.into_iter().for_each(|text| out.line(text));
         totals.checks += 1;
         totals.collision_odds += outcome.collision_odds;
@@ -120,7 +120,7 @@ fn run_and_print(
             // An expected result appears only in the summary table, unless a limit cut its search short.
             let is_plain = result.judgement == Judgement::Met
                 && !matches!(result.conclusion, Conclusion::Bounded { .. });
-            if brief.is_none() || !is_plain {
+            if !is_brief || !is_plain {
                 out.line(line(result, &widths, paint));
                 below(result, paint).into_iter().for_each(|text| out.line(text));
             }
@@ -131,17 +131,21 @@ fn run_and_print(
         }
         // Print a failed check's remarks even in summary mode, because they include the command that reproduces
         // the failure.
-        if brief.is_none() || outcome.results.iter().any(|result| result.judgement != Judgement::Met) {
+        if !is_brief || outcome.results.iter().any(|result| result.judgement != Judgement::Met) {
             let remarks = outcome.lines.iter().flat_map(|text| text.lines());
             remarks.for_each(|text| out.line(paint.faint(&format!("      {text}"))));
         }
-        let sum = brief.as_mut().and_then(|brief| brief.take(registry, check, &outcome, paint));
+        let sum = brief.take(registry, check, &outcome, paint).filter(|_| is_brief);
         sum.into_iter().for_each(|text| out.line(text));
         totals.results.extend(outcome.results.iter().cloned());
         finished.push((check.identity().clone(), outcome));
         Ok(())
     })?;
-    totals.by_protocol = registry.count_by_protocol(&finished, &args.protocols);
+    if is_brief {
+        out.line(brief.foot(paint));
+    } else {
+        totals.columns = Some(brief.totals());
+    }
     totals.recommended = recommended_trace(registry, &finished);
     totals.not_run = not_run;
     totals.seconds = begin.elapsed().as_secs_f64();

@@ -5,6 +5,8 @@ use super::paint::Paint;
 use crate::escape::abridged;
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Expect, Judgement, PropertyResult};
+use crate::sorting::inserted;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::PathBuf;
 
@@ -20,6 +22,14 @@ pub(super) const MANY: usize = 20;
 
 /// The width of the verdict's column; it fits most verdicts.
 const VERDICT: usize = 32;
+
+/// What the totals of the table's columns mean.
+const COLUMNS: [&str; 4] = [
+    "hold in every reachable state of their scope (complete)",
+    "refuted as expected: known defects that the checks must detect",
+    "reached as expected: states and actions that must be reachable",
+    "hold in random runs (sampled; not exhaustive)",
+];
 
 /// The display name of a check: its protocol, its model, and its kind unless that is `exhaustive`.
 pub(super) fn name(protocol: &str, model: &str, kind: &str) -> String {
@@ -136,8 +146,8 @@ fn verdict(result: &PropertyResult) -> String {
 pub(super) struct Totals {
     pub(super) checks: usize,
     pub(super) results: Vec<PropertyResult>,
-    /// The number of distinct properties of each protocol, as lines.
-    pub(super) by_protocol: Vec<String>,
+    /// The totals of the table's columns; `None` if the table was printed, and has shown them.
+    pub(super) columns: Option<[usize; 4]>,
     /// The trace to read first, if every result is as expected.
     pub(super) recommended: Option<PathBuf>,
     pub(super) not_run: usize,
@@ -161,63 +171,52 @@ impl Totals {
         }
     }
 
-    fn count(&self, test: impl Fn(&PropertyResult) -> bool) -> usize {
-        self.results.iter().filter(|result| test(result)).count()
+    /// Counts as the table does: a property of a model counts once, in however many scopes it occurs.
+    fn count(&self, test: fn(&PropertyResult) -> bool) -> usize {
+        let results = self.results.iter().filter(|result| test(result));
+        let distinct: BTreeSet<_> =
+            inserted(results.map(|result| [&result.protocol, &result.model, &result.property]));
+        distinct.len()
+    }
+
+    /// The totals that no table has shown. The table has no column for bounded, cut or unexpected results.
+    fn counts(&self) -> Vec<String> {
+        let within_bound = self.count(|result| is_met(result) && result.deviations().is_some());
+        let up_to_limit = self.count(|result| {
+            let is_bounded = matches!(result.conclusion, Conclusion::Bounded { .. });
+            is_met(result) && is_bounded && result.deviations().is_none()
+        });
+        let cut = self.count(|result| matches!(result.judgement, Judgement::Cut(_)));
+        let unexpected = self.count(|result| matches!(result.judgement, Judgement::Unmet(_)));
+
+        let mut counts = Vec::from_iter(self.columns.into_iter().flatten().zip(COLUMNS));
+        counts.extend([
+            (within_bound, "hold in every run within a bound on deviations (bounded; not exhaustive)"),
+            (
+                up_to_limit,
+                "hold in the states searched before a limit was hit (bounded; nothing is known beyond)",
+            ),
+            (cut, "CUT short before they were decided"),
+            (unexpected, "NOT AS EXPECTED"),
+        ]);
+        counts.retain(|(count, _)| *count > 0);
+        counts.iter().map(|(count, text)| format!("  {count:>4} {text}")).collect()
     }
 
     /// The summary lines that are printed after all checks.
     pub(super) fn summary(&self, program: &str, traces: &str, paint: Paint) -> Vec<String> {
-        let met = |result: &PropertyResult| result.judgement == Judgement::Met;
-        let came =
-            |test: fn(&Conclusion) -> bool| self.count(|result| met(result) && test(&result.conclusion));
-        let total = plural(self.results.len(), "result");
         let mut lines = vec![String::new()];
         lines.push(format!(
-            "Ran {} in {}, with {total} (one for each property in each scope):",
+            "Ran {} in {}. A property or a planted defect counts once for all scopes of its model.",
             plural(self.checks, "check"),
             seconds(self.seconds)
         ));
-        let mut part = |count: usize, text: &str| {
-            if count > 0 {
-                lines.push(format!("  {count:>4} {text}"));
-            }
-        };
-        part(
-            came(|c| matches!(c, Conclusion::Complete)),
-            "hold in every reachable state of their scope (complete)",
-        );
-        part(
-            came(|c| matches!(c, Conclusion::Violated)),
-            "refuted as expected: known defects that the checks must detect",
-        );
-        part(
-            came(|c| matches!(c, Conclusion::Reached)),
-            "reached as expected: states and actions that must be reachable",
-        );
-        part(
-            came(|c| matches!(c, Conclusion::Sampled { .. })),
-            "hold in random runs (sampled; not exhaustive)",
-        );
-        let within_bound = self.count(|result| met(result) && result.deviations().is_some());
-        part(within_bound, "hold in every run within a bound on deviations (bounded; not exhaustive)");
-        part(
-            came(|c| matches!(c, Conclusion::Bounded { .. })) - within_bound,
-            "hold in the states searched before a limit was hit (bounded; nothing is known beyond)",
-        );
-        part(
-            self.count(|result| matches!(result.judgement, Judgement::Cut(_))),
-            "CUT short before they were decided",
-        );
-        part(self.count(|result| matches!(result.judgement, Judgement::Unmet(_))), "NOT AS EXPECTED");
+        lines.extend(self.counts());
         if self.collision_odds > 0.0 {
             lines.push(format!(
-                "  Probability that a 128-bit hash collision hid a state: {:.0e}.",
+                "Probability that a 128-bit hash collision hid a state: {:.0e}.",
                 self.collision_odds
             ));
-        }
-        if self.checks > 1 {
-            lines.push("Distinct properties, within the bounds of each check:".to_owned());
-            lines.extend(self.by_protocol.iter().cloned());
         }
         if !self.left_out.is_empty() {
             lines.push("Not run:".to_owned());
@@ -228,7 +227,8 @@ impl Totals {
             lines.push(format!(
                 "Traces are in {traces}: `{program} explore` browses them, `{program} replay FILE` prints one."
             ));
-            let refuted = |result: &&PropertyResult| met(result) && result.conclusion == Conclusion::Violated;
+            let refuted =
+                |result: &&PropertyResult| is_met(result) && result.conclusion == Conclusion::Violated;
             let unmet = self.results.iter().filter(|result| matches!(result.judgement, Judgement::Unmet(_)));
             // If any result is unexpected, do not suggest the trace of a known defect: it would distract from
             // the failure.
@@ -286,6 +286,10 @@ impl Totals {
         }
         lines
     }
+}
+
+fn is_met(result: &PropertyResult) -> bool {
+    result.judgement == Judgement::Met
 }
 
 /// Formats a number with thousands separators: `10,340,352`.

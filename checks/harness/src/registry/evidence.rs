@@ -6,6 +6,12 @@ use super::counts::Counts;
 use super::identity::Identity;
 use super::matrix::Cell;
 use super::summary::{Standing, Summary};
+use crate::sorting::{SharedSort, inserted};
+use std::collections::BTreeSet;
+
+/// The labels of the rows below a protocol's cells.
+const MORE_MODELS: &str = "more models";
+const MORE_CODE: &str = "more code";
 
 /// A check that has run, with its outcome.
 type Finished<'a> = (&'a Check, &'a Outcome);
@@ -55,48 +61,40 @@ impl Registry {
         (check.identity.scope == scope).then_some(property)
     }
 
-    /// One line for each protocol under which a finished check is printed.
-    pub(crate) fn count_by_protocol(
-        &self,
-        finished: &[(Identity, Outcome)],
-        names: &[String],
-    ) -> Vec<String> {
-        let finished = self.with_checks(finished);
-        let protocols = self.protocols_of(&finished, names);
-        let width = widest(protocols.iter().copied());
-
-        let line =
-            |protocol: &&str| count(&finished, &|check| self.is_about(check, protocol)).line(protocol, width);
-        protocols.iter().map(line).collect()
-    }
-
     /// The lines of each protocol's cells in the matrix, or one line for a protocol without cells.
     ///
-    /// A protocol with cells has no total, because a cell may select checks of another protocol. Its last line counts
-    /// the checks that are in none of its cells.
+    /// The checks that no cell selects follow the cells of their protocol. None of them is counted twice.
     pub(crate) fn count_by_cell(&self, finished: &[(Identity, Outcome)]) -> Vec<String> {
         let finished = self.with_checks(finished);
-        let protocols = self.protocols_of(&finished, &[]);
-        let labels = Vec::from_iter(self.matrix.iter().map(|cell| indented(&cell.stage)));
+        let protocols = self.protocols_of(&finished);
+        let stages = self.matrix.iter().flat_map(|cell| [cell.stage.as_str(), MORE_MODELS]);
+        let labels = Vec::from_iter(stages.map(indented));
         let width = widest(labels.iter().map(String::as_str).chain(protocols.iter().copied()));
 
         let mut lines = Vec::new();
         for protocol in protocols {
             let cells = Vec::from_iter(self.matrix.iter().filter(|cell| cell.protocol == protocol));
-            let is_in_cell = |check: &Check| cells.iter().any(|cell| cell.selects(&check.identity));
-            let others = count(&finished, &|check| self.is_about(check, protocol) && !is_in_cell(check));
+            let mut others = finished.clone();
+            others.retain(|(check, _)| self.cell_of(check).is_none() && self.column_of(check) == protocol);
             if cells.is_empty() {
-                lines.push(others.line(protocol, width));
+                lines.push(count(&others, &|_| true).line(protocol, width));
                 continue;
             }
 
             lines.push(format!("  {protocol}"));
             lines.extend(cells.iter().map(|cell| self.line_of(cell, &finished, width)));
-            if !others.is_empty() {
-                lines.push(others.line(&indented("other"), width));
-            }
+            lines.extend(beyond_cells(&others, protocol, width));
         }
         lines
+    }
+
+    fn cell_of(&self, check: &Check) -> Option<&Cell> {
+        self.matrix.iter().find(|cell| cell.selects(&check.identity))
+    }
+
+    /// The protocol under which `check` is counted. A cell may select checks of another protocol.
+    fn column_of<'a>(&'a self, check: &'a Check) -> &'a str {
+        self.cell_of(check).map_or_else(|| self.heading(check, &[]), |cell| &cell.protocol)
     }
 
     /// The results of a cell. Without any, the line gives the cell's text.
@@ -126,12 +124,30 @@ impl Registry {
         finished.iter().filter_map(|(own, outcome)| Some((check_of(own)?, outcome))).collect()
     }
 
-    /// The protocols under which the finished checks are printed.
-    fn protocols_of(&self, finished: &[Finished<'_>], names: &[String]) -> Vec<&str> {
-        let mut shown = Vec::from_iter(self.protocols.iter().map(|protocol| protocol.name.as_str()));
-        shown.retain(|protocol| finished.iter().any(|(check, _)| self.heading(check, names) == *protocol));
+    /// The protocols under which the finished checks are counted, in the order of registration.
+    fn protocols_of<'a>(&'a self, finished: &[Finished<'a>]) -> Vec<&'a str> {
+        let columns: BTreeSet<&str> = inserted(finished.iter().map(|(check, _)| self.column_of(check)));
+        let mut shown = Vec::from_iter(columns);
+        shown.shared_sort_by_key(|name| self.protocols.iter().position(|known| known.name == *name));
         shown
     }
+}
+
+/// A row for the models that no cell has, and one for such code. The line below each row names them.
+fn beyond_cells(others: &[Finished<'_>], protocol: &str, width: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (label, runs_code) in [(MORE_MODELS, false), (MORE_CODE, true)] {
+        let is_counted = |check: &Check| check.identity.runs_code == runs_code;
+        let checks = others.iter().filter(|(check, _)| is_counted(check));
+        let names: BTreeSet<String> = inserted(checks.map(|(check, _)| check.identity.model_under(protocol)));
+        if names.is_empty() {
+            continue;
+        }
+
+        lines.push(count(others, &is_counted).line(&indented(label), width));
+        lines.push(format!("  {:width$}   of {}", "", Vec::from_iter(names).join(", ")));
+    }
+    lines
 }
 
 fn count(finished: &[Finished<'_>], is_counted: &dyn Fn(&Check) -> bool) -> Counts {

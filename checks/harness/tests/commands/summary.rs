@@ -44,16 +44,34 @@ fn interleaved_checks_are_grouped_by_protocol_with_one_row_per_model() {
         row('✓', "a-two", ["2", "1", "1"]),
         "beta: the second protocol".to_owned(),
         row('✓', "b-one", ["3", "", "1"]),
+        format!("  {:23}{:>9}{:>9}{:>9}", "total", 8, 1, 3),
     ];
     assert_eq!(table.len(), 1 + expected.len(), "{text}");
     for (line, beginning) in table[1..].iter().zip(&expected) {
         assert!(line.starts_with(beginning.as_str()), "expected {beginning:?}, got {line:?} in:\n{text}");
     }
-    assert!(text.contains("Ran 21 checks in ") && text.contains("105 results"), "{text}");
-    assert!(
-        text.contains("alpha  14 checks  3 properties hold in every state; 1 refuted as expected"),
-        "{text}"
-    );
+    assert!(text.contains("Ran 21 checks in ") && !text.contains("refuted as expected"), "{text}");
+}
+
+#[test]
+fn the_totals_are_the_same_without_the_table() {
+    let (_, text) = check(&interleaved(21), &["check", "--verbose"]);
+    for total in ["     8 hold in every", "     1 refuted as expected", "     3 reached as expected"] {
+        assert!(text.contains(total), "expected {total:?} in {text}");
+    }
+}
+
+#[test]
+fn cut_and_skipped_checks_are_listed_after_the_table() {
+    let search = |scope| Search::new("alpha", "a-one", Toy { durable: true }, Form::serde()).scope(scope, "");
+    let limits = quorate::engine::Limits { states: Some(3), ..Default::default() };
+    let mut registry = interleaved(21);
+    registry.add(search("cut").limits(limits)).add(search("large").deep());
+
+    let (code, text) = check(&registry, &["check"]);
+    let (_, end) = text.split_once("\n  total").unwrap();
+    assert_eq!(code, 3, "{text}");
+    assert!(end.contains("CUT short") && end.contains("1 check of the deep tier"), "{text}");
 }
 
 #[test]
@@ -72,6 +90,7 @@ fn an_unexpected_result_is_printed_in_full_and_marks_only_its_row() {
     let (code, text) = check(&registry, &["check"]);
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("✗ alpha a-one  T-S1      VIOLATED in 7 steps"), "{text}");
+    assert!(text.contains("     1 NOT AS EXPECTED"), "{text}");
     for beginning in ["✗ a-one  model", "✓ a-two  model", "✓ b-one  model"] {
         assert_eq!(text.lines().filter(|line| line.starts_with(beginning)).count(), 1, "{beginning}: {text}");
     }
@@ -93,8 +112,8 @@ fn models_that_share_a_row_come_after_all_protocols() {
     registry.share_row("alpha", &["a-one", "a-two"], "early").describe("alpha", "early", "two early toys");
     let (_, text) = check(&registry, &["check"]);
 
-    let table: Vec<&str> = text.lines().skip(2).take(5).collect();
-    let [heading, own, "", shared, ""] = table[..] else { panic!("{text}") };
+    let table: Vec<&str> = text.lines().skip(2).take(6).collect();
+    let [heading, own, "", shared, _total, ""] = table[..] else { panic!("{text}") };
     assert_eq!(heading, "beta: the second protocol");
     assert!(own.starts_with("✓ b-one"), "{text}");
     assert!(shared.starts_with(&row('✓', "early", ["3", "1", "1"])), "{text}");

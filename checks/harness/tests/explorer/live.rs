@@ -269,12 +269,33 @@ fn unfolded_summary_is_the_matrix_and_lists_all_that_is_left_out() {
     let words = Vec::from_iter(text.split_whitespace()).join(" ");
     for part in [
         "unfolded_summary code `src/lock.rs` model 2 checks 1 property holds in every state; 1 planted defect found",
-        "large not run here: `cargo test large` loom another program runs it: `cargo test loom` other 1 check",
+        "large not run here: `cargo test large` loom another program runs it: `cargo test loom`",
+        "more models 1 check of partial",
         "unfolded_summary/custom/partial",
         "L2: a search reaches it",
         "L1: too slow here",
         "1 check with larger bounds",
     ] {
+        assert!(words.contains(part), "expected {part:?} in {text}");
+    }
+}
+
+#[test]
+fn counted_once_although_a_check_belongs_to_two_protocols() {
+    if is_child() {
+        let search = |name| {
+            Search::new("whole", name, Lock { careless: false }, Form::serde()).scope("counted_once", "")
+        };
+        let mut registry = with_matrix("counted_once");
+        registry.add(search("careful")).add(search("alone"));
+        registry.add(Check::from(search("shared")).also_in("counted_once"));
+        quorate::test::main(registry);
+        std::process::exit(0);
+    }
+
+    let text = Program::new().run("counted_once", "");
+    let words = Vec::from_iter(text.split_whitespace()).join(" ");
+    for part in ["model 3 checks", "more models 2 checks", "of partial, whole shared", "whole 1 check"] {
         assert!(words.contains(part), "expected {part:?} in {text}");
     }
 }
