@@ -109,6 +109,15 @@ impl<S: Specification> Oracle<S> {
         self
     }
 
+    /// Prints each unexercised action or claim once for all such oracles of this model in the process, instead of once
+    /// for each test. A listed result still has all its own caveats.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sharing_caveats(self) -> Self {
+        lock(&self.totals).shares_caveats = true;
+        self
+    }
+
     /// Starts a run in the model's initial state. If there are several, the run may begin in any of them.
     pub fn start(&self) -> Run<S> {
         self.start_by(Arc::clone(&self.rules))

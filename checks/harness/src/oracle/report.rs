@@ -14,7 +14,9 @@ use crate::trace::{Lane, PLACE, Step, Trace, excerpts, show};
 use crate::validate::{Rejection, Taken, TraceBuilder};
 use crate::{caveats, stated};
 use quorate_spec::Kind;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Mutex;
 use std::thread;
 
 const TEXT: &str = "the model allows what the code did";
@@ -28,6 +30,9 @@ const CREATE_OUTSIDE: &str = "\n  If proptest or loom repeats this code, create 
 /// A failure prints the state changes of this many final steps.
 const DETAILED: usize = 20;
 
+/// What the oracles that share their caveats have printed: a model, with one of its actions or claims.
+static SHOWN: Mutex<BTreeSet<[String; 2]>> = Mutex::new(BTreeSet::new());
+
 /// The results of all runs of one oracle.
 pub(super) struct Totals {
     model: String,
@@ -36,6 +41,7 @@ pub(super) struct Totals {
     written: Written,
     /// The check under which the explorer lists the result, and the place of its test. The check is never run.
     listed: Option<(Check, String)>,
+    pub(super) shares_caveats: bool,
     pub(super) runs: u64,
     pub(super) taken: Taken,
     pub(super) reported: Reported,
@@ -54,6 +60,7 @@ impl Totals {
             test: test_name(),
             written: Written::by_this_test(),
             listed: None,
+            shares_caveats: false,
             runs: 0,
             taken,
             reported: Reported::default(),
@@ -160,19 +167,46 @@ impl Totals {
         })
     }
 
-    /// The caveats of a pass.
-    pub(super) fn gaps(&self) -> Vec<String> {
+    /// The actions and the claims that the runs have not exercised, by the reason.
+    fn unexercised(&self) -> [(Vec<&str>, &'static str); 3] {
         let Taken { kinds, unevaluated, is_triggered, .. } = &self.taken;
         let untaken = self.kinds.iter().filter(|kind| !kinds.contains(kind)).map(|kind| kind.0);
         let idle = is_triggered.iter().filter(|(_, is_triggered)| !**is_triggered).map(|(id, _)| *id);
 
-        let gaps = [
+        [
             (Vec::from_iter(untaken), "no run took these actions"),
             (Vec::from_iter(idle), "no run triggered these claims"),
             (Vec::from_iter(unevaluated.iter().copied()), "an oracle checks only invariants and step claims"),
-        ];
-        let gaps = gaps.iter().filter_map(|(names, why)| stated::not_evaluated(names, why));
+        ]
+    }
+
+    /// The caveats of a pass.
+    pub(super) fn gaps(&self) -> Vec<String> {
+        let gaps =
+            self.unexercised().into_iter().filter_map(|(names, why)| stated::not_evaluated(&names, why));
         gaps.chain(self.reported.gaps()).collect()
+    }
+
+    fn show_gaps(&self) {
+        if !self.shares_caveats {
+            return caveats::show(&self.gaps());
+        }
+
+        let mut parts = Vec::new();
+        for (mut names, why) in self.unexercised() {
+            names.retain(|name| super::lock(&SHOWN).insert([self.model.clone(), format!("{name}: {why}")]));
+            if !names.is_empty() {
+                parts.push(format!("{} ({why})", names.join(", ")));
+            }
+        }
+        if !parts.is_empty() {
+            caveats::show_now(&format!(
+                "one or more tests of {}: not evaluated: {}",
+                self.model,
+                parts.join("; ")
+            ));
+        }
+        caveats::show(&self.reported.gaps());
     }
 
     fn outcome(&self, identity: &Identity) -> Outcome {
@@ -210,7 +244,7 @@ impl Drop for Totals {
         if self.failure.is_none() {
             let actions = plural(self.taken.count, "action");
             eprintln!("quorate: {} allows {}, with {actions}", self.model, plural(self.runs, "run"));
-            caveats::show(&self.gaps());
+            self.show_gaps();
         }
     }
 }

@@ -119,6 +119,26 @@ fn the_fairness_that_a_refinement_skips_is_shown() {
     assert!(shown.contains("not evaluated: the specification's weak fairness of go"), "{shown}");
 }
 
+#[test]
+fn four_oracles_leave_a_claim_open() {
+    for is_sharing in [true, true, false, false] {
+        let oracle = Oracle::new(Fair(|claims| {
+            claims.always_eventually("returns", "it returns to 0", |_, x| *x == 0);
+        }));
+        let oracle = if is_sharing { oracle.sharing_caveats() } else { oracle };
+        let run = oracle.start();
+        run.take(1);
+        run.finish();
+    }
+}
+
+#[test]
+fn only_oracles_that_share_their_caveats_show_each_once() {
+    let shown = shown_by("four_oracles_leave_a_claim_open");
+    assert_eq!(shown.matches("tests of Fair: not evaluated: returns (").count(), 1, "{shown}");
+    assert_eq!(shown.matches("leave_a_claim_open: not evaluated: returns (").count(), 2, "{shown}");
+}
+
 /// The client sends one request. The server ignores requests until its timer has fired.
 #[derive(Clone, PartialEq)]
 enum Peer {

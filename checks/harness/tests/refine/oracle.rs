@@ -12,7 +12,8 @@ use std::path::Path;
 
 /// The message with which a run fails. Nothing calls `finish`, so dropping the run must judge it.
 fn failure(model: Rising, act: impl FnOnce(&Run<Rising>)) -> Option<String> {
-    let panic = catch_unwind(AssertUnwindSafe(|| act(&Oracle::new(model).start()))).err()?;
+    let panic =
+        catch_unwind(AssertUnwindSafe(|| act(&Oracle::new(model).sharing_caveats().start()))).err()?;
     Some(*panic.downcast::<String>().unwrap())
 }
 

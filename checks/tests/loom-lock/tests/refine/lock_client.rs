@@ -94,7 +94,8 @@ impl Race {
         let preemptions = preemptions + usize::from(quorate::test::tier() > quorate::spec::Tier::Quick);
         let identity =
             Identity::new("lock", "loom", "client").scope(scope, says).bound("preemptions", preemptions);
-        let oracle = Oracle::new(Recipe { expiries: 1, ..Recipe::new(3) }).listed_as(identity);
+        let oracle =
+            Oracle::new(Recipe { expiries: 1, ..Recipe::new(3) }).listed_as(identity).sharing_caveats();
         let (results, collected) = std::sync::mpsc::channel();
 
         let mut builder = loom::model::Builder::new();

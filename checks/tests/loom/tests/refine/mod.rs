@@ -22,7 +22,7 @@ fn explore<S: Specification, R: Ord + Send + 'static>(
     scenario: impl Fn(&Run<S>) -> R + Send + Sync + 'static,
 ) -> BTreeSet<R> {
     let preemptions = preemptions + usize::from(quorate::test::tier() > quorate::spec::Tier::Quick);
-    let oracle = Oracle::new(model).listed_as(identity.bound("preemptions", preemptions));
+    let oracle = Oracle::new(model).listed_as(identity.bound("preemptions", preemptions)).sharing_caveats();
     let results = Arc::new(Mutex::new(BTreeSet::new()));
     let collected = Arc::clone(&results);
 
