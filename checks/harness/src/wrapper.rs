@@ -92,6 +92,12 @@ pub trait Layer<M: Machine>: Clone + Eq + Hash + Debug + Send + Sync + 'static {
     fn is_bare(&self) -> bool {
         false
     }
+
+    /// The words for `item` in traces. See [`Machine::trace_label`].
+    #[doc(hidden)]
+    fn label_in_traces(item: Labelled<'_, M>, name_of: &dyn Fn(NodeId) -> String) -> Option<String> {
+        M::trace_label(item, name_of)
+    }
 }
 
 /// The machine `M`, wrapped in the layer `L`.
@@ -171,7 +177,7 @@ impl<M: Machine, L: Layer<M>> Machine for Wrapper<M, L> {
             Labelled::Notice(notice) => Labelled::Notice(notice),
             _ => return None,
         };
-        M::trace_label(inner, name_of)
+        L::label_in_traces(inner, name_of)
     }
 
     fn byte_stream(message: &Self::Message) -> Option<u64> {

@@ -5,7 +5,7 @@
 
 use super::diff::changes;
 use super::evidence::{Location, MAX_VALUES, in_specification, in_states, in_words};
-use super::format::{Evidence, PANIC, PLACE, SOURCES, Trace};
+use super::format::{DOTTED, Evidence, PANIC, PLACE, SOURCES, Trace};
 use super::lasso;
 use super::minimise::minimise;
 use super::record::Recorder;
@@ -116,6 +116,15 @@ where
         let states: Vec<&M::State> = run.states().take(at + 1).collect();
         if let Ok(Some(more)) = quietly(|| self.model.hindsight(property, &states, action)) {
             *why = format!("{why}; {more}");
+        }
+    }
+
+    /// Records what the parts of a dotted value mean, for the explorer's legend.
+    pub(super) fn note_dotted(&self, trace: &mut Trace) {
+        if let Some(harness) = &mut trace.harness
+            && !self.form.dotted.is_empty()
+        {
+            harness.extra.insert(DOTTED.to_owned(), self.form.dotted.into());
         }
     }
 

@@ -28,6 +28,9 @@ pub(super) const SOURCE_LINE: &str = "mbt::source";
 /// The key in [`Harness::extra`] of the places in the source that explain a violation, each with `title` and `place`.
 pub(crate) const SOURCES: &str = "sources";
 
+/// The key in [`Harness::extra`] of the names of the parts of a dotted value, such as the ballot `2.1`.
+pub(super) const DOTTED: &str = "dotted";
+
 /// The key in [`Step::extra`] of the lines that the code logs, each with `level`, `text` and `place`.
 pub(crate) const LOGS: &str = "logs";
 
