@@ -31,12 +31,14 @@ pub(super) fn register(registry: &mut Registry) {
 fn clients_refine_the_model() -> ProptestCheck<Refining> {
     let says = "4 to 6 clients of three voters take, give up or keep the lock, with cut connections, expiries and an election";
     let cases = (contenders(), any::<bool>());
+    // How a failing run is written: a ballot as `round.node.incarnation`, and the model's state beside the code's.
     let form = Form::serde().dotted(BALLOT).beside_specification();
 
     ProptestCheck::drawn(PROTOCOL, "locks", cases, cluster, form)
         .scope("lock-clients", says)
         .cases(50)
         .steps(400)
+        // Frequent timeouts and cuts would crowd out the messages.
         .rare(&["timer", "cut"])
 }
 
@@ -48,19 +50,22 @@ struct Contender {
 }
 
 fn contenders() -> impl Strategy<Value = Vec<Contender>> {
+    // A client takes the lock and releases it, gives up if it must wait, takes it twice, or never releases it.
     let plans = select(vec![Plan::Release, Plan::Try, Plan::Repeat, Plan::Keep]);
     vec((0..VOTERS, plans).prop_map(|(first_server, plan)| Contender { first_server, plan }), 4..=6)
 }
 
 /// The production servers and clients of one case, with the claim that they refine the model.
 fn cluster((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
-    // The leader needs room for a command of every client.
+    // Three voters and no observer. The leader needs room for a command of every client.
     let mut nodes = settings(VOTERS, 0);
     for config in &mut nodes {
         config.log.queue = 16;
         config.log.reads = 16;
     }
 
+    // The prelude is a fixed run that comes before the drawn steps. It elects a leader, creates the lock's parent
+    // znode, and opens each client's session.
     let mut prelude = Prelude::with_folder(nodes);
     for Contender { first_server, plan } in contenders {
         // A client that keeps the lock has a short session, so that the others can get it.
@@ -68,17 +73,23 @@ fn cluster((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
             prelude = prelude.short_lived();
         }
         let servers = Vec::from_iter((0..VOTERS).map(|turn| NodeId((first_server + turn) % VOTERS)));
+        // The client tries the servers in this order. The prelude leaves its request to join the queue in flight.
         prelude = prelude.locker(&servers, plan, InFlight::Create);
     }
 
+    // Servers audit each other to detect a disk that has lost writes. A quiet audit runs only after a start, so that
+    // the steps go to the lock. Up to two client connections are cut.
     let scope = with_quiet_audit(prelude.scope("lock-clients")).connections(2);
-    // Only the first leader's clock ticks, so sessions expire mostly in the cases without an election.
+    // Only the first leader's clock ticks, 24 times, so sessions expire mostly in the cases without an election.
     let scope = with_ticks(scope, &[(LEADER, 24)]);
     let scope = if has_election { with_election(scope) } else { scope };
 
+    // `forgetting` turns off the checker's cache of steps, because random runs seldom meet a state twice.
     let mut world = scope.world().forgetting();
     for property in PROPERTIES {
         world = world.claim(property);
     }
+
+    // The only layer is the mapping to `recipe`, with that model's claims, such as mutual exclusion.
     refining(world, layers())
 }

@@ -7,10 +7,11 @@
 use super::{
     diagram,
     history::{History, Model, Scope, World},
+    labels::{message_label, request_label},
     machine::Setup,
     planted::{Defect, P31, P33, P35, P37, P43},
     property::fair,
-    scopes::{ask, call, new_beside_others, planted},
+    scopes::{new_beside_others, planted},
 };
 use crate::PROTOCOL;
 use quorate::registry::{Registry, Search};
@@ -31,7 +32,7 @@ pub fn model(scope: Scope) -> Model {
 
 fn scope(name: &'static str, config: Config) -> Scope {
     let scope = Scope::new(name, 3, Setup::of(config)).no_other_timers();
-    Scope { call: Some(call), ask: Some(ask), ..scope }
+    Scope { call: Some(message_label), ask: Some(request_label), ..scope }
 }
 
 fn stable_leader(name: &'static str, config: Config, request: Request<u8>) -> Scope {

@@ -5,12 +5,13 @@
 
 use super::{
     core::{Core, Part},
+    labels::{request_label, response_label},
     planted::{Known, Planted},
     snapshots::Snapshots,
 };
 use quorate::wrapper::{Layer, Wrapper};
 use quorate_core::paxos::{self, Durable};
-use quorate_machine::{Effects, Input, Machine, NodeId};
+use quorate_machine::{Effects, Input, Labelled, Machine, NodeId};
 use serde::Serialize;
 
 /// The Paxos core, wrapped in its optional [`Layers`].
@@ -88,5 +89,13 @@ impl Layer<Core> for Layers {
 
     fn is_bare(&self) -> bool {
         self.planted.is_none() && self.snapshots.is_none()
+    }
+
+    fn label_in_traces(item: Labelled<'_, Core>, _: &dyn Fn(NodeId) -> String) -> Option<String> {
+        match item {
+            Labelled::Request(request) => Some(request_label(request)),
+            Labelled::Response(response) => Some(response_label(response)),
+            _ => None,
+        }
     }
 }

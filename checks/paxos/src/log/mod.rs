@@ -16,7 +16,7 @@
 //! | `livelocks.rs` | liveness under fairness: scopes whose timers fire without limit, and their planted livelocks |
 //! | `random.rs` | random runs, and the core in lockstep with its specification |
 //! | `proptest.rs` | property tests |
-//! | `diagram.rs` | the intervals of a run, for the explorer |
+//! | `diagram.rs`, `labels.rs` | the intervals of a run and the words for its steps, for the explorer |
 //! | `demonstration.rs` | a run that shows every fault at once |
 
 pub mod core;
@@ -25,6 +25,7 @@ pub mod defects;
 pub mod demonstration;
 pub mod diagram;
 pub mod history;
+mod labels;
 pub mod livelocks;
 pub mod machine;
 pub mod planted;

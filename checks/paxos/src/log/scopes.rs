@@ -8,6 +8,7 @@ mod disks;
 mod mechanisms;
 mod properties;
 
+pub use super::labels::{ask, call};
 pub use deep::deep;
 pub(super) use disks::new_beside_others;
 pub use disks::*;
@@ -16,12 +17,13 @@ pub use mechanisms::*;
 use super::{
     dead::dead,
     history::{Scope, World},
+    labels::{message_label, request_label},
     machine::Setup,
     planted::{Defect, Known},
 };
 use properties::*;
 use quorate::world::{NetworkKind, Persistence, Postcard};
-use quorate_core::paxos::{Config, Message, Request, Slot, TimerKind, Value};
+use quorate_core::paxos::{Config, Request, Slot, TimerKind, Value};
 use quorate_flat::{Map, Set};
 use quorate_machine::NodeId;
 use quorate_spec::Tier::{self, Full, Quick};
@@ -48,49 +50,9 @@ fn scope(name: &'static str, window: u32, campaigns: u8, commands: u8) -> Scope 
     let mut scope = Scope::new(name, 3, Setup::of(Config::bare(3, window))).no_other_timers();
     scope.timers.insert(TimerKind::Election, campaigns);
     scope.requests = (1..=commands).map(Request::Submit).collect();
-    scope.call = Some(call);
-    scope.ask = Some(ask);
+    scope.call = Some(message_label);
+    scope.ask = Some(request_label);
     scope
-}
-
-/// A short label for a request.
-pub fn ask<C: std::fmt::Display>(request: &Request<C>) -> String {
-    match request {
-        Request::Submit(command) => format!("submit {command}"),
-        Request::Confirm => "read".to_owned(),
-        Request::Transfer { to } => format!("let replica {to} lead"),
-        Request::Stop => "stop".to_owned(),
-    }
-}
-
-/// A short label for a message: its kind, with its ballot or slot. The label of a promise also lists the
-/// ballots of the votes that it reports.
-pub fn call<C, S>(message: &Message<C, S>) -> String {
-    match message {
-        Message::Prepare { ballot, .. } => format!("Prepare {ballot}"),
-        Message::Promise { ballot, first, accepted, .. } => {
-            let votes = (0..).zip(accepted).filter_map(|(at, vote)| Some((first.after(at), vote.as_ref()?)));
-            let votes = votes.map(|(slot, vote)| format!("slot {slot} at {}", vote.ballot));
-            let votes: Vec<String> = votes.collect();
-            let report = if votes.is_empty() { "no vote".to_owned() } else { votes.join(", ") };
-            format!("Promise {ballot} ({report})")
-        }
-        Message::Reject { promised } => format!("Reject, promised {promised}"),
-        Message::Accept { ballot, first, .. } => format!("Accept {ballot} slot {first}"),
-        Message::Accepted { ballot, upto } => format!("Accepted {ballot} up to {upto}"),
-        Message::Commit { chosen, .. } => format!("Commit up to {chosen}"),
-        Message::CatchUp { from } => format!("CatchUp from {from}"),
-        Message::Learn { first, .. } => format!("Learn from {first}"),
-        Message::Snapshot { upto, at, of, .. } => format!("Snapshot up to {upto}, chunk {at} of {of}"),
-        Message::Fetch { upto, at, .. } => format!("Fetch snapshot up to {upto} from chunk {at}"),
-        Message::Probe { ballot, round } => format!("Probe {round} of {ballot}"),
-        Message::Alive { ballot, round } => format!("Alive {round} of {ballot}"),
-        Message::PreVote { ballot, .. } => format!("PreVote {ballot}"),
-        Message::PreGrant { ballot } => format!("PreGrant {ballot}"),
-        Message::Introduce { epoch } => format!("Introduce {epoch}"),
-        Message::Known { epoch } => format!("Known {epoch}"),
-        Message::TimeoutNow { ballot } => format!("TimeoutNow {ballot}"),
-    }
 }
 
 /// Two slots, two campaigns: a leader change with two slots in flight, holes filled with no-ops. No crash.
@@ -188,7 +150,7 @@ pub fn five() -> Scope {
     let mut scope = Scope::new("five", 5, Setup::of(Config::bare(5, 1))).no_other_timers();
     scope.timers.insert(TimerKind::Election, 1);
     scope.requests = vec![Request::Submit(1)];
-    scope.call = Some(call);
+    scope.call = Some(message_label);
     scope
 }
 
@@ -215,7 +177,7 @@ pub fn wild() -> Scope {
     scope.persistence = Persistence::Asynchronous;
     scope.network = NetworkKind::Lossy { drops: 20, duplicates: 20 };
     scope.codec = Some(Arc::new(Postcard));
-    scope.call = Some(call);
+    scope.call = Some(message_label);
     scope
 }
 

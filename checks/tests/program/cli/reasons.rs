@@ -29,9 +29,18 @@ fn an_unsafe_proposal_tells_the_voters_from_the_acceptors_that_may_vote() {
 #[test]
 fn a_pick_of_a_down_host_names_its_request_and_the_available_hosts() {
     let text = replayed("balance", "down-and-used", "choose-planted-down-and-used-RB-S2");
-    let sentence = "is broken at step 4, request 0: will pick among h0 in the newest snapshot: \
+    let sentence = "is broken at step 4, request 0: will pick among h0 in the newest snapshot, \
+                    although that marks h0 as unhealthy: \
                     h0 went down at step 1, but is a candidate of this pick, whose snapshot lists h2 as available";
     assert!(text.contains(sentence), "{text}");
+}
+
+#[test]
+fn the_steps_of_the_core_name_their_commands() {
+    let text = replayed("paxos", "p01-duel", "core-planted-p01-duel-refines");
+    for label in ["submit command 2; gives it slot 0", "(voted for command 1 in slot 0 at "] {
+        assert!(text.contains(label), "{text}");
+    }
 }
 
 #[test]
@@ -82,6 +91,7 @@ fn a_refinement_spells_ballots_one_way_and_points_to_the_mapping() {
     let trace = Trace::load(&traces.join("paxos-core-planted-p13-five-refines.itf.json")).unwrap();
     let harness = trace.harness.as_ref().unwrap();
 
+    assert_eq!(harness.extra["dotted"], serde_json::json!(["round", "node", "incarnation"]));
     assert_eq!(harness.steps[2].label, "replica 1 receives Prepare 1.0.1");
     assert_eq!(
         harness.steps[2].refines.as_deref(),

@@ -20,14 +20,7 @@ pub(super) fn actors(model: &Choose) -> Vec<Actor> {
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     let progress = |request: u8| &after.requests[usize::from(request)];
     let (actor, label) = match action {
-        Action::Look { request, is_behind, hosts } => {
-            let which = if *is_behind { "previous" } else { "newest" };
-            let considers = match hosts[..] {
-                [] => "finds no host".to_owned(),
-                _ => format!("will pick among {}", hosts.iter().map(name).collect::<Vec<_>>().join(", ")),
-            };
-            (lane(*request), format!("{considers} in the {which} snapshot"))
-        }
+        Action::Look { request, is_behind, hosts } => (lane(*request), look_label(hosts, *is_behind, after)),
         Action::Read { request } => (lane(*request), read_label(progress(*request))),
         Action::Decide { request } => match progress(*request) {
             Request::Chosen(host) => (lane(*request), format!("chooses {}", name(host))),
@@ -50,6 +43,29 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Action::Announce => (PUBLISHER.to_owned(), "announces the snapshot".to_owned()),
     };
     Diagram { actor: Some(actor), kind: kinds::of(action).to_string(), label, ..Diagram::default() }
+}
+
+/// The label of a `Look` step. It names the candidates that the snapshot marks as unavailable.
+fn look_label(hosts: &[Host], is_behind: bool, state: &State) -> String {
+    let (which, snapshot) = if is_behind { ("previous", &state.previous) } else { ("newest", &state.newest) };
+    if hosts.is_empty() {
+        return format!("finds no host in the {which} snapshot");
+    }
+
+    let candidates = Vec::from_iter(hosts.iter().map(name)).join(", ");
+    let label = format!("will pick among {candidates} in the {which} snapshot");
+
+    let mut marks = Vec::new();
+    for host in hosts {
+        let mark = match snapshot.get(host.index()) {
+            Some(status) if status.is_draining => "draining",
+            Some(status) if !status.is_healthy => "unhealthy",
+            Some(status) if status.ejected > 0 => "ejected",
+            _ => continue,
+        };
+        marks.push(format!("{} as {mark}", name(host)));
+    }
+    if marks.is_empty() { label } else { format!("{label}, although that marks {}", marks.join(" and ")) }
 }
 
 /// The label of a `Count` step.

@@ -43,6 +43,27 @@ pub enum Defect {
     Last,
 }
 
+// The steps use these names, which say what each defect does.
+impl Defect {
+    pub(super) const USES_REPLACED_SNAPSHOT: Defect = Defect::B03;
+    pub(super) const PANIC_USES_WEIGHT_ZERO: Defect = Defect::B05;
+    pub(super) const PANICS_AT_THRESHOLD: Defect = Defect::B09;
+    pub(super) const CANCELLED_STAYS_COUNTED: Defect = Defect::B11;
+    pub(super) const START_NOT_COUNTED: Defect = Defect::B13;
+    pub(super) const EJECTS_FOREVER: Defect = Defect::B19;
+    pub(super) const COUNTS_OLD_FAILURES: Defect = Defect::Grudge;
+    pub(super) const SKIPS_SLOW_START: Defect = Defect::B25;
+    pub(super) const NEWEST_HAS_OLD_CONTENTS: Defect = Defect::C01;
+    pub(super) const END_COUNTED_TWICE: Defect = Defect::C05;
+    pub(super) const MIXES_SNAPSHOTS: Defect = Defect::Torn;
+    pub(super) const IGNORES_HEALTH: Defect = Defect::Blind;
+    pub(super) const REFUSES_SINGLE_HOST: Defect = Defect::Lonely;
+    pub(super) const DRAWS_HOST_TWICE: Defect = Defect::Alike;
+    pub(super) const IGNORES_WEIGHTS: Defect = Defect::Unweighted;
+    pub(super) const EJECTION_LIMIT_ROUNDS_UP: Defect = Defect::Rounded;
+    pub(super) const EJECTS_LAST_HOST: Defect = Defect::Last;
+}
+
 /// One defect, in the smallest scope that exposes it.
 pub struct Planted {
     /// The defect's id, such as `B03`.

@@ -47,7 +47,8 @@ impl Choose {
         require(self.draws(&self.eligible(snapshot)).iter().any(|draw| draw == hosts))?;
 
         // The defect mixes two versions: the hosts of one snapshot with the weights of the previous one.
-        let weights_from = if self.planted == Some(Defect::Torn) { &state.previous } else { snapshot };
+        let weights_from =
+            if self.planted == Some(Defect::MIXES_SNAPSHOTS) { &state.previous } else { snapshot };
         let candidate = |host: &Host| Candidate {
             host: *host,
             weight: self.effective_weight(weights_from, *host),
@@ -66,7 +67,9 @@ impl Choose {
         match (self.is_panic(snapshot), self.panic) {
             (false, _) => available,
             (true, Panic::Refuse) => Vec::new(),
-            (true, Panic::Spread) if self.planted == Some(Defect::B05) => self.hosts().collect(),
+            (true, Panic::Spread) if self.planted == Some(Defect::PANIC_USES_WEIGHT_ZERO) => {
+                self.hosts().collect()
+            }
             (true, Panic::Spread) => members,
         }
     }
@@ -77,7 +80,7 @@ impl Choose {
         let Request::Chosen(host) = *request else { return None };
 
         *request = Request::Running(host);
-        if self.planted != Some(Defect::B13) {
+        if self.planted != Some(Defect::START_NOT_COUNTED) {
             state.in_flight[host.index()] += 1;
         }
         Some(())
@@ -141,12 +144,12 @@ impl Choose {
     /// The newest snapshot, or the previous one if `is_behind`. `None` if the previous one is requested after
     /// the newest was announced.
     fn snapshot<'s>(&self, state: &'s State, is_behind: bool) -> Option<&'s [HostStatus]> {
-        // B03 keeps a replaced snapshot in use, and C01 serves the old contents as the newest version.
-        let is_replaced = self.planted == Some(Defect::B03) && state.previous != state.newest;
+        let is_replaced =
+            self.planted == Some(Defect::USES_REPLACED_SNAPSHOT) && state.previous != state.newest;
         let may_be_behind = !state.is_announced || is_replaced;
         if is_behind {
             may_be_behind.then_some(&state.previous)
-        } else if self.planted == Some(Defect::C01) {
+        } else if self.planted == Some(Defect::NEWEST_HAS_OLD_CONTENTS) {
             Some(&state.previous)
         } else {
             Some(&state.newest)
@@ -156,7 +159,8 @@ impl Choose {
     /// Returns two lists: all members of the snapshot, and the members that are available.
     fn members(&self, snapshot: &[HostStatus]) -> (Vec<Host>, Vec<Host>) {
         let members: Vec<Host> = self.hosts().filter(|host| self.is_member(snapshot, *host)).collect();
-        let is_used = |host: &Host| snapshot[host.index()].is_up() || self.planted == Some(Defect::Blind);
+        let is_used =
+            |host: &Host| snapshot[host.index()].is_up() || self.planted == Some(Defect::IGNORES_HEALTH);
         let available = members.iter().copied().filter(is_used).collect();
         (members, available)
     }
@@ -169,7 +173,7 @@ impl Choose {
         let scaled_available = available.len() * 100;
         let scaled_threshold = members.len() * usize::from(self.threshold);
         match self.planted {
-            Some(Defect::B09) => scaled_available <= scaled_threshold,
+            Some(Defect::PANICS_AT_THRESHOLD) => scaled_available <= scaled_threshold,
             _ => scaled_available < scaled_threshold,
         }
     }
@@ -187,8 +191,10 @@ impl Choose {
         }
 
         match self.policy {
-            Policy::TwoChoices if self.planted == Some(Defect::Lonely) && count == 1 => vec![Vec::new()],
-            Policy::TwoChoices if self.planted == Some(Defect::Alike) => {
+            Policy::TwoChoices if self.planted == Some(Defect::REFUSES_SINGLE_HOST) && count == 1 => {
+                vec![Vec::new()]
+            }
+            Policy::TwoChoices if self.planted == Some(Defect::DRAWS_HOST_TWICE) => {
                 eligible.iter().map(|host| vec![*host; 2]).collect()
             }
             Policy::TwoChoices if count > 1 => ordered_pairs(eligible),
@@ -211,8 +217,8 @@ impl Choose {
         let is_cancelled = matches!(action, Action::Cancel { .. });
         *request = if is_cancelled { Request::Cancelled } else { Request::Over };
         next.in_flight[host.index()] -= match self.planted {
-            Some(Defect::B11) if is_cancelled => 0,
-            Some(Defect::C05) => 2,
+            Some(Defect::CANCELLED_STAYS_COUNTED) if is_cancelled => 0,
+            Some(Defect::END_COUNTED_TWICE) => 2,
             _ => 1,
         };
 

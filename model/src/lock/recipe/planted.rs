@@ -30,6 +30,20 @@ pub enum Defect {
     Unfenced,
 }
 
+// The steps use these names, which say what each defect does.
+impl Defect {
+    pub(super) const HOLDS_WITHOUT_LISTING: Defect = Defect::L01;
+    pub(super) const CREATES_SECOND_NODE: Defect = Defect::L03;
+    pub(super) const LOOKS_WITHOUT_SYNC: Defect = Defect::L03Sync;
+    pub(super) const RELEASE_LEAVES_NODE: Defect = Defect::L05;
+    pub(super) const HOLDS_WITHOUT_NODE: Defect = Defect::L09;
+    pub(super) const TOKEN_WRAPS_AROUND: Defect = Defect::L11;
+    pub(super) const HIDES_EXPIRY: Defect = Defect::L17;
+    pub(super) const MOVE_LOSES_WATCH: Defect = Defect::L19;
+    pub(super) const MOVES_TO_LAGGING_SERVER: Defect = Defect::Behind;
+    pub(super) const ACCEPTS_ANY_TOKEN: Defect = Defect::Unfenced;
+}
+
 /// One defect, in the smallest scope that exposes it.
 pub struct Planted {
     /// The defect's id, such as `L01`.

@@ -59,7 +59,7 @@ impl Recipe {
         state.clients[usize::from(client.0)].seen = upto;
 
         let predecessor = queue.iter().copied().filter(|other| *other < node).max();
-        let exists = queue.contains(&node) || self.planted == Some(Defect::L09);
+        let exists = queue.contains(&node) || self.planted == Some(Defect::HOLDS_WITHOUT_NODE);
         // The client has not deleted its node, so a missing node means that its session has ended.
         if !exists {
             set_phase(state, client, Phase::Lost);
@@ -82,9 +82,8 @@ impl Recipe {
         let Phase::Waiting { node, before } = state.clients[usize::from(client.0)].phase else { return None };
         require(!state.exists(before, state.view(client)))?;
 
-        // The defect takes the lock without listing the queue.
         match self.planted {
-            Some(Defect::L01) => self.grant(state, client, node),
+            Some(Defect::HOLDS_WITHOUT_LISTING) => self.grant(state, client, node),
             _ => set_phase(state, client, Phase::Queued(node)),
         }
         Some(())
@@ -132,14 +131,13 @@ impl Recipe {
     /// makes its server catch up with the leader (`sync`). Otherwise a lagging server might not show the node
     /// yet.
     fn retry(&self, state: &mut State, client: Client) {
-        // The defect creates another node without looking for the first.
-        if self.planted == Some(Defect::L03) {
+        if self.planted == Some(Defect::CREATES_SECOND_NODE) {
             self.create(state, client);
             return;
         }
 
         let upto = match self.planted {
-            Some(Defect::L03Sync) => state.view(client),
+            Some(Defect::LOOKS_WITHOUT_SYNC) => state.view(client),
             _ => sync(state, client),
         };
         let node = state.queue(upto).find(|(_, owner)| *owner == client);
@@ -154,8 +152,7 @@ impl Recipe {
     /// The fencing token of a client that holds the lock through `node`.
     pub(super) fn token(&self, node: Token) -> Token {
         match self.planted {
-            // A counter that wraps around.
-            Some(Defect::L11) => Token(node.0 % 2),
+            Some(Defect::TOKEN_WRAPS_AROUND) => Token(node.0 % 2),
             _ => node,
         }
     }
@@ -165,7 +162,7 @@ impl Recipe {
         let Phase::Holding(node) = state.clients[usize::from(client.0)].phase else { return None };
         let token = self.token(node);
         let is_current = state.accepted.is_none_or(|accepted| accepted <= token);
-        require(is_current || self.planted == Some(Defect::Unfenced))?;
+        require(is_current || self.planted == Some(Defect::ACCEPTS_ANY_TOKEN))?;
 
         state.accepted = Some(token);
         Some(())
@@ -176,12 +173,12 @@ impl Recipe {
     fn release(&self, state: &mut State, client: Client) -> Option<()> {
         let Phase::Holding(node) = state.clients[usize::from(client.0)].phase else { return None };
         let has_ended = state.has_ended(client, state.end());
-        if !has_ended && self.planted != Some(Defect::L05) {
+        if !has_ended && self.planted != Some(Defect::RELEASE_LEAVES_NODE) {
             append(state, Entry::Delete(node));
         }
 
-        // With L17, the client library has silently opened another session.
-        let is_notified = has_ended && self.planted != Some(Defect::L17);
+        // With the defect, the client library has silently opened another session.
+        let is_notified = has_ended && self.planted != Some(Defect::HIDES_EXPIRY);
         set_phase(state, client, if is_notified { Phase::Lost } else { Phase::Done });
         Some(())
     }
@@ -201,15 +198,14 @@ impl Recipe {
     fn relocate(&self, state: &mut State, client: Client, server: Server) -> Option<()> {
         let member = &mut state.clients[usize::from(client.0)];
         let is_behind = state.servers[usize::from(server.0)] < member.seen;
-        require(!is_behind || self.planted == Some(Defect::Behind))?;
+        require(!is_behind || self.planted == Some(Defect::MOVES_TO_LAGGING_SERVER))?;
 
         state.moves = state.moves.checked_sub(1)?;
         member.server = server;
-        if self.planted == Some(Defect::L19)
+        if self.planted == Some(Defect::MOVE_LOSES_WATCH)
             && let Phase::Waiting { node, .. } = member.phase
         {
-            // L19 loses the watch. To model that, the client waits for its own node, which no other client
-            // deletes.
+            // Without a watch, the client waits forever: here for its own node, which no other client deletes.
             member.phase = Phase::Waiting { node, before: node };
         }
         Some(())

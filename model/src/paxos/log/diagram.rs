@@ -88,7 +88,7 @@ fn accept(
     // With slow disks, a separate step sends the vote.
     if before.disks.is_empty() {
         for to in 0..before.learned.len() {
-            diagram.sends.push(message("Accept", ballot, &what, lane.clone(), format!("l{to}")));
+            diagram.sends.push(message("Accepted", ballot, &what, lane.clone(), format!("l{to}")));
         }
     }
     diagram.actor = Some(lane);
@@ -104,7 +104,7 @@ fn learn(before: &State, learner: Learner, slot: Slot, value: Value, diagram: &m
     for (&(ballot, proposed_in), &proposed) in &before.proposed {
         if proposed_in == slot && proposed == value {
             for acceptor in before.acceptors() {
-                diagram.reads.push(message("Accept", ballot, &what, acceptor_id(acceptor), lane.clone()));
+                diagram.reads.push(message("Accepted", ballot, &what, acceptor_id(acceptor), lane.clone()));
             }
         }
     }

@@ -47,6 +47,28 @@ pub enum Defect {
     P27,
 }
 
+// The steps use these names, which say what each defect does.
+impl Defect {
+    pub(super) const IGNORES_REPORTED_VOTES: Defect = Defect::P01;
+    pub(super) const SENDS_BEFORE_SYNC: Defect = Defect::P05Early;
+    pub(super) const LOWERS_PROMISE: Defect = Defect::P07;
+    pub(super) const COUNTS_OBSERVERS: Defect = Defect::P09Observer;
+    pub(super) const COUNTS_ACROSS_BALLOTS: Defect = Defect::P15;
+    pub(super) const LEAVES_HOLES: Defect = Defect::P17;
+    pub(super) const SKIPS_SLOTS: Defect = Defect::P17Skip;
+    pub(super) const EXECUTES_DUPLICATES: Defect = Defect::P19;
+    pub(super) const REMEMBERS_ONE_COMMAND: Defect = Defect::P19Last;
+    pub(super) const SNAPSHOT_OMITS_TABLE: Defect = Defect::P19Table;
+    pub(super) const COMPACTED_MEANS_NO_VOTE: Defect = Defect::P21;
+    pub(super) const SNAPSHOT_OFF_BY_ONE: Defect = Defect::P21Label;
+    pub(super) const INSTALLS_OLDER_SNAPSHOT: Defect = Defect::P21Older;
+    pub(super) const COMPACTS_PAST_SNAPSHOT: Defect = Defect::P21Unsaved;
+    pub(super) const READS_UNCONFIRMED: Defect = Defect::P23;
+    pub(super) const READS_BEFORE_EXECUTING: Defect = Defect::P23Early;
+    pub(super) const READ_INDEX_TOO_LOW: Defect = Defect::P23Index;
+    pub(super) const COUNTS_LATER_SLOTS: Defect = Defect::P27;
+}
+
 /// One defect, in the smallest scope that shows it.
 pub struct Planted {
     /// The defect's id, such as `P01`.

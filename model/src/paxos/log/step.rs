@@ -57,11 +57,11 @@ impl Log {
     }
 
     /// Phase 1b: `acceptor` promises a started ballot that is higher than its last promise, synced or not.
-    /// P07 allows a lower one too.
     fn promise(&self, state: &State, acceptor: Acceptor, ballot: Ballot) -> Option<State> {
         require(state.has_acceptor(acceptor))?;
         let promised = state.believed(acceptor);
-        let high_enough = ballot > promised || (ballot < promised && self.planted == Some(Defect::P07));
+        let high_enough =
+            ballot > promised || (ballot < promised && self.planted == Some(Defect::LOWERS_PROMISE));
         if !high_enough || !state.owner.contains_key(&ballot) {
             return None;
         }
@@ -124,7 +124,9 @@ impl Log {
         let has_compacted = |acceptor: &Acceptor| slot < state.reports_from(*acceptor, ballot);
         let report =
             |acceptor| if has_compacted(&acceptor) { None } else { state.report(acceptor, slot, ballot) };
-        let counts = |acceptor: &Acceptor| !has_compacted(acceptor) || self.planted == Some(Defect::P21);
+        let counts = |acceptor: &Acceptor| {
+            !has_compacted(acceptor) || self.planted == Some(Defect::COMPACTED_MEANS_NO_VOTE)
+        };
 
         // Whether enough acceptors for a quorum have promised `ballot` and report no vote above `highest`.
         let quorum_up_to = |highest: Option<Ballot>| {
@@ -133,11 +135,10 @@ impl Log {
             state.promisers(ballot).filter(fitting).count() >= self.phase1 as usize
         };
 
-        // P01 ignores the reported votes, and P17 leaves holes unfilled.
-        if self.planted == Some(Defect::P01) {
+        if self.planted == Some(Defect::IGNORES_REPORTED_VOTES) {
             return submitted && state.promisers(ballot).count() >= self.phase1 as usize;
         }
-        if self.planted == Some(Defect::P17) && below_a_reported_slot(state, ballot, slot) {
+        if self.planted == Some(Defect::LEAVES_HOLES) && below_a_reported_slot(state, ballot, slot) {
             return false;
         }
 
@@ -166,8 +167,7 @@ impl Log {
     /// Whether the votes allow a learner to learn that `value` was chosen in `slot`.
     fn looks_chosen(&self, state: &State, slot: Slot, value: Value) -> bool {
         let quorum = self.phase2 as usize;
-        // The defect adds up the votes of different ballots.
-        if self.planted == Some(Defect::P15) {
+        if self.planted == Some(Defect::COUNTS_ACROSS_BALLOTS) {
             let voted = |acceptor: &Acceptor| {
                 let votes = &state.votes[acceptor.0 as usize];
                 votes.iter().any(|((voted_in, _), voted_for)| *voted_in == slot && *voted_for == value)
@@ -185,7 +185,7 @@ impl Log {
     fn has_vote_quorum(&self, state: &State, ballot: Ballot, slot: Slot) -> bool {
         let has_sent_vote = |acceptor: &Acceptor| match self.planted {
             // The defect counts a vote in any later slot of the ballot as a vote in this one.
-            Some(Defect::P27) => {
+            Some(Defect::COUNTS_LATER_SLOTS) => {
                 let mut later = state
                     .proposed
                     .range((ballot, slot)..)
@@ -198,7 +198,7 @@ impl Log {
     }
 }
 
-/// P17: no promise reports a vote in this slot, but some promise reports one in a later slot.
+/// Whether `slot` is a hole: no promise reports a vote in it, but some promise reports one in a later slot.
 fn below_a_reported_slot(state: &State, ballot: Ballot, slot: Slot) -> bool {
     let promisers = || state.promisers(ballot);
     let reports = |slot| promisers().any(|acceptor| state.report(acceptor, slot, ballot).is_some());

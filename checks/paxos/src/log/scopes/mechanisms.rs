@@ -3,7 +3,7 @@
 
 mod purpose;
 
-use super::{Named, call, slots};
+use super::{Named, message_label, slots};
 use crate::log::{
     dead::dead,
     history::{History, Scope, World},
@@ -252,7 +252,7 @@ pub fn wild_mechanisms(length: u8) -> Scope {
     scope.persistence = Persistence::Asynchronous;
     scope.network = NetworkKind::Lossy { drops: 12 * length, duplicates: 12 * length };
     scope.codec = Some(Arc::new(Postcard));
-    scope.call = Some(call);
+    scope.call = Some(message_label);
     scope
 }
 

@@ -23,7 +23,7 @@ impl Choose {
         let rival = rival(candidates).unwrap_or(first);
         // The loads per weight are compared by cross-multiplication.
         let is_less = match self.planted {
-            Some(Defect::Unweighted) => load(rival) < load(first),
+            Some(Defect::IGNORES_WEIGHTS) => load(rival) < load(first),
             _ => load(rival) * weight(first) < load(first) * weight(rival),
         };
         Some(if is_less { rival.host } else { first.host })

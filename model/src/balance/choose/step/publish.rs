@@ -28,7 +28,7 @@ impl Choose {
                 let status = &mut next.newest[host.index()];
                 status.is_healthy = !status.is_healthy;
                 // Slow start begins again when the host recovers.
-                if self.planted != Some(Defect::B25) {
+                if self.planted != Some(Defect::SKIPS_SLOW_START) {
                     status.warmth = 0;
                 }
             }
@@ -52,7 +52,7 @@ impl Choose {
     fn age(&self, status: &mut HostStatus) {
         if status.is_up() {
             status.warmth = (status.warmth + 1).min(self.slow_start);
-        } else if self.planted != Some(Defect::B19) {
+        } else if self.planted != Some(Defect::EJECTS_FOREVER) {
             status.ejected = status.ejected.saturating_sub(1);
         }
     }
@@ -64,7 +64,7 @@ impl Choose {
             let was_up = before.is_up();
             let is_up = now.is_up();
             let is_reset = match self.planted {
-                Some(Defect::Grudge) => was_up && !is_up,
+                Some(Defect::COUNTS_OLD_FAILURES) => was_up && !is_up,
                 _ => !was_up || !is_up,
             };
             if is_reset {
@@ -76,7 +76,7 @@ impl Choose {
     /// Readmits all ejected hosts at once if no other host is available.
     fn readmit_if_none_left(&self, newest: &mut [HostStatus]) {
         let is_available = |host: Host| self.is_member(newest, host) && newest[host.index()].is_up();
-        if self.planted == Some(Defect::Last) || self.hosts().any(is_available) {
+        if self.planted == Some(Defect::EJECTS_LAST_HOST) || self.hosts().any(is_available) {
             return;
         }
         for status in newest {
@@ -88,14 +88,17 @@ impl Choose {
     /// host is never ejected.
     fn eject(&self, next: &mut State, before: &[HostStatus]) {
         let max_ejected = match self.planted {
-            Some(Defect::Rounded) => (self.weights.len() * usize::from(self.ejected)).div_ceil(100),
+            Some(Defect::EJECTION_LIMIT_ROUNDS_UP) => {
+                (self.weights.len() * usize::from(self.ejected)).div_ceil(100)
+            }
             _ => self.weights.len() * usize::from(self.ejected) / 100,
         };
 
         for host in self.hosts() {
             // Do not eject a host that is readmitted in this tick: its failures date from before its
             // ejection.
-            let is_returning = !before[host.index()].is_up() && self.planted != Some(Defect::Grudge);
+            let is_returning =
+                !before[host.index()].is_up() && self.planted != Some(Defect::COUNTS_OLD_FAILURES);
             let is_failing =
                 self.failures > 0 && next.failures[host.index()] >= self.failures && !is_returning;
 
@@ -103,7 +106,7 @@ impl Choose {
             let is_available =
                 |host: &Host| self.is_member(&next.newest, *host) && next.newest[host.index()].is_up();
             let others = self.hosts().filter(|other| *other != host && is_available(other)).count();
-            let is_last = others == 0 && self.planted != Some(Defect::Last);
+            let is_last = others == 0 && self.planted != Some(Defect::EJECTS_LAST_HOST);
 
             if is_failing && next.newest[host.index()].is_up() && ejected < max_ejected && !is_last {
                 next.newest[host.index()].ejected = Choose::EJECTION;

@@ -91,7 +91,7 @@ fn newly_sent(model: &Log, before: &State, acceptor: Acceptor, after: &State) ->
     for &(slot, ballot) in new.told.votes.difference(&old.told.votes) {
         let what = proposal(before, ballot, slot);
         for to in 0..before.learned.len() {
-            sent.push(message("Accept", ballot, &what, acceptor_id(acceptor), format!("l{to}")));
+            sent.push(message("Accepted", ballot, &what, acceptor_id(acceptor), format!("l{to}")));
         }
     }
     sent

@@ -74,7 +74,7 @@ impl Log {
         sent.promised = sent.promised.max(state.promised(acceptor));
         sent.votes.extend(state.votes[acceptor.0 as usize].keys());
         // The defect also sends what is not synced yet.
-        if self.planted == Some(Defect::P05Early) {
+        if self.planted == Some(Defect::SENDS_BEFORE_SYNC) {
             sent.promised = sent.promised.max(disk.promised);
             sent.votes.extend(disk.unsynced.keys());
         }

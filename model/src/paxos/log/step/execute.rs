@@ -21,7 +21,7 @@ impl Log {
     pub(super) fn execute(&self, state: &State, replica: Replica, slot: Slot) -> Option<State> {
         let executed = state.replicas.get(&replica)?.executed;
         let decision = state.decided.get(&slot)?;
-        let is_next = slot == executed || (slot > executed && self.planted == Some(Defect::P17Skip));
+        let is_next = slot == executed || (slot > executed && self.planted == Some(Defect::SKIPS_SLOTS));
         if !is_next {
             return None;
         }
@@ -37,11 +37,11 @@ impl Log {
 
     /// Executes `command`, unless the client table shows that it has already been executed.
     fn run(&self, object: &mut Object, command: u8) {
-        if object.table.contains_key(&command) && self.planted != Some(Defect::P19) {
+        if object.table.contains_key(&command) && self.planted != Some(Defect::EXECUTES_DUPLICATES) {
             return;
         }
         // The defect remembers only the last command.
-        if self.planted == Some(Defect::P19Last) {
+        if self.planted == Some(Defect::REMEMBERS_ONE_COMMAND) {
             object.table.clear();
         }
 

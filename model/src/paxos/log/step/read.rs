@@ -21,7 +21,7 @@ impl Log {
         let covers_decisions = decided_by_leader.all(|(slot, _)| *slot < index);
         let covered = |acceptor: &Acceptor| reported_end(state, *acceptor, ballot) <= index;
         let covers_reports = state.promisers(ballot).filter(covered).count() >= self.phase1 as usize;
-        if !covers_decisions || !(covers_reports || self.planted == Some(Defect::P23Index)) {
+        if !covers_decisions || !(covers_reports || self.planted == Some(Defect::READ_INDEX_TOO_LOW)) {
             return None;
         }
 
@@ -41,8 +41,10 @@ impl Log {
         let execution = state.replicas.get(&replica)?;
         let operation = Operation::Read(read);
         // Each planted defect skips one of these conditions.
-        let is_confirmed = begun.confirmed.len() >= self.phase1 as usize || self.planted == Some(Defect::P23);
-        let has_caught_up = execution.executed >= begun.index || self.planted == Some(Defect::P23Early);
+        let is_confirmed =
+            begun.confirmed.len() >= self.phase1 as usize || self.planted == Some(Defect::READS_UNCONFIRMED);
+        let has_caught_up =
+            execution.executed >= begun.index || self.planted == Some(Defect::READS_BEFORE_EXECUTING);
         if !is_confirmed || !has_caught_up || !state.calls.get(&operation)?.answers.is_empty() {
             return None;
         }

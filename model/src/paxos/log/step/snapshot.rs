@@ -16,8 +16,8 @@ impl Log {
 
         // The defects omit the client table, or label the snapshot with one slot too few.
         match self.planted {
-            Some(Defect::P19Table) => snapshot.object.table.clear(),
-            Some(Defect::P21Label) => snapshot.upto = Slot(snapshot.upto.0 - 1),
+            Some(Defect::SNAPSHOT_OMITS_TABLE) => snapshot.object.table.clear(),
+            Some(Defect::SNAPSHOT_OFF_BY_ONE) => snapshot.upto = Slot(snapshot.upto.0 - 1),
             _ => {}
         }
 
@@ -34,7 +34,7 @@ impl Log {
         require(state.has_acceptor(acceptor))?;
 
         let covered = match self.planted {
-            Some(Defect::P21Unsaved) => execution.executed,
+            Some(Defect::COMPACTS_PAST_SNAPSHOT) => execution.executed,
             _ => execution.snapshot.as_ref()?.upto,
         };
         let first_kept = execution.compacted.last_key_value().map_or(Slot(0), |(first_kept, _)| *first_kept);
@@ -53,7 +53,8 @@ impl Log {
     pub(super) fn install(&self, state: &State, replica: Replica, upto: Slot) -> Option<State> {
         let executed = state.replicas.get(&replica)?.executed;
         let snapshot = state.snapshots.iter().find(|snapshot| snapshot.upto == upto)?;
-        let ahead = upto > executed || (upto < executed && self.planted == Some(Defect::P21Older));
+        let ahead =
+            upto > executed || (upto < executed && self.planted == Some(Defect::INSTALLS_OLDER_SNAPSHOT));
         if !ahead {
             return None;
         }
