@@ -114,6 +114,7 @@ export function fromJson(json: unknown, id = ""): Trace {
     ...optStr("riskMethod", harness["risk_method"]),
     notices: [...known.notices, ...arr(harness["notices"]).map((n) => str(n))],
     fairness: arr(harness["fairness"]).map((n) => str(n)),
+    dotted: arr(harness["dotted"]).map((n) => str(n)),
     waits: arr(harness["waits"]).map((n) => str(n)),
     ...opt("faults", Array.isArray(harness["faults"]) ? harness["faults"].map(String) : undefined),
     sources: arr(harness["sources"]).map((s) => ({ title: str(obj(s)["title"]), place: str(obj(s)["place"]) })),

@@ -213,6 +213,8 @@ export interface Trace {
   waits: string[];
   /** The tokens of the alternatives in the loop that are faults; absent in older traces. */
   faults?: string[];
+  /** The names of the parts of a dotted value, such as the ballot `2.1`. */
+  dotted: string[];
   /** The code that a violation of `refines` is about: the model's action, and the mapping. */
   sources: { title: string; place: string }[];
   /** By place, as in `src/lib.rs:12`. */

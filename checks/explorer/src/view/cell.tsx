@@ -22,7 +22,7 @@ export function OneCell({ overview, cell }: { overview: Overview; cell: Cell }) 
           All checks of {cell.protocol} ›
         </Link>
       </p>
-      <Start subjects={subjects} />
+      <Start protocol={cell.protocol} subjects={subjects} />
       {subjects.map((subject) => (
         <SubjectCard key={subjectKey(subject)} name={nameIn(cell.protocol, subject)} subject={subject} />
       ))}

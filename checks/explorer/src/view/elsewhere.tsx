@@ -32,18 +32,29 @@ export function ordered(list: Alternative[]): Alternative[] {
     .map(({ a }) => a);
 }
 
+/** Whether the user has opened the alternatives of a stored run. They then stay open from step to step. */
+const isUnfolded = signal(false);
+
 /** The alternatives panel. */
 export function Elsewhere({ t, i }: { t: Trace; i: number }) {
+  const isOpen = live.value || isUnfolded.value;
+
   return (
     <section class="elsewhere" aria-labelledby="h-else" tabIndex={0}>
       <div class="panel-head">
         <h2 id="h-else">
-          {live.value ? "What can happen next" : i > 0 ? `Instead of step ${i}` : "The possible first steps"}
+          {live.value ? (
+            "What can happen next"
+          ) : (
+            <button class="steplink" aria-expanded={isOpen} onClick={() => (isUnfolded.value = !isOpen)}>
+              {isOpen ? "▾" : "▸"} {i > 0 ? `Instead of step ${i}` : "The possible first steps"}
+            </button>
+          )}
         </h2>
         <Continue t={t} />
       </div>
-      <Offers t={t} i={i} />
-      {(embedded || !api.served) && needsCommand(t) && (
+      {isOpen && <Offers t={t} i={i} />}
+      {isOpen && (embedded || !api.served) && needsCommand(t) && (
         <p class="live-command muted">
           <LiveCommand t={t} />
         </p>

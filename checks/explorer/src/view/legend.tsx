@@ -21,6 +21,19 @@ export function LegendItem({ kind, text, children }: { kind: string; text: strin
   );
 }
 
+/** Spells out the last dotted value of the steps, as in `ballot 2.1 = round 2, node 1`. */
+function Dotted({ t }: { t: Trace }) {
+  if (t.dotted.length < 2) return null;
+
+  const text = t.steps.map((step) => `${step.label} ${step.refines}`).join(" ");
+  const example = text.match(/\d+(\.\d+)+/g)?.findLast((value) => value.split(".").length === t.dotted.length);
+  if (example === undefined) return null;
+
+  const noun = text.includes(`ballot ${example}`) ? "ballot " : "";
+  const parts = example.split(".").map((part, index) => `${t.dotted[index]} ${part}`);
+  return <li>{`${noun}${example} = ${parts.join(", ")}`}</li>;
+}
+
 export const Legend = memo(function Legend({ t }: { t: Trace }) {
   const steps = t.steps.slice(1);
   const onLanes = steps.filter((step) => step.actor !== undefined);
@@ -101,6 +114,7 @@ export const Legend = memo(function Legend({ t }: { t: Trace }) {
       {item(verdict === "reached", "goal", "star", <circle class="halo" r="7" />)}
       {item(t.loop !== undefined && t.loop < t.length - 1, "repeats forever", "loop", <path d="M5 7H-4V-7H5" />)}
       {item(live.value, "enabled action, with its key", "ghost", <circle r="7" />)}
+      <Dotted t={t} />
     </ul>
   );
 });

@@ -40,6 +40,16 @@ export function Logs({ t, i }: { t: Trace; i: number }) {
   );
 }
 
+/** Scrolls an opened excerpt to its marked line. The inspector follows only if the user has opened the excerpt. */
+function showLine(entry: HTMLDetailsElement, isByUser: boolean): void {
+  const line = entry.querySelector("mark");
+  const excerpt = line?.parentElement;
+  if (!entry.open || !excerpt) return;
+
+  excerpt.scrollTop = line.offsetTop - excerpt.clientHeight * 0.7;
+  if (isByUser) line.scrollIntoView({ block: "nearest" });
+}
+
 interface EntryProps {
   t: Trace;
   place: string | undefined;
@@ -51,9 +61,14 @@ interface EntryProps {
 
 /** A line of text, which opens the source at its place if the trace has that. */
 export function Entry({ t, place = "", isOpen = false, below, children }: EntryProps) {
+  const name = place.lastIndexOf("/") + 1;
   const text = (
     <>
-      {children} <Muted>{place}</Muted>
+      {children}{" "}
+      <Muted>
+        <span class="dir">{place.slice(0, name)}</span>
+        {place.slice(name)}
+      </Muted>
     </>
   );
   const excerpt = t.excerpts.get(place);
@@ -78,9 +93,12 @@ export function Entry({ t, place = "", isOpen = false, below, children }: EntryP
 
   return (
     <li>
-      <details open={isOpen}>
+      <details open={isOpen} onToggle={(event) => showLine(event.currentTarget, !isOpen)}>
         <summary>{text}</summary>
-        <pre class="excerpt">{lines}</pre>
+        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+        <pre class="excerpt" tabIndex={0}>
+          {lines}
+        </pre>
         <FileLink t={t} place={place} />
         {below}
       </details>

@@ -1,6 +1,6 @@
 // The menu of a run, with the controls that are seldom needed.
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Trace } from "../core/itf.ts";
 import { compareNearest } from "./compare.tsx";
 import { canReplay } from "./model.tsx";
@@ -45,17 +45,22 @@ export function Menu({ t }: { t: Trace }) {
   const [isOpen, setOpen] = useState(false);
   const root = useRef<HTMLDivElement>(null);
 
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!isOpen) return;
-    const close = (event: Event): void => {
-      const isAway =
-        event instanceof KeyboardEvent ? event.key === "Escape" : !root.current?.contains(event.target as Node);
-      if (isAway) setOpen(false);
+    const onPointer = (event: Event): void => {
+      if (!root.current?.contains(event.target as Node)) setOpen(false);
+    };
+    const onKey = (event: KeyboardEvent): void => {
+      if (event.key !== "Escape") return;
+      // The page's own handler would leave the run.
+      event.stopPropagation();
+      setOpen(false);
+      root.current?.querySelector("button")?.focus();
     };
 
     const listening = new AbortController();
-    addEventListener("pointerdown", close, listening);
-    addEventListener("keydown", close, listening);
+    addEventListener("pointerdown", onPointer, listening);
+    addEventListener("keydown", onKey, { signal: listening.signal, capture: true });
     return () => listening.abort();
   }, [isOpen]);
 

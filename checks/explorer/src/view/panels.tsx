@@ -21,7 +21,7 @@ import { Logs } from "./logs.tsx";
 import { Elsewhere } from "./elsewhere.tsx";
 import { canReplay, hasModel, needsCommand, needsModel } from "./model.tsx";
 import { Aside, Muted } from "./muted.tsx";
-import { hasBothSides } from "./refinement.tsx";
+import { hasBothSides, Refusal } from "./refinement.tsx";
 import { everyProperty } from "./scene.ts";
 import { PropertyId } from "./source.tsx";
 import { Changed, changedTitle, isUnfinished, Modes, Variables } from "./state.tsx";
@@ -38,6 +38,7 @@ export function Panels() {
       <div class="explanation" tabIndex={0}>
         <section aria-labelledby="h-changed">
           <Moment t={t} i={i} />
+          <Refusal t={t} i={i} />
           <Logs t={t} i={i} />
           <Effects t={t} i={i} />
           <div class="panel-head">
@@ -156,7 +157,6 @@ function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number })
 
   const written = new Map<number, string[]>();
   for (const e of t.evidence) if (e.since > 0) written.set(e.since, [...(written.get(e.since) ?? []), briefly(t, e)]);
-  const whole = needed.length === end;
   return (
     <>
       {written.size > 0 && !isGuessed(t) && (
@@ -170,9 +170,7 @@ function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number })
             ))}
         </ol>
       )}
-      {whole ? (
-        <p>{end === 0 ? "The initial state itself has this outcome." : "Every step is necessary for this outcome."}</p>
-      ) : (
+      {needed.length !== end && (
         <p>Only these steps are necessary: {needed.map((k, n) => [n > 0 && ", ", <Step key={k} i={k} />])}.</p>
       )}
     </>

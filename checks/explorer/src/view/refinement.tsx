@@ -17,6 +17,7 @@ export function ModelSide({ t, i }: { t: Trace; i: number }) {
   const change = state === undefined || before === undefined ? null : diff(before, state);
   const isWrong = unexplained(t, i);
   const action = modelAction(t, i);
+  if (isWrong && !t.expected[i]) return null;
 
   return (
     <div class={isWrong ? "expected wrong" : "expected"}>
@@ -51,18 +52,25 @@ function Action({ text }: { text: string }) {
   );
 }
 
+/** Why the model has no step like step `i`. The reason of `refines` says more than the step's own. */
+export function Refusal({ t, i }: { t: Trace; i: number }) {
+  if (!unexplained(t, i)) return null;
+
+  const why = t.properties.find(({ name }) => name === "refines")?.why[i] ?? t.steps[i]?.refines;
+  return (
+    <p class="refusal">
+      <b>No step of the model matches this one.</b> {why !== undefined && why !== "leads elsewhere" && sentence(why)}
+    </p>
+  );
+}
+
 function Mismatch({ t, i }: { t: Trace; i: number }) {
   const { state, found, mismatch = [] } = t.expected[i] ?? {};
-  const why = t.steps[i]?.refines;
   const change = found === undefined ? null : diff(state, found);
   const text = (value: Value, path: string): string => show(at(value, path), 60);
 
   return (
     <>
-      <p>
-        <b>No step of the model matches this one.</b>{" "}
-        {why !== undefined && why !== "leads elsewhere" && <span class="why">{sentence(why)}</span>}
-      </p>
       {change !== null && (
         <>
           <Aside>The model's state is struck through, and the state that the code maps to is bold.</Aside>

@@ -121,7 +121,7 @@ export function RunsPage() {
   return (
     <main class="runs">
       <div class="headline">
-        <h1>Runs</h1>
+        <h1>Counterexamples and other runs</h1>
         <div class="tools">
           <form class="search" role="search" onSubmit={(e) => e.preventDefault()}>
             <input

@@ -259,18 +259,19 @@ function Defects({ subject, claims }: { subject: Subject; claims: PropertyClaims
 }
 
 /** Recommends the first trace to read. */
-export function Start({ subjects }: { subjects: Subject[] }) {
+export function Start({ protocol, subjects }: { protocol: string; subjects: Subject[] }) {
   const claim = firstTrace(subjects);
   if (claim === undefined) return null;
 
   const { check, property } = claim;
-  const verb = property.result?.verdict === "violated" ? "violates" : "reaches";
+  const isViolated = property.result?.verdict === "violated";
+  const verb = isViolated ? "violates" : "reaches";
   const shortName = property.text.split(":")[0] || property.id;
   return (
     <p class="start">
-      <b>Start here:</b>{" "}
+      <b>{`Start here: a ${isViolated ? "counterexample" : "run"} of ${protocol}`}</b>
       <TraceLink file={property.result?.trace}>
-        {check.defect !== null && "a defect planted in "}
+        {check.defect !== null && "A defect planted in "}
         {check.model} {verb} “{shortName}” in {count(property.result?.steps ?? 0, "step")}
       </TraceLink>
       . {check.says && sentence(check.says)}

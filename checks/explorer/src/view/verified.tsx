@@ -47,7 +47,11 @@ const protocols = computed<Protocol[]>(() => {
   });
 });
 
-const byHeading = (protocol: Protocol) => [...groupBy(protocol.subjects, (subject) => subject.heading)];
+const byHeading = (subjects: Subject[]) => [...groupBy(subjects, (subject) => subject.heading)];
+
+const hasResults = (subject: Subject): boolean => subject.checks.some(hasRun);
+
+const hasCells = ({ name }: Protocol) => overview.value?.matrix?.some((cell) => cell.protocol === name);
 
 export function VerifiedPage() {
   const { id, subject, stage } = view.value;
@@ -69,6 +73,7 @@ export function VerifiedPage() {
       <h1>{title}</h1>
       {failed.value !== "" && <p class="tone-violated">The server does not respond: {failed.value}</p>}
       <Unexpected checks={checks} />
+      {part === "" && <FirstRuns />}
       {part === "" && <Matrix overview={overview.value} />}
       {(cell === undefined || checks.length > 0) && <Progress checks={checks} />}
       {cell ? (
@@ -76,7 +81,7 @@ export function VerifiedPage() {
       ) : selected ? (
         <OneProtocol protocol={selected} />
       ) : (
-        <AllProtocols />
+        protocols.value.map((protocol) => <Subjects key={protocol.name} protocol={protocol} />)
       )}
     </main>
   );
@@ -148,53 +153,55 @@ function Unexpected({ checks }: { checks: CheckRecord[] }) {
   );
 }
 
-function AllProtocols() {
-  // A cell may select checks of another protocol, so a total beside the cells could be smaller than one of them.
-  const hasCells = (name: string) => overview.value?.matrix?.some((cell) => cell.protocol === name);
+/** The run to read first, for each column of the matrix, or for each protocol if there is no matrix. */
+function FirstRuns() {
+  const columns = protocols.value.filter(hasCells);
 
   return (
-    <>
-      <div class="tiles">
-        {protocols.value.map(({ name, says, subjects, checks }) => (
-          <Link key={name} class="tile" page="verified" id={name}>
-            <b>{name} ›</b>
-            <Muted>{says && sentence(says)}</Muted>
-            {!hasCells(name) && (
-              <Tally checks={checks} isPartial={subjects.some((subject) => subject.checks.length === 0)} />
-            )}
-          </Link>
-        ))}
-      </div>
-
-      {protocols.value.map((protocol) => (
-        <section key={protocol.name} class="protocol">
-          <header>
-            <h2>{protocol.name}</h2>
-            <Link page="verified" id={protocol.name}>
-              properties and bounds ›
-            </Link>
-          </header>
-          <Start subjects={protocol.subjects} />
-          {byHeading(protocol).map(([heading, subjects], index) => (
-            <details key={heading} open={index < 2 || subjects.some((subject) => subject.checks.some(hasRun))}>
-              <summary>{heading}</summary>
-              {subjects.map((subject) => (
-                <div key={subjectKey(subject)} class="subject-row">
-                  <SubjectLink protocol={protocol} subject={subject} />
-                  <span>{subject.says && <Prose text={sentence(subject.says)} />}</span>
-                  <Tally checks={subject.checks} />
-                </div>
-              ))}
-            </details>
-          ))}
-        </section>
+    <div class="starts">
+      {(columns.length > 0 ? columns : protocols.value).map(({ name, subjects }) => (
+        <Start key={name} protocol={name} subjects={subjects} />
       ))}
-    </>
+    </div>
+  );
+}
+
+/** A row for each subject of a protocol. Those without results are folded. */
+function Subjects({ protocol }: { protocol: Protocol }) {
+  const { name, says, subjects, checks } = protocol;
+  const notRun = subjects.filter((subject) => !hasResults(subject));
+  const groups: [string, Subject[]][] = byHeading(subjects.filter(hasResults));
+  if (notRun.length > 0) groups.push([`${notRun.length} not run here`, notRun]);
+
+  return (
+    <section class="protocol">
+      <header>
+        <h2>{name}</h2>
+        <Muted>{says && sentence(says)}</Muted>
+        <Link page="verified" id={name}>
+          properties and bounds ›
+        </Link>
+      </header>
+      {/* A cell may select checks of another protocol, so a total beside the cells could be smaller than one of them. */}
+      {!hasCells(protocol) && <Tally checks={checks} isPartial={subjects.some((own) => own.checks.length === 0)} />}
+      {groups.map(([heading, rows]) => (
+        <details key={heading} open={rows !== notRun}>
+          <summary>{heading}</summary>
+          {rows.map((subject) => (
+            <div key={subjectKey(subject)} class="subject-row">
+              <SubjectLink protocol={protocol} subject={subject} />
+              <span>{subject.says && <Prose text={sentence(subject.says)} />}</span>
+              <Tally checks={subject.checks} />
+            </div>
+          ))}
+        </details>
+      ))}
+    </section>
   );
 }
 
 function OneProtocol({ protocol }: { protocol: Protocol }) {
-  const groups = byHeading(protocol);
+  const groups = byHeading(protocol.subjects);
 
   return (
     <div class="with-contents">
@@ -204,8 +211,7 @@ function OneProtocol({ protocol }: { protocol: Protocol }) {
             <b>{heading}</b>
             {subjects.map((subject) => (
               <span key={subjectKey(subject)}>
-                <SubjectLink protocol={protocol} subject={subject} />{" "}
-                {!subject.checks.some(hasRun) && <Muted>not run</Muted>}
+                <SubjectLink protocol={protocol} subject={subject} /> {!hasResults(subject) && <Muted>not run</Muted>}
               </span>
             ))}
           </div>
@@ -213,7 +219,7 @@ function OneProtocol({ protocol }: { protocol: Protocol }) {
       </nav>
 
       <div>
-        <Start subjects={protocol.subjects} />
+        <Start protocol={protocol.name} subjects={protocol.subjects} />
         {groups.map(([heading, subjects]) => (
           <section key={heading}>
             <h2>{heading}</h2>

@@ -22,6 +22,70 @@ async function on(url, act, width = 1366) {
   }
 }
 
+const unfold = (page) => page.getByRole("button", { name: /Instead of step/ }).click();
+
+/** Whether the middle of an element is on the screen, and not scrolled out of its panel. */
+const isInSight = (element) => {
+  const { x, y, width, height } = element.getBoundingClientRect();
+  return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+};
+
+test("the model's refusal comes first, and panels that say nothing take no room", { skip }, async () => {
+  const file = fixture("paxos-refinement");
+  for (const step of file.harness.steps.slice(1)) step.necessary = true;
+  file.harness.evidence = [];
+  file.harness.alternatives = file.states.map(() => [{ token: "beef", label: "the network heals" }]);
+
+  await on(pageFile("necessary", file), async (page) => {
+    assert.match(await page.locator(".moment + *").innerText(), /^No step of the model matches/);
+    assert.equal(await page.locator("#h-why").isVisible(), false);
+    assert.ok((await page.locator(".context").boundingBox()).height < 60);
+
+    await unfold(page);
+    await page.keyboard.press("ArrowLeft");
+    await page.locator("#h-why").waitFor();
+    await page.getByText("the network heals").waitFor();
+  });
+});
+
+test("an effect uses the inspector's width, and opens at its own line", { skip }, async () => {
+  const file = fixture("lock-mutex");
+  const place = "impl/core/src/paxos/proposer.rs:137";
+  file.harness.steps[1].effects = [{ method: "send", text: "word ".repeat(40), place }];
+  file.harness.excerpts = { [place]: { first: 97, lines: Array(46).fill("step();") } };
+
+  const look = async (page) => {
+    assert.ok((await page.locator(".arguments").boundingBox()).width > 300);
+    await page.locator(".arguments").click();
+    await page.waitForFunction(isInSight, await page.locator(".excerpt mark").elementHandle());
+  };
+  await on(`${pageFile("long-effect", file)}#s=1`, look, 1920);
+});
+
+test("Esc closes the menu, and only the next Esc leaves the run", { skip }, async () => {
+  const server = await serve();
+  const press = async (page) => {
+    await page.getByRole("button", { name: /menu/ }).click();
+    await page.keyboard.press("Escape");
+    await page.getByRole("menu").waitFor({ state: "detached" });
+    assert.match(page.url(), /#\/t\/lock-mutex/);
+
+    await page.keyboard.press("Escape");
+    await page.waitForURL(/#\/runs/);
+  };
+  await on(`${server.url}#/t/lock-mutex`, press).finally(server.close);
+});
+
+test("the legend explains a ballot", { skip }, async () => {
+  const file = fixture("lock-mutex");
+  file.harness.dotted = ["round", "node", "incarnation"];
+  file.harness.steps[1].label = "sends ballot 2.0.1 to 10.0.0.1 after 1.5 s";
+
+  await on(pageFile("dotted", file), async (page) => {
+    assert.equal(await page.locator(".legend li").last().innerText(), "ballot 2.0.1 = round 2, node 0, incarnation 1");
+  });
+});
+
 test("the acting node's changes and the other possible steps are both in the window", { skip }, async () => {
   const world = gunzipSync(
     readFileSync(new URL("../../fixtures/calm-restarted.itf.json.gz", import.meta.url)),
@@ -31,6 +95,7 @@ test("the acting node's changes and the other possible steps are both in the win
       assert.match(await page.locator(".diff .place").first().innerText(), /^registry 0/);
       assert.match(await page.locator(".message-changes").innerText(), /no longer in flight check 0 → registry 0/);
 
+      await unfold(page);
       for (const selector of [".diff .leaf", ".reasons p", ".offers li"]) {
         const { y, height } = await page.locator(selector).first().boundingBox();
         assert.ok(y + height <= 768, `${selector} at ${width} px`);
@@ -93,6 +158,7 @@ test("without its model, a page has no button that needs it, and names the comma
   try {
     for (const [url, command] of cases) {
       await on(url, async (page) => {
+        await unfold(page);
         assert.ok((await page.locator(".live-command").innerText()).includes(command));
         await page.getByRole("button", { name: /menu/ }).click();
         assert.equal(await page.locator("button.offer").count(), 0);
@@ -120,6 +186,7 @@ test("with its model, a click takes another step from the middle of a run", { sk
 
   const takeOther = async (page) => {
     await page.getByRole("button", { name: "continue live from step 5" }).waitFor();
+    await unfold(page);
     assert.equal(await page.locator(".live-command").count(), 0);
 
     await page.locator("button.offer", { hasText: other.label }).first().click();

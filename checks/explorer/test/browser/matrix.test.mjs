@@ -37,13 +37,27 @@ test("the matrix is on the first screen, and words each kind of result", { skip 
 
     assert.equal(await page.locator(".evidence .tone-ok").count(), 1, "only the complete search is green");
     assert.equal(
-      await page.locator(".tile", { hasText: "Locks and" }).locator(".tally").count(),
+      await page.locator(".protocol", { hasText: "Locks and" }).locator("> .tally").count(),
       0,
       "a protocol with cells has no second count",
     );
     const { y, height } = await page.locator(".evidence").boundingBox();
     assert.ok(y + height < 768);
     assert.doesNotMatch(await page.locator("main").textContent(), /production code/i);
+  });
+});
+
+test("the home page begins with a counterexample, and folds what has not run", { skip }, async () => {
+  await on(server.url, async (page) => {
+    assert.match(await words(page.locator(".start")), /^Start here: a counterexample of lock/);
+
+    const absent = page.getByText("A model of another program");
+    assert.equal(await absent.isVisible(), false);
+    await page.getByText("2 not run here").click();
+    assert.equal(await absent.isVisible(), true);
+
+    await page.locator("main a:not(.problems a)").first().click();
+    await page.waitForURL(/#\/t\/lock-mutex/);
   });
 });
 

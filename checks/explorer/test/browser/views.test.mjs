@@ -54,7 +54,7 @@ test("one click shows what is verified about locks, within which bounds, and whi
   skip,
 }, async () => {
   await on("#/", async (page) => {
-    await page.locator(".tile", { hasText: "Locks and coordination" }).click();
+    await page.locator(".protocol header", { hasText: "Locks and coordination" }).getByRole("link").click();
 
     const recipe = await card(page, "recipe").innerText();
     assert.match(recipe, /The lock recipe/);
@@ -204,7 +204,7 @@ test("the detector finds clipped text and broken words, and accepts text that sc
 
 /** Each view, with an element that appears once it has loaded. */
 const PAGES = [
-  ["#/", ".tile"],
+  ["#/", ".start"],
   ["#/verified/lock", ".claims"],
   ["#/source/recipe/LK-S1", ".source"],
   ["#/space/naive-n1?s=5", ".tree"],
