@@ -12,9 +12,9 @@ struct Column {
     refinement: &'static str,
     /// The filters of the defects that are planted in that code, and that the refinement catches.
     planted: &'static [&'static str],
-    /// The subjects of the loom tests, and whether `quorated` leaves them out because it runs its node on one thread.
+    /// The subjects of the loom tests, and whether they ship in the runtime instead of `quorated`, whose node has one thread.
     threads: &'static [&'static str],
-    is_library: bool,
+    is_in_runtime: bool,
 }
 
 const COLUMNS: [Column; 3] = [
@@ -26,7 +26,7 @@ const COLUMNS: [Column; 3] = [
         // The defects with higher numbers break liveness.
         planted: &["core::planted::p0", "core::planted::p1", "core::planted::p2"],
         threads: &["server"],
-        is_library: true,
+        is_in_runtime: true,
     },
     Column {
         protocol: "lock",
@@ -35,7 +35,7 @@ const COLUMNS: [Column; 3] = [
         refinement: "node::locks::refinement",
         planted: &[],
         threads: &["client", "locks"],
-        is_library: true,
+        is_in_runtime: true,
     },
     Column {
         protocol: "balance",
@@ -44,12 +44,12 @@ const COLUMNS: [Column; 3] = [
         refinement: "picks::refinement",
         planted: &["picks::planted"],
         threads: &["picks"],
-        is_library: false,
+        is_in_runtime: false,
     },
 ];
 
 pub(crate) fn describe(registry: &mut Registry) {
-    for Column { protocol, code, model, refinement, planted, threads, is_library } in COLUMNS {
+    for Column { protocol, code, model, refinement, planted, threads, is_in_runtime } in COLUMNS {
         registry.matrix_cell(protocol, "code", &format!("`{code}`"), None);
 
         let mut cell = |stage: &str, text: &str, selects: &str| {
@@ -63,7 +63,7 @@ pub(crate) fn describe(registry: &mut Registry) {
         let proptest = format!("proptest::{protocol}");
         cell("proptest", &quick(&proptest), &proptest);
 
-        let label = if is_library { " (library code)" } else { "" };
+        let label = if is_in_runtime { " (in the runtime)" } else { "" };
         let subjects = Vec::from_iter(threads.iter().map(|subject| format!("{protocol}::{subject}::loom")));
         cell("loom", &format!("`cargo test --test loom refine::{protocol}`{label}"), &subjects.join("|"));
 

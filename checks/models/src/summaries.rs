@@ -4,7 +4,7 @@
 
 use quorate::registry::{Registry, Summary};
 
-/// Adds the summaries: shipped code first, then models, then code that `quorated` does not run.
+/// Adds the summaries: shipped code first, then models, then code that does not ship.
 pub fn summarise(registry: &mut Registry) {
     registry.protocol("node", "the state machine of a server, which joins the three protocols");
     crate::matrix::describe(registry);
@@ -35,6 +35,8 @@ const SHIPPED: &[Summary] = &[
     Summary::code("lock", "data tree", "the server's znodes and sessions; they refine `tree`"),
     Summary::code("node", "clock", "the server's session expiry; it refines `timers`").also_in("lock"),
     Summary::code("node", "watches", "the server's one-time and persistent watches").also_in("lock"),
+    Summary::code("paxos", "server", "the runtime's replicated state machine; it refines `agreed`"),
+    Summary::code("lock", "client", "the runtime's lock client; it refines `recipe`"),
     Summary::code("balance", "picks", "the proxy's choice of a host; it refines `choose`"),
     Summary::code("balance", "schedule", "the proxy's weighted round robin; it refines `round-robin`"),
     Summary::code("balance", "handles", "the balancer's publisher and pickers, under each policy"),
@@ -99,9 +101,7 @@ const TUTORIAL: &[Summary] = &[
 ];
 
 const LIBRARY: &[Summary] = &[
-    Summary::code("paxos", "server", "replicates a state machine of your own; it refines `agreed`"),
     Summary::code("paxos", "sequencer", "the stand-in for Paxos in checks of services; it refines `agreed`"),
-    Summary::code("lock", "client", "the runtime's lock client; it refines `recipe`"),
     Summary::code("lock", "locks", "native locks, not the server's; they refine `native`"),
     Summary::code("lock", "service", "the native locks together with the data tree"),
     Summary::model("lock", "native", "mutexes, semaphores and read/write locks, with lock-delay"),
