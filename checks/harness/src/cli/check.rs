@@ -113,7 +113,7 @@ fn run_and_print(
     let not_run = schedule::run(registry, selected, context, |check, outcome| {
         if !is_brief {
             out.line("");
-            heading(check, context.seeds.as_ref(), paint).into_iter().for_each(|text| out.line(text));
+            heading(check, &outcome.results, paint).into_iter().for_each(|text| out.line(text));
         }
         let protocol = brief.protocol(registry, check, paint).filter(|_| is_brief);
         protocol.into_iter().for_each(|text| out.line(text));

@@ -6,8 +6,8 @@ use crate::escape::abridged;
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Expect, Judgement, PropertyResult};
 use crate::sorting::inserted;
+use crate::verdict::INTERRUPTED;
 use std::collections::BTreeSet;
-use std::ops::Range;
 use std::path::PathBuf;
 
 /// The widths of the columns, computed before any check runs.
@@ -36,17 +36,16 @@ pub(super) fn name(protocol: &str, model: &str, kind: &str) -> String {
     if kind == "exhaustive" { format!("{protocol} {model}") } else { format!("{protocol} {model} {kind}") }
 }
 
-/// The lines above a check's results: its name and its bounds. `seeds`, if given, replace the check's default
-/// seeds.
-pub(super) fn heading(check: &Check, seeds: Option<&Range<u64>>, paint: Paint) -> Vec<String> {
+/// The lines above a check's results: its name and its bounds.
+pub(super) fn heading(check: &Check, results: &[PropertyResult], paint: Paint) -> Vec<String> {
     let own = check.identity();
     let says = if own.says.is_empty() { &own.scope } else { &own.says };
     let mut lines = vec![format!("{} · {} · {}", paint.strong(&own.model), own.kind, paint.faint(says))];
     let plain = |value: &serde_json::Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let bound = |(name, value): (&String, _)| match seeds {
-        Some(seeds) if name == "seeds" => format!("seeds {seeds:?}"),
-        Some(seeds) if name == "seed" => format!("seed {}", seeds.start),
-        _ => format!("{name} {}", plain(value)),
+    // `--seeds` and `QUORATE_SEED` replace some of the registered bounds.
+    let bound = |(name, registered): (&String, _)| {
+        let used = results.first().and_then(|result| result.bounds.get(name));
+        format!("{name} {}", plain(used.unwrap_or(registered)))
     };
     let bounds: Vec<String> = own.bounds.iter().map(bound).collect();
     if !bounds.is_empty() {
@@ -247,6 +246,7 @@ impl Totals {
         let mut limits = Vec::new();
         for result in &self.results {
             if let Judgement::Cut(limit) = &result.judgement
+                && limit != INTERRUPTED
                 && !limits.contains(&first(limit))
             {
                 limits.push(first(limit));

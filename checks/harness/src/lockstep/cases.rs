@@ -76,9 +76,11 @@ impl MergedRemarks {
     pub(super) fn finish(self) -> Remarks {
         let MergedRemarks { performed, lines, mut failures, has_sent_a_whole_script } = self;
         failures.retain(|failure| !performed.refutes(failure));
-        if has_sent_a_whole_script {
-            failures.retain(|failure| !failure.contains(NEVER_SENT));
-        }
+
+        // Some case has sent each request before the furthest one that is unsent.
+        let furthest = failures.iter().filter_map(|failure| unsent_request(failure)).max();
+        let unsent = furthest.filter(|_| !has_sent_a_whole_script);
+        failures.retain(|failure| unsent_request(failure).is_none_or(|index| Some(index) == unsent));
 
         let mut lines = lines.unwrap_or_default();
         if !performed.is_empty() {
@@ -86,6 +88,12 @@ impl MergedRemarks {
         }
         Remarks { lines, failures, ..Remarks::default() }
     }
+}
+
+/// The index of the request in a failure that says that it is never sent.
+fn unsent_request(failure: &str) -> Option<usize> {
+    let (index, rest) = failure.split_once("request ")?.1.split_once(' ')?;
+    index.parse().ok().filter(|_| rest.contains(NEVER_SENT))
 }
 
 fn add_new(known: &mut Vec<String>, texts: impl IntoIterator<Item = String>) {

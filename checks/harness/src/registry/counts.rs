@@ -10,6 +10,8 @@ use std::collections::BTreeSet;
 pub(crate) struct Counts {
     checks: usize,
     failed: BTreeSet<String>,
+    /// The properties whose check was cut short.
+    undecided: BTreeSet<String>,
     complete: BTreeSet<String>,
     sampled: BTreeSet<String>,
     bounded: BTreeSet<String>,
@@ -26,6 +28,7 @@ impl Counts {
         for result in &outcome.results {
             let id = &result.property;
             let (set, name) = match (&result.conclusion, &check.identity.defect) {
+                _ if matches!(result.judgement, Judgement::Cut(_)) => (&mut self.undecided, id),
                 _ if result.judgement != Judgement::Met => (&mut self.failed, id),
                 // The harness's own tests, such as `coverage`, are not properties of the protocol.
                 _ if check.selectable().all(|property| property.id != *id) => continue,
@@ -49,9 +52,9 @@ impl Counts {
         self.checks == 0
     }
 
-    /// A property that fails in one check does not count as holding in another.
+    /// A property that fails or is undecided in one check does not count as holding in another.
     fn holding(&self, ids: &BTreeSet<String>) -> usize {
-        ids.difference(&self.failed).count()
+        ids.difference(&self.failed).filter(|id| !self.undecided.contains(*id)).count()
     }
 
     /// The numbers that hold, are refuted as expected, are reached and are sampled.
@@ -63,9 +66,11 @@ impl Counts {
     /// The line of a summary that begins with `label`, padded to `width`.
     pub(crate) fn line(&self, label: &str, width: usize) -> String {
         let mut parts = Vec::new();
-        if !self.failed.is_empty() {
-            let ids = Vec::from_iter(self.failed.iter().map(String::as_str));
-            parts.push(format!("{} FAILED ({})", ids.len(), ids.join(", ")));
+        for (ids, word) in [(&self.failed, "FAILED"), (&self.undecided, "UNDECIDED")] {
+            if !ids.is_empty() {
+                let ids = Vec::from_iter(ids.iter().map(String::as_str));
+                parts.push(format!("{} {word} ({})", ids.len(), ids.join(", ")));
+            }
         }
 
         let holding = [

@@ -252,7 +252,8 @@ where
                     _ => failed(&live, failure, result, context, stem),
                 },
             };
-            lines.push(format!("QUORATE_SEED={}", choices.seed));
+            let purpose = if matches!(result.judgement, Judgement::Unmet(_)) { "reproduce: " } else { "" };
+            lines.push(format!("{purpose}QUORATE_SEED={}", choices.seed));
             lines.extend(untested.iter().map(|(id, why)| format!("{id} need not be triggered: {why}")));
             Outcome { results: vec![result], lines, ..Outcome::default() }
         };

@@ -123,10 +123,10 @@ pub(super) fn serve(registry: &Registry, ports: &[u16], message: &str, trace: Op
 
 /// The command that serves the explorer from this program, after it has run `test`.
 pub(super) fn command(test: Option<&str>) -> String {
-    let tier =
-        env::var("QUORATE_TIER").map_or_else(|_| String::new(), |tier| format!(" QUORATE_TIER={tier}"));
+    let setting = |name| env::var(name).map_or_else(|_| String::new(), |value| format!(" {name}={value}"));
+    let settings = ["QUORATE_TIER", "QUORATE_SEED"].map(setting).concat();
     let filter = test.map_or_else(String::new, |test| format!(" -- --exact {}", quoted(test)));
-    format!("{VARIABLE}=1{tier} {}{filter}", test_command())
+    format!("{VARIABLE}=1{settings} {}{filter}", test_command())
 }
 
 /// The command that runs this test program.

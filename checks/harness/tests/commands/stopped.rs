@@ -68,6 +68,9 @@ fn a_check_that_runs_out_of_time_is_undecided_in_any_tier() {
         assert!(claims.all(|line| line.contains(r#""met":false"#)), "{results}");
     }
 
+    let (code, text) = run_checks(vec![sound().into(), search().into()], &["check", "--time", "0.1"]);
+    assert!(code == 3 && !text.contains("FAILED"), "{code}: {text}");
+
     let (code, text) = run_checks(vec![sound().into()], &["check", "--time", "1h"]);
     assert_eq!(code, 0, "a later run with enough time must not be stopped: {text}");
 }

@@ -116,6 +116,7 @@ fn a_failure_names_a_seed() {
 fn the_seed_that_a_failure_names_repeats_it() {
     let named = |seed: &str| {
         let (_, text) = run("seeds::a_failure_names_a_seed", &[("QUORATE_SEED", seed)]);
+        assert!(text.lines().any(|line| line.contains(&format!("QUORATE_SEED={seed} cargo test"))), "{text}");
         text.split_once("or set QUORATE_SEED=").unwrap().1.lines().next().unwrap().to_owned()
     };
 

@@ -207,9 +207,9 @@ fn a_script_that_ends_before_a_release_is_named_with_its_remedies() {
     }
 }
 
-/// A search, random runs and a property test of a world that claims that every request has been sensible.
-fn outcomes(script: &[Request]) -> [Outcome; 3] {
-    let world = || {
+/// A search, random runs and property tests of a world that claims that every request has been sensible.
+fn outcomes(script: &'static [Request]) -> [Outcome; 4] {
+    let world = move || {
         let world = scope(Habit::Plain, script).asking(is_sensible).claim(|claims| {
             claims.always_step("sensible", "", |_, before: &State, event, _| match event {
                 Event::Request { node, request, .. } => is_sensible(before, *node, request),
@@ -222,6 +222,7 @@ fn outcomes(script: &[Request]) -> [Outcome; 3] {
         run(Search::new("p", "m", world(), Form::debug())),
         run(Sampling::new("p", "m", world(), Form::debug()).seeds(0..20)),
         run(ProptestCheck::new("p", "m", world(), Form::debug()).cases(20)),
+        run(ProptestCheck::drawn("p", "m", 0..1, move |_| world(), Form::debug()).cases(60).steps(40)),
     ]
 }
 
@@ -247,7 +248,8 @@ fn a_request_that_the_filter_refuses_everywhere_fails_every_kind_of_check() {
         let failed =
             Vec::from_iter(outcome.results.iter().filter(|result| result.judgement != Judgement::Met));
         let expected = "request 2 of the script, Release, is never sent under the filter `asking`";
-        assert!(format!("{failed:?}").contains(expected), "{outcome:?}");
+        let failed = format!("{failed:?}");
+        assert!(failed.contains(expected) && !failed.contains("request 1 of"), "{outcome:?}");
     }
 }
 
