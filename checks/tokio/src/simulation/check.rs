@@ -14,7 +14,7 @@ use quorate::registry::{
 use quorate::trace::{CheckInfo, Form, Trace};
 use std::io::Write;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 const GOAL_TEXT: &str = "some run reaches this goal";
@@ -30,6 +30,8 @@ pub(super) struct Expectations {
     /// A part of the message of the expected violation.
     pub(super) failure: Option<String>,
     pub(super) goals: Vec<String>,
+    /// Whether the check looks again for the failure of a trace.
+    pub(super) is_replay: bool,
 }
 
 struct Checker {
@@ -37,6 +39,8 @@ struct Checker {
     expectations: Expectations,
     expect: Expect,
     live: Live<Runs>,
+    /// Whether an exported test runs the check. Only such a test follows a run before the first search.
+    is_exported: OnceLock<bool>,
 }
 
 pub(super) fn build(subject: Subject, identity: Identity, expectations: Expectations) -> Check {
@@ -54,7 +58,7 @@ pub(super) fn build(subject: Subject, identity: Identity, expectations: Expectat
     let is_sampled = !subject.settings.random_runs.is_empty();
     let live = Live::new(Arc::new(Runs::new(subject.clone())), Form::serde(), identity.clone());
     let replays = live.replays();
-    let checker = Checker { subject, expectations, expect, live };
+    let checker = Checker { subject, expectations, expect, live, is_exported: OnceLock::new() };
     let check = Check::custom(identity, properties, move |context, stem| checker.run(context, stem));
     if is_sampled { check.sampled() } else { check }.replays_in(replays)
 }
@@ -63,7 +67,8 @@ impl Checker {
     fn run(&self, context: &Context, stem: &str) -> Outcome {
         let started = Instant::now();
         let mut search = Search::new(&self.subject, context);
-        let ending = search.run();
+        let first_seed = self.first_seed(context);
+        let ending = search.run(first_seed);
         let counts = search.counts;
 
         let settings = &self.subject.settings;
@@ -120,7 +125,29 @@ impl Checker {
                 lines.push(format!("not evaluated: {goal}, because the search stopped early"));
             }
         }
+
+        let has_failed = results.iter().any(|result| result.judgement != Judgement::Met);
+        if let Some(seed) = first_seed.filter(|_| has_failed && counts.random_runs > 0) {
+            lines.push(format!("QUORATE_SEED={seed} repeats these random runs"));
+        }
         Outcome { results, lines, ..Outcome::default() }
+    }
+
+    /// The seed of the first random run, if `QUORATE_SEED` may set it. A check that looks for a known failure
+    /// keeps the seeds that have found it.
+    fn first_seed(&self, context: &Context) -> Option<u64> {
+        let is_test = context.program.is_empty();
+        let is_exported = *self.is_exported.get_or_init(|| is_test && self.live.model().was_walked());
+        let is_known = is_exported || self.expectations.is_replay || self.expectations.failure.is_some();
+        let own = &self.subject.settings.random_runs;
+        if is_known || own.is_empty() || context.seeds.is_some() {
+            return None;
+        }
+
+        let Some(text) = std::env::var_os("QUORATE_SEED") else { return Some(own.start) };
+        let seed = text.to_str().and_then(|text| text.parse().ok());
+        assert!(seed.is_some(), "QUORATE_SEED expects an integer from 0 to {}, got {text:?}", u64::MAX);
+        seed
     }
 
     fn goal(&self, goal: &str, counts: &Counts) -> PropertyResult {

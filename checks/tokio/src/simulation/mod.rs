@@ -139,6 +139,9 @@ impl Simulation {
     ///
     /// Unless [`Simulation::seed`] is set, each seed then gets a second run, in which the program's own random
     /// numbers differ too. Those runs do not count towards [`Simulation::max_runs`].
+    ///
+    /// The environment variable `QUORATE_SEED` replaces the start of `seeds`, except with
+    /// [`Simulation::fails_with`], in a [replay](Simulation::replay) and in an exported test.
     pub fn random_runs(mut self, seeds: Range<u64>) -> Self {
         self.subject.settings.random_runs = seeds;
         self
@@ -342,7 +345,8 @@ impl Simulation {
 
         // A check removes the traces that its test has written earlier, and this may be one of them.
         let stored = std::fs::read(file);
-        Simulation { expectations: Expectations::default(), ..self }.check();
+        let expectations = Expectations { is_replay: true, ..Expectations::default() };
+        Simulation { expectations, ..self }.check();
         if let Ok(stored) = stored
             && !file.exists()
         {

@@ -183,6 +183,11 @@ impl Runs {
         Runs { initial: State { branch, steps: 0, has_just_deviated: false } }
     }
 
+    /// Whether any run of this model has been followed.
+    pub(super) fn was_walked(&self) -> bool {
+        self.initial.branch.run.get().is_some()
+    }
+
     /// The path through the model that `plan` defines.
     pub(super) fn path(&self, plan: &[Choice]) -> verdict::Run<Runs> {
         let mut path = verdict::Run::<Runs> { init: self.initial.clone(), steps: Vec::new() };

@@ -81,7 +81,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    pub(super) fn run(&mut self) -> Result<(), Stop> {
+    /// `first_seed` replaces the start of the seeds of the random runs.
+    pub(super) fn run(&mut self, first_seed: Option<u64>) -> Result<(), Stop> {
         let first = self.try_plan(&[])?;
         let sites = self.repeat_default_run(&first)?;
 
@@ -92,13 +93,15 @@ impl<'a> Search<'a> {
 
         let chosen = self.context.seeds.as_ref().filter(|_| !settings.random_runs.is_empty());
         let seeds = chosen.unwrap_or(&settings.random_runs);
+        let start = first_seed.unwrap_or(seeds.start);
+        let seeds = seeds.clone().map(|seed| start.wrapping_add(seed - seeds.start));
         let beyond = usize::from(settings.deviations) + 1;
         for seed in seeds.clone() {
             self.check_runs(beyond)?;
             self.counts.random_runs += 1;
             self.random_run(seed, None, sites)?;
         }
-        for seed in seeds.clone().filter(|_| settings.tries_other_seeds()) {
+        for seed in seeds.filter(|_| settings.tries_other_seeds()) {
             self.check_limits(beyond)?;
             self.counts.reseeded_runs += 1;
             self.random_run(seed, Some(1 + seed % OTHER_SEEDS), sites)?;

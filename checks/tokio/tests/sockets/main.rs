@@ -20,6 +20,7 @@ mod processes;
 mod programs;
 mod released;
 mod runtimes;
+mod seeds;
 mod statics;
 mod switches;
 mod system;

@@ -6,14 +6,14 @@
 mod client;
 mod server;
 
-use crate::outcome;
 use crate::programs::SECOND;
 use client::{Client, Ledger};
 use fastrand::Rng;
 use quorate::prelude::Tier;
-use quorate::registry::{Conclusion, Judgement};
+use quorate::registry::{Check, Conclusion, Context, Judgement};
 use quorate_tokio::{Simulation, folder};
 use server::{Global, Server, Statics};
+use std::ops::Range;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
@@ -71,13 +71,20 @@ impl Program {
         let simulation = simulation.faults(budget()).pauses(budget()).disk_errors(budget()).fail_stop();
         // A search takes a hundred runs.
         let deviations = u8::from(self.seed.is_multiple_of(8));
-        simulation.deviations(deviations).max_delay(SECOND).random_runs(self.seed..self.seed + 4)
+        simulation.deviations(deviations).max_delay(SECOND).random_runs(self.seeds())
+    }
+
+    fn seeds(&self) -> Range<u64> {
+        self.seed..self.seed + 4
     }
 
     /// What the clients see in each run, or `None` if the check stops for a static.
     fn check(&self) -> Option<Vec<String>> {
         let transcript = Arc::default();
-        let result = outcome(self.simulation(Arc::clone(&transcript))).results.remove(0);
+        // `QUORATE_SEED` names the first program of a batch, and must not change the runs of the others.
+        let context = Context { traces: None, seeds: Some(self.seeds()), ..Context::default() };
+        let check = Check::from(self.simulation(Arc::clone(&transcript)));
+        let result = check.run(&context, "test").results.remove(0);
 
         let matters =
             |server: &Server| !matches!(server.global, Global::None | Global::Metric | Global::Logger);
