@@ -16,7 +16,7 @@ mod line;
 mod spans;
 
 pub use callers::caller;
-pub use line::Line;
+pub use line::{Line, Origin};
 
 use crate::guard::quietly;
 use crate::source;
@@ -69,8 +69,13 @@ impl Logs {
 
     /// Adds a call of a simulated program to the effects. Its place and its callers come from `stack`.
     pub fn call(&self, verb: &'static str, text: String, stack: Arc<Backtrace>) {
+        self.call_from(verb, text, stack, None);
+    }
+
+    /// Like [`Logs::call`], for a call that a library may make on behalf of the code at `origin`.
+    pub fn call_from(&self, verb: &'static str, text: String, stack: Arc<Backtrace>, origin: Option<Origin>) {
         if let Some(collector) = self.collector() {
-            collector.call(verb, text, stack);
+            collector.call(verb, text, stack, origin);
         }
     }
 

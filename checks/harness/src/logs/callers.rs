@@ -17,7 +17,7 @@ const DRIVERS: [&str; 2] = ["quorate_machine::driver::", "quorate::world::step::
 const INTERMEDIARIES: [&str; 5] = ["std::", "core::", "alloc::", "quorate::", "quorate_machine::"];
 
 /// The further crates that lie between a simulated program and the C library.
-const SYSTEM_LAYERS: [&str; 8] = [
+const SYSTEM_LAYERS: [&str; 23] = [
     "quorate_tokio::",
     "tokio::",
     "mio::",
@@ -26,11 +26,26 @@ const SYSTEM_LAYERS: [&str; 8] = [
     "parking_lot::",
     "parking_lot_core::",
     "lock_api::",
+    "futures_core::",
+    "futures_util::",
+    "tracing::",
+    "tokio_util::",
+    "tokio_rustls::",
+    "rustls::",
+    "h2::",
+    "hyper::",
+    "hyper_util::",
+    "tower::",
+    "tower_http::",
+    "tower_service::",
+    "axum::",
+    "reqwest::",
+    "tonic::",
 ];
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Caller {
-    function: String,
+    pub(super) function: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) place: Option<String>,
 }
@@ -47,6 +62,11 @@ impl Frame<'_> {
         let mut words = self.path.split(['<', '&', ' ']);
         let owner = words.find(|word| word.contains("::")).unwrap_or_default();
         modules.iter().any(|module| owner.starts_with(module))
+    }
+
+    /// Whether tokio polls a task here. The frames further out only run its runtime.
+    fn is_task_boundary(&self) -> bool {
+        self.is_in(&["tokio::runtime::task::"]) && name_in(self.path) == Some("poll")
     }
 
     fn caller(&self) -> Option<Caller> {
@@ -83,7 +103,7 @@ fn of_machine(backtrace: &str) -> Vec<Caller> {
 
 fn program_frames(backtrace: &str) -> impl Iterator<Item = Frame<'_>> {
     let is_own = |frame: &Frame<'_>| !frame.is_in(&INTERMEDIARIES) && !frame.is_in(&SYSTEM_LAYERS);
-    frames(backtrace).into_iter().filter(is_own)
+    frames(backtrace).into_iter().take_while(|frame| !frame.is_task_boundary()).filter(is_own)
 }
 
 /// All functions of a simulated program and of its libraries, innermost first.
@@ -92,6 +112,24 @@ pub(super) fn of_program(backtrace: &str) -> Vec<Caller> {
     // A closure has the name of the function around it.
     callers.dedup();
     callers
+}
+
+/// The functions that have spawned a blocking job. There are none unless `job` is the stack of such a job, and `spawn`
+/// that of a spawn.
+pub(super) fn of_spawn(job: &str, spawn: &str) -> Vec<Caller> {
+    let is_in_pool = |frame: &Frame<'_>| frame.is_in(&["tokio::runtime::blocking::"]);
+
+    // The workers of a runtime are blocking jobs too, and poll other tasks.
+    let job = frames(job);
+    let is_job =
+        job.iter().any(is_in_pool) && !job.iter().any(|frame| frame.is_in(&["tokio::runtime::scheduler::"]));
+
+    let spawns = |frame: &Frame<'_>| {
+        is_in_pool(frame) && name_in(frame.path).is_some_and(|name| name.starts_with("spawn"))
+    };
+    // Each thread of the pool begins in a closure of such a function.
+    let is_spawn = frames(spawn).iter().any(|frame| spawns(frame) && !frame.path.ends_with('}'));
+    if is_job && is_spawn { of_program(spawn) } else { Vec::new() }
 }
 
 /// The path of a simulated program's innermost function on `stack`, with its line if that is known.

@@ -2,7 +2,7 @@
 
 use super::callers;
 use super::fields::Fields;
-use super::line::{Buffer, Line};
+use super::line::{Buffer, Line, Origin};
 use super::spans::{self, Spans};
 use crate::escape::shortened;
 use crate::source;
@@ -81,9 +81,15 @@ impl Collector {
         }
     }
 
-    pub(super) fn call(&self, verb: &'static str, text: String, stack: Arc<Backtrace>) {
+    pub(super) fn call(
+        &self,
+        verb: &'static str,
+        text: String,
+        stack: Arc<Backtrace>,
+        origin: Option<Origin>,
+    ) {
         if let Some(mut lines) = self.lines() {
-            lines.effects.push(Line { is_effect: true, stack: Some(stack), ..Line::new(verb, text) });
+            lines.effects.push(Line { is_effect: true, stack: Some(stack), origin, ..Line::new(verb, text) });
         }
     }
 

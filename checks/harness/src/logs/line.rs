@@ -25,23 +25,59 @@ pub struct Line {
     /// The stack of a simulated call. Resolving it is slow, so that waits until its step is drawn.
     #[serde(skip)]
     pub(super) stack: Option<Arc<Backtrace>>,
+    #[serde(skip)]
+    pub(super) origin: Option<Origin>,
+}
+
+/// The stack of the code that has caused a simulated call.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Origin {
+    /// It has spawned the caller. This counts only if both stacks show that the caller is a blocking job.
+    Job(Arc<Backtrace>),
+    /// It has opened the socket. This counts only if the call's own stack does not lead to the program.
+    Socket(Arc<Backtrace>),
 }
 
 impl Line {
     /// An event without a place.
     pub(super) fn new(level: &'static str, text: String) -> Line {
-        Line { level, text, place: None, is_effect: false, callers: Vec::new(), stack: None }
+        Line { level, text, place: None, is_effect: false, callers: Vec::new(), stack: None, origin: None }
     }
 
     /// Replaces the stack by a place and callers. Returns `None` if no function of the program is on it, as when
     /// a runtime waits for work.
     pub(super) fn resolved(mut self) -> Option<Line> {
         let Some(stack) = self.stack.take() else { return Some(self) };
-        self.callers = callers::of_program(&stack.to_string());
-        self.place = self.callers.iter().find_map(|caller| caller.place.clone());
+        let stack = stack.to_string();
+        self.callers = callers::of_program(&stack);
+        match self.origin.take() {
+            Some(Origin::Job(spawn)) => self.callers.extend(callers::of_spawn(&stack, &spawn.to_string())),
+            Some(Origin::Socket(opening)) if first_with_place(&self.callers).is_none() => {
+                let openers = callers::of_program(&opening.to_string());
+                if self.callers.is_empty() || first_with_place(&openers).is_some() {
+                    self.callers = openers;
+                    self.text += ", on the socket that was opened here";
+                }
+            }
+            _ => {}
+        }
+
+        if let Some(index) = first_with_place(&self.callers) {
+            self.place = self.callers[index].place.clone();
+            // Neither the adapters of futures nor a deep library may crowd out the function of that place.
+            let adapters =
+                self.callers[..index].iter().take_while(|caller| caller.function.starts_with("poll")).count();
+            self.callers.drain(..adapters.max((index + 1).saturating_sub(MAX_CALLERS)));
+        }
         self.callers.truncate(MAX_CALLERS);
         (!self.callers.is_empty()).then_some(self)
     }
+}
+
+/// The index of the innermost function that is known to be in the workspace.
+fn first_with_place(callers: &[Caller]) -> Option<usize> {
+    callers.iter().position(|caller| caller.place.is_some())
 }
 
 /// The last lines of one kind.
