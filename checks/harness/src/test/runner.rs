@@ -54,7 +54,10 @@ pub fn main(registry: Registry) -> ExitCode {
 /// If no check of the selected tiers is left.
 pub fn main_except(mut registry: Registry, tested_elsewhere: &[Check]) -> ExitCode {
     registry.test_command = Some(explore::test_command());
-    let arguments = Arguments::from_args();
+    let mut arguments = Arguments::from_args();
+    // libtest reads this variable, and a simulation with fresh statics relies on that.
+    arguments.test_threads =
+        arguments.test_threads.or_else(|| env::var("RUST_TEST_THREADS").ok()?.parse().ok());
     let ports = explore::ports().filter(|_| !arguments.list);
     // A test must own its data. This runs once in a process.
     let runner: &'static Runner = Box::leak(Box::new(Runner {
