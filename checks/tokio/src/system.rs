@@ -14,6 +14,9 @@ pub(crate) const FIRST_START: Duration = Duration::from_secs(1_700_000_000);
 /// Each start is this much later than the one before, so that the wall clock does not go back.
 const RESTART_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
 
+/// Returns the time since 1970, unless the simulation itself asks.
+type WallClock = fn() -> Option<Duration>;
+
 thread_local! {
     /// When this thread's node started; `None` on any other thread.
     static STARTED: Cell<Option<Duration>> = const { Cell::new(None) };
@@ -22,6 +25,9 @@ thread_local! {
     /// Called whenever this thread reads a clock.
     #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only a simulation sets it"))]
     pub(crate) static ON_CLOCK: Cell<Option<fn()>> = const { Cell::new(None) };
+    /// Replaces the wall clock of this thread.
+    #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only a simulation sets it"))]
+    pub(crate) static WALL_CLOCK: Cell<Option<WallClock>> = const { Cell::new(None) };
 }
 
 /// Makes `HashMap`, `rand`, `std::time::Instant` and `SystemTime` deterministic in hosted nodes.
@@ -82,7 +88,7 @@ pub(crate) fn is_intercepted() -> bool {
 /// The bodies of the functions that the macro defines.
 #[cfg(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64"))]
 pub mod glibc {
-    use super::{ON_CLOCK, RANDOM, STARTED, UPTIME};
+    use super::{ON_CLOCK, RANDOM, STARTED, UPTIME, WALL_CLOCK};
     use crate::history::hash;
     use std::ffi::{CStr, c_char, c_void};
     use std::mem::transmute;
@@ -145,7 +151,8 @@ pub mod glibc {
         if let Some(hook) = ON_CLOCK.get() {
             hook();
         }
-        let now = started + UPTIME.get();
+        let wall_clock = if clock == libc::CLOCK_REALTIME { WALL_CLOCK.get() } else { None };
+        let now = wall_clock.and_then(|read| read()).unwrap_or(started + UPTIME.get());
         // SAFETY: on this target, a `timespec` is two 64-bit integers.
         unsafe { time.write([now.as_secs().cast_signed(), now.subsec_nanos().into()]) };
         0

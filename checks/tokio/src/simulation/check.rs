@@ -1,6 +1,6 @@
 //! Makes a verdict and a trace of a search.
 
-use super::features::Features;
+use super::features::{Features, has_fresh_statics};
 use super::model::{Action, PROPERTY, PROPERTY_TEXT, Runs, actions_in};
 use super::platform::execute;
 use super::replay::follow;
@@ -94,7 +94,7 @@ impl Checker {
             Ok(()) => {
                 let most = if counts.random_runs > 0 { "most " } else { "" };
                 lines.push(format!("not evaluated: {most}runs with more than {bound}"));
-                let untried = [settings.untried(), counts.features.untried()].concat();
+                let untried = [settings.untried(has_fresh_statics()), counts.features.untried()].concat();
                 lines.extend(untried.iter().map(|untried| format!("not evaluated: {untried}")));
                 let sentence =
                     self.expectations.failure.as_ref().map(|_| format!("no run fails within {bound}"));

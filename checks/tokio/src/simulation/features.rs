@@ -4,6 +4,7 @@ use std::backtrace::Backtrace;
 use std::collections::BTreeSet;
 use std::fmt::{self, Display};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// A verdict names at most this many files or threads.
 const MAX_NAMED: usize = 3;
@@ -16,6 +17,26 @@ pub(super) const OWN_POOL: &str = "Give a library a thread pool or a runtime of 
 
 const DELIBERATE_STOP: &str = "a server's assertions after a disk error (`fail_stop` excuses them), and a server that \
                                outlives the panic of one of its threads or tasks";
+
+/// Whether the test program has invoked `intercept_io!(unsafe fresh_statics)`. It is set before `main`.
+pub(super) static HAS_FRESH_STATICS: AtomicBool = AtomicBool::new(false);
+
+pub(super) fn has_fresh_statics() -> bool {
+    HAS_FRESH_STATICS.load(Relaxed)
+}
+
+/// Completes a `remedy` for shared statics.
+pub(super) fn or_fresh_statics(remedy: &str) -> String {
+    if has_fresh_statics() {
+        format!(
+            "{remedy}. With `fresh_statics`, only the statics of the test, of tracing and of C libraries are kept"
+        )
+    } else {
+        format!(
+            "{remedy}. Or give each start of a host its own statics, with `intercept_io!(unsafe fresh_statics)`"
+        )
+    }
+}
 
 /// A thread that was still there when its run ended. A static may keep its handle.
 #[derive(Clone)]
@@ -133,10 +154,10 @@ impl Features {
             ));
         }
         if !self.lost_threads.is_empty() {
-            doubts.push(format!(
-                "a global thread or pool has lost {} in an earlier run",
-                list(&self.lost_threads)
-            ));
+            let lost = list(&self.lost_threads);
+            doubts.push(or_fresh_statics(&format!(
+                "a global thread or pool has lost {lost} in an earlier run. {OWN_POOL}"
+            )));
         }
         doubts
     }
@@ -160,11 +181,12 @@ impl Features {
             text += &format!("A global pool has lost {} in an earlier run. ", list(&self.lost_threads));
         }
 
-        text + &format!(
+        text += &format!(
             "Statics outlive a run, so create all state inside the closure of `Simulation::new`. {OWN_POOL}, and a \
              fixed seed or explicit ids (for ahash, `RandomState::with_seeds`; for uuid, version 4). Keep task ids, \
              memory addresses and the path of `folder` out of packets and decisions"
-        )
+        );
+        or_fresh_statics(&text)
     }
 }
 

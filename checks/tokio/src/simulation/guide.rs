@@ -67,7 +67,7 @@ impl Guide {
         Guide::new(Source::Random(sampler))
     }
 
-    /// Lets a random guide deviate at reads and wakes too.
+    /// Lets a random guide deviate at reads, wakes and listings too.
     pub(super) fn with_calls(mut self, tries_calls: bool) -> Guide {
         if let Source::Random(sampler) = &mut self.source {
             sampler.tries_calls = tries_calls;
@@ -170,7 +170,7 @@ impl Sampler {
     }
 
     fn draw_kind(&mut self, site: Site) -> Option<Kind> {
-        if site == Site::Call && !self.tries_calls {
+        if site.is_call() && !self.tries_calls {
             return None;
         }
 

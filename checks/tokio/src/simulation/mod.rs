@@ -72,11 +72,46 @@ use std::time::{Duration, SystemTime};
 /// Invoke it once in a test program, and never in one that ships. It includes
 /// [`intercept_system!`](crate::intercept_system), so do not invoke both. It defines functions of the C library for
 /// the whole program, with `unsafe` code. Threads outside a simulation get the real functions.
+///
+/// # Fresh statics
+///
+/// In that form, all hosts share the program's statics, which also survive a crash. This form gives each start of each
+/// host the Rust statics as they were before `main`:
+///
+/// ```standalone_crate
+/// use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
+///
+/// // SAFETY: no reference into a static leaves its host.
+/// quorate_tokio::intercept_io!(unsafe fresh_statics);
+///
+/// static STARTS: AtomicU8 = AtomicU8::new(0);
+///
+/// fn main() {
+///     let simulation = quorate_tokio::Simulation::new(|sim| {
+///         sim.host("db", || async { assert_eq!(STARTS.fetch_add(1, SeqCst), 0) });
+///         sim.client("app", async { assert_eq!(STARTS.load(SeqCst), 0) });
+///     });
+///     simulation.kills(1).check();
+/// }
+/// ```
+///
+/// The test's own statics are not shared with its hosts either, so share a value through an `Arc`. The tests of the
+/// program run one at a time. `docs/check/async-processes.md` has the details.
+///
+/// # Safety
+///
+/// With `fresh_statics`, no reference into a static may pass between the test and a host, between hosts, or between two
+/// starts of a host, unless that static never changes. This includes references inside other values, such as the guard
+/// of a static lock. Nor may a host change heap memory that a static has owned since before `main`.
 #[macro_export]
 macro_rules! intercept_io {
     () => {
         $crate::intercept_system!();
         $crate::define_c_functions!();
+    };
+    (unsafe fresh_statics) => {
+        $crate::intercept_io!();
+        $crate::define_fresh_statics!();
     };
 }
 
@@ -306,6 +341,14 @@ impl Simulation {
     /// Requires some run to call [`reached`] with `goal`. This shows that the assertions are not vacuous.
     pub fn sometimes(mut self, goal: &str) -> Self {
         self.expectations.goals.push(goal.to_owned());
+        self
+    }
+
+    /// Lets the check pass although `server` refuses every client. By default, a check stops if a server refuses
+    /// the default run at a port on which it listens, and no run connects to it. That is usually a mistake, such
+    /// as a server that binds `127.0.0.1`.
+    pub fn allow_unreached(mut self, server: &str) -> Self {
+        self.subject.settings.unreached_servers.push(server.to_owned());
         self
     }
 

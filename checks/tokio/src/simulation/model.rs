@@ -71,6 +71,7 @@ pub(super) struct State {
 #[serde(untagged)]
 pub(super) enum Action {
     Event { event: String },
+    AtListing { deviation: String, step: u64, point: u64, call: u64, listing: u64 },
     AtCall { deviation: String, step: u64, point: u64, call: u64 },
     Deviation { deviation: String, step: u64, point: u64 },
 }
@@ -79,8 +80,11 @@ impl Action {
     fn of(offer: &Offer) -> Action {
         let deviation = offer.label.clone();
         match offer.choice.at {
-            Position { step, point, call: 0 } => Action::Deviation { deviation, step, point },
-            Position { step, point, call } => Action::AtCall { deviation, step, point, call },
+            Position { step, point, call: 0, listing: 0 } => Action::Deviation { deviation, step, point },
+            Position { step, point, call, listing: 0 } => Action::AtCall { deviation, step, point, call },
+            Position { step, point, call, listing } => {
+                Action::AtListing { deviation, step, point, call, listing }
+            }
         }
     }
 
@@ -88,11 +92,14 @@ impl Action {
     pub(super) fn deviation(&self) -> Option<(Position, String)> {
         match self.clone() {
             Action::Event { .. } => None,
+            Action::AtListing { deviation, step, point, call, listing } => {
+                Some((Position { step, point, call, listing }, deviation))
+            }
             Action::AtCall { deviation, step, point, call } => {
-                Some((Position { step, point, call }, deviation))
+                Some((Position { step, point, call, listing: 0 }, deviation))
             }
             Action::Deviation { deviation, step, point } => {
-                Some((Position { step, point, call: 0 }, deviation))
+                Some((Position { step, point, call: 0, listing: 0 }, deviation))
             }
         }
     }

@@ -4,7 +4,7 @@
 //! with the next, and may pass only because each request times out. Pools that start new threads and background
 //! loggers lose their threads too, without harm. So the first run is compared with the second.
 
-use super::features::{OWN_POOL, StoppedThread, list};
+use super::features::{OWN_POOL, StoppedThread, list, or_fresh_statics};
 use super::run::Run;
 
 /// A part of the name of each function through which `std` and once_cell run the initialiser of a static.
@@ -57,9 +57,9 @@ fn stop_for(missed: Vec<&StoppedThread>) -> Option<String> {
     if missed.is_empty() {
         return None;
     }
-    Some(format!(
+    Some(or_fresh_statics(&format!(
         "a global thread pool leaves work undone: the end of an earlier run has stopped {}, but statics outlive a \
          run. {OWN_POOL}",
         list(missed)
-    ))
+    )))
 }

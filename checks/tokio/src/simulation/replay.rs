@@ -26,7 +26,8 @@ pub(super) fn follow(subject: &Subject, wanted: &[(Position, String)]) -> Option
         let run = describe(subject, &plan);
         let alike = run.offers.iter().filter(|offer| offer.label == *label).map(|offer| offer.choice);
         let distance = |Choice { at: found, .. }: &Choice| {
-            (found.step.abs_diff(at.step), found.point.abs_diff(at.point), found.call.abs_diff(at.call))
+            let within_point = (found.call.abs_diff(at.call), found.listing.abs_diff(at.listing));
+            (found.step.abs_diff(at.step), found.point.abs_diff(at.point), within_point)
         };
         match alike.min_by_key(distance) {
             Some(choice) => plan.push(choice),

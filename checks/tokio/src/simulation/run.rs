@@ -175,6 +175,8 @@ pub(super) enum Deviation {
     Yield,
     /// The wake reaches the thread with this id, and not the one that has waited longest.
     Wake(usize),
+    /// The directory is listed in the opposite order.
+    Reverse,
     /// The write or sync fails without an effect.
     FailCall,
     /// Half of the write succeeds, and the next write fails.
@@ -215,12 +217,14 @@ pub(super) struct Position {
     pub(super) point: u64,
     /// Counts the reads and wakes since that point. Stored traces name points by number, so these are no points.
     pub(super) call: u64,
+    /// Counts the listings of directories since that call, apart for the same reason.
+    pub(super) listing: u64,
 }
 
 impl Position {
     /// Whether a deviation here replaces the step's event. Others are announced before their step.
     pub(super) fn is_event(self) -> bool {
-        self.point == 0 && self.call == 0
+        self.point == 0 && self.call == 0 && self.listing == 0
     }
 }
 
@@ -235,7 +239,11 @@ pub(super) struct Choice {
 
 impl Choice {
     pub(super) fn seed(seed: u64) -> Choice {
-        Choice { at: Position { step: 0, point: 1, call: 0 }, deviation: Deviation::Seed(seed), digest: 0 }
+        Choice {
+            at: Position { point: 1, ..Position::default() },
+            deviation: Deviation::Seed(seed),
+            digest: 0,
+        }
     }
 }
 
@@ -258,8 +266,16 @@ pub(super) enum Site {
     /// A power cut that a client causes.
     Outage,
     Other,
-    /// A read or a wake. These are not counted.
+    /// A read or a wake.
     Call,
+    Listing,
+}
+
+impl Site {
+    /// The first random run of a seed neither counts these places nor deviates there.
+    pub(super) fn is_call(self) -> bool {
+        matches!(self, Site::Call | Site::Listing)
+    }
 }
 
 /// How often a run passes each sort of place.
@@ -268,7 +284,7 @@ pub(super) struct Sites([u64; 5]);
 
 impl Sites {
     pub(super) fn add(&mut self, site: Site) {
-        if site != Site::Call {
+        if !site.is_call() {
             self.0[site as usize] += 1;
         }
     }
@@ -381,6 +397,10 @@ pub(super) struct Run {
     /// The choices after the last one of the plan, in order.
     pub(super) offers: Vec<Offer>,
     pub(super) reached: BTreeSet<String>,
+    /// The servers that have got a connection or a datagram from another host.
+    pub(super) reached_servers: BTreeSet<String>,
+    /// The servers that have refused one at a port of theirs, each with the reason. Only a default run has them.
+    pub(super) refusals: BTreeMap<String, String>,
     pub(super) length: u64,
     pub(super) digest: u64,
     pub(super) cpu_seconds: f64,

@@ -3,7 +3,7 @@
 //! The search deepens iteratively. It keeps the offers of one run for each deviation of the current plan, so its
 //! memory does not grow with the number of runs.
 
-use super::features::Features;
+use super::features::{Features, or_fresh_statics};
 use super::guide::Guide;
 use super::platform::{execute, execute_guided, has_leaked_too_much};
 use super::pools;
@@ -14,7 +14,7 @@ use super::setup::Subject;
 use super::shrink::shrink;
 use quorate::registry::Context;
 use quorate::simulate::Random;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::time::{Duration, Instant};
 
@@ -65,6 +65,7 @@ pub(super) struct Search<'a> {
     last_progress: Instant,
     /// Whether the default run loses threads without harm, so that they explain no failure.
     spares_threads: bool,
+    reached_servers: BTreeSet<String>,
     pub(super) counts: Counts,
 }
 
@@ -77,6 +78,7 @@ impl<'a> Search<'a> {
             started,
             last_progress: started,
             spares_threads: false,
+            reached_servers: BTreeSet::new(),
             counts: Counts::default(),
         }
     }
@@ -105,6 +107,21 @@ impl<'a> Search<'a> {
             self.check_limits(beyond)?;
             self.counts.reseeded_runs += 1;
             self.random_run(seed, Some(1 + seed % OTHER_SEEDS), sites)?;
+        }
+        self.require_reached_servers(&first)
+    }
+
+    /// A pass says nothing about a server that has refused the default run, and that no other run has reached.
+    fn require_reached_servers(&self, default_run: &Run) -> Result<(), Stop> {
+        let allowed = &self.subject.settings.unreached_servers;
+        for (server, why) in &default_run.refusals {
+            let is_allowed = allowed.iter().any(|name| name.eq_ignore_ascii_case(server));
+            if !is_allowed && !self.reached_servers.contains(server) {
+                return Err(Stop::Unsupported(format!(
+                    "no client reaches {server} in any run: {why}. If that is intended, add \
+                     `.allow_unreached({server:?})`"
+                )));
+            }
         }
         Ok(())
     }
@@ -159,7 +176,7 @@ impl<'a> Search<'a> {
     }
 
     /// Users' tests rely on the run that a `seed` gives without a `program_seed`, so that run must never change. Only
-    /// the other one deviates at reads and wakes.
+    /// the other one deviates at reads, wakes and listings.
     fn random_run(&mut self, seed: u64, program_seed: Option<u64>, sites: Sites) -> Result<(), Stop> {
         let settings = &self.subject.settings;
         let mut random = Random::new(if program_seed.is_some() { !seed } else { seed });
@@ -209,7 +226,7 @@ impl<'a> Search<'a> {
     fn rule_out_earlier_runs(&self, failed: &Run) -> Result<(), Stop> {
         let is_stuck = |run: &Run| matches!(run.failure, Some(Failure::Unfinished(_)));
         if is_stuck(failed) && is_stuck(&execute(self.subject, &[], Detail::Verdict)) {
-            return Err(Stop::Unsupported(HELD_STATIC.to_owned()));
+            return Err(Stop::Unsupported(or_fresh_statics(HELD_STATIC)));
         }
         Ok(())
     }
@@ -220,6 +237,7 @@ impl<'a> Search<'a> {
         self.counts.steps += run.length + u64::from(run.failure.is_some());
         self.counts.cpu_seconds += run.cpu_seconds;
         self.counts.features.add(&run.features);
+        self.reached_servers.extend(run.reached_servers.iter().cloned());
         for goal in &run.reached {
             *self.counts.reached.entry(goal.clone()).or_default() += 1;
         }

@@ -32,6 +32,8 @@ pub(super) struct Settings {
     /// Whether the user has chosen the seed, so that no run has another.
     pub(super) is_seed_fixed: bool,
     pub(super) is_fail_stop: bool,
+    /// The servers that may refuse every client.
+    pub(super) unreached_servers: Vec<String>,
     pub(super) sector_size: usize,
     /// The reading of the clocks at the start of a run.
     pub(super) start: Duration,
@@ -54,6 +56,7 @@ impl Default for Settings {
             seed: 0,
             is_seed_fixed: false,
             is_fail_stop: false,
+            unreached_servers: Vec::new(),
             sector_size: 512,
             start: FIRST_START,
         }
@@ -91,7 +94,7 @@ impl Settings {
     }
 
     /// What no run tries, whatever the number of deviations.
-    pub(super) fn untried(&self) -> Vec<String> {
+    pub(super) fn untried(&self, has_fresh_statics: bool) -> Vec<String> {
         let absent = Fault::ALL.into_iter().filter(|fault| self.budget(*fault) == 0);
         let mut faults: Vec<&str> = absent.map(Fault::plural).collect();
         faults.push("clock drift");
@@ -108,11 +111,18 @@ impl Settings {
         };
         let threads = "races between plain statements, uncontended locks or lookups of paths (threads switch only at \
                        waits, wakes, and changes or repeated reads of files)";
+        let statics = if has_fresh_statics {
+            "the loss of state in the statics of C libraries (they survive a simulated crash)"
+        } else {
+            "the loss of state in statics (hosts share them, and they survive a simulated crash, except with \
+             `intercept_io!(unsafe fresh_statics)`)"
+        };
         let mut untried = vec![
             format!("{}, most delays over {}", faults.join(", "), seconds(self.longest_delay())),
             tasks,
             threads.to_owned(),
-            "the loss of state in statics (they survive a simulated crash)".to_owned(),
+            statics.to_owned(),
+            "signals and errors of `accept` (no signal is sent, and `accept` never fails)".to_owned(),
         ];
         if !self.tries_other_seeds() {
             let reason = if self.is_seed_fixed { "`seed` fixes them" } else { "they need `random_runs`" };

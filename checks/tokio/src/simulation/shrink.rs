@@ -90,7 +90,7 @@ fn fail_alike(one: &Run, other: &Run) -> bool {
         (Some(Failure::Unfinished(one)), Some(Failure::Unfinished(other))) => {
             // A shorter run may leave fewer clients waiting besides the first.
             one.split(" never finishes").next() == other.split(" never finishes").next()
-                && one.rsplit(": ").next() == other.rsplit(": ").next()
+                && one.rsplit(": ").next().map(words) == other.rsplit(": ").next().map(words)
         }
         _ => false,
     }

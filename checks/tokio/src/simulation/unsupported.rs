@@ -18,6 +18,12 @@ macro_rules! define_c_functions {
     () => {};
 }
 
+#[doc(hidden)]
+#[macro_export]
+macro_rules! define_fresh_statics {
+    () => {};
+}
+
 pub(super) fn skips() -> bool {
     assert!(std::env::var_os("QUORATE_REQUIRE_ALL").is_none(), "{REASON}, and QUORATE_REQUIRE_ALL is set");
     let line = format!("SKIPPED {}: {REASON}\n", std::thread::current().name().unwrap_or("a test"));

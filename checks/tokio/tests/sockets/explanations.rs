@@ -1,6 +1,6 @@
 //! A failure explains itself: who waits where, which function changes a file, and what a power cut has damaged.
 
-use crate::programs::{SECOND, echo, pause};
+use crate::programs::{SECOND, call_once, echo, pause};
 use crate::system::sync_dir;
 use crate::{alone, in_a_new_process};
 use quorate::trace::{Step, Trace};
@@ -193,6 +193,83 @@ fn a_file_change_shows_the_function_that_makes_it() {
     let effects = Vec::from_iter(steps(simulation, "planted").iter().flat_map(effects));
     let writes = Vec::from_iter(effects.iter().filter(|effect| effect.starts_with("writes")));
     assert_eq!(writes, ["writes log in append"], "{effects:?}");
+}
+
+/// The stacks of these jobs do not tell who has spawned them, as with `tokio::fs`.
+mod jobs {
+    use quorate_tokio::folder;
+    use std::fs::File;
+    use tokio::task::{JoinHandle, spawn_blocking};
+
+    fn create(name: &str) -> impl FnOnce() + use<> {
+        let path = folder("app").join(name);
+        move || drop(File::create(path))
+    }
+
+    #[inline(never)]
+    fn save_index() -> JoinHandle<()> {
+        spawn_blocking(create("index"))
+    }
+
+    #[inline(never)]
+    fn save_table() -> JoinHandle<()> {
+        spawn_blocking(create("table"))
+    }
+
+    /// The first round starts threads, and the second wakes them. One thread then takes several jobs.
+    pub(super) async fn save_all() {
+        for _ in 0..2 {
+            let task = tokio::spawn(async { create("task")() });
+            drop(tokio::join!(spawn_blocking(|| ()), save_index(), save_table(), task));
+        }
+        panic!("planted");
+    }
+}
+
+#[test]
+fn a_blocking_job_shows_the_function_that_has_spawned_it_and_never_another() {
+    let spawners = |simulation: Simulation| {
+        let mut found = Vec::new();
+        for step in steps(simulation, "planted") {
+            let effects =
+                step.extra.get("effects").into_iter().flat_map(|effects| effects.as_array().unwrap());
+            for effect in effects.filter(|effect| effect["method"] == "opens") {
+                let callers = effect["callers"].to_string();
+                let spawner = ["save_index", "save_table"].into_iter().find(|name| callers.contains(name));
+                found.push(format!(
+                    "{} by {}",
+                    effect["text"].as_str().unwrap(),
+                    spawner.unwrap_or("nobody")
+                ));
+            }
+        }
+        found.sort();
+        found.dedup();
+        found
+    };
+    let in_own_runtime = |threads: usize| {
+        let runtime =
+            move || tokio::runtime::Builder::new_multi_thread().max_blocking_threads(threads).build();
+        Simulation::new(move |sim| {
+            sim.blocking_client("app", move || runtime().unwrap().block_on(jobs::save_all()))
+        })
+    };
+
+    let expected = ["index by save_index", "table by save_table", "task by nobody"];
+    assert_eq!(spawners(alone(jobs::save_all)), expected);
+    assert_eq!(spawners(in_own_runtime(8)), expected);
+    // A full pool queues the last job without any call.
+    assert_eq!(spawners(in_own_runtime(2)), ["index by save_index", "table by nobody", "task by nobody"]);
+}
+
+#[test]
+fn a_send_shows_the_function_that_makes_it() {
+    let simulation = Simulation::new(|sim| {
+        sim.host("db", echo);
+        sim.client("app", async { assert!(call_once(1).await.is_err(), "planted") });
+    });
+    let effects = Vec::from_iter(steps(simulation, "planted").iter().flat_map(effects));
+    assert_eq!(effects, ["sends 1 byte in call", "sends 1 byte in echo"]);
 }
 
 /// What the step of a power cut says after `work`. The disk starts with the files `index` and `old`.

@@ -2,7 +2,7 @@
 
 use crate::programs::{SECOND, pause};
 use crate::threads::blocking;
-use crate::{Seen, alone, results};
+use crate::{Seen, alone, in_a_new_process, results};
 use quorate_tokio::{Setup, Simulation, folder};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::collections::BTreeSet;
@@ -64,6 +64,39 @@ fn exit_ends_only_its_host_and_exec_restarts_it() {
     assert_eq!(starts(|| exit(0)), ["1 at 0"]);
     assert_eq!(starts(|| exit(1)), ["1 at 0", "2 at 1"]);
     assert_eq!(starts(|| drop(Command::new(std::env::current_exe().unwrap()).exec())), ["1 at 0", "2 at 0"]);
+}
+
+/// A server that does `deed` in its first `failures` starts.
+fn failing_server(failures: u32, deed: fn()) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        let mut starts = 0;
+        sim.blocking_host("db", move || {
+            starts += 1;
+            if starts <= failures {
+                deed();
+            }
+        });
+        sim.client("app", pause(5 * SECOND));
+    });
+    simulation.deviations(0)
+}
+
+#[test]
+fn a_server_that_exits_at_every_start_fails_at_the_time_limit() {
+    let message = "the `time_limit` of 600 s is over; db has exited 602 times, last with `exit(2)`";
+    in_a_new_process(|| drop(failing_server(u32::MAX, || exit(2)).fails_with(message).check()));
+}
+
+#[test]
+fn a_server_that_restarts_without_downtime_fails_at_the_limit_of_exits() {
+    let simulation = failing_server(u32::MAX, || drop(Command::new(std::env::current_exe().unwrap()).exec()));
+    simulation.fails_with("db has exited 1000 times, last with `exec`").check();
+}
+
+#[test]
+fn the_time_limit_spares_a_single_exit_and_a_delayed_restart() {
+    failing_server(1, || exit(2)).downtime(60 * SECOND).time_limit(10 * SECOND).check();
+    failing_server(3, || exit(2)).time_limit(10 * SECOND).deviations(1).check();
 }
 
 #[test]

@@ -1,12 +1,15 @@
 //! The traces and exported tests of an earlier release fail for as long as their defects remain.
 //!
-//! `data/8c267fb9` has the files that this commit wrote for the programs below. They are never written again.
+//! Each folder in `data` has the files that its commit wrote for the programs below. They are never written again.
 
 use crate::programs::{SECOND, call_once, echo, pause, stale_answer_after};
 use crate::switches::two_kinds_of_waiter;
 use crate::threads::{logging_service, racing_counter};
-use quorate_tokio::Simulation;
+use quorate::trace::Trace;
+use quorate_tokio::{Simulation, folder};
 use std::cell::Cell;
+use std::fs::{self, File};
+use std::io::{Read, Seek, SeekFrom};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
@@ -21,7 +24,7 @@ struct Defect {
     is_unchanged: bool,
 }
 
-const DEFECTS: [Defect; 6] = [
+const DEFECTS: [Defect; 8] = [
     Defect { name: "stale-answer", symptom: "an old answer", simulation: stale_answer, is_unchanged: true },
     Defect { name: "missing-sync", symptom: "a lost write", simulation: missing_sync, is_unchanged: true },
     Defect { name: "lost-update", symptom: "a lost update", simulation: racing_counter, is_unchanged: true },
@@ -33,6 +36,13 @@ const DEFECTS: [Defect; 6] = [
         is_unchanged: false,
     },
     Defect { name: "wrong-waiter", symptom: "never finishes", simulation: wrong_waiter, is_unchanged: false },
+    Defect { name: "listed-order", symptom: "out of order", simulation: listed_order, is_unchanged: true },
+    Defect {
+        name: "shared-position",
+        symptom: "a wrong byte",
+        simulation: shared_position,
+        is_unchanged: true,
+    },
 ];
 
 fn stale_answer(is_fixed: bool) -> Simulation {
@@ -82,12 +92,58 @@ fn wrong_waiter(is_fixed: bool) -> Simulation {
     two_kinds_of_waiter(2, is_fixed).deviations(1)
 }
 
+/// The default run fails, because it lists the newest file first.
+fn listed_order(is_fixed: bool) -> Simulation {
+    let main = move || {
+        for name in ["1", "2"] {
+            fs::write(folder("app").join(name), "").unwrap();
+        }
+        let first = fs::read_dir(folder("app")).unwrap().next().unwrap().unwrap();
+        assert!(is_fixed || first.file_name() == "1", "out of order");
+    };
+    Simulation::new(move |sim| sim.blocking_client("app", main)).deviations(0)
+}
+
+/// The deviation is at a read that follows a listing.
+fn shared_position(is_fixed: bool) -> Simulation {
+    let main = move || {
+        let [path, other] = ["data", "other"].map(|name| folder("app").join(name));
+        fs::write(&path, [0, 1, 2]).and(fs::write(other, "")).unwrap();
+        let shared = File::open(&path).unwrap();
+        let read = |offset: u8| {
+            assert_eq!(fs::read_dir(folder("app")).unwrap().count(), 2);
+            let mut file = if is_fixed { &File::open(&path).unwrap() } else { &shared };
+            let mut byte = [0];
+            file.seek(SeekFrom::Start(offset.into())).and(file.read_exact(&mut byte)).unwrap();
+            assert_eq!(byte, [offset], "a wrong byte");
+        };
+        std::thread::scope(|scope| {
+            scope.spawn(|| read(1));
+            read(0);
+        });
+    };
+    Simulation::new(move |sim| sim.blocking_client("app", main)).deviations(1)
+}
+
 impl Defect {
     fn file(&self, extension: &str) -> PathBuf {
         // Two packages at different depths below `checks` compile these tests.
         let packages = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
-        let mut folders = packages.map(|package| package.join("tokio/tests/sockets/data/8c267fb9"));
-        folders.find(|folder| folder.is_dir()).unwrap().join(format!("{}.{extension}", self.name))
+        let mut folders = packages.map(|package| package.join("tokio/tests/sockets/data"));
+        let commits = fs::read_dir(folders.find(|folder| folder.is_dir()).unwrap()).unwrap();
+        let mut stems = commits.map(|commit| commit.unwrap().path().join(self.name));
+        stems.find(|stem| stem.with_extension("itf.json").exists()).unwrap().with_extension(extension)
+    }
+
+    /// The steps that its exported test lists, which are the tokens of its trace.
+    fn exported_steps(&self) -> Vec<String> {
+        let Ok(source) = fs::read_to_string(self.file("exported")) else {
+            let steps = Trace::load(&self.file("itf.json")).unwrap().harness.unwrap().steps;
+            return steps.into_iter().map(|step| step.token).collect();
+        };
+        assert!(source.contains(r#"0, "assertions", &steps"#), "{source}");
+        let lines = source.lines().filter_map(|line| line.trim().strip_prefix('"'));
+        lines.map(|line| line.split('"').next().unwrap().to_owned()).collect()
     }
 
     /// `replay` must fail with the symptom, and pass once the program is corrected.
@@ -117,10 +173,9 @@ fn exported_tests_still_fail() {
     thread_local!(static CHECKED: Cell<Option<Simulation>> = const { Cell::new(None) });
 
     for defect in &DEFECTS {
-        let source = std::fs::read_to_string(defect.file("exported")).unwrap();
-        let lines = source.lines().filter_map(|line| line.trim().strip_prefix('"'));
-        let steps = Vec::from_iter(lines.map(|line| line.split('"').next().unwrap()));
-        assert!(steps.len() > 2 && source.contains(r#"0, "assertions", &steps"#), "{source}");
+        let steps = defect.exported_steps();
+        let steps = Vec::from_iter(steps.iter().map(String::as_str));
+        assert!(steps.len() > 2, "{steps:?}");
 
         defect.assert_caught_by(|simulation| {
             CHECKED.set(Some(simulation));

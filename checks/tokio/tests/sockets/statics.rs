@@ -173,7 +173,9 @@ fn nondeterminism_is_reported_with_its_place() {
         sim.host("db", echo);
         sim.client("app", async { drop(call_once(COUNTER.fetch_add(1, SeqCst)).await) });
     });
-    assert_stops(simulation, "one run has the step `app receives SYN-ACK from db:80 at 0 s; sends <0");
+    let why =
+        assert_stops(simulation, "one run has the step `app receives SYN-ACK from db:80 at 0 s; sends <0");
+    assert!(why.contains("`intercept_io!(unsafe fresh_statics)`"), "{why}");
 }
 
 #[test]

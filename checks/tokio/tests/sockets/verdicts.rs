@@ -25,6 +25,9 @@ fn a_pass_is_bounded_and_names_what_was_not_tried() {
     for part in ["more than 1 deviation", "kills, power cuts", tasks, "threads switch only at"] {
         assert!(caveats.contains(part), "{caveats}");
     }
+    for part in ["no signal is sent", "`accept` never fails", "`intercept_io!(unsafe fresh_statics)`"] {
+        assert!(caveats.contains(part), "{caveats}");
+    }
     assert!(!caveats.contains("partitions"), "{caveats}");
 }
 

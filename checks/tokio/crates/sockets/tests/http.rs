@@ -2,6 +2,7 @@
 
 use axum::Router;
 use axum::routing::post;
+use quorate::trace::Trace;
 use quorate_tokio::{Simulation, folder};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -39,6 +40,21 @@ fn simulation(holds_lock: bool) -> Simulation {
 #[test]
 fn a_race_between_two_requests_is_found() {
     simulation(false).fails_with("a ticket is sold twice").check();
+}
+
+#[test]
+fn each_write_and_send_of_the_race_shows_a_function_of_the_program() {
+    let file = simulation(false).fails_with("sold twice").check().results.remove(0).trace.unwrap();
+    let steps = Trace::load(&file).unwrap().harness.unwrap().steps;
+
+    let effects = steps.iter().filter_map(|step| step.extra.get("effects")?.as_array()).flatten();
+    let calls = effects.map(|effect| [&effect["method"], &effect["callers"][0]["function"]]);
+    let mut calls = Vec::from_iter(calls.map(|call| call.map(|part| part.as_str().unwrap()).join(" in ")));
+    calls.retain(|call| !call.starts_with("reads"));
+    calls.sort();
+
+    let each_request = ["opens in serve", "sends in buy", "sends in serve", "writes in serve"];
+    assert_eq!(calls, each_request.map(|call| [call; 2]).concat());
 }
 
 #[test]

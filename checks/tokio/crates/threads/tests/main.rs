@@ -2,6 +2,7 @@
 
 mod actix;
 mod globals;
+mod growth;
 mod services;
 mod sqlite;
 mod storage;

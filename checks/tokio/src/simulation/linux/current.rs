@@ -4,6 +4,8 @@ use super::baton::{Baton, vanish};
 use super::kernel::{Kernel, TEST, ThreadId};
 use super::libraries;
 use super::real::{thread_cpu_seconds, thread_id};
+use super::statics::{self, Owner, exclusion};
+use crate::simulation::features::has_fresh_statics;
 use crate::simulation::run::Failure;
 use crate::{panics, system};
 use quorate::oracle::Receipt;
@@ -24,6 +26,13 @@ pub(super) struct Shared {
     /// Whether no thread will run any more.
     pub(super) is_over: Mutex<bool>,
     pub(super) ending: Condvar,
+}
+
+/// The passing of the turn from one thread to another.
+struct Handover {
+    own: Arc<Baton>,
+    /// `None` if the run is over.
+    next: Option<(Arc<Baton>, Owner)>,
 }
 
 /// A thread's place in a run. Dropping it ends the thread's last turn.
@@ -55,8 +64,8 @@ impl Shared {
         self.kernel.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Lets the next thread run. Unless that is the caller, returns the caller's baton.
-    fn pass_turn(&self) -> Option<Arc<Baton>> {
+    /// Chooses the next thread. Returns `None` if that is the caller.
+    fn end_turn(&self) -> Option<Handover> {
         let mut kernel = self.lock();
         if libraries::has_entered_runtime() {
             kernel.note_own_runtime();
@@ -67,14 +76,14 @@ impl Shared {
             return None;
         }
         let own = Arc::clone(&kernel.threads.all[caller].baton);
-        let other = next.map(|next| Arc::clone(&kernel.threads.all[next].baton));
-        drop(kernel);
+        let next = next.map(|next| &kernel.threads.all[next]);
+        Some(Handover { own, next: next.map(|thread| (Arc::clone(&thread.baton), thread.owner)) })
+    }
 
-        match other {
-            Some(other) => other.give(),
-            None => self.end(),
-        }
-        Some(own)
+    fn hand_over(&self, handover: &Handover) {
+        let Some((baton, owner)) = &handover.next else { return self.end() };
+        statics::switch_to(*owner);
+        baton.give();
     }
 
     fn end(&self) {
@@ -105,7 +114,15 @@ impl Drop for Seat {
             kernel.journal.run.cpu_seconds += thread_cpu_seconds();
             kernel.end_thread();
             drop(kernel);
-            self.0.pass_turn();
+
+            let Some(handover) = self.0.end_turn() else { return };
+            if has_fresh_statics() {
+                // The remaining destructors must still find the statics of this thread's process.
+                let shared = Arc::clone(&self.0);
+                exclusion::after_destructors(move || shared.hand_over(&handover));
+            } else {
+                self.0.hand_over(&handover);
+            }
         });
     }
 }
@@ -118,6 +135,7 @@ pub(super) fn enter(shared: Arc<Shared>, id: ThreadId) {
         panics::record_on_child_thread();
     }
     shared.receipt.enter();
+    exclusion::enter();
 
     let kernel = shared.lock();
     let thread = &kernel.threads.all[id];
@@ -125,6 +143,7 @@ pub(super) fn enter(shared: Arc<Shared>, id: ThreadId) {
         system::enter_at(thread.seed, kernel.settings.start)
     });
     kernel.publish_time();
+    system::WALL_CLOCK.set(Some(|| try_kernel(Kernel::read_wall_clock)));
     LOGGING.set(Some(Box::new(kernel.journal.logs.enter())));
     drop(kernel);
 
@@ -165,8 +184,10 @@ pub(super) fn kernel<T>(work: impl FnOnce(&mut Kernel) -> T) -> T {
 /// Gives up the turn, and returns with the next one. The kernel must know what the thread waits for.
 pub(super) fn switch() {
     unsimulated(|shared| {
-        if let Some(baton) = shared.pass_turn() {
-            baton.take();
+        shared.lock().mark_end_of_turn();
+        if let Some(handover) = shared.end_turn() {
+            shared.hand_over(&handover);
+            handover.own.take();
         }
         shared.lock().publish_time();
     });

@@ -33,12 +33,22 @@ pub(super) fn record(threads: usize) {
     libraries::reserve_parking_lot(2 * INTERVAL);
 
     let mappings = || fs::read_to_string("/proc/self/maps").map_or(0, |maps| maps.lines().count());
-    let memory = kibibytes("/proc/self/status", "VmRSS:").zip(kibibytes("/proc/meminfo", "MemTotal:"));
-    if memory.is_some_and(|(resident, total)| resident > total / 2)
-        || examination.is_multiple_of(MAPPINGS_INTERVAL) && mappings() > MAX_MAPPINGS
-    {
+    if has_half_of_memory() || examination.is_multiple_of(MAPPINGS_INTERVAL) && mappings() > MAX_MAPPINGS {
         IS_TOO_MUCH.store(true, Relaxed);
     }
+}
+
+/// A run has abandoned the statics of its hosts, with all that they own.
+pub(super) fn record_statics() {
+    static RUNS: AtomicUsize = AtomicUsize::new(0);
+    if RUNS.fetch_add(1, Relaxed).is_multiple_of(INTERVAL) && has_half_of_memory() {
+        IS_TOO_MUCH.store(true, Relaxed);
+    }
+}
+
+fn has_half_of_memory() -> bool {
+    let memory = kibibytes("/proc/self/status", "VmRSS:").zip(kibibytes("/proc/meminfo", "MemTotal:"));
+    memory.is_some_and(|(resident, total)| resident > total / 2)
 }
 
 fn kibibytes(file: &str, key: &str) -> Option<u64> {

@@ -7,6 +7,7 @@
 //!
 //! Runs share their process. `leaks`, `leftovers` and `lost` follow the memory, the files and the threads that they leave
 //! behind, `libraries` resets global state, and `outsiders` deals with the other threads of the test program.
+//! `statics` gives each host its own, if the program asks for that.
 
 mod baton;
 pub mod calls;
@@ -21,9 +22,11 @@ mod process;
 mod real;
 mod scheduler;
 mod self_test;
+mod statics;
 #[cfg(tokio_unstable)]
 mod tasks;
 
+use super::features::has_fresh_statics;
 use super::guide::Guide;
 use super::run::{Choice, Command, Detail, Failure, Run};
 use super::setup::Subject;
@@ -48,6 +51,10 @@ pub(super) fn execute_guided(subject: &Subject, plan: &[Choice], guide: &Guide) 
 
 fn after_self_test(execute: impl FnOnce() -> Run) -> Run {
     static SELF_TEST: LazyLock<Result<(), String>> = LazyLock::new(self_test::run);
+    let _exclusion = match has_fresh_statics().then(statics::exclusion::exclude).transpose() {
+        Ok(exclusion) => exclusion,
+        Err(why) => return Run::failed(Failure::Unsupported(why)),
+    };
     match &*SELF_TEST {
         Ok(()) => execute(),
         Err(why) => Run::failed(Failure::Unsupported(why.clone())),

@@ -9,9 +9,8 @@
 
 use super::current::Shared;
 use super::kernel::{Futex, Kernel};
-use super::real::{cpu_seconds_of, has_changed, real_seconds, thread_id, wait_on};
+use super::real::{cpu_seconds_of, has_changed, is_at_work, other_threads, real_seconds, task_file, wait_on};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -44,23 +43,6 @@ pub(super) fn during_run<T>(shared: &Arc<Shared>, supervise: impl FnOnce() -> T)
     let result = supervise();
     checks().running.remove(&shared.supervisor);
     result
-}
-
-fn other_threads() -> impl Iterator<Item = i32> {
-    let entries = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
-    entries
-        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
-        .filter(|thread| *thread != thread_id())
-}
-
-fn task_file(thread: i32, name: &str) -> Option<String> {
-    fs::read_to_string(format!("/proc/self/task/{thread}/{name}")).ok()
-}
-
-/// Whether the thread runs, or waits for a processor or a disk.
-fn is_at_work(thread: i32) -> bool {
-    let status = task_file(thread, "stat").unwrap_or_default();
-    status.rsplit_once(") ").is_some_and(|(_, fields)| fields.starts_with(['R', 'D']))
 }
 
 /// Waits until `is_done`, or until each other thread has slept or worked for a while. Returns `is_done`.

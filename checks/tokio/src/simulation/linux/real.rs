@@ -5,6 +5,8 @@
 use super::kernel::Futex;
 use libc::{Elf64_Phdr, dl_phdr_info};
 use std::ffi::c_void;
+use std::fs;
+use std::ops::Range;
 use std::ptr::{slice_from_raw_parts_mut, with_exposed_provenance_mut};
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
@@ -12,6 +14,33 @@ use std::time::Duration;
 pub(super) fn thread_id() -> i32 {
     // SAFETY: the call takes no pointer.
     unsafe { libc::syscall(libc::SYS_gettid) as i32 }
+}
+
+pub(super) fn other_threads() -> impl Iterator<Item = i32> {
+    let entries = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
+    entries
+        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+        .filter(|thread| *thread != thread_id())
+}
+
+pub(super) fn task_file(thread: i32, name: &str) -> Option<String> {
+    fs::read_to_string(format!("/proc/self/task/{thread}/{name}")).ok()
+}
+
+/// Whether the thread runs, or waits for a processor or a disk.
+pub(super) fn is_at_work(thread: i32) -> bool {
+    let status = task_file(thread, "stat").unwrap_or_default();
+    status.rsplit_once(") ").is_some_and(|(_, fields)| fields.starts_with(['R', 'D']))
+}
+
+/// Fails the test program at once, without running any more of its code.
+pub(super) fn end_program(why: &str) -> ! {
+    let line = format!("quorate: {why}\n");
+    // SAFETY: the line is readable. Another thread may hold the lock of `stderr`.
+    unsafe {
+        libc::write(libc::STDERR_FILENO, line.as_ptr().cast(), line.len());
+        libc::_exit(101)
+    }
 }
 
 fn seconds_on(clock: i32) -> f64 {
@@ -87,21 +116,60 @@ fn for_each_image(mut visit: &mut dyn FnMut(&dl_phdr_info, &[Elf64_Phdr])) {
     unsafe { libc::dl_iterate_phdr(Some(call), (&raw mut visit).cast()) };
 }
 
-/// The words of this thread's block of thread-local storage that contains `address`.
-pub(super) fn thread_local_words(address: usize) -> Vec<*mut u32> {
-    let mut words = Vec::new();
+/// The distance from an address in the program's file to that in memory.
+pub(super) fn load_address() -> usize {
+    // The program is the first image.
+    let mut first = None;
+    for_each_image(&mut |image, _| first = first.or(Some(image.dlpi_addr as usize)));
+    first.unwrap_or(0)
+}
+
+/// Calls `visit` with each part of the program that is still writable after relocation. It does not allocate.
+pub(super) fn for_each_writable_segment(visit: &mut dyn FnMut(Range<usize>)) {
+    let mut is_program = true;
     for_each_image(&mut |image, segments| {
-        for segment in segments.iter().filter(|segment| segment.p_type == libc::PT_TLS) {
-            let start = image.dlpi_tls_data.expose_provenance();
-            let end = start + segment.p_memsz as usize;
-            if (start..end).contains(&address) {
-                words.extend(
-                    (start.next_multiple_of(4)..end - 3).step_by(4).map(with_exposed_provenance_mut::<u32>),
-                );
+        if !std::mem::take(&mut is_program) {
+            return;
+        }
+        let addresses = |segment: &Elf64_Phdr| {
+            let start = (image.dlpi_addr + segment.p_vaddr) as usize;
+            start..start + segment.p_memsz as usize
+        };
+        let sealed =
+            segments.iter().find(|segment| segment.p_type == libc::PT_GNU_RELRO).map_or(0..0, addresses);
+
+        let is_writable =
+            |segment: &&Elf64_Phdr| segment.p_type == libc::PT_LOAD && segment.p_flags & libc::PF_W != 0;
+        for mut segment in segments.iter().filter(is_writable).map(addresses) {
+            if sealed.start < segment.end {
+                segment.start = segment.start.max(sealed.end);
+            }
+            if !segment.is_empty() {
+                visit(segment);
             }
         }
     });
-    words
+}
+
+/// This thread's block of thread-local storage that contains `address`.
+pub(super) fn thread_local_block(address: usize) -> Option<Range<usize>> {
+    let mut found = None;
+    for_each_image(&mut |image, segments| {
+        for segment in segments.iter().filter(|segment| segment.p_type == libc::PT_TLS) {
+            let start = image.dlpi_tls_data.expose_provenance();
+            let block = start..start + segment.p_memsz as usize;
+            if block.contains(&address) {
+                found = Some(block);
+            }
+        }
+    });
+    found
+}
+
+/// The words of that block.
+pub(super) fn thread_local_words(address: usize) -> Vec<*mut u32> {
+    let Some(Range { start, end }) = thread_local_block(address) else { return Vec::new() };
+    (start.next_multiple_of(4)..end - 3).step_by(4).map(with_exposed_provenance_mut).collect()
 }
 
 /// The statics that start as zero, in the image that contains `function`.

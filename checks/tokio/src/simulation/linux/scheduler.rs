@@ -3,9 +3,10 @@
 use super::current::{self, Shared, kernel};
 use super::kernel::{Kernel, TEST};
 use super::process::{Image, STACK_BYTES};
-use super::real::{cpu_seconds_of, stay_on_this_processor, thread_id};
-use super::{leaks, leftovers, libraries, lost, outsiders};
+use super::real::{cpu_seconds_of, end_program, stay_on_this_processor, thread_id};
+use super::{leaks, leftovers, libraries, lost, outsiders, statics};
 use crate::panics;
+use crate::simulation::features::has_fresh_statics;
 use crate::simulation::guide::Guide;
 use crate::simulation::run::{Choice, Detail, Failure, HostId, Run};
 use crate::simulation::setup::{Program, Setup, Subject};
@@ -64,9 +65,17 @@ fn supervise(subject: &Subject, shared: &Arc<Shared>) -> Run {
                 &format!("blocks its thread for more than {limit:?}, {deed}"),
                 "use the locks, channels and sockets of Rust; if it only computes, raise `stall_limit`",
             );
-            return kernel.take_run();
+            let run = kernel.take_run();
+            if has_fresh_statics() {
+                let why = run.failure.as_ref().map_or("", Failure::text);
+                end_program(&format!(
+                    "{why}. That thread still uses its `fresh_statics`, so the test program ends"
+                ));
+            }
+            return run;
         }
     }
+    statics::end_run();
 
     // Stopped threads keep `shared` alive, so the kernel is taken out of it.
     let empty = Kernel::new(subject.settings.clone(), &[], Detail::Verdict, None);
@@ -95,7 +104,7 @@ fn conclude(mut kernel: Kernel, check: u64) -> Run {
     }
 
     leftovers::keep(&kernel.disks.inherited);
-    let may_leave_files = abandoned > 0 || !kernel.disks.open.is_empty();
+    let may_leave_files = abandoned > 0 || has_fresh_statics() || !kernel.disks.open.is_empty();
     let root = kernel.disks.root().filter(|_| may_leave_files).map(ToOwned::to_owned);
     let run = kernel.take_run();
     if root.is_some_and(|root| !leftovers::retire(check, &root)) {
@@ -103,6 +112,9 @@ fn conclude(mut kernel: Kernel, check: u64) -> Run {
     }
     if abandoned > 0 {
         leaks::record(abandoned);
+    }
+    if has_fresh_statics() {
+        leaks::record_statics();
     }
     run
 }
@@ -121,7 +133,9 @@ fn run(subject: &Subject, shared: Arc<Shared>) {
             // `resume_unwind` calls no hook.
             kernel.journal.fail(Failure::Panic("the test panics".to_owned()));
         }
-        outsiders::detect_disturbance(kernel);
+        if !has_fresh_statics() {
+            outsiders::detect_disturbance(kernel);
+        }
         kernel.end();
     });
     // The runtimes drop their tasks now.

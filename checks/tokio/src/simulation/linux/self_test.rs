@@ -1,7 +1,8 @@
 //! Tests each hook before the first run, because a release of tokio could disable one without an error.
 
 use super::current::kernel;
-use super::{calls, libraries, scheduler};
+use super::{calls, libraries, scheduler, statics};
+use crate::simulation::features::has_fresh_statics;
 use crate::simulation::run::Detail;
 use crate::simulation::setup::Subject;
 use std::collections::BTreeSet;
@@ -15,6 +16,10 @@ pub(super) fn run() -> Result<(), String> {
             "a simulation needs `quorate_tokio::intercept_io!();` once in the test program".to_owned()
         );
     }
+    if has_fresh_statics() {
+        statics::prepare()?;
+    }
+
     // The first runtime of a process creates tokio's signal pipe, which must be real.
     let first =
         std::thread::spawn(|| tokio::runtime::Builder::new_current_thread().enable_io().build().map(drop));

@@ -1,11 +1,12 @@
 //! Drawn programs that mix threads, datagrams, files, statics and the faults that a client causes.
 //!
 //! None has a defect. So each check must pass, and give the same runs again. Only a program whose statics matter may
-//! stop its check instead, with a message about them.
+//! stop its check instead, with a message about them, and only if hosts share their statics.
 
 mod client;
 mod server;
 
+use crate::HAS_FRESH_STATICS;
 use crate::programs::SECOND;
 use client::{Client, Ledger};
 use fastrand::Rng;
@@ -46,9 +47,9 @@ impl Program {
     /// Each run adds what its clients have seen to `transcript`.
     fn simulation(&self, transcript: Arc<Mutex<Vec<String>>>) -> Simulation {
         let program = self.clone();
-        let statics = Vec::from_iter(self.servers.iter().map(|_| &*Box::leak(Box::<Statics>::default())));
+        let statics = Vec::from_iter(self.servers.iter().map(|_| Statics::for_a_check()));
         let simulation = Simulation::new(move |sim| {
-            for (server, statics) in program.servers.iter().zip(&statics) {
+            for (server, statics) in program.servers.iter().zip(statics.iter().copied()) {
                 server.add_to(sim, statics);
             }
             let ledger = Ledger::default();
@@ -91,6 +92,7 @@ impl Program {
         let names_static = |why: &str| why.contains("tatics outlive") || why.contains("statics and shared");
         if let Conclusion::Unsound { why } = &result.conclusion
             && self.servers.iter().any(matters)
+            && !HAS_FRESH_STATICS
             && names_static(why)
         {
             return None;

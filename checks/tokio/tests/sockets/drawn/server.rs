@@ -1,5 +1,6 @@
 //! A server that saves each request in a log, reads it back, and then answers. It panics if its disk fails.
 
+use crate::HAS_FRESH_STATICS;
 use fastrand::Rng;
 use quorate_tokio::{Setup, folder};
 use std::collections::VecDeque;
@@ -7,7 +8,7 @@ use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
-use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError, mpsc};
+use std::sync::{Arc, Condvar, LazyLock, Mutex, OnceLock, PoisonError, mpsc};
 use std::thread;
 
 type Job = Box<dyn FnOnce() + Send>;
@@ -38,13 +39,21 @@ pub(super) enum Global {
     Writer,
 }
 
-/// These outlive all runs of a check, as statics do.
 #[derive(Default)]
 pub(super) struct Statics {
     count: AtomicU8,
     logger: OnceLock<File>,
     lock: Mutex<()>,
     writer: OnceLock<mpsc::Sender<Job>>,
+}
+
+static STATICS: LazyLock<Statics> = LazyLock::new(Statics::default);
+
+impl Statics {
+    /// If hosts share their statics, each check has a stand-in that outlives all its runs. Otherwise all use `STATICS`.
+    pub(super) fn for_a_check() -> Option<&'static Statics> {
+        (!HAS_FRESH_STATICS).then(|| &*Box::leak(Box::default()))
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -59,6 +68,7 @@ struct Process {
     server: Server,
     statics: &'static Statics,
     log: Mutex<File>,
+    requests: AtomicU8,
 }
 
 impl Server {
@@ -70,12 +80,13 @@ impl Server {
         Server { name, style: random.choice(styles).unwrap(), global }
     }
 
-    pub(super) fn add_to(self, sim: &mut Setup, statics: &'static Statics) {
+    pub(super) fn add_to(self, sim: &mut Setup, statics: Option<&'static Statics>) {
         let path = folder(self.name).join("log");
         fs::write(&path, "").unwrap();
         let start = move || {
             let log = File::options().read(true).write(true).open(&path).unwrap();
-            Arc::new(Process { server: self, statics, log: Mutex::new(log) })
+            let statics = statics.unwrap_or_else(|| &STATICS);
+            Arc::new(Process { server: self, statics, log: Mutex::new(log), requests: AtomicU8::new(0) })
         };
 
         match self.style {
@@ -128,6 +139,14 @@ impl Process {
     fn answer(self: Arc<Self>, request: u8) -> Option<[u8; 2]> {
         let statics = self.statics;
         let count = statics.count.fetch_add(1, SeqCst);
+        if HAS_FRESH_STATICS {
+            assert_eq!(
+                count,
+                self.requests.fetch_add(1, SeqCst),
+                "the static has counted for another process"
+            );
+        }
+
         match self.server.global {
             Global::None | Global::Metric => self.save(request),
             Global::Logger => {

@@ -33,8 +33,23 @@ pub(super) unsafe fn here(path: *const c_char) -> Result<PathBuf, Errno> {
 }
 
 pub(super) fn open(kernel: &mut Kernel, path: PathBuf, flags: c_int, real: &dyn Fn() -> Reply) -> Reply {
-    match kernel.open_to_write(path, flags & libc::O_TRUNC != 0) {
-        Ok(()) => real().inspect(|fd| kernel.disks.open.extend([*fd as c_int])),
+    let truncates = flags & libc::O_TRUNC != 0;
+    match kernel.open_to_write(path.clone(), truncates) {
+        Ok(()) => {
+            let is_new = !path.exists();
+            let fd = real()? as c_int;
+            kernel.disks.open.insert(fd);
+
+            let now = kernel.wall_time();
+            if flags & libc::O_TMPFILE == libc::O_TMPFILE {
+                kernel.disks.stamps.create(&path_of(fd), now);
+            } else if is_new {
+                kernel.disks.stamps.create(&path, now);
+            } else if truncates {
+                kernel.disks.stamps.modify(&path, now);
+            }
+            Ok(fd as usize)
+        }
         Err(DEAD) if kernel.may_pretend() => {
             let sink = File::options().read(true).write(true).open("/dev/null").map_err(|_| DEAD)?;
             Ok(sink.into_raw_fd() as usize)
@@ -44,17 +59,24 @@ pub(super) fn open(kernel: &mut Kernel, path: PathBuf, flags: c_int, real: &dyn 
 }
 
 pub(super) fn create_directory(kernel: &mut Kernel, path: PathBuf, real: &dyn Fn() -> Reply) -> Reply {
-    or_pretend(kernel, 0, |kernel| kernel.create_directory(path).and_then(|()| real()))
+    or_pretend(kernel, 0, |kernel| {
+        kernel.create_directory(path.clone())?;
+        real().inspect(|_| kernel.disks.stamps.create(&path, kernel.wall_time()))
+    })
 }
 
-/// A change of directory entries.
-pub(super) fn name(
-    kernel: &mut Kernel,
-    verb: &'static str,
-    paths: &[PathBuf],
-    real: &dyn Fn() -> Reply,
-) -> Reply {
-    or_pretend(kernel, 0, |kernel| kernel.change(verb, paths).and_then(|()| real()))
+pub(super) fn remove(kernel: &mut Kernel, path: PathBuf, real: &dyn Fn() -> Reply) -> Reply {
+    or_pretend(kernel, 0, |kernel| {
+        kernel.change("removes", std::slice::from_ref(&path))?;
+        real().inspect(|_| kernel.disks.stamps.change_entry(&path, kernel.wall_time()))
+    })
+}
+
+pub(super) fn link(kernel: &mut Kernel, paths: [PathBuf; 2], real: &dyn Fn() -> Reply) -> Reply {
+    or_pretend(kernel, 0, |kernel| {
+        kernel.change("links", &paths)?;
+        real().inspect(|_| kernel.disks.stamps.link(&paths[1], kernel.wall_time()))
+    })
 }
 
 pub(super) fn rename(kernel: &mut Kernel, paths: [PathBuf; 2], real: &dyn Fn() -> Reply) -> Reply {
@@ -83,19 +105,22 @@ pub(super) fn alter(
         if let Some(length) = new_length {
             kernel.discard_bytes(&path, length.cast_unsigned()..u64::MAX);
         }
-        real()
+        kernel.disks.stamps.alter(&path, kernel.wall_time(), real)
     })
 }
 
 pub(super) fn change(kernel: &mut Kernel, verb: &'static str, fd: c_int, real: &dyn Fn() -> Reply) -> Reply {
-    or_pretend(kernel, 0, |kernel| kernel.change_open_file(verb, fd).and_then(|()| real()))
+    or_pretend(kernel, 0, |kernel| {
+        kernel.change_open_file(verb, fd)?;
+        kernel.disks.stamps.alter(&path_of(fd), kernel.wall_time(), real)
+    })
 }
 
 pub(super) fn truncate(kernel: &mut Kernel, fd: c_int, length: i64, real: &dyn Fn() -> Reply) -> Reply {
     or_pretend(kernel, 0, |kernel| {
         kernel.change_open_file("resizes", fd)?;
         kernel.discard_bytes(&path_of(fd), length.cast_unsigned()..u64::MAX);
-        real()
+        real().inspect(|_| kernel.disks.stamps.modify(&path_of(fd), kernel.wall_time()))
     })
 }
 
@@ -105,7 +130,7 @@ pub(super) fn allocate(kernel: &mut Kernel, fd: c_int, mode: c_int, offset: i64,
     or_pretend(kernel, 0, |kernel| {
         kernel.change_open_file("resizes", fd)?;
         let size = path_of(fd).metadata().map_err(|_| libc::EBADF)?.len();
-        match mode & !libc::FALLOC_FL_KEEP_SIZE {
+        let reply = match mode & !libc::FALLOC_FL_KEEP_SIZE {
             0 if kernel.has_full_disk() => Err(kernel.disk_error(libc::ENOSPC)),
             // SAFETY: the call takes no pointer.
             0 if mode == 0 && end.cast_unsigned() > size => {
@@ -119,7 +144,8 @@ pub(super) fn allocate(kernel: &mut Kernel, fd: c_int, mode: c_int, offset: i64,
             }
             // Many file systems answer so.
             _ => Err(libc::EOPNOTSUPP),
-        }
+        };
+        reply.inspect(|_| kernel.disks.stamps.modify(&path_of(fd), kernel.wall_time()))
     })
 }
 

@@ -1,6 +1,7 @@
 //! Calls that concern a whole process. Each host has its own, and the real one is never touched.
 
 use super::{Reply, unmodelled};
+use crate::simulation::linux::current::{is_simulated, try_kernel};
 use crate::simulation::linux::kernel::{DEAD, Errno, Kernel};
 use crate::simulation::linux::real::static_words;
 use libc::{RLIM64_INFINITY, c_char};
@@ -94,12 +95,68 @@ pub(super) unsafe fn is_tmpdir(name: *const c_char) -> bool {
     unsafe { CStr::from_ptr(name) == c"TMPDIR" }
 }
 
-/// The value of `TMPDIR`. It lasts as long as the run.
+/// The value of `TMPDIR`.
 pub(super) fn tmpdir(kernel: &mut Kernel) -> usize {
-    let folder = CString::new(kernel.temporary_folder().into_os_string().into_vec()).unwrap_or_default();
-    let index = kernel.strings.iter().position(|known| *known == folder).unwrap_or_else(|| {
-        kernel.strings.push(folder);
+    let folder = kernel.temporary_folder().into_os_string().into_vec();
+    keep(kernel, folder).expose_provenance()
+}
+
+/// A C string that lasts as long as the run.
+fn keep(kernel: &mut Kernel, bytes: Vec<u8>) -> *const c_char {
+    let string = CString::new(bytes).unwrap_or_default();
+    let index = kernel.strings.iter().position(|known| *known == string).unwrap_or_else(|| {
+        kernel.strings.push(string);
         kernel.strings.len() - 1
     });
-    kernel.strings[index].as_ptr().expose_provenance()
+    kernel.strings[index].as_ptr()
+}
+
+/// `kill`. The signal 0 only asks whether the process exists.
+pub(super) fn kill(kernel: &mut Kernel, id: i32, signal: i32) -> Reply {
+    match signal {
+        0 if id <= 0 || kernel.has_process(id) => Ok(0),
+        0 => Err(libc::ESRCH),
+        _ => unmodelled(kernel, "kill", NO_PROCESS),
+    }
+}
+
+/// Leads a path below `/proc/ID` to the real process if a simulated one has that id, and otherwise to nothing. Other
+/// paths stay as they are.
+pub(super) unsafe fn redirect(path: *const c_char) -> *const c_char {
+    if !is_simulated() || path.is_null() {
+        return path;
+    }
+    // SAFETY: the caller passes a C string.
+    let Some(name) = unsafe { CStr::from_ptr(path) }.to_bytes().strip_prefix(b"/proc/") else { return path };
+    let (id, rest) = name.split_at(name.iter().take_while(|byte| byte.is_ascii_digit()).count());
+    let Some(id) = str::from_utf8(id).ok().and_then(|id| id.parse().ok()) else { return path };
+
+    let redirected = try_kernel(|kernel| {
+        let process = if kernel.has_process(id) { "/proc/self" } else { "/proc/0" };
+        keep(kernel, [process.as_bytes(), rest].concat())
+    });
+    redirected.unwrap_or(path)
+}
+
+/// Writes the host's name as a C string. For the test itself, `real` does.
+pub(super) unsafe fn host_name(kernel: &Kernel, to: *mut u8, size: usize, real: &dyn Fn() -> Reply) -> Reply {
+    let Some(name) = kernel.host_name() else { return real() };
+    if name.len() >= size {
+        return Err(libc::ENAMETOOLONG);
+    }
+    // SAFETY: the caller passes `size` writable bytes.
+    unsafe {
+        to.copy_from(name.as_ptr(), name.len());
+        to.add(name.len()).write(0);
+    }
+    Ok(0)
+}
+
+pub(super) unsafe fn uname(kernel: &Kernel, to: *mut u8, real: &dyn Fn() -> Reply) -> Reply {
+    real()?;
+    // SAFETY: the real call has just filled the structure.
+    unsafe {
+        let name = &mut (*to.cast::<libc::utsname>()).nodename;
+        host_name(kernel, name.as_mut_ptr().cast(), name.len(), &|| Ok(0))
+    }
 }

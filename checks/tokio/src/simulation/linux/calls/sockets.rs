@@ -96,7 +96,8 @@ pub(super) unsafe fn bind(kernel: &mut Kernel, fd: c_int, address: *const u8, le
     if let Some(path) = path {
         // An empty file stands for the socket's. As on Linux, it stays until the program removes it.
         kernel.change("binds", std::slice::from_ref(&path))?;
-        std::fs::File::create_new(path).map_err(|_| libc::EADDRINUSE)?;
+        std::fs::File::create_new(&path).map_err(|_| libc::EADDRINUSE)?;
+        kernel.disks.stamps.create(&path, kernel.wall_time());
     } else if kernel.net.named(&name).is_some() {
         return Err(libc::EADDRINUSE);
     }

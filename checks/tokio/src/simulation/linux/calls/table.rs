@@ -2,15 +2,19 @@
 //!
 //! On a simulated thread, and if its condition holds, a function evaluates its handler. Otherwise it is the C
 //! library's. Variadic functions are declared with their largest list of arguments, which the calling conventions
-//! of x86-64 and AArch64 Linux pass alike.
+//! of x86-64 and AArch64 Linux pass alike. `through` names a path that may contain a process id.
 
 use super::files::{self, at, here, is_writing_mode, may_change};
 use super::process::{self, NO_PROCESS};
 use super::sockets::{self, gather, load_optional, one, receive, store};
-use super::{Reply, c_locks, done, from_c, or_pretend, original, simulate, slice, threads, unmodelled};
+use super::{
+    Reply, c_locks, done, from_c, metadata, or_pretend, original, simulate, slice, threads, unmodelled,
+};
+use crate::simulation::features::has_fresh_statics;
 use crate::simulation::linux::current::{is_simulated, unsimulated, wake_supervisor};
-use crate::simulation::linux::kernel::{Access, DEAD, Kernel, WAIT};
+use crate::simulation::linux::kernel::{Access, DEAD, Kernel, SUPERVISOR_ID, WAIT};
 use crate::simulation::linux::libraries::{repair, seed_fastrand};
+use crate::simulation::linux::statics::exclusion;
 use libc::{addrinfo, c_char, epoll_event, iovec, msghdr, pollfd, timespec};
 use std::ffi::c_void;
 use std::ptr::{null, null_mut};
@@ -21,10 +25,11 @@ const USE_NET: &str = "use the sockets and timers of `std` or tokio";
 
 macro_rules! functions {
     ($kernel:ident, $real:ident, $call:ident; $(
-        [$($name:ident),+] $arguments:tt -> $result:ty $(, first $first:block)? $(, if $condition:expr)? => $handler:expr;
+        [$($name:ident),+] $arguments:tt -> $result:ty
+            $(, through $path:ident)? $(, first $first:block)? $(, if $condition:expr)? => $handler:expr;
     )*) => {
         $(functions!(@aliases [$($name)+] {
-            $kernel $real $call $arguments $result, {$($first)?} (true $(&& $condition)?) $handler
+            $kernel $real $call $arguments $result, [$($path)?] {$($first)?} (true $(&& $condition)?) $handler
         });)*
         functions!(@export $($($name $arguments $result;)+)*);
     };
@@ -33,14 +38,17 @@ macro_rules! functions {
     };
     (@one $name:ident {
         $kernel:ident $real:ident $call:ident ($($argument:ident: $type:ty),*) $result:ty,
-        $first:block ($condition:expr) $handler:expr
+        [$($path:ident)?] $first:block ($condition:expr) $handler:expr
     }) => {
         /// # Safety
         /// The contract is that of the C function.
         #[allow(unused_variables, reason = "few handlers need both `real` and `call`")]
+        #[allow(unreachable_code, reason = "some functions never need the C library's own")]
         pub unsafe fn $name($($argument: $type),*) -> $result {
             type Function = unsafe extern "C" fn($($type),*) -> $result;
             static ORIGINAL: AtomicPtr<c_void> = AtomicPtr::new(null_mut());
+            // SAFETY: the argument is a C string.
+            $(let $path = unsafe { process::redirect($path) };)?
             $first
             // SAFETY: this is the function's signature, and the caller keeps its contract.
             unsafe {
@@ -99,6 +107,10 @@ functions! { kernel, real, call;
             // SAFETY: the contract is the same.
             return unsafe { threads::create(thread, attributes, main, argument) };
         }
+        if has_fresh_statics() && let Some(_exclusion) = exclusion::for_new_thread() {
+            // SAFETY: likewise.
+            return unsafe { pthread_create(thread, attributes, main, argument) };
+        }
     }, if false => real();
     [pthread_join](thread: u64, result: *mut u8) -> i32, first {
         if is_simulated() {
@@ -154,6 +166,24 @@ functions! { kernel, real, call;
     [prlimit, prlimit64](id: i32, resource: u32, new: *const [u64; 2], old: *mut [u64; 2]) -> i32 =>
         process::limit(kernel, resource, new, old);
     [getenv](name: *const c_char) -> usize, if process::is_tmpdir(name) => Ok(process::tmpdir(kernel));
+    [getpid]() -> i32 => kernel.process_id().map_or_else(real, |id| Ok(id as usize));
+    [getppid]() -> i32 => kernel.process_id().map_or_else(real, |_| Ok(SUPERVISOR_ID as usize));
+    [kill](id: usize, signal: usize, c: usize) -> i32 => process::kill(kernel, id as i32, signal as i32);
+    [gethostname](to: *mut u8, size: usize) -> i32 => process::host_name(kernel, to, size, real);
+    [uname](to: *mut u8) -> i32 => process::uname(kernel, to, real);
+
+    // The clocks of C libraries. Rust calls `clock_gettime`.
+    [gettimeofday](to: *mut [u64; 2], zone: usize) -> i32, if !to.is_null() => {
+        let now = kernel.read_wall_clock();
+        real().inspect(|_| to.write([now.as_secs(), now.subsec_micros().into()]))
+    };
+    [time](to: *mut u64) -> i64 => {
+        let seconds = kernel.wall_time().as_secs();
+        if !to.is_null() {
+            to.write(seconds);
+        }
+        Ok(seconds as usize)
+    };
 
     // Sockets.
     [socket](family: i32, kind: i32, protocol: i32) -> i32 => kernel.open_socket(family, kind, protocol);
@@ -237,9 +267,10 @@ functions! { kernel, real, call;
     };
 
     // Files.
-    [open, open64](path: *const c_char, flags: i32, mode: u32) -> i32, if may_change(flags) =>
+    [open, open64](path: *const c_char, flags: i32, mode: u32) -> i32, through path, if may_change(flags) =>
         files::open(kernel, here(path)?, flags, real);
-    [openat, openat64](base: i32, path: *const c_char, flags: i32, mode: u32) -> i32, if may_change(flags) =>
+    [openat, openat64](base: i32, path: *const c_char, flags: i32, mode: u32) -> i32, through path,
+        if may_change(flags) =>
         files::open(kernel, at(base, path)?, flags, real);
     [creat, creat64](path: *const c_char, mode: u32) -> i32 => files::open(kernel, here(path)?, libc::O_TRUNC, real);
     [pread, pread64, preadv, preadv64](fd: i32, to: usize, count: usize, offset: i64) -> isize, first {
@@ -295,13 +326,58 @@ functions! { kernel, real, call;
     [utimensat](base: i32, path: *const c_char, times: *const u8, flags: i32) -> i32 =>
         files::alter(kernel, at(base, path)?, None, real);
 
+    // Metadata. An older glibc has no symbols for the family of `stat`, so these make the system call.
+    [stat, stat64](path: *const c_char, to: *mut u8) -> i32, through path, first {
+        // SAFETY: the contract is the same.
+        return unsafe { metadata::stat_at(libc::AT_FDCWD, path, to, 0) };
+    }, if false => real();
+    [lstat, lstat64](path: *const c_char, to: *mut u8) -> i32, through path, first {
+        // SAFETY: the contract is the same.
+        return unsafe { metadata::stat_at(libc::AT_FDCWD, path, to, libc::AT_SYMLINK_NOFOLLOW) };
+    }, if false => real();
+    [fstat, fstat64](fd: i32, to: *mut u8) -> i32, first {
+        // SAFETY: the contract is the same. No negative descriptor may pass for `AT_FDCWD`.
+        return unsafe { metadata::stat_at(fd.max(-1), c"".as_ptr(), to, libc::AT_EMPTY_PATH) };
+    }, if false => real();
+    [fstatat, fstatat64](base: i32, path: *const c_char, to: *mut u8, flags: i32) -> i32, through path, first {
+        // SAFETY: the contract is the same.
+        return unsafe { metadata::stat_at(base, path, to, flags) };
+    }, if false => real();
+    [statx](base: i32, path: *const c_char, flags: i32, mask: u32, to: *mut u8) -> i32, through path, first {
+        // SAFETY: the contract is the same. Our `syscall` corrects the result.
+        return unsafe { libc::syscall(libc::SYS_statx, base, path, flags, mask, to) as i32 };
+    }, if false => real();
+    [access](path: *const c_char, mode: i32) -> i32, through path, if false => real();
+    [faccessat](base: i32, path: *const c_char, mode: i32, flags: i32) -> i32, through path, if false => real();
+    [readlink](path: *const c_char, to: *mut u8, size: usize) -> isize, through path, if false => real();
+
     // Directories.
+    [opendir](path: *const c_char) -> usize, through path, if false => real();
+    [readdir, readdir64](stream: usize) -> usize, first {
+        // SAFETY: the contract is the same.
+        if let Some(entry) = unsafe { metadata::next_entry(stream) } {
+            return entry;
+        }
+    }, if false => real();
+    [closedir](stream: usize) -> i32 => {
+        kernel.close_listing(stream);
+        real()
+    };
+    [rewinddir](stream: usize) -> i32 => {
+        kernel.close_listing(stream);
+        real().or(Ok(0))
+    };
+    [telldir](stream: usize) -> i64 => kernel.listing_position(stream).map_or_else(real, |position| Ok(*position));
+    [seekdir](stream: usize, to: usize) -> i32 => match kernel.listing_position(stream) {
+        Some(position) => Ok(std::mem::replace(position, to)),
+        None => real().or(Ok(0)),
+    };
     [mkdir](path: *const c_char, mode: u32) -> i32 => files::create_directory(kernel, here(path)?, real);
     [mkdirat](base: i32, path: *const c_char, mode: u32) -> i32 =>
         files::create_directory(kernel, at(base, path)?, real);
-    [unlink, rmdir, remove](path: *const c_char) -> i32 => files::name(kernel, "removes", &[here(path)?], real);
+    [unlink, rmdir, remove](path: *const c_char) -> i32 => files::remove(kernel, here(path)?, real);
     [unlinkat](base: i32, path: *const c_char, flags: i32) -> i32 =>
-        files::name(kernel, "removes", &[at(base, path)?], real);
+        files::remove(kernel, at(base, path)?, real);
     [rename](from: *const c_char, to: *const c_char) -> i32 =>
         files::rename(kernel, [here(from)?, here(to)?], real);
     [renameat](a: i32, from: *const c_char, b: i32, to: *const c_char) -> i32 =>
@@ -309,9 +385,9 @@ functions! { kernel, real, call;
     [renameat2](a: i32, from: *const c_char, b: i32, to: *const c_char, flags: u32) -> i32 =>
         files::rename(kernel, [at(a, from)?, at(b, to)?], real);
     [link](from: *const c_char, to: *const c_char) -> i32 =>
-        files::name(kernel, "links", &[here(from)?, here(to)?], real);
+        files::link(kernel, [here(from)?, here(to)?], real);
     [linkat](a: i32, from: *const c_char, b: i32, to: *const c_char, flags: i32) -> i32 =>
-        files::name(kernel, "links", &[at(a, from)?, at(b, to)?], real);
+        files::link(kernel, [at(a, from)?, at(b, to)?], real);
 
     // Calls that stop the check. Six registers hold all their arguments.
     [symlink, symlinkat, mkfifo, mkfifoat, mknod, mknodat, mkstemp, mkstemp64, mkostemp, mkostemp64,
@@ -326,7 +402,7 @@ functions! { kernel, real, call;
         unmodelled(kernel, call, USE_NET);
     [gethostbyname, gethostbyname2, gethostbyaddr](a: usize, b: usize, c: usize) -> usize =>
         unmodelled(kernel, call, USE_NET).or(Ok(0));
-    [fork, system, kill, killpg](a: usize, b: usize, c: usize) -> i32 =>
+    [fork, system, killpg](a: usize, b: usize, c: usize) -> i32 =>
         unmodelled(kernel, call, NO_PROCESS);
     [posix_spawn, posix_spawnp](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> i32 =>
         as_code(unmodelled(kernel, call, NO_PROCESS));
@@ -345,13 +421,15 @@ functions! { kernel, real, call;
         libc::SYS_eventfd2 => kernel.open_counter(a as u32, b as i32),
         libc::SYS_renameat2 =>
             files::rename(kernel, [at(a as i32, b as *const c_char)?, at(c as i32, d as *const c_char)?], real),
+        libc::SYS_statx => real().inspect(|_| metadata::correct_statx(kernel, e as *mut libc::statx)),
         libc::SYS_openat2 => Err(libc::ENOSYS),
         _ => unmodelled(kernel, &format!("syscall({number})"), "use the C library's function, and no io_uring"),
     };
 }
 
 /// The numbers for which `syscall` is intercepted, besides `futex`. Allocators need many others.
-const RAW_CALLS: [i64; 14] = [
+const RAW_CALLS: [i64; 15] = [
+    libc::SYS_statx,
     libc::SYS_getrandom,
     libc::SYS_eventfd2,
     libc::SYS_renameat2,

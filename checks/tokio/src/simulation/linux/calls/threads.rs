@@ -1,11 +1,12 @@
 //! Starts threads, and turns their waits into waits of the kernel.
 
 use super::{Reply, c_locks, from_c, simulate, unmodelled};
+use crate::simulation::features::has_fresh_statics;
 use crate::simulation::linux::baton::Baton;
 use crate::simulation::linux::current::{self, Shared, kernel, unsimulated};
 use crate::simulation::linux::kernel::{Errno, Futex, Kernel, ThreadId, WAIT};
 use crate::simulation::linux::real::{has_changed, is_static, thread_id};
-use crate::simulation::linux::{lost, outsiders};
+use crate::simulation::linux::{lost, outsiders, statics};
 use crate::simulation::millis;
 use crate::simulation::run::Millis;
 use libc::{FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET, timespec};
@@ -48,6 +49,7 @@ pub(super) unsafe fn create(
     let workers = Handle::try_current().map_or(0, |runtime| runtime.metrics().num_workers());
     let code = unsimulated(|shared| {
         let mut kernel = shared.lock();
+        kernel.mark_possible_spawn();
         kernel.note_workers(workers);
         let id = kernel.add_thread();
         let baton = Arc::clone(&kernel.threads.all[id].baton);
@@ -128,14 +130,18 @@ pub(super) unsafe fn futex(
         command @ (FUTEX_WAIT | FUTEX_WAIT_BITSET) => {
             // SAFETY: the caller passes a timeout or null.
             let timeout = unsafe { timeout.as_ref() };
-            let is_static = timeout.is_none() && is_static(address);
-            let futex = Futex { address, value, is_static, was_passed: false };
+            let is_swapped = statics::is_swapped(address);
+            let is_static = timeout.is_none() && !is_swapped && is_static(address);
+            let futex = Futex { address, value, is_static, is_swapped, was_passed: false };
             if has_changed(&futex) || timeout.is_none() && is_ended_from_outside(&futex, operation) {
                 return simulate(&mut |_| Err(libc::EAGAIN));
             }
-            simulate(&mut |kernel| {
-                let until = timeout.map(|time| deadline(kernel, time, command == FUTEX_WAIT_BITSET));
-                kernel.wait_on_futex(futex, until).map(|()| 0)
+            kernel(Kernel::mark_possible_spawn);
+            statics::during_wait(address, || {
+                simulate(&mut |kernel| {
+                    let until = timeout.map(|time| deadline(kernel, time, command == FUTEX_WAIT_BITSET));
+                    kernel.wait_on_futex(futex, until).map(|()| 0)
+                })
             })
         }
         _ => simulate(&mut |kernel| {
@@ -148,8 +154,11 @@ fn wake(kernel: &mut Kernel, address: usize, max: usize, woken_outside: usize) -
     // Tests that run in parallel share the locks in statics, but hand each other no work through them.
     kernel.journal.run.features.has_woken_outsider |= woken_outside > 0 && !is_static(address);
 
+    kernel.mark_possible_spawn();
     let woken = kernel.wake_futex(address, max);
+    let is_hosts_own = kernel.threads.current().owner.is_some() && statics::is_swapped(address);
     if kernel.alive().is_ok()
+        && !is_hosts_own
         && let Some(mut thread) = lost::take(address)
     {
         // Nobody misses a thread whose work another one takes over.
@@ -161,6 +170,11 @@ fn wake(kernel: &mut Kernel, address: usize, max: usize, woken_outside: usize) -
 
 /// Gives the threads outside the run their chance to end a wait that has no timeout.
 fn is_ended_from_outside(futex: &Futex, operation: i32) -> bool {
+    // Fresh statics allow no such threads.
+    if has_fresh_statics() {
+        return false;
+    }
+
     let is_ended = unsimulated(|shared| {
         if !shared.lock().is_alone() {
             return futex.is_static && outsiders::wait_until(|| has_changed(futex));

@@ -10,6 +10,8 @@ pub(crate) struct Delay {
     pub(super) waits_for_quiet: bool,
     /// The last deviation that delayed the event.
     pub(super) cause: Option<Wait>,
+    /// Whether the program is to blame for the wait, which therefore counts towards the time limit.
+    pub(super) is_self_inflicted: bool,
 }
 
 impl Delay {
@@ -23,6 +25,7 @@ impl Delay {
 
     pub(super) fn extend(&mut self, wait: Wait, longest_timer_wait: Millis) {
         self.cause = Some(wait);
+        self.is_self_inflicted = false;
         match wait {
             Wait::Quiet => self.waits_for_quiet = true,
             Wait::Timer => self.until = self.since + longest_timer_wait,

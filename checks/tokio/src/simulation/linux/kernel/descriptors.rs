@@ -83,6 +83,7 @@ impl Kernel {
             }
         };
         self.net.sockets[socket].is_blocking = kind & libc::SOCK_NONBLOCK == 0;
+        self.record_socket_origin(socket);
         Ok(self.issue(Object::Socket(socket)))
     }
 
@@ -176,6 +177,7 @@ impl Kernel {
         let id = self.or_wait(listener, EPOLLIN, 0, result)?;
 
         self.net.sockets[id].is_blocking = flags & libc::SOCK_NONBLOCK == 0;
+        self.record_socket_origin(id);
         Ok((self.issue(Object::Socket(id)), id))
     }
 
@@ -208,7 +210,7 @@ impl Kernel {
         if let Some(to) = to {
             self.check_unicast(to)?;
         }
-        let result = self.net.send(socket, bytes, to);
+        let result = self.net.send(socket, bytes, to).inspect(|length| self.log_send(socket, *length));
         self.or_wait(socket, EPOLLOUT, flags, result)
     }
 

@@ -241,7 +241,11 @@ impl Kernel {
         when: &str,
         possible: impl FnOnce(&mut Kernel) -> Vec<Deviation>,
     ) -> Option<Deviation> {
-        let planned = if site == Site::Call { self.journal.next_call() } else { self.journal.next_point() };
+        let planned = match site {
+            Site::Call => self.journal.next_call(),
+            Site::Listing => self.journal.next_listing(),
+            _ => self.journal.next_point(),
+        };
         planned.or_else(|| {
             let describe = |kernel: &Kernel, deviation| {
                 (kernel.current, format!("{when}, {}", kernel.deviation_label(deviation, &[])))
@@ -344,6 +348,17 @@ impl Kernel {
             _ => self.diverge(),
         };
         None
+    }
+
+    /// Whether the order of the entries of `directory` is reversed from this listing on.
+    pub(super) fn listing_point(&mut self, directory: &str) -> bool {
+        let when = format!("when it lists {directory}");
+        match self.point(Site::Listing, &when, &when, |_| vec![Deviation::Reverse]) {
+            Some(Deviation::Reverse) => return true,
+            Some(_) => self.diverge(),
+            None => return false,
+        };
+        false
     }
 
     /// What survives a power cut that a client causes, if that is more than what was synced.

@@ -2,14 +2,19 @@
 //!
 //! The files are real. A sync of a directory saves its entries, `sectors` saves the bytes that a write replaces, and
 //! a power cut mixes those copies with the current state. `damage` describes the result, and `locks` releases those
-//! of a crashed host.
+//! of a crashed host. `stamps` has the times of the files.
 
 mod damage;
 mod locks;
+mod stamps;
+
+pub(crate) use stamps::{Times, file_id};
 
 use super::sectors::{Changes, Unsynced};
 use crate::simulation::run::{Bytes, HostId, Length, Names, Sectors};
+use crate::simulation::settings::Settings;
 use rustix::fs::{AtFlags, CWD, linkat};
+use stamps::Stamps;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -20,6 +25,7 @@ use std::os::fd::{AsRawFd, RawFd};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
 
 /// Deleted files are forgotten after each sync of a directory, and whenever this many more are tracked.
 const PRUNE_INTERVAL: usize = 64;
@@ -29,6 +35,9 @@ type Entries = BTreeMap<OsString, Inode>;
 
 pub(crate) struct Disks {
     sector_size: usize,
+    /// The time at which the folders count as created.
+    start: Duration,
+    pub(crate) stamps: Stamps,
     root: Option<PathBuf>,
     folders: BTreeMap<HostId, PathBuf>,
     /// What each host, or the test itself, gets as its temporary folder. No power cut affects them.
@@ -106,9 +115,11 @@ fn create_root(parent: &Path) -> io::Result<PathBuf> {
 }
 
 impl Disks {
-    pub(super) fn new(sector_size: usize) -> Disks {
+    pub(super) fn new(settings: &Settings) -> Disks {
         Disks {
-            sector_size,
+            sector_size: settings.sector_size,
+            start: settings.start,
+            stamps: Stamps::default(),
             root: None,
             folders: BTreeMap::new(),
             temporary: BTreeMap::new(),
@@ -134,6 +145,7 @@ impl Disks {
         };
         let folder = self.root.insert(root).join(name);
         fs::create_dir(&folder)?;
+        self.stamps.create(&folder, self.start);
         Ok(folder)
     }
 
@@ -389,7 +401,7 @@ impl Disks {
     }
 
     /// Replaces a folder by one with the `survivors`, of which it is the first.
-    fn rebuild(&self, survivors: &[Survivor]) -> io::Result<()> {
+    fn rebuild(&mut self, survivors: &[Survivor]) -> io::Result<()> {
         let old = survivors[0].path.with_extension("old");
         fs::rename(&survivors[0].path, &old)?;
         for (index, survivor) in survivors.iter().enumerate() {
@@ -402,6 +414,7 @@ impl Disks {
 
         for survivor in survivors {
             fs::set_permissions(&survivor.path, survivor.permissions.clone())?;
+            self.stamps.copy(&self.nodes[&survivor.inode].path(), &survivor.path);
         }
         fs::remove_dir_all(old)
     }

@@ -6,6 +6,7 @@ use super::host::{Host, Status};
 use super::net::{Body, Packet};
 use super::threads::{Job, State, Thread, ThreadId};
 use super::turns::Turns;
+use crate::simulation::features::or_fresh_statics;
 use crate::simulation::run::{Cut, Failure, Fault, HostId, Millis, Wait, seconds};
 
 /// After this many steps without a pause, each takes a millisecond. Otherwise a loop that retries without
@@ -14,6 +15,10 @@ const BUSY_STEPS: u64 = 1_000;
 
 /// A run with more steps and polls than this counts as a livelock.
 const MAX_PROGRESS: u64 = 2_000_000;
+
+/// So does a run in which a server exits this often. Each exit leaves threads behind, and a short downtime would
+/// exhaust them before the time limit.
+const MAX_EXITS: usize = 1_000;
 
 /// Packets and partitions are named by their index.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -284,11 +289,16 @@ impl Kernel {
 
     /// The next end of a delay, a downtime, or a fault that lasts.
     pub(super) fn next_release(&mut self) -> Option<Millis> {
+        self.next_release_among(|_| true)
+    }
+
+    fn next_release_among(&mut self, counts: fn(&Delay) -> bool) -> Option<Millis> {
         let now = self.now;
         let faults = self.hosts.iter().flat_map(|host| [host.process.paused_until, host.full_until]);
         let faults = faults.chain(self.agenda.partitions.iter().map(|(_, end)| *end));
         let recovery = faults.filter(|time| *time > now).min();
-        self.delays().map(|delay| delay.until).chain(recovery).filter(|time| *time > now).min()
+        let delays = self.delays().filter(|delay| counts(delay));
+        delays.map(|delay| delay.until).chain(recovery).filter(|time| *time > now).min()
     }
 
     /// Ends all delays at once, since no client is left to wait for them. Returns `None` if there is none.
@@ -308,12 +318,15 @@ impl Kernel {
     }
 
     fn pass_time(&mut self, time: Millis) -> Option<()> {
-        if self.next_release().is_some() {
+        if self.next_release_among(|delay| !delay.is_self_inflicted).is_some() {
             self.agenda.calm_since = time;
         }
         let limit = self.settings.time_limit;
         if self.awaits_clients() && time > self.agenda.calm_since + limit {
             return self.give_up(&format!("the `time_limit` of {} is over", seconds(limit)));
+        }
+        if self.awaits_clients() && self.hosts.iter().any(|host| host.exits.len() >= MAX_EXITS) {
+            return self.give_up(&format!("the limit of {MAX_EXITS} exits is reached"));
         }
         if self.awaits_clients() && self.progress > MAX_PROGRESS {
             if self.next_release().is_some() {
@@ -331,14 +344,17 @@ impl Kernel {
             self.current = Some(host);
             self.stop_check(
                 "waits for a lock that a thread may have held when its host crashed",
-                "statics and shared memory survive a simulated crash, so create the lock inside the host",
+                &or_fresh_statics(
+                    "statics and shared memory survive a simulated crash, so create the lock inside the host",
+                ),
             );
         }
 
         let others: String =
             self.waiting_clients().iter().skip(1).map(|name| format!(", nor does {name}")).collect();
         self.log_waiters();
-        self.journal.fail(Failure::Unfinished(format!("{} never finishes{others}: {reason}", self.caller())));
+        let text = format!("{} never finishes{others}: {reason}{}", self.caller(), self.repeated_exits());
+        self.journal.fail(Failure::Unfinished(text));
         None
     }
 
@@ -350,7 +366,8 @@ impl Kernel {
             let has_restarted = thread.host.is_some_and(|host| self.hosts[host].starts > 1);
             thread.until.is_none()
                 && thread.futex().is_some_and(|futex| {
-                    futex.value == CONTENDED && (futex.is_static || has_restarted && thread.job != Job::Pool)
+                    let may_be_shared = futex.is_static || has_restarted && thread.job != Job::Pool;
+                    futex.value == CONTENDED && may_be_shared && !futex.is_swapped
                 })
         };
         self.living_threads().find(is_suspect).filter(|_| self.threads.has_interrupted)?.host
@@ -382,6 +399,7 @@ impl Kernel {
                 host.status = Status::Up;
                 host.restart = None;
                 host.starts += 1;
+                self.assign_process_id(id);
                 return Work::Start(id);
             }
             Event::Die(host) => return self.die(host),
@@ -390,7 +408,10 @@ impl Kernel {
                 self.agenda.has_timed_out = self.threads.all[id].has_timed_out;
                 return Work::Run(id);
             }
-            Event::Deliver(index) => self.net.deliver(index),
+            Event::Deliver(index) => {
+                self.note_dial(index);
+                self.net.deliver(index);
+            }
             Event::DeliverPart(index, length) => self.net.deliver_part(index, length),
             Event::DeliverCopy(index) => self.net.deliver_copy(index),
             Event::Heal(index) => drop(self.agenda.partitions.remove(index)),

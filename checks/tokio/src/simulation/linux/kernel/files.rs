@@ -2,7 +2,7 @@
 
 use super::Kernel;
 use super::deviations::Moment;
-use super::disks::{Disks, is_of_a_run, path_of};
+use super::disks::{Disks, file_id, is_of_a_run, path_of};
 use super::net::Errno;
 use super::sharing::Access;
 use crate::simulation::run::Deviation;
@@ -11,6 +11,7 @@ use std::fs::{self, File};
 use std::io;
 use std::ops::Range;
 use std::os::fd::RawFd;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 /// Linux follows at most this many symbolic links.
@@ -78,9 +79,7 @@ impl Kernel {
         self.journal.observe(verb);
         let fault = self.file_point(moment, &format!("before it {deed}"))?;
         self.journal.note(|| deed);
-        if self.current.is_some() {
-            self.journal.log_call(verb, || object);
-        }
+        self.log_file_call(verb, || object);
         self.journal.run.work.file_changes += 1;
         self.agenda.has_changed = true;
         self.disks.losses.clear();
@@ -131,12 +130,16 @@ impl Kernel {
 
         let fault = self.admit(Moment::BeforeWrite { length }, "writes", std::slice::from_ref(&path))?;
         self.use_file(fd, &path, Access::Change);
-        let size = fs::metadata(path_of(fd)).map_err(|error| errno(&error))?.len();
+        let file = fs::metadata(path_of(fd)).map_err(|error| errno(&error))?;
+        let size = file.len();
         let start = offset.unwrap_or(size);
 
         let length = self.length_after_faults(fault, length, start + length as u64 > size);
         let length = length.map_err(|errno| self.disk_error(errno))?;
         self.on_disks(|disks| disks.save(&path_of(fd), start..start + length as u64));
+        if length > 0 {
+            self.disks.stamps.write((file.dev(), file.ino()), self.wall_time());
+        }
         Ok(Some(length))
     }
 
@@ -189,6 +192,11 @@ impl Kernel {
 
     pub(crate) fn record_rename(&mut self, from: &Path, to: &Path) {
         self.on_disks(|disks| disks.record_rename(from, to));
+        // A rename between two names of one file does nothing.
+        if file_id(from) != file_id(to) {
+            self.disks.stamps.change_entry(from, self.wall_time());
+            self.disks.stamps.link(to, self.wall_time());
+        }
     }
 
     pub(crate) fn temporary_folder(&mut self) -> PathBuf {

@@ -3,7 +3,7 @@
 use super::Kernel;
 use super::net::Errno;
 use super::threads::{Blocker, Futex, Job, State, Thread, ThreadId};
-use crate::simulation::features::StoppedThread;
+use crate::simulation::features::{StoppedThread, has_fresh_statics};
 use crate::simulation::run::{FOREVER, Millis};
 
 impl Kernel {
@@ -26,8 +26,13 @@ impl Kernel {
     /// Wakes up to `max` threads, and returns their number. As on Linux, those go first that have waited longest. A
     /// dead thread takes no wake from a living one.
     pub(crate) fn wake_futex(&mut self, address: usize, max: usize) -> usize {
-        let waits_here =
-            |id: &ThreadId| self.threads.all[*id].futex().is_some_and(|it| it.address == address);
+        let waits_here = |id: &ThreadId| {
+            let thread = &self.threads.all[*id];
+            let is_sibling = || thread.owner == self.threads.current().owner;
+            thread
+                .futex()
+                .is_some_and(|futex| futex.address == address && (!futex.is_swapped || is_sibling()))
+        };
         let waiters = Vec::from_iter((0..self.threads.all.len()).filter(waits_here));
 
         let mut chosen = Vec::from_iter(waiters.iter().copied().filter(|id| !self.threads.all[*id].is_dead));
@@ -62,9 +67,12 @@ impl Kernel {
             && self.hosts.iter().all(|host| !host.is_blocking)
     }
 
-    /// The spawned threads that have not ended, each with the futex on which it waits.
+    /// The spawned threads that have not ended, and that a static may outlive, each with the futex on which it waits.
     pub(crate) fn stopped_threads(&self) -> Vec<(StoppedThread, Option<Futex>)> {
-        let is_stopped = |thread: &Thread| thread.job == Job::Spawned && !thread.has_ended();
+        let is_stopped = |thread: &Thread| {
+            let keeps_statics = thread.owner.is_none() || !has_fresh_statics();
+            thread.job == Job::Spawned && !thread.has_ended() && keeps_statics
+        };
         let mut stopped = Vec::new();
         for (id, thread) in self.threads.all.iter().enumerate() {
             if is_stopped(thread) {

@@ -43,6 +43,11 @@ pub(crate) struct Host {
     pub(super) has_finished: bool,
     pub(super) restart: Option<Delay>,
     pub(super) full_until: Millis,
+    /// How each of its processes has ended that has asked for a restart without a disk error.
+    pub(super) exits: Vec<String>,
+    /// The id of its latest process, and whether the next one keeps it, as after `exec`.
+    pub(super) process_id: i32,
+    pub(super) keeps_process_id: bool,
 }
 
 /// The part of a host that a crash resets.
@@ -87,6 +92,9 @@ impl Host {
             has_finished: false,
             restart: None,
             full_until: 0,
+            exits: Vec::new(),
+            process_id: 0,
+            keeps_process_id: false,
         }
     }
 

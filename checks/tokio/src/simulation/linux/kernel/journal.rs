@@ -8,10 +8,8 @@ use crate::simulation::run::{
 use crate::simulation::settings::{OTHER_SEEDS, Settings};
 use quorate::logs::Logs;
 use quorate::spec::Diagram;
-use std::backtrace::Backtrace;
 use std::collections::{BTreeSet, VecDeque};
 use std::hash::Hash;
-use std::sync::Arc;
 
 /// A point of the run whose alternatives are wanted.
 #[derive(Clone, Copy)]
@@ -106,7 +104,7 @@ impl Journal {
 
     /// Moves to the next step, and returns the deviation that replaces its event.
     pub(super) fn next_step(&mut self) -> Option<Deviation> {
-        self.at = Position { step: self.at.step + 1, point: 0, call: 0 };
+        self.at = Position { step: self.at.step + 1, ..Position::default() };
         self.watches_polls = self.plan.is_empty() && self.guide.as_mut().is_some_and(Guide::watches_polls);
         self.planned()
     }
@@ -115,12 +113,20 @@ impl Journal {
     pub(crate) fn next_point(&mut self) -> Option<Deviation> {
         self.at.point += 1;
         self.at.call = 0;
+        self.at.listing = 0;
         self.planned()
     }
 
     /// Moves to the next read or wake, and returns its deviation.
     pub(super) fn next_call(&mut self) -> Option<Deviation> {
         self.at.call += 1;
+        self.at.listing = 0;
+        self.planned()
+    }
+
+    /// Moves to the next listing of a directory, and returns its deviation.
+    pub(super) fn next_listing(&mut self) -> Option<Deviation> {
+        self.at.listing += 1;
         self.planned()
     }
 
@@ -212,11 +218,9 @@ impl Journal {
         }
     }
 
-    /// Adds the current call to the effects of the step, if the run is logged.
-    pub(super) fn log_call(&self, verb: &'static str, text: impl FnOnce() -> String) {
-        if self.has_labels() && self.logs.is_captured() {
-            self.logs.call(verb, text(), Arc::new(Backtrace::force_capture()));
-        }
+    /// Whether the current step is recorded with its logs and its calls.
+    pub(super) fn is_logged(&self) -> bool {
+        self.has_labels() && self.logs.is_captured()
     }
 
     /// Forgets the current step, in which nothing has happened.

@@ -92,6 +92,7 @@ impl Kernel {
                 format!("{} waits for all other events", self.thread_name(self.threads.running))
             }
             Deviation::Wake(id) => format!("that is {}", self.thread_name(id)),
+            Deviation::Reverse => "the entries come in the opposite order".to_owned(),
             Deviation::Seed(_) => unreachable!("the journal labels the seeds"),
             Deviation::FailCall => "the disk fails the call".to_owned(),
             Deviation::FailHalf => "the disk fails after half of the bytes".to_owned(),

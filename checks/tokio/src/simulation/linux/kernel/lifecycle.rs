@@ -58,8 +58,11 @@ impl Kernel {
 
         let host = &mut self.hosts[id];
         host.status = Status::Down(death);
+        // A server that keeps exiting would otherwise put the time limit off for ever.
+        let is_self_inflicted = death == Death::Exit && host.exits.len() > 1 && !host.process.has_disk_error;
         host.process = ProcessState::default();
-        host.restart = downtime.map(|downtime| Delay::due_at(self.now + downtime));
+        host.restart =
+            downtime.map(|downtime| Delay { is_self_inflicted, ..Delay::due_at(self.now + downtime) });
     }
 
     /// Ends the calling process. A server that fails is restarted, as by a supervisor.
@@ -75,7 +78,8 @@ impl Kernel {
         }
 
         self.journal.note(|| format!("ends with the status {status}"));
-        self.end_process(host, (status != 0 && self.awaits_clients()).then_some(self.settings.downtime))
+        let downtime = (status != 0 && self.awaits_clients()).then_some(self.settings.downtime);
+        self.end_process(host, downtime, format!("`exit({status})`"))
     }
 
     /// A blocking `main` has returned, so its thread may still end as usual.
@@ -91,7 +95,8 @@ impl Kernel {
             return self.refuse("calls `exec`", "only a server can start again");
         }
         self.journal.note(|| "executes itself again".to_owned());
-        self.end_process(host, Some(0))
+        self.hosts[host].keeps_process_id = true;
+        self.end_process(host, Some(0), "`exec`".to_owned())
     }
 
     pub(crate) fn abort(&mut self) -> Errno {
@@ -128,7 +133,22 @@ impl Kernel {
         self.current
     }
 
-    fn end_process(&mut self, host: HostId, downtime: Option<Millis>) -> Errno {
+    /// A clause for each server that has exited more than once.
+    pub(super) fn repeated_exits(&self) -> String {
+        let mut text = String::new();
+        for host in &self.hosts {
+            if let [_, .., last] = &host.exits[..] {
+                text += &format!("; {} has exited {} times, last with {last}", host.name, host.exits.len());
+            }
+        }
+        text
+    }
+
+    fn end_process(&mut self, host: HostId, downtime: Option<Millis>, call: String) -> Errno {
+        if downtime.is_some() && !self.hosts[host].process.has_disk_error {
+            self.hosts[host].exits.push(call);
+        }
+
         // A process that ends in good order holds no lock.
         let has_interrupted = self.threads.has_interrupted;
         self.doom(host, Death::Exit, downtime);

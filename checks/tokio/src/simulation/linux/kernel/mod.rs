@@ -3,11 +3,15 @@
 //! `net` and `disks` hold the state, which a program reaches through `descriptors` and `files`. `events` says what
 //! happens next by default, `deviations` what could happen instead, and `journal` records both. `threads` and
 //! `futexes` say what each thread waits for, `dispatch` which one runs, `sharing` where threads race for a file, and
-//! `lifecycle` how a process ends. `waiters` names those who wait when a run does not finish.
+//! `lifecycle` how a process ends. `waiters` names those who wait when a run does not finish, and `dials` the
+//! servers that nobody reaches. `clock`, `listings` and `process_ids` hide the real machine, and `origins` finds the
+//! program's code behind a call.
 
+mod clock;
 mod delay;
 mod descriptors;
 mod deviations;
+mod dials;
 mod disks;
 mod dispatch;
 mod events;
@@ -17,20 +21,24 @@ mod host;
 mod journal;
 mod labels;
 mod lifecycle;
+mod listings;
 mod net;
 mod objects;
+mod origins;
 mod polling;
+mod process_ids;
 mod sectors;
 mod sharing;
 mod threads;
 mod turns;
 mod waiters;
 
-pub(super) use disks::path_of;
+pub(super) use disks::{Times, path_of};
 #[cfg(tokio_unstable)]
 pub(super) use journal::Place;
 pub(super) use net::{Errno, SocketId, addresses};
 pub(super) use objects::Object;
+pub(super) use process_ids::SUPERVISOR_ID;
 pub(super) use sharing::Access;
 pub(super) use threads::{DEAD, Futex, Job, TEST, ThreadId, WAIT};
 pub(super) use turns::Interruption;
@@ -40,12 +48,15 @@ use crate::simulation::run::{Choice, Detail, Deviation, Failure, HostId, Millis,
 use crate::simulation::settings::Settings;
 use crate::{panics, system};
 use descriptors::Descriptors;
+use dials::Refusal;
 use disks::Disks;
 use dispatch::Dispatch;
 use events::Agenda;
 use host::{Host, Role};
 use journal::Journal;
+use listings::Listings;
 use net::{MAX_HOSTS, Network};
+use origins::Origins;
 use quorate::spec::Actor;
 use sharing::Sharing;
 use std::collections::BTreeMap;
@@ -89,9 +100,16 @@ pub(super) struct Kernel {
     pub(super) strings: Vec<CString>,
     descriptors: Descriptors,
     sharing: Sharing,
+    /// The latest refusal at each port of each server.
+    refusals: BTreeMap<(HostId, u16), Refusal>,
     agenda: Agenda,
     dispatch: Dispatch,
+    listings: Listings,
+    /// `None` unless the run is logged.
+    origins: Option<Origins>,
     now: Millis,
+    /// How often the wall clock was read since `now` last moved.
+    clock_readings: u64,
     /// The host whose code runs; `None` in the test's own closures.
     current: Option<HostId>,
     has_ended: bool,
@@ -109,11 +127,13 @@ impl Kernel {
             settings.seed = *seed;
         }
 
+        let journal = Journal::new(&settings, plan, detail, guide);
+        let origins = journal.is_logged().then(Origins::new);
         Kernel {
             hosts: Vec::new(),
             net: Network::new(settings.window),
-            disks: Disks::new(settings.sector_size),
-            journal: Journal::new(&settings, plan, detail, guide),
+            disks: Disks::new(&settings),
+            journal,
             turns: Turns::default(),
             threads: Threads::new(settings.seed),
             progress: 0,
@@ -123,9 +143,13 @@ impl Kernel {
             strings: Vec::new(),
             descriptors: Descriptors::default(),
             sharing: Sharing::default(),
+            refusals: BTreeMap::new(),
             agenda: Agenda::default(),
             dispatch: Dispatch::default(),
+            listings: Listings::default(),
+            origins,
             now: 0,
+            clock_readings: 0,
             current: None,
             has_ended: false,
             settings,
@@ -195,6 +219,7 @@ impl Kernel {
         self.has_ended = true;
         self.journal.run.work.packets = self.net.packets_sent();
         self.journal.run.work.end = self.now;
+        self.explain_refusals();
         self.stop_all_threads();
         if self.journal.detail != Detail::Verdict {
             let is_unfinished = matches!(self.journal.run.failure, Some(Failure::Unfinished(_)));
@@ -221,7 +246,7 @@ impl Kernel {
 
     pub(super) fn take_run(&mut self) -> Run {
         self.has_ended = true;
-        self.disks = Disks::new(self.settings.sector_size);
+        self.disks = Disks::new(&self.settings);
         self.journal.withdraw(&self.sharing.unnoticed_positions());
         self.journal.take_run()
     }
@@ -304,6 +329,9 @@ impl Kernel {
     }
 
     fn advance_to(&mut self, time: Millis) {
+        if time != self.now {
+            self.clock_readings = 0;
+        }
         self.now = time;
         self.net.now = time;
         self.publish_time();

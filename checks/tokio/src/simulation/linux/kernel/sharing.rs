@@ -73,6 +73,7 @@ impl Kernel {
         let Ok(path) = Kernel::path_of_open_file(fd) else { return Ok(()) };
         let Some(name) = self.disks.name_of(&path) else { return Ok(()) };
         if !self.use_file(fd, &path, access) {
+            self.log_file_call(if access == Access::Seek { "seeks in" } else { "reads" }, || name);
             return Ok(());
         }
 

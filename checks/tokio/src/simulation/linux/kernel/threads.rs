@@ -6,6 +6,7 @@ use super::net::Errno;
 use super::objects::Object;
 use crate::history::hash;
 use crate::simulation::linux::baton::Baton;
+use crate::simulation::linux::statics::Owner;
 use crate::simulation::run::{HostId, Millis, Wait};
 use std::backtrace::Backtrace;
 use std::sync::Arc;
@@ -41,7 +42,9 @@ pub(crate) enum Job {
 pub(crate) struct Futex {
     pub(crate) address: usize,
     pub(crate) value: u32,
+    /// Whether the word is in a static that all processes share, or in one of which each has a copy.
     pub(crate) is_static: bool,
+    pub(crate) is_swapped: bool,
     /// Whether a wake has passed this waiter by, after which any value is legitimate.
     pub(crate) was_passed: bool,
 }
@@ -73,6 +76,8 @@ pub(crate) struct Thread {
     pub(crate) system_id: i32,
     pub(crate) seed: u64,
     pub(crate) job: Job,
+    /// The process that it belongs to.
+    pub(crate) owner: Owner,
     pub(crate) has_timed_out: bool,
     /// Whether its current call comes from C code that holds a static mutex.
     pub(crate) holds_static_lock: bool,
@@ -131,6 +136,7 @@ impl Thread {
             system_id: 0,
             seed,
             job,
+            owner: None,
             has_timed_out: false,
             holds_static_lock: false,
             host,
@@ -215,7 +221,18 @@ impl Kernel {
         let has_origin = job == Job::Spawned && (self.journal.is_default || self.journal.logs.is_captured());
         let origin = has_origin.then(|| Arc::new(Backtrace::force_capture()));
         let birth = self.journal.run.length;
-        self.threads.all.push(Thread { is_dead, origin, birth, ..Thread::new(host, job, number, seed) });
+        let owner = if is_first {
+            host.map(|host| (host, self.hosts[host].starts))
+        } else {
+            self.threads.current().owner
+        };
+        self.threads.all.push(Thread {
+            owner,
+            is_dead,
+            origin,
+            birth,
+            ..Thread::new(host, job, number, seed)
+        });
         self.threads.make_ready(id, self.now, true);
         if is_first {
             self.agenda.sequel = Some(id);

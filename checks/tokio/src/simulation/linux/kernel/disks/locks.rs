@@ -46,9 +46,8 @@ impl Disks {
             fs::hard_link(first, name)?;
         }
 
-        let modified = node.handle.metadata()?.modified()?;
+        self.stamps.copy(&node.path(), first);
         node.handle = File::open(first)?;
-        node.handle.set_modified(modified)?;
         let new = node.handle.metadata()?.ino();
         self.nodes.insert(new, node);
 

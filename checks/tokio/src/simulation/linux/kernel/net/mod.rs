@@ -7,7 +7,7 @@ mod udp;
 mod unix;
 
 pub(crate) use packet::SocketId;
-pub(super) use packet::{Body, Packet};
+pub(super) use packet::{Body, Packet, Route};
 pub(crate) use socket::Errno;
 
 use super::delay::Delay;
@@ -15,7 +15,6 @@ use crate::simulation::run::{HostId, Millis};
 use libc::{
     EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, ENETUNREACH, SO_REUSEADDR, SO_REUSEPORT, SOL_SOCKET,
 };
-use packet::Route;
 use socket::{Phase, Socket};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::Range;
@@ -71,7 +70,7 @@ impl Network {
     }
 
     /// The socket that gets a SYN or a datagram: a connected one first, and one with a wildcard address last.
-    fn receiver(&self, route: Route, is_udp: bool) -> Option<SocketId> {
+    pub(super) fn receiver(&self, route: Route, is_udp: bool) -> Option<SocketId> {
         let candidates = self.bound_to(route.to, is_udp, route.destination.port()).filter(|(id, bound)| {
             let socket = &self.sockets[*id];
             let is_from_peer = socket.route.is_none_or(|own| own.destination == route.source);
@@ -81,6 +80,19 @@ impl Network {
         let best =
             candidates.max_by_key(|(id, bound)| (self.sockets[*id].route.is_some(), !bound.is_unspecified()));
         best.map(|(id, _)| id)
+    }
+
+    /// The address of each socket that has listened on the port of this destination, and whether it is still open.
+    pub(super) fn listeners(&self, route: Route, is_udp: bool) -> impl Iterator<Item = (SocketAddr, bool)> {
+        self.sockets.iter().filter_map(move |socket| {
+            let local = socket.local.filter(|local| local.port() == route.destination.port())?;
+            let listens = if is_udp {
+                socket.is_udp && socket.route.is_none()
+            } else {
+                socket.phase == Phase::Listening
+            };
+            (listens && socket.host == route.to).then_some((local, !socket.is_closed))
+        })
     }
 
     fn is_in_use(&self, id: SocketId, address: SocketAddr) -> bool {

@@ -1,0 +1,104 @@
+//! Where statics cannot be swapped safely, the check stops and says why.
+
+#![allow(unsafe_code, reason = "defines an allocator")]
+
+use crate::programs::SECOND;
+use crate::{alone, assert_stops, in_a_new_process};
+use std::alloc::{GlobalAlloc, Layout, System};
+use std::env::{current_exe, var_os};
+use std::process::Command;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::mpsc;
+
+/// The system's allocator. If a variable is set, it has state: it counts large blocks.
+struct Counting;
+
+#[global_allocator]
+static ALLOCATOR: Counting = Counting;
+static LARGE_BLOCKS: AtomicUsize = AtomicUsize::new(0);
+
+// SAFETY: it passes each call on.
+unsafe impl GlobalAlloc for Counting {
+    unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        // SAFETY: the name is a C string, and the contract is the same.
+        unsafe {
+            if layout.size() > 1 << 16 && !libc::getenv(c"QUORATE_TOKIO_TEST_COUNTS".as_ptr()).is_null() {
+                LARGE_BLOCKS.fetch_add(1, Relaxed);
+            }
+            System.alloc(layout)
+        }
+    }
+
+    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
+        // SAFETY: the contract is the same.
+        unsafe { System.dealloc(block, layout) }
+    }
+}
+
+#[test]
+fn a_check_passes_unless_a_guard_stops_it() {
+    assert_eq!(var_os("RUST_TEST_THREADS").unwrap(), "1");
+    if var_os("QUORATE_TOKIO_TEST_STALLS").is_some() {
+        let spin = || async {
+            loop {
+                std::hint::spin_loop();
+            }
+        };
+        alone(spin).stall_limit(SECOND / 4).check();
+    }
+    alone(|| async {}).check();
+}
+
+/// The test above must fail with `text` in this `program`.
+#[track_caller]
+fn assert_fails(program: &mut Command, text: &str) {
+    let output = program.args(["--nocapture", "a_check_passes_unless"]).output().unwrap();
+    assert!(
+        output.status.code() == Some(101) && String::from_utf8_lossy(&output.stderr).contains(text),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn an_allocator_with_state_is_named() {
+    let mut program = Command::new(current_exe().unwrap());
+    assert_fails(
+        program.env("QUORATE_TOKIO_TEST_COUNTS", "1"),
+        "allocator, in tokio_fresh::guards::LARGE_BLOCKS",
+    );
+}
+
+#[test]
+fn a_stripped_program_is_refused() {
+    let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let copy = folder.path().join("stripped");
+    for (flag, text) in
+        [("--strip-all", "the test program is stripped"), ("--discard-all", "of local symbols")]
+    {
+        let status = Command::new("strip").args([flag, "-o"]).arg(&copy).arg(current_exe().unwrap()).status();
+        assert!(status.unwrap().success());
+        assert_fails(&mut Command::new(&copy), text);
+    }
+}
+
+#[test]
+fn a_thread_that_keeps_its_turn_ends_the_program() {
+    let mut program = Command::new(current_exe().unwrap());
+    assert_fails(program.env("QUORATE_TOKIO_TEST_STALLS", "1"), "blocks its thread for more than 250ms");
+}
+
+#[test]
+fn another_thread_stops_the_check_until_it_has_ended() {
+    in_a_new_process(|| {
+        alone(|| async {}).check();
+
+        let (sender, receiver) = mpsc::channel::<()>();
+        let other =
+            std::thread::Builder::new().name("another_test".to_owned()).spawn(move || receiver.recv());
+        assert_stops(alone(|| async {}), "another thread is running (\"another_test\")");
+
+        drop(sender);
+        assert!(other.unwrap().join().unwrap().is_err());
+        alone(|| async {}).check();
+    });
+}
