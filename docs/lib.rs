@@ -23,6 +23,10 @@ struct Async;
 struct AsyncThreads;
 
 #[cfg(doctest)]
+#[doc = include_str!("check/async-processes.md")]
+struct AsyncProcesses;
+
+#[cfg(doctest)]
 #[doc = include_str!("check/async-nodes.md")]
 struct AsyncNodes;
 
