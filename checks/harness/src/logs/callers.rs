@@ -114,8 +114,18 @@ pub(super) fn of_program(backtrace: &str) -> Vec<Caller> {
     callers
 }
 
-/// The functions that have spawned a blocking job. There are none unless `job` is the stack of such a job, and `spawn`
-/// that of a spawn.
+/// Whether a runtime makes the call while its `block_on` polls no code of the program. `#[tokio::main]` gives
+/// that frame the line of an unrelated statement.
+pub(super) fn is_between_polls(backtrace: &str) -> bool {
+    let is_layer = |frame: &Frame<'_>| {
+        name_in(frame.path).is_none() || frame.is_in(&INTERMEDIARIES) || frame.is_in(&SYSTEM_LAYERS)
+    };
+    let mut inner = frames(backtrace).into_iter().take_while(is_layer);
+    inner.any(|frame| frame.is_in(&["tokio::runtime::runtime::"]) && name_in(frame.path) == Some("block_on"))
+}
+
+/// The functions that have spawned a blocking job. There are none unless `job` is the stack of such a job,
+/// and `spawn` that of a spawn.
 pub(super) fn of_spawn(job: &str, spawn: &str) -> Vec<Caller> {
     let is_in_pool = |frame: &Frame<'_>| frame.is_in(&["tokio::runtime::blocking::"]);
 

@@ -50,6 +50,10 @@ impl Line {
     pub(super) fn resolved(mut self) -> Option<Line> {
         let Some(stack) = self.stack.take() else { return Some(self) };
         let stack = stack.to_string();
+        if self.level == "waits" && callers::is_between_polls(&stack) {
+            return None;
+        }
+
         self.callers = callers::of_program(&stack);
         match self.origin.take() {
             Some(Origin::Job(spawn)) => self.callers.extend(callers::of_spawn(&stack, &spawn.to_string())),

@@ -75,8 +75,8 @@ use std::time::{Duration, SystemTime};
 ///
 /// # Fresh statics
 ///
-/// In that form, all hosts share the program's statics, which also survive a crash. This form gives each start of each
-/// host the Rust statics as they were before `main`:
+/// In that form, all hosts share the program's statics, which also survive a crash. This form gives each
+/// start of each host the Rust statics as they were before `main`:
 ///
 /// ```standalone_crate
 /// use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
@@ -95,14 +95,15 @@ use std::time::{Duration, SystemTime};
 /// }
 /// ```
 ///
-/// The test's own statics are not shared with its hosts either, so share a value through an `Arc`. The tests of the
-/// program run one at a time. `docs/check/async-processes.md` has the details.
+/// The test's own statics are not shared with its hosts either, so share a value through an `Arc`. The tests
+/// of the program run one at a time. `docs/check/async-processes.md` has the details.
 ///
 /// # Safety
 ///
-/// With `fresh_statics`, no reference into a static may pass between the test and a host, between hosts, or between two
-/// starts of a host, unless that static never changes. This includes references inside other values, such as the guard
-/// of a static lock. Nor may a host change heap memory that a static has owned since before `main`.
+/// With `fresh_statics`, no reference into a static may pass between the test and a host, between hosts, or
+/// between two starts of a host, unless that static never changes. This includes references inside other
+/// values, such as the guard of a static lock. Nor may a host change heap memory that a static has owned
+/// since before `main`.
 #[macro_export]
 macro_rules! intercept_io {
     () => {
@@ -344,9 +345,9 @@ impl Simulation {
         self
     }
 
-    /// Lets the check pass although `server` refuses every client. By default, a check stops if a server refuses
-    /// the default run at a port on which it listens, and no run connects to it. That is usually a mistake, such
-    /// as a server that binds `127.0.0.1`.
+    /// Lets the check pass although `server` refuses every client. By default, a check stops if a server
+    /// refuses the default run at a port on which it listens, and no run connects to it. That is usually a
+    /// mistake, such as a server that binds `127.0.0.1`.
     pub fn allow_unreached(mut self, server: &str) -> Self {
         self.subject.settings.unreached_servers.push(server.to_owned());
         self

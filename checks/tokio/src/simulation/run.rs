@@ -12,6 +12,9 @@ pub(super) type Millis = u64;
 /// The index of a server or a client.
 pub(super) type HostId = usize;
 
+/// A host and the number of its start. `None` is the test, whose statics outlive a run.
+pub(super) type Owner = Option<(HostId, u64)>;
+
 /// Longer times are cut to this one, of about 35 years, so that sums cannot overflow.
 pub(super) const FOREVER: Millis = 1 << 40;
 
@@ -399,7 +402,8 @@ pub(super) struct Run {
     pub(super) reached: BTreeSet<String>,
     /// The servers that have got a connection or a datagram from another host.
     pub(super) reached_servers: BTreeSet<String>,
-    /// The servers that have refused one at a port of theirs, each with the reason. Only a default run has them.
+    /// The servers that have refused one at a port of theirs, each with the reason. Only a default run has
+    /// them.
     pub(super) refusals: BTreeMap<String, String>,
     pub(super) length: u64,
     pub(super) digest: u64,

@@ -111,7 +111,8 @@ impl<'a> Search<'a> {
         self.require_reached_servers(&first)
     }
 
-    /// A pass says nothing about a server that has refused the default run, and that no other run has reached.
+    /// A pass says nothing about a server that has refused the default run, and that no other run has
+    /// reached.
     fn require_reached_servers(&self, default_run: &Run) -> Result<(), Stop> {
         let allowed = &self.subject.settings.unreached_servers;
         for (server, why) in &default_run.refusals {

@@ -272,6 +272,19 @@ fn a_send_shows_the_function_that_makes_it() {
     assert_eq!(effects, ["sends 1 byte in call", "sends 1 byte in echo"]);
 }
 
+#[test]
+fn a_runtime_that_waits_for_its_tasks_shows_no_line() {
+    #[tokio::main]
+    async fn main() {
+        pause(SECOND).await;
+        std::thread::sleep(SECOND);
+        std::process::abort();
+    }
+    let simulation = Simulation::new(|sim| sim.blocking_client("app", main));
+    let effects = Vec::from_iter(steps(simulation, "aborts").iter().flat_map(effects));
+    assert_eq!(effects, ["waits for the end of a sleep in main"]);
+}
+
 /// What the step of a power cut says after `work`. The disk starts with the files `index` and `old`.
 fn damage(work: fn(&Path)) -> String {
     let simulation = Simulation::new(move |sim| {

@@ -1,4 +1,5 @@
-//! Listings, file times, process ids and the wall clock are those of the simulation, and not of the real machine.
+//! Listings, file times, process ids and the wall clock are those of the simulation, and not of the real
+//! machine.
 
 use crate::programs::{SECOND, call_once, echo, pause};
 use crate::{Seen, results};
@@ -92,7 +93,8 @@ fn a_sweeper_that_removes_an_old_upload_in_use_is_found() {
     sweeper(true).sometimes("swept").check();
 }
 
-/// Says after each of some drawn calls which modification times it has set: to the present, or to a given second.
+/// Says after each of some drawn calls which modification times it has set: to the present, or to a given
+/// second.
 fn modifications(disk: &Path, seed: u64) -> Vec<String> {
     let mut random = fastrand::Rng::with_seed(seed);
     let paths = ["a", "b", "sub/a", "sub", "."].map(|name| disk.join(name));

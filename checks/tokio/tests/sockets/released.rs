@@ -1,6 +1,7 @@
 //! The traces and exported tests of an earlier release fail for as long as their defects remain.
 //!
-//! Each folder in `data` has the files that its commit wrote for the programs below. They are never written again.
+//! Each folder in `data` has the files that its commit wrote for the programs below. They are never written
+//! again.
 
 use crate::programs::{SECOND, call_once, echo, pause, stale_answer_after};
 use crate::switches::two_kinds_of_waiter;

@@ -24,8 +24,8 @@ fn simulation(prepare: fn(&Path), work: fn(&Path)) -> Simulation {
     simulation.deviations(1).max_delay(SECOND / 4)
 }
 
-/// Calls `work` in a child process, which must die of `signal`. Returns the folder of its file `data`. The child runs
-/// the calling test, and does not return from this function.
+/// Calls `work` in a child process, which must die of `signal`. Returns the folder of its file `data`. The
+/// child runs the calling test, and does not return from this function.
 fn after_a_real_kill(signal: Signal, work: fn(&Path)) -> TempDir {
     const FILE: &str = "QUORATE_TEST_GROWING_FILE";
     if let Some(path) = std::env::var_os(FILE) {

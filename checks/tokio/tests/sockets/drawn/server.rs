@@ -50,7 +50,8 @@ pub(super) struct Statics {
 static STATICS: LazyLock<Statics> = LazyLock::new(Statics::default);
 
 impl Statics {
-    /// If hosts share their statics, each check has a stand-in that outlives all its runs. Otherwise all use `STATICS`.
+    /// If hosts share their statics, each check has a stand-in that outlives all its runs. Otherwise all use
+    /// `STATICS`.
     pub(super) fn for_a_check() -> Option<&'static Statics> {
         (!HAS_FRESH_STATICS).then(|| &*Box::leak(Box::default()))
     }

@@ -1,7 +1,7 @@
 //! The thin, unsafe layer between the C library's interface and the simulated kernel.
 //!
-//! `table` lists the functions that `intercept_io!` defines. `sockets`, `files`, `metadata`, `threads` and `process`
-//! convert their arguments, `c_locks` follows the mutexes of C code, and `startup` precedes `main`.
+//! `table` lists the functions that `intercept_io!` defines. `sockets`, `files`, `metadata`, `threads` and
+//! `process` convert their arguments, `c_locks` follows the mutexes of C code, and `startup` precedes `main`.
 //! Every `unsafe fn` here requires what the C function requires of the same arguments.
 
 #![allow(unsafe_code, reason = "stands in for C functions, in a program that invokes `intercept_io!`")]

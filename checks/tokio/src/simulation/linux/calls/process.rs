@@ -120,8 +120,8 @@ pub(super) fn kill(kernel: &mut Kernel, id: i32, signal: i32) -> Reply {
     }
 }
 
-/// Leads a path below `/proc/ID` to the real process if a simulated one has that id, and otherwise to nothing. Other
-/// paths stay as they are.
+/// Leads a path below `/proc/ID` to the real process if a simulated one has that id, and otherwise to
+/// nothing. Other paths stay as they are.
 pub(super) unsafe fn redirect(path: *const c_char) -> *const c_char {
     if !is_simulated() || path.is_null() {
         return path;

@@ -52,8 +52,8 @@ pub extern "C" fn request() {
     HAS_FRESH_STATICS.store(true, Relaxed);
 }
 
-/// Starts the program, and saves its statics just before `main`. A constructor would be too early for that: those of
-/// other crates may follow it, and register their items in statics.
+/// Starts the program, and saves its statics just before `main`. A constructor would be too early for that:
+/// those of other crates may follow it, and register their items in statics.
 ///
 /// # Safety
 /// The contract is that of `__libc_start_main`, and that of `fresh_statics`.

@@ -1,9 +1,11 @@
-//! The wall clock. Computation and packets take no simulated time, but programs rely on two readings being different.
+//! The wall clock. Computation and packets take no simulated time, but programs rely on two readings being
+//! different.
 
 use super::Kernel;
 use std::time::Duration;
 
-/// Within one millisecond of simulated time, this many readings are a microsecond apart, and later ones a nanosecond.
+/// Within one millisecond of simulated time, this many readings are a microsecond apart, and later ones a
+/// nanosecond.
 const COARSE_READINGS: u64 = 500;
 
 /// No reading reaches the next millisecond, so the clock never goes back.

@@ -1,4 +1,5 @@
-//! Records which servers are reached, and why one is not. Clients that tolerate errors would pass without a server.
+//! Records which servers are reached, and why one is not. Clients that tolerate errors would pass without a
+//! server.
 
 use super::Kernel;
 use super::host::{Death, Status};
@@ -36,7 +37,7 @@ impl Kernel {
             // A datagram that is only early is as good as lost, which its sender must expect.
             if is_misaddressed || !is_udp {
                 let key = (route.to, route.destination.port());
-                self.refusals.insert(key, Refusal { route, is_udp, is_misaddressed });
+                self.refusals.entry(key).or_insert(Refusal { route, is_udp, is_misaddressed });
             }
         }
     }

@@ -16,8 +16,8 @@ const BUSY_STEPS: u64 = 1_000;
 /// A run with more steps and polls than this counts as a livelock.
 const MAX_PROGRESS: u64 = 2_000_000;
 
-/// So does a run in which a server exits this often. Each exit leaves threads behind, and a short downtime would
-/// exhaust them before the time limit.
+/// So does a run in which a server exits this often. Each exit leaves threads behind, and a short downtime
+/// would exhaust them before the time limit.
 const MAX_EXITS: usize = 1_000;
 
 /// Packets and partitions are named by their index.

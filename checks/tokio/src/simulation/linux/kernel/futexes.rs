@@ -67,7 +67,8 @@ impl Kernel {
             && self.hosts.iter().all(|host| !host.is_blocking)
     }
 
-    /// The spawned threads that have not ended, and that a static may outlive, each with the futex on which it waits.
+    /// The spawned threads that have not ended, and that a static may outlive, each with the futex on which
+    /// it waits.
     pub(crate) fn stopped_threads(&self) -> Vec<(StoppedThread, Option<Futex>)> {
         let is_stopped = |thread: &Thread| {
             let keeps_statics = thread.owner.is_none() || !has_fresh_statics();

@@ -1,7 +1,7 @@
 //! The order in which a directory is listed, which is arbitrary on real file systems.
 //!
-//! By default the newest entry is first, and a deviation reverses that. Any assumption about two entries then fails in
-//! one of the orders. As on Linux, a directory keeps its order for as long as it is unchanged.
+//! By default the newest entry is first, and a deviation reverses that. Any assumption about two entries then
+//! fails in one of the orders. As on Linux, a directory keeps its order for as long as it is unchanged.
 
 use super::Kernel;
 use super::disks::{file_id, path_of};

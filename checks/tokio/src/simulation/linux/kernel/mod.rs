@@ -4,8 +4,8 @@
 //! happens next by default, `deviations` what could happen instead, and `journal` records both. `threads` and
 //! `futexes` say what each thread waits for, `dispatch` which one runs, `sharing` where threads race for a file, and
 //! `lifecycle` how a process ends. `waiters` names those who wait when a run does not finish, and `dials` the
-//! servers that nobody reaches. `clock`, `listings` and `process_ids` hide the real machine, and `origins` finds the
-//! program's code behind a call.
+//! servers that nobody reaches. `clock`, `listings` and `process_ids` hide the real machine, and `origins`
+//! finds the program's code behind a call.
 
 mod clock;
 mod delay;
@@ -100,7 +100,7 @@ pub(super) struct Kernel {
     pub(super) strings: Vec<CString>,
     descriptors: Descriptors,
     sharing: Sharing,
-    /// The latest refusal at each port of each server.
+    /// The first refusal at each port of each server.
     refusals: BTreeMap<(HostId, u16), Refusal>,
     agenda: Agenda,
     dispatch: Dispatch,

@@ -1,15 +1,15 @@
 //! Logs the calls of a counterexample with their stacks, and with the stack of the code that has caused them.
 //!
-//! `tokio::fs` works in blocking jobs, and hyper sends from tasks of its own, so no function of the program is on those
-//! stacks. A send therefore falls back on the opening of its socket, and a job on its spawn.
+//! `tokio::fs` works in blocking jobs, and hyper sends from tasks of its own, so no function of the program
+//! is on those stacks. A send therefore falls back on the opening of its socket, and a job on its spawn.
 //!
-//! tokio has no hook for such a spawn, and any thread of the pool may take the job. But the spawn draws the job's task id,
-//! and then starts or wakes a thread. So each such call draws an id too: the first one above a job's is that of its spawn.
+//! tokio has no hook for such a spawn, and any thread of the pool may take the job. But the spawn draws the
+//! job's task id, and then starts or wakes a thread. So each such call draws an id too: the first one above a
+//! job's is that of its spawn.
 
 use super::Kernel;
 use super::net::SocketId;
-use crate::simulation::linux::statics::Owner;
-use crate::simulation::run::plural;
+use crate::simulation::run::{Owner, plural};
 use quorate::logs::Origin;
 use std::backtrace::Backtrace;
 use std::collections::BTreeMap;
@@ -27,7 +27,8 @@ pub(super) struct Origins {
 /// A call that may be a part of a spawn.
 struct Mark {
     stack: Arc<Backtrace>,
-    /// Whether an earlier spawn of this turn may have made no call, because an idle thread had just timed out.
+    /// Whether an earlier spawn of this turn may have made no call, because an idle thread had just timed
+    /// out.
     may_follow_silent_spawn: bool,
 }
 

@@ -3,7 +3,8 @@
 use super::Kernel;
 use crate::simulation::run::HostId;
 
-/// The parent of all hosts. Linux has no ids above 2²², so even a call that escapes finds no real process there.
+/// The parent of all hosts. Linux has no ids above 2²², so even a call that escapes finds no real process
+/// there.
 pub(crate) const SUPERVISOR_ID: i32 = 5_000_000;
 
 impl Kernel {

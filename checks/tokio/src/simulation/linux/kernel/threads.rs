@@ -6,8 +6,7 @@ use super::net::Errno;
 use super::objects::Object;
 use crate::history::hash;
 use crate::simulation::linux::baton::Baton;
-use crate::simulation::linux::statics::Owner;
-use crate::simulation::run::{HostId, Millis, Wait};
+use crate::simulation::run::{HostId, Millis, Owner, Wait};
 use std::backtrace::Backtrace;
 use std::sync::Arc;
 

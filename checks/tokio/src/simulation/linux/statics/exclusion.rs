@@ -1,4 +1,5 @@
-//! Ensures that no thread runs with the statics of another process: none of another test, and none that is ending.
+//! Ensures that no thread runs with the statics of another process: none of another test, and none that is
+//! ending.
 
 use crate::simulation::features::list;
 use crate::simulation::linux::real::{is_at_work, other_threads, task_file, thread_id};
@@ -8,8 +9,8 @@ use std::ffi::c_void;
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// The threads of an earlier run may still be ending. The wait for them is over after this many naps, or after fewer in
-/// which they all sleep.
+/// The threads of an earlier run may still be ending. The wait for them is over after this many naps, or
+/// after fewer in which they all sleep.
 const MAX_NAPS: u32 = 5_000;
 const MAX_IDLE_NAPS: u32 = 100;
 const NAP: Duration = Duration::from_millis(1);
@@ -61,7 +62,8 @@ pub(crate) fn exclude() -> Result<Exclusion, String> {
     Ok(exclusion)
 }
 
-/// The other threads, with their names. The main thread waits for the test, and Quorate's `ctrl-c` for a signal.
+/// The other threads, with their names. The main thread waits for the test, and Quorate's `ctrl-c` for a
+/// signal.
 fn strangers() -> Vec<(i32, String)> {
     let others = other_threads().filter(|thread| thread.cast_unsigned() != std::process::id());
     let named = others.filter_map(|thread| Some((thread, task_file(thread, "comm")?.trim().to_owned())));

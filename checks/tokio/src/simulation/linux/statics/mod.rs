@@ -1,7 +1,8 @@
 //! Gives each start of each host its own statics, by swapping them when the turn passes to another process.
 //!
-//! `initial` has their values from before `main`, and `symbols` finds those that are swapped. Only the thread whose turn
-//! it is may touch them, which `exclusion` ensures. `parked` keeps apart the waiters of parking_lot's locks in statics.
+//! `initial` has their values from before `main`, and `symbols` finds those that are swapped. Only the thread
+//! whose turn it is may touch them, which `exclusion` ensures. `parked` keeps apart the waiters of
+//! parking_lot's locks in statics.
 
 #![allow(unsafe_code, reason = "overwrites the program's statics, if it has asked for that")]
 
@@ -13,15 +14,12 @@ mod symbols;
 pub(super) use initial::{Probe, save_initial};
 
 use crate::simulation::features::list;
-use crate::simulation::run::HostId;
+use crate::simulation::run::Owner;
 use parked::Parked;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::ptr::with_exposed_provenance_mut;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
-
-/// A host and the number of its start. `None` is the test, whose statics outlive a run.
-pub(super) type Owner = Option<(HostId, u64)>;
 
 struct Layout {
     /// The addresses of the swapped statics, in order.
@@ -45,7 +43,8 @@ fn copies() -> MutexGuard<'static, Copies> {
     COPIES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Finds the statics, and tests the swap. The caller must have [excluded](exclusion::exclude) all other threads.
+/// Finds the statics, and tests the swap. The caller must have [excluded](exclusion::exclude) all other
+/// threads.
 pub(super) fn prepare() -> Result<(), String> {
     let saved =
         initial::saved().ok_or("`fresh_statics` could not save the statics before `main` in this build")?;
@@ -114,8 +113,9 @@ pub(super) fn switch_to(next: Owner) {
     for range in &layout.ranges {
         let memory = with_exposed_provenance_mut::<u8>(range.start);
         let length = range.end - range.start;
-        // SAFETY: the range is writable, and both buffers are as long as all ranges together. Each thread finds its
-        // own values again when it continues, and the user has promised that it has no reference to any others.
+        // SAFETY: the range is writable, and both buffers are as long as all ranges together. Each thread
+        // finds its own values again when it continues, and the user has promised that it has no reference to
+        // any others.
         unsafe {
             memory.copy_to_nonoverlapping(outgoing.as_mut_ptr().add(offset), length);
             memory.copy_from_nonoverlapping(incoming.as_ptr().add(offset), length);

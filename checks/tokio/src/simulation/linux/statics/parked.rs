@@ -1,8 +1,9 @@
 //! Keeps a process from waking a thread that waits for another process's copy of a parking_lot lock.
 //!
-//! parking_lot queues all waiters in one table, with the lock's address as their key. That table stays shared, because
-//! hosts may share a channel. So a waiter gets another key while its statics are swapped out. A program may have several
-//! versions of the crate, and none has a function for this. But each keeps the key beside the futex, in thread-local storage.
+//! parking_lot queues all waiters in one table, with the lock's address as their key. That table stays
+//! shared, because hosts may share a channel. So a waiter gets another key while its statics are swapped out.
+//! A program may have several versions of the crate, and none has a function for this. But each keeps the key
+//! beside the futex, in thread-local storage.
 
 use crate::simulation::linux::real::thread_local_block;
 use std::ops::Range;
@@ -13,8 +14,8 @@ const MAX_DISTANCE: usize = 128;
 
 const WORD: usize = size_of::<usize>();
 
-/// The table hashes a key by the top bits of its product with the golden ratio. This is the inverse of that factor, so
-/// adding it leaves a waiter in its bucket, even if the table grows.
+/// The table hashes a key by the top bits of its product with the golden ratio. This is the inverse of that
+/// factor, so adding it leaves a waiter in its bucket, even if the table grows.
 const DISGUISE: usize = 0xF1DE_83E1_9937_733D;
 const _: () = assert!(DISGUISE.wrapping_mul(0x9E37_79B9_7F4A_7C15) == 1);
 
@@ -36,7 +37,8 @@ impl Parked {
         Some(Parked { futex, candidates: start..end, hidden: Vec::new() })
     }
 
-    /// Disguises each word that points into a swapped static. If one is not the key, no other process may use it anyway.
+    /// Disguises each word that points into a swapped static. If one is not the key, no other process may use
+    /// it anyway.
     pub(super) fn hide(&mut self, is_swapped: fn(usize) -> bool) {
         for address in self.candidates.clone().step_by(WORD) {
             let word = with_exposed_provenance_mut::<usize>(address);

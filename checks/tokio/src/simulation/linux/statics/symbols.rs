@@ -71,8 +71,8 @@ fn rust_path(symbol: &str) -> Option<String> {
     (symbol.starts_with("_R") || path != name.to_string()).then_some(path)
 }
 
-/// The name of a static in a method may have several paths, as in `<alloc::string::String as app::Id>::next::COUNT`. It
-/// belongs to a shared crate only if they all do.
+/// The name of a static in a method may have several paths, as in `<alloc::string::String as
+/// app::Id>::next::COUNT`. It belongs to a shared crate only if they all do.
 fn is_shared(name: &str) -> bool {
     let words = name.split(|character: char| !character.is_alphanumeric() && !"_:".contains(character));
     let is_path = |word: &&str| word.contains("::") && !word.starts_with("::") && !word.starts_with("core::");

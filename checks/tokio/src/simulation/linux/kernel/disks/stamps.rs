@@ -1,6 +1,7 @@
 //! The times of the simulated files, and the order in which they have got their names.
 //!
-//! Each method follows the real call that it is named for. Reading changes no time, as with the mount option `noatime`.
+//! Each method follows the real call that it is named for. Reading changes no time, as with the mount option
+//! `noatime`.
 
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 use std::collections::BTreeMap;

@@ -82,7 +82,8 @@ impl Network {
         best.map(|(id, _)| id)
     }
 
-    /// The address of each socket that has listened on the port of this destination, and whether it is still open.
+    /// The address of each socket that has listened on the port of this destination, and whether it is still
+    /// open.
     pub(super) fn listeners(&self, route: Route, is_udp: bool) -> impl Iterator<Item = (SocketAddr, bool)> {
         self.sockets.iter().filter_map(move |socket| {
             let local = socket.local.filter(|local| local.port() == route.destination.port())?;

@@ -2,23 +2,16 @@
 
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
-mod guards;
-mod statics;
+mod fresh;
 
 // The tests with shared statics have these modules too.
-#[path = "../sockets/checking.rs"]
 mod checking;
-#[path = "../sockets/drawn/mod.rs"]
 mod drawn;
-#[path = "../sockets/machine.rs"]
 mod machine;
 #[allow(dead_code, reason = "only the building blocks are used here")]
-#[path = "../sockets/programs.rs"]
 mod programs;
 #[allow(unused_imports, reason = "likewise")]
-#[path = "../sockets/system.rs"]
 mod system;
-#[path = "../sockets/unreached.rs"]
 mod unreached;
 
 use checking::{Seen, alone, assert_stops, caveats, in_a_new_process, results};

@@ -64,7 +64,7 @@ fn an_allocator_with_state_is_named() {
     let mut program = Command::new(current_exe().unwrap());
     assert_fails(
         program.env("QUORATE_TOKIO_TEST_COUNTS", "1"),
-        "allocator, in tokio_fresh::guards::LARGE_BLOCKS",
+        "allocator, in tokio_fresh::fresh::guards::LARGE_BLOCKS",
     );
 }
 

@@ -1,0 +1,4 @@
+//! The tests that need fresh statics.
+
+mod guards;
+mod statics;
