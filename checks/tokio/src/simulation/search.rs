@@ -3,7 +3,7 @@
 //! The search deepens iteratively. It keeps the offers of one run for each deviation of the current plan, so its
 //! memory does not grow with the number of runs.
 
-use super::features::Features;
+use super::features::{Features, or_fresh_statics};
 use super::guide::Guide;
 use super::platform::{execute, execute_guided, has_leaked_too_much};
 use super::pools;
@@ -14,7 +14,7 @@ use super::setup::Subject;
 use super::shrink::shrink;
 use quorate::registry::Context;
 use quorate::simulate::Random;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::time::{Duration, Instant};
 
@@ -65,6 +65,7 @@ pub(super) struct Search<'a> {
     last_progress: Instant,
     /// Whether the default run loses threads without harm, so that they explain no failure.
     spares_threads: bool,
+    reached_servers: BTreeSet<String>,
     pub(super) counts: Counts,
 }
 
@@ -77,11 +78,13 @@ impl<'a> Search<'a> {
             started,
             last_progress: started,
             spares_threads: false,
+            reached_servers: BTreeSet::new(),
             counts: Counts::default(),
         }
     }
 
-    pub(super) fn run(&mut self) -> Result<(), Stop> {
+    /// `first_seed` replaces the start of the seeds of the random runs.
+    pub(super) fn run(&mut self, first_seed: Option<u64>) -> Result<(), Stop> {
         let first = self.try_plan(&[])?;
         let sites = self.repeat_default_run(&first)?;
 
@@ -92,16 +95,34 @@ impl<'a> Search<'a> {
 
         let chosen = self.context.seeds.as_ref().filter(|_| !settings.random_runs.is_empty());
         let seeds = chosen.unwrap_or(&settings.random_runs);
+        let start = first_seed.unwrap_or(seeds.start);
+        let seeds = seeds.clone().map(|seed| start.wrapping_add(seed - seeds.start));
         let beyond = usize::from(settings.deviations) + 1;
         for seed in seeds.clone() {
             self.check_runs(beyond)?;
             self.counts.random_runs += 1;
             self.random_run(seed, None, sites)?;
         }
-        for seed in seeds.clone().filter(|_| settings.tries_other_seeds()) {
+        for seed in seeds.filter(|_| settings.tries_other_seeds()) {
             self.check_limits(beyond)?;
             self.counts.reseeded_runs += 1;
             self.random_run(seed, Some(1 + seed % OTHER_SEEDS), sites)?;
+        }
+        self.require_reached_servers(&first)
+    }
+
+    /// A pass says nothing about a server that has refused the default run, and that no other run has
+    /// reached.
+    fn require_reached_servers(&self, default_run: &Run) -> Result<(), Stop> {
+        let allowed = &self.subject.settings.unreached_servers;
+        for (server, why) in &default_run.refusals {
+            let is_allowed = allowed.iter().any(|name| name.eq_ignore_ascii_case(server));
+            if !is_allowed && !self.reached_servers.contains(server) {
+                return Err(Stop::Unsupported(format!(
+                    "no client reaches {server} in any run: {why}. If that is intended, add \
+                     `.allow_unreached({server:?})`"
+                )));
+            }
         }
         Ok(())
     }
@@ -156,7 +177,7 @@ impl<'a> Search<'a> {
     }
 
     /// Users' tests rely on the run that a `seed` gives without a `program_seed`, so that run must never change. Only
-    /// the other one deviates at reads and wakes.
+    /// the other one deviates at reads, wakes and listings.
     fn random_run(&mut self, seed: u64, program_seed: Option<u64>, sites: Sites) -> Result<(), Stop> {
         let settings = &self.subject.settings;
         let mut random = Random::new(if program_seed.is_some() { !seed } else { seed });
@@ -206,7 +227,7 @@ impl<'a> Search<'a> {
     fn rule_out_earlier_runs(&self, failed: &Run) -> Result<(), Stop> {
         let is_stuck = |run: &Run| matches!(run.failure, Some(Failure::Unfinished(_)));
         if is_stuck(failed) && is_stuck(&execute(self.subject, &[], Detail::Verdict)) {
-            return Err(Stop::Unsupported(HELD_STATIC.to_owned()));
+            return Err(Stop::Unsupported(or_fresh_statics(HELD_STATIC)));
         }
         Ok(())
     }
@@ -217,6 +238,7 @@ impl<'a> Search<'a> {
         self.counts.steps += run.length + u64::from(run.failure.is_some());
         self.counts.cpu_seconds += run.cpu_seconds;
         self.counts.features.add(&run.features);
+        self.reached_servers.extend(run.reached_servers.iter().cloned());
         for goal in &run.reached {
             *self.counts.reached.entry(goal.clone()).or_default() += 1;
         }

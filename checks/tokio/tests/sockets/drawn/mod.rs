@@ -1,19 +1,20 @@
 //! Drawn programs that mix threads, datagrams, files, statics and the faults that a client causes.
 //!
 //! None has a defect. So each check must pass, and give the same runs again. Only a program whose statics matter may
-//! stop its check instead, with a message about them.
+//! stop its check instead, with a message about them, and only if hosts share their statics.
 
 mod client;
 mod server;
 
-use crate::outcome;
+use crate::HAS_FRESH_STATICS;
 use crate::programs::SECOND;
 use client::{Client, Ledger};
 use fastrand::Rng;
 use quorate::prelude::Tier;
-use quorate::registry::{Conclusion, Judgement};
+use quorate::registry::{Check, Conclusion, Context, Judgement};
 use quorate_tokio::{Simulation, folder};
 use server::{Global, Server, Statics};
+use std::ops::Range;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
@@ -46,9 +47,9 @@ impl Program {
     /// Each run adds what its clients have seen to `transcript`.
     fn simulation(&self, transcript: Arc<Mutex<Vec<String>>>) -> Simulation {
         let program = self.clone();
-        let statics = Vec::from_iter(self.servers.iter().map(|_| &*Box::leak(Box::<Statics>::default())));
+        let statics = Vec::from_iter(self.servers.iter().map(|_| Statics::for_a_check()));
         let simulation = Simulation::new(move |sim| {
-            for (server, statics) in program.servers.iter().zip(&statics) {
+            for (server, statics) in program.servers.iter().zip(statics.iter().copied()) {
                 server.add_to(sim, statics);
             }
             let ledger = Ledger::default();
@@ -71,19 +72,27 @@ impl Program {
         let simulation = simulation.faults(budget()).pauses(budget()).disk_errors(budget()).fail_stop();
         // A search takes a hundred runs.
         let deviations = u8::from(self.seed.is_multiple_of(8));
-        simulation.deviations(deviations).max_delay(SECOND).random_runs(self.seed..self.seed + 4)
+        simulation.deviations(deviations).max_delay(SECOND).random_runs(self.seeds())
+    }
+
+    fn seeds(&self) -> Range<u64> {
+        self.seed..self.seed + 4
     }
 
     /// What the clients see in each run, or `None` if the check stops for a static.
     fn check(&self) -> Option<Vec<String>> {
         let transcript = Arc::default();
-        let result = outcome(self.simulation(Arc::clone(&transcript))).results.remove(0);
+        // `QUORATE_SEED` names the first program of a batch, and must not change the runs of the others.
+        let context = Context { traces: None, seeds: Some(self.seeds()), ..Context::default() };
+        let check = Check::from(self.simulation(Arc::clone(&transcript)));
+        let result = check.run(&context, "test").results.remove(0);
 
         let matters =
             |server: &Server| !matches!(server.global, Global::None | Global::Metric | Global::Logger);
         let names_static = |why: &str| why.contains("tatics outlive") || why.contains("statics and shared");
         if let Conclusion::Unsound { why } = &result.conclusion
             && self.servers.iter().any(matters)
+            && !HAS_FRESH_STATICS
             && names_static(why)
         {
             return None;
