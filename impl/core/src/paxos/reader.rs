@@ -86,6 +86,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(super) fn alive(&mut self, from: NodeId, ballot: Ballot, round: u64, effects: &mut Effects<Self>) {
         let promised = self.promised();
         self.note_answer(from, ballot);
+        self.consider_successor(from, ballot, effects);
 
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
         if ballot == promised && round == reads.round && reads.is_probing() {

@@ -11,6 +11,9 @@
 //! some. It then learns them from the promises in its own campaign. If it lacks compacted slots, or more than fit into
 //! one message, the others send it catch-up data before they promise, and the campaign takes longer.
 //!
+//! A stopping leader picks its successor. In an idle cluster, a dead peer has every slot too. So with the quorum check,
+//! the leader probes its peers, and picks the first that replies and has caught up.
+//!
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 3.10.
 
 use super::message::{Ballot, Chunk, Message, Notice, Payload, ReplicaRole, Response, TimerKind};
@@ -64,6 +67,39 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     #[inline]
     pub(super) fn hand_over(&mut self, effects: &mut Effects<Self>) {
         if self.leading().is_some_and(|leader| leader.transfer.is_some()) {
+            if self.seeks_successor() {
+                self.probe_successors(effects);
+            } else {
+                self.hand_over_if_finished(effects);
+            }
+        }
+    }
+
+    /// Whether this is a stopping leader that has finished its commands, and waits for a peer's reply to a probe.
+    fn seeks_successor(&self) -> bool {
+        let Some(Leader { next, queue, transfer: Some(Transfer { to: None, .. }), .. }) = self.leading()
+        else {
+            return false;
+        };
+        self.config.quorum_check && *next == self.chosen && queue.is_empty() && self.successor().is_some()
+    }
+
+    fn probe_successors(&self, effects: &mut Effects<Self>) {
+        let ballot = self.promised();
+        for peer in self.peers() {
+            effects.send(peer, Message::Probe { ballot, round: 0 });
+        }
+    }
+
+    /// Hands over to a peer that has replied to a probe, if it has caught up. Only a peer with a vote replies.
+    pub(super) fn consider_successor(&mut self, peer: NodeId, ballot: Ballot, effects: &mut Effects<Self>) {
+        if self.seeks_successor()
+            && ballot == self.promised()
+            && self.peers().any(|voter| voter == peer)
+            && let Role::Leader(Leader { next, peers, transfer: Some(transfer), .. }) = &mut self.role
+            && peers[usize::from(peer.0)].holds == *next
+        {
+            transfer.to = Some(peer);
             self.hand_over_if_finished(effects);
         }
     }
@@ -102,7 +138,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// The best successor: the peer with the most slots on disk. `None` if there is no peer, or if peers'
     /// progress is not tracked.
-    fn successor(&self) -> Option<NodeId> {
+    pub(crate) fn successor(&self) -> Option<NodeId> {
         let leader = self.leading().filter(|leader| !leader.peers.is_empty())?;
         self.peers().max_by_key(|peer| (leader.peers[usize::from(peer.0)].holds, Reverse(*peer)))
     }

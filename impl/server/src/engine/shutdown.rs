@@ -25,7 +25,7 @@ impl Engine {
             // Without a quorum nobody can take over.
             self.has_stopped = true;
         } else if !down.is_empty() {
-            // The node does not know which peers are connected, and might choose a successor that is down.
+            // The node does not know which peers have problems, and might choose one of them.
             self.request(Request::Transfer(up[0].node));
         }
 

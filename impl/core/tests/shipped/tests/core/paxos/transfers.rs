@@ -225,3 +225,22 @@ fn a_candidate_and_a_single_replica_cluster_stop_immediately() {
     cluster.ask(0, Request::Stop);
     assert_eq!(cluster.history.stopped, [0]);
 }
+
+#[test]
+fn an_idle_leader_hands_over_to_a_peer_that_is_alive() {
+    for dead in 1..5 {
+        let mut cluster = Cluster::new(Config::new(5));
+        cluster.elect(0);
+        cluster.submit(0, 0);
+        cluster.deliver_all();
+
+        // The dead peer has every slot, and has answered in this period. The first probes are lost.
+        cluster.ask(0, Request::Stop);
+        cluster.lose_all();
+        cluster.timer(0, TimerKind::Resend);
+        cluster.deliver_where(|(_, to, _)| to.0 != dead);
+
+        assert!((1..5).any(|node| cluster.replica(node).standing() == ReplicaRole::Leader), "{dead} is dead");
+        assert_eq!(cluster.history.stopped, [0]);
+    }
+}
