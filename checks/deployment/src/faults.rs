@@ -85,6 +85,31 @@ pub(crate) fn single_faults(setup: Setup, random: Random, length: Duration) -> P
     draw.plan
 }
 
+/// A plan in which all disks become slow, one after the other, as they do on shared storage. The servers take turns at
+/// being the first.
+pub(crate) fn staggered_slowdowns(setup: Setup, random: Random, length: Duration) -> Plan<Computer> {
+    let mut draw = Draw::new(setup, random, length);
+    let mut servers = setup.shuffled_servers(&mut draw.random);
+
+    let mut at = SINGLE_FAULT_PERIOD + FOUNDING;
+    while at < length {
+        let end = at + draw.around(&[20_000]);
+        let common_delay = draw.around(&[2_000]);
+        let are_alike = !draw.one_in(3);
+
+        for server in &servers {
+            let delay = if are_alike { common_delay } else { draw.around(&[1_000, 2_000]) };
+            draw.plan.add(at, end - at, Incident::SlowDisks(vec![*server], delay));
+            at += draw.around(&[20, 500, 500, 1_500]);
+        }
+
+        servers.rotate_left(1);
+        // The pause lets the timeouts return to their configured values.
+        at = end + draw.around(&[15_000]);
+    }
+    draw.plan
+}
+
 impl Draw {
     fn new(setup: Setup, mut random: Random, length: Duration) -> Draw {
         let mut core = setup.shuffled_servers(&mut random);

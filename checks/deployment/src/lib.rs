@@ -55,6 +55,9 @@ impl Deployment {
         let plan = if seed.is_multiple_of(8) {
             setup = setup.plain();
             faults::single_faults(setup, random, length)
+        } else if seed % 16 == 5 {
+            setup = setup.plain();
+            faults::staggered_slowdowns(setup, random, length)
         } else {
             faults::plan(setup, random, length)
         };

@@ -179,13 +179,6 @@ pub(crate) fn ended_stalls(at: &At, period: Duration) -> Duration {
     stalls.map(|(span, _)| span.end - span.start).sum()
 }
 
-/// Whether a disk has become slower within the period.
-pub(crate) fn has_disk_slowed(at: &At, period: Duration) -> bool {
-    at.plan.incidents.iter().any(|(span, incident)| {
-        matches!(incident, Incident::SlowDisks(..)) && is_within(at, period, span.start)
-    })
-}
-
 /// Whether a time lies in the period that ends now.
 pub(crate) fn is_within(at: &At, period: Duration, time: Duration) -> bool {
     time <= at.now && at.now < time + period

@@ -100,7 +100,7 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
         .when(|at| Health::over(at, RECOVERY).is_calm_for(at, at.node)),
         Property::new(
             "AV-10",
-            "an agent is at rest within 30 s, even if syncs take 3 s; a slowdown may cut it off for 20 s",
+            "an agent is at rest within 30 s, even if syncs take 3 s",
             AT_ONCE,
             is_at_rest,
         )
@@ -378,12 +378,7 @@ fn is_at_rest(at: &At) -> Verdict {
     }
 
     let status = host.status().map(|(status, _)| status);
-    let is_expected = match status {
-        // Until their timeouts have adapted to slower disks, the servers may have no leader.
-        Some(SyncStatus::CutOff) => premise::has_disk_slowed(at, RECOVERY),
-        _ => status == Some(SyncStatus::Current),
-    };
-    require(is_expected, || format!("the agent of node {} is {status:?}", at.node))
+    require(status == Some(SyncStatus::Current), || format!("the agent of node {} is {status:?}", at.node))
 }
 
 fn has_raised_quota(at: &At) -> Verdict {

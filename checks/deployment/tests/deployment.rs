@@ -89,8 +89,15 @@ fn the_handshakes_of_a_long_stall_may_arrive_at_once() {
 }
 
 #[test]
-fn an_agent_may_be_cut_off_when_all_disks_slow_down_at_once() {
+fn an_agent_stays_connected_when_all_disks_slow_down_at_once() {
     assert_passes(556_192_662);
+}
+
+#[test]
+fn an_agent_stays_connected_when_the_disks_slow_down_one_after_the_other() {
+    for seed in [16_021, 16_101, 16_229] {
+        assert_passes(seed);
+    }
 }
 
 #[test]

@@ -11,6 +11,7 @@
 
 use super::Node;
 use super::deadlines::Deadlines;
+use super::disk_trial::DiskTrial;
 use super::entry::{EntryKind, Proposal, ProposerId};
 use super::inspect::Leadership;
 use super::message::{Peer, Remaining, RoundId};
@@ -50,6 +51,8 @@ pub(super) struct Term {
     newest_rounds: BTreeMap<ProposerId, u64>,
     #[serde(default)]
     pub(super) pacing: Pacing,
+    #[serde(default)]
+    pub(super) disk_trial: Option<DiskTrial>,
 }
 
 /// The progress of the `Lead` entry, which is the first entry that a new leader proposes.
@@ -75,6 +78,7 @@ impl Term {
             next_commands: BTreeMap::new(),
             newest_rounds: BTreeMap::new(),
             pacing: Pacing::default(),
+            disk_trial: None,
         }
     }
 

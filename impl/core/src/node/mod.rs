@@ -63,6 +63,7 @@
 //! | `heartbeat.rs` | reports active sessions to the leader, which renews their leases and confirms clients' `sync` requests |
 //! | `leader.rs` | the leader's duties: session expiry, containers and TTL nodes |
 //! | `timing.rs`, `pacing.rs`, `transit.rs` | slow disks and links: timeouts adapt, commands share disk syncs, and data in transit is not retransmitted |
+//! | `disk_trial.rs` | a leader whose disk is behind hands over, if the followers' disks are fast |
 //! | `challenge.rs` | replaces a leader whose own links are slow |
 //! | `membership.rs`, `change.rs`, `report.rs`, `cluster/` | the members, and how a stop entry changes them |
 //! | `history.rs`, `statement.rs`, `fault.rs`, `audit/` | the hash of the executed entries, and the detection of disks that have lost synced writes |
@@ -85,6 +86,7 @@ mod compaction;
 mod config;
 mod deadlines;
 mod disk_space;
+mod disk_trial;
 mod durable;
 mod entry;
 mod fault;
@@ -352,6 +354,7 @@ impl Machine for Node {
         }
 
         // Let every part of the node make progress, because an input for one part can unblock another.
+        self.judge_disk_trial(effects);
         self.propose_upgrade(effects);
         self.propose_policy(effects);
         self.advance_requests(effects);

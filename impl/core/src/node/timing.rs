@@ -99,6 +99,16 @@ impl Latencies {
         self.sync.timeout > 0
     }
 
+    /// The ticks for which the sync that is being timed has lasted.
+    pub(super) fn sync_wait(&self, now: u64) -> u64 {
+        self.syncing_since.map_or(0, |since| now - since)
+    }
+
+    /// Whether the links have lately been slow enough to cause a wait of this many ticks.
+    pub(super) fn is_due_to_links(&self, ticks: u64) -> bool {
+        ticks <= self.round_trip.latest
+    }
+
     pub(super) fn finish_sync(&mut self) {
         self.syncing_since = None;
     }

@@ -8,7 +8,7 @@
 //!
 //! A leader with a stalled disk still reaches its peers, but accepts no more commands once its window is full. So
 //! a leader also steps down if, at the end of a period, its disk lacks a slot that was chosen before that period.
-//! If the disks of the others are just as slow, it leads on: no successor would do better.
+//! The others' disks may have slowed down since, so `node` waives this rule and tests them first.
 //!
 //! In the leader's state, `floor..next` are the slots that it has proposed, and `peers` has each member's progress,
 //! including its own. `matched` and `due_on_disk` are exclusive slot bounds: what a member has, and what the
@@ -17,7 +17,7 @@
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 6.2. Jensen, Howard and Mortier show
 //! that pre-votes need this check, in *Examining Raft's behaviour during partial network failures* (2021).
 
-use super::message::{Ballot, Chunk, Message, Payload, TimerKind};
+use super::message::{Ballot, Chunk, Message, Payload, Slot, TimerKind, Value};
 use super::state::{Replica, Role};
 use quorate_machine::{Effects, NodeId};
 
@@ -85,5 +85,35 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     pub(crate) fn resign(&mut self, effects: &mut Effects<Self>) {
         self.step_down(None, effects);
         self.suspects_leader = self.config.pre_vote;
+    }
+}
+
+#[allow(dead_code, reason = "only `node` uses these, and the build for loom omits that module")]
+impl<C: Payload, S: Chunk> Replica<C, S> {
+    /// Whether this replica leads, and its own disk lacks a slot before `upto`.
+    pub(crate) fn lacks_on_disk(&self, upto: Slot) -> bool {
+        let own_progress = self.leading().and_then(|leader| leader.peers.get(usize::from(self.id.0)));
+        own_progress.is_some_and(|progress| progress.matched < upto)
+    }
+
+    /// Lets a leader whose disk is behind outlast this period, unless it is handing over anyway. Returns the end of
+    /// the slots that were due, if it has waived them.
+    pub(crate) fn waive_disk_check(&mut self) -> Option<Slot> {
+        let is_behind = self.lacks_on_disk(self.leading()?.due_on_disk);
+        let Role::Leader(leader) = &mut self.role else { return None };
+        (is_behind && leader.transfer.is_none())
+            .then(|| std::mem::replace(&mut leader.due_on_disk, leader.floor))
+    }
+
+    /// Proposes a no-op, even if the leader's own disk has filled the window, and returns its slot. The no-op overtakes
+    /// the queued commands, so the caller must not rely on the slots that `admit` has named.
+    pub(crate) fn propose_noop(&mut self, effects: &mut Effects<Self>) -> Option<Slot> {
+        let slot = self.leading()?.next;
+        if slot.since(self.chosen) >= u64::from(self.config.window) {
+            return None;
+        }
+
+        self.propose_one(Value::Noop, effects);
+        Some(slot)
     }
 }

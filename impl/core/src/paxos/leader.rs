@@ -114,7 +114,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    fn propose_one(&mut self, value: Value<C>, effects: &mut Effects<Self>) {
+    pub(super) fn propose_one(&mut self, value: Value<C>, effects: &mut Effects<Self>) {
         if let Some(proposal) = self.next_proposal(iter::once(value)) {
             self.send_to_peers(&proposal, effects);
             self.accept(proposal, effects);

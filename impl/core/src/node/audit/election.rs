@@ -78,6 +78,8 @@ impl Node {
 
         if would_campaign && (self.is_full() || !self.may_elect(self.id())) {
             self.replica.abstain(&mut self.from_log);
+        } else if kind == TimerKind::Election {
+            self.fire_election_timer();
         } else {
             self.replica.handle(Input::Timer(kind), &mut self.from_log);
         }

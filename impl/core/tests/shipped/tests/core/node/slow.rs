@@ -197,6 +197,49 @@ fn a_leader_whose_disk_alone_hangs_yields_within_two_unadapted_periods() {
 }
 
 #[test]
+fn disks_that_slow_down_after_the_leaders_leave_every_node_ready() {
+    for sync_ms in [1_500, 2_000, 3_000] {
+        for later_ms in [100, 500, 900] {
+            let mut cluster = writing(0, 10_000);
+            let [leader, ..] = cluster.roles();
+            cluster.host(leader).sync_ms = sync_ms;
+            cluster.run(later_ms);
+            for host in &mut cluster.hosts {
+                host.sync_ms = sync_ms;
+            }
+
+            for _ in 0..150 {
+                cluster.run(100);
+                let is_serving = cluster.leads(leader) && (0..3).all(|node| cluster.node(node).is_ready());
+                assert!(is_serving, "syncs of {sync_ms} ms, at the followers {later_ms} ms later");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_leader_whose_disk_alone_is_slow_has_a_successor_without_a_further_timeout() {
+    for sync_ms in [3_000, HUNG] {
+        let mut cluster = writing(0, 10_000);
+        let [leader, follower, other] = cluster.roles();
+        cluster.host(leader).sync_ms = sync_ms;
+
+        cluster.run_until(|cluster| !cluster.leads(leader));
+        assert!(cluster.run_until(|cluster| cluster.leads(follower) || cluster.leads(other)) <= 100);
+    }
+}
+
+#[test]
+fn a_leader_whose_disk_hangs_yields_to_slow_disks_after_the_sync_limit() {
+    let mut cluster = writing(1_000, 90_000);
+    let [leader, ..] = cluster.roles();
+    cluster.host(leader).sync_ms = HUNG;
+
+    let led_ms = cluster.run_until(|cluster| !cluster.leads(leader));
+    assert!((10_000..=20_000).contains(&led_ms), "{led_ms} ms");
+}
+
+#[test]
 fn a_leader_without_a_quorum_of_disks_steps_down_at_the_sync_limit_and_clients_are_released() {
     let mut cluster = writing(HUNG, 90_000);
     let [leader, ..] = cluster.roles();

@@ -3,11 +3,14 @@
 use super::{
     REGISTER, SHORT_TIMEOUT, agent_of, current_server, holder, lock, passing, reporting, start_agent,
 };
-use quorate_server_fixtures::cluster::{Cluster, program, wait_for, wait_until};
+use crate::environment::is_full_tier;
+use quorate_server_fixtures::client::{Client, new_session};
+use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_for, wait_until};
 use quorate_server_fixtures::network::{Cut, Network};
 use quorate_server_fixtures::proxy::wait_past;
 use quorate_server_fixtures::rest::Rest;
-use quorate_server_fixtures::slow_disk::SlowDisk;
+use quorate_server_fixtures::slow_disk::{SlowDisk, count_writes};
+use quorate_wire::zookeeper::Connect;
 use serde_json::json;
 use std::time::Duration;
 
@@ -72,6 +75,43 @@ fn a_registration_on_slow_disks_is_written_once() {
 
     disk.delay(Duration::ZERO);
     assert_eq!(log_length(&mut client), before + 2);
+}
+
+#[test]
+fn disks_that_slow_down_just_after_the_leaders_fail_no_read_and_stop_no_job() {
+    let disks = [(); 3].map(|()| SlowDisk::new());
+    let mut cluster = Cluster::configure(3, 0, "");
+    for (server, disk) in cluster.servers.iter_mut().zip(&disks) {
+        server.spawn_with(disk.command(program()));
+    }
+    let (_agent, mut client) = start_agent(&cluster, 1, "");
+    let session = lock(&mut client, json!({}));
+
+    let mut job = Server::new(0);
+    job.args.clear();
+    job.add_args(&["lock", "/job", "--servers", &cluster[0].zk_addr().to_string()]);
+    job.add_args(&["--", "sh", "-c", "touch running; while [ -e running ]; do sleep 0.2; done"]);
+    job.spawn();
+    wait_until("the job", || job.dir().join("running").exists());
+
+    let leader = cluster.leader();
+    let writer =
+        Client::connect_with(cluster[leader].zk_addr(), &Connect { timeout_ms: 40_000, ..new_session() });
+    let duration = Duration::from_secs(if is_full_tier() { 30 } else { 8 });
+    let writer = std::thread::spawn(move || count_writes(&mut [writer], duration));
+
+    disks[leader].delay(Duration::from_secs(3));
+    wait_past(500);
+    for disk in &disks {
+        disk.delay(Duration::from_secs(3));
+    }
+
+    while !writer.is_finished() {
+        assert_eq!(client.get("kv/lock?consistent")[0]["Session"], session);
+        wait_past(100);
+    }
+    assert!(writer.join().unwrap() > 0);
+    assert!(!job.has_exited(), "{}", job.log());
 }
 
 #[test]
