@@ -35,6 +35,8 @@ pub struct Config {
     pub(crate) cluster: String,
     pub(crate) versions: RangeInclusive<u32>,
     fixed: BTreeMap<String, String>,
+    /// The fixed settings that are unset unless the first peer has them.
+    pub(crate) undecided: &'static [&'static str],
 }
 
 #[derive(Clone, Debug)]
@@ -64,6 +66,7 @@ impl Config {
             cluster: cluster.into(),
             versions: 1..=1,
             fixed: BTreeMap::new(),
+            undecided: &[],
         }
     }
 

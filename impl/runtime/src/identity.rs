@@ -58,30 +58,61 @@ impl Identity {
 
 /// A node's own identity. A handshake may complete it, and the next checkpoint then stores that.
 #[derive(Clone)]
-pub(crate) struct OwnIdentity(Arc<Mutex<Identity>>);
+pub(crate) struct OwnIdentity(Arc<Mutex<Own>>);
+
+struct Own {
+    identity: Identity,
+    /// The settings that the first peer decides. Unlike an [`UNKNOWN`] one, such a setting may turn out to be unset, and
+    /// the directory stores it as unset meanwhile.
+    undecided: &'static [&'static str],
+}
 
 impl OwnIdentity {
-    pub(crate) fn new(identity: Identity) -> OwnIdentity {
-        OwnIdentity(Arc::new(Mutex::new(identity)))
+    pub(crate) fn new(identity: Identity, undecided: &'static [&'static str]) -> OwnIdentity {
+        OwnIdentity(Arc::new(Mutex::new(Own { identity, undecided })))
     }
 
+    /// The identity for the directory.
     pub(crate) fn get(&self) -> Identity {
-        self.lock().clone()
+        self.lock().identity.clone()
+    }
+
+    /// The number of fixed settings. It rises only when a peer has decided that further ones are set.
+    pub(crate) fn setting_count(&self) -> usize {
+        self.lock().identity.fixed.len()
+    }
+
+    /// The identity for a handshake. No peer may learn from it that an undecided setting is unset.
+    pub(crate) fn announced(&self) -> Identity {
+        let own = self.lock();
+        let mut identity = own.identity.clone();
+        identity.fixed.extend(own.undecided.iter().map(|name| ((*name).to_owned(), UNKNOWN.to_owned())));
+        identity
     }
 
     /// Describes the first reason why `peer` belongs to another cluster. Otherwise learns the unknown settings from it.
     pub(crate) fn admit(&self, peer: &Identity) -> Result<(), String> {
         let mut own = self.lock();
-        let completed = own.completed_by(peer);
+        let mut completed = own.identity.completed_by(peer);
+        for (name, value) in own.undecided.iter().filter_map(|name| peer.fixed.get_key_value(*name)) {
+            if value == UNKNOWN {
+                return Err(format!(
+                    "neither it nor node {} has heard from a founded member",
+                    completed.node
+                ));
+            }
+            completed.fixed.insert(name.clone(), value.clone());
+        }
+
         // During an upgrade, only the newer side knows that the versions are compatible.
         if peer.check_reads(&completed).is_err() {
             completed.check_reads(peer)?;
         }
-        *own = completed;
+        *own = Own { identity: completed, undecided: &[] };
         Ok(())
     }
 
-    fn lock(&self) -> MutexGuard<'_, Identity> {
+    fn lock(&self) -> MutexGuard<'_, Own> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

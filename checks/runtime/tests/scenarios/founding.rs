@@ -113,3 +113,103 @@ fn of_two_exports_to_one_path_one_fails() {
     });
     simulation.deviations(1).max_delay(Duration::from_millis(1)).check();
 }
+
+fn joining() -> ReplicaBuilder<Store> {
+    compacting().may_found(false)
+}
+
+#[test]
+fn a_later_export_at_the_same_path_hinders_no_restart_and_founds_nothing() {
+    run(|| async {
+        export(file()).await;
+        let mut cluster = start_all(3, |_| restoring()).await;
+        assert_eq!(write(&cluster.replicas[0]).await, 2);
+        fs::remove_file(file()).unwrap();
+        cluster.replicas[0].export(file()).await.unwrap();
+
+        assert_eq!(write(cluster.restart(0, 0).await).await, 3);
+        wait_for_vote(cluster.restart(1, 1).await).await;
+
+        cluster.stop(0..3).await;
+        for id in 0..3 {
+            cluster.restart(id, 2).await;
+        }
+        sleep(A_WHILE).await;
+        let error = cluster.replicas[0].query("key".into()).await.unwrap_err().to_string();
+        assert!(error.contains("needs another name"), "{error}");
+    });
+}
+
+#[test]
+fn lost_disks_that_may_not_found_learn_of_the_export_and_keep_it() {
+    run(|| async {
+        export(file()).await;
+        let mut cluster = start_all(5, |_| restoring()).await;
+        assert_eq!(write(&cluster.replicas[0]).await, 2);
+        sleep(Duration::from_secs(3)).await;
+
+        // The two empty disks meet each other first, and one restarts before it has learned anything.
+        cluster.stop(0..5).await;
+        cluster.builder = joining;
+        for (id, disk) in [(0, 1), (1, 1), (0, 1), (2, 0), (3, 0), (4, 0)] {
+            cluster.restart(id, disk).await;
+            sleep(Duration::from_secs(1)).await;
+        }
+        for replica in &cluster.replicas {
+            wait_for_vote(replica).await;
+        }
+
+        cluster.builder = compacting;
+        assert_eq!(write(cluster.restart(0, 1).await).await, 3);
+    });
+}
+
+#[test]
+fn a_directory_that_was_refused_joins_once_it_may_not_found() {
+    run(|| async {
+        export(file()).await;
+        let mut cluster = start_all(3, |_| restoring()).await;
+        assert_eq!(write(&cluster.replicas[0]).await, 2);
+
+        cluster.builder = compacting;
+        assert_unavailable(cluster.restart(2, 1).await).await;
+        cluster.builder = joining;
+        assert_eq!(write(cluster.restart(2, 1).await).await, 3);
+    });
+}
+
+#[test]
+fn directories_that_have_learned_of_the_export_found_only_with_that_file() {
+    run(|| async {
+        export(file()).await;
+        let mut cluster = start_all(3, |id| if id == 0 { restoring() } else { joining() }).await;
+        sleep(A_WHILE).await;
+        assert_unavailable(&cluster.replicas[1]).await;
+
+        for id in 1..3 {
+            cluster.restart(id, 0).await;
+        }
+        assert_eq!(write(&cluster.replicas[1]).await, 2);
+    });
+}
+
+#[test]
+fn neither_data_nor_a_missing_file_crosses_between_a_plain_and_a_restored_cluster() {
+    run(|| async {
+        let mut cluster = Cluster::start(3, 3, compacting).await;
+        cluster.builder = || restoring().may_found(false);
+        assert_unavailable(cluster.restart(2, 1).await).await;
+
+        cluster.stop(0..3).await;
+        export(file()).await;
+        cluster.builder = restoring;
+        for id in 0..3 {
+            cluster.restart(id, 2).await;
+        }
+        assert_eq!(write(&cluster.replicas[0]).await, 2);
+
+        cluster.builder = joining;
+        let error = cluster.restart(2, 0).await.query("key".into()).await.unwrap_err().to_string();
+        assert!(error.contains("`paxos.export.id` is unset"), "{error}");
+    });
+}

@@ -2,8 +2,10 @@
 
 mod founding;
 mod large;
+mod local;
 mod relay;
 mod replacement;
+mod starting;
 mod status;
 mod strangers;
 mod twins;

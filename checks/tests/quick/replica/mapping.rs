@@ -99,7 +99,7 @@ impl Reader {
                 self.draining.insert(at);
                 Vec::new()
             }
-            Request::Execute(_) | Request::Status => Vec::new(),
+            Request::Execute(_) | Request::Status | Request::QueryLocal(()) => Vec::new(),
         }
     }
 }
@@ -117,6 +117,8 @@ fn replied(
             (list, Fact::Read(id, list.len() as u64, Some(sum(list))))
         }
         Response::Full | Response::Stopping | Response::Evicted => return vec![Fact::Lost(id)],
+        // The model has no reads that may be stale. The runtime's scenarios test them.
+        Response::LocalAnswer(_) | Response::NotCaughtUp => return Vec::new(),
         Response::Status(_) | Response::Drained => return Vec::new(),
     };
 

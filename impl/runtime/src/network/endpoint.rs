@@ -52,7 +52,7 @@ pub(crate) struct Endpoint {
 
 impl Endpoint {
     pub(crate) fn new(config: &Config) -> Result<Endpoint, Error> {
-        let identity = OwnIdentity::new(config.identity()?);
+        let identity = OwnIdentity::new(config.identity()?, config.undecided);
         let parse = |text: &String| text.parse::<Address>().map_err(Error::invalid);
         let members = config.members.iter().flatten().map(parse).collect::<Result<Vec<_>, _>>()?;
         for (index, member) in members.iter().enumerate() {
@@ -108,7 +108,7 @@ impl Endpoint {
         };
 
         let mut hello = PROTOCOL.to_vec();
-        frame::append(&Hello { from: self.identity.get(), to }, MAX_HANDSHAKE_BYTES, &mut hello)?;
+        frame::append(&Hello { from: self.identity.announced(), to }, MAX_HANDSHAKE_BYTES, &mut hello)?;
         send(&mut stream, &hello).await?;
 
         match Frames::new(MAX_HANDSHAKE_BYTES).read::<Verdict>(&mut stream).await {

@@ -22,6 +22,12 @@ const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 /// A sender, and the messages that one read has completed.
 pub(super) type Delivery<T> = (NodeId, Vec<T>);
 
+struct Connection {
+    /// Connections are numbered in the order in which they reached the port.
+    number: u64,
+    displace: oneshot::Sender<()>,
+}
+
 pub(super) async fn serve<T: Plain>(
     listener: TcpListener,
     endpoint: Arc<Endpoint>,
@@ -29,7 +35,8 @@ pub(super) async fn serve<T: Plain>(
 ) {
     let mut handshakes = JoinSet::new();
     let mut readers = JoinSet::new();
-    let mut newest = BTreeMap::new();
+    let mut newest = BTreeMap::<NodeId, Connection>::new();
+    let mut number = 0;
 
     loop {
         tokio::select! {
@@ -37,17 +44,28 @@ pub(super) async fn serve<T: Plain>(
             Some(_) = readers.join_next() => {}
             Some(handshake) = handshakes.join_next() => {
                 // A refused dialer is told the reason, and logs it.
-                let Ok(Ok(Ok((peer, stream)))) = handshake else { continue };
+                let Ok((number, Ok(Ok((peer, stream))))) = handshake else { continue };
                 let (displace, displaced) = oneshot::channel();
                 readers.spawn(receive(peer, stream, Arc::clone(&endpoint), inbox.clone(), displaced));
-                if newest.insert(peer, displace).is_some_and(|older| older.send(()).is_ok()) {
-                    tracing::warn!("node {peer} has connected again; if this repeats, two processes have that id");
+
+                // During a slow start, the connections that a peer has given up wait at the port beside its current
+                // one, and their handshakes finish in any order.
+                let current = Connection { number, displace };
+                let outdated = match newest.get(&peer) {
+                    Some(other) if other.number > number && !other.displace.is_closed() => Some(current),
+                    _ => newest.insert(peer, current),
+                };
+                if let Some(outdated) = outdated {
+                    let _ = outdated.displace.send(());
                 }
             }
             accepted = listener.accept(), if handshakes.len() < MAX_HANDSHAKES => match accepted {
                 Ok((socket, _)) => {
                     let endpoint = Arc::clone(&endpoint);
-                    handshakes.spawn(async move { timeout(SILENCE_LIMIT, endpoint.accept(socket)).await });
+                    number += 1;
+                    handshakes.spawn(async move {
+                        (number, timeout(SILENCE_LIMIT, endpoint.accept(socket)).await)
+                    });
                 }
                 Err(error) => {
                     tracing::warn!("cannot accept a peer's connection: {error}");
@@ -72,10 +90,12 @@ async fn receive<T: Plain>(
             send(&mut writer, &[0]).await?;
         }
     };
+    let mut was_used = false;
     let messages = async {
         let mut frames = Frames::new(endpoint.max_message_bytes);
         loop {
             let mut messages = vec![frames.read(&mut reader).await?];
+            was_used = true;
             while let Some(message) = frames.buffered()? {
                 messages.push(message);
             }
@@ -87,7 +107,12 @@ async fn receive<T: Plain>(
 
     let result: io::Result<()> = tokio::select! {
         biased;
-        _ = displaced => {
+        reason = displaced => {
+            // A connection that was given up during its handshake has carried no message.
+            if reason.is_ok() && was_used {
+                tracing::warn!("node {peer} has connected again; if this repeats, two processes have that id");
+            }
+
             // Closing with unread bytes would reset the connection, and the dialer might miss the reason.
             let explain = async {
                 send(&mut writer, &[DISPLACED]).await?;

@@ -9,7 +9,7 @@ use super::settings::{self, Adjustment};
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::node::Node;
-use crate::storage::{blocking, has_log};
+use crate::storage::blocking;
 use quorate_core::paxos::forwarder::Forwarder;
 use quorate_core::paxos::{self, member, server};
 use quorate_machine::{Agreed, LogEvent, Replicated};
@@ -69,8 +69,9 @@ impl<A: Replicated> ReplicaBuilder<A> {
     /// own, and its log continues above the export's index.
     ///
     /// Every founding member needs the same file. Without a usable one, an empty directory joins the cluster once
-    /// that works, so keep this setting after you delete the file. A directory of that cluster restarts with or without
-    /// the setting. Any other that holds data is refused.
+    /// that works. So keep this setting after you delete the file, or turn [`may_found`](Self::may_found) off. A directory
+    /// of that cluster restarts with or without the setting, and ignores a file that the cluster has exported itself.
+    /// Any other that holds data is refused.
     pub fn found_from(mut self, file: impl Into<PathBuf>) -> Self {
         self.export = Some(file.into());
         self
@@ -78,7 +79,8 @@ impl<A: Replicated> ReplicaBuilder<A> {
 
     /// Whether an empty directory may take part in founding a cluster, from nothing or from an export. The default is
     /// `true`. Turn it off once the cluster exists: if every member then starts on an unmounted volume, calls fail, and
-    /// no second cluster serves old or empty data. An empty directory still joins a cluster that works.
+    /// no second cluster serves old or empty data. An empty directory still joins a cluster that works, and learns from
+    /// its peers whether that was founded from an export.
     pub fn may_found(mut self, may_found: bool) -> Self {
         self.may_found = may_found;
         self
@@ -113,18 +115,14 @@ impl<A: Replicated> ReplicaBuilder<A> {
 
         let mut settings = settings::settings(&config, adjustments, replaces_lost_disks)?;
         let config = settings::with_fixed(config, &settings.server);
-        let find_origin = move || {
-            if !may_found && config.member_count()? == 1 && !has_log(&config.directory) {
-                let message = "the directory is empty, and `may_found` is off";
-                return Err(Error::in_file(ErrorKind::Invalid, &config.directory, message));
-            }
-            Origin::<A>::find(config, export.as_deref())
-        };
+        let find_origin = move || Origin::<A>::find(config, export.as_deref(), may_found);
         let Origin { mut config, initial, flaw } = blocking(find_origin).await?;
 
         let first_slot = first_slot(&config.identity()?);
         settings.origin = first_slot.unwrap_or_default();
-        settings.may_found = may_found && first_slot.is_some();
+        // A sole member founds its cluster when it creates its directory, even if it never writes an entry.
+        let is_alone = config.member_count()? == 1;
+        settings.may_found = (may_found || is_alone) && first_slot.is_some();
         let founding_ban = match flaw {
             Some(flaw) => {
                 tracing::warn!("this replica can only join a cluster that works, because of {flaw}");

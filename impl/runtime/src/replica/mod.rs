@@ -98,6 +98,24 @@ impl<A: Replicated> Replica<A> {
         }
     }
 
+    /// Reads this replica's own state, without a quorum, a log entry or a sync. It sees only committed commands.
+    ///
+    /// **The answer may be stale**, without any bound if the replica is cut off. It may also go backwards after a
+    /// restart, until a leader has confirmed the end of the log. Use [`Replica::query`] where that matters.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`] if the directory is new and has neither founded the cluster nor caught up with it, or
+    /// if the replica has stopped.
+    pub async fn query_local(&self, query: A::Query) -> Result<A::Answer, Error> {
+        match self.node.call(Request::QueryLocal(query)).await.map_err(Error::without_effect)? {
+            Response::LocalAnswer(answer) => Ok(answer),
+            refusal => Err(match &self.founding_ban {
+                Some(ban) => refused(&refusal).with_hint(ban),
+                None => refused(&refusal),
+            }),
+        }
+    }
+
     /// Writes the state to a new file, from which a cluster can be [founded](ReplicaBuilder::found_from). Like a
     /// query, it includes every command that completed before this call. The replica keeps serving meanwhile.
     ///
@@ -141,6 +159,13 @@ impl<A: Replicated> Replica<A> {
             Err(error) => error,
         };
         Err(match timeout(STATUS_TIMEOUT, self.status()).await {
+            // A sole voter gives its own disk a vote, even if that may not found.
+            Ok(Ok(Status { is_voter: true, committed: 0, log_entries: 0, .. }))
+                if let Some(ban) = &self.founding_ban =>
+            {
+                error.with_hint(&format!("this replica has no data, and {ban}"))
+            }
+            Ok(Ok(status)) if status.peers.is_empty() => error,
             Ok(Ok(Status { is_voter: true, .. })) => error
                 .with_hint("a quorum must vote, and a peer that has lost its directory does not at first"),
             Ok(Ok(_)) => error.with_hint(&format!(
@@ -161,6 +186,11 @@ impl<A: Replicated> Replica<A> {
     /// Like [`Replica::query`], for a thread. See [`Node::blocking_call`].
     pub fn blocking_query(&self, query: A::Query) -> Result<A::Answer, Error> {
         self.node.block_on(self.query(query))
+    }
+
+    /// Like [`Replica::query_local`], for a thread. See [`Node::blocking_call`].
+    pub fn blocking_query_local(&self, query: A::Query) -> Result<A::Answer, Error> {
+        self.node.block_on(self.query_local(query))
     }
 
     /// This replica's status. It asks no peer, and fails as [`Node::call`] does.
@@ -216,6 +246,10 @@ fn refused<O, R, V>(response: &Response<O, R, V>) -> Error {
             format_args!("{MAX_PENDING} earlier calls still wait for a quorum"),
         ),
         Response::Stopping => Error::new(ErrorKind::Unavailable, "the replica is stopping"),
+        Response::NotCaughtUp => Error::new(
+            ErrorKind::Unavailable,
+            "the directory is new, and has neither founded the cluster nor caught up with it",
+        ),
         Response::Evicted => Error::outcome_unknown("the replica's session was evicted"),
         _ => unreachable!("a response has the kind of its request"),
     }

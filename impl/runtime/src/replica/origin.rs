@@ -2,7 +2,7 @@
 //!
 //! A cluster that was founded from an export has that file's id and index among its fixed settings, which keep out the
 //! peers that were not. A replica without the file marks both as unknown, and learns them in its first handshake. It lacks
-//! the exported state, so it never founds.
+//! the exported state, so it never founds. An unused directory that may not found learns them too, or that there was no export.
 
 use super::layout::layout;
 use super::service::{Service, State};
@@ -10,7 +10,7 @@ use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::identity::{Identity, UNKNOWN};
 use crate::storage::export::{ExportFile, Manifest};
-use crate::storage::{Initial, inspect, stored_identity};
+use crate::storage::{Initial, inspect, log_size, stored_identity};
 use crate::system::random;
 use quorate_core::paxos::server::{Server, ServerChunk};
 use quorate_core::paxos::{Durable, Slot, Snapshot};
@@ -21,6 +21,9 @@ type Stored<A> = <Service<A> as Machine>::Durable;
 
 const EXPORT_ID: &str = "paxos.export.id";
 const EXPORT_INDEX: &str = "paxos.export.index";
+
+/// A larger log certainly holds data, and is not read twice to find that out.
+const MAX_UNUSED_LOG_BYTES: u64 = 1 << 20;
 
 type Disk<A> = <Server<State<A>> as Machine>::Durable;
 
@@ -41,32 +44,83 @@ pub(super) fn first_slot(identity: &Identity) -> Option<Slot> {
 }
 
 impl<A: Replicated> Origin<A> {
-    pub(super) fn find(config: Config, file: Option<&Path>) -> Result<Self, Error> {
+    pub(super) fn find(config: Config, file: Option<&Path>, may_found: bool) -> Result<Self, Error> {
         let stored = stored_identity(&config.directory);
-        let Some(path) = file else { return Ok(Origin::as_stored(config, stored.as_ref())) };
+        let is_alone = config.member_count()? == 1;
+        if is_alone && !may_found && stored.is_none() {
+            if log_size(&config.directory).is_some() {
+                // This names the damage, if there is any.
+                inspect(&config.directory, &config.identity()?, layout::<A>())?;
+            }
+            let message = "the directory is empty, and `may_found` is off";
+            return Err(Error::in_file(ErrorKind::Invalid, &config.directory, message));
+        }
+        if let Some(path) = file {
+            return Origin::with_file(config, stored, path);
+        }
 
-        let file = ExportFile::open(path);
-        if file.as_ref().is_ok_and(|file| file.manifest.cluster == config.cluster) {
+        let mut origin = Origin::as_stored(config, stored.as_ref());
+        let is_undecided = |stored: &Identity| !stored.fixed.contains_key(EXPORT_ID) && origin.is_unused();
+        if !may_found && !is_alone && stored.as_ref().is_none_or(is_undecided) {
+            origin.config.undecided = &[EXPORT_ID, EXPORT_INDEX];
+        }
+        Ok(origin)
+    }
+
+    fn with_file(config: Config, stored: Option<Identity>, path: &Path) -> Result<Self, Error> {
+        let mut file = ExportFile::open(path);
+        let has_same_name = file.as_ref().is_ok_and(|file| file.manifest.cluster == config.cluster);
+        if has_same_name {
             let message = format!(
                 "the new cluster needs another name than that of the exported one, {:?}",
                 config.cluster
             );
-            return Err(Error::in_file(ErrorKind::Invalid, path, message));
+            file = Err(Error::in_file(ErrorKind::Invalid, path, message));
         }
 
         let Some(stored) = stored else {
             let founded = file.and_then(|file| with_state::<A>(blank::<A>(), file, &config));
             return Origin::of_new_disk(config, founded, Initial::IfNew);
         };
-        let is_own = |id: &String| file.as_ref().map_or(true, |file| *id == id_of(&file.manifest));
-        match stored.fixed.get(EXPORT_ID) {
-            Some(id) if id == UNKNOWN => Origin::of_joining_disk(config, &stored, file),
-            Some(id) if is_own(id) => Ok(Origin::as_stored(config, Some(&stored))),
+        let origin = Origin::as_stored(config.clone(), Some(&stored));
+
+        match (stored.fixed.get(EXPORT_ID), file) {
+            (Some(id), file) if id == UNKNOWN => Origin::of_joining_disk(config, &stored, file),
+            (Some(id), Ok(file)) if *id == id_of(&file.manifest) => {
+                // It may have learned of the export from a peer, without getting the state.
+                if origin.is_unused() {
+                    Origin::of_joining_disk(config, &stored, Ok(file))
+                } else {
+                    Ok(origin)
+                }
+            }
+            (Some(_), Err(_)) => {
+                if has_same_name {
+                    let path = path.display();
+                    tracing::warn!(
+                        "ignoring {path}: it is an export of this cluster, which is already founded"
+                    );
+                }
+                Ok(origin)
+            }
+            (None, Err(error)) if has_same_name => Err(error),
             _ => {
                 let message = "founding needs an empty directory, but this one has data from elsewhere";
                 Err(Error::in_file(ErrorKind::Mismatch, &config.directory, message))
             }
         }
+    }
+
+    /// Whether the directory has neither data nor a vote. One that cannot be read is refused when the replica starts.
+    fn is_unused(&self) -> bool {
+        let directory = &self.config.directory;
+        if log_size(directory).is_none_or(|bytes| bytes > MAX_UNUSED_LOG_BYTES) {
+            return false;
+        }
+
+        let durable =
+            self.config.identity().and_then(|identity| inspect(directory, &identity, layout::<A>()));
+        durable.is_ok_and(|durable| !has_data::<A>(&durable) && !durable.log.may_vote())
     }
 
     fn as_stored(mut config: Config, stored: Option<&Identity>) -> Self {
@@ -86,8 +140,7 @@ impl<A: Replicated> Origin<A> {
     ) -> Result<Self, Error> {
         let joining = Origin::as_stored(config.clone(), Some(stored));
         let durable = inspect(&config.directory, &joining.config.identity()?, layout::<A>())?;
-        if durable.log.end() > Slot(0) || durable.log.partial.is_some() || !durable.history.chosen.is_empty()
-        {
+        if has_data::<A>(&durable) {
             return Ok(joining);
         }
 
@@ -114,6 +167,10 @@ impl<A: Replicated> Origin<A> {
             }
         }
     }
+}
+
+fn has_data<A: Replicated>(durable: &Stored<A>) -> bool {
+    durable.log.end() > Slot(0) || durable.log.partial.is_some() || !durable.history.chosen.is_empty()
 }
 
 fn blank<A: Replicated>() -> Disk<A> {

@@ -32,6 +32,8 @@ pub(super) struct Log {
     /// The end of the last batch.
     pub(super) end: u64,
     allocated: u64,
+    /// The number of fixed settings in the identity that the log holds.
+    pub(super) setting_count: usize,
     next_batch: u64,
     file: File,
     name: &'static str,
@@ -58,6 +60,7 @@ impl Log {
             checkpoint_end: end,
             end,
             allocated: end,
+            setting_count: identity.fixed.len(),
             next_batch: 2,
             file,
             name: NEW_LOG,

@@ -15,7 +15,7 @@ mod recover;
 
 pub(crate) use layout::Layout;
 pub(crate) use log::round_trip;
-pub(crate) use recover::{has_log, inspect, stored_identity};
+pub(crate) use recover::{inspect, log_size, stored_identity};
 
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
@@ -191,6 +191,12 @@ impl<M: Machine + 'static> Storage<M> {
     }
 
     fn dispatch(&mut self, log: Log, context: &mut Context<'_>) -> Result<(), Error> {
+        // After a crash, data under an identity that lacks a learned setting would pass for that of another cluster.
+        let lacks_setting = log.setting_count < self.identity.setting_count();
+        if lacks_setting && self.checkpoint.is_none() && !self.batch.is_empty() {
+            self.begin_checkpoint(&log);
+        }
+
         while let Poll::Ready((new_log, durable)) = poll_job(&mut self.checkpoint, context)? {
             let is_shrinking = self.backlog_bytes < self.appended_bytes;
             if self.backlog_bytes <= MAX_FINAL_BACKLOG_BYTES || !is_shrinking {
@@ -209,7 +215,7 @@ impl<M: Machine + 'static> Storage<M> {
         let threshold = self.checkpoint_bytes.max(log.checkpoint_end);
         // Commits wait for a checkpoint that falls this far behind, so that the backlog is bounded.
         let is_overdue = self.checkpoint.is_some() && growth / 2 >= threshold;
-        if self.batch.is_empty() || is_overdue {
+        if self.batch.is_empty() || is_overdue || lacks_setting {
             self.log = Some(log);
             return Ok(());
         }

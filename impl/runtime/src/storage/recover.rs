@@ -27,8 +27,8 @@ pub(crate) fn stored_identity(directory: &Path) -> Option<Identity> {
     postcard::from_bytes(record).ok()
 }
 
-pub(crate) fn has_log(directory: &Path) -> bool {
-    directory.join(LOG).exists()
+pub(crate) fn log_size(directory: &Path) -> Option<u64> {
+    fs::metadata(directory.join(LOG)).ok().map(|metadata| metadata.len())
 }
 
 /// The state of a directory on which no node is running.

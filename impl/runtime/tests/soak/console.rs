@@ -15,7 +15,9 @@ use tempfile::TempDir;
 pub(super) const ROLE: &str = "QUORATE_SOAK_CONSOLE";
 
 pub(super) fn serve(role: &[&str]) {
-    let [id, directory, listen, export, members @ ..] = role else { panic!("invalid role {role:?}") };
+    let [id, directory, listen, name, export, may_found, members @ ..] = role else {
+        panic!("invalid role {role:?}")
+    };
     tracing_subscriber::fmt().with_writer(io::stderr).init();
 
     // A fourth member is an observer.
@@ -25,14 +27,13 @@ pub(super) fn serve(role: &[&str]) {
             paxos.log.replicas = 3;
             paxos.log.observers = observers;
         });
-    let mut name = "first";
+    builder = builder.may_found(may_found.parse().unwrap());
     if !export.is_empty() {
         builder = builder.found_from(export);
-        name = "restored";
     }
 
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let config = Config::new(name, directory).members(id.parse().unwrap(), members).listen(listen);
+    let config = Config::new(*name, directory).members(id.parse().unwrap(), members).listen(listen);
     let store = runtime.block_on(builder.start(config.timeout(DEADLINE))).unwrap();
     for line in io::stdin().lines() {
         println!("{}", runtime.block_on(answer(&store, &line.unwrap())));
@@ -48,6 +49,10 @@ async fn answer(store: &Replica<Store>, question: &str) -> String {
             tokio::spawn(async move { store.execute(put).await }).id().to_string()
         }
         ("version", _) => store.query(put.key).await.unwrap().unwrap_or_default().version.to_string(),
+        ("local-version", _) => match store.query_local(put.key).await {
+            Ok(found) => found.unwrap_or_default().version.to_string(),
+            Err(error) => format!("{:?}", error.kind()),
+        },
         ("export", path) => format!("{:?}", store.export(path).await.unwrap()),
         ("leader", _) => format!("{:?}", store.status().await.unwrap().leader),
         ("applied", _) => store.status().await.unwrap().applied.to_string(),
@@ -65,6 +70,7 @@ pub(super) struct Console {
     process: Process,
     answers: BufReader<ChildStdout>,
     home: TempDir,
+    role: String,
 }
 
 impl Console {
@@ -74,17 +80,35 @@ impl Console {
         members: &[SocketAddr],
         export: Option<&Path>,
     ) -> Console {
+        let name = if export.is_some() { "restored" } else { "first" };
+        let export = export.unwrap_or(Path::new("")).display();
+        Console::with_origin(id, listen, members, &format!("{name}\n{export}\ntrue"))
+    }
+
+    /// A member of the named cluster that has no export, and may not found.
+    pub(super) fn join(id: usize, members: &[SocketAddr], name: &str) -> Console {
+        Console::with_origin(id, members[id], members, &format!("{name}\n\nfalse"))
+    }
+
+    fn with_origin(id: usize, listen: SocketAddr, members: &[SocketAddr], origin: &str) -> Console {
         let home = TempDir::new().unwrap();
         let directory = home.path().join("data");
-        let export = export.unwrap_or(Path::new(""));
         let members = Vec::from_iter(members.iter().map(SocketAddr::to_string)).join("\n");
-        let role = format!("{id}\n{}\n{listen}\n{}\n{members}", directory.display(), export.display());
+        Console::spawn(home, format!("{id}\n{}\n{listen}\n{origin}\n{members}", directory.display()))
+    }
 
+    fn spawn(home: TempDir, role: String) -> Console {
         let mut command = Command::new(this_program());
-        command.env(ROLE, role).stdin(Stdio::piped()).stdout(Stdio::piped());
+        command.env(ROLE, &role).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.stderr(File::create(home.path().join("log")).unwrap()).spawn().unwrap();
         let answers = BufReader::new(child.stdout.take().unwrap());
-        Console { process: Process(child), answers, home }
+        Console { process: Process(child), answers, home, role }
+    }
+
+    /// Kills the process, and starts another on its directory.
+    pub(super) fn restart(self) -> Console {
+        drop(self.process);
+        Console::spawn(self.home, self.role)
     }
 
     pub(super) fn ask(&mut self, question: &str) -> String {

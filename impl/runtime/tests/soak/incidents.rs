@@ -16,6 +16,8 @@ pub(super) fn run() {
     let runtime = Runtime::new().unwrap();
     the_command_of_a_stranger_does_not_run(&runtime);
     a_restored_cluster_replaces_every_disk_without_its_file();
+    a_restored_cluster_outlasts_its_own_export_and_the_setting();
+    a_replica_that_hears_nobody_shows_no_leader(&runtime);
     twins_seldom_displace_each_other_and_say_why(&runtime);
     the_vote_follows_an_address_that_has_moved(&runtime);
     println!("incidents: all passed");
@@ -102,6 +104,45 @@ fn a_restored_cluster_replaces_every_disk_without_its_file() {
         voters[id].wait_for("votes", "true");
         assert_eq!(voters[id].ask("put"), (3 + id).to_string());
     }
+}
+
+fn a_restored_cluster_outlasts_its_own_export_and_the_setting() {
+    let (members, _members) = addresses::<3>();
+    let folder = TempDir::new().unwrap();
+    let file = folder.path().join("backup");
+    let export = format!("export {}", file.display());
+    start_voters(&members, None)[0].ask(&export);
+
+    let mut voters = start_voters(&members, Some(&file));
+    assert_eq!(voters[0].ask("put"), "1");
+    fs::remove_file(&file).unwrap();
+    voters[0].ask(&export);
+
+    let [mut first, _second, third] = voters.map(Console::restart);
+    assert_eq!(first.ask("put"), "2");
+    assert!(first.log().contains("it is an export of this cluster"), "{}", first.log());
+
+    drop(third);
+    let mut wiped = Console::join(2, &members, "restored");
+    wiped.wait_for("votes", "true");
+    assert_eq!(wiped.restart().ask("put"), "3");
+}
+
+fn a_replica_that_hears_nobody_shows_no_leader(runtime: &Runtime) {
+    let ([a, b, c, own, nowhere], _ports) = addresses();
+    let address = relay(runtime, c, own);
+    let [_first, _second, mut replica] =
+        [(0, a), (1, b), (2, own)].map(|(id, at)| Console::start(id, at, &[a, b, c], None));
+    assert_eq!(replica.ask("put"), "1");
+
+    address.redirect(nowhere.to_string());
+    replica.wait_for("leader", "None");
+    assert_eq!(replica.ask("local-version"), "1");
+    let mut replica = replica.restart();
+    assert_eq!(replica.ask("leader"), "None");
+
+    address.redirect(own.to_string());
+    wait_until("a leader", || replica.ask("leader") != "None");
 }
 
 fn twins_seldom_displace_each_other_and_say_why(runtime: &Runtime) {

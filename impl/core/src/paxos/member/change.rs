@@ -43,6 +43,7 @@ impl<A: Replicated<Command: Stop>> Member<A> {
     pub(super) fn tick(&mut self, effects: &mut Effects<Self>) {
         effects.set_timer(Timer::Tick);
         self.survey.tick(&self.settings, self.server().applied(), self.replica().leading().is_some());
+        self.readiness.tick();
         self.alerted.clear();
         self.report_to_all(effects);
         self.send_markers(effects);

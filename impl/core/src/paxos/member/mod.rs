@@ -18,6 +18,7 @@
 //! | `mod.rs` | the machine, and the routing of its inputs |
 //! | `change.rs` | proposing and entering configurations; catching up with a later one |
 //! | `survey.rs` | the reports of the members, and when a disk may get a vote |
+//! | `readiness.rs` | whether the member hears a leader, and has caught up |
 //! | `strangers.rs` | keeping out the members of another cluster |
 //! | `output.rs`, `pacing.rs` | tagging messages; limits on the data in transit; when a snapshot is due |
 //! | `message.rs`, `durable.rs` | what is sent, and what is stored |
@@ -27,6 +28,7 @@ mod durable;
 mod message;
 mod output;
 mod pacing;
+mod readiness;
 mod strangers;
 mod survey;
 
@@ -42,6 +44,7 @@ use crate::paxos;
 use pacing::{Transit, Window};
 use quorate_flat::Set;
 use quorate_machine::{Effects, Input, Machine, NodeId, Replicated, Weigh};
+use readiness::Readiness;
 use serde::{Deserialize, Serialize};
 use strangers::Speaker;
 use survey::Survey;
@@ -118,6 +121,7 @@ pub struct Member<A: Replicated> {
     forwarder: Forwarder<A>,
     history: History,
     survey: Survey,
+    readiness: Readiness,
     catch_up: CatchUp,
     /// Whether an answer of the running catch-up has arrived after its source was given up.
     has_slow_source: bool,
@@ -162,6 +166,7 @@ impl<A: Replicated<Command: Stop>> Machine for Member<A> {
             transit: survey.nodes().map(|_| Transit::default()).collect(),
             speakers: survey.nodes().map(|_| Speaker::default()).collect(),
             survey,
+            readiness: Readiness::new(settings, id, &durable.log),
             catch_up: CatchUp::default(),
             has_slow_source: false,
             alerted: Set::new(),
@@ -185,6 +190,11 @@ impl<A: Replicated<Command: Stop>> Machine for Member<A> {
             Input::Message { from, message } => self.receive(from, message, effects),
             Input::Timer(timer) => self.expire(timer, effects),
             Input::Request { id, request } => self.window.push(id, request),
+        }
+
+        // A new leader has the cluster's state once it has chosen again what its predecessors may have.
+        if !was_leader && let Some((_, next)) = self.replica().proposed() {
+            self.readiness.note_committed(next);
         }
 
         // This comes before any command, so that the first leader of a new cluster finds the log empty.
@@ -368,7 +378,18 @@ impl<A: Replicated<Command: Stop>> Member<A> {
             }
             _ => {}
         }
+
+        let is_from_leading = comes_from_leading(&message);
+        let committed = if let paxos::Message::Commit { chosen, .. } = message { Some(chosen) } else { None };
         self.drive_server(Input::Message { from, message }, effects);
+
+        // Only now does the replica know whether it follows the sender.
+        if is_from_leading && self.replica().leader() == Some(from) {
+            self.readiness.note_leader(from);
+            if let Some(upto) = committed {
+                self.readiness.note_committed(upto);
+            }
+        }
     }
 
     /// Passes the forwarder an input that chooses no entry.

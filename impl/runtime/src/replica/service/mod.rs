@@ -37,6 +37,8 @@ pub enum Request<C, Q> {
     Status,
     /// Is answered once this replica does not lead, and has nothing pending. Later commands and reads are refused.
     Drain,
+    /// Is answered at once from this replica's own state, also during a drain.
+    QueryLocal(Q),
 }
 
 /// A request that is answered from a state with every command that completed before it.
@@ -57,13 +59,15 @@ pub enum Response<O, R, V> {
     Full,
     Stopping,
     Evicted,
+    LocalAnswer(R),
+    NotCaughtUp,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Notice<A: Replicated> {
     Member(<Log<A> as Machine>::Notice),
-    /// The known leader has changed, or whether this replica votes.
+    /// The leader that is heard has changed, or whether this replica votes.
     LeaderOrRole,
 }
 
@@ -151,7 +155,7 @@ impl<A: Replicated> Machine for Service<A> {
             self.propose(READ_BARRIER, Entry::ReadBarrier, effects);
         }
 
-        let current = (self.log.server().replica().leader(), self.is_voter());
+        let current = (self.log.heard_leader(), self.is_voter());
         if mem::replace(&mut self.published, current) != current {
             effects.publish(Notice::LeaderOrRole);
         }
@@ -187,6 +191,10 @@ impl<A: Replicated> Service<A> {
             Request::Execute(entry) => self.propose(id, entry, effects),
             Request::Read(read) => self.queued.push((id, read)),
             Request::Status => effects.reply(id, Response::Status(self.status(effects.now()))),
+            Request::QueryLocal(query) if self.log.has_caught_up() => {
+                effects.reply(id, Response::LocalAnswer(self.log.server().state().query(&query)))
+            }
+            Request::QueryLocal(_) => effects.reply(id, Response::NotCaughtUp),
             Request::Drain => {
                 self.is_stopping = true;
                 self.draining.push(id);
@@ -230,7 +238,7 @@ impl<A: Replicated> Service<A> {
 
         let log = &replica.durable().log;
         Status {
-            leader: replica.leader().map(|leader| leader.0),
+            leader: self.log.heard_leader().map(|leader| leader.0),
             applied: server.applied().0,
             is_voter: self.is_voter(),
             committed: replica.chosen().0,

@@ -7,7 +7,8 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Status {
-    /// The id of the last known leader. It may be out of date, so do not use it as a lock.
+    /// The id of the leader; `None` until this replica hears one, and once that has been silent for about two
+    /// election timeouts. It may be out of date, so do not use it as a lock.
     pub leader: Option<u16>,
     /// The number of log entries that this replica has applied.
     pub applied: u64,
