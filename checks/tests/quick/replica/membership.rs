@@ -6,13 +6,17 @@ use super::mapping::World;
 use super::property::{Model, Step};
 use quorate::spec::Claims;
 use quorate::world::{Event, Observation};
-use quorate_core::paxos::member::{History, Message};
-use quorate_core::paxos::{self, Slot};
+use quorate_core::paxos::member::{History, Message, Stop};
+use quorate_core::paxos::server::Command;
+use quorate_core::paxos::{self, Slot, Value};
 use quorate_machine::NodeId;
 
 pub(super) fn claims(claims: &mut Claims<Model>) {
     let text = "the disks of a cluster agree on each configuration and its first slot, and only a lost majority makes a second cluster";
     claims.always("configurations", text, agree_on_configurations).when(has_configuration);
+
+    let text = "a configuration begins in the slot after its stop entry";
+    claims.always("begins-after-stop", text, begin_after_their_stop_entries).when(has_configuration);
 
     let text = "after configuration 0, a disk votes exactly if its configuration names it";
     claims.always("named-voters", text, named_disks_vote).when(has_configuration);
@@ -65,6 +69,27 @@ fn agree_on_configurations(model: &Model, world: &World) -> Result<(), String> {
             let mut pairs = history(world, one).chosen.iter().zip(&history(world, other).chosen);
             if let Some((own, others)) = pairs.find(|(own, others)| own != others) {
                 return Err(format!("disk {one} has {own:?}, but disk {other} has {others:?}"));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Only a replica that has executed that slot, and has not compacted it, can tell.
+fn begin_after_their_stop_entries(model: &Model, world: &World) -> Result<(), String> {
+    for node in model.ids() {
+        let disk = &world.node(node).durable().inner;
+        for (first, configuration) in &disk.history.chosen[..disk.history.entered as usize] {
+            let Some((_, value)) = disk.log.log.get(first.0 - 1) else { continue };
+            let is_its_stop = matches!(
+                value,
+                Value::Command(Command::Execute { command, .. }) if command.next() == Some(configuration)
+            );
+            if !is_its_stop {
+                let number = configuration.number;
+                return Err(format!(
+                    "on disk {node}, configuration {number} begins in slot {first}, after {value:?}"
+                ));
             }
         }
     }
