@@ -195,6 +195,12 @@ pub(crate) fn validate(request: &Request<Incoming>) -> Result<Authority, Refusal
             "the only supported transfer coding is chunked",
         ));
     }
+    if !has_valid_target(request) {
+        return Err(Refusal::new(
+            StatusCode::BAD_REQUEST,
+            "expected a path or an absolute URL as the target",
+        ));
+    }
     if has_dot_segment(request.uri().path()) {
         return Err(Refusal::new(StatusCode::BAD_REQUEST, "the path must not have the segments . and .."));
     }
@@ -210,6 +216,15 @@ pub(crate) fn validate(request: &Request<Incoming>) -> Result<Authority, Refusal
     match target_authority(request) {
         Some(authority) if !authority.as_str().contains('@') => Ok(authority),
         _ => Err(Refusal::new(StatusCode::BAD_REQUEST, "expected one valid Host header")),
+    }
+}
+
+/// A bare authority is a target only for CONNECT, and `*` only for OPTIONS (RFC 9112, section 3.2).
+fn has_valid_target(request: &Request<Incoming>) -> bool {
+    let uri = request.uri();
+    match uri.path() {
+        "*" => request.method() == Method::OPTIONS && uri.query().is_none(),
+        path => path.starts_with('/'),
     }
 }
 

@@ -140,3 +140,23 @@ fn a_client_that_half_closes_gets_its_response_and_one_that_leaves_cancels() {
     truncated.half_close();
     assert_eq!(outcome(&truncated.message()), "400");
 }
+
+#[test]
+fn a_target_must_have_a_form_that_its_method_allows() {
+    let instance = Instance::start("a");
+    let proxy = Process::proxy(&route(&[&instance.address]));
+    let is_refused = |line| {
+        let response = Wire::open(&proxy.address, &format!("{line} HTTP/1.1\nhost: test\n\n")).until("\n\n");
+        response.starts_with("HTTP/1.1 400")
+    };
+
+    for line in ["DELETE orders", "GET orders:80", "OPTIONS orders", "DELETE *", "GET ?a", "GET orders/1"] {
+        assert!(is_refused(line), "{line}");
+    }
+    assert_eq!(instance.count("DELETE"), 0);
+
+    for line in ["GET /orders", "GET http://test", "GET http://test?a", "GET http://test/orders", "OPTIONS *"]
+    {
+        assert!(!is_refused(line), "{line}");
+    }
+}
