@@ -115,6 +115,9 @@ async fn serve_tcp(mut listener: TcpListener, resolver: &Arc<Resolver>, files: F
 
 /// Answers queries until one fails or times out.
 async fn serve_connection(mut stream: TcpStream, resolver: &Resolver) {
+    // Otherwise the answer to a pipelined query waits for the client's delayed acknowledgement of the one before.
+    let _ = stream.set_nodelay(true);
+
     loop {
         let result = tokio::time::timeout(TCP_TIMEOUT, exchange(&mut stream, resolver)).await;
         if result != Ok(Some(())) {
