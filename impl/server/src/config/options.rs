@@ -144,7 +144,7 @@ pub(super) struct Options {
     /// The time for which an emptied container node stays [default: 60000]
     #[arg(long, value_name = "MS")]
     pub(super) container_ms: Option<u32>,
-    /// The least growth of the log between two snapshots [default: 8MiB]
+    /// The least growth of the log between two snapshots. Recovery holds that log in memory, so a restart needs more than this [default: 8MiB]
     #[arg(long, value_name = "SIZE", value_parser = size::parse::<u64>)]
     #[serde(default, deserialize_with = "size::deserialize")]
     pub(super) snapshot_bytes: Option<u64>,
