@@ -46,7 +46,7 @@ pub(crate) const HTTP: Page = Page {
 const EXCERPTS: &[(&str, &[&str])] = &[
     ("shipped", &["paxos: ", "lock: ", "balance: "]),
     ("data", &["small tree: writes/s, 3 ", "contended lock", "large tree"]),
-    ("paxos", &["quorate | owned", "omnipaxos | owned", "raft-rs |"]),
+    ("paxos", &["quorate |", "omnipaxos |", "raft-rs |"]),
     ("lock", &["1000 |", "1000000 |"]),
     ("balance", &["adaptive", "least requests |", "two choices |", "hash with", "`tower`", "publishing"]),
 ];
