@@ -1,5 +1,5 @@
 //! Determines which computers are free of faults, and which can reach each other. It reads the fault plan, not the
-//! state of the code under test.
+//! state of the code under test, except for the times of hand-overs.
 
 use crate::computer::Computer;
 use crate::history::History;
@@ -21,6 +21,9 @@ pub(crate) const SINGLE_FAULT_PERIOD: Duration = Duration::from_secs(25);
 
 /// A server reports a ping to the leader at its next tick, which a slow but sound clock delays to this.
 const PING_REPORT: Duration = Duration::from_millis(115);
+
+/// The syncs and round trips of an election take at most this long without faults.
+const HAND_OVER: Duration = Duration::from_millis(20);
 
 /// A set of nodes, with one bit for each.
 pub(crate) type Nodes = u16;
@@ -177,6 +180,16 @@ pub(crate) fn ended_stalls(at: &At, period: Duration) -> Duration {
             matches!(incident, Incident::Stall(_)) && is_within(at, period, span.end)
         });
     stalls.map(|(span, _)| span.end - span.start).sum()
+}
+
+/// Whether, within the period, a disk has become slower just as a leader handed over. No leader can foresee that.
+pub(crate) fn has_slowed_a_hand_over(at: &At, period: Duration) -> bool {
+    let hand_overs = || members(servers(at)).filter_map(|id| view::server(at.world, id)?.handed_over_ms());
+    at.plan.incidents.iter().any(|(span, incident)| {
+        matches!(incident, Incident::SlowDisks(..))
+            && is_within(at, period, span.start)
+            && hand_overs().any(|ms| span.start.abs_diff(Duration::from_millis(ms)) <= HAND_OVER)
+    })
 }
 
 /// Whether a time lies in the period that ends now.

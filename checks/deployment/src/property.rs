@@ -100,7 +100,8 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
         .when(|at| Health::over(at, RECOVERY).is_calm_for(at, at.node)),
         Property::new(
             "AV-10",
-            "an agent is at rest within 30 s, even if syncs take 3 s",
+            "an agent is at rest within 30 s, even if syncs take 3 s; a slowdown within 20 ms of a hand-over \
+             may cut it off for 20 s",
             AT_ONCE,
             is_at_rest,
         )
@@ -378,7 +379,12 @@ fn is_at_rest(at: &At) -> Verdict {
     }
 
     let status = host.status().map(|(status, _)| status);
-    require(status == Some(SyncStatus::Current), || format!("the agent of node {} is {status:?}", at.node))
+    let is_expected = match status {
+        // The election and the new leader's first commit may each take up to the sync limit.
+        Some(SyncStatus::CutOff) => premise::has_slowed_a_hand_over(at, RECOVERY),
+        _ => status == Some(SyncStatus::Current),
+    };
+    require(is_expected, || format!("the agent of node {} is {status:?}", at.node))
 }
 
 fn has_raised_quota(at: &At) -> Verdict {

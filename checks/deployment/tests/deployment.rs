@@ -101,6 +101,13 @@ fn an_agent_stays_connected_when_the_disks_slow_down_one_after_the_other() {
 }
 
 #[test]
+fn an_agent_may_be_cut_off_when_a_disk_slows_down_during_a_hand_over() {
+    for seed in [33_554_086_917, 33_554_090_021, 33_554_091_941] {
+        assert_passes(seed);
+    }
+}
+
+#[test]
 fn a_seed_always_gives_the_same_run() {
     let run = || Deployment::draw(1, LENGTH / 2).run();
     assert_eq!(run(), run());

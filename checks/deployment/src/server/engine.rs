@@ -10,6 +10,7 @@ use quorate_core::node::{
     CatalogRequest, Config, Durable, FORMAT, Membership, MembershipRequest, Message, Node, Notice, Request,
     Timer,
 };
+use quorate_core::paxos;
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 use std::sync::Arc;
 
@@ -20,6 +21,8 @@ pub(super) struct Engine {
     pub(super) peers: Peers,
     ports: Ports,
     executed: u64,
+    /// When it last told a successor to take over, by its own clock. Only the first configuration counts.
+    pub(super) handed_over_ms: Option<u64>,
     /// Whether the process must exit, because of what its disk holds.
     pub(super) has_failed: bool,
 }
@@ -38,6 +41,7 @@ impl Engine {
             ),
             ports: Ports::default(),
             executed: 0,
+            handed_over_ms: None,
             has_failed: false,
         };
         engine.perform(outputs, io);
@@ -154,6 +158,10 @@ impl Engine {
     fn perform(&mut self, outputs: Vec<Output<Node>>, io: &mut Io) {
         let mut notices = Vec::new();
         for output in outputs {
+            if let Output::Send { message: Message::Paxos(paxos::Message::TimeoutNow { .. }), .. } = output {
+                self.handed_over_ms = Some(io.now);
+            }
+
             match output {
                 Output::Send { to, message } => match message.connection() {
                     Some(connection) => self.ports.send(connection, message, io),

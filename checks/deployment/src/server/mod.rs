@@ -60,6 +60,10 @@ impl Server {
         self.engine.as_ref().map(Engine::node)
     }
 
+    pub(crate) fn handed_over_ms(&self) -> Option<u64> {
+        self.engine.as_ref()?.handed_over_ms
+    }
+
     fn start(&mut self, io: &mut Io) {
         if self.files.log().epoch == 0 {
             io.records.push(Record::Server(Write::Log(paxos::Write::Epoch(io.random.bits().max(1)))));
