@@ -30,7 +30,7 @@ const MIN_CAPTURE_GROWTH: u64 = 1 << 20;
 
 /// A snapshot is written in steps of at most `MAX_CAPTURE_SPEEDUP * capture_chunks` chunks. The limit is
 /// needed because log writes must wait until a step's chunks are on disk.
-const MAX_CAPTURE_SPEEDUP: u32 = 16;
+const MAX_CAPTURE_SPEEDUP: u32 = 64;
 
 /// A snapshot that is being written.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
