@@ -12,6 +12,9 @@ fn main() -> ExitCode {
     if command == "proxy" {
         return quorate_proxy::main_with_version("quorated proxy", version, arguments);
     }
+    if command == "lock" {
+        quorate_server_allocator::restore_huge_pages();
+    }
     quorate_server::main_with_version(version)
 }
 

@@ -7,7 +7,7 @@
 //! | `writes` | only the writes of that table, with their latencies, in about four minutes |
 //! | `lock` | only its lock, with the latencies, in a minute |
 //! | `--summary large` | only its writes of 100 kB beside the large tree, in three minutes; without `--summary`, `quorated` alone |
-//! | `memory` | the memory of `quorated` while its values are rewritten and grow, in a few seconds |
+//! | `memory` | the memory of `quorated` while its values are rewritten and grow, in a minute |
 //! | `restart` | the table of growing trees, with a single snapshot cycle for each size |
 //! | `consul` | Consul's API beside three servers of Consul, for `docs/reference/performance-http.md`, in two minutes |
 //! | `agents` | a host's agent beside Consul's, and 100 to 1,000 simulated agents, for `docs/server/agent.md`, in two minutes |
@@ -151,8 +151,7 @@ async fn run(arguments: &[String]) -> Result<()> {
         }
     }
     if has("memory") || (is_smoke_test && !has_filter) {
-        let keys = if is_smoke_test { 40 } else { 4_000 };
-        println!("{}", cluster::bounded("rewriting values", memory::run(keys)).await?);
+        println!("{}", cluster::bounded("rewriting values", memory::run(is_smoke_test)).await?);
     }
     if has("consul") || (is_smoke_test && !has_filter) {
         println!("{}", consul::run(if is_smoke_test { &CONSUL_SMOKE_TEST } else { &CONSUL }).await?);

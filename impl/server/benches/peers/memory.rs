@@ -9,10 +9,20 @@ use crate::system::System;
 use crate::table::{self, number};
 use anyhow::Result;
 
-const PASSES: usize = 8;
+struct Growth {
+    keys: usize,
+    passes: usize,
+    /// The values of each pass are larger by this many bytes.
+    step_bytes: usize,
+}
 
-/// The values of each pass are larger by this many bytes.
-const GROWTH_BYTES: usize = 1000;
+const LARGE: Growth = Growth { keys: 4_000, passes: 8, step_bytes: 1_000 };
+
+/// These values begin among the blocks that the server gives to mimalloc, and outgrow them.
+const TINY: Growth = Growth { keys: 50_000, passes: 16, step_bytes: 30 };
+
+const ROWS: [&str; 4] =
+    ["memory of an empty server", "values after the last pass", "memory after the last pass", "peak memory"];
 
 const IN_FLIGHT: usize = 200;
 
@@ -21,7 +31,27 @@ fn path(key: usize) -> String {
 }
 
 /// Returns the table.
-pub(crate) async fn run(keys: usize) -> Result<String> {
+pub(crate) async fn run(is_smoke_test: bool) -> Result<String> {
+    let mut lines = vec![vec!["quorated, MB".to_owned()]];
+    lines.extend(ROWS.map(|label| vec![label.to_owned()]));
+
+    for mut growth in [LARGE, TINY] {
+        if is_smoke_test {
+            growth.keys = 40;
+        }
+
+        let Growth { keys, passes, step_bytes } = growth;
+        let [keys, first, last] = [keys, step_bytes, passes * step_bytes].map(|count| number(count as f64));
+        lines[0].push(format!("{keys} values that grow from {first} to {last} bytes"));
+        for (line, mb) in lines[1..].iter_mut().zip(measure(growth).await?) {
+            line.push(number(mb));
+        }
+    }
+    Ok(table::render(&lines))
+}
+
+/// Returns the figures for [`ROWS`].
+async fn measure(Growth { keys, passes, step_bytes }: Growth) -> Result<[f64; 4]> {
     let cluster = Cluster::start(System::Quorated).await?;
     let mut session = cluster.connect(0).await?;
     let idle_mb = cluster.resident_mb()?;
@@ -29,8 +59,8 @@ pub(crate) async fn run(keys: usize) -> Result<String> {
 
     let mut random = fastrand::Rng::with_seed(0);
     let mut sizes = vec![VALUE.len(); keys];
-    for pass in 1..=PASSES {
-        let bytes = pass * GROWTH_BYTES;
+    for pass in 1..=passes {
+        let bytes = pass * step_bytes;
         let chosen = Vec::from_iter((0..keys).map(|_| random.usize(..keys)));
         for key in &chosen {
             sizes[*key] = bytes;
@@ -39,15 +69,6 @@ pub(crate) async fn run(keys: usize) -> Result<String> {
     }
     cluster.wait_until_idle().await?;
 
-    let rows = [
-        ("memory of an empty server", idle_mb),
-        ("values after the last pass", sizes.iter().sum::<usize>() as f64 / 1e6),
-        ("memory after the last pass", cluster.resident_mb()?),
-        ("peak memory", cluster.peak_mb()?),
-    ];
-    let mut lines = vec![vec![format!("quorated, {} growing values", number(keys as f64)), "MB".to_owned()]];
-    for (label, mb) in rows {
-        lines.push(vec![label.to_owned(), number(mb)]);
-    }
-    Ok(table::render(&lines))
+    let values_mb = sizes.iter().sum::<usize>() as f64 / 1e6;
+    Ok([idle_mb, values_mb, cluster.resident_mb()?, cluster.peak_mb()?])
 }

@@ -167,3 +167,14 @@ fn errors_name_their_cause() {
         assert_exit(&mut start(&format!("{path} --servers {address} {PATIENT}"), &[program]), code, message);
     }
 }
+
+/// The allocator of `quorated` turns them off for its process.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_job_may_use_huge_pages_if_its_caller_may() {
+    let cluster = Cluster::start(1);
+    let holder = lock(&[&cluster[0]], PATIENT, "grep -c 'THP_enabled:.1' /proc/self/status > enabled");
+
+    let is_enabled = fs::read_to_string("/proc/self/status").unwrap().contains("THP_enabled:\t1");
+    assert_eq!(number(&holder, "enabled"), u64::from(is_enabled));
+}
