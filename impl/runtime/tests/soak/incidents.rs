@@ -5,7 +5,8 @@ use super::console::Console;
 use super::relay::Relay;
 use quorate_server_fixtures::cluster::{Port, wait_until};
 use std::fs;
-use std::net::SocketAddr;
+use std::io::{Read, Write};
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -18,6 +19,7 @@ pub(super) fn run() {
     a_restored_cluster_replaces_every_disk_without_its_file();
     a_restored_cluster_outlasts_its_own_export_and_the_setting();
     a_replica_that_hears_nobody_shows_no_leader(&runtime);
+    an_unused_connection_is_displaced_without_a_warning();
     twins_seldom_displace_each_other_and_say_why(&runtime);
     the_vote_follows_an_address_that_has_moved(&runtime);
     println!("incidents: all passed");
@@ -143,6 +145,27 @@ fn a_replica_that_hears_nobody_shows_no_leader(runtime: &Runtime) {
 
     address.redirect(own.to_string());
     wait_until("a leader", || replica.ask("leader") != "None");
+}
+
+/// Such connections wait at the port of a replica that starts slowly.
+fn an_unused_connection_is_displaced_without_a_warning() {
+    let ([a, b, c, own], _ports) = addresses();
+    let port = TcpListener::bind(a).unwrap();
+    let peer = Console::start(1, b, &[a, b, c], None);
+    let mut hello = Vec::new();
+    port.accept().unwrap().0.read_to_end(&mut hello).unwrap();
+    drop(peer);
+
+    let mut replica = Console::start(0, own, &[a, b, c], None);
+    replica.ask("leader");
+    let [mut older, _newer] = [(); 2].map(|()| {
+        let mut stream = TcpStream::connect(own).unwrap();
+        stream.write_all(&hello).unwrap();
+        stream
+    });
+
+    older.read_to_end(&mut Vec::new()).unwrap();
+    assert!(!replica.log().contains("two processes"), "{}", replica.log());
 }
 
 fn twins_seldom_displace_each_other_and_say_why(runtime: &Runtime) {
