@@ -14,7 +14,7 @@ use std::thread::sleep;
 use tempfile::TempDir;
 
 /// The setup calls `prepare`, and each start of the server calls `work`.
-fn simulation(prepare: fn(&Path), work: fn(&Path)) -> Simulation {
+pub(crate) fn simulation(prepare: fn(&Path), work: fn(&Path)) -> Simulation {
     let simulation = Simulation::new(move |sim| {
         let path = folder("db").join("data");
         prepare(&path);
@@ -26,7 +26,7 @@ fn simulation(prepare: fn(&Path), work: fn(&Path)) -> Simulation {
 
 /// Calls `work` in a child process, which must die of `signal`. Returns the folder of its file `data`. The
 /// child runs the calling test, and does not return from this function.
-fn after_a_real_kill(signal: Signal, work: fn(&Path)) -> TempDir {
+pub(crate) fn after_a_real_kill(signal: Signal, work: fn(&Path)) -> TempDir {
     const FILE: &str = "QUORATE_TEST_GROWING_FILE";
     if let Some(path) = std::env::var_os(FILE) {
         setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) }).unwrap();

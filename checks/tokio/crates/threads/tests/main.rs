@@ -3,6 +3,7 @@
 mod actix;
 mod globals;
 mod growth;
+mod interrupted;
 mod services;
 mod sqlite;
 mod storage;

@@ -1,0 +1,76 @@
+//! Stores that do not recover from a write that was interrupted.
+
+use crate::growth::{after_a_real_kill, simulation};
+use acidjson::AcidJson;
+use rustix::process::{Resource, Rlimit, Signal, getpid, getrlimit, kill_process, setrlimit};
+use simple_wal::LogFile;
+use std::path::Path;
+
+fn limit_file_size(bytes: Option<u64>) {
+    setrlimit(Resource::Fsize, Rlimit { current: bytes, ..getrlimit(Resource::Fsize) }).unwrap();
+}
+
+fn create_log(path: &Path) {
+    LogFile::open(path).unwrap();
+}
+
+/// Returns whether the log has confirmed the entry.
+fn append(log: &mut LogFile, byte: u8) -> bool {
+    log.write(&mut [byte; 4]).is_ok() && log.flush().is_ok()
+}
+
+fn has_entry(path: &Path, byte: u8) -> bool {
+    LogFile::open(path).unwrap().iter(..).unwrap().any(|entry| entry.unwrap() == [byte; 4])
+}
+
+#[test]
+fn simple_wal_loses_the_entry_after_a_failed_write() {
+    let simulation = simulation(create_log, |path| {
+        let mut log = LogFile::open(path).unwrap();
+        append(&mut log, 1);
+        let is_confirmed = append(&mut log, 2);
+        drop(log);
+        assert!(!is_confirmed || has_entry(path, 2), "a confirmed entry is lost");
+    });
+    simulation.clone().kills(1).check();
+    simulation.disk_errors(1).fails_with("a confirmed entry is lost").check();
+}
+
+#[test]
+#[allow(unsafe_code, reason = "ignores the signal of a file that is too large")]
+fn simple_wal_loses_the_entry_after_a_real_failed_write() {
+    let folder = after_a_real_kill(Signal::KILL, |path| {
+        // SAFETY: this installs no handler.
+        unsafe { libc::signal(libc::SIGXFSZ, libc::SIG_IGN) };
+        let mut log = LogFile::open(path).unwrap();
+
+        limit_file_size(Some(12));
+        assert!(!append(&mut log, 1));
+        limit_file_size(Some(1_000));
+        assert!(append(&mut log, 2));
+
+        drop(log);
+        kill_process(getpid(), Signal::KILL).unwrap();
+    });
+    assert!(!has_entry(&folder.path().join("data"), 2));
+}
+
+fn opens(path: &Path) -> bool {
+    AcidJson::<Vec<u8>>::open_or_else(path, Vec::new).is_ok()
+}
+
+#[test]
+fn acidjson_never_opens_after_a_kill_in_its_first_open() {
+    let open = |path: &Path| assert!(opens(path), "it does not open");
+    simulation(|_| {}, open).kills(1).fails_with("it does not open").check();
+}
+
+#[test]
+fn acidjson_never_opens_after_a_real_kill_in_its_first_open() {
+    let folder = after_a_real_kill(Signal::XFSZ, |path| {
+        limit_file_size(Some(0));
+        opens(path);
+    });
+    assert!(!opens(&folder.path().join("data")));
+    assert!(opens(&folder.path().join("new")));
+}
