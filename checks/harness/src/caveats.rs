@@ -12,6 +12,9 @@ pub(crate) const NOT_TRIED: &str = "not tried: ";
 /// The start of a line that says why a claim was tested less than it may seem.
 pub(crate) const NOTE: &str = "note: ";
 
+/// The start of the sentence that says why the clients have stopped in a run that lacks progress.
+pub(crate) const NO_REQUEST: &str = "no further request comes, because ";
+
 /// The caveats among the lines of a result.
 pub(crate) fn among(lines: &[String]) -> impl Iterator<Item = &str> {
     lines.iter().map(String::as_str).filter(|line| is_caveat(line))

@@ -3,11 +3,11 @@
 use super::format::Trace;
 use super::record::Recorder;
 use super::tokens::tokens;
+use crate::caveats::NO_REQUEST;
 use crate::engine::{Steps, assumptions, loop_of};
 use crate::guard::quietly;
 use crate::steps;
 use crate::verdict::Run;
-use crate::world::NO_REQUEST;
 use quorate_spec::{Claim, Fairness, Spec};
 use serde_json::Value;
 use std::fmt::Debug;

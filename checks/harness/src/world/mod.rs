@@ -69,7 +69,6 @@ pub use state::renaming::{Renaming, Symmetric};
 
 pub(crate) use cache::memo::Memo;
 pub(crate) use cache::shared::{digest, mix};
-pub(crate) use claims::fairness::NO_REQUEST;
 pub(crate) use model::asking::FILTERED;
 pub(crate) use model::shorthand::UNNAMED;
 pub(crate) use report::spec::NEVER_SENT;

@@ -8,6 +8,7 @@
 //! * A *monotone* network keeps every message, and may deliver it any number of times, or never.
 //! * A node has a *driver*, which runs its machine, only while it is up.
 
+use crate::caveats::NO_REQUEST;
 use crate::plural::plural;
 use crate::world::cache::shared::Remainder;
 use crate::world::scope::labels::message_label;
@@ -18,9 +19,6 @@ use quorate_spec::{Fairness, Kind, Spec, short};
 
 /// A world that is not idle after this many deliveries and syncs counts as busy forever.
 const MAX_DRAINING_STEPS: usize = 200;
-
-/// The start of the sentence that says why clients have stopped.
-pub(crate) const NO_REQUEST: &str = "no further request comes, because ";
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Drops the assumption that events of this kind happen in the end. For example, `"restart"` lets a crashed

@@ -22,7 +22,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     ///
     /// // The client sends its next request only after the reply to the last one.
     /// let scope = World::of::<Tickets>(1).ghost::<Issued>().requests([Take, Take]).slow_disk();
-    /// let world = scope.asking(|world, _node, _request| world.ghost().0.len() == world.left().next_request.into());
+    /// let world = scope.asking(|world, _, _| world.ghost().0.len() == usize::from(world.left().next_request));
     /// quorate::test::complete(world.claim(|claims| {
     ///     claims.always("one", "at most one write waits", |_, world| world.node(NodeId(0)).unsynced().len() <= 1);
     /// }));
