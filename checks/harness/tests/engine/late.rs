@@ -137,6 +137,14 @@ fn a_limit_on_states_cuts_no_violation_that_one_thread_finds() {
 }
 
 #[test]
+fn no_state_beyond_a_panic_is_sampled() {
+    let options = Options { stop: Stop::FirstViolation, ..Options::default() };
+    let failures =
+        failures(&[(Mistake::Panic, 18_000..18_001), (Mistake::Disorder, 20_000..21_000)], &options);
+    assert!(failures.contains("a planted panic") && !failures.contains("not a function"), "{failures}");
+}
+
+#[test]
 fn drawn_mistakes_fail_as_on_one_thread() {
     let fresh = || RandomState::new().hash_one(());
     let seed: u64 = std::env::var("QUORATE_SEED").map_or_else(|_| fresh(), |seed| seed.parse().unwrap());

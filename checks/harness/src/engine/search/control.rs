@@ -113,6 +113,12 @@ impl<'a> Control<'a> {
         }
     }
 
+    /// The rank of the first violation or panic that ends the search in this level; above every rank if there is none.
+    pub(crate) fn last_rank(&self) -> u32 {
+        let panics = self.panics.lock().expect("expected an unpoisoned lock");
+        panics.iter().flatten().map(|caught| caught.rank).fold(self.expands_below.rank(), u32::min)
+    }
+
     /// The panic that one thread would have met first in the finished level.
     pub(crate) fn take_panic(&self) -> Option<Caught> {
         let [in_claim, in_expansion] =

@@ -241,8 +241,7 @@ where
             drop(loan);
 
             // One thread would have sampled nothing beyond the violation or the panic that ends the search.
-            let last_rank = control.expands_below.rank().min(control.panicked_at.rank());
-            self.purity.truncate(earlier_states + u64::from(last_rank));
+            self.purity.truncate(earlier_states + u64::from(control.last_rank()));
             earlier_states += progress.levels[depth as usize - 1];
 
             // If replaying took too many steps, the policy goes back to storing states.
