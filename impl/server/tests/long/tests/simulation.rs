@@ -1,7 +1,8 @@
 //! Three servers run unchanged in a simulation, with their storage, their peers and their ZooKeeper ports.
 //!
 //! Packets and threads are delayed, and servers are killed, lose power and are partitioned. No acknowledged write may be
-//! lost, and the clients of a lock must hold it in turn. `QUORATE_SEED` repeats the runs of a failure.
+//! lost, no server may be quarantined, and the clients of a lock must hold it in turn. `QUORATE_SEED` repeats the runs of a
+//! failure.
 
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
@@ -9,6 +10,7 @@ use quorate::oracle::Run;
 use quorate::prelude::*;
 use quorate_runtime::lock::{self, LeaseState};
 use quorate_server_fixtures::client::{Client, PERSISTENT, children, create, new_session};
+use quorate_server_fixtures::rest::Rest;
 use quorate_tokio::{Setup, Simulation, address, cut_power, folder, reached, restart};
 use quorate_wire::zookeeper::Operation;
 use std::cell::Cell;
@@ -77,7 +79,8 @@ fn add_server(sim: &mut Setup, id: usize) {
     let name = SERVERS[id];
     let mut config = format!(
         "id = {id}\nnode_name = \"{name}\"\ncluster_id = \"simulated\"\ndata_dir = {:?}\n\
-         zk_addr = \"0.0.0.0:2181\"\ninsecure_peers = true\nsnapshot_bytes = 4096\nretained_entries = 8\n",
+         zk_addr = \"0.0.0.0:2181\"\nhttp_addr = \"0.0.0.0:8500\"\ninsecure_peers = true\ninsecure_http = true\n\
+         snapshot_bytes = 4096\nretained_entries = 8\n",
         folder(name).join("data")
     );
     for (id, name) in SERVERS.into_iter().enumerate() {
@@ -145,9 +148,30 @@ fn list(server: &str) -> Option<Vec<String>> {
     Some(answer.names().into_iter().map(str::to_owned).collect())
 }
 
+/// The answer of `/readyz`, which says why a server does not serve.
+fn readiness(server: &str) -> Option<String> {
+    let mut client = Rest::new((address(server), 8500).into());
+    client.send("GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n").ok()?;
+    Some(client.receive().ok()?.body)
+}
+
+/// Repeats [`list`] until the server answers. A quarantined server never would.
+fn wait_for_list(server: &str) -> Vec<String> {
+    loop {
+        sleep(SECOND / 2);
+        if let Some(names) = list(server) {
+            return names;
+        }
+
+        // Every disk keeps what it has synced, so a quarantine shows that the server has promised more than that.
+        let reason = readiness(server).unwrap_or_default();
+        assert!(!reason.contains("quarantined"), "a server with a sound disk is quarantined: {reason}");
+    }
+}
+
 fn audit(acknowledged: &[String]) {
     for server in SERVERS {
-        let names = std::iter::repeat_with(|| sleep(SECOND / 2)).find_map(|()| list(server)).unwrap();
+        let names = wait_for_list(server);
         assert!(acknowledged.iter().all(|name| names.contains(name)), "an acknowledged write is lost");
 
         let mut files = std::fs::read_dir(folder(server).join("data")).unwrap().flatten();
