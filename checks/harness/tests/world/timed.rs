@@ -123,18 +123,68 @@ fn a_fault_also_meets_the_messages_that_are_in_flight() {
     assert_eq!(arrivals(&[(105, 110, Incident::Loss(link()))]), [110]);
 }
 
+/// What node B has received by the end of the run.
+fn received(scope: Scope<Probe>, plan: &Plan<Probe>) -> String {
+    let show = Deadline::<Probe>::new("received", "shows the messages", ms(900), |at| {
+        Err(at.world.machine(B).map_or("down".to_owned(), |probe| format!("{:?}", probe.received)))
+    });
+    let reason = exact(scope.world()).deadline(show).run(plan).failures.remove(0).reason;
+    reason.strip_prefix("after 0.900 s, ").unwrap().to_owned()
+}
+
 #[test]
 fn only_a_fifo_link_loses_its_messages_when_the_receiver_restarts() {
-    let received = |scope: Scope<Probe>| {
-        let show = Deadline::<Probe>::new("received", "shows the messages", ms(900), |at| {
-            Err(format!("{:?}", at.world.machine(B).map(|probe| &probe.received)))
-        });
-        let faults = [(50, 500, Incident::Stall(Route::one_way([A], [B]))), (200, 300, Incident::Crash(B))];
-        let plan = plan(&[(100, Do::Send(1)), (400, Do::Send(2))], &faults);
-        exact(scope.world()).deadline(show).run(&plan).failures.remove(0).reason
+    let faults = [(50, 500, Incident::Stall(Route::one_way([A], [B]))), (200, 300, Incident::Crash(B))];
+    let plan = plan(&[(100, Do::Send(1)), (400, Do::Send(2))], &faults);
+
+    assert_eq!(received(World::of::<Probe>(2).fifo(0), &plan), "[2]");
+    assert_eq!(received(World::of::<Probe>(2).lossy(0, 0), &plan), "[1, 2]");
+}
+
+#[test]
+fn a_loss_spares_a_message_that_waits_behind_a_stalled_one() {
+    let link = || Route::one_way([A], [B]);
+    let with_loss = |from, to| {
+        let faults = [(109, 300, Incident::Stall(link())), (from, to, Incident::Loss(link()))];
+        plan(&[(100, Do::Send(1)), (105, Do::Send(2))], &faults)
     };
-    assert_eq!(received(World::of::<Probe>(2).fifo(0)), "after 0.900 s, Some([2])");
-    assert_eq!(received(World::of::<Probe>(2).lossy(0, 0)), "after 0.900 s, Some([1, 2])");
+    let fifo = || World::of::<Probe>(2).fifo(0);
+
+    assert_eq!(received(fifo(), &with_loss(112, 200)), "[1, 2]");
+
+    // The second message waits for nothing if the link has no order, or if the first is lost.
+    assert_eq!(received(World::of::<Probe>(2).lossy(0, 0), &with_loss(112, 200)), "[1]");
+    assert_eq!(received(fifo(), &with_loss(109, 200)), "[]");
+
+    // Both are due again during this loss.
+    assert_eq!(received(fifo(), &with_loss(112, 400)), "[]");
+}
+
+#[test]
+fn a_second_stall_does_not_meet_a_message_that_waits_behind_a_stalled_one() {
+    let link = || Route::one_way([A], [B]);
+    let faults = [
+        (109, 200, Incident::Stall(link())),
+        (112, 300, Incident::Stall(link())),
+        (190, 210, Incident::Loss(link())),
+    ];
+    let plan = plan(&[(100, Do::Send(1)), (105, Do::Send(2))], &faults);
+
+    assert_eq!(received(World::of::<Probe>(2).fifo(0), &plan), "[]");
+    assert_eq!(received(World::of::<Probe>(2).lossy(0, 0), &plan), "[2]");
+}
+
+#[test]
+fn a_stalled_message_from_before_a_crash_shields_no_later_one() {
+    let link = || Route::one_way([A], [B]);
+    let faults = [
+        (101, 102, Incident::Crash(B)),
+        (109, 300, Incident::Stall(link())),
+        (112, 200, Incident::Loss(link())),
+    ];
+    let plan = plan(&[(100, Do::Send(1)), (105, Do::Send(2))], &faults);
+
+    assert_eq!(received(World::of::<Probe>(2).fifo(0), &plan), "[]");
 }
 
 #[test]

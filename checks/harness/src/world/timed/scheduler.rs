@@ -33,8 +33,8 @@ pub(super) enum Happening<M: Machine> {
 
 enum Task<M: Machine> {
     Event(Event<M>),
-    /// A delivery, or the close of a connection, that is still on the link from this sender.
-    Arrive(NodeId, Event<M>),
+    /// A delivery, or the close of a connection, that is still on its link.
+    Arrive(Lane, Event<M>),
     Begin(usize),
     End(usize),
     CopyDisk(usize, NodeId),
@@ -42,6 +42,16 @@ enum Task<M: Machine> {
 
 /// A due time, and a number that keeps tasks of one instant in order.
 type Key = (Duration, u64);
+
+/// The part of a link within which ordered messages keep their order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Lane {
+    from: NodeId,
+    to: NodeId,
+    byte_stream: Option<u64>,
+    /// The receiver's value at the sending, since each crash starts new lanes.
+    crashed_after: u64,
+}
 
 struct NodeTimes<M: Machine> {
     clock: Clock,
@@ -53,8 +63,8 @@ struct NodeTimes<M: Machine> {
     sync: Option<(usize, Key)>,
     /// The tasks that wait for the end of a pause or for a restart, with their numbers.
     waiting: Vec<(u64, Event<M>)>,
-    /// By sender and byte stream: when the last ordered message arrives.
-    arrivals: BTreeMap<(NodeId, Option<u64>), Duration>,
+    /// When the last ordered message of each lane to this node arrives.
+    arrivals: BTreeMap<Lane, Duration>,
     /// The number of the last task that was scheduled before its latest crash.
     crashed_after: u64,
 }
@@ -72,6 +82,8 @@ pub(super) struct Scheduler<'r, M: Checkable, G: Ghost<M>> {
     nodes: Vec<NodeTimes<M>>,
     /// The incidents that have begun and not ended.
     active: Vec<usize>,
+    /// When the message that a stall has stopped at the head of a FIFO lane is due again.
+    stalled_until: BTreeMap<Lane, Duration>,
     copies: BTreeMap<usize, SharedDisk<M>>,
     /// The ends of broken connections that are about to learn of it.
     closing: BTreeSet<(NodeId, Connection)>,
@@ -102,6 +114,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
             steps_at_once: 0,
             nodes: model.ids().map(times).collect(),
             active: Vec::new(),
+            stalled_until: BTreeMap::new(),
             copies: BTreeMap::new(),
             closing: BTreeSet::new(),
         };
@@ -136,7 +149,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
 
             let happening = match task {
                 Task::Event(event) => self.admit(number, event).map(Happening::Event),
-                Task::Arrive(from, event) => self.arrive(number, from, event).map(Happening::Event),
+                Task::Arrive(lane, event) => self.arrive(number, lane, event).map(Happening::Event),
                 Task::Begin(index) => self.begin(index).or(Some(Happening::Silent)),
                 Task::End(index) => self.end(index).or(Some(Happening::Silent)),
                 Task::CopyDisk(index, node) => {
@@ -207,17 +220,24 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
     }
 
     /// Decides the fate of a message that is due, since a fault may have begun while it was in flight.
-    fn arrive(&mut self, number: u64, from: NodeId, event: Event<M>) -> Option<Event<M>> {
+    fn arrive(&mut self, number: u64, lane: Lane, event: Event<M>) -> Option<Event<M>> {
         let datagram = match &event {
             Event::Deliver(sent) if !self.model.scope().is_on_stream(&sent.message) => Some(sent),
             _ => None,
         };
 
-        match self.passable_at(from, event.node()?, datagram.is_none()) {
+        // A message behind a stalled one is not due yet, so the present faults do not concern it.
+        let is_queued = self.durations.is_fifo && datagram.is_some();
+        let stall_end = self.stalled_until.get(&lane).copied().filter(|end| is_queued && *end > self.now);
+
+        match stall_end.or_else(|| self.passable_at(lane, datagram.is_none())) {
             None => datagram.cloned().map(Event::Drop),
             Some(due) if due > self.now => {
+                if is_queued {
+                    self.stalled_until.insert(lane, due);
+                }
                 // It keeps its number, and so stays ahead of later messages.
-                self.tasks.insert((due, number), Task::Arrive(from, event));
+                self.tasks.insert((due, number), Task::Arrive(lane, event));
                 None
             }
             Some(_) => self.admit(number, event),
@@ -371,14 +391,19 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
 
     fn send(&mut self, sent: Sent<M>) {
         let is_on_stream = self.model.scope().is_on_stream(&sent.message);
-        match self.arrival(sent.from, sent.to, is_on_stream, M::byte_stream(&sent.message)) {
-            Some(due) => self.schedule(due, Task::Arrive(sent.from, Event::Deliver(sent))),
+        let lane = self.lane(sent.from, sent.to, M::byte_stream(&sent.message));
+        match self.arrival(lane, is_on_stream) {
+            Some(due) => self.schedule(due, Task::Arrive(lane, Event::Deliver(sent))),
             None => self.schedule(self.now, Task::Event(Event::Drop(sent))),
         };
     }
 
+    fn lane(&self, from: NodeId, to: NodeId, byte_stream: Option<u64>) -> Lane {
+        Lane { from, to, byte_stream, crashed_after: self.nodes[usize::from(to.0)].crashed_after }
+    }
+
     /// When the present faults let a message pass a link; `None` if they lose it.
-    fn passable_at(&self, from: NodeId, to: NodeId, is_on_stream: bool) -> Option<Duration> {
+    fn passable_at(&self, Lane { from, to, .. }: Lane, is_on_stream: bool) -> Option<Duration> {
         let mut time = self.now;
         for (span, incident) in self.incidents() {
             match incident {
@@ -393,15 +418,10 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
     }
 
     /// When a message that is sent now is due; `None` if it is lost.
-    fn arrival(
-        &mut self,
-        from: NodeId,
-        to: NodeId,
-        is_on_stream: bool,
-        byte_stream: Option<u64>,
-    ) -> Option<Duration> {
+    fn arrival(&mut self, lane: Lane, is_on_stream: bool) -> Option<Duration> {
+        let Lane { from, to, .. } = lane;
         let mut latency = self.nodes[usize::from(from.0)].random.duration(self.durations.latency.clone());
-        let departure = self.passable_at(from, to, is_on_stream)?;
+        let departure = self.passable_at(lane, is_on_stream)?;
 
         for (_, incident) in self.incidents() {
             if let Incident::SlowLinks(route, delay) = incident
@@ -413,7 +433,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
 
         let mut due = departure.saturating_add(latency);
         if is_on_stream || self.durations.is_fifo {
-            let last = self.times(to).arrivals.entry((from, byte_stream)).or_default();
+            let last = self.times(to).arrivals.entry(lane).or_default();
             due = due.max(*last);
             *last = due;
         }
@@ -469,11 +489,12 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
         for stream in connections.streams() {
             let connection = stream.connection();
             for (node, peer) in [(connection.client, stream.server()), (stream.server(), connection.client)] {
+                let lane = self.lane(peer, node, None);
                 if stream.may_close(node)
                     && self.closing.insert((node, connection))
-                    && let Some(due) = self.arrival(peer, node, true, None)
+                    && let Some(due) = self.arrival(lane, true)
                 {
-                    self.schedule(due, Task::Arrive(peer, Event::Close { node, connection }));
+                    self.schedule(due, Task::Arrive(lane, Event::Close { node, connection }));
                 }
             }
         }
