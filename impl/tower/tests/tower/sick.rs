@@ -169,6 +169,12 @@ impl Fleet {
         [0, 1, 2].map(|host| backends.received.iter().filter(|(receiver, _)| *receiver == host).count())
     }
 
+    /// The requests that a host has received, where those without one to another host between them count once.
+    fn turns(&self, host: usize) -> usize {
+        let backends = self.backends.lock().unwrap();
+        backends.received.chunk_by(|one, next| one.0 == next.0).filter(|turn| turn[0].0 == host).count()
+    }
+
     /// The names of the hosts that get no requests, joined.
     fn out(&self) -> String {
         self.hosts.status().into_iter().filter(|host| host.skipped.is_some()).map(|host| host.name).collect()
@@ -238,6 +244,10 @@ async fn a_host_that_cuts_every_body_is_ejected_and_one_that_cuts_one_is_not() {
     let fleet = Fleet::new();
     fleet.set(0, Mode::Cutting);
     assert!(fleet.post("/", 1_500).await < 10);
+    assert_eq!(fleet.ejected() == "0", fleet.turns(0) >= 5);
+
+    // If chance has put its first five errors into one turn, the other four turns are trials, 4 s apart.
+    assert!(fleet.post("/", 500).await < 3);
     assert_eq!(fleet.ejected(), "0");
     assert_eq!(fleet.hosts.status()[0].last_failure.as_deref(), Some("the response broke off"));
 }
