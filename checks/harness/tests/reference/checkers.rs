@@ -330,8 +330,9 @@ fn input_of(event: &Event<Tabled>) -> Option<Input<Tabled>> {
     }
 }
 
+/// `QUORATE_SEED` draws the twins. The checks of them keep the default seed, as their regression tests do.
 fn untraced() -> Context {
-    Context { traces: None, threads: 1, ..Context::default() }
+    Context { traces: None, threads: 1, seeds: Some(0..1), ..Context::default() }
 }
 
 #[test]
