@@ -67,15 +67,22 @@ pub(super) fn reserve_parking_lot(threads: usize) {
     let gate = RwLock::new(());
     let (joined, arrivals) = std::sync::mpsc::channel::<()>();
     std::thread::scope(|scope| {
-        let _closed = gate.write();
+        let closed = gate.write();
+        let mut helpers = Vec::new();
         for joined in std::iter::repeat_n(joined, threads) {
-            let _ = std::thread::Builder::new().spawn_scoped(scope, || {
+            helpers.extend(std::thread::Builder::new().spawn_scoped(scope, || {
                 join_parking_lot();
                 drop(joined);
                 drop(gate.read());
-            });
+            }));
         }
         let _ = arrivals.recv();
+        drop(closed);
+
+        // A scope waits only for the closures. After its closure, a thread takes a lock that the next run needs.
+        for helper in helpers {
+            let _ = helper.join();
+        }
     });
 }
 

@@ -1,14 +1,18 @@
 //! Where statics cannot be swapped safely, the check stops and says why.
 
-#![allow(unsafe_code, reason = "defines an allocator")]
+#![allow(unsafe_code, reason = "defines an allocator, and names a thread")]
 
 use crate::programs::SECOND;
 use crate::{alone, assert_stops, in_a_new_process};
+use quorate_tokio::{Setup, Simulation};
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::env::{current_exe, var_os};
+use std::ffi::CStr;
+use std::fs;
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::mpsc;
+use std::thread;
 
 /// The system's allocator. If a variable is set, it has state: it counts large blocks.
 struct Counting;
@@ -93,12 +97,51 @@ fn another_thread_stops_the_check_until_it_has_ended() {
         alone(|| async {}).check();
 
         let (sender, receiver) = mpsc::channel::<()>();
-        let other =
-            std::thread::Builder::new().name("another_test".to_owned()).spawn(move || receiver.recv());
+        let other = thread::Builder::new().name("another_test".to_owned()).spawn(move || receiver.recv());
         assert_stops(alone(|| async {}), "another thread is running (\"another_test\")");
 
         drop(sender);
         assert!(other.unwrap().join().unwrap().is_err());
         alone(|| async {}).check();
     });
+}
+
+fn name_this_thread(name: &CStr) {
+    // SAFETY: the call reads a C string.
+    unsafe { libc::prctl(libc::PR_SET_NAME, name.as_ptr()) };
+}
+
+/// The number of threads with this name that can still run code of the program.
+fn living_threads(name: &str) -> usize {
+    const PF_EXITING: u32 = 4;
+    let label = format!("({name}) ");
+    let is_living = |status: &String| {
+        let flags = status.split_once(&label).and_then(|(_, fields)| fields.split(' ').nth(6));
+        flags.is_some_and(|flags| flags.parse::<u32>().unwrap() & PF_EXITING == 0)
+    };
+
+    let threads = fs::read_dir("/proc/self/task").unwrap().flatten();
+    threads.filter_map(|thread| fs::read_to_string(thread.path().join("stat")).ok()).filter(is_living).count()
+}
+
+/// Quorate starts real threads for every 64 that its runs abandon. A thread takes a lock of the standard library as it
+/// ends, and a host that starts a thread meanwhile would wait for that lock for ever.
+#[test]
+fn the_threads_that_quorate_starts_between_runs_end_before_the_next() {
+    let program = |sim: &mut Setup| {
+        // A new thread inherits the name of its parent, so only those from outside a run are left with the old one.
+        name_this_thread(c"run");
+        assert_eq!(living_threads("checker"), 1);
+
+        sim.blocking_client("app", || {
+            for _ in 0..64 {
+                thread::spawn(thread::park);
+            }
+        });
+    };
+
+    // The first check of a process also tests the simulation, in runs that keep the name.
+    alone(|| async {}).check();
+    name_this_thread(c"checker");
+    Simulation::new(program).deviations(0).random_runs(0..20).check();
 }
