@@ -17,6 +17,7 @@ mod loopback;
 mod machine;
 mod network;
 mod oracle;
+mod outsiders;
 mod pools;
 mod processes;
 mod programs;

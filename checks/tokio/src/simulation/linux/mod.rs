@@ -25,6 +25,7 @@ mod self_test;
 mod statics;
 #[cfg(tokio_unstable)]
 mod tasks;
+mod wakes;
 
 use super::features::has_fresh_statics;
 use super::guide::Guide;

@@ -10,6 +10,7 @@
 use super::current::Shared;
 use super::kernel::{Futex, Kernel};
 use super::real::{cpu_seconds_of, has_changed, is_at_work, other_threads, real_seconds, task_file, wait_on};
+use super::wakes::Watch;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -45,8 +46,14 @@ pub(super) fn during_run<T>(shared: &Arc<Shared>, supervise: impl FnOnce() -> T)
     result
 }
 
+/// Waits until another thread releases the lock of `futex`, or none seems to hold it. Returns whether one has.
+pub(super) fn wait_for_release(futex: &Futex) -> bool {
+    let watch = Watch::new(futex.address);
+    wait_until(|| has_changed(futex) || watch.has_seen_wake())
+}
+
 /// Waits until `is_done`, or until each other thread has slept or worked for a while. Returns `is_done`.
-pub(super) fn wait_until(is_done: impl Fn() -> bool) -> bool {
+fn wait_until(is_done: impl Fn() -> bool) -> bool {
     let busy = other_threads().filter(|thread| is_at_work(*thread));
     let mut busy = Vec::from_iter(busy.map(|thread| (thread, cpu_seconds_of(thread))));
 

@@ -15,6 +15,7 @@ use crate::simulation::linux::current::{is_simulated, unsimulated, wake_supervis
 use crate::simulation::linux::kernel::{Access, DEAD, Kernel, SUPERVISOR_ID, WAIT};
 use crate::simulation::linux::libraries::{repair, seed_fastrand};
 use crate::simulation::linux::statics::exclusion;
+use crate::simulation::linux::wakes;
 use libc::{addrinfo, c_char, epoll_event, iovec, msghdr, pollfd, timespec};
 use std::ffi::c_void;
 use std::ptr::{null, null_mut};
@@ -414,6 +415,9 @@ functions! { kernel, real, call;
                 let real = || unsimulated(|_| libc::syscall(number, a, b, c, d, e, f)).unwrap_or(0) as usize;
                 threads::futex(a, b as i32, c as u32, d as *const timespec, &real) as i64
             };
+        }
+        if number == libc::SYS_futex {
+            wakes::observe(a, b as i32);
         }
     }, if RAW_CALLS.contains(&number) => match number {
         // Version 0.2 of the crate `getrandom` takes this way, and rustix takes the next ones.

@@ -177,7 +177,7 @@ fn is_ended_from_outside(futex: &Futex, operation: i32) -> bool {
 
     let is_ended = unsimulated(|shared| {
         if !shared.lock().is_alone() {
-            return futex.is_static && outsiders::wait_until(|| has_changed(futex));
+            return futex.is_static && outsiders::wait_for_release(futex);
         }
 
         shared.lock().awaits_outsider = true;
