@@ -176,9 +176,28 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
+    /// A pass that initialises a lazy static differs from its replay, as the first default run may. So the run
+    /// starts again, and only a difference that recurs stops the check.
+    fn random_run(&mut self, seed: u64, program_seed: Option<u64>, sites: Sites) -> Result<(), Stop> {
+        let mut most_finished = 0;
+        loop {
+            let mut finished = 0;
+            match self.run_passes(seed, program_seed, sites, &mut finished) {
+                Err(Stop::Nondeterministic(_)) if finished > most_finished => most_finished = finished,
+                ending => return ending,
+            }
+        }
+    }
+
     /// Users' tests rely on the run that a `seed` gives without a `program_seed`, so that run must never change. Only
     /// the other one deviates at reads, wakes and listings.
-    fn random_run(&mut self, seed: u64, program_seed: Option<u64>, sites: Sites) -> Result<(), Stop> {
+    fn run_passes(
+        &mut self,
+        seed: u64,
+        program_seed: Option<u64>,
+        sites: Sites,
+        finished: &mut usize,
+    ) -> Result<(), Stop> {
         let settings = &self.subject.settings;
         let mut random = Random::new(if program_seed.is_some() { !seed } else { seed });
         let passes = if settings.steers_tasks && random.below(2) == 0 { 1 + TASK_DEVIATIONS } else { 1 };
@@ -192,6 +211,7 @@ impl<'a> Search<'a> {
                 self.rule_out_earlier_runs(&run)?;
                 return Err(Stop::Violated { plan: shrink(self.subject, plan, run), seed: Some(seed) });
             }
+            *finished = pass;
 
             // What else a poll could have done is known only afterwards. So the next pass repeats this one up to
             // such a poll, and deviates there.

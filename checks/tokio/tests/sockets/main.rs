@@ -12,6 +12,8 @@ mod explanations;
 mod faults;
 mod files;
 mod guards;
+#[cfg(tokio_unstable)]
+mod lazy;
 mod long_runs;
 mod loopback;
 mod machine;
