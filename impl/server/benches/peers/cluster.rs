@@ -1,5 +1,6 @@
 //! Three server processes of one system, each in a temporary directory.
 
+use crate::protocol::Request;
 use crate::session::Session;
 use crate::system::{Addresses, System};
 use anyhow::{Context, Result, bail};
@@ -9,6 +10,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 use tempfile::TempDir;
 use tokio::net::TcpSocket;
+use tokio::task::JoinSet;
 use tokio::time::{Interval, MissedTickBehavior};
 
 pub(crate) const SERVERS: usize = 3;
@@ -18,6 +20,9 @@ const DEADLINE: Duration = Duration::from_secs(300);
 
 /// Linux reports CPU time in hundredths of a second.
 const CPU_TICK: Duration = Duration::from_millis(10);
+
+/// The time between two writes that keep ZooKeeper from stalling.
+const WAKE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Ticks every 10 ms, the first time at once.
 pub(crate) fn poller() -> Interval {
@@ -110,17 +115,39 @@ pub(crate) struct Cluster {
     pub(crate) servers: Vec<Server>,
     /// These sockets are bound and do not listen. Linux then gives their ports only to a server that names them.
     reserved: Vec<TcpSocket>,
+    /// These tasks end with the cluster.
+    background: JoinSet<()>,
+}
+
+/// ZooKeeper 3.8.0 can leave a write unanswered until the next one is committed (ZOOKEEPER-4537). At the end of a round
+/// no other follows, so the session would expire. The start of a session is such a write, and reaches every server.
+async fn keep_zookeeper_awake(all: Vec<Addresses>) {
+    for server in all.iter().cycle() {
+        tokio::time::sleep(WAKE_INTERVAL).await;
+        let visit = async {
+            let mut session = Session::open(server.client, System::ZooKeeper.client()).await?;
+            session.call(Request::Close, "").await
+        };
+
+        // The bench may have killed this server.
+        let _ = tokio::time::timeout(WAKE_INTERVAL, visit).await;
+    }
 }
 
 impl Cluster {
     /// Returns once all servers serve.
     pub(crate) async fn start(system: System) -> Result<Cluster> {
-        let mut cluster = Cluster { system, servers: Vec::new(), reserved: Vec::new() };
+        let mut cluster =
+            Cluster { system, servers: Vec::new(), reserved: Vec::new(), background: JoinSet::new() };
         let all: Vec<Addresses> = (0..SERVERS).map(|_| cluster.reserve()).collect::<Result<_>>()?;
         for (index, addresses) in all.iter().enumerate() {
             cluster.servers.push(Server::start(*addresses, |dir| system.configure(&all, index, dir))?);
         }
         cluster.leader().await?;
+
+        if system == System::ZooKeeper {
+            cluster.background.spawn(keep_zookeeper_awake(all));
+        }
         Ok(cluster)
     }
 
