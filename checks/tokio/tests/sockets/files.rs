@@ -206,6 +206,22 @@ fn a_lock_excludes_until_its_file_is_closed_or_its_host_crashes() {
 }
 
 #[test]
+fn a_duplicate_keeps_the_lock_of_a_closed_file() {
+    let simulation = alone(|| async {
+        let open = || File::create(folder("app").join("lock")).unwrap();
+        let file = open();
+        file.lock().unwrap();
+        let duplicate = file.try_clone().unwrap();
+
+        drop(file);
+        assert!(open().try_lock().is_err());
+        drop(duplicate);
+        open().try_lock().unwrap();
+    });
+    simulation.check();
+}
+
+#[test]
 fn one_power_cut_exposes_a_reply_before_its_sync() {
     let simulation = |waits: bool| {
         Simulation::new(move |sim| {

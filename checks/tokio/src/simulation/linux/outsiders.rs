@@ -8,10 +8,13 @@
 //! one could still wake it.
 
 use super::current::Shared;
-use super::kernel::{Futex, Kernel};
-use super::real::{cpu_seconds_of, has_changed, is_at_work, other_threads, real_seconds, task_file, wait_on};
+use super::kernel::{Errno, Futex, Kernel};
+use super::real::{
+    cpu_seconds_of, has_changed, holds_flock, is_at_work, other_threads, real_seconds, task_file, wait_on,
+};
 use super::wakes::Watch;
 use std::collections::{BTreeMap, BTreeSet};
+use std::os::fd::RawFd;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -67,6 +70,21 @@ fn wait_until(is_done: impl Fn() -> bool) -> bool {
         });
     }
     is_done()
+}
+
+/// Another test may be starting a child process. Until its `exec`, that has a copy of each descriptor, and so keeps the
+/// lock of a file that a host has closed. So `try_lock` is repeated, unless this process holds the lock.
+pub(super) fn lock_despite_children(
+    fd: RawFd,
+    try_lock: impl Fn() -> Result<usize, Errno>,
+) -> Result<usize, Errno> {
+    for _ in 0..MAX_NAPS {
+        match try_lock() {
+            Err(libc::EWOULDBLOCK) if !holds_flock(fd) => std::thread::sleep(NAP),
+            reply => return reply,
+        }
+    }
+    try_lock()
 }
 
 /// Waits on `futex` for real, until no thread outside the run can end that wait, or for the `stall_limit`. Returns

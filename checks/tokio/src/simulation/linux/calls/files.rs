@@ -3,6 +3,7 @@
 use super::{Reply, done, from_c, or_pretend, simulate, unmodelled};
 use crate::simulation::linux::current::{is_simulated, try_kernel};
 use crate::simulation::linux::kernel::{Access, DEAD, Errno, Kernel, path_of};
+use crate::simulation::linux::outsiders;
 use libc::{AT_FDCWD, c_char, c_int};
 use std::ffi::{CStr, OsStr};
 use std::fs::File;
@@ -247,8 +248,10 @@ pub(super) unsafe fn flock(kernel: &mut Kernel, fd: c_int, operation: c_int) -> 
     }
     // SAFETY: the caller passes an open descriptor.
     kernel.lock_file(fd, unsafe { BorrowedFd::borrow_raw(fd) }.try_clone_to_owned().map(File::from))?;
+
     // SAFETY: the call takes no pointer.
-    match from_c(unsafe { libc::flock(fd, operation | libc::LOCK_NB) } as usize) {
+    let try_lock = || from_c(unsafe { libc::flock(fd, operation | libc::LOCK_NB) } as usize);
+    match outsiders::lock_despite_children(fd, try_lock) {
         Err(libc::EWOULDBLOCK) if operation & libc::LOCK_NB == 0 => {
             Err(kernel.refuse("waits in `flock`", "use `try_lock`, and sleep between attempts"))
         }
