@@ -2,13 +2,12 @@
 
 #![allow(unsafe_code, reason = "makes system calls, and reads the layout of the program")]
 
-use super::kernel::{Futex, path_of};
+use super::kernel::{Futex, file_id, path_of};
 use libc::{Elf64_Phdr, dl_phdr_info};
 use std::ffi::c_void;
 use std::fs;
 use std::ops::Range;
 use std::os::fd::RawFd;
-use std::os::unix::fs::MetadataExt;
 use std::ptr::{slice_from_raw_parts_mut, with_exposed_provenance_mut};
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
@@ -31,20 +30,23 @@ pub(super) fn task_file(thread: i32, name: &str) -> Option<String> {
 
 /// Whether this process may hold an `flock` on the file of `fd`, through a descriptor or a memory map.
 pub(super) fn holds_flock(fd: RawFd) -> bool {
-    let file_of = |fd: RawFd| fs::metadata(path_of(fd)).map(|file| (file.dev(), file.ino())).ok();
-    let (Some(file), Ok(path)) = (file_of(fd), fs::read_link(path_of(fd))) else { return true };
+    let Some(file) = file_id(&path_of(fd)) else { return true };
 
     let entries = fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
     let descriptors = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let mentions = |name: &str, text: &str| {
-        fs::read(format!("/proc/self/{name}"))
-            .is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(text))
-    };
+    let mut of_same_file = descriptors.filter(|other| file_id(&path_of(*other)) == Some(file));
+    if of_same_file.any(|other| mentions(&format!("fdinfo/{other}"), "FLOCK")) {
+        return true;
+    }
 
-    descriptors
-        .filter(|other| file_of(*other) == Some(file))
-        .any(|other| mentions(&format!("fdinfo/{other}"), "FLOCK"))
-        || mentions("maps", &format!("{}\n", path.display()))
+    let Ok(path) = fs::read_link(path_of(fd)) else { return true };
+    mentions("maps", &format!("{}\n", path.display()))
+}
+
+/// Whether the file `name` in `/proc/self` contains `text`.
+fn mentions(name: &str, text: &str) -> bool {
+    let bytes = fs::read(format!("/proc/self/{name}")).unwrap_or_default();
+    String::from_utf8_lossy(&bytes).contains(text)
 }
 
 /// Whether the thread runs, or waits for a processor or a disk.

@@ -33,7 +33,7 @@ mod threads;
 mod turns;
 mod waiters;
 
-pub(super) use disks::{Times, path_of};
+pub(super) use disks::{Times, file_id, path_of};
 #[cfg(tokio_unstable)]
 pub(super) use journal::Place;
 pub(super) use net::{Errno, SocketId, addresses};
