@@ -417,6 +417,8 @@ pub(super) struct Run {
     pub(super) guided: Vec<(Choice, Cue)>,
     /// Whether a thread outside the simulation has influenced the run.
     pub(super) is_disturbed: bool,
+    /// Whether the program has failed before the plan's last choice. `failure` then says only that a replay differs.
+    pub(super) has_failed_early: bool,
     /// This field and the following ones need [`Detail::Labels`].
     pub(super) steps: Vec<Step>,
     pub(super) actors: Vec<Actor>,

@@ -177,18 +177,20 @@ impl<'a> Search<'a> {
     }
 
     /// A pass that initialises a lazy static differs from its replay, as the first default run may. So the run
-    /// starts again, and only a difference that recurs stops the check.
+    /// starts again, unless it has already differed in that pass or a later one.
     fn random_run(&mut self, seed: u64, program_seed: Option<u64>, sites: Sites) -> Result<(), Stop> {
-        let mut most_finished = 0;
-        loop {
-            let mut finished = 0;
-            match self.run_passes(seed, program_seed, sites, &mut finished) {
-                Err(Stop::Nondeterministic(_)) if finished > most_finished => most_finished = finished,
-                ending => return ending,
+        let mut excused = 1;
+        while let Some(pass) = self.run_passes(seed, program_seed, sites)? {
+            if pass <= excused {
+                return Err(Stop::Nondeterministic(REPLAY_DIFFERS.to_owned()));
             }
+            excused = pass;
         }
+        Ok(())
     }
 
+    /// Returns the pass that differs from the previous one, if there is one and the program has not failed in it.
+    ///
     /// Users' tests rely on the run that a `seed` gives without a `program_seed`, so that run must never change. Only
     /// the other one deviates at reads, wakes and listings.
     fn run_passes(
@@ -196,8 +198,7 @@ impl<'a> Search<'a> {
         seed: u64,
         program_seed: Option<u64>,
         sites: Sites,
-        finished: &mut usize,
-    ) -> Result<(), Stop> {
+    ) -> Result<Option<usize>, Stop> {
         let settings = &self.subject.settings;
         let mut random = Random::new(if program_seed.is_some() { !seed } else { seed });
         let passes = if settings.steers_tasks && random.below(2) == 0 { 1 + TASK_DEVIATIONS } else { 1 };
@@ -205,13 +206,15 @@ impl<'a> Search<'a> {
         for pass in 1..=passes {
             let guide = Guide::random(random.bits(), settings, sites, pass < passes);
             let run = execute_guided(self.subject, &plan, &guide.with_calls(program_seed.is_some()));
-            self.count(&run)?;
+            match self.count(&run) {
+                Err(Stop::Nondeterministic(_)) if !run.has_failed_early => return Ok(Some(pass)),
+                counted => counted?,
+            }
             if run.failure.is_some() {
                 self.rule_out_lost_threads()?;
                 self.rule_out_earlier_runs(&run)?;
                 return Err(Stop::Violated { plan: shrink(self.subject, plan, run), seed: Some(seed) });
             }
-            *finished = pass;
 
             // What else a poll could have done is known only afterwards. So the next pass repeats this one up to
             // such a poll, and deviates there.
@@ -220,7 +223,7 @@ impl<'a> Search<'a> {
             plan.extend(drawn.take_while(|choice| choice.at < offer.choice.at));
             plan.push(offer.choice);
         }
-        Ok(())
+        Ok(None)
     }
 
     fn execute(&mut self, plan: &[Choice], detail: Detail) -> Result<Run, Stop> {

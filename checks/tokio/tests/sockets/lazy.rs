@@ -67,3 +67,14 @@ fn a_static_that_changes_in_every_replay_stops_the_check() {
     });
     assert_stops(simulation, "a replay differs");
 }
+
+#[test]
+fn a_panic_in_a_single_replay_stops_the_check() {
+    static CALLS_LEFT: AtomicUsize = AtomicUsize::new(0);
+
+    for calls in 1..10 {
+        CALLS_LEFT.store(calls, SeqCst);
+        let simulation = races(|_| assert_ne!(CALLS_LEFT.fetch_sub(1, SeqCst), 0));
+        assert_stops(simulation, "a replay differs");
+    }
+}

@@ -90,6 +90,7 @@ impl Journal {
     pub(super) fn take_run(&mut self) -> Run {
         // An earlier run with the same deviations got as far as the next one.
         if self.has_unused_choices() && !matches!(self.run.failure, Some(Failure::Unsupported(_))) {
+            self.run.has_failed_early = self.run.failure.is_some();
             self.run.failure = Some(Failure::nondeterminism());
         }
         // A poll makes its offers after those of its file operations.
