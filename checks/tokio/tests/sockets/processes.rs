@@ -126,7 +126,7 @@ fn limits_and_space_are_the_hosts_own() {
 }
 
 #[test]
-fn stopped_threads_leave_only_the_files_of_the_first_and_the_last_run_open() {
+fn many_stopped_threads_leave_only_the_files_of_the_first_and_the_last_run_open() {
     let roots = Seen::default();
     let seen = roots.clone();
     let simulation = Simulation::new(move |sim| {
@@ -137,11 +137,11 @@ fn stopped_threads_leave_only_the_files_of_the_first_and_the_last_run_open() {
         });
         sim.client("app", async {});
     });
-    simulation.deviations(1).kills(1).check();
+    simulation.deviations(1).kills(1).random_runs(0..16).check();
 
     let roots = roots.0.lock().unwrap();
     let files =
         fs::read_dir("/proc/self/fd").unwrap().filter_map(|entry| fs::read_link(entry.ok()?.path()).ok());
     let open = BTreeSet::from_iter(files.filter(|file| roots.iter().any(|root| file.starts_with(root))));
-    assert!(roots.len() > 4 && open.len() == 2, "{open:?} are open, of {} runs", roots.len());
+    assert!(roots.len() > 16 && open.len() == 2, "{open:?} are open, of {} runs", roots.len());
 }

@@ -83,6 +83,25 @@ fn the_file_of_a_global_logger_never_becomes_another_file() {
 }
 
 #[test]
+fn sixteen_loggers_may_keep_files_of_one_name_from_different_runs() {
+    static LOGGERS: Mutex<Vec<File>> = Mutex::new(Vec::new());
+
+    let simulation = alone(|| async {
+        let file = File::create(folder("app").join("messages")).unwrap();
+        let mut loggers = LOGGERS.lock().unwrap();
+        if loggers.len() < 16 {
+            loggers.push(file);
+        }
+    });
+    simulation.random_runs(0..20).check();
+
+    let loggers = LOGGERS.lock().unwrap();
+    let log = || loggers.iter().for_each(|mut logger| writeln!(logger, "a line").unwrap());
+    assert_eq!(loggers.len(), 16);
+    assert_eq!(bystanders(log), b"");
+}
+
+#[test]
 fn a_later_run_may_log_to_the_file_of_an_earlier_one() {
     static LOGGER: LazyLock<File> = LazyLock::new(|| File::create(folder("app").join("messages")).unwrap());
     let caveats = caveats(alone(|| async { writeln!(&*LOGGER, "a line").unwrap() }));

@@ -2,8 +2,9 @@
 //!
 //! A stopped thread never closes its files, so a search would run out of descriptors. But if a static owns one, as a
 //! global logger does, its number must not be given to another file. Nothing tells the two apart, except that threads
-//! leave a file of the same name in run after run. A static keeps the first such file, or replaces it by the latest. So
-//! each check keeps those two of each name, and any that a later run writes to.
+//! leave a file of the same name in run after run. So a check keeps all files of a name while they are few, as those of
+//! several statics are. Beyond that, it keeps the first and the latest, which a static may have taken instead, and any
+//! that a later run writes to.
 
 use super::real::{close_leaked, make_room_for_files};
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,25 +13,34 @@ use std::os::fd::RawFd;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
+/// Up to this many files of one name may each belong to a static.
+const MAX_STATICS: usize = 16;
+
 /// A descriptor, and the path of its file. No other run has that path.
 type OpenFile = (RawFd, PathBuf);
 
+/// The files of one name that the runs of one check have left.
+struct Series {
+    count: usize,
+    /// Those that may be closed when another run leaves more.
+    closable: Vec<OpenFile>,
+}
+
 struct Leftovers {
-    /// For each check and name: the files of the latest run that has left any, unless that was the first.
-    latest: BTreeMap<(u64, String), Vec<OpenFile>>,
+    series: BTreeMap<(u64, String), Series>,
     /// How many descriptors are kept in all.
     kept: usize,
 }
 
-static LEFTOVERS: Mutex<Leftovers> = Mutex::new(Leftovers { latest: BTreeMap::new(), kept: 0 });
+static LEFTOVERS: Mutex<Leftovers> = Mutex::new(Leftovers { series: BTreeMap::new(), kept: 0 });
 
 /// Keeps these descriptors for ever, because a run has used them after their own.
 pub(super) fn keep(inherited: &BTreeSet<RawFd>) {
     if inherited.is_empty() {
         return;
     }
-    for files in LEFTOVERS.lock().unwrap_or_else(PoisonError::into_inner).latest.values_mut() {
-        files.retain(|(fd, _)| !inherited.contains(fd));
+    for series in LEFTOVERS.lock().unwrap_or_else(PoisonError::into_inner).series.values_mut() {
+        series.closable.retain(|(fd, _)| !inherited.contains(fd));
     }
 }
 
@@ -41,12 +51,18 @@ pub(super) fn retire(check: u64, root: &Path) -> bool {
     for (name, files) in found {
         leftovers.kept += files.len();
         let key = (check, name);
-        let Some(latest) = leftovers.latest.get_mut(&key) else {
-            leftovers.latest.insert(key, Vec::new());
+        let Some(series) = leftovers.series.get_mut(&key) else {
+            leftovers.series.insert(key, Series { count: files.len(), closable: Vec::new() });
             continue;
         };
 
-        for (fd, path) in std::mem::replace(latest, files) {
+        series.count += files.len();
+        if series.count <= MAX_STATICS {
+            series.closable.extend(files);
+            continue;
+        }
+
+        for (fd, path) in std::mem::replace(&mut series.closable, files) {
             leftovers.kept -= 1;
             // If its owner has closed it, the number may belong to another file by now.
             if target_of(fd).is_some_and(|target| target == path) {
