@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 
 /// The values of the words on which a parked thread waits, in `std` and in parking_lot.
 const PARKED: u32 = u32::MAX;
-const PARKED_IN_LOT: u32 = 1;
+pub(super) const PARKED_IN_LOT: u32 = 1;
 
 struct Waiter {
     /// The value of the word when the wait began.

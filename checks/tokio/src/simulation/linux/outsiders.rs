@@ -2,17 +2,21 @@
 //!
 //! They share locks with it, such as those of standard output and of lazy statics. If a simulated thread gave up its
 //! turn over such a lock, the run would depend on their timing. So a thread first waits for real on a lock in a
-//! static, while any thread that could hold it is at work. If one still wakes a simulated thread, the run is repeated.
+//! static, or in parking_lot's table, while any thread that could hold it is at work. If one still wakes a simulated
+//! thread, the run is repeated.
 //!
 //! A run without threads of its own may also be waiting for such a thread on purpose. It waits for real for as long as
 //! one could still wake it.
 
 use super::current::Shared;
 use super::kernel::{Errno, Futex, Kernel};
+use super::lost::PARKED_IN_LOT;
 use super::real::{
-    cpu_seconds_of, has_changed, holds_flock, is_at_work, other_threads, real_seconds, task_file, wait_on,
+    cpu_seconds_of, has_changed, holds_file_lock, is_at_work, other_threads, real_seconds, task_file,
+    thread_local_block, wait_on,
 };
 use super::wakes::Watch;
+use std::backtrace::Backtrace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::fd::RawFd;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -27,6 +31,9 @@ const NAP: Duration = Duration::from_micros(250);
 
 /// The time between two looks at the threads that could end a wait.
 const LOOK_INTERVAL: Duration = Duration::from_millis(5);
+
+/// The frames between a wait of parking_lot and its interception take less of the stack than this.
+const FRAME_BYTES: usize = 1 << 16;
 
 struct Checks {
     /// The runs in progress, by their supervisors.
@@ -55,6 +62,30 @@ pub(super) fn wait_for_release(futex: &Futex) -> bool {
     wait_until(|| has_changed(futex) || watch.has_seen_wake())
 }
 
+/// Waits until the release, if `futex` stands for the lock of a bucket in parking_lot's table. Returns whether it does.
+///
+/// No thread gives up its turn while it holds such a lock, so the holder is outside the run. A waiter that gave up its
+/// turn could be stopped in the lock's queue, or with the other buckets that it holds while it enlarges the table.
+pub(super) fn wait_for_bucket(futex: &Futex) -> bool {
+    // For its other waits, parking_lot uses a thread-local word.
+    let frame = (&raw const futex).addr();
+    let is_in_stack =
+        || futex.address.wrapping_sub(frame) < FRAME_BYTES && thread_local_block(futex.address).is_none();
+    if futex.value != PARKED_IN_LOT || !is_in_stack() {
+        return false;
+    }
+
+    // Reading a stack is slow, and most releases come at once.
+    if wait_for_release(futex) {
+        return true;
+    }
+    if !Backtrace::force_capture().to_string().contains("parking_lot_core::word_lock") {
+        return false;
+    }
+    while !wait_on(futex, true, LOOK_INTERVAL) {}
+    true
+}
+
 /// Waits until `is_done`, or until each other thread has slept or worked for a while. Returns `is_done`.
 fn wait_until(is_done: impl Fn() -> bool) -> bool {
     let busy = other_threads().filter(|thread| is_at_work(*thread));
@@ -73,14 +104,16 @@ fn wait_until(is_done: impl Fn() -> bool) -> bool {
 }
 
 /// Another test may be starting a child process. Until its `exec`, that has a copy of each descriptor, and so keeps the
-/// lock of a file that a host has closed. So `try_lock` is repeated, unless this process holds the lock.
+/// lock of a file that a host has closed. So `try_lock` is repeated, unless this process holds a lock of one of the
+/// conflicting `kinds`.
 pub(super) fn lock_despite_children(
     fd: RawFd,
+    kinds: &[&str],
     try_lock: impl Fn() -> Result<usize, Errno>,
 ) -> Result<usize, Errno> {
     for _ in 0..MAX_NAPS {
         match try_lock() {
-            Err(libc::EWOULDBLOCK) if !holds_flock(fd) => std::thread::sleep(NAP),
+            Err(libc::EWOULDBLOCK) if !holds_file_lock(fd, kinds) => std::thread::sleep(NAP),
             reply => return reply,
         }
     }

@@ -28,14 +28,16 @@ pub(super) fn task_file(thread: i32, name: &str) -> Option<String> {
     fs::read_to_string(format!("/proc/self/task/{thread}/{name}")).ok()
 }
 
-/// Whether this process may hold an `flock` on the file of `fd`, through a descriptor or a memory map.
-pub(super) fn holds_flock(fd: RawFd) -> bool {
+/// Whether this process may hold a lock on the file of `fd`, through a descriptor or a memory map. `kinds` are names
+/// that `/proc` gives to locks.
+pub(super) fn holds_file_lock(fd: RawFd, kinds: &[&str]) -> bool {
     let Some(file) = file_id(&path_of(fd)) else { return true };
 
     let entries = fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
     let descriptors = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
     let mut of_same_file = descriptors.filter(|other| file_id(&path_of(*other)) == Some(file));
-    if of_same_file.any(|other| mentions(&format!("fdinfo/{other}"), "FLOCK")) {
+    let is_locked = |other: RawFd| kinds.iter().any(|kind| mentions(&format!("fdinfo/{other}"), kind));
+    if of_same_file.any(is_locked) {
         return true;
     }
 

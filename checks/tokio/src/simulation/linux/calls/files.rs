@@ -251,12 +251,17 @@ pub(super) unsafe fn flock(kernel: &mut Kernel, fd: c_int, operation: c_int) -> 
 
     // SAFETY: the call takes no pointer.
     let try_lock = || from_c(unsafe { libc::flock(fd, operation | libc::LOCK_NB) } as usize);
-    match outsiders::lock_despite_children(fd, try_lock) {
+    match outsiders::lock_despite_children(fd, &["FLOCK"], try_lock) {
         Err(libc::EWOULDBLOCK) if operation & libc::LOCK_NB == 0 => {
             Err(kernel.refuse("waits in `flock`", "use `try_lock`, and sleep between attempts"))
         }
         reply => reply,
     }
+}
+
+/// Takes a lock with `F_OFD_SETLK`. Like that of `flock`, it belongs to the open file, which a child process inherits.
+pub(super) fn lock_open_file(fd: c_int, real: &dyn Fn() -> Reply) -> Reply {
+    outsiders::lock_despite_children(fd, &["OFDLCK", "POSIX"], real)
 }
 
 pub(super) fn close(kernel: &mut Kernel, fd: c_int, real: &dyn Fn() -> Reply) -> Reply {

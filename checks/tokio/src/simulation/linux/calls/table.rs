@@ -260,8 +260,12 @@ functions! { kernel, real, call;
             return libc::FD_CLOEXEC;
         }
         files::before_control(fd, command);
-    }, if (Kernel::is_simulated(fd) || sockets::duplicates_unix_socket(fd, command)) =>
-        sockets::fcntl(kernel, fd, command, value);
+    }, if (
+        Kernel::is_simulated(fd) || command == libc::F_OFD_SETLK || sockets::duplicates_unix_socket(fd, command)
+    ) => match command {
+        libc::F_OFD_SETLK if !Kernel::is_simulated(fd) => files::lock_open_file(fd, real),
+        _ => sockets::fcntl(kernel, fd, command, value),
+    };
     [ioctl](fd: i32, request: u64, value: *mut i32) -> i32, if Kernel::is_simulated(fd) => match request {
         libc::FIONBIO => sockets::set_blocking(kernel, fd, *value == 0),
         _ => unmodelled(kernel, &format!("ioctl({request:#x})"), USE_NET),

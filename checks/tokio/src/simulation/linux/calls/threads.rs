@@ -176,6 +176,9 @@ fn is_ended_from_outside(futex: &Futex, operation: i32) -> bool {
     }
 
     let is_ended = unsimulated(|shared| {
+        if operation == FUTEX_WAIT | libc::FUTEX_PRIVATE_FLAG && outsiders::wait_for_bucket(futex) {
+            return true;
+        }
         if !shared.lock().is_alone() {
             return futex.is_static && outsiders::wait_for_release(futex);
         }
