@@ -96,9 +96,10 @@ fn sixteen_loggers_may_keep_files_of_one_name_from_different_runs() {
     simulation.random_runs(0..20).check();
 
     let loggers = LOGGERS.lock().unwrap();
-    let log = || loggers.iter().for_each(|mut logger| writeln!(logger, "a line").unwrap());
     assert_eq!(loggers.len(), 16);
-    assert_eq!(bystanders(log), b"");
+    for mut logger in loggers.iter() {
+        assert_eq!(bystanders(|| writeln!(logger, "a line").unwrap()), b"");
+    }
 }
 
 #[test]

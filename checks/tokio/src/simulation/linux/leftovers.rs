@@ -2,9 +2,9 @@
 //!
 //! A stopped thread never closes its files, so a search would run out of descriptors. But if a static owns one, as a
 //! global logger does, its number must not be given to another file. Nothing tells the two apart, except that threads
-//! leave a file of the same name in run after run. So a check keeps all files of a name while they are few, as those of
-//! several statics are. Beyond that, it keeps the first and the latest, which a static may have taken instead, and any
-//! that a later run writes to.
+//! leave a file of the same name in run after run. So a check keeps all files of a name while they are few. Beyond that,
+//! it keeps the first and the latest, because a static holds on to its first file or replaces it in every run. It also
+//! keeps any that a later run writes to.
 
 use super::real::{close_leaked, make_room_for_files};
 use std::collections::{BTreeMap, BTreeSet};
