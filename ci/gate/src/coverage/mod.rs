@@ -1,5 +1,5 @@
 //! Measures which lines and branches of the shipped core the checks of plain `cargo test` execute.
-//! docs/contributing/testing.md has the method.
+//! docs/contributing/coverage.md has the method.
 //!
 //! | module | job |
 //! |---|---|
