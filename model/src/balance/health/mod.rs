@@ -40,7 +40,7 @@
 //! | RB-L4 reaping | [`property::is_reaped`] | Consul's documentation |
 //! | RB-R2, RB-R3, RB-R5 | [`property`] | |
 //!
-//! [`super::liveness::recovery`] checks RB-L1 and RB-L4 in endless runs. For the production check and registry,
+//! [`super::liveness::recovery`] checks RB-L1 and RB-L4 in endless runs. With the superseded registry,
 //! `checks/balance/src/legacy/liveness` does the same, and `checks/balance/src/legacy/registered.rs` checks finite runs.
 
 pub mod action;

@@ -17,8 +17,8 @@
 //!
 //! # What refines it
 //!
-//! `quorate_core::balance::keys::Keys`, in every sequence of requests of this scope. `checks/balance/src/legacy/keys/refine.rs` maps its
-//! steps to actions.
+//! The superseded `quorate_core::balance::keys::Keys`, in every sequence of requests of this scope.
+//! `checks/balance/src/legacy/keys/refine.rs` maps its steps to actions.
 //!
 //! # Properties
 //!

@@ -10,7 +10,8 @@
 //! | RB-L2-fair no starvation | [`rotation`] | [`super::schedule`] | picks, and changes of weight and health |
 //! | RB-L3-fair convergence, RB-L5-fair no lost wake-up | [`convergence`] | [`super::queries`] | timeouts and cut connections |
 //!
-//! `checks/balance/src/legacy/liveness` checks RB-L1-fair and RB-L4-fair on the production code.
+//! `checks/balance/src/legacy/liveness` checks RB-L1-fair and RB-L4-fair on the superseded registry only, which
+//! `quorated` does not run.
 
 pub mod convergence;
 pub mod recovery;

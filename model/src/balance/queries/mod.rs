@@ -27,7 +27,8 @@
 //!
 //! The agent of `quorate_core::node`, with an instance of the model for each watch: see `checks/node/src/agent/refine/watchers.rs`.
 //!
-//! Also `quorate_core::balance::queries` with the client `watch`. `checks/balance/src/legacy/queries/refine.rs` maps their steps to actions.
+//! Also the superseded `quorate_core::balance::queries`, with the client `watch`.
+//! `checks/balance/src/legacy/queries/refine.rs` maps their steps to actions.
 //!
 //! # Properties
 //!

@@ -18,7 +18,7 @@
 //!
 //! # What refines it
 //!
-//! `quorate_core::balance::registry::Registry`, in every sequence of requests of this scope.
+//! The superseded `quorate_core::balance::registry::Registry`, in every sequence of requests of this scope.
 //! `checks/balance/src/legacy/registry/refine.rs` maps its steps to actions.
 //!
 //! # Properties

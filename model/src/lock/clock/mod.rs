@@ -27,7 +27,7 @@
 //!
 //! The server refines [`timers`], which extends this model to many sessions.
 //!
-//! `quorate_core::lock::Expiry` refines this model, in a world of two servers on an agreed log.
+//! The superseded `quorate_core::lock::Expiry` refines this model, in a world of two servers on an agreed log.
 //! `checks/lock/src/legacy/expiry/refine.rs` maps its steps to actions.
 //!
 //! # Properties

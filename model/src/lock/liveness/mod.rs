@@ -9,7 +9,8 @@
 //! | LK-L2-fair a dead session expires | [`dead_session`] | [`super::clock`] | ticks, and the heartbeats of other sessions |
 //! | LK-L4-fair followers and observers catch up | [`catch_up`] | | heartbeats and retransmissions |
 //!
-//! `checks/lock/src/legacy/liveness` checks LK-L1-fair and LK-L2-fair on the production code.
+//! `checks/lock/src/legacy/liveness` checks LK-L1-fair and LK-L2-fair on the superseded modules only, which
+//! `quorated` does not run.
 
 pub mod catch_up;
 pub mod dead_session;
