@@ -145,9 +145,12 @@ impl Checker {
         }
 
         let Some(text) = std::env::var_os("QUORATE_SEED") else { return Some(own.start) };
-        let seed = text.to_str().and_then(|text| text.parse().ok());
+        let seed: Option<u64> = text.to_str().and_then(|text| text.parse().ok());
         assert!(seed.is_some(), "QUORATE_SEED expects an integer from 0 to {}, got {text:?}", u64::MAX);
-        seed
+
+        // As in the harness's checks, a range that would overflow ends at the last seed instead.
+        let count = own.end - own.start;
+        seed.map(|seed| seed.min(u64::MAX - count))
     }
 
     fn goal(&self, goal: &str, counts: &Counts) -> PropertyResult {

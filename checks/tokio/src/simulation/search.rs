@@ -96,7 +96,7 @@ impl<'a> Search<'a> {
         let chosen = self.context.seeds.as_ref().filter(|_| !settings.random_runs.is_empty());
         let seeds = chosen.unwrap_or(&settings.random_runs);
         let start = first_seed.unwrap_or(seeds.start);
-        let seeds = seeds.clone().map(|seed| start.wrapping_add(seed - seeds.start));
+        let seeds = seeds.clone().map(|seed| start + (seed - seeds.start));
         let beyond = usize::from(settings.deviations) + 1;
         for seed in seeds.clone() {
             self.check_runs(beyond)?;

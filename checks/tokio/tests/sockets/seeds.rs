@@ -76,5 +76,7 @@ fn the_variable_replaces_the_first_seed_unless_a_check_looks_for_a_known_failure
 
     let last = output_with(Some(&u64::MAX.to_string()));
     assert_eq!(line(&last, "from 5").split(',').count(), 4, "the default run, and three others");
+    let last_that_fits = output_with(Some(&(u64::MAX - 3).to_string()));
+    assert_eq!(line(&last, "from 5"), line(&last_that_fits, "from 5"));
     assert!(output_with(Some("-1")).contains("QUORATE_SEED expects an integer"));
 }
