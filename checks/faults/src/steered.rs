@@ -18,14 +18,18 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 type Propose<M> =
     Box<dyn Fn(&M, &<M as Model>::State, &mut Random) -> Vec<<M as Model>::Action> + Send + Sync>;
 
+/// Whether a case can draw this action in this state.
+type Allows<M> = Box<dyn Fn(&M, &<M as Model>::State, &<M as Model>::Action) -> bool + Send + Sync>;
+
 type Evaluation = Result<(), Option<Reason>>;
 
 /// A model that offers only a drawn sample of its actions while a case runs. Replay, the shortening of a counterexample and
-/// the explorer get all actions.
+/// the explorer get all actions that the case [could have drawn](Steered::allowing).
 pub struct Steered<M: Model> {
     model: M,
     claims: Vec<Claim<M>>,
     propose: Propose<M>,
+    allows: Allows<M>,
     is_running: AtomicBool,
 }
 
@@ -39,7 +43,25 @@ impl<M: Spec> Steered<M> {
         model.claims(&mut claims);
 
         let claims = claims.as_slice().to_vec();
-        Steered { model, claims, propose: Box::new(propose), is_running: AtomicBool::new(false) }
+        Steered {
+            model,
+            claims,
+            propose: Box::new(propose),
+            allows: Box::new(|_, _, _| true),
+            is_running: AtomicBool::new(false),
+        }
+    }
+
+    /// States the premises of the steering: `allows` must hold for exactly the actions that `propose` can draw.
+    ///
+    /// Without them, a shortened run may take a fault where the case never does. It then breaks the same claim for a
+    /// cause that the claim does not cover, and the steps of the real cause are removed.
+    #[must_use]
+    pub fn allowing(
+        self,
+        allows: impl Fn(&M, &M::State, &M::Action) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Steered { allows: Box::new(allows), ..self }
     }
 }
 
@@ -104,10 +126,17 @@ impl<M: Spec<State: Hash>> Model for Steered<M> {
             actions.extend((self.propose)(&self.model, state, &mut random));
         } else {
             self.model.actions(state, actions);
+            actions.retain(|action| (self.allows)(&self.model, state, action));
         }
     }
 
+    /// # Panics
+    /// If the case has drawn an action that its premises forbid, since no shortened run could take it.
     fn next_state(&self, state: &M::State, action: M::Action) -> Option<M::State> {
+        if self.is_running.load(Relaxed) {
+            let is_allowed = (self.allows)(&self.model, state, &action);
+            assert!(is_allowed, "the steering draws a {} that it does not allow", self.model.kind(&action).0);
+        }
         self.model.next_state(state, action)
     }
 
@@ -158,7 +187,10 @@ impl<M: Spec<State: Hash>> Spec for Steered<M> {
     }
 
     fn again(&self, state: &M::State, action: &M::Action) -> Counterpart<M::Action> {
-        self.model.again(state, action)
+        match self.model.again(state, action) {
+            Counterpart::Here(action) if !(self.allows)(&self.model, state, &action) => Counterpart::Gone,
+            counterpart => counterpart,
+        }
     }
 
     fn bounds(&self) -> String {

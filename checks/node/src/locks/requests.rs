@@ -149,10 +149,12 @@ fn model(case: Case) -> Steered<Refining> {
     ];
     let world = properties.into_iter().fold(scope.world().forgetting(), Model::claim);
     let layer = refine::layer().only(&[]).waive_all_but(&[], "no client takes the lock");
+    let premises = case.clone();
     Steered::new(refining(world, vec![layer]), move |model, world, random| {
         let weight = |event: &Event<Party>| weight(&case, world, event);
         random::draw_many(model.concrete(), world, random, &weight, PROPOSALS)
     })
+    .allowing(move |_, world, event| weight(&premises, world, event) > 0)
 }
 
 fn locks(world: &State) -> &Locks {

@@ -213,12 +213,15 @@ fn model(Case { subject, features, faults, settings }: Case) -> Steered<Refining
     let model = super::model(scope, &subject.properties(), Some(subject.actions()));
     let mix = Mix::with(&[subject.ingredients(), &features, &faults].concat());
     Steered::new(model, move |model, world, random| propose(mix, model, world, random))
+        .allowing(move |_, world, event| weight(mix, world, event) > 0)
 }
 
 fn propose(mix: Mix, model: &Refining, world: &State, random: &mut Random) -> Vec<Event<Party>> {
-    let weight =
-        |event: &Event<Party>| mix.weight(event, || factor(event) * super::weight(mix, world, event));
-    random::draw_many(model.concrete(), world, random, &weight, PROPOSALS)
+    random::draw_many(model.concrete(), world, random, &|event| weight(mix, world, event), PROPOSALS)
+}
+
+fn weight(mix: Mix, world: &State, event: &Event<Party>) -> usize {
+    mix.weight(event, || factor(event) * super::weight(mix, world, event))
 }
 
 fn factor(event: &Event<Party>) -> usize {

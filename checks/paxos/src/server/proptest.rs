@@ -38,7 +38,13 @@ fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Steered<Model> {
     scope.crashes = scope.crashes.max(case.has_long_outages.into());
 
     let model = scopes::model(scope).forgetting().claim(reached);
-    Steered::new(model, move |model, world, random| propose(&case, model, world, random))
+    let premises = case.clone();
+    Steered::new(model, move |model, world, random| propose(&case, model, world, random)).allowing(
+        move |model, world, event| match outage_crash(&premises, model, world) {
+            Some(crash) => *event == crash,
+            None => allows(&premises, world, event),
+        },
+    )
 }
 
 /// The cases must reach the mechanisms that trigger no claim of their own.
@@ -56,25 +62,35 @@ fn has(world: &World, mechanism: Mechanism) -> bool {
 }
 
 fn propose(case: &Case, model: &Model, world: &World, random: &mut Random) -> Vec<Event> {
-    let is_enabled = |event: &Event| matches!(model.again(world, event), Counterpart::Here(_));
-
-    let is_outage = case.has_long_outages && OUTAGE.contains(&world.left().next_request);
-    let crash = Event::Crash { node: ABSENT, keep: 0 };
-    if is_outage && world.node(ABSENT).driver().is_some() && is_enabled(&crash) {
+    if let Some(crash) = outage_crash(case, model, world) {
         return vec![crash];
     }
-    let is_early = |event: &Event| is_outage && matches!(event, Event::Restart { node: ABSENT });
 
     let picks = (0..MAX_PICKS).filter_map(|_| steer::pick(model, world, random));
     picks
-        .filter(|event| allows(case, event) && !is_early(event) && is_enabled(event))
+        .filter(|event| allows(case, world, event) && is_enabled(model, world, event))
         .take(PROPOSALS)
         .collect()
 }
 
-fn allows(case: &Case, event: &Event) -> bool {
+fn is_enabled(model: &Model, world: &World, event: &Event) -> bool {
+    matches!(model.again(world, event), Counterpart::Here(_))
+}
+
+fn is_outage(case: &Case, world: &World) -> bool {
+    case.has_long_outages && OUTAGE.contains(&world.left().next_request)
+}
+
+/// The crash with which the outage begins, if that is due.
+fn outage_crash(case: &Case, model: &Model, world: &World) -> Option<Event> {
+    let crash = Event::Crash { node: ABSENT, keep: 0 };
+    (is_outage(case, world) && is_enabled(model, world, &crash)).then_some(crash)
+}
+
+fn allows(case: &Case, world: &World, event: &Event) -> bool {
     match event {
-        Event::CrashDuring { event, .. } => allows(case, event),
+        Event::CrashDuring { event, .. } => allows(case, world, event),
+        Event::Restart { node: ABSENT } => !is_outage(case, world),
         Event::Request { request: Request::Read { .. }, .. } => case.has_reads,
         Event::Request { request: Request::Transfer { .. }, .. } => case.has_transfers,
         Event::Request { request: Request::Stop, .. } => case.has_stop,

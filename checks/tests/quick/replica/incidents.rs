@@ -44,6 +44,19 @@ fn have_compacted(config: &Config, world: &World) -> bool {
     })
 }
 
+/// Whether every member knows the first stop entry, and the budget has a crash for each voter.
+fn can_lose_majority(config: &Config, world: &World) -> bool {
+    let observer = NodeId(config.settings.server.log.replicas);
+    let mut members = voters(config).chain([observer]);
+    let is_founded = members.all(|node| !world.node(node).durable().inner.history.chosen.is_empty());
+    let can_finish = u16::from(world.left().crashes.of(NodeId(0))) >= observer.0;
+
+    // Only then does the observer forward its commands to the next cluster.
+    let knows_a_leader =
+        world.machine(observer).is_some_and(|replica| replica.member().server().replica().leader().is_some());
+    is_founded && can_finish && knows_a_leader
+}
+
 /// Whether the voters have lost their disks, and have not all entered a new cluster.
 pub(super) fn is_between_clusters(config: &Config, world: &World) -> bool {
     world.ghost().reader.has_lost_majority && !have_entered(config, world)
@@ -75,36 +88,37 @@ impl Incident {
 
     /// The first step, if it is possible now.
     pub(super) fn begin(self, config: &Config, world: &World, random: &mut Random) -> Option<Event> {
+        let node = any(self.first_victims(config, world).into_iter(), random)?;
+        Some(Event::Wipe { node })
+    }
+
+    /// The nodes whose disk the first step may wipe now.
+    pub(super) fn first_victims(self, config: &Config, world: &World) -> Vec<NodeId> {
         let log = &config.settings.server.log;
         let members = (0..log.replicas + log.observers).map(NodeId);
         let is_admitted =
             |node| world.machine(node).is_some_and(|it| it.member().server().replica().is_admitted());
         let is_first = world.nodes().iter().all(|node| node.disks_lost() == 0);
         if !is_first || !voters(config).all(is_admitted) {
-            return None;
+            return Vec::new();
         }
 
-        let node = match self {
+        match self {
             // With an observer, the default quorums of configuration 0 need every voter. The guide states that limit.
-            Incident::LostDisk if log.observers > 0 && !have_entered(config, world) => NodeId(log.replicas),
-            Incident::LostDisk => any(members, random)?,
-            Incident::LateLostDisk => {
-                any(voters(config), random).filter(|_| have_compacted(config, world))?
+            Incident::LostDisk if log.observers > 0 && !have_entered(config, world) => {
+                vec![NodeId(log.replicas)]
             }
+            Incident::LostDisk => members.collect(),
+            Incident::LateLostDisk if have_compacted(config, world) => voters(config).collect(),
             // In configuration 0 no voter reports that it is deaf, and the founding may choose either process.
-            Incident::Twin | Incident::MovedAddress => config.twin.filter(|_| have_entered(config, world))?,
-            Incident::LostMajority | Incident::HeardSurvivor => {
-                let is_founded = members
-                    .into_iter()
-                    .all(|node| !world.node(node).durable().inner.history.chosen.is_empty());
-                let can_finish = u16::from(world.left().crashes.of(NodeId(0))) >= log.replicas;
-                // Only then does the observer forward its commands to the next cluster.
-                let observer = world.machine(NodeId(log.replicas))?.member().server();
-                let knows_a_leader = observer.replica().leader().is_some();
-                (is_founded && can_finish && knows_a_leader).then_some(NodeId(0))?
+            Incident::Twin | Incident::MovedAddress if have_entered(config, world) => {
+                Vec::from_iter(config.twin)
             }
-        };
-        Some(Event::Wipe { node })
+            Incident::LostMajority | Incident::HeardSurvivor if can_lose_majority(config, world) => {
+                vec![NodeId(0)]
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// The step that must come next, if the incident has begun and is not complete.

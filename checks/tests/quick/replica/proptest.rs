@@ -7,7 +7,7 @@ use super::mapping::{self, Asked, Reader, World};
 use super::membership;
 use super::property;
 use super::scopes::{MODEL, refining};
-use super::steering::propose;
+use super::steering::{allows, propose};
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::trace::Form;
 use quorate::world::{CrashLoss, Scope};
@@ -51,7 +51,9 @@ fn model(case: Case) -> Steered<Refining<Reader>> {
 
     let scope = Scope { crash_takes: CrashLoss::Either, disk: Disk::blank, reduced: false, ..scope };
     let model = refining(scope.world().forgetting().claim(property::answers).claim(membership::claims), &[]);
+    let premises = case.clone();
     Steered::new(model, move |model, world, random| propose(&case, model.concrete(), world, random))
+        .allowing(move |model, world, event| allows(&premises, model.concrete(), world, event))
 }
 
 fn requests(world: &World, requests: &mut Vec<Asked>) {

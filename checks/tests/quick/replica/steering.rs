@@ -22,13 +22,7 @@ const PROPOSALS: usize = 2;
 const MAX_PICKS: usize = 400;
 
 pub(super) fn propose(case: &Case, model: &Model, world: &World, random: &mut Random) -> Vec<Event> {
-    // The count of starts is synced first, so that no crash loses it.
-    if let Some(node) = up(world).find(|node| world.node(*node).unsynced().contains(&Write::Start)) {
-        return vec![Event::Sync { node }];
-    }
-
-    let config = &model.scope().config;
-    if let Some(event) = case.incident.and_then(|incident| incident.sequel(config, world)) {
+    if let Some(event) = forced(case, &model.scope().config, world) {
         return vec![event];
     }
 
@@ -38,6 +32,41 @@ pub(super) fn propose(case: &Case, model: &Model, world: &World, random: &mut Ra
         .filter(is_enabled)
         .take(PROPOSALS)
         .collect()
+}
+
+/// Whether [`propose`] can draw this event, which is enabled.
+pub(super) fn allows(case: &Case, model: &Model, world: &World, event: &Event) -> bool {
+    let config = &model.scope().config;
+    if let Some(forced) = forced(case, config, world) {
+        return *event == forced;
+    }
+
+    match event {
+        Event::Crash { node, .. } => case.has(Fault::Crashes) || world.ghost().reader.draining.contains(node),
+        Event::Wipe { node } => {
+            case.incident.is_some_and(|incident| incident.first_victims(config, world).contains(node))
+        }
+        Event::Partition(_) | Event::LinkDown { .. } | Event::Heal => !case.has_twin(),
+        Event::Deliver(sent) | Event::Duplicate(sent) | Event::Drop(sent) => {
+            case.incident.is_none_or(|incident| !incident.holds_back(config, world, sent))
+        }
+        Event::Request { node, request, .. } if is_between_clusters(config, world) => {
+            matches!(request, Request::Execute(_)) && idle_stranger(case, world) == Some(*node)
+        }
+        Event::Request { node, request, .. } => {
+            is_running(world, *node) && (*request != Request::Drain || case.has(Fault::Drains))
+        }
+        _ => true,
+    }
+}
+
+/// The step that must come next, if any.
+fn forced(case: &Case, config: &Config, world: &World) -> Option<Event> {
+    // The count of starts is synced first, so that no crash loses it.
+    if let Some(node) = up(world).find(|node| world.node(*node).unsynced().contains(&Write::Start)) {
+        return Some(Event::Sync { node });
+    }
+    case.incident?.sequel(config, world)
 }
 
 fn pick(case: &Case, model: &Model, world: &World, random: &mut Random) -> Option<Event> {
@@ -109,9 +138,14 @@ fn is_running(world: &World, node: NodeId) -> bool {
     has_started && !world.ghost().reader.stopped.contains(&node)
 }
 
-/// A command at the observer of a lost cluster, unless one is waiting there.
 fn stranger_request(case: &Case, model: &Model, world: &World) -> Option<Event> {
+    let node = idle_stranger(case, world)?;
+    Some(Event::Request { node, id: model.asks(world).0, request: mapping::command(world) })
+}
+
+/// The observer of a lost cluster, unless a request is waiting there.
+fn idle_stranger(case: &Case, world: &World) -> Option<NodeId> {
     let node = NodeId(case.voters);
     let is_idle = is_running(world, node) && world.ghost().past.waiting_at(node).next().is_none();
-    is_idle.then(|| Event::Request { node, id: model.asks(world).0, request: mapping::command(world) })
+    is_idle.then_some(node)
 }
