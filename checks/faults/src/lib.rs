@@ -1,8 +1,10 @@
 //! Fault injection for the random runs of every service on Paxos: log settings, fault budgets and event
-//! weights. The module `steered` lets property tests use such weights.
+//! weights. The module `steered` lets property tests use such weights, and `ending` ends a run with a bare quorum.
 //!
 //! To test this crate, run `cargo test --workspace --test other-quick --test checks` in the repository.
 
+#[doc(hidden)]
+pub mod ending;
 #[doc(hidden)]
 pub mod steered;
 

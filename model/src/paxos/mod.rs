@@ -55,6 +55,7 @@
 //! | P39 | a leader without a quorum does not step down |
 //! | P41 | a replica campaigns without pre-votes, and deposes a healthy leader |
 //! | P43 | a follower refuses pre-votes although its leader is gone |
+//! | P45 | no proposal is resent to a replica whose report of a snapshot is lost |
 //!
 //! A suffix names one way to break that rule: with `P19-table`, a snapshot lacks the client table. In the
 //! name of a check, such as `p01-duel`, the suffix is the scope. `quorate defects` shows which check finds

@@ -153,7 +153,10 @@ fn add(registry: &mut Registry, tier: Tier, scope: Scope, says: &str, livelocks:
 #[inline]
 fn search(scope: Scope, expression: &str) -> Search<Model> {
     let uses = "use quorate_checks::paxos::log::{livelocks, planted::*, scopes};";
-    Search::new(PROTOCOL, "core", model(scope), Form::serde().dotted(crate::BALLOT))
-        .marked(diagram::marks)
-        .rust(uses, &format!("livelocks::model({expression})"))
+    search_of(model(scope)).rust(uses, &format!("livelocks::model({expression})"))
+}
+
+#[inline]
+pub(super) fn search_of(model: Model) -> Search<Model> {
+    Search::new(PROTOCOL, "core", model, Form::serde().dotted(crate::BALLOT)).marked(diagram::marks)
 }

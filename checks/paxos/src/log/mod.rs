@@ -14,6 +14,7 @@
 //! | `planted/` | known defects, injected by a wrapper of the core |
 //! | `defects.rs` | which scope catches which planted defect, in how many steps |
 //! | `livelocks.rs` | liveness under fairness: scopes whose timers fire without limit, and their planted livelocks |
+//! | `pairs.rs` | liveness of a bare quorum, for each pair of mechanisms |
 //! | `random.rs` | random runs, and the core in lockstep with its specification |
 //! | `proptest.rs` | property tests |
 //! | `diagram.rs`, `labels.rs` | the intervals of a run and the words for its steps, for the explorer |
@@ -28,6 +29,7 @@ pub mod history;
 mod labels;
 pub mod livelocks;
 pub mod machine;
+mod pairs;
 pub mod planted;
 pub mod property;
 mod proptest;
@@ -48,6 +50,7 @@ use scopes::Named;
 pub fn register(registry: &mut Registry) {
     register_searches(registry);
     livelocks::register(registry);
+    pairs::register(registry);
     random::register(registry);
     proptest::register(registry);
 }

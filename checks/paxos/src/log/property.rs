@@ -10,11 +10,13 @@
 
 mod admission;
 mod answers;
+pub(crate) mod bare_quorum;
 pub(super) mod fair;
 pub mod faults;
 mod hand_over;
 mod learned;
 mod liveness;
+mod pre_vote;
 mod quiescence;
 mod quorum_check;
 mod sizes;
@@ -25,8 +27,8 @@ use super::{
     history::{Execution, Model, QUORUM, Scope, Step, World},
     machine::{Event, Observation},
 };
-use quorate::world::{NetworkKind, Persistence};
-use quorate_core::paxos::{Ballot, Config, Message, Notice, Request, Response, Slot, TimerKind, Write};
+use quorate::world::NetworkKind;
+use quorate_core::paxos::{Config, Message, Notice, Request, Response, Slot, TimerKind, Write};
 use quorate_machine::NodeId;
 use quorate_spec::words::list;
 use quorate_spec::{Claims, Violation};
@@ -62,7 +64,7 @@ pub fn claims(mut model: Model) -> Model {
         (has_disk_epochs, admission::admits_one_disk),
         (observers > 0, observes),
         (peer_window > 0, within_window),
-        (pre_vote, pre_votes),
+        (pre_vote, pre_vote::claims),
         (quorum_check, quorum_check::checks_quorum),
         (quorum_check && executes && liveness::has_links(scope), liveness::with_failed_links),
         (message_bytes > 0, sizes::within_weight),
@@ -93,11 +95,11 @@ pub fn keeps_execution(scope: &Scope) -> bool {
 }
 
 /// The core of replica `node`, unless it is down.
-fn replica(world: &World, node: NodeId) -> Option<&Core> {
+pub(super) fn replica(world: &World, node: NodeId) -> Option<&Core> {
     Some(world.node(node).driver()?.machine().inner())
 }
 
-fn execution(world: &World) -> Option<&Execution> {
+pub(super) fn execution(world: &World) -> Option<&Execution> {
     world.ghost().execution.as_ref()
 }
 
@@ -144,12 +146,13 @@ fn only_learns(step: &Step) -> bool {
 
 /// Adds the claim of flow control: a leader must not send unlimited proposals to a slow replica. It may
 /// always send the next proposal that the replica needs. Any other proposal must end within `peer_window`
-/// slots of the first slot that the replica lacks.
+/// slots of the first slot that the replica lacks. The exception is the one proposal with which the resend timer asks for
+/// a lost report.
 fn within_window(claims: &mut Claims<Model>) {
     claims
         .every_step(
             "window",
-            "no replica is sent proposals more than a window beyond the slots that it has",
+            "no replica is sent proposals more than a window beyond the slots that it has: a leader that has compacted its log may resend the first unchosen proposal, or else the last one",
             in_window,
         )
         .on(proposes);
@@ -175,9 +178,14 @@ fn in_window(step: &Step) -> Result<(), String> {
         held.max(caught_up).unwrap_or(floor)
     };
     for seen in step.seen() {
-        let Observation::Sent { to, message: Message::Accept { floor, first, values, .. } } = seen else {
+        let Observation::Sent { to, message: Message::Accept { floor, first, values, chosen, .. } } = seen
+        else {
             continue;
         };
+        if first <= chosen && resends_after_compaction(step, floor) {
+            continue;
+        }
+
         let (has, end) = (has(to, floor), first.after(values.len()));
         if first > has && end.since(has) > window {
             return Err(format!(
@@ -188,43 +196,18 @@ fn in_window(step: &Step) -> Result<(), String> {
     Ok(())
 }
 
-/// Adds the claim about pre-votes: a replica that rejoins after a partition must not depose a leader that the
-/// others can still reach (Ongaro, *Consensus: Bridging Theory and Practice*, section 9.6). The successor in
-/// a leadership transfer may skip the pre-vote.
-fn pre_votes(claims: &mut Claims<Model>) {
-    claims
-        .every_step(
-            "pre-vote",
-            "a replica campaigns only if a quorum has lost contact with the leader, or in a transfer; a leader that has stepped down counts as having lost contact until it answers another, and with slow disks every grant counts",
-            is_granted,
-        )
-        .because(why_not_granted)
-        .on(campaigns);
+/// Whether the resend timer fires at a leader that has compacted some of its own proposals, which begin at `floor`.
+fn resends_after_compaction(step: &Step, floor: Slot) -> bool {
+    let Event::Timer { node, kind: TimerKind::Resend } = *uninterrupted(step.event) else { return false };
+    replica(step.before, node).is_some_and(|core| core.durable().log.offset() > floor.0)
 }
 
-/// The ballot that a replica starts in this step.
-fn started(step: &Step) -> Option<Ballot> {
-    step.seen().iter().find_map(|seen| match seen {
-        Observation::Sent { message: Message::Prepare { ballot, .. }, .. } => Some(*ballot),
-        _ => None,
-    })
-}
-
-fn campaigns(step: &Step) -> bool {
-    started(step).is_some()
-}
-
-fn is_granted(step: &Step) -> bool {
-    let (Some(ballot), Some(execution)) = (started(step), execution(step.after)) else {
-        return true;
-    };
-    // A grant counts only if its sender had lost its leader. The history clears that flag when it sees the
-    // sender promise or vote. With asynchronous disks it sees promises late, so the flag is
-    // unreliable and every grant counts.
-    let is_late = step.model.scope().persistence == Persistence::Asynchronous;
-    let others = execution.granted.get(&ballot);
-    let others = others.map_or(0, |granted| granted.values().filter(|misses| is_late || **misses).count());
-    others + 1 >= QUORUM || execution.successors.contains(&ballot.node)
+/// The event that a crash interrupts, or else the event itself.
+fn uninterrupted(event: &Event) -> &Event {
+    match event {
+        Event::CrashDuring { event, .. } => event,
+        event => event,
+    }
 }
 
 /// Back pressure: a client that gets `Full` may retry safely, because its request changed nothing.
@@ -285,21 +268,6 @@ fn pending(world: &World) -> Option<String> {
 fn why_no_observer(run: &Violation<Model>) -> Option<String> {
     let step = &run.step()?;
     Some(format!("replica {} is an observer, but {}", step.event.node()?, activity(step)))
-}
-
-fn why_not_granted(run: &Violation<Model>) -> Option<String> {
-    let step = &run.step()?;
-    let ballot = started(step)?;
-    let grants = execution(step.after)?
-        .granted
-        .get(&ballot)
-        .map_or(0, |it| it.values().filter(|misses| **misses).count());
-    Some(format!(
-        "replica {} starts ballot {ballot} with {} of the {QUORUM} pre-votes that it needs from \
-         replicas without a leader",
-        ballot.node,
-        grants + 1
-    ))
 }
 
 fn why_changed(run: &Violation<Model>) -> Option<String> {

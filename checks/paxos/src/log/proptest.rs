@@ -1,13 +1,14 @@
 //! Property tests of the Paxos replica against the model `log`.
 //!
 //! * **Drawn:** a cluster, and then a run of hundreds of steps: deliveries, timeouts, requests, losses and crashes.
-//! * **Must hold:** each step of the replicas is a step of the model (`refining`), and the model's claims hold in every
-//!   state. For example, no two values are chosen for one slot. A run that fails is shrunk.
+//! * **Must hold:** each step of the replicas is a step of the model (`sampled`), and the model's claims hold in every
+//!   state. For example, no two values are chosen for one slot. From some states a bare quorum must go on to commit a
+//!   command. A run that fails is shrunk.
 //! * **Catches**, for example, an acceptor that votes without comparing the ballot with its promise (the mutant
 //!   `accept-below-promise`).
 
 use super::history::Scope;
-use super::refine::claim::{Refining, executing, form, refining, refining_by};
+use super::refine::claim::{Refining, executing, form, mapping, sampled};
 use super::refine::mapping::RefinesLog;
 use super::scopes;
 use crate::PROTOCOL;
@@ -71,7 +72,8 @@ fn with_voters(Cluster { voters, window, batch, has_pre_vote }: Cluster) -> Refi
     let quorums = Config::new(voters).quorums;
     scope.config.core =
         Config { replicas: voters, quorums, window, batch, pre_vote: has_pre_vote, ..scope.config.core };
-    refining(scope)
+    let mapping = mapping(&scope);
+    sampled(scope, mapping)
 }
 
 /// The scope `wild-mechanisms`, without what the case leaves out.
@@ -94,7 +96,7 @@ fn with_mechanisms(case: Case) -> Refining {
     }
 
     let mapping = executing(&scope, RefinesLog::new(scope.replicas, scope.crashes)).without_clients();
-    refining_by(scope, mapping.waive(Waiver { kind: Kind("Install"), reason: INSTALLS }))
+    sampled(scope, mapping.waive(Waiver { kind: Kind("Install"), reason: INSTALLS }))
 }
 
 /// These steps are drawn rarely, because frequent ones would leave a leader no time to decide anything.

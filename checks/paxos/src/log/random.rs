@@ -5,7 +5,7 @@ use super::{history::Scope, scopes};
 use crate::{
     PROTOCOL,
     log::refine::{
-        claim::{Refining, executing, form, refining, refining_by},
+        claim::{Refining, executing, form, refining, sampled},
         mapping::RefinesLog,
     },
 };
@@ -115,7 +115,7 @@ pub const MECHANISMS: &[&str] = &[
 #[inline]
 pub fn mechanisms(scope: Scope, plan: Plan) -> Sampling<Refining> {
     let mapping = executing(&scope, RefinesLog::new(scope.replicas, scope.crashes)).without_clients();
-    sampling(refining_by(scope, mapping), plan).triggered(MECHANISMS)
+    sampling(sampled(scope, mapping), plan).triggered(MECHANISMS)
 }
 
 /// The lockstep test: picks random sequences of the specification's actions, which the core must perform.

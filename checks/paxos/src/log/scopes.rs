@@ -10,8 +10,8 @@ mod properties;
 
 pub use super::labels::{ask, call};
 pub use deep::deep;
-pub(super) use disks::new_beside_others;
 pub use disks::*;
+pub(super) use disks::{admitted_at_first, new_beside_others};
 pub use mechanisms::*;
 
 use super::{

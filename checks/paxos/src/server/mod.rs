@@ -24,6 +24,7 @@
 //! | `planted.rs` | known defects |
 //! | `diagram.rs` | the intervals of a run, for the explorer |
 
+mod bare_quorum;
 pub mod core;
 pub mod diagram;
 pub mod history;
@@ -166,10 +167,12 @@ pub fn caught(defect: Defect, label: &str, property: &'static str) -> Check {
 
 #[inline]
 fn sampling(scope: Scope, plan: Plan) -> Sampling<Model> {
+    let has_defect = scope.config.defect.is_some();
+    let model = scopes::model(scope).forgetting();
     Sampling::new(
         PROTOCOL,
         "server",
-        scopes::model(scope).forgetting(),
+        if has_defect { model } else { model.claim(bare_quorum::claims) },
         Form::serde().dotted(crate::BALLOT).marked(diagram::marks),
     )
     .plan(plan)

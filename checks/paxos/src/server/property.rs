@@ -151,7 +151,7 @@ const MAX_ATTEMPTS: usize = 3;
 /// The number of timer rounds after which the servers must have recovered.
 const ROUNDS: usize = 40;
 
-/// Whether all servers are up, follow one leader and have executed every chosen slot, and no request is
+/// Whether all servers are up, follow one leader and have executed every chosen slot, and no request or proposal is
 /// pending.
 fn is_settled<A: Workload>(model: &Model<A>, world: &World<A>) -> bool {
     let all: Option<Vec<_>> = model.ids().map(|id| server(world, id)).collect();
@@ -160,7 +160,9 @@ fn is_settled<A: Workload>(model: &Model<A>, world: &World<A>) -> bool {
     let Some(leader) = leader.max_by_key(|server| server.replica().promised()) else { return false };
     let (ballot, chosen) = (leader.replica().promised(), leader.replica().chosen());
     let follows = |server: &&Core<A>| server.replica().promised() <= ballot && server.applied() == chosen;
-    world.ghost().is_quiet() && all.iter().all(follows)
+    // No client waits for the slots that a new leader proposes again, but they may fill its window.
+    let has_open_slots = leader.replica().proposed().is_some_and(|(_, next)| chosen < next);
+    world.ghost().is_quiet() && !has_open_slots && all.iter().all(follows)
 }
 
 fn something_is_chosen<A: Workload>(_: &Model<A>, world: &World<A>) -> bool {

@@ -2,7 +2,7 @@
 
 use super::history::{Model, World, counts::Mechanism};
 use super::machine::Event;
-use super::{scopes, steer};
+use super::{bare_quorum, scopes, steer};
 use crate::PROTOCOL;
 use crate::cases::{Case, cases};
 use quorate::proptest::sample::select;
@@ -37,7 +37,7 @@ fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Steered<Model> {
     // An outage begins with a crash, also in a case without others.
     scope.crashes = scope.crashes.max(case.has_long_outages.into());
 
-    let model = scopes::model(scope).forgetting().claim(reached);
+    let model = scopes::model(scope).forgetting().claim(bare_quorum::claims).claim(reached);
     let premises = case.clone();
     Steered::new(model, move |model, world, random| propose(&case, model, world, random)).allowing(
         move |model, world, event| match outage_crash(&premises, model, world) {

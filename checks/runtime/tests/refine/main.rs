@@ -8,10 +8,12 @@
 //! | `world.rs` | the replicated state, and the bounds of the world |
 //! | `mapping.rs` | the mapping to the model |
 //! | `schedule.rs` | the schedule, its faults, and the claims |
+//! | `scripts.rs` | scripted tests of slow disks, restarts and strangers |
 //! | `snapshots.rs` | a test of when a member takes snapshots |
 
 mod mapping;
 mod schedule;
+mod scripts;
 mod snapshots;
 mod world;
 

@@ -33,9 +33,24 @@ fn a_local_query_needs_no_quorum_and_no_entry_and_sees_only_committed_commands()
         assert_eq!(version(leader).await, Ok(1));
 
         for id in [id, 3] {
-            assert!(version(cluster.restart(id, 0).await).await.unwrap() <= 1);
+            assert_eq!(version(cluster.restart(id, 0).await).await, Ok(1));
         }
     });
+}
+
+#[test]
+fn a_replica_that_restarts_without_a_quorum_has_its_last_state() {
+    async fn restart_alone(members: u16) {
+        let mut cluster = Cluster::start(members, members, Replica::builder).await;
+        for _ in 1..300 {
+            write(&cluster.replicas[0]).await;
+        }
+        cluster.stop(0..members.into()).await;
+        assert_eq!(version(cluster.restart(0, 0).await).await, Ok(300));
+    }
+
+    run(|| restart_alone(1));
+    run(|| restart_alone(3));
 }
 
 #[test]

@@ -8,12 +8,14 @@
 //! | `machine.rs` | the machine with a clock and with names, and the replicated list |
 //! | `mapping.rs` | the meaning of its observations in the model |
 //! | `property.rs` | when a request may be refused, and that it is answered |
+//! | `bare_quorum.rs` | that a bare quorum makes progress |
 //! | `membership.rs` | what the disks agree on, who votes, and what a stranger can do |
 //! | `incidents.rs` | the faults that take several steps: lost disks, and a second process |
 //! | `scopes.rs` | the complete searches |
 //! | `proptest.rs` | the property test |
 //! | `case.rs`, `steering.rs` | what its cases draw; how they choose their steps |
 
+mod bare_quorum;
 mod case;
 mod incidents;
 mod machine;

@@ -4,10 +4,10 @@ use super::case::{Case, Fault, cases};
 use super::incidents::Incident;
 use super::machine::{Config, Disk};
 use super::mapping::{self, Asked, Reader, World};
-use super::membership;
 use super::property;
 use super::scopes::{MODEL, refining};
 use super::steering::{allows, propose};
+use super::{bare_quorum, membership};
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::trace::Form;
 use quorate::world::{CrashLoss, Scope};
@@ -50,7 +50,8 @@ fn model(case: Case) -> Steered<Refining<Reader>> {
     }
 
     let scope = Scope { crash_takes: CrashLoss::Either, disk: Disk::blank, reduced: false, ..scope };
-    let model = refining(scope.world().forgetting().claim(property::answers).claim(membership::claims), &[]);
+    let world = scope.world().forgetting().claim(property::answers).claim(bare_quorum::claims);
+    let model = refining(world.claim(membership::claims), &[]);
     let premises = case.clone();
     Steered::new(model, move |model, world, random| propose(&case, model.concrete(), world, random))
         .allowing(move |model, world, event| allows(&premises, model.concrete(), world, event))

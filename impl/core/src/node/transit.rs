@@ -3,8 +3,8 @@
 
 use super::message::{LogMessage, Marker, Peer};
 use super::{Entry, Node};
-use crate::paxos::Message;
 use crate::paxos::transit::Lanes;
+use crate::paxos::{Message, Slot};
 use quorate_machine::{Effects, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -79,6 +79,16 @@ impl Node {
         }
 
         self.send_paxos(replica, message);
+    }
+
+    /// Passes the resend timer to the replica, with the knowledge of which proposals are still in transit.
+    pub(super) fn fire_resend_timer(&mut self) {
+        let term = (self.cluster.configuration(), self.replica.promised());
+        let is_in_transit = |replica: NodeId, slot: Slot| {
+            let lanes = self.transit.peers.get_mut(&self.cluster.node_of(replica));
+            lanes.is_some_and(|lanes| lanes.awaits(term, slot))
+        };
+        self.replica.resend(is_in_transit, &mut self.from_log);
     }
 
     /// Makes the leader resend proposals from the peer's first unacknowledged slot, if the peer requests

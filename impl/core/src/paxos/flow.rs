@@ -143,23 +143,65 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Handles the resend timer. Each peer that has made no progress since the last expiry is sent its first
     /// unacknowledged proposal again. The peer also gets a `Commit`, which makes it request any missing chosen slots.
-    pub(super) fn resend_within_windows(&mut self, effects: &mut Effects<Self>) {
+    ///
+    /// If that proposal is still in transit, the peer is only slow. It is then not rewound, and keeps getting new
+    /// proposals. It can learn and serve them before they are on its disk.
+    pub(super) fn resend_within_windows(
+        &mut self,
+        mut is_in_transit: impl FnMut(NodeId, Slot) -> bool,
+        effects: &mut Effects<Self>,
+    ) {
         let ballot = self.promised();
         let chosen = self.chosen();
+        let waits_for_quiet_peers = self.waits_for_quiet_peers();
         self.forget_catch_ups();
 
         for peer in self.peers() {
             let Role::Leader(leader) = &mut self.role else { return };
             let next = leader.next;
             let progress = &mut leader.peers[usize::from(peer.0)];
+            let Progress { matched, holds, .. } = *progress;
             // The peer counts as quiet until `note_progress` clears the flag.
             let was_quiet = std::mem::replace(&mut progress.quiet, true);
-
-            if was_quiet && progress.matched < next {
-                self.rewind(peer);
-                effects.send(peer, Message::Commit { ballot, chosen });
-                self.send_backlog(peer, 1, effects);
+            if !was_quiet {
+                continue;
             }
+
+            if matched < next {
+                effects.send(peer, Message::Commit { ballot, chosen });
+                if !is_in_transit(peer, matched) {
+                    self.rewind(peer);
+                    self.send_backlog(peer, 1, effects);
+                }
+            }
+
+            let has_nothing_to_resend = matched == next || matched.0 < self.durable.log.offset();
+            if waits_for_quiet_peers && has_nothing_to_resend && holds < next {
+                self.ask_for_progress(peer, effects);
+            }
+        }
+    }
+
+    /// Whether a transfer waits for its successor, or open slots wait for a quorum that has made no progress.
+    fn waits_for_quiet_peers(&self) -> bool {
+        let Some(leader) = self.leading() else { return false };
+
+        let active_peers = self.peers().filter(|peer| !leader.peers[usize::from(peer.0)].quiet).count();
+        let lacks_quorum = 1 + active_peers < usize::from(self.config.quorums.accept);
+        leader.transfer.is_some() || (self.chosen() < leader.next && lacks_quorum)
+    }
+
+    /// Sends a peer the first unchosen proposal, or else the last one, whatever its window. A peer that has caught up
+    /// reports that only once, and asks for nothing afterwards. If the report is lost, only its vote can replace it.
+    fn ask_for_progress(&self, peer: NodeId, effects: &mut Effects<Self>) {
+        let Some(&Leader { floor, next, .. }) = self.leading() else { return };
+        let first = self.chosen().0.min(next.0 - 1).max(self.durable.log.offset());
+
+        if let Some(run) = self.durable.log.runs(first..next.0).next() {
+            let ballot = self.promised();
+            let chosen = self.chosen();
+            let proposal = Proposal { ballot, floor, first: Slot(run.first), values: run.values, chosen };
+            effects.send(peer, proposal.message());
         }
     }
 

@@ -255,7 +255,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// Handles the resend timer: sends each peer its unacknowledged proposals again. Slots that are known to
     /// be chosen are skipped, because peers request those themselves.
-    pub(super) fn resend(&mut self, effects: &mut Effects<Self>) {
+    ///
+    /// `is_in_transit` says whether the host knows that a slot is still on its way to a peer: see `transit.rs`.
+    pub(crate) fn resend(
+        &mut self,
+        is_in_transit: impl FnMut(NodeId, Slot) -> bool,
+        effects: &mut Effects<Self>,
+    ) {
         let ballot = self.promised();
         let chosen = self.chosen();
         let Some(leader) = self.leading() else { return };
@@ -264,7 +270,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.send_probes(effects);
         // With flow control, each peer's progress record decides what is sent again.
         if self.config.peer_window > 0 {
-            self.resend_within_windows(effects);
+            self.resend_within_windows(is_in_transit, effects);
             self.hand_over_again(effects);
             return;
         }

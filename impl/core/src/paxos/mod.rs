@@ -67,6 +67,7 @@
 //! |---|---|
 //! | a proposal or a vote | the resend timer; a peer acknowledges again what it has already voted for |
 //! | a commit or catch-up data | each heartbeat has the end of the chosen prefix, and a lagging peer asks again |
+//! | a peer's report that it has caught up | the resend timer, if a commit or a transfer waits: the peer gets a proposal to acknowledge |
 //! | a probe | the heartbeat and the resend timer |
 //! | `TimeoutNow` | the resend timer |
 //! | a message of a campaign | nothing: the election timer starts a new campaign |

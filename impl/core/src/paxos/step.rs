@@ -41,7 +41,7 @@ impl<C: Payload, S: Chunk> Machine for Replica<C, S> {
             }
             Input::Timer(TimerKind::Election) => self.election_timeout(effects),
             Input::Timer(TimerKind::Heartbeat) => self.heartbeat(effects),
-            Input::Timer(TimerKind::Resend) => self.resend(effects),
+            Input::Timer(TimerKind::Resend) => self.resend(|_, _| false, effects),
             Input::Timer(TimerKind::Capture) => {}
             Input::Request { id, request: Request::Submit(command) } => self.submit(id, command, effects),
             Input::Request { id, request: Request::Confirm } => self.confirm(id, effects),

@@ -5,7 +5,9 @@
 //!
 //! The successor has *caught up* when it has reported, by a vote or a catch-up request, that its disk holds every
 //! slot from the ballot's *floor* on. The floor is the first slot that the leader's ballot proposes. Slots sent as
-//! catch-up count only once the successor reports them, because those messages may be lost.
+//! catch-up count only once the successor reports them, because those messages may be lost. If the report is
+//! lost instead, the resend timer asks for it with the last proposal. A leader whose compacted log is empty has none,
+//! and cannot hand over to that successor before its next command.
 //!
 //! The leader does not track the slots below the floor. They were chosen before its term, and the successor may lack
 //! some. It then learns them from the promises in its own campaign. If it lacks compacted slots, or more than fit into

@@ -6,6 +6,8 @@
 //! after it has acknowledged the data. If Paxos still retransmits after that reply, the data was really lost,
 //! and is sent again. No timeout is involved.
 //!
+//! Until that reply, the leader goes on sending the peer new proposals, so a slow disk does not starve its clients.
+//!
 //! Paxos sees a suppressed retransmission as a lost message, so safety is unaffected. If a link reorders
 //! messages, some data is sent twice.
 
@@ -120,6 +122,12 @@ impl Lane {
 }
 
 impl Lanes {
+    /// Whether this slot was sent in `term`, and may still arrive or be acknowledged. If so, schedules a marker, whose
+    /// reply ends that uncertainty.
+    pub(crate) fn awaits(&mut self, term: (u64, Ballot), slot: Slot) -> bool {
+        self.term == term && self.entries.first_unsent(slot.0..slot.0 + 1).is_none()
+    }
+
     /// Whether to send the message. A `Learn` message is trimmed to the entries that are not already in
     /// transit. `term` has the sender's configuration number and its promised ballot.
     pub(crate) fn admit<C, S>(

@@ -100,8 +100,9 @@ impl<A: Replicated> Replica<A> {
 
     /// Reads this replica's own state, without a quorum, a log entry or a sync. It sees only committed commands.
     ///
-    /// **The answer may be stale**, without any bound if the replica is cut off. It may also go backwards after a
-    /// restart, until a leader has confirmed the end of the log. Use [`Replica::query`] where that matters.
+    /// **The answer may be stale**, without any bound if the replica is cut off. A restart after [`Replica::stop`]
+    /// finds the last state. After a crash, the answer may go back to that of a moment earlier, until a leader has
+    /// confirmed the end of the log. Use [`Replica::query`] where that matters.
     ///
     /// # Errors
     /// [`ErrorKind::Unavailable`] if the directory is new and has neither founded the cluster nor caught up with it, or

@@ -14,6 +14,9 @@
 //! snapshots at any time, without bound. A snapshot has two chunks. A pin may keep any amount of log, whereas
 //! production code has a limit, beyond which a transfer starts again.
 //!
+//! The leader keeps no record of the follower's progress, and never needs its vote. So no lost report can stall it
+//! here. `checks/paxos/src/log/pairs.rs` searches the production code, which has such a record, for that livelock.
+//!
 //! The leader sends a heartbeat whenever no message is in flight. Two faults may happen: a message is lost, a heartbeat
 //! is sent early, or the leader restarts and forgets its pin.
 //!

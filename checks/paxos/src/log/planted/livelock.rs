@@ -115,3 +115,43 @@ impl Defect for P43 {
         (!is_refused).then_some((to, message))
     }
 }
+
+/// A leader that has compacted its log proposes nothing to a peer that has reported no progress. If the peer has
+/// installed the snapshot and its report is lost, it lacks no chosen slot, and never reports again.
+#[derive(Debug)]
+pub(in crate::log) struct P45;
+
+impl P45 {
+    pub(in crate::log) const WHAT: &str =
+        "no proposal is resent to a replica whose report of a snapshot is lost";
+}
+
+impl Defect for P45 {
+    fn id(&self) -> &'static str {
+        "P45"
+    }
+
+    fn what(&self) -> &'static str {
+        P45::WHAT
+    }
+
+    fn input(&self, notes: &mut Notes, replica: &mut Core, input: Input<Core>) -> Input<Core> {
+        // `counted` holds the peers that have reported the first slot, or are sent it from the log.
+        if let Input::Message { from, message } = &input {
+            let has_first_slot = match message {
+                Message::Accepted { .. } => true,
+                Message::CatchUp { from: first } => first.0 >= replica.durable().log.offset(),
+                _ => false,
+            };
+            if has_first_slot {
+                notes.counted.insert(*from);
+            }
+        }
+        input
+    }
+
+    fn sends(&self, notes: &Notes, replica: &Core, to: NodeId, message: Message<u8, Part>) -> Option<Sent> {
+        let is_behind = replica.durable().log.offset() > 0 && !notes.counted.contains(&to);
+        (!is_behind || !matches!(message, Message::Accept { .. })).then_some((to, message))
+    }
+}

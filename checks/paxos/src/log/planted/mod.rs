@@ -11,6 +11,7 @@ mod livelock;
 
 pub use agreement::{P01, P03, P05, P07, P09, P11, P13, P15, P27};
 pub use execution::{P09Observer, P17, P21, P23};
+pub(super) use livelock::P45;
 pub use livelock::{P31, P33, P35, P37, P43};
 
 use super::core::{Core, Part};

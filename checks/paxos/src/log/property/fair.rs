@@ -1,8 +1,8 @@
-//! Liveness under fairness, for the scopes of `livelocks.rs`. Their timers fire without limit, so each claim covers
-//! endless runs.
+//! Liveness under fairness, for the scopes of `livelocks.rs` and `pairs.rs`. Their timers fire without limit, so each
+//! claim covers endless runs.
 
 use super::liveness::fault_free;
-use super::{AddClaims, Claims, Core, Model, QUORUM, World, execution, replica};
+use super::{AddClaims, Claims, Core, Model, QUORUM, World, execution, keeps_execution, replica};
 use quorate_core::paxos::{ReplicaRole, Request};
 use quorate_machine::NodeId;
 use quorate_spec::Violation;
@@ -12,13 +12,15 @@ use quorate_spec::words::{list, named, plural};
 pub(in crate::log) fn claims(mut model: Model) -> Model {
     let scope = model.scope();
     let submits = scope.requests.iter().any(|request| matches!(request, Request::Submit(_)));
-    let wanted: [(bool, AddClaims); 6] = [
+    let has_new_disks = (0..scope.replicas).any(|id| !(scope.disk)(NodeId(id), 0).may_vote());
+    let wanted: [(bool, AddClaims); 7] = [
         (submits && scope.config.core.resend, commands_are_chosen),
         (submits && scope.config.core.heartbeats, replicas_catch_up),
-        (scope.config.chunks > 0, transfers_finish),
-        (scope.requests.contains(&Request::Confirm), reads_are_answered),
+        (submits && scope.config.core.window == 1 && keeps_execution(scope), queues_drain),
+        (scope.config.chunks > 1, transfers_finish),
+        (scope.requests.iter().any(waits), requests_are_answered),
         (scope.config.core.pre_vote, a_leader_is_elected),
-        ((scope.disk)(NodeId(0), 0).epoch > 0, new_disks_are_admitted),
+        (has_new_disks, new_disks_are_admitted),
     ];
     for (_, claims) in wanted.into_iter().filter(|(is_wanted, _)| *is_wanted) {
         model = model.claim(claims);
@@ -40,6 +42,31 @@ fn commands_are_chosen(claims: &mut Claims<Model>) {
 
 fn a_slot_is_open(model: &Model, world: &World) -> bool {
     cores(model, world).any(|core| core.proposed().is_some_and(|(_, next)| core.chosen() < next))
+}
+
+fn queues_drain(claims: &mut Claims<Model>) {
+    let text = "a leader proposes each command that it has queued, unless it steps down";
+    claims
+        .leads_to("queue-fair", text, a_command_is_queued, |model, world| !a_command_is_queued(model, world))
+        .because(why_queued);
+}
+
+pub(in crate::log) fn a_command_is_queued(model: &Model, world: &World) -> bool {
+    queueing_leader(model, world).is_some()
+}
+
+/// A leader that has named a slot to a client, but has not proposed it.
+fn queueing_leader<'w>(model: &Model, world: &'w World) -> Option<&'w Core> {
+    let queued = &execution(world)?.queued;
+    cores(model, world).find(|core| {
+        let ends = core.proposed().zip(queued.get(&core.promised()));
+        ends.is_some_and(|((_, next), named)| next < *named)
+    })
+}
+
+fn why_queued(run: &Violation<Model>) -> Option<String> {
+    let core = queueing_leader(run.model, run.last)?;
+    Some(format!("replica {} stays the leader, but never proposes a command in its queue", core.id()))
 }
 
 fn replicas_catch_up(claims: &mut Claims<Model>) {
@@ -66,7 +93,12 @@ fn is_receiving(model: &Model, world: &World) -> bool {
         .any(|core| core.durable().partial.as_ref().is_some_and(|part| part.upto > core.chosen()))
 }
 
-fn reads_are_answered(claims: &mut Claims<Model>) {
+/// Whether the response to such a request waits for other replicas.
+fn waits(request: &Request<u8>) -> bool {
+    matches!(request, Request::Confirm | Request::Transfer { .. })
+}
+
+fn requests_are_answered(claims: &mut Claims<Model>) {
     let text = "every request is answered";
     claims
         .leads_to("PX-L7-fair", text, a_request_waits, |model, world| !a_request_waits(model, world))

@@ -35,7 +35,7 @@ fn heard<'e>(before: &World, event: &'e Event) -> Option<&'e Envelope<Message<u8
     (votes && follows && *ballot >= core.promised()).then_some(envelope)
 }
 
-fn hears_of_leader(step: &Step) -> bool {
+pub(super) fn hears_of_leader(step: &Step) -> bool {
     heard(step.before, step.event).is_some()
 }
 

@@ -24,7 +24,13 @@ pub fn refining(scope: Scope) -> Refining {
     refining_by(scope, mapping)
 }
 
-fn mapping(scope: &Scope) -> RefinesLog {
+/// Like [`refining_by`], for random runs. They also end with a bare quorum.
+pub(in crate::log) fn sampled(scope: Scope, mapping: RefinesLog) -> Refining {
+    let model = property::claims(Model::new(scope)).claim(property::bare_quorum::after_some_requests);
+    Refinement::new(model, OnWorld(mapping))
+}
+
+pub(in crate::log) fn mapping(scope: &Scope) -> RefinesLog {
     let mapping = RefinesLog::new(scope.replicas, scope.crashes);
     if keeps_execution(scope) { executing(scope, mapping) } else { mapping }
 }

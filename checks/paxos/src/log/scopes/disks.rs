@@ -30,6 +30,18 @@ pub(in crate::log) fn new_beside_others(id: NodeId, lost: u8) -> Durable<u8, Par
     disk
 }
 
+/// Like `new_disk`, but the first disks of three replicas have admitted each other.
+pub(in crate::log) fn admitted_at_first(id: NodeId, lost: u8) -> Durable<u8, Part> {
+    let mut disk = new_disk(id, lost);
+    if lost == 0 {
+        disk.apply(&Write::Admitted(epoch(id, 0)));
+        for node in (0..3).map(NodeId).filter(|node| *node != id) {
+            disk.apply(&Write::Known { node, epoch: epoch(node, 0) });
+        }
+    }
+    disk
+}
+
 /// The state constraint of [`lost_disk`]: replica 1 never campaigns, and loses its disk in each crash. The
 /// other replicas keep their disks.
 fn loses_one(world: &World) -> bool {

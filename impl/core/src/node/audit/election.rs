@@ -80,6 +80,8 @@ impl Node {
             self.replica.abstain(&mut self.from_log);
         } else if kind == TimerKind::Election {
             self.fire_election_timer();
+        } else if kind == TimerKind::Resend {
+            self.fire_resend_timer();
         } else {
             self.replica.handle(Input::Timer(kind), &mut self.from_log);
         }

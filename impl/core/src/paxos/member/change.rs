@@ -56,6 +56,7 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         if self.history.chosen.is_empty() && !self.replica().is_admitted() {
             self.drive_replica(|replica, effects| replica.introduce(effects), effects);
         }
+        self.record_chosen(effects);
     }
 
     pub(super) fn receive_report(&mut self, from: NodeId, report: Report, effects: &mut Effects<Self>) {

@@ -97,7 +97,8 @@ pub enum Timer {
     Log(TimerKind),
     /// The forwarder's retry timer.
     Retry,
-    /// Sends reports and markers, and lets a leader propose a stop entry. Its period should be a few round trips.
+    /// Sends reports and markers, stores the end of the chosen prefix, and lets a leader propose a stop entry. Its period
+    /// should be a few round trips.
     Tick,
 }
 
@@ -207,6 +208,11 @@ impl<A: Replicated<Command: Stop>> Machine for Member<A> {
         while let Some((id, request)) = self.window.pop() {
             self.drive(Input::Request { id, request }, effects);
         }
+
+        // The process may end before the next tick.
+        if self.replica().is_stopped() {
+            self.record_chosen(effects);
+        }
     }
 
     fn persist(durable: &mut Self::Durable, write: &Self::Write) {
@@ -236,8 +242,9 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         Some(Report { votes: report.votes && report.configuration >= self.history.entered, ..report })
     }
 
-    /// Makes a leader hand over, before a shutdown.
+    /// Prepares a shutdown: stores the end of the chosen prefix, and makes a leader hand over.
     pub fn stop(&mut self, effects: &mut Effects<Self>) {
+        self.record_chosen(effects);
         self.forwarder.stop(&mut self.effects);
         self.translate(false, effects);
     }
@@ -257,10 +264,8 @@ impl<A: Replicated<Command: Stop>> Member<A> {
     fn start(&mut self, effects: &mut Effects<Self>) {
         self.survey.note_message(self.id());
         self.drive_server(Input::Start, effects);
-        if !self.is_alone() {
-            self.report_to_all(effects);
-            effects.set_timer(Timer::Tick);
-        }
+        self.report_to_all(effects);
+        effects.set_timer(Timer::Tick);
     }
 
     fn expire(&mut self, timer: Timer, effects: &mut Effects<Self>) {
@@ -268,11 +273,26 @@ impl<A: Replicated<Command: Stop>> Member<A> {
             Timer::Log(TimerKind::Election) if self.must_not_found() => {
                 self.drive_replica(|replica, effects| replica.abstain(effects), effects);
             }
+            Timer::Log(TimerKind::Resend) => self.resend(effects),
             Timer::Log(kind) => self.drive_server(Input::Timer(kind), effects),
             Timer::Retry if self.forwarder.is_oldest_proposed() => effects.set_timer(Timer::Retry),
             Timer::Retry => self.drive(Input::Timer(forwarder::Timer::Retry), effects),
             Timer::Tick => self.tick(effects),
         }
+    }
+
+    fn resend(&mut self, effects: &mut Effects<Self>) {
+        let term = (self.history.entered, self.replica().promised());
+        let (replica, replica_effects) = self.forwarder.server_mut().replica_mut();
+        let is_in_transit = |peer: NodeId, slot| self.transit[usize::from(peer.0)].log.awaits(term, slot);
+
+        replica.resend(is_in_transit, replica_effects);
+        self.execute(Effects::default(), false, effects);
+    }
+
+    /// Stores the end of the chosen prefix, so that a restart without a quorum finds the state that this member has now.
+    fn record_chosen(&mut self, effects: &mut Effects<Self>) {
+        self.drive_replica(|replica, effects| replica.record_chosen(effects), effects);
     }
 
     /// Whether a new disk may take a vote in configuration 0.

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `Tagged`, `Report`, `Configurations` | It names its cluster. |
 //! | `Open`, `Opened`, `Forward` | The sender's last report must have named this cluster. |
-//! | `Log`, or a report in `Opened` | In configuration 0, the first stop entry must name the sender's disk. Later, these only ask for entries. |
+//! | `Log`, or a report in `Opened` | In configuration 0, an observer takes none, and the first stop entry must name the sender's disk. Later, these only ask for entries. |
 //! | `Marker`, `MarkerReply` | It needs no guard, because it can only make data cross a link again. |
 
 use super::message::Report;
@@ -40,12 +40,14 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         self.history.chosen.is_empty() || peer == self.id() || speaker.cluster == self.history.cluster()
     }
 
-    /// Whether to take a message of configuration 0 from `peer`. A member that has not executed the first stop entry must
-    /// keep voting there, because the others may have to choose it again.
+    /// Whether to take a message of configuration 0 from `peer`. A voter that has not executed the first stop entry must
+    /// keep voting there, because the others may have to choose it again. It can judge only by the peer's last report, and
+    /// a new disk's report may be lost. An observer need not take that risk, and catches up from a later configuration.
     pub(super) fn shares_first_log_with(&self, peer: NodeId) -> bool {
         let Some((_, first)) = self.history.chosen.first() else { return true };
         let speaker = self.speakers[usize::from(peer.0)];
-        self.history.entered > 0 || peer == self.id() || first.admits(peer, speaker.disk)
+        let votes_with_peer = !self.replica().is_observer() && first.admits(peer, speaker.disk);
+        self.history.entered > 0 || peer == self.id() || votes_with_peer
     }
 
     /// Stops this member if a majority of the voters are strangers. A few stray directories must not stop a cluster that

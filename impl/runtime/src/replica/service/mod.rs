@@ -166,6 +166,8 @@ impl<A: Replicated> Machine for Service<A> {
                 effects.reply(id, Response::Drained);
             }
         }
+
+        forward_ahead_of_barriers(effects);
     }
 
     fn persist(durable: &mut Self::Durable, write: &Self::Write) {
@@ -285,12 +287,32 @@ impl<A: Replicated> Service<A> {
                     // Unlike a command, a query is safe to repeat in a new session.
                     Execution::Refused if id == READ_BARRIER => {
                         self.queued.append(&mut self.covered);
-                        // A replica without peers has no ticks, and no rival.
+                        // A replica without peers has no rival.
                         self.awaits_tick = !self.contacts.is_empty();
                     }
                     Execution::Refused => effects.reply(id, Response::Evicted),
                 },
             }
         }
+    }
+}
+
+/// A step that votes may also complete a query, or make room for a command. The request that follows reveals nothing of
+/// this disk, so it must not wait for the sync of that vote.
+fn forward_ahead_of_barriers<A: Replicated>(effects: &mut Effects<Service<A>>) {
+    let is_request = |effect: &Effect<Service<A>>| {
+        matches!(
+            effect,
+            Effect::Send { message: member::Message::Forward { .. } | member::Message::Open(_), .. }
+        )
+    };
+    let mut delayed = effects.as_slice().iter().skip_while(|effect| !matches!(effect, Effect::Barrier));
+    if !delayed.any(is_request) {
+        return;
+    }
+
+    let (requests, others): (Vec<_>, Vec<_>) = effects.drain().partition(is_request);
+    for effect in requests.into_iter().chain(others) {
+        effects.push(effect);
     }
 }

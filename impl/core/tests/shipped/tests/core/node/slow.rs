@@ -197,6 +197,28 @@ fn a_leader_whose_disk_alone_hangs_yields_within_two_unadapted_periods() {
 }
 
 #[test]
+fn a_follower_whose_disk_is_slow_keeps_up_and_serves_its_clients() {
+    for (others_ms, longest_pause_ms) in [(0, 100), (2_000, 7_000)] {
+        let mut cluster = cluster();
+        let [leader, follower, other] = cluster.roles();
+        let client = cluster.connect(follower, 10_000);
+        cluster.keep_writing(client);
+
+        cluster.host(follower).sync_ms = 5_000;
+        cluster.run(1_000);
+        cluster.host(leader).sync_ms = others_ms;
+        cluster.host(other).sync_ms = others_ms;
+
+        for _ in 0..20_000 / longest_pause_ms {
+            let writes = cluster.writes;
+            cluster.run(longest_pause_ms);
+            let is_served = cluster.writes > writes && cluster.is_connected(client);
+            assert!(is_served && cluster.node(follower).is_ready(), "other syncs of {others_ms} ms");
+        }
+    }
+}
+
+#[test]
 fn disks_that_slow_down_after_the_leaders_leave_every_node_ready() {
     for sync_ms in [1_500, 2_000, 3_000] {
         for later_ms in [100, 500, 900] {

@@ -3,7 +3,7 @@
 use quorate_core::batch::Batch;
 use quorate_core::paxos::{Config, Entry, Message, Replica, Request, Response, Slot, TimerKind};
 use quorate_core_tests::paxos::cluster::{Cluster, Envelope, ballot, bare, command, commands, with_commits};
-use quorate_core_tests::paxos::host::Hosts;
+use quorate_core_tests::paxos::host::{Hosts, Part};
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 
 /// A configuration in which the leader sends each peer at most 4 unacknowledged slots.
@@ -82,6 +82,65 @@ fn a_peer_gets_proposals_again_after_installing_a_snapshot() {
     assert_eq!(cluster.history.learned[2], commands(0..22));
     let accepts = cluster.sent.iter().filter(|(_, to, m)| to.0 == 2 && matches!(m, Message::Accept { .. }));
     assert!(accepts.count() <= 4 + 2, "compacted slots must not be sent as individual proposals");
+}
+
+/// Replica 0 has chosen three commands with replica 2, which then fails for good, and has compacted them.
+fn compacted_without_replica_1(deliver_to_1: fn(&Message<u32, Part>) -> bool) -> Hosts {
+    let mut cluster = Hosts::of(Config { retain: 0, ..Config::new(3) });
+    cluster.elect_among(0, &[0, 1, 2]);
+    for n in 0..3 {
+        cluster.submit(0, n);
+        cluster.deliver_where(|(from, to, message)| from.0 != 1 && (to.0 != 1 || deliver_to_1(message)));
+        cluster.lose_all();
+    }
+    cluster.compact(0);
+    cluster.crash(2, 0);
+    cluster
+}
+
+fn resend_twice(cluster: &mut Hosts) {
+    for _ in 0..2 {
+        cluster.timer(0, TimerKind::Resend);
+        cluster.deliver_all();
+    }
+}
+
+#[test]
+fn a_bare_quorum_commits_although_the_report_of_an_installed_snapshot_is_lost() {
+    let mut cluster = compacted_without_replica_1(|_| false);
+    cluster.submit(0, 3);
+    cluster.timer(0, TimerKind::Heartbeat);
+    cluster.deliver_where(|(.., message)| !matches!(message, Message::CatchUp { from: Slot(3) }));
+    assert_eq!((cluster.replica(1).compacted(), cluster.network.len()), (Slot(3), 1));
+    cluster.lose_all();
+
+    resend_twice(&mut cluster);
+    assert_eq!(cluster.history.learned[1], commands(0..4));
+}
+
+#[test]
+fn a_bare_quorum_commits_although_the_votes_for_compacted_slots_are_lost() {
+    let mut cluster = compacted_without_replica_1(|_| true);
+    assert_eq!(cluster.replica(1).chosen(), Slot(3));
+    resend_twice(&mut cluster);
+
+    cluster.submit(0, 3);
+    resend_twice(&mut cluster);
+    assert_eq!(cluster.history.learned[1], commands(0..4));
+}
+
+#[test]
+fn a_peer_behind_the_compacted_log_gets_one_proposal_a_period_and_none_while_others_commit() {
+    let mut cluster = compacted_without_replica_1(|_| false);
+    let accepts = |cluster: &mut Hosts| {
+        cluster.lose_all();
+        cluster.timer(0, TimerKind::Resend);
+        cluster.network.iter().filter(|(_, to, m)| to.0 == 1 && matches!(m, Message::Accept { .. })).count()
+    };
+
+    cluster.submit_all(0, 3..600);
+    assert_eq!(accepts(&mut cluster), 0, "replica 2 has made progress in this period");
+    assert_eq!([accepts(&mut cluster), accepts(&mut cluster)], [1, 1]);
 }
 
 #[test]

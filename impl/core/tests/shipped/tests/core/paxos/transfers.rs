@@ -40,6 +40,26 @@ fn a_leader_that_is_idle_hands_over_at_once() {
 }
 
 #[test]
+fn a_leader_hands_over_although_the_report_that_its_successor_has_caught_up_is_lost() {
+    let mut cluster = Cluster::new(with_transfers());
+    cluster.elect(0);
+    cluster.submit(0, 0);
+    cluster.deliver_among(&[0, 1]);
+    cluster.lose_all();
+    cluster.timer(0, TimerKind::Heartbeat);
+    cluster.deliver_where(|(.., message)| !matches!(message, Message::CatchUp { from: Slot(1) }));
+    cluster.lose_all();
+    assert_eq!(cluster.replica(2).chosen(), Slot(1));
+
+    let asked = cluster.ask(0, to(2));
+    for _ in 0..2 {
+        cluster.timer(0, TimerKind::Resend);
+        cluster.deliver_all();
+    }
+    assert_eq!(cluster.reply(asked), Some(&Response::Transferred { leader: Some(NodeId(2)) }));
+}
+
+#[test]
 fn a_leader_finishes_accepted_commands_before_it_hands_over() {
     let mut cluster = Cluster::new(Config { window: 2, ..with_transfers() });
     cluster.elect(0);
