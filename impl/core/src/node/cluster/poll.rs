@@ -163,8 +163,13 @@ impl Node {
                 self.release(effects);
             }
         } else if progress.configuration > local.configuration && !self.is_behind() {
-            self.cluster.source.begin(from, progress.configuration);
-            self.continue_catch_up();
+            // A source that was given up may be deaf, and would be chosen again whenever its poll comes first.
+            if !is_reply && self.cluster.expired_sources.contains(&from) {
+                self.poll_once(from, effects);
+            } else {
+                self.cluster.source.begin(from, progress.configuration);
+                self.continue_catch_up();
+            }
         }
     }
 

@@ -77,6 +77,8 @@ pub(crate) struct Cluster {
     pub(crate) inner: cluster::Cluster<Server>,
     /// The node that exchanges no messages with the others. Its clients still reach it.
     pub(crate) isolated: Option<u16>,
+    /// The node that sends to its peers, but receives nothing from them.
+    pub(crate) deaf: Option<u16>,
     /// By connection, the messages to its client that the test has not taken.
     inboxes: BTreeMap<Connection, Vec<Message>>,
     /// The number of sent messages that are sorted into `inboxes`.
@@ -113,6 +115,7 @@ impl Cluster {
         Cluster {
             inner: cluster::Cluster::on(config, disks),
             isolated: None,
+            deaf: None,
             inboxes: BTreeMap::new(),
             sorted: 0,
             next_connection: 0,
@@ -137,10 +140,12 @@ impl Cluster {
         self.inner.nodes().filter(|node| self.inner.is_up(*node)).collect()
     }
 
-    /// Delivers every message, except those to and from the isolated node, which are lost.
+    /// Delivers every message, except those to and from the isolated node and those to the deaf one, which are lost.
     pub(crate) fn settle(&mut self) {
         let isolated = self.isolated.map(NodeId);
-        self.inner.deliver_where(|(from, to, _)| Some(*from) != isolated && Some(*to) != isolated);
+        let deaf = self.deaf.map(NodeId);
+        self.inner
+            .deliver_where(|(from, to, _)| Some(*from) != isolated && ![isolated, deaf].contains(&Some(*to)));
         self.inner.lose_all();
     }
 

@@ -119,6 +119,7 @@ impl Fleet {
         self.up().into_iter().any(|other| {
             other != node
                 && ![Some(node), Some(other)].contains(&self.isolated)
+                && self.deaf != Some(node)
                 && self.node(other).replica().standing() == ReplicaRole::Leader
                 && self.configuration(other) == self.configuration(node)
         })

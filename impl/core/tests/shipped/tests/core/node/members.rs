@@ -1,6 +1,6 @@
 //! Changes of the membership.
 
-use crate::node::cluster::{create, get, set_version, snapshot_always, stat, versions};
+use crate::node::cluster::{create, get, set, set_version, snapshot_always, stat, versions};
 use crate::node::fleet::{Fleet, id, observer, replace, voter};
 use quorate_core::catalog::{self, Query, SERVER_CHECK};
 use quorate_core::lock::Lifetime;
@@ -206,6 +206,25 @@ fn a_deposed_leader_whose_source_dies_catches_up_from_another() {
         fleet.run(25);
         fleet.assert_voters(&[0, 2]);
     }
+}
+
+#[test]
+fn a_voter_that_missed_a_stop_entry_gives_up_a_deaf_source_for_good() {
+    let mut fleet = Fleet::new(3);
+    let next = fleet.configuration(0) + 1;
+    fleet.isolated = Some(2);
+    fleet.run(9);
+    fleet.begin(0, &[Add(observer(3))]);
+    fleet.deliver_until(|it| it.node(1).progress().configuration == next);
+
+    // The new configuration has no leader, so both of its nodes keep polling. The deaf one's poll always comes first.
+    fleet.deaf = Some(0);
+    fleet.isolated = None;
+    fleet.run(40);
+
+    assert_eq!(fleet.configuration(2), next);
+    let (client, _) = fleet.connect(2);
+    fleet.write_all(client, [set("/", None)]);
 }
 
 #[test]
