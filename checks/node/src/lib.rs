@@ -21,7 +21,7 @@
 //! | `forgetting/` | the scopes, runs and properties with disks that forget |
 //! | `agent/` | the catalog's agent; the mappings to `watchers`, `health` and `clock` |
 //! | `operator.rs`, `members/` | changes of the membership: their requests, scopes and properties |
-//! | `whole/` | random runs and property tests of all features, against all models; backups and small disks |
+//! | `whole/` | random runs and property tests of all features, against all models; a bare quorum, backups, and small or stalled disks |
 //! | `hosts/` | the agent of an application host, while servers fail |
 //!
 //! To test this crate, run `cargo test --workspace --test quick --test other-quick node::` in the repository.

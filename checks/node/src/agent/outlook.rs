@@ -100,7 +100,7 @@ pub(super) fn sessions_last(model: &Model, world: &State) -> Result<(), String> 
             outlook.cut.clear();
         }
         outlook.tick();
-        sessions.retain(|server, _| outlook.is_ready(*server));
+        sessions.retain(|server, _| outlook.is_ready(*server) && !outlook.is_removed(*server));
 
         for server in outlook.cluster.nodes() {
             match sessions.get(&server) {
@@ -192,6 +192,12 @@ impl Outlook {
 
     fn is_ready(&self, server: u16) -> bool {
         self.node(server).is_some_and(Node::is_ready)
+    }
+
+    /// The sessions of a removed server end with it. It stays ready until the next configuration has committed an entry.
+    fn is_removed(&self, server: u16) -> bool {
+        let membership = self.node(server).and_then(|node| node.state().membership());
+        membership.is_some_and(|membership| membership.has_removed(NodeId(server)))
     }
 
     fn leads(&self, server: u16) -> bool {

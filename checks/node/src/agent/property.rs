@@ -123,7 +123,7 @@ pub(super) fn awaited(claims: &mut Claims<Model>) {
 }
 
 pub(super) fn sessions_last(claims: &mut Claims<Model>) {
-    let text = "on one continuation: a session of the catalog that is in use at a server with a quorum is never ended";
+    let text = "on one continuation: a session of the catalog that is in use at a member with a quorum is never ended";
     claims
         .always_step("ND-S57", text, |model, before, event, after| {
             if is_fault(model, before, event, after) { outlook::sessions_last(model, after) } else { Ok(()) }

@@ -90,7 +90,18 @@ pub(crate) struct Locker {
 impl Locker {
     /// The client tries `servers` in turn.
     pub(crate) fn new(id: NodeId, servers: Vec<NodeId>, timeout_ms: u32, plan: Plan) -> Locker {
-        let lock = Lock::Queue { folder: Target::Lock.path().to_owned(), data: Vec::new().into() };
+        Locker::in_folder(Target::Lock.path(), id, servers, timeout_ms, plan)
+    }
+
+    /// Like [`Locker::new`], for the lock whose queue is in this folder.
+    pub(crate) fn in_folder(
+        folder: &str,
+        id: NodeId,
+        servers: Vec<NodeId>,
+        timeout_ms: u32,
+        plan: Plan,
+    ) -> Locker {
+        let lock = Lock::Queue { folder: folder.to_owned(), data: Vec::new().into() };
         let config = Config { servers, timeout_ms, password: Password::default(), lock };
 
         Locker {

@@ -50,7 +50,7 @@ fn recover(model: &Model, world: &State) -> Result<(), String> {
 }
 
 /// The newest configuration that one of the nodes knows. A later one may have been lost with the disk of the only server that knew it.
-fn newest_known<'a>(world: &'a State, nodes: impl Iterator<Item = &'a Node>) -> &'a Membership {
+pub(crate) fn newest_known<'a>(world: &'a State, nodes: impl Iterator<Item = &'a Node>) -> &'a Membership {
     let known = nodes.filter_map(|node| node.state().membership());
     known.max_by_key(|membership| membership.number()).unwrap_or(&world.ghost().changes().memberships[0])
 }
@@ -112,23 +112,79 @@ fn make_room(cluster: &mut Cluster<Server>) {
     }
 }
 
-/// An admitted follower's election timer fires only while its configuration has no leader.
-pub(crate) fn tick(cluster: &mut Cluster<Server>, phase: u16) {
-    for server in cluster.nodes() {
-        for timer in [Timer::Log(TimerKind::Heartbeat), Timer::Log(TimerKind::Resend), Timer::Tick] {
-            cluster.timer(server, timer);
-        }
-        cluster.deliver_all();
-        let own = cluster.machine(server).node().progress().configuration;
-        let mut others = cluster.nodes().filter(|it| *it != server).map(|it| cluster.machine(it).node());
-        let is_led = others
-            .any(|it| it.replica().standing() == ReplicaRole::Leader && it.progress().configuration == own);
-        let is_held_off = is_led && cluster.machine(server).node().replica().is_admitted();
-        if server % ELECTION_TICKS == phase && !is_held_off {
-            cluster.timer(server, Timer::Log(TimerKind::Election));
-            cluster.deliver_all();
+/// The faults that outlast a continuation. A server may also be down.
+#[derive(Default)]
+pub(crate) struct Lasting {
+    /// The servers that receive nothing from their peers.
+    pub(crate) deaf: Vec<u16>,
+    /// The server whose disk never syncs. The cluster must not sync at once then.
+    pub(crate) hung: Option<u16>,
+}
+
+impl Lasting {
+    /// Delivers messages and syncs disks, until the cluster is at rest.
+    pub(crate) fn settle(&self, cluster: &mut Cluster<Server>) {
+        loop {
+            cluster.deliver_where(|(_, to, _)| !self.deaf.contains(&to.0));
+            cluster.lose_all();
+
+            let is_due = |server: &u16| Some(*server) != self.hung && cluster.unsynced(*server) > 0;
+            let Some(server) = cluster.nodes().find(is_due) else { return };
+            cluster.sync(server, cluster.unsynced(server));
         }
     }
+
+    /// An admitted follower's election timer fires only while it hears no leader of its configuration.
+    pub(crate) fn tick(&self, cluster: &mut Cluster<Server>, phase: u16) {
+        let running = Vec::from_iter(cluster.nodes().filter(|server| cluster.is_up(*server)));
+        for &server in &running {
+            for timer in [Timer::Log(TimerKind::Heartbeat), Timer::Log(TimerKind::Resend), Timer::Tick] {
+                cluster.timer(server, timer);
+            }
+            self.settle(cluster);
+
+            let own = cluster.machine(server).node();
+            let leads = |other: &Node| {
+                other.replica().standing() == ReplicaRole::Leader
+                    && other.progress().configuration == own.progress().configuration
+            };
+            let is_led =
+                running.iter().any(|other| *other != server && leads(cluster.machine(*other).node()));
+            let is_held_off = is_led && own.replica().is_admitted() && !self.deaf.contains(&server);
+
+            if server % ELECTION_TICKS == phase && !is_held_off {
+                cluster.timer(server, Timer::Log(TimerKind::Election));
+                self.settle(cluster);
+            }
+        }
+    }
+
+    /// The reply that a new client gets at once. Each attempt at one server needs a number of its own.
+    pub(crate) fn reply_to(
+        &self,
+        cluster: &mut Cluster<Server>,
+        server: NodeId,
+        attempt: u16,
+        action: Action,
+    ) -> Option<Body> {
+        let id = NodeId(100 + attempt);
+        let mut client = Client::new(id, 0);
+        cluster.sent.clear();
+        for (to, message) in [Action::Connect(server), action].into_iter().filter_map(|it| client.act(it)) {
+            cluster.deliver((id, to, message));
+        }
+        self.settle(cluster);
+
+        cluster.sent.iter().find_map(|(_, to, message)| match message {
+            Message::Reply { body, .. } if *to == id => Some(body.clone()),
+            _ => None,
+        })
+    }
+}
+
+/// [`Lasting::tick`] without faults.
+pub(crate) fn tick(cluster: &mut Cluster<Server>, phase: u16) {
+    Lasting::default().tick(cluster, phase);
 }
 
 /// A snapshot from a peer closes the server's connections, and the client then tries again at once. With one attempt in
@@ -145,23 +201,12 @@ fn takes_write(cluster: &mut Cluster<Server>, server: NodeId, period: u16) -> bo
     cluster.notices.contains(&(server.0, Notice::Installed)) && writes(cluster, 2 * period + 1)
 }
 
-/// The reply that a new client gets at once. Each attempt at one server needs a number of its own.
+/// [`Lasting::reply_to`] without faults.
 pub(crate) fn reply_to(
     cluster: &mut Cluster<Server>,
     server: NodeId,
     attempt: u16,
     action: Action,
 ) -> Option<Body> {
-    let id = NodeId(100 + attempt);
-    let mut client = Client::new(id, 0);
-    cluster.sent.clear();
-    for (to, message) in [Action::Connect(server), action].into_iter().filter_map(|it| client.act(it)) {
-        cluster.deliver((id, to, message));
-    }
-    cluster.deliver_all();
-
-    cluster.sent.iter().find_map(|(_, to, message)| match message {
-        Message::Reply { body, .. } if *to == id => Some(body.clone()),
-        _ => None,
-    })
+    Lasting::default().reply_to(cluster, server, attempt, action)
 }

@@ -71,12 +71,27 @@ pub(super) fn leader_stays(model: &Model, world: &State) -> Result<(), String> {
     once_settled(model, world, |_| {}, Calm::time_out_in_turn)
 }
 
+/// Lets `judge` continue a copy of the cluster, once that has settled.
+pub(crate) fn on_settled_cluster(
+    model: &Model,
+    world: &State,
+    judge: fn(&mut Cluster<Server>) -> Result<(), String>,
+) -> Result<(), String> {
+    let mut verdict = Ok(());
+    let keep_verdict = |calm: &mut Calm| {
+        verdict = judge(&mut calm.cluster);
+        Ok(())
+    };
+    once_settled(model, world, |_| {}, keep_verdict)?;
+    verdict.map_err(|fault| format!("if faults stop here, {fault}"))
+}
+
 /// Calls `meanwhile` before each tick until the cluster has settled, and then `judge`.
 fn once_settled(
     model: &Model,
     world: &State,
     meanwhile: fn(&mut Calm),
-    judge: fn(&mut Calm) -> Result<(), String>,
+    mut judge: impl FnMut(&mut Calm) -> Result<(), String>,
 ) -> Result<(), String> {
     let config = model.scope().config.server.nodes[0];
     let mut calm = Calm { cluster: copy(model, world), config, now: 0, connections: 0 };
@@ -182,11 +197,21 @@ impl Calm {
         self.cluster.deliver((CLIENT, server, Message::Connect(on, request)));
         self.cluster.deliver_all();
 
-        let response = self.cluster.sent.iter().rev().find_map(|(_, _, message)| match message {
+        // A leader that has lost an observer's report sends it no entries until after the next heartbeat.
+        if self.response(on).is_none() && self.cluster.machine(server.0).node().replica().is_observer() {
+            for server in self.cluster.nodes() {
+                self.cluster.timer(server, Timer::Log(TimerKind::Heartbeat));
+            }
+            self.cluster.deliver_all();
+        }
+        (on, self.response(on))
+    }
+
+    fn response(&self, on: Connection) -> Option<ConnectResponse> {
+        self.cluster.sent.iter().rev().find_map(|(_, _, message)| match message {
             Message::Connected(to, response) if *to == on => Some(*response),
             _ => None,
-        });
-        (on, response)
+        })
     }
 
     /// Opens or resumes a session, and checks the timeout that it gets.

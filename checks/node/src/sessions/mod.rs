@@ -18,6 +18,7 @@ mod silence;
 mod slowness;
 mod timeouts;
 
+pub(crate) use calm::on_settled_cluster;
 pub(crate) use property::keeps_leader;
 pub(crate) use slowness::TIERED;
 

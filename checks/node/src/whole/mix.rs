@@ -31,6 +31,8 @@ pub(super) enum Ingredient {
     FastClocks,
     SlowDisks,
     StalledHolders,
+    /// One disk at a time does not sync for a while.
+    StalledDisk,
 }
 
 impl Ingredient {
@@ -45,7 +47,7 @@ impl Ingredient {
         Self::MemberChanges,
     ];
 
-    pub(super) const FAULTS: [Ingredient; 11] = [
+    pub(super) const FAULTS: [Ingredient; 12] = [
         Self::Transfers,
         Self::Losses,
         Self::Duplicates,
@@ -57,6 +59,7 @@ impl Ingredient {
         Self::FastClocks,
         Self::SlowDisks,
         Self::StalledHolders,
+        Self::StalledDisk,
     ];
 
     fn bit(self) -> u64 {

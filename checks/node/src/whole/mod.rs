@@ -5,10 +5,12 @@
 //! and last the operator, who also uses the catalog.
 
 mod backups;
+mod bare_quorum;
 mod coverage;
 mod mix;
 pub(crate) mod proptest;
 mod room;
+mod stalls;
 
 use crate::BALLOT;
 use crate::client::{Action, Client};
@@ -68,7 +70,7 @@ pub(crate) fn register(registry: &mut Registry) {
 fn model(scope: Bounds, further: &[Property], actions: Option<&'static [&'static str]>) -> Refining {
     let properties = [&members::PROPERTIES[..], &sessions::PROPERTIES, &locks::runs::PROPERTIES, further];
     let model = random::model(scope).claim(property::lease).claim(forgetting::property::no_false_accusation);
-    let model = properties.concat().into_iter().fold(model, Model::claim);
+    let model = properties.concat().into_iter().fold(model, Model::claim).claim(bare_quorum::grants_a_lock);
 
     let mut layers = sessions::layers();
     layers.extend(locks::runs::layers());
@@ -150,6 +152,19 @@ fn weight(mix: Mix, world: &State, event: &Event<Party>) -> usize {
         }
         if let Some(weight) = locks::runs::weight(client, *action) {
             return weight;
+        }
+    }
+
+    // A stalled leader's trial needs two periods of its election timer.
+    if mix.has(Ingredient::StalledDisk) && event.node() == stalls::stalled(world) {
+        match event {
+            Event::Sync { .. } => return 0,
+            Event::Timer { node, kind: Member::Server(Timer::Log(TimerKind::Election)) }
+                if stalls::leads_behind_its_disk(world, *node) =>
+            {
+                return 300;
+            }
+            _ => {}
         }
     }
 

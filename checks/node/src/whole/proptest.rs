@@ -1,7 +1,7 @@
 //! Property tests of the whole node against all its models, with the features, settings and faults that proptest draws.
 
 use super::mix::{Ingredient, Mix};
-use super::{backups, coverage, room};
+use super::{backups, coverage, room, stalls};
 use crate::history::Party;
 use crate::property::{self, Property};
 use crate::refine::Refining;
@@ -31,6 +31,7 @@ enum Subject {
     Catalog,
     Members,
     SmallDisks,
+    StalledDisk,
 }
 
 #[derive(Clone, Debug)]
@@ -111,6 +112,7 @@ impl Subject {
             Subject::Catalog => &[Ingredient::Catalog],
             Subject::Members => &[Ingredient::MemberChanges, Ingredient::Writes],
             Subject::SmallDisks => &[Ingredient::Writes],
+            Subject::StalledDisk => &[Ingredient::Writes, Ingredient::StalledDisk],
         }
     }
 
@@ -129,7 +131,7 @@ impl Subject {
             }
             Subject::Catalog => &["Append", "Look", "Replace", "Register", "Probe", "Count"],
             Subject::Members => &["Answer", "Promise", "Vote", "Execute", "Enter"],
-            Subject::SmallDisks => &["Answer", "Vote", "Execute"],
+            Subject::SmallDisks | Subject::StalledDisk => &["Answer", "Vote", "Execute"],
         }
     }
 
@@ -143,6 +145,7 @@ impl Subject {
             Subject::Catalog => &["ND-S51", "ND-S53", "ND-S54", "ND-S55"],
             Subject::Members => &["ND-S19", "ND-S20", "ND-S21", "ND-L2", "ND-L91"],
             Subject::SmallDisks => &["ND-S2", "ND-S4", "ND-S5", "ND-S8"],
+            Subject::StalledDisk => &[],
         }
     }
 
@@ -165,6 +168,7 @@ impl Subject {
             }
             Subject::Catalog | Subject::Members => {}
             Subject::SmallDisks => properties.extend([room::refuses_growth, room::reaches_limits]),
+            Subject::StalledDisk => properties.push(stalls::claims),
         }
         if self != Subject::SmallDisks {
             properties.extend(agent::runs::PROPERTIES);
@@ -221,13 +225,14 @@ fn propose(mix: Mix, model: &Refining, world: &State, random: &mut Random) -> Ve
 }
 
 fn weight(mix: Mix, world: &State, event: &Event<Party>) -> usize {
-    mix.weight(event, || factor(event) * super::weight(mix, world, event))
+    mix.weight(event, || factor(world, event) * super::weight(mix, world, event))
 }
 
-fn factor(event: &Event<Party>) -> usize {
+fn factor(world: &State, event: &Event<Party>) -> usize {
     match event {
         Event::Crash { .. } | Event::Wipe { .. } | Event::Cut { .. } => FAULT_FACTOR,
         Event::Partition(_) | Event::LinkDown { .. } => FAULT_FACTOR / 2,
+        _ if room::leads_to_a_refusal(world, event) => 16,
         _ => 1,
     }
 }
@@ -239,6 +244,7 @@ pub(crate) fn register(registry: &mut Registry) {
         (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 16),
         (Subject::Members, "node-members", "changes of the membership, with a server that may join", 48),
         (Subject::SmallDisks, "node-small-disks", "disks that run short of space, and get it back", 14),
+        (Subject::StalledDisk, "node-stalled-disk", "a disk that stalls, often the leader's", 12),
     ];
 
     for (subject, name, says, count) in checks {

@@ -18,7 +18,8 @@ pub(super) use crate::disk::ample;
 
 /// Free space, in multiples of the stored data. At 1 a disk cannot hold the data, at 4 the data may not grow, and at 5 it
 /// may grow by a sixth.
-const MULTIPLES: [u64; 3] = [1, 4, 5];
+const MULTIPLES: [u64; 3] = [1, NO_GROWTH, 5];
+const NO_GROWTH: u64 = 4;
 
 /// The measurements that a server may get next, if the servers measure their disks.
 pub(super) fn requests(world: &State) -> Vec<Request> {
@@ -29,6 +30,34 @@ pub(super) fn requests(world: &State) -> Vec<Request> {
     let stored = world.ghost().log.state.stored_bytes();
     let short = MULTIPLES.map(|multiple| DiskSpace::new(0, multiple * stored));
     short.into_iter().chain([ample()]).map(Request::DiskSpace).collect()
+}
+
+/// Whether the event leads towards the run's first refused write. That needs a majority whose data may not grow, and a
+/// write before the next measurement.
+pub(super) fn leads_to_a_refusal(world: &State, event: &Event<Party>) -> bool {
+    let Event::Request { node, request, .. } = event else { return false };
+    if world.ghost().verdicts.has_exercised(Mechanism::Refusal) {
+        return false;
+    }
+
+    match request {
+        Member::Server(Request::DiskSpace(space)) => {
+            let no_growth = DiskSpace::new(0, NO_GROWTH * world.ghost().log.state.stored_bytes());
+            let is_measured =
+                nodes(world).any(|own| own.id() == *node && own.disk_space(*node) == Some(*space));
+            *space == no_growth && !is_measured
+        }
+        Member::Client(Action::Create) => is_short(world),
+        _ => false,
+    }
+}
+
+/// Whether some server knows that a majority of the disks is short of space.
+fn is_short(world: &State) -> bool {
+    nodes(world).any(|node| {
+        let spaces = (0..servers(world)).filter_map(|server| node.disk_space(NodeId(server)));
+        2 * spaces.filter(|space| *space != ample()).count() > servers(world).into()
+    })
 }
 
 fn nodes(world: &State) -> impl Iterator<Item = &quorate_core::node::Node> {
