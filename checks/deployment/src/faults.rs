@@ -110,6 +110,32 @@ pub(crate) fn staggered_slowdowns(setup: Setup, random: Random, length: Duration
     draw.plan
 }
 
+/// A plan in which one disk takes about 5 s for each sync, and in every second episode the others become slow a moment
+/// later. The servers take turns at being the first, so it is mostly a follower.
+pub(crate) fn one_slowest_disk(setup: Setup, random: Random, length: Duration) -> Plan<Computer> {
+    let mut draw = Draw::new(setup, random, length);
+    let mut servers = setup.shuffled_servers(&mut draw.random);
+    let mut spreads = draw.one_in(2);
+
+    let mut at = SINGLE_FAULT_PERIOD + FOUNDING;
+    while at < length {
+        let lasting = draw.around(&[20_000]);
+        let slowest = Incident::SlowDisks(vec![servers[0]], draw.around(&[5_000]));
+        draw.plan.add(at, lasting, slowest);
+
+        if spreads {
+            let lead = draw.around(&[1_000]);
+            let others = Incident::SlowDisks(servers[1..].to_vec(), draw.around(&[2_000]));
+            draw.plan.add(at + lead, lasting - lead, others);
+        }
+
+        spreads = !spreads;
+        servers.rotate_left(1);
+        at += lasting + SINGLE_FAULT_PERIOD;
+    }
+    draw.plan
+}
+
 impl Draw {
     fn new(setup: Setup, mut random: Random, length: Duration) -> Draw {
         let mut core = setup.shuffled_servers(&mut random);

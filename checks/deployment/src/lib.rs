@@ -51,13 +51,16 @@ impl Deployment {
 
         // The seed itself selects the kind of run. Any further draw or packet would change the runs of the
         // seeds that tests and mutants have recorded.
-        setup.has_stock_clients = matches!(seed % 8, 0 | 6);
+        setup.has_stock_clients = matches!(seed % 8, 0 | 6) || seed % 16 == 3;
         let plan = if seed.is_multiple_of(8) {
             setup = setup.plain();
             faults::single_faults(setup, random, length)
         } else if seed % 16 == 5 {
             setup = setup.plain();
             faults::staggered_slowdowns(setup, random, length)
+        } else if seed % 16 == 3 {
+            setup = setup.plain();
+            faults::one_slowest_disk(setup, random, length)
         } else {
             faults::plan(setup, random, length)
         };

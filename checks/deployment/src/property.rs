@@ -36,6 +36,8 @@ const SUCCESSION: Duration = Duration::from_secs(60);
 const SLOWEST_SYNC: Duration = Duration::from_secs(3);
 /// A commit can take four syncs, and a server abandons a handshake after 10 s.
 const SLOWEST_HANDSHAKE_SYNC: Duration = Duration::from_millis(2_500);
+/// The limit for the disks outside a majority, of which nothing waits for a sync.
+const SLOWEST_MINORITY_SYNC: Duration = Duration::from_millis(7_500);
 const MAX_GROWTH: i64 = 40;
 
 pub(crate) fn all(setup: Setup) -> Vec<Property> {
@@ -116,7 +118,7 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
             has_holder,
         )
         .when(|at| is_calm(at) && premise::has_room(at) && !has_troubled_rival(at))
-        .for_each(holders),
+        .for_each(holders.clone()),
         Property::new(
             "AV-13",
             "without faults, a change of the members ends within 30 s",
@@ -160,6 +162,29 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
             has_stock_session(at)
                 && Health::over(at, RECOVERY + Duration::from_millis(LONG_SESSION_MS)).spares_all_but_one(at)
         }),
+        Property::new(
+            "AV-19",
+            "a holder keeps its lock while disks are slow, unless one slows down within 20 ms of a hand-over",
+            AT_ONCE,
+            keeps_lock,
+        )
+        .when(|at| holds_or_had(at, Note::JobInterrupted) && has_only_slow_disks(at, at.node))
+        .for_each(holders),
+        Property::new(
+            "AV-20",
+            "a stock client keeps a session of 10 s while disks are slow, with the same exception",
+            AT_ONCE,
+            |at| keeps_sessions(at, SHORT_SESSION_MS),
+        )
+        .when(|at| has_stock_session(at) && has_only_slow_disks(at, view::client(at.world).setup.client())),
+        Property::new(
+            "AV-21",
+            "a server whose disk alone is slow interrupts its own clients' writes for at most 5 s",
+            AT_ONCE,
+            |at| acknowledge(at, bit(at.node), FAILOVER),
+        )
+        .when(has_the_only_slow_disk)
+        .for_each(setup.servers()),
     ]
 }
 
@@ -170,6 +195,22 @@ fn require(holds: bool, otherwise: impl FnOnce() -> String) -> Verdict {
 fn is_calm(at: &At) -> bool {
     // The period is longer than that of the polls, so that no short fault is missed.
     Health::over(at, Duration::from_secs(1)).is_calm_for(at, at.node)
+}
+
+/// Whether disks were lately slow, and the servers and this node had no other fault.
+fn has_only_slow_disks(at: &At, node: NodeId) -> bool {
+    at.incidents(RECOVERY).any(|incident| matches!(incident, Incident::SlowDisks(..)))
+        && Health::allowing_syncs(at, RECOVERY, SLOWEST_MINORITY_SYNC).is_calm_for(at, node)
+        && Health::allowing_syncs(at, RECOVERY, SLOWEST_SYNC).has_majority()
+        && !premise::has_slowed_a_hand_over(at, RECOVERY)
+}
+
+fn has_the_only_slow_disk(at: &At) -> bool {
+    let is_own_disk = |fault: &Incident<Computer>| match fault {
+        Incident::SlowDisks(servers, delay) => *servers == [at.node] && *delay <= SLOWEST_MINORITY_SYNC,
+        _ => false,
+    };
+    premise::has_single_fault(at) && premise::recent_server_faults(at).any(is_own_disk)
 }
 
 fn is_voter(at: &At) -> bool {

@@ -108,6 +108,18 @@ fn an_agent_may_be_cut_off_when_a_disk_slows_down_during_a_hand_over() {
 }
 
 #[test]
+fn a_follower_with_a_slow_disk_keeps_serving_its_clients() {
+    for seed in [3, 19, 51] {
+        assert_passes(seed);
+    }
+}
+
+#[test]
+fn a_holder_at_a_slow_follower_keeps_its_lock_when_the_other_disks_slow_down() {
+    assert_passes(16_661);
+}
+
+#[test]
 fn a_seed_always_gives_the_same_run() {
     let run = || Deployment::draw(1, LENGTH / 2).run();
     assert_eq!(run(), run());

@@ -4,6 +4,7 @@ use super::cluster::Process;
 use super::{ELECTION_TIMEOUT, Put, Store, this_program};
 use quorate_runtime::{Config, Replica};
 use quorate_server_fixtures::cluster::{DEADLINE, wait_until};
+use quorate_server_fixtures::slow_disk::SlowDisk;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::SocketAddr;
@@ -53,6 +54,16 @@ async fn answer(store: &Replica<Store>, question: &str) -> String {
             Ok(found) => found.unwrap_or_default().version.to_string(),
             Err(error) => format!("{:?}", error.kind()),
         },
+        ("versions", count) => {
+            let mut queries = tokio::task::JoinSet::new();
+            for _ in 0..count.parse().unwrap() {
+                let store = store.clone();
+                queries.spawn(async move { store.query("key".into()).await.unwrap() });
+                tokio::task::yield_now().await;
+            }
+            queries.join_all().await.len().to_string()
+        }
+        ("stop", _) => format!("{:?}", store.stop().await),
         ("export", path) => format!("{:?}", store.export(path).await.unwrap()),
         ("leader", _) => format!("{:?}", store.status().await.unwrap().leader),
         ("applied", _) => store.status().await.unwrap().applied.to_string(),
@@ -85,6 +96,12 @@ impl Console {
         Console::with_origin(id, listen, members, &format!("{name}\n{export}\ntrue"))
     }
 
+    /// Kills the process, and starts another whose syncs this disk can delay.
+    pub(super) fn restart_on(self, disk: &SlowDisk) -> Console {
+        drop(self.process);
+        Console::spawn_with(disk.command(this_program()), self.home, self.role)
+    }
+
     /// A member of the named cluster that has no export, and may not found.
     pub(super) fn join(id: usize, members: &[SocketAddr], name: &str) -> Console {
         Console::with_origin(id, members[id], members, &format!("{name}\n\nfalse"))
@@ -98,7 +115,10 @@ impl Console {
     }
 
     fn spawn(home: TempDir, role: String) -> Console {
-        let mut command = Command::new(this_program());
+        Console::spawn_with(Command::new(this_program()), home, role)
+    }
+
+    fn spawn_with(mut command: Command, home: TempDir, role: String) -> Console {
         command.env(ROLE, &role).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.stderr(File::create(home.path().join("log")).unwrap()).spawn().unwrap();
         let answers = BufReader::new(child.stdout.take().unwrap());

@@ -1,9 +1,10 @@
-//! Strangers, lost exports and twins, as real processes. The simulated scenarios in `checks/runtime` have more variants.
+//! Strangers, lost exports, twins and slow disks, as real processes. The simulated scenarios in `checks/runtime` have more variants.
 
 use super::ELECTION_TIMEOUT;
 use super::console::Console;
 use super::relay::Relay;
 use quorate_server_fixtures::cluster::{Port, wait_until};
+use quorate_server_fixtures::slow_disk::SlowDisk;
 use std::fs;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -22,6 +23,8 @@ pub(super) fn run() {
     an_unused_connection_is_displaced_without_a_warning();
     twins_seldom_displace_each_other_and_say_why(&runtime);
     the_vote_follows_an_address_that_has_moved(&runtime);
+    a_follower_with_a_slow_disk_serves_its_callers();
+    a_replica_that_restarts_alone_has_its_last_state();
     println!("incidents: all passed");
 }
 
@@ -209,4 +212,51 @@ fn the_vote_follows_an_address_that_has_moved(runtime: &Runtime) {
 
     voters.remove(0);
     assert_eq!(moved.ask("put"), "3");
+}
+
+fn a_follower_with_a_slow_disk_serves_its_callers() {
+    let (members, _members) = addresses::<3>();
+    let mut voters = Vec::from(start_voters(&members, None));
+    voters[0].ask("put");
+    let follower = usize::from(voters[0].ask("leader") == "Some(0)");
+
+    let disk = SlowDisk::new();
+    let mut follower = voters.remove(follower).restart_on(&disk);
+    follower.ask("put");
+    disk.delay(Duration::from_secs(5));
+
+    let end = Instant::now() + Duration::from_secs(12);
+    let mut longest = Duration::ZERO;
+    while Instant::now() < end {
+        // Under load, an entry is committed by the proposal of the next one.
+        for voter in &mut voters {
+            voter.ask("begin-put");
+        }
+        for question in ["put", "versions 8"] {
+            let start = Instant::now();
+            follower.ask(question);
+            longest = longest.max(start.elapsed());
+        }
+    }
+
+    println!("the longest call at a follower with syncs of 5 s took {longest:?}");
+    assert!(longest < Duration::from_millis(2_500));
+}
+
+fn a_replica_that_restarts_alone_has_its_last_state() {
+    let (members, _members) = addresses::<3>();
+    let mut voters = start_voters(&members, None);
+    for _ in 0..300 {
+        voters[0].ask("put");
+    }
+    for voter in &mut voters {
+        voter.wait_for("local-version", "300");
+    }
+    for voter in &mut voters {
+        assert_eq!(voter.ask("stop"), "Ok(())");
+    }
+
+    for voter in voters {
+        assert_eq!(voter.restart().ask("local-version"), "300");
+    }
 }

@@ -4,6 +4,7 @@ use crate::environment::is_full_tier;
 use quorate_server_fixtures::client::{Client, PERSISTENT, create, new_session, set};
 use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_until};
 use quorate_server_fixtures::network::{Cut, Network};
+use quorate_server_fixtures::rest::Rest;
 use quorate_server_fixtures::slow_disk::{SlowDisk, count_writes};
 use quorate_wire::zookeeper::{Connect, Operation};
 use std::time::{Duration, Instant};
@@ -44,6 +45,46 @@ fn with_slow_syncs_writes_go_on_and_sessions_open_without_an_election() {
     let mut client = Client::try_connect(cluster[0].zk_addr(), &new_session()).expect("a session opens");
     client.ok(set("/", b""));
     assert_eq!(leader.metric("quorate_leader_changes_total"), leader_changes);
+}
+
+/// Starts three servers, each on a disk of its own. Also returns the index of a follower.
+pub(crate) fn on_slow_disks() -> (Cluster, [SlowDisk; 3], usize) {
+    let disks = [(); 3].map(|()| SlowDisk::new());
+    let mut cluster = Cluster::configure(3, 0, "");
+    for (server, disk) in cluster.servers.iter_mut().zip(&disks) {
+        server.spawn_with(disk.command(program()));
+    }
+
+    for server in &cluster.servers {
+        server.wait_until_ready();
+        wait_until("the cluster to use format 3", || server.metric("quorate_format") >= Some(3));
+    }
+    let follower = (cluster.leader() + 1) % 3;
+    (cluster, disks, follower)
+}
+
+/// In the quick tier the disk hangs, so that a call which waits for it fails on any machine.
+#[test]
+fn a_follower_with_a_slow_disk_serves_writes_and_reads() {
+    let (cluster, disks, follower) = on_slow_disks();
+    let mut client = connect(&cluster[follower], 40_000);
+    let mut rest = Rest::new(cluster[follower].http_addr());
+    rest.put("/v1/kv/key", "value");
+
+    let (sync_s, duration_s) = if is_full_tier() { (5, 25) } else { (600, 2) };
+    disks[follower].delay(Duration::from_secs(sync_s));
+
+    let end = Instant::now() + Duration::from_secs(duration_s);
+    let mut longest = Duration::ZERO;
+    while Instant::now() < end {
+        let start = Instant::now();
+        client.ok(set("/", b""));
+        rest.get("/v1/kv/key?consistent");
+        longest = longest.max(start.elapsed());
+    }
+
+    println!("the longest write and read took {longest:?}");
+    assert!(!is_full_tier() || longest < Duration::from_millis(2_500));
 }
 
 #[test]

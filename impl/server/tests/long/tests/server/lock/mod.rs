@@ -3,10 +3,14 @@
 mod flock;
 mod library;
 
+use crate::environment::is_full_tier;
+use crate::slow::on_slow_disks;
 use quorate_server_fixtures::client::{Client, PERSISTENT, children, create, delete};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_server_fixtures::network::{Cut, Network};
 use quorate_server_fixtures::proxy::wait_past;
+use quorate_server_fixtures::slow_disk::count_writes;
+use std::time::Duration;
 
 const EPHEMERAL_SEQUENTIAL: i32 = 3;
 
@@ -112,6 +116,27 @@ fn a_job_runs_on_when_its_follower_is_cut_off() {
     wait_past(10_000);
     holder.write("stop", "");
     assert!(holder.wait_for_exit().success());
+}
+
+#[test]
+fn a_job_runs_on_when_the_disk_of_its_follower_slows_down_before_the_others() {
+    let (cluster, disks, follower) = on_slow_disks();
+    let mut holder = lock(&cluster[follower], "", "echo held >&2; until [ -e stop ]; do sleep 0.05; done");
+    holder.wait_for_log("held");
+    let mut writers = [Client::connect(cluster[cluster.leader()].zk_addr())];
+
+    disks[follower].delay(Duration::from_secs(5));
+    count_writes(&mut writers, Duration::from_secs(1));
+    for (_, disk) in disks.iter().enumerate().filter(|(index, _)| *index != follower) {
+        disk.delay(Duration::from_secs(2));
+    }
+    assert!(count_writes(&mut writers, Duration::from_secs(if is_full_tier() { 30 } else { 10 })) > 0);
+
+    for disk in &disks {
+        disk.delay(Duration::ZERO);
+    }
+    holder.write("stop", "");
+    assert!(holder.wait_for_exit().success(), "{}", holder.log());
 }
 
 #[test]
