@@ -12,6 +12,7 @@ mod plan;
 mod record;
 mod runner;
 mod server;
+mod sweep;
 #[cfg(all(test, unix))]
 mod tests;
 mod tiers;
@@ -75,10 +76,11 @@ const FAST: Plan = &[
 ];
 
 /// The steps that take too long to run for every change. The searches need most of the memory, so there is one lane.
-const DEEP: Plan = &[&[PROGRAMS], &[PACKAGES], &[SEARCHES], &[TESTS], &[MUTANTS], &[FUZZERS], &[SEEDS]];
+const DEEP: Plan =
+    &[&[PROGRAMS], &[PACKAGES], &[SEARCHES], &[TESTS], &[MUTANTS], &[FUZZERS], &[SEEDS], &[SWEEP]];
 
 /// The groups of the deep gate. Each is meant to take at most two hours on two cores, including its builds.
-const GROUPS: [(&str, &[Step]); 7] = [
+const GROUPS: [(&str, &[Step]); 8] = [
     ("ship/programs", PROGRAMS),
     ("ship/packages", PACKAGES),
     ("strength/searches", SEARCHES),
@@ -86,11 +88,13 @@ const GROUPS: [(&str, &[Step]); 7] = [
     ("strength/mutants", MUTANTS),
     ("hunt/fuzzers", FUZZERS),
     ("hunt/seeds", SEEDS),
+    ("hunt/sweep", SWEEP),
 ];
 
-/// Earlier releases, and other people's programs.
+/// A tenth of the sweep of seeds, earlier releases, and other people's programs.
 const PROGRAMS: &[Step] = &[
     BUILD,
+    Step::new("proptest-tenth", sweep::run_tenth),
     Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
     Step::in_parts("runtime-upgrade", upgrades::versions, upgrades::run),
     Step::new("patroni", server::patroni),
@@ -140,10 +144,12 @@ const SEEDS: &[Step] = &[
         "balancer",
         "QUORATE_SCENARIOS=2000 cargo test --release --locked --test drawn -- --nocapture",
     ),
-    Step::shell("proptest", "QUORATE_SEED=$(date +%s) cargo test --workspace --locked --test quick proptest"),
     Step::shell("soak", "cargo test --workspace --locked --test soak"),
     Step::shell("runtime-soak", "cargo test --workspace --locked --test runtime-soak"),
 ];
+
+/// The property tests against models, on a hundred fresh seeds.
+const SWEEP: &[Step] = &[Step::in_parts("proptest", sweep::parts, sweep::run_part).needs("build")];
 
 const BUILD: Step = Step::shell("build", "cargo test --workspace --locked --no-run");
 

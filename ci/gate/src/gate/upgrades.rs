@@ -15,10 +15,11 @@ struct Release {
     mode: &'static str,
 }
 
-const RELEASES: [Release; 3] = [
+const RELEASES: [Release; 4] = [
     Release { version: "0.1.10", commit: "0288d0b4a16b5b2272158333f2f034da0ae468d6", mode: "upgrade" },
     Release { version: "0.1.11", commit: "8c267fb9a0ece34f0440e347960a31f45ae86016", mode: "rollback" },
     Release { version: "0.1.12", commit: "b9df0e67d107f3afcd860e6aacc9fd5d2aef4bb2", mode: "rollback" },
+    Release { version: "0.1.13", commit: "5ccd3da912e753f60c0c8ecc91a43d4e204de468", mode: "rollback" },
 ];
 
 pub(super) fn versions(_: &mut Job<'_>) -> Result<Vec<String>> {

@@ -6,6 +6,7 @@
 //! from the git history, unless `QUORATE_FIRST_RELEASE`, `QUORATE_UNMARKED_RELEASE` or `QUORATE_FORMAT_1_RELEASE` (likewise 2 and 3)
 //! gives a path. The argument `first`, `unmarked`, `format-1`, `format-2` or `format-3` selects one release.
 //! For the last two, they are `QUORATE_TLS_RELEASE` and `tls`, and `QUORATE_TLS_ROLES_RELEASE` and `tls-roles`.
+//! `QUORATE_PREVIOUS_RELEASE` and `previous` stand for version 0.1.13.
 
 use quorate_server_fixtures::certificates::Certificates;
 use quorate_server_fixtures::client::{Client, set};
@@ -25,6 +26,7 @@ const FORMAT_2: &str = "3603b1d441574af90d9b87a0d31e8a888c119ccc";
 const FORMAT_3: &str = "566ad80f248fc8545e346b15aa75ee0926af4df4";
 const ANY_CERTIFICATE: &str = "173b268826e63dbb9e0758fa52526d0fdc5eb9fe";
 const ANY_ROLE: &str = "0288d0b4a16b5b2272158333f2f034da0ae468d6";
+const PREVIOUS: &str = "5ccd3da912e753f60c0c8ecc91a43d4e204de468";
 
 const REFUSED_BY_PEER: &str = "it runs a release that cannot read this cluster's log";
 
@@ -96,6 +98,13 @@ fn main() {
 
     if is_selected("tls-roles") {
         every_tls_setup_keeps_its_quorum(&release("QUORATE_TLS_ROLES_RELEASE", ANY_ROLE));
+    }
+
+    if is_selected("previous") {
+        let old = release("QUORATE_PREVIOUS_RELEASE", PREVIOUS);
+        roll_under_load(&old);
+        old_directories_and_backups_open(&old);
+        println!("A rolling upgrade from version 0.1.13 has kept its writes and sessions");
     }
 }
 
