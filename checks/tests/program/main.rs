@@ -7,5 +7,6 @@ mod counterexamples;
 mod lock;
 mod models;
 mod paxos;
+mod steered;
 mod tiers;
 mod tour;

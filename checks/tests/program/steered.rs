@@ -1,0 +1,59 @@
+//! A shortened run of a steered property test stays within the premises of its case.
+
+use quorate::prelude::*;
+use quorate::registry::{Check, Context};
+use quorate_checks_faults::steered::Steered;
+
+/// A counter that must stay below 10. A jump gets there at once.
+struct Counter;
+
+#[derive(Clone, PartialEq, Debug, serde::Serialize)]
+enum Action {
+    Step,
+    Jump,
+}
+
+impl Model for Counter {
+    type State = u8;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, _: &u8, actions: &mut Vec<Action>) {
+        actions.extend([Action::Step, Action::Jump]);
+    }
+
+    fn next_state(&self, count: &u8, action: Action) -> Option<u8> {
+        count.checked_add(if action == Action::Step { 1 } else { 10 })
+    }
+}
+
+impl Spec for Counter {
+    kinds!(Step, Jump);
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims.always("small", "the count stays below 10", |_, count| *count < 10);
+    }
+}
+
+fn only_steps() -> Steered<Counter> {
+    Steered::new(Counter, |_, _, _| vec![Action::Step])
+}
+
+fn failure(model: Steered<Counter>) -> String {
+    let check =
+        Check::from(ProptestCheck::new("counter", "steered", model, Form::debug()).steps(100).seed(1));
+    let outcome = check.run(&Context::default(), "counter-steered");
+    outcome.results.into_iter().find_map(|result| result.sentence).unwrap()
+}
+
+#[test]
+fn a_shortened_run_takes_no_action_that_its_case_cannot_draw() {
+    let within_premises = failure(only_steps().allowing(|_, _, action| *action == Action::Step));
+    assert!(within_premises.contains("at step 10"), "{within_premises}");
+
+    let without_premises = failure(only_steps());
+    assert!(without_premises.contains("at step 1,"), "{without_premises}");
+}
