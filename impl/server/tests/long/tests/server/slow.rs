@@ -69,7 +69,7 @@ fn a_follower_with_a_slow_disk_serves_writes_and_reads() {
     let (cluster, disks, follower) = on_slow_disks();
     let mut client = connect(&cluster[follower], 40_000);
     let mut rest = Rest::new(cluster[follower].http_addr());
-    rest.put("/v1/kv/key", "value");
+    rest.put("kv/key", "value");
 
     let (sync_s, duration_s) = if is_full_tier() { (5, 25) } else { (600, 2) };
     disks[follower].delay(Duration::from_secs(sync_s));
@@ -79,7 +79,7 @@ fn a_follower_with_a_slow_disk_serves_writes_and_reads() {
     while Instant::now() < end {
         let start = Instant::now();
         client.ok(set("/", b""));
-        rest.get("/v1/kv/key?consistent");
+        rest.get("kv/key?consistent");
         longest = longest.max(start.elapsed());
     }
 
