@@ -244,7 +244,7 @@ pub(crate) fn register(registry: &mut Registry) {
         (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 16),
         (Subject::Members, "node-members", "changes of the membership, with a server that may join", 48),
         (Subject::SmallDisks, "node-small-disks", "disks that run short of space, and get it back", 14),
-        (Subject::StalledDisk, "node-stalled-disk", "a disk that stalls, often the leader's", 12),
+        (Subject::StalledDisk, "node-stalled-disk", "a disk that stalls, often the leader's", 16),
     ];
 
     for (subject, name, says, count) in checks {

@@ -6,6 +6,7 @@
 use crate::client::Action;
 use crate::history::{History, Party};
 use crate::members::recovery::{ELECTION_TICKS, Lasting, TICKS};
+use crate::random::FOUNDERS;
 use crate::server::Server;
 use crate::sessions::on_settled_cluster;
 use crate::start::{Model, State};
@@ -18,14 +19,24 @@ use std::ops::Range;
 
 const ELECTION: Timer = Timer::Log(TimerKind::Election);
 
-/// The founders take turns. In each period of this many requests, one disk stalls during [`STALL`].
+/// In each period of this many requests, one disk stalls during [`STALL`].
 const PERIOD: u16 = 40;
 const STALL: Range<u16> = 4..34;
 
-/// The server whose disk does not sync now.
+/// The server whose disk does not sync now. It is the leader, but in every fourth period the founders take turns.
 pub(super) fn stalled(world: &State) -> Option<NodeId> {
     let requests = world.left().next_request;
-    STALL.contains(&(requests % PERIOD)).then_some(NodeId(requests / PERIOD % 3))
+    if !STALL.contains(&(requests % PERIOD)) {
+        return None;
+    }
+
+    let period = requests / PERIOD;
+    if period % 4 == 3 {
+        return Some(NodeId(period % FOUNDERS));
+    }
+
+    let leaders = (0..FOUNDERS).filter_map(|server| node(world, NodeId(server))).filter(|node| leads(node));
+    leaders.max_by_key(|leader| leader.replica().promised()).map(Node::id)
 }
 
 /// Whether the server leads, and its disk lacks an entry that the others have chosen.
