@@ -181,6 +181,7 @@ impl<S: Specification> Drop for Oracle<S> {
 
         let failure = lock(&self.totals).receive();
         report::repeat(failure);
+        lock(&self.totals).conclude_simulations();
     }
 }
 

@@ -49,6 +49,11 @@ pub(super) struct Totals {
     /// The messages of the failures that may not have been received, each with the receipt of its simulation.
     unreceived: Vec<(String, Option<Receipt>)>,
     trace: Option<PathBuf>,
+    /// Whether the oracle was created outside the simulations in which its runs may start.
+    is_outside_simulation: bool,
+    has_simulated_runs: bool,
+    /// The number of runs when the result was last reported.
+    concluded: Option<u64>,
 }
 
 impl Totals {
@@ -67,6 +72,9 @@ impl Totals {
             failure: None,
             unreceived: Vec::new(),
             trace: None,
+            is_outside_simulation: Receipt::current().is_none(),
+            has_simulated_runs: false,
+            concluded: None,
         }
     }
 
@@ -79,6 +87,19 @@ impl Totals {
         // A test that is killed must not leave an earlier pass behind.
         store(&check, &place, &Outcome::default());
         self.listed = Some((check, place));
+    }
+
+    pub(super) fn count_run(&mut self, is_simulated: bool) {
+        self.runs += 1;
+        self.has_simulated_runs |= is_simulated;
+    }
+
+    /// A killed host drops nothing, so a run that it has held keeps the totals alive for ever. Such a run cannot go on, and
+    /// the result is reported without waiting for it.
+    pub(super) fn conclude_simulations(&mut self) {
+        if self.is_outside_simulation && self.has_simulated_runs {
+            self.conclude();
+        }
     }
 
     /// Records a failure, and returns its message.
@@ -221,10 +242,12 @@ impl Totals {
         }
         Outcome { results: vec![result], lines: self.gaps(), ..Outcome::default() }
     }
-}
 
-impl Drop for Totals {
-    fn drop(&mut self) {
+    /// Stores and prints the result, and fails if nothing was checked.
+    fn conclude(&mut self) {
+        if self.concluded.replace(self.runs) == Some(self.runs) {
+            return repeat(self.receive());
+        }
         if thread::panicking() {
             self.failure.get_or_insert_with(|| "the test panicked".to_owned());
         }
@@ -246,6 +269,12 @@ impl Drop for Totals {
             eprintln!("quorate: {} allows {}, with {actions}", self.model, plural(self.runs, "run"));
             self.show_gaps();
         }
+    }
+}
+
+impl Drop for Totals {
+    fn drop(&mut self) {
+        self.conclude();
     }
 }
 

@@ -51,7 +51,7 @@ impl<S: Specification> Recording<S> {
 
 impl<S: Specification> Run<S> {
     pub(super) fn new(rules: Arc<Rules<S>>, totals: Arc<Mutex<Totals>>) -> Self {
-        lock(&totals).runs += 1;
+        lock(&totals).count_run(Receipt::current().is_some());
         let recording = Recording {
             log: Log { entries: Vec::new(), joins: Vec::new() },
             clock: 0,
