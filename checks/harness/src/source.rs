@@ -2,15 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
-/// Splits `FILE.rs:LINE`.
+/// The extension of a model that is no Rust. Its user may have no workspace.
+const MODEL_EXTENSION: &str = ".tla";
+
+/// Splits `FILE.rs:LINE`, or a place in a model's file.
 pub(crate) fn split(place: &str) -> Option<(&str, usize)> {
-    let (file, line) = place.rsplit_once(':').filter(|(file, _)| file.ends_with(".rs"))?;
-    Some((file, line.parse().ok()?))
+    let (file, line) = place.rsplit_once(':')?;
+    (file.ends_with(".rs") || file.ends_with(MODEL_EXTENSION)).then_some((file, line.parse().ok()?))
 }
 
 /// Reads a file of the current workspace. A trace may come from anywhere, so neither `..` nor a link leads outside.
 pub(crate) fn read(file: &str) -> Option<String> {
-    let root = workspace()?;
+    let root = root_for(file)?;
     let path = root.join(file).canonicalize().ok().filter(|path| path.starts_with(root))?;
     std::fs::read_to_string(path).ok()
 }
@@ -18,12 +21,20 @@ pub(crate) fn read(file: &str) -> Option<String> {
 /// The path of a file from the root of the current workspace, if it is inside.
 pub(crate) fn in_workspace(file: &str) -> Option<String> {
     let path = Path::new(file).canonicalize().ok()?;
-    Some(path.strip_prefix(workspace()?).ok()?.to_str()?.replace('\\', "/"))
+    Some(path.strip_prefix(root_for(file)?).ok()?.to_str()?.replace('\\', "/"))
 }
 
-fn workspace() -> Option<PathBuf> {
+/// A place that a model has named by a path from the current folder, in the form that [`read`] finds.
+pub(crate) fn of_model(place: &str) -> String {
+    let within = split(place).and_then(|(file, line)| Some(format!("{}:{line}", in_workspace(file)?)));
+    within.unwrap_or_else(|| place.to_owned())
+}
+
+/// The workspace. Outside of one, the current folder stands in for it if `file` is a model's.
+fn root_for(file: &str) -> Option<PathBuf> {
     let here = std::env::current_dir().ok()?.canonicalize().ok()?;
-    here.ancestors().find(|folder| folder.join("Cargo.lock").exists()).map(Path::to_owned)
+    let workspace = here.ancestors().find(|folder| folder.join("Cargo.lock").exists()).map(Path::to_owned);
+    workspace.or_else(|| file.ends_with(MODEL_EXTENSION).then_some(here))
 }
 
 /// `FILE:LINE`, in a form that is the same on every machine.

@@ -349,6 +349,31 @@ pub trait Spec: Model + Sized {
         Vec::new()
     }
 
+    /// Whether the model is read from files, so that it is worth asking for a [`Spec::place`].
+    #[doc(hidden)]
+    fn has_places(&self) -> bool {
+        false
+    }
+
+    /// For such a model: the file and the line that allow `action` in `state`, or that refuse it.
+    #[doc(hidden)]
+    fn place(&self, _state: &Self::State, _action: &Self::Action) -> Option<String> {
+        None
+    }
+
+    /// Whether states that are equal may have different successors. The result of a search then depends on which of them
+    /// it keeps, so it uses one thread.
+    #[doc(hidden)]
+    fn needs_one_thread(&self) -> bool {
+        false
+    }
+
+    /// A `Validator` that `Validator::new` returns for this model, if the model reads events in a way of its own.
+    #[doc(hidden)]
+    fn own_validator(&self) -> Option<Box<dyn std::any::Any>> {
+        None
+    }
+
     /// Why `action` is not allowed in `state`, in one sentence. A refinement check gives this as the reason when the
     /// code takes the action there. Without it, the check prints the action.
     fn refusal(&self, _state: &Self::State, _action: &Self::Action) -> Option<String> {

@@ -81,6 +81,12 @@ pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
     if arguments.len() == 1 {
         arguments.extend(default.iter().map(OsString::from));
     }
+    main_with(&registry, arguments)
+}
+
+/// Like [`main`], for a program that has read some of its arguments itself. `arguments` begin with the program's name.
+#[doc(hidden)]
+pub fn main_with(registry: &Registry, arguments: Vec<OsString>) -> ExitCode {
     std::panic::set_hook(Box::new(|panic| {
         crate::guard::note_place(panic);
         if !crate::guard::is_quiet() {
@@ -94,7 +100,7 @@ pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
     if arguments.get(1).is_some_and(|command| command == "check") {
         stop::handle_sigterm();
     }
-    ExitCode::from(painted(&registry, arguments, &mut std::io::stdout(), Paint::for_stdout()))
+    ExitCode::from(painted(registry, arguments, &mut std::io::stdout(), Paint::for_stdout()))
 }
 
 /// Runs a command in this process and returns its exit code. Use it to test your own program.

@@ -287,6 +287,16 @@ impl<R: Mapping> Spec for Refinement<R> {
         Some(disabling_changes(step, images.map(|image| from_debug(&image))))
     }
 
+    /// The line of the specification for the action that it has refused, or else for the first one of the step.
+    fn place(&self, before: &Self::State, action: &Self::Action) -> Option<String> {
+        let specification = Some(self.mapping().specification()).filter(|model| model.has_places())?;
+        let walk = self.walk(before, action, &self.next_state(before, action.clone())?);
+        match walk.refused() {
+            Some((refused, _)) => specification.place(walk.state(), refused),
+            None => specification.place(&self.abstraction(before), walk.taken().first()?),
+        }
+    }
+
     /// For a violation of `refines`: the line of the mapping that takes the specification's action.
     fn sources(
         &self,

@@ -110,6 +110,7 @@ trait Object: Send + Sync {
     fn deferred(&self, state: &State) -> Vec<Action>;
     fn postponed(&self, state: &State, action: &Action) -> Vec<Action>;
     fn waits(&self, state: &State) -> Vec<String>;
+    fn place(&self, state: &State, action: &Action) -> Option<String>;
     fn listed(&self) -> Vec<Listed>;
     fn says(&self, at: usize, state: &State) -> Says;
     fn says_step(&self, at: usize, before: &State, action: &Action, after: &State) -> Says;
@@ -226,6 +227,10 @@ where
 
     fn waits(&self, state: &State) -> Vec<String> {
         self.model.waits(state.typed())
+    }
+
+    fn place(&self, state: &State, action: &Action) -> Option<String> {
+        self.model.place(state.typed(), action.typed())
     }
 
     fn listed(&self) -> Vec<Listed> {

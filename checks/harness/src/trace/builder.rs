@@ -3,8 +3,8 @@
 use super::explain::{MAX_EXPLAINED_STEPS, describe};
 use super::form::model_hash;
 use super::format::{
-    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, Lane, PICKS, PropertyRow, SCHEMA,
-    Step, Trace,
+    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, Lane, PICKS, PLACE, PropertyRow,
+    SCHEMA, Step, Trace,
 };
 use super::marks::{Intervals, Mark};
 use super::messages::Messages;
@@ -16,6 +16,7 @@ use super::write::fingerprint;
 use crate::engine::Steps;
 use crate::guard::quietly;
 use crate::logs::{self, Line};
+use crate::source;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_spec::{Actor, Claim, Diagram, Liveness, Shape, Spec};
@@ -117,6 +118,9 @@ where
             diagram,
             Step { token, action: text, event: recorder.event(action), fp, ..Step::default() },
         );
+        if let Ok(Some(place)) = quietly(|| recorder.model.place(&self.now, action)) {
+            self.written.steps[index].extra.insert(PLACE.to_owned(), source::of_model(&place).into());
+        }
         let mut repeat = || drop(recorder.model.next_state(&self.now, action.clone()));
         self.written.log(lines.unwrap_or_else(|| logs::capture(&mut repeat)));
 

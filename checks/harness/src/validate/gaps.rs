@@ -11,7 +11,7 @@ use quorate_spec::words::list;
 const NAMED_PAIRS: usize = 3;
 
 pub(super) fn caveats(recording: &Recording, outcome: &Outcome) -> Vec<String> {
-    let mut lines = recording.notes.clone();
+    let mut lines = [&recording.notes[..], &outcome.caveats].concat();
 
     let uncompared: Vec<&str> = outcome.uncompared.iter().map(String::as_str).collect();
     lines.extend(not_evaluated(&uncompared, "logged, but the action has no such field"));

@@ -105,18 +105,25 @@ pub(super) fn validate<M: EventMapping>(
 
         let is_cut = outcome.taken.count >= budget;
         let misfit = if is_cut {
-            Misfit { event, nearest: None, reason: Misfit::UNTRIED.to_owned() }
+            Misfit { event, nearest: None, reason: Misfit::UNTRIED.to_owned(), place: None }
         } else {
             match observe(&mut mapping, recording, event, &mut outcome.taken) {
                 Ok(()) => continue,
-                Err(Objection::Unexplained { nearest, reason }) => Misfit { event, nearest, reason },
+                Err(Objection::Unexplained { nearest, reason }) => {
+                    Misfit { event, nearest, reason, place: None }
+                }
                 Err(Objection::Invalid(cause)) => return Err(recording.error(event, cause)),
             }
         };
 
         let mut steps = replay(recording, &plan, explained);
         // A mapping may show only the part of its state that the last event concerns.
-        steps.push(Shown { event: Some(event), actions: Vec::new(), state: variables(&mapping) });
+        steps.push(Shown {
+            event: Some(event),
+            actions: Vec::new(),
+            place: None,
+            state: variables(&mapping),
+        });
         outcome.stop = Some(Stop {
             is_cut: is_cut || plan.is_cut,
             is_reduced: false,
@@ -173,7 +180,12 @@ fn replay<M: EventMapping>(recording: &Recording, plan: &Plan<M>, explained: usi
     let mut shown = Vec::new();
     let mut show = |event, mapping: &M, taken: &mut Taken| {
         if let Some(texts) = &mut taken.texts {
-            shown.push(Shown { event, actions: std::mem::take(texts), state: variables(mapping) });
+            shown.push(Shown {
+                event,
+                actions: std::mem::take(texts),
+                place: None,
+                state: variables(mapping),
+            });
         }
     };
 

@@ -1,6 +1,7 @@
 //! Finds the steps of a model that explain an event.
 
 use super::pattern::{Difference, Name, Pattern, unlogged_kinds, variant_name};
+use super::reader::{EventReader, Fields};
 use super::recording::{EventId, InputError, Recording};
 use super::rules::Rules;
 use crate::trace::{Form, from_debug};
@@ -12,10 +13,11 @@ use std::fmt::Debug;
 pub(super) struct Subject<M: Spec> {
     pub(super) rules: Rules<M>,
     pub(super) form: Form<M>,
+    pub(super) reader: Option<Box<dyn EventReader<M>>>,
 }
 
-/// An action, unless the event is no step, and the state after it.
-pub(super) type Successor<M> = (Option<<M as stateright::Model>::Action>, <M as stateright::Model>::State);
+/// The actions of an event, and the state after them. Only a reader finds more than one.
+pub(super) type Successor<M> = (Vec<<M as stateright::Model>::Action>, <M as stateright::Model>::State);
 
 pub(super) struct Matcher<'a, M: Spec> {
     pub(super) subject: &'a Subject<M>,
@@ -37,12 +39,37 @@ impl<'a, M: Spec<State: Clone, Action: Clone + Debug>> Matcher<'a, M> {
 
         let mut patterns: Vec<_> = recording.processes.iter().map(|_| Vec::new()).collect();
         for (rank, id) in recording.order.iter().enumerate() {
-            let pattern = Pattern::new(recording.event(*id).parsed().fields, &kinds);
+            let pattern = match &subject.reader {
+                Some(reader) => {
+                    reader.examine(model, &fields(recording, *id, &**reader)).map(Pattern::of_reader)
+                }
+                None => Pattern::new(recording.event(*id).parsed().fields, &kinds),
+            };
             patterns[id.process].push((pattern.map_err(|cause| recording.error(*id, cause))?, rank));
         }
 
-        let unlogged = unlogged_kinds(unlogged, &kinds).map_err(InputError)?;
-        Ok(Matcher { subject, model, recording, patterns, unlogged })
+        let mut named = Vec::new();
+        for name in unlogged {
+            named.extend(match subject.reader.as_ref().and_then(|reader| reader.kinds_named(model, name)) {
+                Some(kinds) => kinds,
+                None => unlogged_kinds(std::slice::from_ref(name), &kinds).map_err(InputError)?,
+            });
+        }
+        Ok(Matcher { subject, model, recording, patterns, unlogged: named })
+    }
+
+    pub(super) fn reader(&self) -> Option<&'a dyn EventReader<M>> {
+        self.subject.reader.as_deref()
+    }
+
+    /// An event as the reader gets it.
+    pub(super) fn fields(&self, id: EventId) -> Fields {
+        self.reader().map(|reader| fields(self.recording, id, reader)).unwrap_or_default()
+    }
+
+    /// The state after these actions, or the claim that they break.
+    pub(super) fn after_all(&self, state: &M::State, actions: &[M::Action]) -> Result<M::State, String> {
+        actions.iter().try_fold(state.clone(), |state, action| self.subject.rules.after(&state, action))
     }
 
     pub(super) fn pattern(&self, id: EventId) -> &Pattern {
@@ -90,10 +117,15 @@ impl<'a, M: Spec<State: Clone, Action: Clone + Debug>> Matcher<'a, M> {
         offers: &[M::Action],
         event: EventId,
     ) -> Vec<Successor<M>> {
+        if let Some(reader) = self.reader() {
+            let ways = reader.explanations(self.model, state, &self.fields(event)).into_iter();
+            return ways.filter_map(|way| self.after_all(state, &way).ok().map(|next| (way, next))).collect();
+        }
+
         let pattern = self.pattern(event);
         let mut successors = Vec::new();
         if pattern.name.is_none() && self.state_differences(event, None, state).is_empty() {
-            successors.push((None, state.clone()));
+            successors.push((Vec::new(), state.clone()));
         }
 
         for action in offers {
@@ -102,22 +134,36 @@ impl<'a, M: Spec<State: Clone, Action: Clone + Debug>> Matcher<'a, M> {
                 && let Ok(next) = self.subject.rules.after(state, action)
                 && self.state_differences(event, Some(&value), &next).is_empty()
             {
-                successors.push((Some(action.clone()), next));
+                successors.push((vec![action.clone()], next));
             }
         }
         successors
     }
 
     /// The unlogged steps among the `offers` of a state.
-    pub(super) fn unlogged_steps(&self, state: &M::State, offers: Vec<M::Action>) -> Vec<Successor<M>> {
+    pub(super) fn unlogged_steps(&self, state: &M::State, mut offers: Vec<M::Action>) -> Vec<Successor<M>> {
+        if let Some(reader) = self.reader() {
+            offers.extend(self.unlogged.iter().flat_map(|kind| reader.actions_of(self.model, state, *kind)));
+        }
+
         let mut successors = Vec::new();
         for action in offers {
             if self.unlogged.contains(&self.model.kind(&action))
                 && let Ok(next) = self.subject.rules.after(state, &action)
             {
-                successors.push((Some(action), next));
+                successors.push((vec![action], next));
             }
         }
         successors
     }
+}
+
+/// A log of another shape may need the fields that `tracing` has added, such as its `target`.
+fn fields<M: Spec>(recording: &Recording, id: EventId, reader: &dyn EventReader<M>) -> Fields {
+    let mut line = recording.event(id).parsed();
+    if reader.reads_every_line() {
+        line.envelope.append(&mut line.fields);
+        return line.envelope;
+    }
+    line.fields
 }

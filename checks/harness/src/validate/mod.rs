@@ -24,6 +24,7 @@
 //! | `search.rs`, `nearest.rs` | the search for a run that explains all events; why an event does not fit |
 //! | `independence.rs` | whether other orders of the events need to be tried |
 //! | `mapping.rs`, `unlogged.rs` | validation by code that names each event's actions; its unlogged steps |
+//! | `reader.rs` | validation by a model that finds the steps of an event itself |
 //! | `outcome.rs`, `report.rs`, `gaps.rs`, `trace.rs` | the result; its text; its caveats; its trace for the explorer |
 
 mod arguments;
@@ -36,6 +37,8 @@ mod matcher;
 mod nearest;
 mod outcome;
 mod pattern;
+#[doc(hidden)]
+pub mod reader;
 mod recording;
 mod report;
 mod rules;
@@ -55,6 +58,7 @@ use crate::trace::Form;
 use matcher::{Matcher, Subject};
 use outcome::Outcome;
 use quorate_spec::Spec;
+use reader::EventReader;
 use recording::Recording;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -76,6 +80,7 @@ pub struct Validator {
     method: Arc<Method>,
     unlogged: Vec<String>,
     budget: Option<u64>,
+    reads_every_line: bool,
 }
 
 impl Validator {
@@ -91,7 +96,28 @@ impl Validator {
     where
         M: Spec<State: Clone + Hash, Action: Clone + Debug> + Send + Sync + 'static,
     {
-        let subject = Subject { rules: Rules::new(model), form };
+        match model.own_validator().and_then(|own| own.downcast().ok()) {
+            Some(own) => *own,
+            None => Validator::searching(Subject { rules: Rules::new(model), form, reader: None }),
+        }
+    }
+
+    /// Lets `reader` find the steps of each event.
+    #[doc(hidden)]
+    pub fn with_reader<M>(name: &str, model: M, reader: impl EventReader<M> + 'static) -> Self
+    where
+        M: Spec<State: Clone + Hash + Debug, Action: Clone + Debug> + Send + Sync + 'static,
+    {
+        let reads_every_line = reader.reads_every_line();
+        let subject =
+            Subject { rules: Rules::new(model), form: Form::debug(), reader: Some(Box::new(reader)) };
+        Validator { reads_every_line, ..Validator::searching(subject).named(name) }
+    }
+
+    fn searching<M>(subject: Subject<M>) -> Self
+    where
+        M: Spec<State: Clone + Hash, Action: Clone + Debug> + Send + Sync + 'static,
+    {
         Validator::of::<M>(Arc::new(move |recording, settings| {
             let matcher = Matcher::new(&subject, recording, &settings.unlogged)?;
             search::validate(&matcher, settings.budget_for(recording), settings.budget.is_some())
@@ -109,7 +135,7 @@ impl Validator {
     fn of<T>(method: Arc<Method>) -> Self {
         let path = std::any::type_name::<T>().split('<').next().unwrap_or_default();
         let name = path.rsplit("::").next().unwrap_or_default().to_owned();
-        Validator { name, method, unlogged: Vec::new(), budget: None }
+        Validator { name, method, unlogged: Vec::new(), budget: None, reads_every_line: false }
     }
 
     pub(crate) fn named(mut self, name: &str) -> Self {
@@ -142,7 +168,7 @@ impl Validator {
     /// an unlogged kind is unknown.
     pub fn validate(&self, files: impl IntoIterator<Item: AsRef<Path>>) -> Result<Validation, InputError> {
         let files: Vec<_> = files.into_iter().map(|file| file.as_ref().to_owned()).collect();
-        let recording = Recording::read(&files)?;
+        let recording = Recording::read(&files, self.reads_every_line)?;
 
         let outcome = (self.method)(&recording, self)?;
         Ok(Validation::new(&self.name, &recording, outcome))

@@ -3,6 +3,7 @@
 use super::matcher::Matcher;
 use super::outcome::Misfit;
 use super::pattern::Difference;
+use super::reader::{EventReader, Mismatch};
 use super::recording::EventId;
 use crate::steps;
 use quorate_spec::Spec;
@@ -75,11 +76,15 @@ pub(super) fn find<M: Spec<State: Clone, Action: Clone + Debug>>(
     state: &M::State,
     event: EventId,
 ) -> (Distance, Misfit) {
+    if let Some(reader) = matcher.reader() {
+        return by_reader(matcher, reader, state, event);
+    }
+
     let attempts = attempts(matcher, state, event);
     let text = |attempt: &Attempt<'_, M::Action>| Some(matcher.model.format_action(attempt.action.as_ref()?));
     let Some(nearest) = attempts.iter().min_by_key(|attempt| attempt.distance) else {
         let reason = "the model allows no action here".to_owned();
-        return (Distance::NoAction, Misfit { event, nearest: None, reason });
+        return (Distance::NoAction, Misfit { event, nearest: None, reason, place: None });
     };
 
     let mut reason = match &nearest.differences {
@@ -94,5 +99,26 @@ pub(super) fn find<M: Spec<State: Clone, Action: Clone + Debug>>(
     {
         reason.push_str(&format!("; the model would allow {allowed}"));
     }
-    (nearest.distance, Misfit { event, nearest: text(nearest), reason })
+    (nearest.distance, Misfit { event, nearest: text(nearest), reason, place: None })
+}
+
+fn by_reader<M: Spec<State: Clone, Action: Clone + Debug>>(
+    matcher: &Matcher<'_, M>,
+    reader: &dyn EventReader<M>,
+    state: &M::State,
+    event: EventId,
+) -> (Distance, Misfit) {
+    let model = matcher.model;
+    let fields = matcher.fields(event);
+
+    // If the model has steps for the event, a claim has stopped them.
+    if let Some(actions) = reader.explanations(model, state, &fields).first() {
+        let reason = matcher.after_all(state, actions).err().unwrap_or_else(|| Misfit::UNTRIED.to_owned());
+        let nearest = actions.last().map(|action| model.format_action(action));
+        let place = actions.first().and_then(|action| model.place(state, action));
+        return (Distance::OtherState(0), Misfit { event, nearest, reason, place });
+    }
+
+    let Mismatch { nearest, reason, place, progress } = reader.mismatch(model, state, &fields);
+    (Distance::OtherFields(usize::MAX - progress), Misfit { event, nearest, reason, place })
 }

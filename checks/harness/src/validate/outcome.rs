@@ -21,6 +21,8 @@ pub(super) struct Outcome {
     pub(super) missing: BTreeMap<String, usize>,
     /// The number of unlogged steps of each kind.
     pub(super) assumed: BTreeMap<Kind, usize>,
+    /// What the model itself leaves unchecked.
+    pub(super) caveats: Vec<String>,
     /// `None` if the run is accepted.
     pub(super) stop: Option<Stop>,
 }
@@ -44,6 +46,8 @@ pub(super) struct Misfit {
     pub(super) event: EventId,
     pub(super) nearest: Option<String>,
     pub(super) reason: String,
+    /// The line of the model that refuses the event.
+    pub(super) place: Option<String>,
 }
 
 impl Misfit {
@@ -56,6 +60,8 @@ pub(super) struct Shown {
     /// `None` for an unlogged step.
     pub(super) event: Option<EventId>,
     pub(super) actions: Vec<String>,
+    /// Its line in the model.
+    pub(super) place: Option<String>,
     /// The variables of the state after it.
     pub(super) state: Map<String, Value>,
 }

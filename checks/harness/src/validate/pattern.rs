@@ -10,7 +10,10 @@ use serde_json::{Map, Value};
 use std::fmt;
 
 /// A field that the event lacks may have any value.
+#[derive(Default)]
 pub(super) struct Pattern {
+    /// Whether a reader finds steps for the event. The other fields are empty then.
+    is_for_reader: bool,
     /// `None` if the event is not a step.
     pub(super) name: Option<Name>,
     /// The whole action, if the event has it as one value.
@@ -67,8 +70,12 @@ pub(super) fn unlogged_kinds(names: &[String], kinds: &[Kind]) -> Result<Vec<Kin
 }
 
 impl Pattern {
+    pub(super) fn of_reader(is_step: bool) -> Pattern {
+        Pattern { is_for_reader: is_step, ..Pattern::default() }
+    }
+
     pub(super) fn new(mut event: Map<String, Value>, kinds: &[Kind]) -> Result<Pattern, String> {
-        let mut pattern = Pattern { name: None, whole: None, fields: Vec::new(), state: Vec::new() };
+        let mut pattern = Pattern::default();
         match event.remove("action") {
             Some(Value::String(text)) => pattern.read_text(text, kinds)?,
             Some(Value::Object(variant)) => pattern.read_variant(variant, kinds)?,
@@ -128,7 +135,7 @@ impl Pattern {
 
     /// Whether the event only sends or receives.
     pub(super) fn is_link(&self) -> bool {
-        self.name.is_none() && self.state.is_empty()
+        self.name.is_none() && self.state.is_empty() && !self.is_for_reader
     }
 
     /// Whether a path that begins with `state` means the action's own field of that name.

@@ -64,6 +64,8 @@ pub(super) struct Process {
 
 #[derive(Default)]
 pub(super) struct Recording {
+    /// Whether the lines have a shape of their own, so that each JSON object is an event.
+    reads_every_line: bool,
     pub(super) processes: Vec<Process>,
     /// All events, in one of the orders that their causes allow.
     pub(super) order: Vec<EventId>,
@@ -78,8 +80,8 @@ pub(super) struct Recording {
 }
 
 impl Recording {
-    pub(super) fn read(files: &[PathBuf]) -> Result<Recording, InputError> {
-        let mut recording = Recording::default();
+    pub(super) fn read(files: &[PathBuf], reads_every_line: bool) -> Result<Recording, InputError> {
+        let mut recording = Recording { reads_every_line, ..Recording::default() };
         for (index, file) in files.iter().enumerate() {
             if files[..index].contains(file) {
                 return Err(InputError(format!("{}: the file is named twice", file.display())));
@@ -198,6 +200,7 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
 
         let fields = Line::parse(text)?.fields;
         if let Some(action) = fields.get("action")
+            && !self.reads_every_line
             && !action.is_string()
             && action.as_object().is_none_or(|variant| variant.len() != 1)
         {
@@ -208,7 +211,7 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
         let sends = self.messages(&fields, "send")?;
         let receives = self.messages(&fields, "receive")?;
         let is_observation = fields.keys().any(|name| name == "action" || root(name) == "state");
-        if !is_observation && sends.is_empty() && receives.is_empty() {
+        if !self.reads_every_line && !is_observation && sends.is_empty() && receives.is_empty() {
             return Ok(false);
         }
 

@@ -7,9 +7,11 @@
 
 use super::arguments::Arguments;
 use super::independence::Independence;
+use super::line::is_metadata;
 use super::matcher::{Matcher, Successor};
 use super::nearest;
 use super::outcome::{Outcome, SHOWN_STEPS, Shown, Stop};
+use super::reader::EventReader;
 use super::recording::{EventId, InputError};
 use crate::engine::fingerprint;
 use crate::steps;
@@ -69,7 +71,7 @@ impl<S> Candidate<S> {
 /// How a candidate was reached.
 enum Origin<M: Spec> {
     Initial(Box<M::State>),
-    Step { parent: usize, event: Option<EventId>, action: Option<M::Action> },
+    Step { parent: usize, event: Option<EventId>, actions: Vec<M::Action> },
 }
 
 /// The least comes first: most explained events, then fewest unlogged steps, then the oldest.
@@ -111,7 +113,8 @@ pub(super) fn validate<M: Spec<State: Clone + Hash, Action: Clone + Debug>>(
         return Err(InputError("the model has no initial state".to_owned()));
     }
 
-    Ok(search.run(budget, !tries_every_order && start.len() > 1))
+    // The shortcut compares wrong values, which a reader does not report.
+    Ok(search.run(budget, !tries_every_order && start.len() > 1 && matcher.reader().is_none()))
 }
 
 /// Why a search ends without a run that explains all events.
@@ -176,7 +179,7 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
 
         // An event that only sends or receives disables nothing, so no other order needs to be tried.
         if let Some(link) = ready.iter().find(|event| matcher.pattern(**event).is_link()) {
-            return self.explain(from, *link, (None, from.state.clone()));
+            return self.explain(from, *link, (Vec::new(), from.state.clone()));
         }
 
         let offers = steps::offers(matcher.model, &from.state);
@@ -186,19 +189,19 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
             }
         }
 
-        for (action, next) in matcher.unlogged_steps(&from.state, offers) {
-            let origin = Origin::Step { parent: from.origin, event: None, action };
+        for (actions, next) in matcher.unlogged_steps(&from.state, offers) {
+            let origin = Origin::Step { parent: from.origin, event: None, actions };
             self.add(next, from.positions.clone(), from.unlogged_steps + 1, origin);
         }
     }
 
     /// Adds the candidate that explains `event` by this step.
-    fn explain(&mut self, from: &Candidate<M::State>, event: EventId, (action, next): Successor<M>) {
+    fn explain(&mut self, from: &Candidate<M::State>, event: EventId, (actions, next): Successor<M>) {
         let mut positions = from.positions.clone();
         positions[event.process] += 1;
         self.reached[event.process] = self.reached[event.process].max(event.index + 1);
 
-        let origin = Origin::Step { parent: from.origin, event: Some(event), action };
+        let origin = Origin::Step { parent: from.origin, event: Some(event), actions };
         self.add(next, positions, from.unlogged_steps, origin);
     }
 
@@ -248,7 +251,12 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
 
         let (outcome, mut steps) = self.replay(candidate, SHOWN_STEPS + 1);
         let state = self.matcher.subject.form.vars(self.matcher.model, &candidate.state);
-        steps.push(Shown { event: Some(misfit.event), actions: Vec::new(), state });
+        steps.push(Shown {
+            event: Some(misfit.event),
+            actions: Vec::new(),
+            place: misfit.place.clone(),
+            state,
+        });
 
         let stop = Stop {
             is_cut: end != End::Exhausted,
@@ -275,30 +283,36 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
         let ancestry: Vec<_> = self.ancestry(candidate).collect();
         let mut outcome =
             Outcome { kinds: model.kinds(), states: self.origins.len() as u64, ..Outcome::default() };
+        outcome.caveats = self.matcher.reader().map(|reader| reader.caveats(model)).unwrap_or_default();
         let mut state = candidate.state.clone();
         let mut shown = Vec::new();
 
         for (steps_left, origin) in ancestry.into_iter().enumerate().rev() {
-            let (event, action) = match origin {
-                Origin::Step { event, action, .. } => (*event, action.as_ref()),
+            let (event, actions) = match origin {
+                Origin::Step { event, actions, .. } => (*event, &actions[..]),
                 Origin::Initial(initial) => {
                     state = M::State::clone(initial);
                     subject.rules.note_start(&state, &mut outcome.taken);
-                    (None, None)
+                    (None, &[][..])
                 }
             };
 
-            if let Some(action) = action {
+            let place =
+                actions.first().filter(|_| steps_left < last).and_then(|action| model.place(&state, action));
+            for action in actions {
                 let next = model.next_state(&state, action.clone());
                 let next = next.expect("expected `next_state` to be a pure function");
                 subject.rules.note_step(&state, action, &next, &mut outcome.taken);
                 state = next;
             }
-            self.note_gaps(event, action, &mut outcome);
+            match (event, self.matcher.reader()) {
+                (Some(event), Some(reader)) => self.note_gaps_of_reader(reader, event, actions, &mut outcome),
+                _ => self.note_gaps(event, actions.first(), &mut outcome),
+            }
 
             if steps_left < last {
-                let actions = Vec::from_iter(action.map(|action| model.format_action(action)));
-                shown.push(Shown { event, actions, state: subject.form.vars(model, &state) });
+                let actions = Vec::from_iter(actions.iter().map(|action| model.format_action(action)));
+                shown.push(Shown { event, actions, place, state: subject.form.vars(model, &state) });
             }
         }
         (outcome, shown)
@@ -327,6 +341,26 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
                     *outcome.missing.entry(format!("{kind}.{field}")).or_default() += 1;
                 }
             }
+        }
+    }
+
+    fn note_gaps_of_reader(
+        &self,
+        reader: &dyn EventReader<M>,
+        event: EventId,
+        actions: &[M::Action],
+        outcome: &mut Outcome,
+    ) {
+        let model = self.matcher.model;
+        let gaps = reader.gaps(model, &self.matcher.fields(event), actions);
+        let named = |field: &String| match actions.first() {
+            Some(action) => format!("{}.{field}", model.kind(action)),
+            None => format!("{field} without an action"),
+        };
+
+        outcome.uncompared.extend(gaps.uncompared.iter().filter(|field| !is_metadata(field)).map(named));
+        for field in &gaps.missing {
+            *outcome.missing.entry(named(field)).or_default() += 1;
         }
     }
 }

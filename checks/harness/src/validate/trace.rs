@@ -3,10 +3,11 @@
 use super::line::shortened;
 use super::outcome::{Shown, Stop};
 use super::recording::{EventId, Recording};
+use crate::source;
 use crate::trace::states::States;
 use crate::trace::{
-    ACTION_TAKEN, CheckInfo, Delivery, Harness, Lane, Message, PICKS, PropertyRow, SCHEMA, Step, Trace,
-    signature,
+    ACTION_TAKEN, CheckInfo, Delivery, Harness, Lane, Message, PICKS, PLACE, PropertyRow, SCHEMA, Step,
+    Trace, excerpts, signature,
 };
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -26,14 +27,16 @@ pub(super) fn to_trace(model: &str, recording: &Recording, stop: &Stop, summary:
 
     let events = stop.steps[1..].iter().filter(|step| step.event.is_some()).count();
     let lanes = lanes(recording);
-    builder.finish(Rejection {
+    let mut trace = builder.finish(Rejection {
         model,
         engine: "quorate validate",
         says: &format!("this trace shows the last {events} of the first {} events", stop.explained + 1),
         summary,
         reason: (!stop.is_cut).then(|| reason(recording, stop, &lanes)),
         lanes,
-    })
+    });
+    excerpts::add(&mut trace);
+    trace
 }
 
 /// What a trace says about a run that is not accepted.
@@ -140,7 +143,7 @@ impl TraceBuilder {
         let actions = shortened(&shown.actions.join(", "), 500);
         let token = format!("step-{index}");
 
-        let step = match shown.event {
+        let mut step = match shown.event {
             _ if index == 0 => Step { token: "init".to_owned(), kind: "init".to_owned(), ..Step::default() },
             None => Step {
                 token,
@@ -154,6 +157,8 @@ impl TraceBuilder {
             }
         };
 
+        step.extra
+            .extend(shown.place.as_deref().map(|place| (PLACE.to_owned(), source::of_model(place).into())));
         self.push(step, shown.state.clone());
     }
 

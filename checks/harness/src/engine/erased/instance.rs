@@ -171,6 +171,10 @@ impl<'m> Subject<Erased<'m>> for ByObject {
         model.0.runs_code()
     }
 
+    fn needs_one_thread(self, model: &Erased<'m>) -> bool {
+        model.0.needs_one_thread()
+    }
+
     fn before(self, model: &Erased<'m>) {
         let _unreduced = model.bound().map(|_| Unreduced::request());
         model.0.before();

@@ -95,6 +95,7 @@ pub(super) trait Object: Sync {
     fn kind(&self, action: &Action) -> Kind;
     fn state_name(&self) -> &'static str;
     fn runs_code(&self) -> bool;
+    fn needs_one_thread(&self) -> bool;
     fn has_rich_states(&self) -> bool;
     /// Rebuilds a state from its path, appends it to `queue`, and returns its fingerprint.
     fn follow(
@@ -307,6 +308,10 @@ where
 
     fn runs_code(&self) -> bool {
         self.subject.runs_code(self.model)
+    }
+
+    fn needs_one_thread(&self) -> bool {
+        self.subject.needs_one_thread(self.model)
     }
 
     fn has_rich_states(&self) -> bool {

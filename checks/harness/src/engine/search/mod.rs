@@ -207,7 +207,7 @@ where
         control: &Control<'_>,
         after_level: &mut dyn FnMut(&Progress<K::Queue>),
     ) -> (Ended<M>, f64) {
-        let threads = self.options.threads.max(1);
+        let threads = if self.subject.needs_one_thread(self.model) { 1 } else { self.options.threads.max(1) };
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut workers: Vec<Worker<M, K::Queue>> =
             (0..threads).map(|number| Worker::new(number, threads, tally.clone())).collect();

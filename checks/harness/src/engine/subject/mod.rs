@@ -28,6 +28,11 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
         false
     }
 
+    /// Whether the result depends on which of several equal states the search keeps.
+    fn needs_one_thread(self, _model: &M) -> bool {
+        false
+    }
+
     /// Tells the model that a search begins.
     fn before(self, _model: &M) {}
 
@@ -126,6 +131,10 @@ impl<M: Spec> Subject<M> for BySpec {
         model.runs_code()
     }
 
+    fn needs_one_thread(self, model: &M) -> bool {
+        model.needs_one_thread()
+    }
+
     fn is_void(self, model: &M) -> bool {
         model.is_void()
     }
@@ -220,6 +229,10 @@ impl<M: Spec> Subject<M> for ByPart {
 
     fn runs_code(self, model: &M) -> bool {
         model.runs_code()
+    }
+
+    fn needs_one_thread(self, model: &M) -> bool {
+        model.needs_one_thread()
     }
 
     fn is_void(self, model: &M) -> bool {

@@ -70,6 +70,10 @@ impl Spec for Untyped {
         self.0.waits(state)
     }
 
+    fn place(&self, state: &State, action: &Action) -> Option<String> {
+        self.0.place(state, action)
+    }
+
     fn again(&self, state: &State, action: &Action) -> Counterpart<Action> {
         self.0.again(state, action)
     }
