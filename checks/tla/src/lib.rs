@@ -21,26 +21,24 @@
 //! That one mapping serves refinement, property tests and loom tests. In the repository, `docs/check/tla.md` shows all
 //! three, and says which part of TLA+ works.
 
-// `syntax`, `module` and `config` read the files. `scope` and `translate` turn their formulas into the expressions that
-// `evaluator` runs, and `program` holds those. `search` and `mapped` are the two models on top of a program.
-mod actions;
-mod cache;
-mod config;
+// From the bottom up: `source` reads the files, with the modules of `library`. `compile` turns their formulas into the trees
+// of `expr`, which `eval` runs on the values of `value`. `program` holds all that for one configuration. `model` and `log` make
+// it a model of the harness, whose states are those of `state`.
+mod compile;
 mod error;
-mod evaluator;
+mod eval;
+mod expr;
+mod intern;
+mod library;
+mod log;
 mod macros;
-mod mapped;
-mod module;
+mod model;
 mod program;
-mod scope;
-mod search;
-mod settings;
+mod source;
+mod stack;
 mod state;
-mod syntax;
-mod translate;
 mod value;
 
 pub use error::Error;
-pub use mapped::{Formula, Mapped};
-pub use search::{Tla, Transition};
+pub use model::{Formula, Mapped, Tla, Transition};
 pub use state::State;

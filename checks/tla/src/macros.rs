@@ -77,6 +77,14 @@ macro_rules! mapping {
                 fn refusal(&self, state: &Self::State, action: &Self::Action) -> Option<String> {
                     harness::Spec::refusal(&self.0, state, action)
                 }
+
+                fn has_places(&self) -> bool {
+                    harness::Spec::has_places(&self.0)
+                }
+
+                fn place(&self, state: &Self::State, action: &Self::Action) -> Option<String> {
+                    harness::Spec::place(&self.0, state, action)
+                }
             }
         };
     };

@@ -46,6 +46,12 @@ ASSUME [<<5>> EXCEPT ![1] = Reset(@)] = <<<<5>>>>
 ASSUME LET first == Head(<<>>) IN TRUE \/ first
 ASSUME Twice(4) = 8 /\ {1} ++ 2 = {1, 2} /\ BitAnd(1, 1) = 42
 
+\* Theorems and parts of definitions have names.
+Parts == /\ FALSE
+         /\ 1 + 2 = 3
+THEOREM Wrong == 1 = 2
+ASSUME Parts!2 /\ ~Parts!1 /\ Parts!2!1!2 = 2 /\ ~Wrong /\ ~Wrong!:
+
 \* Recursion.
 RECURSIVE Even(_), Odd(_)
 Even(n) == n = 0 \/ Odd(n - 1)

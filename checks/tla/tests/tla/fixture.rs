@@ -27,7 +27,10 @@ pub(crate) fn module(body: &str, config: &str) -> Tla {
 
 /// A module with the variable `x`, which starts at 0. The definitions begin in line 3.
 pub(crate) fn over_x(definitions: &str, config: &str) -> Tla {
-    module(&format!("EXTENDS Integers, Sequences, TLC VARIABLE x Init == x = 0\n{definitions}"), config)
+    module(
+        &format!("EXTENDS Integers, Sequences, FiniteSets, TLC VARIABLE x Init == x = 0\n{definitions}"),
+        config,
+    )
 }
 
 pub(crate) fn searched(spec: &Tla) -> Report<Tla> {
@@ -60,4 +63,17 @@ pub(crate) fn assert_has(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "expected `{part}` in:\n{text}");
     }
+}
+
+/// The specification `Undo` with `Max = 2`, and these further lines of configuration.
+pub(crate) fn undo(lines: &str) -> Tla {
+    let config = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&config, format!("CONSTANT Max = 2 INIT Init {lines}")).unwrap();
+    Tla::open_with("tests/specs/Undo.tla", &config).unwrap()
+}
+
+pub(crate) fn log(lines: &[&str]) -> tempfile::NamedTempFile {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, lines.join("\n") + "\n").unwrap();
+    file
 }

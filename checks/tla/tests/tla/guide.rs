@@ -25,9 +25,8 @@ mod program {
     include!("../../snippets/main.rs");
 
     #[test]
-    fn a_refusal_shows_the_formula_the_state_and_the_constants() {
-        let expected =
-            ["Blocks does not allow `Allocate(", "The state is next = ", "Client = {c1, c2}, Max = 4"];
+    fn a_refusal_shows_the_formula_and_the_false_conjunct() {
+        let expected = ["Blocks does not allow `Allocate(", "`next' = 0 + 1` is false, where next' = 3"];
         assert_has(&failure(main), &expected);
     }
 }

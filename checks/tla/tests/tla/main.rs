@@ -1,8 +1,17 @@
 //! Tests of `quorate-tla`. The counts of states in `tests/specs` are TLC's.
 
+mod drawn;
 mod errors;
 mod fixture;
+mod following;
 mod guide;
+mod language;
+mod library;
+mod limits;
+mod logs;
+mod program;
+mod properties;
+mod reductions;
 mod refinement;
 mod searches;
 mod steps;

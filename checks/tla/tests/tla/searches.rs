@@ -28,10 +28,11 @@ fn specifications_with_instances_share_threads() {
 }
 
 #[test]
-fn a_search_refuses_symmetry_and_views() {
-    for (config, line) in [("TicketsSymmetry", "`SYMMETRY Alike`"), ("TicketsView", "`VIEW Holders`")] {
-        assert_has(&failure(|| complete(configured("Tickets", config))), &[config, line]);
-    }
+fn a_value_for_a_name_that_does_not_exist_is_a_caveat() {
+    let spec = over_x("Next == x' = x", &format!("{PLAIN} CONSTANTS Gone = 3 m = m"));
+    assert!(spec.init_states()[0].holds("m # x"));
+    assert_has(&failure(|| spec.init_states()[0].holds("Gone = 3")), &["is not defined"]);
+    assert_eq!(complete(spec).remarks.lines.len(), 1);
 }
 
 #[test]
@@ -39,7 +40,12 @@ fn a_counterexample_has_variables_values_and_actions() {
     let spec = configured("Tickets", "TicketsStopped");
     assert_has(
         &failure(|| complete(spec.clone())),
-        &["Wrong is false in last = 2", "Take(c1)", "Take(c2)", ".html"],
+        &[
+            "Wrong is false: `last < 2` is false at tests/specs/Tickets.tla:13, where last = 2",
+            "Take(c1)",
+            "Take(c2)",
+            ".html",
+        ],
     );
 
     let outcome =

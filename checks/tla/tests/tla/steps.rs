@@ -13,12 +13,9 @@ fn a_step_must_be_a_step_of_next() {
     let names = open("Names").mapped();
     assert_eq!(after(&names, &["FromState(7)"]).unwrap().value("box"), "{8}");
     assert!(after(&names, &["Guarded(9)"]).unwrap().holds("x = 9"));
-    assert_has(
-        &after(&names, &["Guarded(10)"]).unwrap_err(),
-        &["is enabled, but is no step of Next", "constant set"],
-    );
+    assert_has(&after(&names, &["Guarded(10)"]).unwrap_err(), &["is enabled, but is no step of Next"]);
     assert!(after(&names, &["Guarded(9)", "Guarded(9)"]).is_err());
-    assert_has(&after(&names, &["Never"]).unwrap_err(), &["no step of Next satisfies it"]);
+    assert_has(&after(&names, &["Never"]).unwrap_err(), &["`x = -1` is false"]);
     assert!(after(&names, &["x' > 1000"]).is_err());
 }
 
@@ -32,7 +29,7 @@ fn constraints_symmetry_and_views_do_not_apply_to_code() {
         let tickets = configured("Tickets", config).mapped();
         let first = ["Take(c1)", "Drop(c1)", "Take(c2)"];
         let then = |more: &[&str]| after(&tickets, &[&first, more].concat());
-        assert_has(&then(&["Drop(c1)"]).unwrap_err(), &["`Drop(c1)`", "last = 2"]);
+        assert_has(&then(&["Drop(c1)"]).unwrap_err(), &["`Drop(c1)`", "held[c] = 0"]);
         assert_eq!(then(&["Take(c1)", "Drop(c2)", "Take(c2)"]).unwrap().value("last"), "4");
         assert_has(&after(&tickets, &["Take(c2)", "Drop(c1)"]).unwrap_err(), &["`Drop(c1)`"]);
 
@@ -72,7 +69,7 @@ fn an_invariant_must_hold_of_every_candidate() {
     Oracle::new(spec.mapped()).start().take(step!("x' # 2"));
     assert_has(
         &failure(|| Oracle::new(spec.mapped()).start().take(step!("Next"))),
-        &["NotTwo is false in x = 2"],
+        &["NotTwo is false", "where x = 2"],
     );
 }
 

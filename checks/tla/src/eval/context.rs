@@ -1,0 +1,238 @@
+//! [`Context`]: the states in which an expression is evaluated.
+
+use super::fault::{Cause, Fault, MAX_HEIGHT, Outcome};
+use crate::stack::on_large_stack;
+use crate::value::{Sequence, Strings, Value};
+use smallvec::{SmallVec, smallvec};
+use std::cell::Cell;
+use std::sync::Arc;
+
+/// What all evaluations of one specification share.
+pub(crate) struct Evaluator {
+    pub variables: Vec<&'static str>,
+    pub strings: Arc<Strings>,
+}
+
+/// A state in which some variables have no value.
+pub(crate) type Partial = Vec<Option<Value>>;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Context<'a> {
+    pub(super) evaluator: &'a Evaluator,
+    pub(super) counters: &'a Counters,
+    pub(super) current: Variables<'a>,
+    pub(super) next: Variables<'a>,
+    /// Differs between any two contexts of one evaluation that differ in a variable.
+    pub(super) stamp: u64,
+    /// Whether this is under a prime, so that `current` is the next state.
+    pub(super) is_primed: bool,
+    /// Whether the caller has another way, and prefers a failure to listing a large set.
+    pub(super) is_tentative: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Counters {
+    stamps: Cell<u64>,
+    /// Rises with each read of a variable that a walk may still assign. A value that did not raise it can be kept.
+    pub(super) unstable_reads: Cell<u64>,
+    pub(super) calls: Cell<u32>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Variables<'a> {
+    Absent,
+    Whole(&'a [Value]),
+    Assigned(&'a Assignments<'a>),
+}
+
+/// The values that a walk has given to variables so far. It is a list on the stack, so backtracking undoes nothing.
+pub(super) struct Assignments<'a> {
+    latest: &'a [(usize, &'a Value)],
+    earlier: Option<&'a Assignments<'a>>,
+    count: usize,
+    /// Has the bit of each assigned variable. Beyond 64 variables, several share a bit.
+    mask: u64,
+}
+
+impl<'a> Assignments<'a> {
+    pub(super) const NONE: &'static Assignments<'static> =
+        &Assignments { latest: &[], earlier: None, count: 0, mask: 0 };
+
+    /// The variables must be unassigned, and distinct.
+    #[inline]
+    pub(super) fn and(&'a self, latest: &'a [(usize, &'a Value)]) -> Assignments<'a> {
+        let mask = latest.iter().fold(self.mask, |mask, (variable, _)| mask | 1 << (variable % 64));
+        Assignments { latest, earlier: Some(self), count: self.count + latest.len(), mask }
+    }
+
+    #[inline]
+    fn pairs(&'a self) -> impl Iterator<Item = &'a (usize, &'a Value)> {
+        std::iter::successors(Some(self), |link| link.earlier).flat_map(|link| link.latest)
+    }
+}
+
+impl<'a> Variables<'a> {
+    #[inline]
+    pub(super) fn get(self, variable: usize) -> Option<&'a Value> {
+        match self {
+            Variables::Whole(values) => Some(&values[variable]),
+            Variables::Assigned(assigned) if assigned.mask & 1 << (variable % 64) != 0 => {
+                assigned.pairs().find(|(own, _)| *own == variable).map(|(_, value)| *value)
+            }
+            Variables::Assigned(_) | Variables::Absent => None,
+        }
+    }
+}
+
+impl Evaluator {
+    /// Evaluates without a state: an assumption, or the walk of an initial predicate.
+    pub(crate) fn without_state<T>(&self, work: impl FnOnce(&Context<'_>) -> T) -> T {
+        self.run(Variables::Assigned(Assignments::NONE), Variables::Absent, work)
+    }
+
+    /// Evaluates a state predicate or a state function.
+    pub(crate) fn in_single_state<T>(&self, state: &[Value], work: impl FnOnce(&Context<'_>) -> T) -> T {
+        self.run(Variables::Whole(state), Variables::Absent, work)
+    }
+
+    /// Evaluates the walk of an action.
+    pub(crate) fn in_state<T>(&self, state: &[Value], work: impl FnOnce(&Context<'_>) -> T) -> T {
+        self.run(Variables::Whole(state), Variables::Assigned(Assignments::NONE), work)
+    }
+
+    pub(crate) fn in_step<T>(
+        &self,
+        state: &[Value],
+        next: &[Value],
+        work: impl FnOnce(&Context<'_>) -> T,
+    ) -> T {
+        self.run(Variables::Whole(state), Variables::Whole(next), work)
+    }
+
+    pub(crate) fn in_partial_step<T>(
+        &self,
+        state: &[Value],
+        next: &Partial,
+        work: impl FnOnce(&Context<'_>) -> T,
+    ) -> T {
+        let known = next.iter().enumerate().filter_map(|(variable, value)| Some((variable, value.as_ref()?)));
+        let known = Vec::from_iter(known);
+        self.run(Variables::Whole(state), Variables::Assigned(&Assignments::NONE.and(&known)), work)
+    }
+
+    fn run<T>(&self, current: Variables<'_>, next: Variables<'_>, work: impl FnOnce(&Context<'_>) -> T) -> T {
+        let counters = &Counters::default();
+        let context = Context {
+            evaluator: self,
+            counters,
+            current,
+            next,
+            stamp: 0,
+            is_primed: false,
+            is_tentative: false,
+        };
+        on_large_stack(|| work(&context))
+    }
+}
+
+impl<'a> Context<'a> {
+    #[inline]
+    pub(super) fn variable(&self, variable: usize) -> Outcome<&'a Value> {
+        if let Variables::Whole(values) = self.current {
+            return Ok(&values[variable]);
+        }
+        self.note_unstable_read();
+        self.current.get(variable).ok_or_else(|| {
+            let name = self.evaluator.variables[variable];
+            let prime = if self.is_primed { "'" } else { "" };
+            Fault::of(Cause::Unassigned, format!("fails: {name}{prime} is read where it has no value"))
+        })
+    }
+
+    #[inline]
+    pub(super) fn note_unstable_read(&self) {
+        self.counters.unstable_reads.update(|reads| reads + 1);
+    }
+
+    /// The context under a prime.
+    #[inline]
+    pub(super) fn primed(&self) -> Outcome<Context<'a>> {
+        if matches!(self.next, Variables::Absent) {
+            return Err(Fault::new(if self.is_primed {
+                "is primed twice"
+            } else {
+                "is primed outside an action"
+            }));
+        }
+        self.note_unstable_read();
+        Ok(Context { current: self.next, is_primed: true, ..self.with_next(Variables::Absent) })
+    }
+
+    #[inline]
+    pub(super) fn with_next(&self, next: Variables<'a>) -> Context<'a> {
+        self.counters.stamps.update(|stamps| stamps + 1);
+        Context { next, stamp: self.counters.stamps.get(), ..*self }
+    }
+
+    /// Whether a walk here finds initial states, and not steps.
+    #[inline]
+    pub(super) fn is_initial(&self) -> bool {
+        matches!(self.next, Variables::Absent)
+    }
+
+    /// The state to which a walk assigns.
+    #[inline]
+    pub(super) fn target(&self) -> Variables<'a> {
+        if self.is_initial() { self.current } else { self.next }
+    }
+
+    #[inline]
+    pub(super) fn with_target(&self, assignments: &'a Assignments<'a>) -> Context<'a> {
+        let target = Variables::Assigned(assignments);
+        if self.is_initial() {
+            return Context { current: target, ..self.with_next(Variables::Absent) };
+        }
+        self.with_next(target)
+    }
+
+    /// The assignments that a walk can extend, unless each variable has its value.
+    #[inline]
+    pub(super) fn unfinished(&self) -> Option<&'a Assignments<'a>> {
+        match self.target() {
+            Variables::Assigned(assigned) if assigned.count < self.evaluator.variables.len() => {
+                Some(assigned)
+            }
+            _ => None,
+        }
+    }
+
+    /// The values that a walk has assigned.
+    pub(crate) fn partial_state(&self) -> Partial {
+        (0..self.evaluator.variables.len()).map(|variable| self.target().get(variable).cloned()).collect()
+    }
+
+    /// The state that a walk has reached.
+    pub(crate) fn reached_state(&self) -> Outcome<Sequence> {
+        let names = &self.evaluator.variables;
+        let state = match self.target() {
+            Variables::Whole(values) => Sequence::new(values.iter().cloned()),
+            Variables::Assigned(assigned) if assigned.count == names.len() => {
+                let mut values: SmallVec<[&Value; 32]> = smallvec![&Value::Bool(false); names.len()];
+                for (variable, value) in assigned.pairs() {
+                    values[*variable] = value;
+                }
+                Sequence::new(values.iter().copied().cloned())
+            }
+            target => {
+                let missing = (0..names.len()).filter(|variable| target.get(*variable).is_none());
+                let missing = Vec::from_iter(missing.map(|variable| names[variable])).join(", ");
+                return Err(Fault::of(Cause::Unassigned, format!("has not assigned a value to {missing}")));
+            }
+        };
+
+        if state.height() > MAX_HEIGHT {
+            return Err(Fault::new(format!("reaches a state with a value that is nested {MAX_HEIGHT} deep")));
+        }
+        Ok(state)
+    }
+}

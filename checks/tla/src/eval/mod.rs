@@ -1,0 +1,40 @@
+//! The evaluator: a walk of the compiled tree, in the order of TLC.
+//!
+//! An expression can be asked four things, each without doing more work than its answer needs:
+//!
+//! | question | file |
+//! |---|---|
+//! | its value | `value.rs`, with `peek.rs`, `function.rs`, `primitive.rs` and `sequence.rs` |
+//! | its truth | `truth.rs` |
+//! | whether it contains a value, which lists no large set | `member.rs` |
+//! | the steps that it allows, as an action | `walk.rs`, which `route.rs` can direct and `explain.rs` can question |
+//!
+//! `context.rs` has the states in which that happens, and `frame.rs` the other names. Both live on the stack, so threads
+//! share nothing that changes. `call.rs` enters definitions, and keeps the values of arguments and of a `LET`.
+//! `listing.rs` and `binder.rs` go through the elements of sets. `fault.rs` has the errors and the limits.
+
+mod binder;
+mod call;
+mod context;
+mod explain;
+mod fault;
+mod frame;
+mod function;
+mod listing;
+mod member;
+mod peek;
+mod primitive;
+mod route;
+mod sequence;
+mod trail;
+mod truth;
+mod value;
+mod walk;
+
+pub(crate) use context::{Context, Evaluator, Partial};
+pub(crate) use explain::Explanation;
+pub(crate) use fault::{Cause, Fault, Outcome};
+pub(crate) use frame::ROOT;
+pub(crate) use route::{Focus, Route, Target};
+pub(crate) use trail::Trail;
+pub(crate) use walk::Walk;

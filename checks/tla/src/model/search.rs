@@ -1,0 +1,368 @@
+//! [`Tla`]: a specification as a model, which is searched as TLC searches it.
+
+use super::mapped::{Formula, Mapped};
+use super::transition::{Expansion, Transition};
+use crate::compile::Resolver;
+use crate::error::{Error, or_stop};
+use crate::log;
+use crate::program::{self, Predicate, Program, Reduction, UNNAMED};
+use crate::source::{Config, Modules, Sources};
+use crate::stack::on_large_stack;
+use crate::state::{self, Extras, Standing, State};
+use crate::value::{Sequence, Value};
+use quorate::prelude::{Claims, Kind, Model, Spec};
+use quorate::spec::{Diagram, Remarks};
+use quorate::validate::Validator;
+use serde::de::DeserializeOwned;
+use std::any::Any;
+use std::cell::Cell;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, OnceLock};
+
+thread_local! {
+    /// The claim `no-deadlock` needs the steps of a state just before the search asks for them.
+    static EXPANDED: Cell<Option<Arc<Expansion>>> = const { Cell::new(None) };
+}
+
+/// A TLA+ specification with its configuration. [The crate](crate) has an example.
+///
+/// It is a model whose claims are the configuration's invariants, the safety of its properties, and `no-deadlock` unless
+/// `CHECK_DEADLOCK` is `FALSE`. The `unique_states` of a complete search are TLC's "distinct states".
+///
+/// Its first use checks the constants and the assumptions. That and any later error of evaluation is a panic.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Tla {
+    sources: Sources,
+    /// Built late, because an assumption may hold only after several constants have been overridden.
+    program: Arc<OnceLock<Arc<Program>>>,
+    search: Arc<OnceLock<Search>>,
+}
+
+/// What only a search of the specification itself needs.
+struct Search {
+    constraints: Vec<Predicate>,
+    action_constraints: Vec<Predicate>,
+    reduction: Option<Reduction>,
+    /// For each action of the program.
+    was_enabled: Vec<AtomicBool>,
+}
+
+impl Tla {
+    /// Reads a module such as `Lock.tla`, the modules beside it that it uses, and the configuration `Lock.cfg`.
+    ///
+    /// # Errors
+    /// If a file is missing or has a syntax error.
+    pub fn open(module: impl AsRef<Path>) -> Result<Tla, Error> {
+        Tla::open_with(&module, module.as_ref().with_extension("cfg"))
+    }
+
+    /// Like [`Tla::open`], with another configuration file.
+    ///
+    /// # Errors
+    /// If a file is missing or has a syntax error.
+    pub fn open_with(module: impl AsRef<Path>, config: impl AsRef<Path>) -> Result<Tla, Error> {
+        on_large_stack(|| {
+            let modules = Arc::new(Modules::read(module.as_ref())?);
+            Ok(Tla::of(Sources { modules, config: Config::read(config.as_ref())? }))
+        })
+    }
+
+    /// A copy in which a constant or a definition has this value. It is written as in a configuration, such as `3` or
+    /// `{c1, c2}`.
+    ///
+    /// # Panics
+    /// If `value` does not have that syntax.
+    #[must_use]
+    pub fn constant(&self, name: &str, value: impl fmt::Display) -> Tla {
+        let mut sources = self.sources.clone();
+        or_stop(sources.config.set(name, &value.to_string()));
+        Tla::of(sources)
+    }
+
+    /// The specification as a model that code follows.
+    ///
+    /// # Panics
+    /// If an assumption is false, a formula cannot be evaluated, or there is no initial state.
+    pub fn mapped(&self) -> Mapped {
+        or_stop(Mapped::new(self.program()))
+    }
+
+    /// A validator for logs of any shape. `translate` turns each line into the formulas that it stands for, in order, and may
+    /// read the state before them. For events that name actions, use [`Validator::new`] instead.
+    ///
+    /// ```
+    /// use quorate_tla::{Tla, step};
+    ///
+    /// #[derive(serde::Deserialize)]
+    /// struct Issued {
+    ///     client: u8,
+    ///     ticket: u32,
+    /// }
+    ///
+    /// let spec = Tla::open("tests/specs/Tickets.tla").unwrap();
+    /// let validator = spec.validator_with(|Issued { client, ticket }, _| {
+    ///     vec![step!(r"Take(c{client}) /\ held'[c{client}] = {ticket}")]
+    /// });
+    ///
+    /// let log = tempfile::NamedTempFile::new().unwrap();
+    /// std::fs::write(&log, r#"{"client": 2, "ticket": 1}"#).unwrap();
+    /// quorate::test::validates(&validator, [&log]);
+    /// ```
+    ///
+    /// # Panics
+    /// If an assumption is false. A validation panics if a formula cannot be evaluated.
+    pub fn validator_with<E: DeserializeOwned + 'static>(
+        &self,
+        translate: impl Fn(E, &State) -> Vec<Formula> + Send + Sync + 'static,
+    ) -> Validator {
+        let texts = move |event, state: &State| {
+            translate(event, state).into_iter().map(|Formula(text)| text).collect()
+        };
+        log::validator_with(self.program(), Box::new(texts))
+    }
+
+    fn of(sources: Sources) -> Tla {
+        Tla { sources, program: Arc::default(), search: Arc::default() }
+    }
+
+    fn program(&self) -> &Arc<Program> {
+        self.program.get_or_init(|| Arc::new(or_stop(on_large_stack(|| Program::new(&self.sources)))))
+    }
+
+    fn search(&self) -> &Search {
+        self.search.get_or_init(|| or_stop(on_large_stack(|| Search::new(self.program()))))
+    }
+
+    fn all_hold(&self, predicates: &[Predicate], state: &[Value], next: Option<&[Value]>) -> bool {
+        predicates
+            .iter()
+            .all(|Predicate { name, expr }| or_stop(self.program().holds(name, expr, state, next)))
+    }
+
+    fn expand(&self, from: &Sequence) -> Result<Arc<Expansion>, Error> {
+        let program = self.program();
+        let is_wanted = |known: &Arc<Expansion>| Arc::ptr_eq(&known.program, program) && known.from == *from;
+        if let Some(known) = EXPANDED.take().filter(is_wanted) {
+            return Ok(known);
+        }
+
+        let mut successors = program.successors(from)?;
+        let mut identities = Vec::new();
+        // With several threads, the search may expand one state of a symmetry class and replay another. It remembers a step
+        // by its index, so all states of a class must list their steps in the same order.
+        if let Some(reduction) =
+            self.search().reduction.as_ref().filter(|_| self.sources.config.view.is_none())
+        {
+            let pairs =
+                successors.into_iter().map(|step| Ok((reduction.identity(program, &step.state)?, step)));
+            let mut pairs = pairs.collect::<Result<Vec<_>, Error>>()?;
+            pairs.sort_by_key(|(identity, step)| (step.action, identity.digest()));
+            (identities, successors) = pairs.into_iter().unzip();
+        }
+
+        let program = Arc::clone(program);
+        Ok(Arc::new(Expansion {
+            program,
+            from: from.clone(),
+            successors,
+            identities,
+            labels: OnceLock::new(),
+        }))
+    }
+
+    /// The state with these `values`, which is a first state if there is none `before` it.
+    fn reach(
+        &self,
+        before: Option<&Sequence>,
+        values: &Sequence,
+        identity: Option<&Sequence>,
+    ) -> Option<State> {
+        let program = self.program();
+        let search = self.search();
+        let mut extras = Extras::default();
+        or_stop(program.add_breaches(before, values, &mut extras.breaches));
+
+        let is_taken =
+            before.is_none_or(|before| self.all_hold(&search.action_constraints, before, Some(values)));
+        if is_taken && self.all_hold(&search.constraints, values, None) {
+            let compute = || Some(or_stop(search.reduction.as_ref()?.identity(program, values)));
+            extras.identity = identity.cloned().or_else(compute);
+        } else if !extras.breaches.is_empty() || state::is_violated_in(program, values) {
+            extras.standing = Standing::Offending;
+        } else if is_taken {
+            extras.standing = Standing::Excluded;
+        } else {
+            return None;
+        }
+        Some(State::new(program, values.clone(), extras))
+    }
+
+    /// Unlike at the ends of the harness, a step that changes nothing is no deadlock.
+    fn is_deadlock(&self, state: &State) -> Result<bool, Error> {
+        if state.standing() != Standing::Within {
+            return Ok(false);
+        }
+        let expansion = match self.expand(state.values()) {
+            // `Next` need not make sense in a state that violates an invariant, and TLC reports the violation.
+            Err(_) if state::is_violated_in(self.program(), state.values()) => return Ok(false),
+            expansion => expansion?,
+        };
+        let is_deadlock = expansion.successors.is_empty();
+        EXPANDED.set(Some(expansion));
+        Ok(is_deadlock)
+    }
+}
+
+impl Search {
+    fn new(program: &Program) -> Result<Search, Error> {
+        let config = &program.sources().config;
+        Ok(Search {
+            constraints: program.predicates(&config.constraints)?,
+            action_constraints: program.predicates(&config.action_constraints)?,
+            reduction: Reduction::new(program)?,
+            was_enabled: program.actions.iter().map(|_| AtomicBool::new(false)).collect(),
+        })
+    }
+}
+
+impl Model for Tla {
+    type State = State;
+    type Action = Transition;
+
+    fn init_states(&self) -> Vec<State> {
+        self.program().initial.iter().filter_map(|values| self.reach(None, values, None)).collect()
+    }
+
+    fn actions(&self, state: &State, actions: &mut Vec<Transition>) {
+        if state.standing() != Standing::Within {
+            return;
+        }
+        let expansion = or_stop(self.expand(state.values()));
+        for (index, successor) in expansion.successors.iter().enumerate() {
+            // A write on every step would make the threads compete for the flag.
+            let was_enabled = &self.search().was_enabled[successor.action];
+            if !was_enabled.load(Relaxed) {
+                was_enabled.store(true, Relaxed);
+            }
+            actions.push(Transition { expansion: Arc::clone(&expansion), index });
+        }
+    }
+
+    fn next_state(&self, state: &State, mut action: Transition) -> Option<State> {
+        let before = state.values();
+        // A step of another run, as when a run is shortened, stands for the step with its label.
+        if action.expansion.from != *before || !Arc::ptr_eq(&action.expansion.program, self.program()) {
+            let expansion = or_stop(self.expand(before));
+            let index = expansion.labels().iter().position(|label| **label == *action.label())?;
+            action = Transition { expansion, index };
+        }
+        self.reach(Some(before), &action.successor().state, action.expansion.identities.get(action.index))
+    }
+
+    fn within_boundary(&self, state: &State) -> bool {
+        state.standing() != Standing::Excluded
+    }
+}
+
+impl Spec for Tla {
+    /// A kind that is never taken fails a check, but TLC accepts an action that is never enabled. So all steps have one
+    /// kind, and a caveat names such an action.
+    fn kinds(&self) -> Vec<Kind> {
+        vec![UNNAMED]
+    }
+
+    fn kind(&self, _: &Transition) -> Kind {
+        UNNAMED
+    }
+
+    fn picture(&self, _: &State, action: &Transition, _: &State) -> Diagram {
+        let kind = self.program().actions[action.successor().action].kind;
+        Diagram { kind: kind.to_string(), label: action.label().to_owned(), ..Diagram::default() }
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        // An error in the configuration stops the check before it has begun.
+        self.search();
+
+        let program = self.program();
+        state::add_claims(program, claims);
+        if self.sources.config.check_deadlock != Some(false) {
+            claims.always("no-deadlock", "Next is enabled in every state", |tla, state| {
+                !or_stop(tla.is_deadlock(state))
+            });
+        } else if program.invariants.is_empty() && program.properties.is_empty() {
+            // A search needs a claim, and this is all that TLC checks of such a configuration.
+            claims.always("no-error", "Next can be evaluated in every state", |tla, state| {
+                or_stop(tla.is_deadlock(state));
+                true
+            });
+        }
+    }
+
+    fn bounds(&self) -> String {
+        let config = &self.sources.config;
+        // The constants are described even if they are wrong, so this does not build the program.
+        let constants = program::describe(&Resolver::new(self.sources.clone()));
+        let mut bounds = format!("{} with {constants}", self.sources.modules.root);
+        for constraint in config.constraints.iter().chain(&config.action_constraints) {
+            bounds += &format!(", within {constraint}");
+        }
+        bounds
+    }
+
+    fn after_search(&self, complete: bool) -> Remarks {
+        let mut remarks = self.after_runs();
+        remarks.reductions = self.sources.config.reductions();
+        for line in &remarks.reductions {
+            remarks
+                .lines
+                .push(format!("note: as in TLC, the states that {line} merges are assumed to behave alike"));
+        }
+
+        let actions = self.program().actions.iter().zip(&self.search().was_enabled);
+        let enabled =
+            Vec::from_iter(actions.filter(|(_, flag)| flag.load(Relaxed)).map(|(action, _)| action.kind));
+        for kind in BTreeSet::from_iter(self.program().kinds()) {
+            if complete && !enabled.contains(&kind) {
+                remarks.lines.push(format!("note: the action {kind} was never enabled"));
+            }
+        }
+        remarks
+    }
+
+    fn after_runs(&self) -> Remarks {
+        let lines = self.program().caveats.iter().map(|(what, why)| format!("not evaluated: {what} ({why})"));
+        Remarks { lines: lines.collect(), ..Remarks::default() }
+    }
+
+    fn has_places(&self) -> bool {
+        true
+    }
+
+    fn place(&self, _: &State, action: &Transition) -> Option<String> {
+        Some(self.program().actions[action.successor().action].place.clone())
+    }
+
+    /// A view may hide a variable on which the steps depend.
+    fn needs_one_thread(&self) -> bool {
+        self.sources.config.view.is_some()
+    }
+
+    fn own_validator(&self) -> Option<Box<dyn Any>> {
+        Some(Box::new(log::validator(self.program())))
+    }
+
+    fn is_same(&self, one: &State, other: &State) -> bool {
+        one == other
+    }
+}
+
+impl fmt::Debug for Tla {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Tla").field(&self.sources.modules.root).finish()
+    }
+}

@@ -1,0 +1,26 @@
+//! [`Program`]: a specification whose constants are fixed, and whose formulas are compiled.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `settings.rs`, `load.rs` | compare the configuration with the modules; compile what it names |
+//! | `temporal.rs`, `property.rs` | split a temporal formula; the parts of a `PROPERTY` that are checked |
+//! | `actions.rs`, `steps.rs` | the actions of `Next`; the steps from a state, with their labels |
+//! | `follow.rs` | the steps that a formula of a mapping names, or why there is none |
+//! | `reduction.rs` | `SYMMETRY` and `VIEW` |
+
+mod actions;
+mod follow;
+mod load;
+mod property;
+mod reduction;
+mod settings;
+mod steps;
+mod temporal;
+
+pub(crate) use actions::UNNAMED;
+pub(crate) use follow::Refusal;
+pub(crate) use load::{Predicate, Program};
+pub(crate) use property::Breach;
+pub(crate) use reduction::Reduction;
+pub(crate) use settings::describe;
+pub(crate) use steps::Successor;

@@ -1,0 +1,87 @@
+//! The program `quorate-tla`.
+
+use crate::fixture::*;
+use std::process::Command;
+
+/// The exit code, and all that the program prints. It runs in a folder without Rust, with copies of the specifications.
+fn run(folder: &tempfile::TempDir, line: &str) -> (i32, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate-tla"));
+    let output = command.args(line.split_whitespace()).current_dir(folder).output().unwrap();
+    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+}
+
+fn folder() -> tempfile::TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    for name in ["Blocks.tla", "Blocks.cfg", "Tickets.tla", "TicketsStopped.cfg", "Undo.tla", "Undo.cfg"] {
+        std::fs::copy(format!("tests/specs/{name}"), folder.path().join(name)).unwrap();
+    }
+    folder
+}
+
+#[track_caller]
+fn assert_ends(folder: &tempfile::TempDir, line: &str, code: i32, parts: &[&str]) -> String {
+    let (found, output) = run(folder, line);
+    assert_eq!(found, code, "{line}: {output}");
+    assert_has(&output, parts);
+    output
+}
+
+#[test]
+fn check_has_the_exit_codes_of_the_harness() {
+    let folder = folder();
+    assert_ends(&folder, "check Blocks.tla", 0, &["81 states"]);
+    assert_ends(&folder, "check --threads 2 Blocks.tla --constant Max=1", 0, &["3 states"]);
+    assert_ends(&folder, "check Undo.tla --time 0.2", 3, &[]);
+
+    assert_ends(&folder, "check", 2, &["expects a file that ends with .tla"]);
+    assert_ends(&folder, "check Tickets.tla", 2, &["cannot read Tickets.cfg"]);
+    assert_ends(&folder, "check Blocks.tla --constant Max=0", 2, &["`ASSUME Max > 0` is false"]);
+    assert_ends(&folder, "check Blocks.tla --constant Mxa=1", 2, &["Mxa is no constant"]);
+    assert_ends(&folder, "check Blocks.tla --fast", 2, &["--fast"]);
+    assert_ends(&folder, "check --help", 0, &["SPEC.tla", "--threads"]);
+}
+
+#[test]
+fn a_counterexample_replays_and_becomes_a_page() {
+    let folder = folder();
+    let spec = "Tickets.tla --config TicketsStopped.cfg";
+    let output =
+        assert_ends(&folder, &format!("check {spec}"), 1, &["`last < 2` is false at Tickets.tla:13"]);
+
+    let trace = output.split_whitespace().find(|word| word.ends_with(".itf.json")).unwrap();
+    assert_ends(&folder, &format!("replay {spec} {trace}"), 0, &["Take(c1)"]);
+    assert_ends(&folder, &format!("trace export {trace} -o page.html"), 0, &[]);
+    assert!(folder.path().join("page.html").exists());
+    assert_has(&std::fs::read_to_string(folder.path().join(trace)).unwrap(), &["Take(c) == held[c] = 0"]);
+}
+
+#[test]
+fn a_trace_of_version_0_1_13_still_replays() {
+    let spec = open("Order");
+    let mut registry = quorate::prelude::Registry::new("stored", "");
+    registry.add(quorate::prelude::Search::new("tla", "order", spec, quorate::prelude::Form::debug()));
+
+    let mut output = Vec::new();
+    let code =
+        quorate::cli::run(&registry, ["stored", "replay", "tests/traces/order.itf.json"], &mut output, false);
+    let output = String::from_utf8(output).unwrap();
+    assert_eq!(code, 0, "{output}");
+    assert_has(&output, &["Pick #4", "Pick #5"]);
+}
+
+#[test]
+fn validate_rejects_the_log_of_a_defective_program_in_python() {
+    if !quorate_skip::require(Command::new("python3").arg("--version").output().is_ok(), "python3") {
+        return;
+    }
+
+    let folder = folder();
+    for (argument, code, parts) in [
+        ("careful", 0, &["Accepted"][..]),
+        ("forgetful", 1, &["no action explains server.jsonl:4", "`state.next` is 1 in the event, but 4"]),
+    ] {
+        let log = Command::new("python3").args(["tests/programs/server.py", argument]).output().unwrap();
+        std::fs::write(folder.path().join("server.jsonl"), log.stdout).unwrap();
+        assert_ends(&folder, "validate Blocks.tla server.jsonl", code, parts);
+    }
+}
