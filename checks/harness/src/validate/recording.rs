@@ -210,8 +210,9 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
 
         let sends = self.messages(&fields, "send")?;
         let receives = self.messages(&fields, "receive")?;
-        let is_observation = fields.keys().any(|name| name == "action" || root(name) == "state");
-        if !self.reads_every_line && !is_observation && sends.is_empty() && receives.is_empty() {
+        let is_observation =
+            self.reads_every_line || fields.keys().any(|name| name == "action" || root(name) == "state");
+        if !is_observation && sends.is_empty() && receives.is_empty() {
             return Ok(false);
         }
 
