@@ -19,7 +19,10 @@
 //!
 //! To check a `Machine`, implement [`Describes`](quorate::refine::Describes) within [`mapping!`].
 //! That one mapping serves refinement, property tests and loom tests. In the repository, `docs/check/tla.md` shows all
-//! three, and says which part of TLA+ works.
+//! three, and `docs/reference/tla.md` says which part of TLA+ works.
+//!
+//! To validate a log, pass a [`Tla`] to [`Validator::new`](quorate::validate::Validator::new), or call
+//! [`Tla::validator_with`].
 
 // From the bottom up: `source` reads the files, with the modules of `library`. `compile` turns their formulas into the trees
 // of `expr`, which `eval` runs on the values of `value`. `program` holds all that for one configuration. `model` and `log` make

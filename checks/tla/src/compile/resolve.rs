@@ -180,14 +180,14 @@ impl Resolver {
     }
 
     /// What a setting puts in the place of its name.
-    pub(crate) fn replacement(&self, setting: &Setting) -> Meaning {
+    fn replacement(&self, setting: &Setting) -> Meaning {
         match &setting.replacement {
             Replacement::Value(literal) => Meaning::Value(self.value_of(literal)),
             Replacement::Definition(other) => self.meaning_in(&self.sources.modules.root, other),
         }
     }
 
-    fn value_of(&self, literal: &Literal) -> Value {
+    pub(crate) fn value_of(&self, literal: &Literal) -> Value {
         let each = |parts: &[Literal]| Vec::from_iter(parts.iter().map(|part| self.value_of(part)));
         match literal {
             Literal::Bool(truth) => Value::Bool(*truth),

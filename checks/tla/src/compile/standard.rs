@@ -71,7 +71,9 @@ impl Compiler<'_> {
             }
             (_, 0) => return Err(at.error("is not defined")),
             (_, arity) => {
-                return Err(at.error(&format!("is not defined: expected an operator {name} of arity {arity}")));
+                return Err(
+                    at.error(&format!("is not defined: expected an operator {name} of arity {arity}"))
+                );
             }
         })
     }

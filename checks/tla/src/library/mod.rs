@@ -70,8 +70,8 @@ pub(crate) fn is_published(module: &str, name: &str, text: &str) -> Option<bool>
     Some(hashes.any(|published| published == hash))
 }
 
-/// For TLC's version of a module: what it extends, what it instantiates, and its words in order.
-pub(crate) fn vocabulary(module: &str) -> [&'static str; 3] {
+/// For TLC's version of a module: what it extends, what it instantiates, and its identifiers and its strings in order.
+pub(crate) fn vocabulary(module: &str) -> [&'static str; 4] {
     let mut lists = row(include_str!("words.txt"), module).unwrap_or_default().split('|');
     std::array::from_fn(|_| lists.next().unwrap_or_default())
 }

@@ -3,7 +3,7 @@
 use crate::compile::{Meaning, Resolver};
 use crate::error::Result;
 use crate::expr::Primitive;
-use crate::source::{Literal, Replacement, Setting, Sources};
+use crate::source::{Config, Literal, Replacement, Setting, Sources};
 use std::collections::BTreeSet;
 
 /// Standard operators that are no primitives, and that a configuration may replace.
@@ -46,7 +46,7 @@ pub(super) fn checked(sources: &Sources) -> Result<(Sources, Vec<String>)> {
         used.config.settings.retain(|other| other != setting);
     }
 
-    check_replacements(sources, |name| exists(&modules.root, name))?;
+    check_replacements(config, |name| exists(&modules.root, name))?;
     if let Some(missing) = constants.iter().find(|name| config.setting(name).is_none()) {
         return Err(config.error(&format!("the constant {missing} has no value")));
     }
@@ -57,20 +57,17 @@ fn declares_model_value(setting: &Setting) -> bool {
     matches!(&setting.replacement, Replacement::Value(Literal::Model(name)) if *name == setting.name)
 }
 
-fn check_replacements(sources: &Sources, exists: impl Fn(&str) -> bool) -> Result<()> {
-    let config = &sources.config;
-    let is_replaced = |name: &str| {
-        config
-            .settings
-            .iter()
-            .any(|other| other.name == name && matches!(other.replacement, Replacement::Definition(_)))
-    };
+fn is_replaced(config: &Config, name: &str) -> bool {
+    let is_replacement = |setting: &Setting| matches!(setting.replacement, Replacement::Definition(_));
+    config.settings.iter().any(|setting| setting.name == name && is_replacement(setting))
+}
 
+fn check_replacements(config: &Config, exists: impl Fn(&str) -> bool) -> Result<()> {
     // A misspelt keyword after PROPERTY would turn the names that follow it into properties.
     let mut names = Vec::from_iter(config.properties.iter().filter(|name| !name.contains('!')));
     for Setting { name, replacement, .. } in &config.settings {
         let Replacement::Definition(other) = replacement else { continue };
-        if is_replaced(other) {
+        if is_replaced(config, other) {
             return Err(config
                 .error(&format!("`{name} <- {other}` is not supported, because {other} is replaced too")));
         }
@@ -84,17 +81,21 @@ fn check_replacements(sources: &Sources, exists: impl Fn(&str) -> bool) -> Resul
 
 /// The constants in one line, such as `Client = {c1, c2}, Max = 3`.
 pub(crate) fn describe(resolver: &Resolver) -> String {
-    let mut settings = Vec::from_iter(&resolver.sources.config.settings);
+    let Sources { modules, config } = &resolver.sources;
+    let mut settings = Vec::from_iter(&config.settings);
     settings.sort_by_key(|setting| &setting.name);
 
     let mut parts = Vec::new();
     for setting in settings {
         let name = &setting.name;
-        parts.push(match (&setting.replacement, resolver.replacement(setting)) {
-            (Replacement::Value(_), Meaning::Value(value)) => format!("{name} = {}", value.shown()),
-            (_, Meaning::Definition(definition, _)) => format!("{name} <- {}", definition.excerpt()),
-            (Replacement::Definition(other), _) => format!("{name} <- {other}"),
-            (Replacement::Value(_), _) => unreachable!("expected a value to stand for itself"),
+        parts.push(match &setting.replacement {
+            Replacement::Value(literal) => format!("{name} = {}", resolver.value_of(literal).shown()),
+            // The configuration may not have been checked yet, and its replacements may form a cycle.
+            Replacement::Definition(other) if is_replaced(config, other) => format!("{name} <- {other}"),
+            Replacement::Definition(other) => match resolver.meaning_in(&modules.root, other) {
+                Meaning::Definition(definition, _) => format!("{name} <- {}", definition.excerpt()),
+                _ => format!("{name} <- {other}"),
+            },
         });
     }
     if parts.is_empty() { "no constants".to_owned() } else { parts.join(", ") }

@@ -1,6 +1,6 @@
 //! Parses TLA+ with the tree-sitter grammar.
 
-use super::comments::without_comments;
+use super::comments::{string_length, without_comments};
 use super::node::{Node, Origin, Parts, Source};
 use crate::error::{Error, Result};
 use std::sync::Arc;
@@ -58,6 +58,7 @@ pub(crate) fn formula(formula: &str) -> Result<Node> {
 }
 
 fn parse(source: Source) -> Result<Node> {
+    check_brackets(&source)?;
     let mut parser = tree_sitter::Parser::new();
     parser.set_language(&tree_sitter_tlaplus::LANGUAGE.into()).expect("expected a compatible grammar");
     let tree = parser.parse(&source.text, None).expect("expected a parser without a time limit");
@@ -68,6 +69,26 @@ fn parse(source: Source) -> Result<Node> {
     let file = copy(tree.root_node(), &Arc::new(source), 0)?;
     let module = file.children.iter().find(|child| child.kind == "module");
     module.cloned().ok_or_else(|| Error(format!("{}: expected a module", file.source.name)))
+}
+
+/// The parser's time is quadratic in the depth, so the tree's own limit would come late.
+fn check_brackets(source: &Source) -> Result<()> {
+    let mut depth = 0_usize;
+    let mut offset = 0;
+    while let Some(next) = source.text[offset..].chars().next() {
+        match next {
+            '(' | '[' | '{' if depth >= MAX_DEPTH => return Err(too_deep(source, offset)),
+            '(' | '[' | '{' => depth += 1,
+            ')' | ']' | '}' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        offset += if next == '"' { string_length(&source.text[offset..]) } else { next.len_utf8() };
+    }
+    Ok(())
+}
+
+fn too_deep(source: &Source, offset: usize) -> Error {
+    Error(format!("{}: an expression is nested more than {MAX_DEPTH} deep", source.place(offset)))
 }
 
 fn syntax_error(node: tree_sitter::Node<'_>, source: &Source) -> Error {
@@ -88,8 +109,7 @@ fn syntax_error(node: tree_sitter::Node<'_>, source: &Source) -> Error {
 
 fn copy(node: tree_sitter::Node<'_>, source: &Arc<Source>, depth: usize) -> Result<Node> {
     if depth > MAX_DEPTH {
-        let place = source.place(node.start_byte());
-        return Err(Error(format!("{place}: an expression is nested more than {MAX_DEPTH} deep")));
+        return Err(too_deep(source, node.start_byte()));
     }
 
     let mut children = Vec::new();

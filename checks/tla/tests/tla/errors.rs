@@ -72,6 +72,7 @@ fn a_configuration_is_read_whole() {
     ] {
         assert_has(&failure(|| over_x(definitions, config).mapped()), &[cause]);
     }
+    assert_has(&quorate::prelude::Spec::bounds(&over_x(definitions, "CONSTANT N <- N")), &["N <- N"]);
     assert_has(&failure(|| open("Blocks").constant("Mxa", 1).mapped()), &["Mxa is no constant"]);
     assert_has(&failure(|| open("Blocks").constant("Max", "1 +")), &["got `1 +`"]);
 }

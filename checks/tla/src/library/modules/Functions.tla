@@ -22,7 +22,10 @@ ExistsSurjection(keys, values) == IF values = {} THEN keys = {} ELSE Cardinality
 ExistsBijection(keys, values) == Cardinality(keys) = Cardinality(values)
 
 \* The least key is joined first.
-FoldFunctionOnSet(Join(_, _), base, fun, keys) == _Fold(LAMBDA result, key : Join(fun[key], result), base, _Listed(keys))
+FoldFunctionOnSet(Join(_, _), base, fun, keys) ==
+    \* `DOMAIN` makes anything but a function an error, even if there is nothing to fold.
+    IF keys = {} /\ DOMAIN fun = {} THEN base
+    ELSE _Fold(LAMBDA result, key : Join(fun[key], result), base, _Listed(keys))
 FoldFunction(Join(_, _), base, fun) == FoldFunctionOnSet(Join, base, fun, DOMAIN fun)
 SumFunctionOnSet(fun, keys) == _Fold(LAMBDA sum, key : sum + fun[key], 0, _Listed(keys))
 SumFunction(fun) == SumFunctionOnSet(fun, DOMAIN fun)
