@@ -106,8 +106,8 @@ mod tests {
         for entry in folders.flatten() {
             let path = entry.unwrap().path();
             let name = path.strip_prefix(root).unwrap().to_string_lossy().replace('\\', "/");
-            // The tests of `checks/tla` run the listings of its guide.
-            if name == "check/tla.md" {
+            // The tests of `checks/tla` run the listings of its guides.
+            if name.starts_with("check/tla") {
                 continue;
             }
             if name.ends_with(".md") && fs::read_to_string(&path).unwrap().contains("```rust") {

@@ -30,9 +30,13 @@ pub(super) const PROGRAMS: [Program; 2] = [
 /// What the installed `quorate` checks: a refinement by shipped code, and a defect, whose trace the explorer then serves.
 const CHECKS: [&str; 2] = ["paxos --scope short-duel", "naive-n1 --quick"];
 
-/// `quorate-tla` is a workspace of its own, so the temporary registry cannot give it the harness.
-const PACKAGE_TLA: &str = r#"cd checks/tla && cargo package --locked --allow-dirty --no-metadata \
-    --config "patch.crates-io.quorate.path='$PWD/../harness'""#;
+/// `quorate-tla` is a workspace of its own, so the temporary registry cannot give it the harness. This also installs its
+/// program from the package, and runs that.
+const PACKAGE_TLA: &str = r#"cd checks/tla && harness="patch.crates-io.quorate.path='$PWD/../harness'" \
+    && rm -rf target/package && cargo package --locked --allow-dirty --no-metadata --config "$harness" \
+    && cargo install --debug --force --root target/installed --target-dir target --config "$harness" \
+        --path target/package/quorate-tla-*/ \
+    && target/installed/bin/quorate-tla check tests/specs/Blocks.tla"#;
 
 /// Builds each member that may be published from its package alone.
 pub(super) fn package(job: &mut Job<'_>) -> Result<()> {
@@ -94,7 +98,7 @@ fn unlocked_cargo(root: &Path) -> Result<String> {
     ))
 }
 
-/// Installs `quorated` from the last commit, with the newest versions of its dependencies.
+/// Installs `quorated` and `quorate-tla` from the last commit, with the newest versions of their dependencies.
 fn install_unlocked_server(job: &mut Job<'_>) -> Result<()> {
     let scratch = tempfile::tempdir()?;
     let prefix = quote(scratch.path())?;
@@ -108,6 +112,12 @@ fn install_unlocked_server(job: &mut Job<'_>) -> Result<()> {
         "cd {prefix} && {cargo} install --debug --root . --git {url} --rev {} quorate-server",
         commit.trim()
     ))?;
+    if tree::tla_metadata(job.root)?.is_some() {
+        let source = format!("--git {url} --rev {} quorate-tla", commit.trim());
+        let specification = quote(job.root.join("checks/tla/tests/specs/Blocks.tla"))?;
+        job.run(&format!("cd {prefix} && {cargo} install --debug --root . {source}"))?;
+        job.run(&format!("cd {prefix} && bin/quorate-tla check {specification}"))?;
+    }
     try_server(job, &format!("cd {prefix} && exec bin"))
 }
 

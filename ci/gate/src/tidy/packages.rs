@@ -74,6 +74,8 @@ const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     ("impl/server/tests/long", "checks/server"),
     ("impl/server/tests/long", "checks/tokio"),
     ("checks/harness/tests", "impl/internal/skip"),
+    ("checks/tla", "checks/tokio"),
+    ("checks/tla", "impl/internal/skip"),
     ("checks/tests/loom", "checks/harness"),
     ("checks/tests/loom", "impl/core"),
     ("checks/tests/loom", "model"),
