@@ -19,28 +19,29 @@
 //!
 //! To check a `Machine`, implement [`Describes`](quorate::refine::Describes) within [`mapping!`].
 //! That one mapping serves refinement, property tests and loom tests. In the repository, `docs/check/tla.md` shows all
-//! three, and says which part of TLA+ works.
+//! three, and `docs/reference/tla.md` says which part of TLA+ works.
+//!
+//! To validate a log, pass a [`Tla`] to [`Validator::new`](quorate::validate::Validator::new), or call
+//! [`Tla::validator_with`].
 
-// `syntax`, `module` and `config` read the files. `scope` and `translate` turn their formulas into the expressions that
-// `evaluator` runs, and `program` holds those. `search` and `mapped` are the two models on top of a program.
-mod actions;
-mod cache;
-mod config;
+// From the bottom up: `source` reads the files, with the modules of `library`. `compile` turns their formulas into the trees
+// of `expr`, which `eval` runs on the values of `value`. `program` holds all that for one configuration. `model` and `log` make
+// it a model of the harness, whose states are those of `state`.
+mod compile;
 mod error;
-mod evaluator;
+mod eval;
+mod expr;
+mod intern;
+mod library;
+mod log;
 mod macros;
-mod mapped;
-mod module;
+mod model;
 mod program;
-mod scope;
-mod search;
-mod settings;
+mod source;
+mod stack;
 mod state;
-mod syntax;
-mod translate;
 mod value;
 
 pub use error::Error;
-pub use mapped::{Formula, Mapped};
-pub use search::{Tla, Transition};
+pub use model::{Formula, Mapped, Tla, Transition};
 pub use state::State;

@@ -41,7 +41,7 @@ fn the_evaluator_does_not_guess() {
         ("x' = 1 + 3 % 2", "needs parentheses"),
         ("x' = RandomElement({1, 2})", "more than the state"),
         (r#"x' = TLCGet("level")"#, "more than the state"),
-        (r#"x' = SortSeq(<<1, "a">>, <)"#, "expected Int"),
+        (r#"x' = SortSeq(<<1, "a">>, <)"#, "expected an integer"),
         (r"\E n : x' = n", "ranges over no set"),
         (r#"Assert(x > 0, "too small") /\ x' = x"#, "too small"),
         ("Next", "lack RECURSIVE"),
@@ -59,7 +59,9 @@ fn a_configuration_is_read_whole() {
         ("CONSTANT N = 1 SPECIFICATION Spec", "`[](x < 1)` is not supported"),
         ("CONSTANT N = 1 SPECIFICATION Init", "expected one conjunct"),
         ("CONSTANT N = 1 N = 2", "set twice"),
-        ("CONSTANT N = 1 M = 2", "M is no constant"),
+        ("CONSTANT N = 1 M <- Init", "M is no constant"),
+        ("CONSTANT N = 1 Init <- [Other]Next", "Other is no module"),
+        ("CONSTANT N = 1\n, M = 2", "Test.cfg:2: expected a keyword"),
         ("CONSTANT N <- N", "replaced too"),
         ("CONSTANT N <- Missing", "Missing is not defined"),
         (r#"CONSTANT N = "a\n""#, "an escape"),
@@ -70,6 +72,7 @@ fn a_configuration_is_read_whole() {
     ] {
         assert_has(&failure(|| over_x(definitions, config).mapped()), &[cause]);
     }
+    assert_has(&quorate::prelude::Spec::bounds(&over_x(definitions, "CONSTANT N <- N")), &["N <- N"]);
     assert_has(&failure(|| open("Blocks").constant("Mxa", 1).mapped()), &["Mxa is no constant"]);
     assert_has(&failure(|| open("Blocks").constant("Max", "1 +")), &["got `1 +`"]);
 }
