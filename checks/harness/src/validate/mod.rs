@@ -37,8 +37,7 @@ mod matcher;
 mod nearest;
 mod outcome;
 mod pattern;
-#[doc(hidden)]
-pub mod reader;
+mod reader;
 mod recording;
 mod report;
 mod rules;
@@ -48,6 +47,8 @@ mod unlogged;
 mod value;
 
 pub use mapping::EventMapping;
+#[doc(hidden)]
+pub use reader::{EventReader, Fields, Gaps, Mismatch, is_logged_as};
 pub use recording::InputError;
 pub use report::{Unexplained, Validation, Verdict};
 pub use rules::{Objection, Rules, Taken};
@@ -58,7 +59,6 @@ use crate::trace::Form;
 use matcher::{Matcher, Subject};
 use outcome::Outcome;
 use quorate_spec::Spec;
-use reader::EventReader;
 use recording::Recording;
 use std::fmt::Debug;
 use std::hash::Hash;

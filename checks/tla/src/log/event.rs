@@ -4,7 +4,7 @@ use super::model::{Logged, Move};
 use crate::program::Program;
 use crate::value::Value;
 use quorate::prelude::Kind;
-use quorate::validate::reader::{Fields, Gaps, is_logged_as};
+use quorate::validate::{Fields, Gaps, is_logged_as};
 use serde_json::Value as Json;
 
 /// What the event leaves out may have any value.

@@ -6,8 +6,7 @@ use crate::error::or_stop;
 use crate::program::Program;
 use crate::state::State;
 use quorate::prelude::Kind;
-use quorate::validate::Validator;
-use quorate::validate::reader::{EventReader, Fields, Gaps, Mismatch};
+use quorate::validate::{EventReader, Fields, Gaps, Mismatch, Validator};
 use std::sync::Arc;
 
 /// A step that is enabled has come further than any that is not.

@@ -6,8 +6,7 @@ use crate::program::Program;
 use crate::stack::on_large_stack;
 use crate::state::State;
 use quorate::prelude::Kind;
-use quorate::validate::Validator;
-use quorate::validate::reader::{EventReader, Fields, Gaps, Mismatch};
+use quorate::validate::{EventReader, Fields, Gaps, Mismatch, Validator};
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 
