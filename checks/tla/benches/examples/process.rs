@@ -29,7 +29,6 @@ pub(crate) struct Finished {
 pub(crate) fn run(mut command: Command, limit_seconds: f64) -> Finished {
     let mut file = tempfile::tempfile().unwrap();
     let start = Instant::now();
-    #[expect(clippy::zombie_processes, reason = "`try_wait4` reaps it")]
     let mut child = command.stdout(file.try_clone().unwrap()).stderr(Stdio::null()).spawn().unwrap();
 
     let mut is_killed = false;

@@ -72,6 +72,9 @@ fn run() -> Result<ExitCode, String> {
         (Some(command @ ("check" | "validate")), None) => {
             return Err(format!("`{command}` expects a file that ends with .tla\n\n{USAGE}"));
         }
+        (Some("validate"), _) if arguments.others.len() == 1 => {
+            return Err(format!("`validate` expects a log after the specification\n\n{USAGE}"));
+        }
         (_, None) => {}
         (Some(command), Some(module)) => {
             let name = module.file_stem().unwrap_or_default().to_string_lossy().into_owned();

@@ -34,6 +34,7 @@ fn check_has_the_exit_codes_of_the_harness() {
     assert_ends(&folder, "check Undo.tla --time 0.2", 3, &[]);
 
     assert_ends(&folder, "check", 2, &["expects a file that ends with .tla"]);
+    assert_ends(&folder, "validate Blocks.tla", 2, &["expects a log"]);
     assert_ends(&folder, "check Tickets.tla", 2, &["cannot read Tickets.cfg"]);
     assert_ends(&folder, "check Blocks.tla --constant Max=0", 2, &["`ASSUME Max > 0` is false"]);
     assert_ends(&folder, "check Blocks.tla --constant Mxa=1", 2, &["Mxa is no constant"]);
