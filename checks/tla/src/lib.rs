@@ -24,9 +24,9 @@
 //! To validate a log, pass a [`Tla`] to [`Validator::new`](quorate::validate::Validator::new), or call
 //! [`Tla::validator_with`].
 
-// From the bottom up: `source` reads the files, with the modules of `library`. `compile` turns their formulas into the trees
-// of `expr`, which `eval` runs on the values of `value`. `program` holds all that for one configuration. `model` and `log` make
-// it a model of the harness, whose states are those of `state`.
+// From the bottom up: `source` reads the files, with the modules of `library`. `compile` turns their formulas into the
+// trees of `expr`, which `eval` runs on the values of `value`. `program` holds all that for one configuration. `model`
+// and `log` make it a model of the harness, whose states are those of `state`.
 mod compile;
 mod error;
 mod eval;

@@ -1,11 +1,12 @@
-//! Runs every exhaustive model of a checkout of tlaplus/Examples, unchanged, and compares the results with the published ones.
+//! Runs every exhaustive model of a checkout of tlaplus/Examples, unchanged, and compares the results with the
+//! published ones.
 //!
 //! ```sh
 //! cargo bench --bench examples -- CHECKOUT [--seconds 10] [--only TEXT] [--threads 1] [--tlc CLASSPATH]
 //! ```
 //!
-//! In place of a checkout it takes one `.tla` file, with its `.cfg` beside it. Each model runs in a process of its own, so
-//! that its CPU time and its memory can be measured, and so that a limit can end it.
+//! In place of a checkout it takes one `.tla` file, with its `.cfg` beside it. Each model runs in a process of its own,
+//! so that its CPU time and its memory can be measured, and so that a limit can end it.
 
 mod child;
 mod models;

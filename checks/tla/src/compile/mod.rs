@@ -1,8 +1,9 @@
 //! Compiles syntax trees into the expressions of `expr`.
 //!
-//! `scope` says what a name means at a place, and `resolve` looks it up through modules, instances and the configuration.
-//! `form` compiles the forms of the language, `call` the applications of operators, and `standard` those of the
-//! operators that no module defines. `definition` compiles a definition when it is first used, and `selector` finds its parts.
+//! `scope` says what a name means at a place, and `resolve` looks it up through modules, instances and the
+//! configuration. `form` compiles the forms of the language, `call` the applications of operators, and `standard` those
+//! of the operators that no module defines. `definition` compiles a definition when it is first used, and `selector`
+//! finds its parts.
 
 mod call;
 mod compiler;

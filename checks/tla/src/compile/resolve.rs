@@ -13,8 +13,8 @@ pub(crate) struct Resolver {
     pub strings: Arc<Strings>,
     pub variables: Vec<String>,
     table: Arc<Table>,
-    /// The fields of all records, so that records of one form share them. Whoever compiles holds this lock, since no other
-    /// thread may see an unfinished definition.
+    /// The fields of all records, so that records of one form share them. Whoever compiles holds this lock, since no
+    /// other thread may see an unfinished definition.
     pub(super) fields: Mutex<BTreeSet<Value>>,
 }
 
@@ -82,8 +82,8 @@ impl Resolver {
         self.in_module(name, instance, View::Instantiated).unwrap_or_else(|| self.unconfigured_standard(name))
     }
 
-    /// As in TLC, a standard operator that is replaced for one module is replaced in all. The built-in modules stand for
-    /// Java, which sees no replacement.
+    /// As in TLC, a standard operator that is replaced for one module is replaced in all. The built-in modules stand
+    /// for Java, which sees no replacement.
     fn standard(&self, name: &str, user: &Units) -> Meaning {
         match self.sources.config.settings.iter().find(|setting| setting.name == name) {
             Some(setting) if !user.is_built_in => self.replacement(setting),

@@ -2,7 +2,8 @@
 
 use crate::source::Node;
 
-/// The part of `body` that one selector names. A part under a binder would need values for its names, and is not supported.
+/// The part of `body` that one selector names. A part under a binder would need values for its names, and is not
+/// supported.
 pub(super) fn part<'n>(body: &'n Node, selector: &Node) -> Option<&'n Node> {
     if selector.text() == ":" {
         return Some(body);

@@ -39,8 +39,8 @@ impl<'a> Context<'a> {
 }
 
 impl Bindings<'_> {
-    /// Visits the frame of each binding until `visit` returns true, and returns whether it has. As in TLC, the first name
-    /// changes fastest.
+    /// Visits the frame of each binding until `visit` returns true, and returns whether it has. As in TLC, the first
+    /// name changes fastest.
     #[inline]
     pub(super) fn any(
         &self,

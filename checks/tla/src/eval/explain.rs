@@ -1,7 +1,7 @@
 //! [`Explanation`]: why a formula is false.
 //!
-//! A walk reports the conjunct at which each of its branches fails. The branch with the most true conjuncts before that is
-//! the best guess at what the user meant.
+//! A walk reports the conjunct at which each of its branches fails. The branch with the most true conjuncts before that
+//! is the best guess at what the user meant.
 
 use super::context::Context;
 use super::frame::Frame;

@@ -9,8 +9,8 @@
 //! | whether it contains a value, which lists no large set | `member.rs` |
 //! | the steps that it allows, as an action | `walk.rs`, which `route.rs` can direct and `explain.rs` can question |
 //!
-//! `context.rs` has the states in which that happens, and `frame.rs` the other names. Both live on the stack, so threads
-//! share nothing that changes. `call.rs` enters definitions, and keeps the values of arguments and of a `LET`.
+//! `context.rs` has the states in which that happens, and `frame.rs` the other names. Both live on the stack, so
+//! threads share nothing that changes. `call.rs` enters definitions, and keeps the values of arguments and of a `LET`.
 //! `listing.rs` and `binder.rs` go through the elements of sets. `fault.rs` has the errors and the limits.
 
 mod binder;

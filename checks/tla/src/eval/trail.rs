@@ -93,8 +93,8 @@ impl<'a> Event<'a> {
 }
 
 impl Entered<'_> {
-    /// The value of each argument, or `None` for an operator. An argument that the step does not use may fail, and there
-    /// is no list then.
+    /// The value of each argument, or `None` for an operator. An argument that the step does not use may fail, and
+    /// there is no list then.
     pub(crate) fn arguments(&self, context: &Context<'_>) -> Option<Vec<Option<Value>>> {
         // Without parameters, the frame is the one around the definition.
         let slots = if self.frame.depth > self.definition.depth { self.frame.slots } else { &[] };

@@ -1,7 +1,8 @@
 //! [`Walk`]: finds the steps that an action allows, or the states of an initial predicate.
 //!
-//! It goes through the conjuncts in order, as TLC does. `x' = e` gives a value to `x'` if that has none yet. At `\/`, `\E`
-//! and `x' \in S` the walk branches, and each branch goes on with the remaining conjuncts. Anything else is a test.
+//! It goes through the conjuncts in order, as TLC does. `x' = e` gives a value to `x'` if that has none yet. At `\/`,
+//! `\E` and `x' \in S` the walk branches, and each branch goes on with the remaining conjuncts. Anything else is a
+//! test.
 
 use super::call::{check_stack, stands_for_another};
 use super::context::{Assignments, Context};

@@ -1,8 +1,8 @@
 //! The modules that need no file.
 //!
-//! The operators of Naturals, Integers, Sequences, FiniteSets, Bags and TLC are visible everywhere. They are primitives, or
-//! stand in `Standard.tla`. The other files here do what TLC does for the CommunityModules of their names. None calls an
-//! operator of another, because a file beside the specification may take that one's place.
+//! The operators of Naturals, Integers, Sequences, FiniteSets, Bags and TLC are visible everywhere. They are
+//! primitives, or stand in `Standard.tla`. The other files here do what TLC does for the CommunityModules of their
+//! names. None calls an operator of another, because a file beside the specification may take that one's place.
 
 /// The name of the module that has the standard operators which are written in TLA+. No user can write it.
 pub(crate) const STANDARD: &str = "standard operators";

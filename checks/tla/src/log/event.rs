@@ -189,7 +189,8 @@ fn meanings(program: &Program, json: &Json) -> Option<Vec<Value>> {
     }
 }
 
-/// Compares a logged value with the part of `whole` that its path names, after the `skipped` names that lead to `whole`.
+/// Compares a logged value with the part of `whole` that its path names, after the `skipped` names that lead to
+/// `whole`.
 fn difference(path: &str, skipped: usize, logged: &Json, whole: &Value) -> Option<String> {
     let modelled = path.split('.').skip(skipped).try_fold(whole, part);
     if modelled.is_some_and(|value| is_logged(value, logged)) {

@@ -1,7 +1,7 @@
 //! [`Logged`]: a specification as the model of a log.
 //!
-//! Unlike beside code, a state has one candidate. A log is accepted if some run explains it, and the validator searches for
-//! that run.
+//! Unlike beside code, a state has one candidate. A log is accepted if some run explains it, and the validator searches
+//! for that run.
 
 use crate::error::or_stop;
 use crate::eval::{Focus, Route};

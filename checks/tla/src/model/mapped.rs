@@ -32,8 +32,9 @@ impl fmt::Debug for Formula {
 
 /// A specification as the model of a refinement, a property test or an oracle. [The crate](crate) has an example.
 ///
-/// Its actions are [`Formula`]s. A formula leads to every successor by `Next` that satisfies it, and is refused if there
-/// is none. A formula without a prime is a read: it keeps the candidates of which it is true. The model lists no actions itself, so it can neither be searched nor drive a lockstep test.
+/// Its actions are [`Formula`]s. A formula leads to every successor by `Next` that satisfies it, and is refused if
+/// there is none. A formula without a prime is a read: it keeps the candidates of which it is true. The model lists no
+/// actions itself, so it can neither be searched nor drive a lockstep test.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Mapped {

@@ -1,7 +1,7 @@
 //! [`Tla`]: a specification as a model, which is searched as TLC searches it.
 
 use super::mapped::{Formula, Mapped};
-use super::transition::{Expansion, Transition};
+use super::transition::{Expansion, Step, Transition};
 use crate::compile::Resolver;
 use crate::error::{Error, or_stop};
 use crate::log;
@@ -29,8 +29,8 @@ thread_local! {
 
 /// A TLA+ specification with its configuration. [The crate](crate) has an example.
 ///
-/// It is a model whose claims are the configuration's invariants, the safety of its properties, and `no-deadlock` unless
-/// `CHECK_DEADLOCK` is `FALSE`. The `unique_states` of a complete search are TLC's "distinct states".
+/// It is a model whose claims are the configuration's invariants, the safety of its properties, and `no-deadlock`
+/// unless `CHECK_DEADLOCK` is `FALSE`. The `unique_states` of a complete search are TLC's "distinct states".
 ///
 /// Its first use checks the constants and the assumptions. That and any later error of evaluation is a panic.
 #[derive(Clone)]
@@ -91,8 +91,8 @@ impl Tla {
         or_stop(Mapped::new(self.program()))
     }
 
-    /// A validator for logs of any shape. `translate` turns each line into the formulas that it stands for, in order, and may
-    /// read the state before them. For events that name actions, use [`Validator::new`] instead.
+    /// A validator for logs of any shape. `translate` turns each line into the formulas that it stands for, in order,
+    /// and may read the state before them. For events that name actions, use [`Validator::new`] instead.
     ///
     /// ```
     /// use quorate_tla::{Tla, step};
@@ -152,8 +152,8 @@ impl Tla {
 
         let mut successors = program.successors(from)?;
         let mut identities = Vec::new();
-        // With several threads, the search may expand one state of a symmetry class and replay another. It remembers a step
-        // by its index, so all states of a class must list their steps in the same order.
+        // With several threads, the search may expand one state of a symmetry class and replay another. It remembers a
+        // step by its index, so all states of a class must list their steps in the same order.
         if let Some(reduction) =
             self.search().reduction.as_ref().filter(|_| self.sources.config.view.is_none())
         {
@@ -248,19 +248,19 @@ impl Model for Tla {
             if !was_enabled.load(Relaxed) {
                 was_enabled.store(true, Relaxed);
             }
-            actions.push(Transition { expansion: Arc::clone(&expansion), index });
+            actions.push(Transition { step: Step { expansion: Arc::clone(&expansion), index } });
         }
     }
 
-    fn next_state(&self, state: &State, mut action: Transition) -> Option<State> {
+    fn next_state(&self, state: &State, Transition { mut step }: Transition) -> Option<State> {
         let before = state.values();
         // A step of another run, as when a run is shortened, stands for the step with its label.
-        if action.expansion.from != *before || !Arc::ptr_eq(&action.expansion.program, self.program()) {
+        if step.expansion.from != *before || !Arc::ptr_eq(&step.expansion.program, self.program()) {
             let expansion = or_stop(self.expand(before));
-            let index = expansion.labels().iter().position(|label| **label == *action.label())?;
-            action = Transition { expansion, index };
+            let index = expansion.labels().iter().position(|label| **label == *step.label())?;
+            step = Step { expansion, index };
         }
-        self.reach(Some(before), &action.successor().state, action.expansion.identities.get(action.index))
+        self.reach(Some(before), &step.successor().state, step.expansion.identities.get(step.index))
     }
 
     fn within_boundary(&self, state: &State) -> bool {
@@ -280,8 +280,8 @@ impl Spec for Tla {
     }
 
     fn picture(&self, _: &State, action: &Transition, _: &State) -> Diagram {
-        let kind = self.program().actions[action.successor().action].kind;
-        Diagram { kind: kind.to_string(), label: action.label().to_owned(), ..Diagram::default() }
+        let kind = self.program().actions[action.step.successor().action].kind;
+        Diagram { kind: kind.to_string(), label: action.step.label().to_owned(), ..Diagram::default() }
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
@@ -344,7 +344,7 @@ impl Spec for Tla {
     }
 
     fn place(&self, _: &State, action: &Transition) -> Option<String> {
-        Some(self.program().actions[action.successor().action].place.clone())
+        Some(self.program().actions[action.step.successor().action].place.clone())
     }
 
     /// A view may hide a variable on which the steps depend.

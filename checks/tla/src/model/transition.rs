@@ -9,11 +9,17 @@ use std::sync::{Arc, OnceLock};
 
 /// A step in a search of a [`Tla`](crate::Tla). It prints as the action with its arguments, such as `Take(c1)`. Further
 /// successors by the same call are numbered, as in `Take(c1) #2`.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Transition {
-    pub(super) expansion: Arc<Expansion>,
-    pub(super) index: usize,
+    pub(super) step: Step,
+}
+
+/// Two steps are equal if their labels are, even if they leave different states.
+#[derive(Clone)]
+pub(super) struct Step {
+    pub expansion: Arc<Expansion>,
+    pub index: usize,
 }
 
 /// All steps from one state. Its transitions share it, so taking one evaluates nothing again.
@@ -33,7 +39,7 @@ impl Expansion {
     }
 }
 
-impl Transition {
+impl Step {
     pub(super) fn successor(&self) -> &Successor {
         &self.expansion.successors[self.index]
     }
@@ -43,15 +49,15 @@ impl Transition {
     }
 }
 
-impl PartialEq for Transition {
-    fn eq(&self, other: &Transition) -> bool {
+impl PartialEq for Step {
+    fn eq(&self, other: &Step) -> bool {
         self.label() == other.label()
     }
 }
 
-impl Eq for Transition {}
+impl Eq for Step {}
 
-impl Hash for Transition {
+impl Hash for Step {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.label().hash(hasher);
     }
@@ -59,6 +65,6 @@ impl Hash for Transition {
 
 impl fmt::Debug for Transition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.label())
+        f.write_str(self.step.label())
     }
 }

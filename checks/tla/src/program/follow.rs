@@ -1,8 +1,8 @@
 //! Follows a formula of a mapping: finds the steps of `Next` that satisfy it, without listing `Next`.
 //!
-//! The formula itself is walked first, which *proposes* successors. Each of them must then be a step of `Next`. The way to
-//! the action that the formula has named nearly always shows that, at a cost that does not depend on the constants. Only
-//! if it does not is the rest of `Next` tried, because another action may make the same step.
+//! The formula itself is walked first, which *proposes* successors. Each of them must then be a step of `Next`. The way
+//! to the action that the formula has named nearly always shows that, at a cost that does not depend on the constants.
+//! Only if it does not is the rest of `Next` tried, because another action may make the same step.
 //!
 //! A formula that leaves variables open proposes partial states, which `Next` completes.
 

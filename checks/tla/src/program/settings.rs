@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 /// Standard operators that are no primitives, and that a configuration may replace.
 const REPLACEABLE: [&str; 6] = ["Nat", "Int", "JavaTime", "RandomElement", "TLCGet", "TLCSet"];
 
-/// Fails unless each constant has a value, and each replacement exists. Returns the sources without the values for names
-/// that do not exist, and those names. TLC only warns of them.
+/// Fails unless each constant has a value, and each replacement exists. Returns the sources without the values for
+/// names that do not exist, and those names. TLC only warns of them.
 pub(super) fn checked(sources: &Sources) -> Result<(Sources, Vec<String>)> {
     let Sources { modules, config } = sources;
     let mut unconfigured = sources.clone();

@@ -51,8 +51,8 @@ impl Program {
         Ok(steps)
     }
 
-    /// The label of each of the `successors` of `state`, such as `Take(c1)`. A replay finds a step by that text, so further
-    /// steps with one label are numbered.
+    /// The label of each of the `successors` of `state`, such as `Take(c1)`. A replay finds a step by that text, so
+    /// further steps with one label are numbered.
     pub(crate) fn labels(&self, state: &[Value], successors: &[Successor]) -> Result<Vec<Arc<str>>> {
         let mut steps = self.detailed(state, None)?;
         steps.sort_by(|one, other| {

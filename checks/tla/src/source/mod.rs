@@ -1,7 +1,8 @@
 //! Reads the files of a specification.
 //!
-//! `comments`, `syntax` and `precedence` turn text into the trees of `node`. `units` sorts a module's tree, and `module`
-//! finds all modules. `words` has the order in which TLC would read their strings. `config` reads the `.cfg` file.
+//! `comments`, `syntax` and `precedence` turn text into the trees of `node`. `units` sorts a module's tree, and
+//! `module` finds all modules. `words` has the order in which TLC would read their strings. `config` reads the `.cfg`
+//! file.
 
 mod comments;
 mod config;

@@ -121,7 +121,8 @@ fn copy(node: tree_sitter::Node<'_>, source: &Arc<Source>, depth: usize) -> Resu
     Ok(regrouped(Parts { kind: node.kind(), children, source: Arc::clone(source), range: node.byte_range() }))
 }
 
-/// The grammar takes the `~(a)` of `~(a) = b` for a call. This moves such a prefix above an operator that binds tighter.
+/// The grammar takes the `~(a)` of `~(a) = b` for a call. This moves such a prefix above an operator that binds
+/// tighter.
 fn regrouped(mut outer: Parts) -> Node {
     if let Some(call) = outer.children.first().filter(|first| first.kind == "bound_nonfix_op").cloned()
         && let [symbol, operand] = &call.children[..]

@@ -1,7 +1,8 @@
-//! The order in which TLC reads the words of the modules. It is the order of strings and of fields, and so decides `CHOOSE`.
+//! The order in which TLC reads the words of the modules. It is the order of strings and of fields, and so decides
+//! `CHOOSE`.
 //!
-//! TLC first parses all modules, the root first, and so reads their identifiers. It then analyses each module after those
-//! that it imports, and only then reads its strings.
+//! TLC first parses all modules, the root first, and so reads their identifiers. It then analyses each module after
+//! those that it imports, and only then reads its strings.
 
 use super::node::Node;
 use crate::library;

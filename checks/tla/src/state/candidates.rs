@@ -14,9 +14,9 @@ const MAX_SHOWN: usize = 3;
 
 /// The state of a specification, which a mapping reads by TLA+ expressions.
 ///
-/// In a search of a [`Tla`](crate::Tla) it is one TLA+ state. Beside code it is the set of *candidates*: all TLA+ states
-/// to which the named steps can have led. A trace shows a variable in which they differ as `OneOf`, with one value for
-/// each candidate.
+/// In a search of a [`Tla`](crate::Tla) it is one TLA+ state. Beside code it is the set of *candidates*: all TLA+
+/// states to which the named steps can have led. A trace shows a variable in which they differ as `OneOf`, with one
+/// value for each candidate.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct State {
@@ -73,7 +73,8 @@ impl State {
     /// Whether a state predicate is true, such as `next <= 3`.
     ///
     /// # Panics
-    /// If the predicate cannot be evaluated, or is true of only some candidates. Either answer could then hide a defect.
+    /// If the predicate cannot be evaluated, or is true of only some candidates. Either answer could then hide a
+    /// defect.
     pub fn holds(&self, predicate: impl AsRef<str>) -> bool {
         let predicate = predicate.as_ref();
         or_stop(self.evaluate(predicate).and_then(|value| match value {

@@ -1,7 +1,7 @@
 //! The claims that a configuration makes: its invariants, and the safety of its properties.
 //!
-//! Each must hold of every candidate, because the specification can reach each of them. The closures are never freed, so
-//! they get the program from the state.
+//! Each must hold of every candidate, because the specification can reach each of them. The closures are never freed,
+//! so they get the program from the state.
 
 use super::candidates::State;
 use crate::error::or_stop;

@@ -53,7 +53,8 @@ fn a_specification_may_define_a_name_of_a_built_in_module() {
 
 #[test]
 fn strings_are_ordered_by_where_tlc_first_reads_them() {
-    // Identifiers come before strings. The module TLC has a parameter `val`, and is read before `Counter`, which has `count`.
+    // Identifiers come before strings. The module TLC has a parameter `val`, and is read before `Counter`, which has
+    // `count`.
     let body = r#"EXTENDS TLC, Counter  Least(set) == CHOOSE text \in set : TRUE  Words == {"zebra", "ant"}"#;
     let spec = module(body, &format!("{PLAIN} CONSTANTS Limit = 1"));
     let state = spec.init_states().remove(0);

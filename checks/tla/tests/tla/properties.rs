@@ -76,7 +76,8 @@ fn code_must_satisfy_a_property_on_the_steps_that_it_takes() {
 
 #[test]
 fn a_step_is_judged_from_the_candidate_that_it_leaves() {
-    // After `Jump` the candidates are 5 and 6, and `Add(1)` leads to 6 and 7. None of the steps goes from 6 to 6 or 5 to 7.
+    // After `Jump` the candidates are 5 and 6, and `Add(1)` leads to 6 and 7. None of the steps goes from 6 to 6 or 5
+    // to 7.
     let spec = over_x(
         r"Jump == x = 0 /\ x' \in {5, 6}  Add == x' = x + 1  Next == Jump \/ Add  Slow == [][x = 0 \/ x' = x + 1]_x",
         &format!("{PLAIN} PROPERTY Slow"),

@@ -141,3 +141,18 @@ fn a_guard_with_many_true_branches_is_evaluated_once() {
     let next = r"RECURSIVE Ends(_)  Ends(n) == n = 0 \/ Ends(n - 1)  Next == x' = 1 /\ \A n \in 1..40 : Ends(1) \/ n > 0";
     assert_eq!(complete(over_x(next, PLAIN)).transitions, 2);
 }
+
+#[test]
+fn a_test_may_share_a_specification_between_threads_and_catch_its_panics() {
+    fn shared<T: Send + Sync + Unpin + std::panic::UnwindSafe + std::panic::RefUnwindSafe>(value: T) -> T {
+        value
+    }
+
+    let spec = shared(open("Tickets"));
+    let state = shared(shared(spec.mapped()).init_states().remove(0));
+    let action = shared(quorate::steps::offers(&spec, &state).remove(0));
+
+    // In another state, the action stands for the step with its label.
+    let later = after(&spec.mapped(), &["Take(c2)"]).unwrap();
+    assert_eq!(spec.next_state(&later, action).unwrap().value("held[c1]"), "2");
+}
