@@ -4,7 +4,7 @@ use super::model::{Logged, Move};
 use crate::program::Program;
 use crate::value::Value;
 use quorate::prelude::Kind;
-use quorate::validate::reader::{Fields, Gaps, is_logged_as};
+use quorate::validate::{Fields, Gaps, is_logged_as};
 use serde_json::Value as Json;
 
 /// What the event leaves out may have any value.
@@ -189,7 +189,8 @@ fn meanings(program: &Program, json: &Json) -> Option<Vec<Value>> {
     }
 }
 
-/// Compares a logged value with the part of `whole` that its path names, after the `skipped` names that lead to `whole`.
+/// Compares a logged value with the part of `whole` that its path names, after the `skipped` names that lead to
+/// `whole`.
 fn difference(path: &str, skipped: usize, logged: &Json, whole: &Value) -> Option<String> {
     let modelled = path.split('.').skip(skipped).try_fold(whole, part);
     if modelled.is_some_and(|value| is_logged(value, logged)) {
