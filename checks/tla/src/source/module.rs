@@ -105,6 +105,7 @@ impl Modules {
 
 impl Reader {
     fn add(&mut self, name: &str, module: &Node, importers: &[&str]) -> Result<()> {
+        let mut units = Units::of(&module.children[1..])?;
         let importers = [importers, &[name]].concat();
         for import in words::imports(module) {
             if importers.contains(&import.text()) {
@@ -116,7 +117,6 @@ impl Reader {
         }
         self.modules.check_substitutions(module)?;
 
-        let mut units = Units::of(&module.children[1..])?;
         units.name = name.to_owned();
         units.is_built_in = module.is_built_in();
         if !units.is_built_in {

@@ -96,7 +96,7 @@ fn a_module_that_cannot_be_read_is_named() {
         ("A == 1  A == 2", "second time"),
         ("EXTENDS Counter  Clear == TRUE", "second time"),
         ("I == INSTANCE Counter WITH Limti <- 1", "`Limti` is no constant or variable of Counter"),
-        ("---- MODULE Inner ----\n====", "nested module"),
+        ("---- MODULE Inner ----\n====\nI == INSTANCE Inner", "nested module"),
     ] {
         assert_has(&failure(|| module(body, PLAIN)), &[cause]);
     }
