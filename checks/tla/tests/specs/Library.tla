@@ -10,7 +10,7 @@ Digits(digit, number) == 10 * number + digit
 ASSUME FoldSet(Digits, 0, {3, 1, 2}) = 123 /\ FoldSeq(Digits, 0, <<3, 1, 2>>) = 312
 ASSUME FoldRight(Digits, <<3, 1, 2>>, 0) = 213 /\ FoldLeft(LAMBDA n, d : Digits(d, n), 0, <<3, 1, 2>>) = 312
 ASSUME MapThenFoldSet(Digits, 0, LAMBDA n : n + 1, Min, 1..3) = 432
-ASSUME FoldBag(LAMBDA n, d : Digits(d, n), 0, 7 :> 2 @@ 4 :> 1) = 477
+ASSUME FoldBag(LAMBDA n, d : Digits(d, n), 0, 4 :> 1 @@ 7 :> 2) = 477
 ASSUME BagRemove(BagAdd(BagAdd(EmptyBag, "a"), "a"), "a") = SetToBag({"a"})
 
 ASSUME kSubset(2, 1..3) = {{1, 2}, {1, 3}, {2, 3}} /\ Cardinality(kSubset(29, 1..30)) = 30
