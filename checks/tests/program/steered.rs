@@ -38,8 +38,13 @@ impl Spec for Counter {
     }
 }
 
-fn only_steps() -> Steered<Counter> {
-    Steered::new(Counter, |_, _, _| vec![Action::Step])
+/// The case jumps only after five steps.
+fn drawn(count: u8) -> Action {
+    if count < 5 { Action::Step } else { Action::Jump }
+}
+
+fn steered() -> Steered<Counter> {
+    Steered::new(Counter, |_, count, _| vec![drawn(*count)])
 }
 
 fn failure(model: Steered<Counter>) -> String {
@@ -51,9 +56,9 @@ fn failure(model: Steered<Counter>) -> String {
 
 #[test]
 fn a_shortened_run_takes_no_action_that_its_case_cannot_draw() {
-    let within_premises = failure(only_steps().allowing(|_, _, action| *action == Action::Step));
-    assert!(within_premises.contains("at step 10"), "{within_premises}");
+    let within_premises = failure(steered().allowing(|_, count, action| *action == drawn(*count)));
+    assert!(within_premises.contains("at step 6,"), "{within_premises}");
 
-    let without_premises = failure(only_steps());
+    let without_premises = failure(steered());
     assert!(without_premises.contains("at step 1,"), "{without_premises}");
 }

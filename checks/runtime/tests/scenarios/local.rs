@@ -2,9 +2,11 @@
 
 use super::relay::Relay;
 use super::{
-    A_WHILE, Cluster, Store, address, compacting, config, observed, observed_alone, put, run, write,
+    A_WHILE, Cluster, Store, address, compacting, config, directory, observed, observed_alone, put, run,
+    write,
 };
-use quorate_runtime::{ErrorKind, Replica};
+use quorate_runtime::{Config, ErrorKind, Replica};
+use std::fs;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -51,6 +53,28 @@ fn a_replica_that_restarts_without_a_quorum_has_its_last_state() {
 
     run(|| restart_alone(1));
     run(|| restart_alone(3));
+}
+
+#[test]
+fn a_crashed_directory_exports_the_commands_since_its_last_record_of_commits() {
+    run(|| async {
+        let cluster = Cluster::start(3, 3, Replica::builder).await;
+        assert_eq!(write(&cluster.replicas[0]).await, 2);
+
+        // No time has passed since the write, so a crash would leave these files.
+        fs::create_dir(directory(0, 1)).unwrap();
+        for name in ["log", "seal"] {
+            fs::write(directory(0, 1).join(name), fs::read(directory(0, 0).join(name)).unwrap()).unwrap();
+        }
+
+        let file = directory(9, 0);
+        let export = Replica::<Store>::export_directory(config(3, 0, 1), &file).await.unwrap();
+        assert!(export.committed < export.index, "expected an accepted tail, got {export:?}");
+        assert!(export.to_string().contains("does not record which entries"), "{export}");
+
+        let restored = Replica::builder().found_from(file).start(Config::new("new", directory(0, 2)));
+        assert_eq!(write(&restored.await.unwrap()).await, 3);
+    });
 }
 
 #[test]

@@ -20,8 +20,8 @@ use std::path::Path;
 pub struct Export {
     /// The state includes the entries before this index.
     pub index: u64,
-    /// The entries before this index are certainly committed. A directory seldom records that index, so for a stopped
-    /// replica it is a low bound: most of the later entries, or all, are committed too.
+    /// The entries before this index are certainly committed. A directory records that index at intervals, so after a
+    /// crash it is a low bound: the later entries may be committed too.
     pub committed: u64,
 }
 

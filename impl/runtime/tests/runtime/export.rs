@@ -66,8 +66,7 @@ async fn the_survivor_of_a_lost_majority_exports_every_acknowledged_command() {
 
     let before = old.files(2);
     let export = Replica::<Store>::export_directory(Config::new("old", old.path(2)), &file).await.unwrap();
-    assert!(export.committed < export.index, "expected an accepted tail, got {export:?}");
-    assert!(export.to_string().contains("does not record which entries"), "{export}");
+    assert_eq!(export.committed, export.index, "an orderly stop records what is committed");
     assert_eq!(old.files(2), before);
 
     let new = Cluster::new("new", 1);

@@ -130,6 +130,7 @@ impl<A: Replicated> Machine for Service<A> {
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        let ballot = self.log.server().replica().promised();
         match input {
             Input::Start => {
                 for shift in [16, 40] {
@@ -167,7 +168,10 @@ impl<A: Replicated> Machine for Service<A> {
             }
         }
 
-        forward_ahead_of_barriers(effects);
+        // A request to a candidate must follow the promise, or the candidate would drop it before it leads.
+        if self.log.server().replica().promised() == ballot {
+            forward_ahead_of_barriers(effects);
+        }
     }
 
     fn persist(durable: &mut Self::Durable, write: &Self::Write) {
