@@ -1,6 +1,7 @@
 //! A shortened run of a steered property test stays within the premises of its case.
 
 use quorate::prelude::*;
+use quorate::proptest::strategy::Just;
 use quorate::registry::{Check, Context};
 use quorate_checks_faults::steered::Steered;
 
@@ -43,22 +44,22 @@ fn drawn(count: u8) -> Action {
     if count < 5 { Action::Step } else { Action::Jump }
 }
 
-fn steered() -> Steered<Counter> {
-    Steered::new(Counter, |_, count, _| vec![drawn(*count)])
+fn steered(has_premises: bool) -> Steered<Counter> {
+    let model = Steered::new(Counter, |_, count, _| vec![drawn(*count)]);
+    if has_premises { model.allowing(|_, count, action| *action == drawn(*count)) } else { model }
 }
 
-fn failure(model: Steered<Counter>) -> String {
-    let check =
-        Check::from(ProptestCheck::new("counter", "steered", model, Form::debug()).steps(100).seed(1));
-    let outcome = check.run(&Context::default(), "counter-steered");
+fn failure(has_premises: bool) -> String {
+    let check = ProptestCheck::drawn("counter", "steered", Just(has_premises), steered, Form::debug());
+    let outcome = Check::from(check.steps(100).seed(1)).run(&Context::default(), "counter-steered");
     outcome.results.into_iter().find_map(|result| result.sentence).unwrap()
 }
 
 #[test]
 fn a_shortened_run_takes_no_action_that_its_case_cannot_draw() {
-    let within_premises = failure(steered().allowing(|_, count, action| *action == drawn(*count)));
+    let within_premises = failure(true);
     assert!(within_premises.contains("at step 6,"), "{within_premises}");
 
-    let without_premises = failure(steered());
+    let without_premises = failure(false);
     assert!(without_premises.contains("at step 1,"), "{without_premises}");
 }

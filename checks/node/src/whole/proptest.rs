@@ -156,6 +156,11 @@ impl Subject {
         let mut reasons = BTreeMap::from_iter(coverage::RARE_CLAIMS.iter().copied());
         reasons.extend(subjects.into_iter().flat_map(Subject::claims).map(|id| (*id, elsewhere)));
         reasons.retain(|id, _| !self.claims().contains(id));
+
+        // A timer of the catalog elapses only under a leader that stays, and these runs depose theirs.
+        if self == Subject::StalledDisk {
+            reasons.insert("LK-S10-catalog-clock", elsewhere);
+        }
         Vec::from_iter(reasons).leak()
     }
 
@@ -244,7 +249,7 @@ pub(crate) fn register(registry: &mut Registry) {
         (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 16),
         (Subject::Members, "node-members", "changes of the membership, with a server that may join", 48),
         (Subject::SmallDisks, "node-small-disks", "disks that run short of space, and get it back", 14),
-        (Subject::StalledDisk, "node-stalled-disk", "a disk that stalls, often the leader's", 16),
+        (Subject::StalledDisk, "node-stalled-disk", "a disk that stalls, often the leader's", 30),
     ];
 
     for (subject, name, says, count) in checks {
