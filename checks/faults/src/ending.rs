@@ -17,7 +17,7 @@ const MAX_DELIVERIES: usize = 20_000;
 /// Above the ids of a world's requests.
 const FIRST_REQUEST: u64 = 1 << 20;
 
-/// Who is healed, and what becomes of the others.
+/// The quorum whose faults end, and the faults that the other members keep.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Healing {
@@ -68,7 +68,7 @@ pub struct Ending<M: Machine> {
     replies: Vec<(RequestId, M::Response)>,
     requests: u64,
     election: M::TimerKind,
-    /// By node id: whether its election timer was restarted since its last turn.
+    /// By node id: whether a restart of its election timer cancels its next turn.
     is_held_off: Vec<bool>,
     rounds: usize,
 }

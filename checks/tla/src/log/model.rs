@@ -75,7 +75,7 @@ impl Logged {
         moves
     }
 
-    /// The state with these `values`, which is a first state if there is none `before` it.
+    /// The state with these `values`. It is an initial state if `before` is `None`.
     pub(super) fn reach(&self, before: Option<&Sequence>, values: Sequence) -> State {
         let mut breaches = Vec::new();
         or_stop(self.program.add_breaches(before, &values, &mut breaches));

@@ -174,7 +174,7 @@ impl Tla {
         }))
     }
 
-    /// The state with these `values`, which is a first state if there is none `before` it.
+    /// The state with these `values`. It is an initial state if `before` is `None`.
     fn reach(
         &self,
         before: Option<&Sequence>,

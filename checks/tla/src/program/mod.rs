@@ -5,7 +5,7 @@
 //! | `settings.rs`, `load.rs` | compare the configuration with the modules; compile what it names |
 //! | `temporal.rs`, `property.rs` | split a temporal formula; the parts of a `PROPERTY` that are checked |
 //! | `actions.rs`, `steps.rs` | the actions of `Next`; the steps from a state, with their labels |
-//! | `follow.rs` | the steps that a formula of a mapping names, or why there is none |
+//! | `follow.rs` | the steps that a formula of a mapping names, or the reason for a refusal |
 //! | `reduction.rs` | `SYMMETRY` and `VIEW` |
 
 mod actions;
