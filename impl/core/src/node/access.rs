@@ -2,7 +2,8 @@
 //! allows.
 
 use super::client::{ClientRequest, ConnectRequest, Error};
-use super::identity::{Identity, Schemes, is_digest};
+use super::identity::{Identity, Schemes, is_digest, stored_acl};
+use super::operation::Operation;
 use crate::lock::{self, Acl, Authority, Holder, Permissions, SessionId};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
@@ -14,6 +15,12 @@ const MAX_IDENTITIES: usize = 64;
 
 /// The maximum length of an identity's name, in bytes.
 const MAX_IDENTITY_BYTES: usize = 1024;
+
+/// The most that the entries of the scheme `auth` may add to one request, whose log entry must fit into a message.
+const MAX_EXPANSION_BYTES: u64 = 16 << 20;
+
+/// What an entry of an access list weighs beside its identity, at most.
+const GRANT_BYTES: u64 = 16;
 
 /// The sender of a request. Stored in the log with each write.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -71,6 +78,39 @@ impl Caller {
         Caller { identities: storable.cloned().collect(), ..*self }
     }
 
+    /// The ids for which the scheme `auth` stands.
+    fn users(&self) -> Vec<String> {
+        self.identities.iter().filter_map(Identity::stored_id).collect()
+    }
+
+    /// An upper bound on the bytes that [`Caller::expand`] adds to an operation.
+    pub(super) fn expansion_bytes(&self, operation: &Operation) -> u64 {
+        match operation.auth_entries() {
+            0 => 0,
+            entries => entries * (self.weight() + GRANT_BYTES * self.identities.len() as u64),
+        }
+    }
+
+    /// Replaces each entry of the scheme `auth` by this caller's identities.
+    ///
+    /// Execution would do the same, but only after the quota has weighed the shorter list. That order is part of the
+    /// stored format, so the log must get the expanded list.
+    pub(super) fn expand(&self, operations: &mut [Operation]) {
+        let mut added_bytes = 0;
+        for operation in operations.iter_mut().filter(|operation| operation.auth_entries() > 0) {
+            added_bytes += self.expansion_bytes(operation);
+            let Some(acl) = operation.acl_mut() else { continue };
+
+            // The tree rejects the empty list.
+            let expanded = if added_bytes <= MAX_EXPANSION_BYTES {
+                lock::expand_acl(acl, &self.users()).ok()
+            } else {
+                None
+            };
+            *acl = expanded.unwrap_or_else(|| stored_acl(&[]));
+        }
+    }
+
     /// Whether the caller has an identity in one of the `required` schemes. Always true if `required` is
     /// empty.
     pub(super) fn satisfies(&self, required: Schemes) -> bool {
@@ -125,8 +165,7 @@ impl Authority for Rights<'_> {
     }
 
     fn resolve(&self, acl: &Acl) -> Result<Acl, lock::Error> {
-        let users: Vec<String> = self.caller.identities.iter().filter_map(Identity::stored_id).collect();
-        lock::expand_acl(acl, &users)
+        lock::expand_acl(acl, &self.caller.users())
     }
 }
 

@@ -1,7 +1,7 @@
 //! One write of a client, in the form that the log stores.
 
 use super::identity::{AclEntry, first_format, stored_acl};
-use crate::lock::{self, Create, Data, Lifetime, Path};
+use crate::lock::{self, Acl, Create, Data, Holder, Lifetime, Path};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 
@@ -75,13 +75,30 @@ impl Operation {
     /// Makes the operation fail if its access list has an entry that the log format `format` cannot store.
     /// The list is replaced by the empty list, which the tree rejects.
     pub(super) fn in_format(mut self, format: u32) -> Operation {
-        if let lock::Operation::Create(Create { acl, .. }) | lock::Operation::SetAcl { acl, .. } =
-            &mut self.inner
+        if let Some(acl) = self.acl_mut()
             && acl.iter().any(|grant| first_format(grant) > format)
         {
             *acl = stored_acl(&[]);
         }
         self
+    }
+
+    /// The access list that the operation sets, if any.
+    pub(super) fn acl_mut(&mut self) -> Option<&mut Acl> {
+        match &mut self.inner {
+            lock::Operation::Create(Create { acl, .. }) | lock::Operation::SetAcl { acl, .. } => Some(acl),
+            _ => None,
+        }
+    }
+
+    /// The number of entries of the scheme `auth` in the access list that the operation sets.
+    pub(super) fn auth_entries(&self) -> u64 {
+        match &self.inner {
+            lock::Operation::Create(Create { acl, .. }) | lock::Operation::SetAcl { acl, .. } => {
+                acl.iter().filter(|grant| grant.to == Holder::Caller).count() as u64
+            }
+            _ => 0,
+        }
     }
 
     /// The underlying tree operation.

@@ -18,6 +18,7 @@ use super::entry::{Command, Entry};
 use super::frontend::Client;
 use super::identity::Schemes;
 use super::message::{LogMessage, Peer};
+use super::operation::Operation;
 use super::proposer::Proposer;
 use super::snapshot::Chunk;
 use super::state::{Applied, State};
@@ -90,9 +91,10 @@ impl Client {
         else {
             return Admission::Begin;
         };
+        let weigh = |operation: &Operation| operation.weight() + caller.expansion_bytes(operation);
         let weight = match request {
-            ClientRequest::Write(operation) => operation.weight(),
-            ClientRequest::Multi(operations) => operations.iter().map(Weigh::weight).sum(),
+            ClientRequest::Write(operation) => weigh(operation),
+            ClientRequest::Multi(operations) => operations.iter().map(weigh).sum(),
             _ => return Admission::Begin,
         };
 
@@ -103,8 +105,14 @@ impl Client {
         }
 
         let command = match caller.admit(request.clone(), required) {
-            ClientRequest::Write(operation) => Command::Write { caller: caller.clone(), operation },
-            ClientRequest::Multi(operations) => Command::Multi { caller: caller.clone(), operations },
+            ClientRequest::Write(mut operation) => {
+                caller.expand(std::slice::from_mut(&mut operation));
+                Command::Write { caller: caller.clone(), operation }
+            }
+            ClientRequest::Multi(mut operations) => {
+                caller.expand(&mut operations);
+                Command::Multi { caller: caller.clone(), operations }
+            }
             _ => return Admission::Begin,
         };
         match state.refuse_growth(&command, limit) {

@@ -120,14 +120,16 @@ impl Node {
             let step = match caller.admit(request, required) {
                 ClientRequest::Write(operation) => {
                     let caller = caller.in_format(format);
-                    let operation = operation.in_format(format);
+                    let mut operation = operation.in_format(format);
+                    caller.expand(std::slice::from_mut(&mut operation));
                     self.proposer.propose(connection, Command::Write { caller, operation });
                     Step::Write
                 }
                 ClientRequest::Multi(operations) => {
                     let caller = caller.in_format(format);
-                    let operations =
+                    let mut operations: Vec<_> =
                         operations.into_iter().map(|operation| operation.in_format(format)).collect();
+                    caller.expand(&mut operations);
                     self.proposer.propose(connection, Command::Multi { caller, operations });
                     Step::Write
                 }

@@ -2,8 +2,8 @@
 
 use crate::node::cluster::{create, create_with, data, delete, set};
 use crate::node::fleet::Fleet;
-use quorate_core::lock::{self, Lifetime};
-use quorate_core::node::{Body, ClientRequest, Config, Edit, Operation, Request, State};
+use quorate_core::lock::{self, Lifetime, Permissions};
+use quorate_core::node::{AclEntry, Body, ClientRequest, Config, Edit, Identity, Operation, Request, State};
 use quorate_machine::NodeId;
 
 /// Restarts three nodes with changed settings, as releases that read this format.
@@ -94,6 +94,56 @@ fn a_full_cluster_refuses_growth_and_nothing_else() {
         [set("/big", data(&[1; 9000])), delete("/big"), create("/new", Lifetime::Persistent)],
     );
     assert!(fleet.has(1, "/new"));
+}
+
+/// Gives all permissions to the users of the client that sends it.
+pub(crate) fn restrict(path: &str) -> Operation {
+    Operation::set_acl(path.to_owned(), &[AclEntry::new(Permissions::ALL, "auth", "")], None)
+}
+
+pub(crate) fn login(name: &str) -> ClientRequest {
+    ClientRequest::Authenticate(Identity::Digest(format!("{name}:digest")))
+}
+
+#[test]
+fn the_quota_weighs_an_access_list_with_the_users_that_auth_stands_for() {
+    let mut fleet = Fleet::new(3);
+    let (client, _) = fleet.connect(0);
+    fleet.call(client, login("alice"));
+    fleet.write_all(
+        client,
+        [
+            create_with("/big", data(&[0; 9000]), Lifetime::Persistent),
+            create("/own", Lifetime::Persistent),
+            ClientRequest::Write(restrict("/own")),
+        ],
+    );
+    restart(&mut fleet, 2, |config| config.quota_bytes = Some(5000));
+
+    let (client, _) = fleet.connect(1);
+    fleet.call(client, login("alice"));
+    let exceeded = lock::Error::QuotaExceeded;
+    assert_eq!(fleet.call(client, ClientRequest::Write(restrict("/big"))), exceeded.into());
+    let multi = ClientRequest::Multi(vec![restrict("/own"), restrict("/big")]);
+    assert_eq!(fleet.call(client, multi), Body::MultiFailed(1, exceeded.into()));
+
+    // A list that stays the same adds nothing.
+    fleet.write_all(client, [ClientRequest::Write(restrict("/own"))]);
+}
+
+#[test]
+fn auth_may_add_16_mib_to_a_request() {
+    let mut fleet = Fleet::new(3);
+    let (client, _) = fleet.connect(0);
+    fleet.write_all(client, [create("/own", Lifetime::Persistent)]);
+    for user in 0..60 {
+        assert_eq!(fleet.call(client, login(&format!("{user:01000}"))), Body::Done);
+    }
+
+    let multi = |length| ClientRequest::Multi(vec![restrict("/own"); length]);
+    let refusal = fleet.call(client, multi(300));
+    assert!(matches!(&refusal, Body::MultiFailed(250.., error) if *error == lock::Error::InvalidAcl.into()));
+    assert!(matches!(fleet.call(client, multi(250)), Body::Multi(_)));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::node::cluster::{create_with, data, delete, set};
 use crate::node::fleet::Fleet;
-use crate::node::policy::restart;
+use crate::node::policy::{login, restart, restrict};
 use quorate_core::lock::{self, Lifetime};
 use quorate_core::node::{ClientRequest, DiskSpace, FORMAT, Request};
 use quorate_machine::NodeId;
@@ -38,6 +38,21 @@ fn growth_is_refused_in_order_once_no_majority_has_room() {
         fleet.replies(client).iter().map(|body| *body == lock::Error::QuotaExceeded.into()).collect();
     assert_eq!(is_refused, [false, true, false, false]);
     assert!(fleet.has(0, "/c") && !fleet.has(0, "/b"));
+}
+
+#[test]
+fn an_access_list_is_weighed_with_the_users_that_auth_stands_for() {
+    let mut fleet = fleet_with(&[SMALL, SMALL, LARGE]);
+    let (client, _) = fleet.connect(2);
+    fleet.write_all(client, [create("/a")]);
+    let request = || ClientRequest::Write(restrict("/a"));
+
+    fleet.call(client, login("alice"));
+    fleet.write_all(client, [request()]);
+    for user in 0..8 {
+        fleet.call(client, login(&format!("{user:01000}")));
+    }
+    assert_eq!(fleet.call(client, request()), lock::Error::QuotaExceeded.into());
 }
 
 #[test]
