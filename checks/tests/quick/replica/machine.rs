@@ -9,8 +9,8 @@
 use quorate_core::paxos::member::{Member, Settings};
 use quorate_core::paxos::{self, Write::Admitted, Write::Known};
 use quorate_machine::environment::{self, Environment};
-use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated};
-use replica_service::Service;
+use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
+use replica_service::{Response, Service};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -114,6 +114,24 @@ pub(super) enum Write {
     Inner(<Inner as Machine>::Write),
 }
 
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(super) enum Notice {
+    Inner(<Inner as Machine>::Notice),
+    /// A query has seen this list, but its reply waits for the disk. The replica may apply more entries meanwhile.
+    Read(RequestId, Vec<u32>),
+}
+
+/// The queries whose replies follow a barrier.
+fn held_reads(effects: &[Effect<Inner>]) -> Vec<Notice> {
+    let read = |effect: &Effect<Inner>| match effect {
+        Effect::Reply { id, response: Response::Answer(list) | Response::View(_, list) } => {
+            Some(Notice::Read(*id, list.clone()))
+        }
+        _ => None,
+    };
+    effects.iter().skip_while(|effect| !matches!(effect, Effect::Barrier)).filter_map(read).collect()
+}
+
 /// Only the status shows the time, so the clock stands still.
 struct Fixed {
     choice: u16,
@@ -167,7 +185,7 @@ impl Machine for Replica {
     type Durable = Disk;
     type Request = <Inner as Machine>::Request;
     type Response = <Inner as Machine>::Response;
-    type Notice = <Inner as Machine>::Notice;
+    type Notice = Notice;
     type TimerKind = <Inner as Machine>::TimerKind;
 
     fn recover(Config { settings, twin }: &Config, node: NodeId, disk: &Disk) -> Replica {
@@ -194,7 +212,14 @@ impl Machine for Replica {
         let mut inner_effects = Effects::default();
         self.inner.handle(input, &mut inner_effects);
 
+        let mut reads = held_reads(inner_effects.as_slice());
         for effect in inner_effects.drain() {
+            if matches!(effect, Effect::Barrier) {
+                for read in reads.drain(..) {
+                    effects.publish(read);
+                }
+            }
+
             effects.push(match effect {
                 Effect::Send { to, message } => {
                     for to in self.receivers(to) {
@@ -205,7 +230,7 @@ impl Machine for Replica {
                 Effect::Persist(write) => Effect::Persist(Write::Inner(write)),
                 Effect::Barrier => Effect::Barrier,
                 Effect::Reply { id, response } => Effect::Reply { id, response },
-                Effect::Publish(notice) => Effect::Publish(notice),
+                Effect::Publish(notice) => Effect::Publish(Notice::Inner(notice)),
                 Effect::SetTimer(kind) => Effect::SetTimer(kind),
                 Effect::CancelTimer(kind) => Effect::CancelTimer(kind),
             });

@@ -5,7 +5,7 @@
 //! which the model refuses. Once a majority of the disks is lost, nothing is promised about the data, so every reply counts
 //! as lost.
 
-use super::machine::{Disk, Replica};
+use super::machine::{Disk, Notice, Replica};
 use quorate::world::Observation;
 use quorate_core::paxos::{member, server};
 use quorate_flat::Set;
@@ -13,7 +13,8 @@ use quorate_machine::{NodeId, RequestId};
 use quorate_model_checks::paxos::agreed::history::{
     CommandId, Entry, Fact, History, LogReader, Past, Snapshot,
 };
-use replica_service::{Notice, Request, Response};
+use replica_service::Notice::Member;
+use replica_service::{Request, Response};
 use serde::Serialize;
 
 pub(super) type Ghost = History<Reader>;
@@ -51,7 +52,10 @@ impl LogReader for Reader {
                 self.has_forwarded |= at != NodeId(0) && matches!(response, Response::Answer(_));
                 replied(at, *id, response, past)
             }
-            Observation::Published(Notice::Member(member::Notice::Server(notice))) => match notice {
+            Observation::Published(Notice::Read(id, list)) if !self.has_lost_majority => {
+                read(at, *id, list, past)
+            }
+            Observation::Published(Notice::Inner(Member(member::Notice::Server(notice)))) => match notice {
                 server::Notice::Changed { changes, .. } if !self.has_lost_majority => {
                     changes.iter().flat_map(|list| shows(at, list, past)).collect()
                 }
@@ -61,7 +65,7 @@ impl LogReader for Reader {
                 }
                 _ => Vec::new(),
             },
-            Observation::Published(Notice::Member(member::Notice::OtherCluster)) => {
+            Observation::Published(Notice::Inner(Member(member::Notice::OtherCluster))) => {
                 self.stopped.insert(at);
                 Vec::new()
             }
@@ -110,20 +114,30 @@ fn replied(
     response: &<Replica as quorate_machine::Machine>::Response,
     past: &Past,
 ) -> Vec<Fact> {
-    let (list, fact) = match response {
-        // The model's reply is the sum of the commands before the request's own.
-        Response::Output(list) => (list, Fact::Answered(id, sum(&list[..list.len() - 1]))),
-        Response::Answer(list) | Response::View(_, list) => {
-            (list, Fact::Read(id, list.len() as u64, Some(sum(list))))
+    match response {
+        Response::Output(list) => {
+            let mut facts = shows(at, list, past);
+            // The model's reply is the sum of the commands before the request's own.
+            facts.push(Fact::Answered(id, sum(&list[..list.len() - 1])));
+            facts
         }
-        Response::Full | Response::Stopping | Response::Evicted => return vec![Fact::Lost(id)],
+        // A reply that has waited for the disk took effect at its notice.
+        Response::Answer(list) | Response::View(_, list) if has_seen(id, list, past) => Vec::new(),
+        Response::Answer(list) | Response::View(_, list) => read(at, id, list, past),
+        Response::Full | Response::Stopping | Response::Evicted => vec![Fact::Lost(id)],
         // The model has no reads that may be stale. The runtime's scenarios test them.
-        Response::LocalAnswer(_) | Response::NotCaughtUp => return Vec::new(),
-        Response::Status(_) | Response::Drained => return Vec::new(),
-    };
+        Response::LocalAnswer(_) | Response::NotCaughtUp => Vec::new(),
+        Response::Status(_) | Response::Drained => Vec::new(),
+    }
+}
 
+fn has_seen(id: RequestId, list: &[u32], past: &Past) -> bool {
+    past.reads.get(&id.0).is_some_and(|read| read.answer == Some(list.len() as u64))
+}
+
+fn read(at: NodeId, id: RequestId, list: &[u32], past: &Past) -> Vec<Fact> {
     let mut facts = shows(at, list, past);
-    facts.push(fact);
+    facts.push(Fact::Read(id, list.len() as u64, Some(sum(list))));
     facts
 }
 
