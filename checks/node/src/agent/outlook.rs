@@ -123,7 +123,13 @@ pub(super) fn sessions_last(model: &Model, world: &State) -> Result<(), String> 
     }
     for _ in 0..PATIENCE {
         outlook.tick();
-        if outlook.cluster.nodes().any(|server| outlook.open_session(server).is_some()) {
+        // A leader with a backlog proposes one queue of commands per tick. The queues here are so small that an attempt
+        // at each tick would keep that backlog for ever.
+        let is_idle =
+            |server| outlook.node(server).is_none_or(|node| !node.is_ready() || node.pending() == 0);
+        if outlook.cluster.nodes().all(is_idle)
+            && outlook.cluster.nodes().any(|server| outlook.open_session(server).is_some())
+        {
             return Ok(());
         }
     }
