@@ -74,7 +74,7 @@ pub fn at_last<A: Workload>(claims: &mut Claims<Model<A>>) {
     claims
         .every_step(
             "PX-L7",
-            "every request is answered: once faults stop, a leader is elected, and all servers catch up",
+            "every request is answered: once faults stop, a leader is elected and fills its open slots, and all servers catch up",
             settles,
         )
         .because(reason::settles)

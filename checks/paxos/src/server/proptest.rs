@@ -24,6 +24,9 @@ const MAX_PICKS: usize = 200;
 /// Random outages are too short for a server to need a snapshot. In a long one, [`ABSENT`] misses these requests.
 const OUTAGE: Range<u16> = 5..40;
 
+/// The outage goes on until this request, unless the others have compacted what [`ABSENT`] lacks.
+const LATEST_RETURN: u16 = 120;
+
 const ABSENT: NodeId = NodeId(2);
 
 fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Steered<Model> {
@@ -78,7 +81,19 @@ fn is_enabled(model: &Model, world: &World, event: &Event) -> bool {
 }
 
 fn is_outage(case: &Case, world: &World) -> bool {
-    case.has_long_outages && OUTAGE.contains(&world.left().next_request)
+    let request = world.left().next_request;
+    let is_prolonged = || {
+        case.has_snapshots
+            && (OUTAGE.end..LATEST_RETURN).contains(&request)
+            && world.machine(ABSENT).is_none()
+            && !needs_snapshot(world)
+    };
+    case.has_long_outages && (OUTAGE.contains(&request) || is_prolonged())
+}
+
+fn needs_snapshot(world: &World) -> bool {
+    let end = world.node(ABSENT).durable().log.end();
+    (0..ABSENT.0).all(|other| world.node(NodeId(other)).durable().log.offset() > end)
 }
 
 /// The crash with which the outage begins, if that is due.
