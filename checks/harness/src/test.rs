@@ -104,7 +104,8 @@ pub fn tier() -> Tier {
 /// terminal, a long search shows its progress.
 ///
 /// The search stops soon after its first violation. It is cut at [`LIMITS`], 5 million states or 4 GiB; for a larger model
-/// see [`complete_within`].
+/// see [`complete_within`]. After a cut by states, the test looks for a counterexample within a few
+/// [deviations](within_deviations), for at most as many steps again. It fails even if it finds none.
 ///
 /// # Panics
 /// If any result is not green.
@@ -129,7 +130,7 @@ where
     M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
-    must_pass(model, Form::debug(), limits, None)
+    must_pass((model, "model"), Form::debug(), limits, None)
 }
 
 /// Like [`complete`], but accepts a search of only the runs that leave a default order at most `deviations` times: see
@@ -148,7 +149,7 @@ where
     M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
-    must_pass(model, Form::debug(), LIMITS, Some(deviations))
+    must_pass((model, "model"), Form::debug(), LIMITS, Some(deviations))
 }
 
 /// Searches the whole of `world`, and panics unless its machines refine the specification of `mapping`: see
@@ -162,7 +163,13 @@ pub fn refines<R: Refines>(
     world: WorldModel<R::Machine, R::Ghost>,
     mapping: R,
 ) -> Report<Refinement<OnWorld<R>>> {
-    must_pass(Refinement::new(world, OnWorld(mapping)), Form::debug().beside_debug_text(), LIMITS, None)
+    let model = Refinement::new(world, OnWorld(mapping));
+    must_pass(
+        (model, "Refinement::new(world, OnWorld(mapping))"),
+        Form::debug().beside_debug_text(),
+        LIMITS,
+        None,
+    )
 }
 
 /// Runs a check as the command line does, and panics unless every expectation is met. The message gives the reason

@@ -1,5 +1,6 @@
 //! The public functions that start a search.
 
+use super::erased::deviations::Deviations;
 use super::erased::instance::search_erased;
 use super::erased::{Casts, Typed, Watch};
 use super::expand::representation::{Encoded, Exact, Packed, Plain};
@@ -69,7 +70,7 @@ where
     M::Action: Clone + Send + Sync + 'static,
 {
     let mut model = Typed::new(model, BySpec);
-    model.deviations = deviations;
+    model.deviations = deviations.map(Deviations::from);
     model.report(search_erased, options, (identity, identity), model.claims())
 }
 
@@ -78,7 +79,7 @@ where
 pub(crate) fn search_as<M, N>(
     // `watch` is called with each state that an audit reaches.
     (model, watch): (&M, Option<Watch<'_, M>>),
-    deviations: Option<u8>,
+    deviations: Option<Deviations>,
     options: &Options,
     to: Casts<M, N>,
     claims: &[Claim<N>],

@@ -63,7 +63,7 @@ pub use entry::{
     search_encoded, search_model, search_packed, search_symmetric, search_typed, search_within_deviations,
 };
 pub(crate) use erased::Watch;
-pub(crate) use erased::deviations::deviation_limit;
+pub(crate) use erased::deviations::{Deviations, deviation_limit};
 #[doc(hidden)]
 pub use expand::representation::Packed;
 pub use graph::{Edge, Graph, graph};
@@ -74,9 +74,11 @@ pub use options::{Limits, Options, Stop, Store};
 pub(crate) use report::convert::Recast;
 pub use report::{Ended, Finding, Report};
 pub(crate) use search::conclude::MERGED;
+pub(crate) use search::control::STEP_BUDGET;
 pub use search::interrupt::on_ctrl_c;
 pub(crate) use search::omitted_steps::{OMITTED, name_of_omitted_delays};
 pub(crate) use search::resources::{full, resident_bytes, thread_nanoseconds};
+pub(crate) use search::watchdog::Watchdog;
 pub use soundness::determinism::Impurity;
 pub use soundness::symmetry::Symmetry;
 

@@ -66,11 +66,14 @@ impl Outcome {
         crate::caveats::among(&self.lines)
     }
 
-    /// Attaches `sentence` to the first result that is undecided because the search was cut short.
+    /// Attaches `sentence` to the first result that is undecided because the search was cut short. If a later search
+    /// has decided them all, it becomes a remark.
     pub(super) fn add_to_cut(&mut self, sentence: impl FnOnce() -> Option<String>) {
         let is_cut = |result: &&mut PropertyResult| matches!(result.judgement, Judgement::Cut(_));
         if let Some(result) = self.results.iter_mut().find(is_cut) {
             result.sentence = result.sentence.take().or_else(sentence);
+        } else if self.results.iter().any(|result| result.judgement != Judgement::Met) {
+            self.lines.extend(sentence());
         }
     }
 }

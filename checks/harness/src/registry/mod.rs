@@ -50,6 +50,7 @@
 //! | `small_search.rs`, `risk.rs` | searches and random runs from one state, for the explorer |
 //! | `falsify.rs` | random runs that find out which claims a defect breaks |
 
+mod after_cut;
 mod aliases;
 mod any_live;
 mod check;
@@ -88,6 +89,7 @@ mod timed_runs;
 mod untraced;
 mod untyped;
 
+pub(crate) use after_cut::{AfterCut, Beginning};
 pub use check::{Check, Outcome, Property};
 pub use context::{Context, TRACES};
 pub(crate) use counts::Counts;

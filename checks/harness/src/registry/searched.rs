@@ -3,7 +3,7 @@
 use super::omitted::{Omitted, Reached};
 use super::search::{AfterFn, SearchFn};
 use super::untyped::{Action, State, Untyped};
-use crate::engine::{Options, Report, Store, Watch, fingerprint, search_as};
+use crate::engine::{Deviations, Options, Report, Store, Watch, fingerprint, search_as};
 use quorate_spec::{Claim, Remarks, Spec};
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -23,7 +23,7 @@ pub(super) trait Searched: Send + Sync {
     fn search(
         &self,
         options: &Options,
-        deviations: Option<u8>,
+        deviations: Option<Deviations>,
         claims: &[Claim<Untyped>],
         omitted: &Omitted<'_>,
     ) -> Report<Untyped>;
@@ -44,7 +44,7 @@ where
     fn search(
         &self,
         options: &Options,
-        deviations: Option<u8>,
+        deviations: Option<Deviations>,
         claims: &[Claim<Untyped>],
         omitted: &Omitted<'_>,
     ) -> Report<Untyped> {

@@ -33,11 +33,21 @@ pub(super) fn run_check(context: &Context, run: &dyn Fn(&Context) -> Outcome) ->
     let mut outcome = with_threads(|threads, crew| run(&Context { threads, crew, ..context.clone() }));
 
     let searched = || outcome.results.iter().filter(|result| result.unique_states > 0);
-    mention_if_long(searched().map(|result| result.wall_seconds).fold(0.0, f64::max));
-    if searched().any(|result| matches!(result.judgement, Judgement::Cut(_))) {
-        outcome.lines.extend(advice().map(str::to_owned));
+    let limit = searched().find_map(|result| match &result.judgement {
+        Judgement::Cut(limit) => Some(limit),
+        Judgement::Met | Judgement::Unmet(_) => None,
+    });
+    match limit {
+        None => mention_if_long(searched().map(|result| result.wall_seconds).fold(0.0, f64::max)),
+        Some(limit) if can_lift(limit) => outcome.lines.extend(advice().map(str::to_owned)),
+        Some(_) => {}
     }
     outcome
+}
+
+/// Whether more threads may finish a search that this limit has cut. That holds only for a limit on time.
+pub(super) fn can_lift(limit: &str) -> bool {
+    limit.ends_with(" second") || limit.ends_with(" seconds")
 }
 
 /// The line that mentions the variable, unless the user has set it.

@@ -3,11 +3,11 @@
 use super::explore::Turn;
 use super::{LIMITS, cores, folder, rerun, save, short_name, steps_of, test_name};
 use crate::caveats;
-use crate::engine::{Ended, Limits, Options, Recast, Report, Stop, search_as};
+use crate::engine::{Deviations, Ended, Limits, Options, Recast, Report, Stop, search_as};
 use crate::escape::{file_name, printable};
 use crate::graph_limit::POSTPONED;
 use crate::guard::hush;
-use crate::registry::{Action, Lent, State, Untyped};
+use crate::registry::{Action, AfterCut, Beginning, Lent, State, Untyped};
 use crate::stated;
 use crate::trace::Form;
 use crate::verdict::{Run, Verdict};
@@ -19,9 +19,14 @@ use std::io::{IsTerminal, stderr};
 /// A model with fewer states than this is searched to its end even after a violation.
 const SMALL: u64 = 20_000;
 
-/// Searches `model`, and panics unless every result is green.
+/// Searches `model`, and panics unless every result is green. `source` is the model as the advice after a cut writes it.
 #[track_caller]
-pub(super) fn must_pass<M>(model: M, form: Form<M>, limits: Limits, deviations: Option<u8>) -> Report<M>
+pub(super) fn must_pass<M>(
+    (model, source): (M, &'static str),
+    form: Form<M>,
+    limits: Limits,
+    deviations: Option<u8>,
+) -> Report<M>
 where
     M: Spec + Sync,
     M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
@@ -29,10 +34,11 @@ where
 {
     let searched = Searched {
         name: short_name::<M>(),
+        source,
         limits,
         deviations,
         lend: &|names, borrower| Lent::during((&model, form), names, borrower),
-        search: &|options, claims| {
+        search: &|options, deviations, claims| {
             search_as((&model, None), deviations, options, (State::of, Action::of), claims)
         },
         bounds: &|| model.bounds(),
@@ -49,11 +55,12 @@ where
 }
 
 type Lend<'a> = &'a dyn Fn([&str; 2], &mut dyn FnMut(&Lent));
-type Search<'a> = &'a dyn Fn(&Options, &[Claim<Untyped>]) -> Report<Untyped>;
+type Search<'a> = &'a dyn Fn(&Options, Option<Deviations>, &[Claim<Untyped>]) -> Report<Untyped>;
 
 /// The search of a test, without the types of its model.
 struct Searched<'a> {
     name: String,
+    source: &'static str,
     limits: Limits,
     deviations: Option<u8>,
     lend: Lend<'a>,
@@ -87,11 +94,16 @@ impl Searched<'_> {
             rerun.replay(&lent.check());
         }
 
-        let report = self.search_until_violated(lent.model());
-        let failures = failures(&report);
-        self.print(&report, !failures.is_empty());
-        if !failures.is_empty() {
-            return Err(self.explain(lent, turn, &report, &failures));
+        let mut claims = Claims::default();
+        lent.model().claims(&mut claims);
+        let beginning = Beginning::now(&self.limits);
+        let report = self.search_until_violated(claims.as_slice());
+
+        let has_failed = !failures(&report).is_empty();
+        self.print(&report, has_failed);
+        if has_failed {
+            let after = self.look_further(&report, claims.as_slice(), &beginning);
+            return Err(self.explain(lent, turn, report, after.as_ref()));
         }
 
         caveats::show(&report.remarks.lines);
@@ -104,21 +116,25 @@ impl Searched<'_> {
         Ok(report)
     }
 
+    fn options(&self) -> Options {
+        let progress = stderr().is_terminal();
+        Options { limits: self.limits, progress, stop: Stop::FirstViolation, ..Options::single() }
+    }
+
     /// Stops at the first violation. If few states are left then, searches all of them, so that the report has a verdict for
     /// every claim.
-    fn search_until_violated(&self, model: &Untyped) -> Report<Untyped> {
-        let mut claims = Claims::default();
-        model.claims(&mut claims);
-        let search = |options: &Options| {
+    fn search_until_violated(&self, claims: &[Claim<Untyped>]) -> Report<Untyped> {
+        let search = |options: Options| {
             let report = cores::with_threads(|threads, crew| {
-                (self.search)(&Options { threads, crew, ..options.clone() }, claims.as_slice())
+                (self.search)(&Options { threads, crew, ..options }, self.deviations.map(Into::into), claims)
             });
-            cores::mention_if_long(report.wall_seconds);
+            // More threads would only reach such a limit sooner.
+            if !report.is_too_large() {
+                cores::mention_if_long(report.wall_seconds);
+            }
             report
         };
-
-        let options = Options { limits: self.limits, progress: stderr().is_terminal(), ..Options::single() };
-        let first = search(&Options { stop: Stop::FirstViolation, ..options.clone() });
+        let first = search(self.options());
 
         // A longer search would build the large local graph that this one has avoided.
         let has_large_graph = first.remarks.lines.iter().any(|line| line == POSTPONED);
@@ -127,7 +143,8 @@ impl Searched<'_> {
         }
 
         let states = Some(self.limits.states.map_or(SMALL, |states| states.min(SMALL)));
-        let whole = search(&Options { limits: Limits { states, ..self.limits }, ..options });
+        let limits = Limits { states, ..self.limits };
+        let whole = search(Options { limits, stop: Stop::Exhausted, ..self.options() });
         let is_cut = matches!(whole.ended, Ended::Bounded { .. }) && whole.deviations().is_none();
         if is_cut || whole.failures_unless(true).is_empty() { first } else { whole }
     }
@@ -143,31 +160,81 @@ impl Searched<'_> {
         }
     }
 
-    fn explain(&self, lent: &Lent, turn: &Turn, report: &Report<Untyped>, failures: &[String]) -> String {
-        let mut message = format!("{}:", self.name);
-        for failure in failures {
-            let _ = write!(message, "\n  {}", printable(failure));
+    /// Searches on, if only the cut of `report` keeps it from a decision.
+    fn look_further(
+        &self,
+        report: &Report<Untyped>,
+        claims: &[Claim<Untyped>],
+        beginning: &Beginning,
+    ) -> Option<AfterCut> {
+        if self.deviations.is_some() || !bad_runs(report).is_empty() || !report.remarks.failures.is_empty() {
+            return None;
         }
-        if self.limits == LIMITS && self.deviations.is_none() && matches!(report.ended, Ended::Bounded { .. })
+        let search = |options: &Options, bound| (self.search)(options, Some(bound), claims);
+        AfterCut::search(report, &self.options(), beginning, &search)
+    }
+
+    fn explain(
+        &self,
+        lent: &Lent,
+        turn: &Turn,
+        mut report: Report<Untyped>,
+        after: Option<&AfterCut>,
+    ) -> String {
+        let found = after.filter(|after| !bad_runs(after.last()).is_empty());
+        for (old, new) in
+            report.findings.iter_mut().zip(found.iter().flat_map(|after| &after.last().findings))
         {
-            message.push_str(
-                "\n  (these are the default limits of quorate::test; use complete_within to change them)",
-            );
-        }
-        if matches!(report.ended, Ended::Bounded { .. })
-            && report.deviations().is_none()
-            && let Some(advice) = cores::advice()
-        {
-            let _ = write!(message, "\n  ({advice})");
+            if let Verdict::Violated(run) = &new.verdict {
+                old.verdict = Verdict::Violated(run.clone());
+            }
         }
 
+        let mut lines = failures(&report);
         let growth = if report.is_too_large() { lent.growth(self.growth) } else { None };
-        for line in growth.iter().flat_map(|why| why.lines()) {
+        if let Some(after) = after.filter(|_| found.is_none()) {
+            lines.extend(after.lines(&|max, passed| self.test_within(max, passed), &failures));
+        }
+        if found.is_none() && bad_runs(&report).is_empty() {
+            lines.extend(self.advice(&report, growth.is_some()));
+        }
+        lines.extend(growth.iter().flat_map(|why| why.lines()).map(str::to_owned));
+        lines.extend(found.map(|after| format!("a counterexample was {}:", after.found())));
+
+        let mut message = format!("{}:", self.name);
+        for line in &lines {
             let _ = write!(message, "\n  {}", printable(line));
         }
-        message.push_str(&failed_assumptions(report, self.debug));
-        self.add_traces(&mut message, lent, turn, report);
+        message.push_str(&failed_assumptions(&report, self.debug));
+        self.add_traces(&mut message, lent, turn, found.map_or(&report, AfterCut::last));
         message
+    }
+
+    /// The test that makes the search of `passed`.
+    fn test_within(&self, max: u8, passed: &Report<Untyped>) -> String {
+        if LIMITS.states.is_some_and(|states| passed.unique_states >= states) {
+            return format!(
+                "pass a `Search` with these limits and `.deviations({max})` to quorate::test::check"
+            );
+        }
+        format!("quorate::test::within_deviations({}, {max})", self.source)
+    }
+
+    /// What can lift the limit that has cut `report`, if one has.
+    fn advice(&self, report: &Report<Untyped>, may_be_infinite: bool) -> Option<String> {
+        let Ended::Bounded { limit, .. } = &report.ended else { return None };
+        let advice = if report.deviations().is_some() || may_be_infinite {
+            None
+        } else if cores::can_lift(limit) {
+            cores::advice()
+        } else if self.deviations.is_some() {
+            Some("lower the bound on deviations, or a bound of the scope")
+        } else if self.limits == LIMITS {
+            Some("these are the default limits of quorate::test; use complete_within to change them")
+        } else {
+            None
+        };
+        advice.map(|advice| format!("({advice})"))
     }
 
     /// Saves the trace of each finding, adds its steps to `message`, and offers the explorer.

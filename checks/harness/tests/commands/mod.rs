@@ -1,5 +1,6 @@
 //! The command line of a registry: its output and its exit codes.
 
+mod after_cut;
 mod aliases;
 mod deviations;
 mod falsify;

@@ -87,7 +87,7 @@ fn endless() -> Toy<u64> {
 
 /// A model whose number of states doubles with each level.
 fn doubling() -> Toy<u64> {
-    Toy::new(|| vec![1], |_| vec![0, 1], |n, bit| Some(2 * n + u64::from(bit)))
+    Toy::new(|| vec![1], |_| vec![0, 1], |n, bit| Some(n.checked_mul(2)? + u64::from(bit)))
 }
 
 fn failure<T: std::fmt::Debug>(test: impl FnOnce() -> T) -> String {

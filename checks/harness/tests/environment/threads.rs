@@ -97,16 +97,16 @@ fn the_variable_adds_threads_and_no_second_search() {
 }
 
 #[test]
-fn a_cut_search_mentions_the_variable_unless_it_is_set() {
-    let limits = Limits { states: Some(100), ..Limits::default() };
-    for message in [
-        failure(|| complete_within(Tree(|_| true), limits)),
-        failure(|| check(Search::new("p", "m", Tree(|_| true), Form::debug()).limits(limits))),
-    ] {
-        assert_eq!(
-            message.contains("QUORATE_THREADS=N"),
-            std::env::var_os("QUORATE_THREADS").is_none(),
-            "{message}"
-        );
+fn only_a_search_that_is_cut_by_time_mentions_the_variable() {
+    let by_time = Limits { seconds: Some(0.0), ..Limits::default() };
+    let by_states = Limits { states: Some(100), ..Limits::default() };
+
+    for (limits, can_help) in [(by_time, std::env::var_os("QUORATE_THREADS").is_none()), (by_states, false)] {
+        for message in [
+            failure(|| complete_within(Tree(|_| true), limits)),
+            failure(|| check(Search::new("p", "m", Tree(|_| true), Form::debug()).limits(limits))),
+        ] {
+            assert_eq!(message.contains("QUORATE_THREADS=N"), can_help, "{message}");
+        }
     }
 }

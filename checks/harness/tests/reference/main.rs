@@ -8,6 +8,7 @@ mod delays;
 mod deviations;
 mod expected;
 mod fairness;
+mod filters;
 mod findings;
 mod learned;
 mod network;

@@ -15,7 +15,7 @@ use std::collections::HashSet;
 /// Larger cases are drawn again.
 const MAX_STATES: u64 = 400;
 
-type Drawn = WorldModel<Tabled, History>;
+pub(super) type Drawn = WorldModel<Tabled, History>;
 
 /// The user code, if any, that can tell whether dead messages are dropped.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -69,7 +69,7 @@ fn model(case: &Case, reader: Reader, reduced: bool) -> Drawn {
 }
 
 /// Searches as if the search were already large enough for the reduction.
-fn searched(model: &Drawn) -> Report<Drawn> {
+pub(super) fn searched(model: &Drawn) -> Report<Drawn> {
     // On FIFO links with crashes, a reduced search can have a few more states than the unreduced one.
     let states = if model.scope().reduced { 2 * MAX_STATES } else { MAX_STATES };
 

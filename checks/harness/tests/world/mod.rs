@@ -4,6 +4,7 @@
 mod asking;
 mod bounds;
 mod calls;
+mod classics;
 mod clocks;
 mod derived;
 mod faults;

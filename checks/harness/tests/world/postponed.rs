@@ -1,13 +1,18 @@
-//! A search builds a large local graph only once it has grown large itself.
+//! A search builds a large local graph only once it has grown large itself, and only within its limits.
 
-use quorate::engine::{Limits, Options, search};
+use quorate::engine::{Ended, Limits, Options, Report, search};
 use quorate::prelude::*;
+use quorate::verdict::Verdict;
 use quorate::world::Scope;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::panic::catch_unwind;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 thread_local! {
     static HANDLED: Cell<u64> = const { Cell::new(0) };
+    /// A flag, and the number of inputs at which it is raised.
+    static INTERRUPT: RefCell<Option<(u64, Arc<AtomicBool>)>> = const { RefCell::new(None) };
 }
 
 /// Sends each request to the other nodes, which add it to a total on their disks.
@@ -37,6 +42,12 @@ impl Machine for Adder {
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         HANDLED.set(HANDLED.get() + 1);
+        INTERRUPT.with_borrow(|interrupt| {
+            if let Some((inputs, flag)) = interrupt {
+                flag.store(HANDLED.get() >= *inputs, Relaxed);
+            }
+        });
+
         match input {
             Input::Request { request, .. } => {
                 for peer in (0..3).map(NodeId).filter(|peer| *peer != self.id) {
@@ -75,4 +86,51 @@ fn a_limit_on_the_depth_ends_the_search_without_the_graph_too() {
     let report = search(&adders(), &Options { limits, ..Options::single() });
     assert!(report.remarks.lines.iter().any(|line| line.starts_with("dead messages kept")), "{report:?}");
     assert!(HANDLED.get() < 50_000, "{} inputs", HANDLED.get());
+}
+
+/// Its state space has no end, and its claim always holds.
+fn endless() -> WorldModel<Adder> {
+    Scope::<Adder>::new("adders", 3, ()).requests([1, 2]).slow_disk().crashes(1).claim(|claims| {
+        claims.always("any", "it holds", |_, _| true);
+    })
+}
+
+fn cut_at(report: &Report<WorldModel<Adder>>) -> &str {
+    let Ended::Bounded { limit, .. } = &report.ended else { panic!("expected a cut: {report:?}") };
+    limit
+}
+
+#[test]
+fn the_last_graph_waits_for_a_search_of_its_size() {
+    let limits = Limits { depth: Some(10), ..Limits::default() };
+    let report = search(&endless(), &Options { limits, ..Options::single() });
+    assert!((200_000..2_000_000).contains(&report.transitions), "{report:?}");
+    assert!(HANDLED.get() < 500_000, "{} inputs", HANDLED.get());
+}
+
+#[test]
+fn an_interruption_ends_the_graph_and_the_report_keeps_the_earlier_search() {
+    const INPUTS: u64 = 60_000;
+    let flag = Arc::new(AtomicBool::new(false));
+    INTERRUPT.set(Some((INPUTS, Arc::clone(&flag))));
+
+    let report = search(&endless(), &Options { interrupt: Some(flag), ..Options::single() });
+    assert_eq!(cut_at(&report), "interrupted");
+    assert!(matches!(&report.findings[0].verdict, Verdict::Bounded { limit, .. } if limit == "interrupted"));
+    assert!(report.transitions >= 20_000 && report.summary().contains("a limit was reached"), "{report:?}");
+    assert!(HANDLED.get() < INPUTS + 1_000, "{} inputs", HANDLED.get());
+}
+
+#[test]
+fn limits_on_time_and_memory_end_the_graph() {
+    let by_time = Limits { seconds: Some(0.0), ..Limits::default() };
+    let by_memory = Limits { process: Some(1), ..Limits::default() };
+
+    for (limits, name) in [(by_time, "seconds"), (by_memory, "memory")] {
+        HANDLED.set(0);
+        let report = search(&endless(), &Options { limits, ..Options::single() });
+        assert!(cut_at(&report).contains(name), "{report:?}");
+        // The first graph alone would take 20,000 steps.
+        assert!(HANDLED.get() < 3_000, "{} inputs", HANDLED.get());
+    }
 }

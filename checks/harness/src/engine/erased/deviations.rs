@@ -16,8 +16,23 @@ pub(crate) fn deviation_limit(max: u8) -> String {
     plural(max, "deviation")
 }
 
+/// A bound on deviations, as the caller of a search states it.
+#[derive(Clone, Copy)]
+pub(crate) struct Deviations {
+    pub(crate) max: u8,
+    /// The number of steps after which the search is cut.
+    pub(crate) max_steps: Option<u64>,
+}
+
+impl From<u8> for Deviations {
+    fn from(max: u8) -> Self {
+        Deviations { max, max_steps: None }
+    }
+}
+
 pub(crate) struct Bound {
     pub(crate) max: u8,
+    pub(crate) max_steps: Option<u64>,
     /// The kinds of action that precede all others.
     pub(crate) order: Vec<Kind>,
 }

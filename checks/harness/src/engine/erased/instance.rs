@@ -175,6 +175,10 @@ impl<'m> Subject<Erased<'m>> for ByObject {
         model.0.needs_one_thread()
     }
 
+    fn max_steps(self, model: &Erased<'m>) -> Option<u64> {
+        model.bound()?.max_steps
+    }
+
     fn before(self, model: &Erased<'m>) {
         let _unreduced = model.bound().map(|_| Unreduced::request());
         model.0.before();

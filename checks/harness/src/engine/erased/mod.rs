@@ -26,7 +26,7 @@ use crate::fingerprint::fingerprint;
 use crate::guard::quietly;
 use crate::steps::converted;
 use boxed::{Action, AnyState, State, States};
-use deviations::Bound;
+use deviations::{Bound, Deviations};
 use quorate_spec::{Claim, Claims, Fairness, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
 use stateright::Model;
 use std::hash::Hash;
@@ -36,8 +36,9 @@ use std::hash::Hash;
 pub(super) struct Erased<'m>(pub(super) &'m dyn Object, Option<Bound>);
 
 impl<'m> Erased<'m> {
-    fn new(model: &'m dyn Object, deviations: Option<u8>) -> Self {
-        Erased(model, deviations.map(|max| Bound { max, order: model.default_order() }))
+    fn new(model: &'m dyn Object, deviations: Option<Deviations>) -> Self {
+        let bound = |Deviations { max, max_steps }| Bound { max, max_steps, order: model.default_order() };
+        Erased(model, deviations.map(bound))
     }
 
     pub(super) fn bound(&self) -> Option<&Bound> {
@@ -128,7 +129,7 @@ pub(super) struct Typed<'m, M: Model, S> {
     claims: Vec<Claim<M>>,
     pub(super) watch: Option<Watch<'m, M>>,
     /// The bound on deviations.
-    pub(super) deviations: Option<u8>,
+    pub(super) deviations: Option<Deviations>,
 }
 
 /// A function that an audit calls with every initial state and every successor.

@@ -27,18 +27,21 @@ use crate::engine::soundness::determinism::{Examiner, Impurity, Initial};
 use crate::engine::store::visited::Table;
 use crate::engine::subject::Subject;
 use crate::expansion::Expansion;
-use crate::graph_limit::{GraphLimit, POSTPONED, STAGES};
+use crate::graph_limit::{ABANDONED, GraphLimit, POSTPONED, STAGES};
 use crate::guard::culprit;
 use crate::unreduced::Unreduced;
 use crate::verdict::{PANIC, Run, Verdict};
 use quorate_spec::{Claim, Remarks, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::Ordering::Relaxed;
+use std::time::Instant;
 
 /// The maximum number of attempts at a search. A search restarts whenever the model reports that its reduction
 /// was unsound.
 pub(crate) const MAX_SEARCHES: usize = 20;
+
+/// The limit of an undecided claim, if the search has stopped early on purpose.
+const STOPPED: &str = "stopped on purpose";
 
 /// How a world begins the name of its one reduction that adds runs. It preserves cycles.
 pub(crate) const MERGED: &str = "equal messages in flight merged";
@@ -56,21 +59,29 @@ where
     let _silence = crate::logs::silence();
 
     // The reported time covers all attempts.
+    let began = Instant::now();
     let mut cpu_seconds = 0.0;
     let mut wall_seconds = 0.0;
     let mut settle = |options: &Options| {
         let mut searches = 1;
         let mut stage = 0;
+        let mut unreduced = None;
         loop {
             let _limit = GraphLimit::set(STAGES[stage]);
             // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
             // sample.
-            let mut report = search_once(&Search::new(model, keep, subject, options));
+            let search = Search { began, ..Search::new(model, keep, subject, options) };
+            let mut report = search_once(&search);
             cpu_seconds += report.cpu_seconds;
             wall_seconds += report.wall_seconds;
 
+            if search.unprepared.get().is_some() && !report.remarks.again {
+                report = furthest(unreduced.take(), report);
+                report.remarks.lines.push(ABANDONED.to_owned());
+            }
             if GraphLimit::is_postponed() && !report.remarks.again {
-                if needs_reduction(&report, options) {
+                if needs_reduction(&report, options, began) {
+                    unreduced = Some(report);
                     stage += 1;
                     continue;
                 }
@@ -97,7 +108,7 @@ where
 }
 
 /// Whether an unreduced search has ended for its size, so that a reduced one may get further.
-fn needs_reduction<M: Model>(report: &Report<M>, options: &Options) -> bool {
+fn needs_reduction<M: Model>(report: &Report<M>, options: &Options, began: Instant) -> bool {
     let verdicts = || report.findings.iter().map(|finding| &finding.verdict);
     match (&report.ended, options.stop) {
         (Ended::Stopped, Stop::FirstViolation) => {
@@ -105,12 +116,32 @@ fn needs_reduction<M: Model>(report: &Report<M>, options: &Options) -> bool {
         }
         (Ended::Stopped, Stop::AllDecided) => !verdicts().all(|verdict| verdict.run().is_some()),
         (Ended::Stopped, Stop::Exhausted) => true,
-        _ => {
-            let is_interrupted = options.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed));
-            let has_time = options.limits.seconds.is_none_or(|seconds| report.wall_seconds < seconds);
-            report.is_too_large() && has_time && !is_interrupted
+        _ => report.is_too_large() && resources::overdue(options, began).is_none(),
+    }
+}
+
+/// The report of a search whose graph has met a limit. That limit may have cut the `last` attempt at once, and an
+/// `earlier` one then says more.
+fn furthest<M: Model>(earlier: Option<Report<M>>, last: Report<M>) -> Report<M> {
+    let Ended::Bounded { limit, .. } = &last.ended else { return last };
+    let Some(mut earlier) = earlier.filter(|earlier| earlier.unique_states > last.unique_states) else {
+        return last;
+    };
+    if !matches!(earlier.ended, Ended::Stopped) {
+        return earlier;
+    }
+
+    let frontier = earlier.levels.last().copied().unwrap_or(0);
+    earlier.ended = Ended::Bounded { limit: limit.clone(), frontier };
+
+    let Report { unique_states, depth, collision_odds: odds, .. } = earlier;
+    let facts = Facts { ended: &earlier.ended, unique_states, depth, odds };
+    for finding in &mut earlier.findings {
+        if matches!(&finding.verdict, Verdict::Bounded { limit, .. } if limit == STOPPED) {
+            finding.verdict = undecided(&finding.claim, finding.triggers, &facts);
         }
     }
+    earlier
 }
 
 fn names(remarks: &Remarks, reduction: &str) -> bool {
@@ -162,7 +193,7 @@ where
     K: Keep<M>,
     S: Subject<M> + Send,
 {
-    let control = Control::new(search.options, progress.total.found);
+    let control = search.control(progress.total.found);
     let cpu_start = resources::thread_nanoseconds();
     let (ended, worker_seconds) = search.run(progress, &control, after_level);
     control.finish();
@@ -222,7 +253,10 @@ where
     // The evidence that a faulty `Hash` or canonical form identified states wrongly.
     let Flaws { audit: sample, merged, pair, note } = search.keep.take_flaws();
 
+    // The model may repair its reduction for the next attempt.
+    let watchdog = search.watch(control);
     let mut remarks = search.subject.after(search.model, ended.is_complete());
+    drop(watchdog);
     if let Some(note) = note {
         remarks.lines.push(note.to_owned());
     }
@@ -345,7 +379,7 @@ fn undecided<M: Model>(claim: &Claim<M>, triggers: u64, facts: &Facts<'_, M>) ->
     match facts.ended {
         // The 0 is the number of unexpanded states, which is reported only for a limit.
         Ended::Panicked { .. } => bounded(PANIC, 0),
-        Ended::Stopped => bounded("stopped on purpose", 0),
+        Ended::Stopped => bounded(STOPPED, 0),
         Ended::Bounded { limit, frontier } if triggers > 0 || is_sometimes => bounded(limit, *frontier),
         Ended::Empty | Ended::Complete if is_sometimes => Verdict::Unreached,
         // The claim's premise never held, so nothing was checked.

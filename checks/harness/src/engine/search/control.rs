@@ -5,7 +5,6 @@ use super::resources::Meter;
 use crate::engine::expand::tally::Threshold;
 use crate::engine::options::{Options, Stop};
 use crate::plural::plural;
-use crate::verdict::INTERRUPTED;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::*};
 use std::time::Instant;
@@ -14,6 +13,9 @@ use std::time::Instant;
 pub(crate) const POLL: u32 = 64;
 /// Memory use is polled once per this many polls of the clock.
 const MEMORY: u64 = 32;
+
+/// The limit of a search that has used up its budget of steps.
+pub(crate) const STEP_BUDGET: &str = "its budget of steps";
 
 /// A panic in the model's code.
 pub(crate) struct Caught {
@@ -33,8 +35,12 @@ pub(crate) struct Caught {
 pub(crate) struct Control<'a> {
     options: &'a Options,
     started: Instant,
+    /// The time from which the limit counts. It lies before any earlier attempts, and before the preparation.
+    began: Instant,
+    /// The steps that the search may still take, if it has a budget.
+    steps_left: Option<AtomicU64>,
     /// The resident set size when the search began. It may include memory retained from earlier searches.
-    initial_bytes: u64,
+    pub(crate) initial_bytes: u64,
     /// The number of states found so far; threads report theirs in batches.
     found: AtomicU64,
     /// The current breadth-first level, shown in the progress line.
@@ -55,11 +61,13 @@ pub(crate) struct Control<'a> {
 }
 
 impl<'a> Control<'a> {
-    /// Starts the clock of a search that has already found `found` states.
-    pub(crate) fn new(options: &'a Options, found: u64) -> Self {
+    /// Starts the clock of an attempt that has already found `found` states, and may take `max_steps` steps.
+    pub(crate) fn new(options: &'a Options, began: Instant, found: u64, max_steps: Option<u64>) -> Self {
         Control {
             options,
             started: Instant::now(),
+            began,
+            steps_left: max_steps.map(AtomicU64::new),
             initial_bytes: resources::resident_bytes().unwrap_or(0),
             found: AtomicU64::new(found),
             level: AtomicU32::new(1),
@@ -133,19 +141,24 @@ impl<'a> Control<'a> {
         // `open` counts the unexamined states of the level, for the progress line.
         self.open.fetch_update(Relaxed, Relaxed, |open| Some(open.saturating_sub(examined))).ok();
 
-        let limits = &self.options.limits;
-        if let Some(max) = limits.states.filter(|max| found >= *max) {
+        if let Some(max) = self.options.limits.states.filter(|max| found >= *max) {
             self.halt(plural(max, "state"));
         }
-        if self.options.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed)) {
-            self.halt(INTERRUPTED.to_owned());
-        }
-        if let Some(max) = limits.seconds.filter(|max| self.seconds() >= *max) {
-            self.halt(plural(max, "second"));
+        if let Some(limit) = resources::overdue(self.options, self.began) {
+            self.halt(limit);
         }
 
         if self.polls.fetch_add(1, Relaxed).is_multiple_of(MEMORY) {
             self.poll_memory(found);
+        }
+    }
+
+    /// Takes `steps` from the budget, if there is one.
+    pub(crate) fn spend(&self, steps: u64) {
+        if let Some(left) = &self.steps_left
+            && left.fetch_update(Relaxed, Relaxed, |left| left.checked_sub(steps)).is_err()
+        {
+            self.halt(STEP_BUDGET.to_owned());
         }
     }
 

@@ -22,6 +22,7 @@ mod level_end;
 pub(super) mod omitted_steps;
 mod replay;
 pub(super) mod resources;
+pub(super) mod watchdog;
 pub(super) mod worker;
 
 use super::expand::representation::Keep;
@@ -47,7 +48,9 @@ use quorate_spec::{Claim, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-use std::sync::{Mutex, RwLock};
+use std::sync::{Mutex, OnceLock, RwLock};
+use std::time::Instant;
+use watchdog::Watchdog;
 use worker::{Replacement, Worker, WorkerContext};
 
 /// A level gets one thread per this many states, which repay the start of the thread.
@@ -108,6 +111,10 @@ pub(super) struct Search<'a, M: Model, K, S> {
     pub(super) claims: Vec<Claim<M>>,
     pub(super) options: &'a Options,
     pub(super) purity: Purity<M>,
+    /// The time from which the limit counts. All attempts at a search share it.
+    pub(super) began: Instant,
+    /// The limit that has kept the model from preparing its reduction, if any.
+    pub(super) unprepared: OnceLock<String>,
 }
 
 impl<'a, M, K, S> Search<'a, M, K, S>
@@ -120,7 +127,26 @@ where
 {
     pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options) -> Self {
         let claims = subject.claims(model);
-        Search { model, keep, subject, claims, options, purity: Purity::new() }
+        Search {
+            model,
+            keep,
+            subject,
+            claims,
+            options,
+            purity: Purity::new(),
+            began: Instant::now(),
+            unprepared: OnceLock::new(),
+        }
+    }
+
+    /// The control of an attempt that has already found `found` states.
+    pub(super) fn control(&self, found: u64) -> Control<'a> {
+        Control::new(self.options, self.began, found, self.subject.max_steps(self.model))
+    }
+
+    /// Applies the limits to what the model does during the attempt of `control`.
+    fn watch(&self, control: &Control<'_>) -> Watchdog {
+        Watchdog::start(self.options, self.began, Some(control.initial_bytes))
     }
 
     /// Lets the model prepare its reductions. Those that leave delays out need claims that no delay can change, and a
@@ -131,7 +157,12 @@ where
         if self.options.limits.depth.is_none() && !self.claims.iter().any(is_about_runs) {
             self.subject.try_reduction(self.model, 0);
         }
+
+        let watchdog = Watchdog::start(self.options, self.began, None);
         self.subject.before(self.model);
+        if let Some(limit) = watchdog.finish() {
+            self.unprepared.get_or_init(|| limit);
+        }
     }
 
     /// Lists the initial states.
@@ -252,7 +283,7 @@ where
             if let Some(ended) = self.end_level(progress, control, expand) {
                 return (ended, seconds);
             }
-            if progress.frontier.len() > 0 && self.starts_again_reduced(progress.total.transitions) {
+            if progress.frontier.len() > 0 && self.starts_again_reduced(progress.total.transitions, control) {
                 return (Ended::Stopped, seconds);
             }
             after_level(progress);
@@ -261,11 +292,13 @@ where
 
     /// Whether the search should start again with a reduction: one that was postponed, or one that omits steps. A limit on
     /// the depth counts every step, so it excludes the latter.
-    fn starts_again_reduced(&self, transitions: u64) -> bool {
-        if GraphLimit::is_outgrown(transitions) {
+    fn starts_again_reduced(&self, transitions: u64, control: &Control<'_>) -> bool {
+        let is_pressed = || resources::is_pressed(&self.options.limits, self.began, control.initial_bytes);
+        if GraphLimit::is_outgrown(transitions, &is_pressed) {
             return true;
         }
 
+        let _watchdog = self.watch(control);
         let _expansion = (!self.keep.is_exact()).then(|| Expansion::of(&()));
         self.options.limits.depth.is_none() && self.subject.try_reduction(self.model, transitions)
     }

@@ -1,6 +1,8 @@
 //! Time and memory used by the process, and the progress line that shows them.
 
 use crate::engine::options::{Limits, Options};
+use crate::plural::plural;
+use crate::verdict::INTERRUPTED;
 use indicatif::{HumanBytes, HumanCount, ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::{
     fs,
@@ -46,6 +48,24 @@ impl Stopwatch {
         let cpu_seconds = thread_seconds_since(self.cpu_start).unwrap_or(wall_seconds);
         Elapsed { cpu_seconds, wall_seconds }
     }
+}
+
+/// Describes the interruption or the time limit that ends a search which `began` then, if any.
+pub(crate) fn overdue(options: &Options, began: Instant) -> Option<String> {
+    if options.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed)) {
+        return Some(INTERRUPTED.to_owned());
+    }
+    let max = options.limits.seconds.filter(|max| began.elapsed().as_secs_f64() >= *max)?;
+    Some(plural(max, "second"))
+}
+
+/// Whether a search has used a quarter of its time, or of the memory that was left when it began.
+pub(crate) fn is_pressed(limits: &Limits, began: Instant, initial_bytes: u64) -> bool {
+    let room = limits.process.map(|max| max.saturating_sub(initial_bytes));
+    let bytes = room.into_iter().chain(limits.bytes).min().map(|bytes| bytes / 4);
+
+    limits.seconds.is_some_and(|max| began.elapsed().as_secs_f64() >= max / 4.0)
+        || full(&Limits { bytes, ..Limits::default() }, initial_bytes).is_some()
 }
 
 /// Describes the memory limit that has been reached, if any. `initial_bytes` is the resident set size when the work

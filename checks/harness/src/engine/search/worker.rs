@@ -105,6 +105,7 @@ pub(crate) struct Worker<M: Model, T> {
     /// The parts of the tally that [`Control`] already knows.
     reported_found: u64,
     reported_examined: u64,
+    reported_transitions: u64,
 }
 
 impl<M: Model, T: Queue> Worker<M, T> {
@@ -125,6 +126,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             seen: Vec::new(),
             reported_found: 0,
             reported_examined: 0,
+            reported_transitions: 0,
         }
     }
 
@@ -383,10 +385,12 @@ impl<M: Model, T: Queue> Worker<M, T> {
 
     /// Tells `control` the progress since the last report.
     fn report(&mut self, control: &Control<'_>) {
-        let Tally { found, examined, .. } = self.notes.tally;
+        let Tally { found, examined, transitions, .. } = self.notes.tally;
         control.report(found - self.reported_found, examined - self.reported_examined);
+        control.spend(transitions - self.reported_transitions);
         self.reported_found = found;
         self.reported_examined = examined;
+        self.reported_transitions = transitions;
     }
 
     /// Moves the counts to `total`, and prepares for the next level.
@@ -394,6 +398,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         total.absorb(&mut self.notes.tally);
         self.reported_found = 0;
         self.reported_examined = 0;
+        self.reported_transitions = 0;
     }
 }
 

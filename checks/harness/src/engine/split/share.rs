@@ -98,8 +98,8 @@ where
         // Successors are reported by fingerprint and rebuilt later, so they are not stored.
         notes.policy.discards = true;
         Share {
+            control: search.control(0),
             search,
-            control: Control::new(options, 0),
             progress: None,
             merged: Merged::new(tally),
             flaws: Flaws::default(),
@@ -241,6 +241,10 @@ where
         let roots = quietly(|| {
             let _expansion = Expansion::of(&());
             self.search.prepare();
+            // The other processes may have their reduction, so this one cannot go on without it.
+            if let Some(limit) = self.search.unprepared.get() {
+                self.control.halt(limit.clone());
+            }
             let progress = self.progress.insert(self.search.begin().ok()?);
             // The states are rebuilt from their paths, so the stored ones are not needed.
             progress.frontier.chunks.clear();

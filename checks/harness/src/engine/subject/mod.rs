@@ -33,6 +33,11 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
         false
     }
 
+    /// The number of steps after which the search is cut, if it has such a budget.
+    fn max_steps(self, _model: &M) -> Option<u64> {
+        None
+    }
+
     /// Tells the model that a search begins.
     fn before(self, _model: &M) {}
 

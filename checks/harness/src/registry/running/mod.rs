@@ -1,5 +1,8 @@
 //! Runs a [`Search`], and turns the engine's report into results and traces.
 
+mod further;
+
+use super::after_cut::Beginning;
 use super::any_live::AnyLive;
 use super::check::{Check, Outcome, Property};
 use super::context::Context;
@@ -63,9 +66,12 @@ fn check(typed: Arc<dyn Searched>, live: Arc<AnyLive>, terms: Terms, settings: S
 
     let run = move |context: &Context, stem: &str| {
         let running = Running { terms: &terms, live: &live, context, stem };
-        let report = running.search(&*typed, settings);
+        let options = running.options(settings);
+        let beginning = Beginning::now(&options.limits);
+        let report = running.search(&*typed, &options, settings.uncompared);
         let mut outcome = running.outcome(&report, has_after.then(|| caught(|| typed.after())));
         if report.is_too_large() {
+            running.look_further(&*typed, &report, (&options, &beginning), &mut outcome);
             outcome.add_to_cut(|| explain_growth(&live.model, live.form, &|| typed.growth()));
         }
         outcome
@@ -91,14 +97,18 @@ struct Running<'a> {
 }
 
 impl Running<'_> {
+    fn options(&self, Settings { stop, limits, .. }: Settings) -> Options {
+        let Identity { protocol, model, .. } = &self.terms.identity;
+        let limits = limits.or(self.context.limits);
+        Options { stop, limits, ..self.context.options(&format!("{protocol} {model}")) }
+    }
+
     fn search(
         &self,
         typed: &dyn Searched,
-        Settings { stop, limits, uncompared }: Settings,
+        options: &Options,
+        uncompared: &'static [&'static str],
     ) -> Report<Untyped> {
-        let Identity { protocol, model, .. } = &self.terms.identity;
-        let limits = limits.or(self.context.limits);
-        let options = &Options { stop, limits, ..self.context.options(&format!("{protocol} {model}")) };
         let mut claims = Claims::default();
         self.live.model.claims(&mut claims);
         let claims = claims.as_slice();
@@ -114,7 +124,7 @@ impl Running<'_> {
         }
 
         let omitted = Omitted::new(self.live, uncompared);
-        let mut report = typed.search(options, self.terms.deviations, claims, &omitted);
+        let mut report = typed.search(options, self.terms.deviations.map(Into::into), claims, &omitted);
         omitted.add_to(&mut report);
         let unreduced = "the symmetry reduction is off, because liveness needs every cycle";
         report.remarks.lines.extend(needs_cycles.then(|| unreduced.to_owned()));

@@ -11,7 +11,6 @@ use super::caveats::excluded_steps::ExcludedKinds;
 use super::caveats::out_of_scope::OutOfScope;
 use super::caveats::sent_requests::SentRequests;
 use super::caveats::sent_variants::SentVariants;
-use super::reduction::local::MAX_STEPS;
 use super::reduction::merge_threshold::Merging;
 use super::reduction::orbits::Orbits;
 use super::reduction::reducer::{Reducer, Reducing};
@@ -21,6 +20,7 @@ use super::state::node::inputs::NodeInputs;
 use super::state::node::{Outputs, Transition};
 use super::{Checkable, Event, Ghost, Memo, NetworkKind, Observation, Scope, Shared, Streams, World};
 use crate::expansion::{Judging, PerState};
+use crate::graph_limit::MAX_GRAPH_STEPS;
 use crate::{guard::quietly, stated};
 use quorate_machine::NodeId;
 use quorate_spec::{Claim, Claims, Kind};
@@ -123,7 +123,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             sent_variants: SentVariants::default(),
             excluded: ExcludedKinds::default(),
             out_of_scope: OutOfScope::default(),
-            max_local_steps: MAX_STEPS,
+            max_local_steps: MAX_GRAPH_STEPS,
             own_claims: OnceLock::new(),
             unfair: Vec::new(),
             settling_rounds: AtomicUsize::new(0),

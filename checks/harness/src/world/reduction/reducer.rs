@@ -62,6 +62,8 @@ pub(crate) struct Reducing<M: Machine> {
     pub(crate) refuted: Mutex<Vec<Refuted<M>>>,
     /// Steps that earlier searches found missing from their local graphs.
     pub(crate) learned: Mutex<Vec<MissingStep<M>>>,
+    /// Whether the local graph offers requests that the filter `asking` seems to refuse.
+    pub(crate) ignores_filter: AtomicBool,
     /// The depth of the next local graph.
     pub(crate) depth: AtomicUsize,
     /// The number of hits in the step cache, up to [`EARLY_HITS`].
@@ -83,6 +85,7 @@ impl<M: Machine> Default for Reducing<M> {
             now: RwLock::default(),
             refuted: Mutex::default(),
             learned: Mutex::default(),
+            ignores_filter: AtomicBool::new(false),
             depth: FIRST_DEPTH.into(),
             cache_hits: AtomicU64::new(0),
             trial: Mutex::default(),

@@ -48,8 +48,8 @@ impl<M: Machine> Trial<M> {
     }
 
     /// The number of local steps for a graph that includes the missing ones, unless there were too many repairs.
-    pub(crate) fn repair(&mut self) -> Option<usize> {
-        self.repairs += 1;
+    pub(crate) fn repair(&mut self, is_free: bool) -> Option<usize> {
+        self.repairs += u8::from(!is_free);
         if self.repairs > MAX_REPAIRS {
             self.give_up();
             return None;

@@ -70,10 +70,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
         drop(refuted);
 
-        self.reducing.set(match self.scope().dead {
-            Some(dead) => Some(Reducer::Stated(Checked::new(dead, kept))),
-            None => self.affordable_graph().map(Reducer::Graph),
-        });
+        if let Some(dead) = self.scope().dead {
+            return self.reducing.set(Some(Reducer::Stated(Checked::new(dead, kept))));
+        }
+
+        let graph = self.affordable_graph();
+        if !graph.as_ref().is_some_and(Reduction::is_whole) {
+            // The cache is full of steps that no run takes.
+            self.forget();
+        }
+        self.reducing.set(graph.map(Reducer::Graph));
     }
 
     /// The local graph, unless it is too large for this stage of the search.
@@ -106,9 +112,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         match self.reducing.current().as_deref() {
             Some(Reducer::Graph(graph)) => {
                 remarks.reductions.push(describe(graph.describe()));
-                self.reducing.learn_from(graph);
+                let was_misled = self.stop_following_filter_if_misled(graph);
+                if !was_misled {
+                    self.reducing.learn_from(graph);
+                }
                 if remarks.again && !is_monotone {
-                    self.repair_reduction();
+                    self.repair_reduction(was_misled);
                 }
             }
             Some(Reducer::Stated(checked)) => {
@@ -149,7 +158,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         remarks
     }
 
-    /// Builds the local graph; `None` if the scope's budgets do not fit into a label, or it has no initial state.
+    /// Builds the local graph; `None` if the scope's budgets do not fit into a label, if it has no initial state, or at a
+    /// limit of the search.
     pub(crate) fn local_graph(&self, max_steps: usize) -> Option<Reduction<M>> {
         self.build_graph(max_steps, max_steps)
     }
@@ -178,7 +188,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         // Prunes a step that breaks the scope's custom bound even as the only step of a run.
         let within = |id, transition: &_| self.is_within_alone(first, id, transition);
 
-        let mut builder = Builder::new(budgets, scope.replicas, &perform, &within);
+        let may_get =
+            |id, node: &_, number, request: &_| self.may_get_alone(first, id, node, number, request);
+
+        let mut builder = Builder::new(budgets, scope.replicas, &perform, &within, &may_get);
         builder.timers = scope.timer_totals();
         builder.requests = requests;
         // Whether a crash may interrupt a step, and whether it destroys the memory, the disk, or either.
@@ -210,7 +223,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
 
         // Closing explores everything that is reachable from these, up to the step limit.
-        Some(builder.close(max_shallow_steps))
+        builder.close(max_shallow_steps)
     }
 
     /// The possible requests: the script, and those that clients sent in an earlier search.

@@ -11,6 +11,7 @@ pub(super) mod determinism;
 pub(super) mod enabled_events;
 pub(super) mod equal_messages;
 pub(super) mod initial;
+mod local_requests;
 pub(super) mod network_change;
 pub(super) mod node_input;
 pub(super) mod node_step;

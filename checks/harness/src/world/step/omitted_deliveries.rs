@@ -32,12 +32,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// Prepares the search that follows a void one, in which user code read the network or steps were missing.
-    pub(crate) fn repair_reduction(&self) {
+    /// `was_misled` says that they were missing because of the filter `asking`, which happens only once.
+    pub(crate) fn repair_reduction(&self, was_misled: bool) {
         if self.reducing.was_read.load(Relaxed) {
             return self.reducing.trial().give_up();
         }
 
-        let max_steps = self.reducing.trial().repair();
+        let max_steps = self.reducing.trial().repair(was_misled);
         if let Some(max_steps) = max_steps {
             self.prepare_graph(max_steps);
         }

@@ -18,6 +18,8 @@ use super::depths::Depths;
 use super::label::{Budgets, Used};
 use super::parts::{MissingStep, is_idle};
 use super::transitions::{Dirty, Edge, Local, LocalGraph};
+use crate::engine::Watchdog;
+use crate::graph_limit::MAX_GRAPH_STEPS;
 use crate::world::cache::shared::next_serial;
 use crate::world::scope::CrashLoss;
 use crate::world::state::node::{CrashPoint, Step, Transition};
@@ -27,8 +29,8 @@ use quorate_machine::{Driver, Machine, NodeId, RequestId};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
-/// The number of local steps after which the graph is truncated. No message is dropped in a truncated graph.
-pub(crate) const MAX_STEPS: usize = 2_000_000;
+/// The limits of the search are polled once in this many calls of [`Builder::must_stop`].
+const CALLS_PER_POLL: usize = 64;
 
 /// The depth of the first graph of a scope.
 pub(crate) const FIRST_DEPTH: usize = 16;
@@ -42,6 +44,10 @@ pub(crate) type Perform<'a, M> =
 
 /// A predicate that says whether the scope's custom bound allows a step, ignoring the rest of the run.
 pub(crate) type Within<'a, M> = &'a dyn Fn(NodeId, &Transition<M>) -> bool;
+
+/// A predicate that says whether a node in this state may get a request, ignoring the rest of the run.
+pub(crate) type MayGet<'a, M> =
+    &'a dyn Fn(NodeId, &Shared<Node<M>>, RequestId, &<M as Machine>::Request) -> bool;
 
 /// How a step is explored. By default it uses no budget, delivers no message and runs to its end.
 #[derive(Clone, Copy, Default)]
@@ -64,6 +70,7 @@ impl StepOptions {
 pub(crate) struct Builder<'a, M: Machine> {
     pub(crate) perform: Perform<'a, M>,
     pub(crate) within: Within<'a, M>,
+    pub(crate) may_get: MayGet<'a, M>,
     pub(crate) timers: Map<M::TimerKind, u32>,
     /// The requests that clients may send.
     pub(crate) requests: Vec<(RequestId, M::Request)>,
@@ -86,6 +93,9 @@ pub(crate) struct Builder<'a, M: Machine> {
     inboxes: Vec<Vec<Shared<Envelope<M::Message>>>>,
     steps: usize,
     serial: u64,
+    calls: usize,
+    /// Whether a limit of the search has stopped the exploration.
+    is_stopped: bool,
 }
 
 impl<'a, M: Checkable> Builder<'a, M> {
@@ -95,6 +105,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         replicas: u16,
         perform: Perform<'a, M>,
         within: Within<'a, M>,
+        may_get: MayGet<'a, M>,
     ) -> Self {
         let replicas = usize::from(replicas);
         let mut inboxes = Vec::new();
@@ -105,12 +116,13 @@ impl<'a, M: Checkable> Builder<'a, M> {
         Builder {
             perform,
             within,
+            may_get,
             timers: Map::new(),
             requests: Vec::new(),
             crash_within: false,
             crash_takes: CrashLoss::Memory,
             shares_crashes: false,
-            max_steps: MAX_STEPS,
+            max_steps: MAX_GRAPH_STEPS,
             max_depth: FIRST_DEPTH,
             deferred: Vec::new(),
             deep_steps: None,
@@ -120,6 +132,8 @@ impl<'a, M: Checkable> Builder<'a, M> {
             inboxes,
             steps: 0,
             serial: next_serial(),
+            calls: 0,
+            is_stopped: false,
         }
     }
 
@@ -155,11 +169,12 @@ impl<'a, M: Checkable> Builder<'a, M> {
         self.explore_step(state, &missing.step, options);
     }
 
-    /// Explores until the graph reaches a fixed point or its step limit.
-    pub(crate) fn close(mut self, max_shallow_steps: usize) -> Reduction<M> {
-        let shallow = self.explore(max_shallow_steps);
+    /// Explores until the graph reaches a fixed point or its step limit. Returns `None` if a limit of the search comes
+    /// first.
+    pub(crate) fn close(mut self, max_shallow_steps: usize) -> Option<Reduction<M>> {
+        let shallow = self.explore(max_shallow_steps)?;
         if !shallow.is_shallow || !shallow.is_whole() {
-            return shallow;
+            return Some(shallow);
         }
 
         let max_steps = self.max_steps.min(self.steps * MAX_GROWTH);
@@ -167,19 +182,27 @@ impl<'a, M: Checkable> Builder<'a, M> {
         for (state, step, options) in &std::mem::take(&mut self.deferred) {
             self.explore_step(*state, step, *options);
         }
-        let deep = self.explore(max_steps);
+        let deep = self.explore(max_steps)?;
         if deep.is_whole() {
-            return deep;
+            return Some(deep);
         }
 
         for transition in self.deep_steps.as_deref().unwrap_or_default() {
             transition.graph.store(u64::MAX, Relaxed);
         }
-        shallow
+        Some(shallow)
     }
 
-    fn explore(&mut self, max_steps: usize) -> Reduction<M> {
-        while self.steps < max_steps {
+    fn must_stop(&mut self) -> bool {
+        self.calls += 1;
+        if self.calls.is_multiple_of(CALLS_PER_POLL) {
+            self.is_stopped |= Watchdog::poll();
+        }
+        self.is_stopped
+    }
+
+    fn explore(&mut self, max_steps: usize) -> Option<Reduction<M>> {
+        while self.steps < max_steps && !self.must_stop() {
             match self.graph.next_dirty() {
                 Some(Dirty::State(state)) => self.visit(state),
                 Some(Dirty::Message(to, number)) => self.deliver_everywhere(to, number),
@@ -187,14 +210,14 @@ impl<'a, M: Checkable> Builder<'a, M> {
             }
         }
 
-        Reduction {
+        (!self.is_stopped).then(|| Reduction {
             graph: self.graph.finish(),
             steps: self.steps,
             serial: self.serial,
             is_shallow: !self.deferred.is_empty(),
             missing_steps: Default::default(),
             since_missing: Default::default(),
-        }
+        })
     }
 
     /// The index of a local state, which is added if it is new.
@@ -268,9 +291,11 @@ impl<'a, M: Checkable> Builder<'a, M> {
         self.timers = timers;
 
         for index in 0..self.requests.len() {
-            let (id, request) = self.requests[index].clone();
-            let used = Used { request: Some(id.0 as usize), ..Used::default() };
-            self.explore_step(state, &Step::Request { id, request }, StepOptions::using(used));
+            let (number, request) = self.requests[index].clone();
+            if (self.may_get)(id, &node, number, &request) {
+                let used = Used { request: Some(number.0 as usize), ..Used::default() };
+                self.explore_step(state, &Step::Request { id: number, request }, StepOptions::using(used));
+            }
         }
 
         if node.next_sync().is_some() {
@@ -334,6 +359,10 @@ impl<'a, M: Checkable> Builder<'a, M> {
     /// Performs one step from a local state, including every crash between its outputs, and records the
     /// edges.
     fn explore_step(&mut self, state: u32, step: &Step<M>, options: StepOptions) {
+        if self.must_stop() {
+            return;
+        }
+
         let StepOptions { used, message, crash_point, is_forced } = options;
         self.steps += 1;
         let (id, node, crashes) = self.local(state);

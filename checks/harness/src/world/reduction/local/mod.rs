@@ -34,7 +34,7 @@ mod tests;
 mod transitions;
 
 pub(crate) use checked::{Checked, Refuted};
-pub(crate) use graph::{Builder, FIRST_DEPTH, MAX_STEPS};
+pub(crate) use graph::{Builder, FIRST_DEPTH};
 pub(crate) use label::Budgets;
 pub(crate) use parts::MissingStep;
 
