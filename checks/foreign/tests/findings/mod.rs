@@ -2,6 +2,7 @@
 //!
 //! A test fails, with an explanation, when a new version behaves differently.
 
+mod noraft;
 mod omnipaxos;
 mod raft;
 mod run;
