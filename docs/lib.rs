@@ -126,6 +126,15 @@ mod tests {
     }
 
     #[test]
+    fn the_manual_shows_the_recipes_that_are_tested() {
+        assert!(
+            include_str!("check/scopes.md").contains(include_str!("../checks/harness/snippets/clients.rs"))
+        );
+        let wrapper = include_str!("../checks/harness/snippets/by_debug.rs");
+        assert!(include_str!("check/existing-code.md").contains(wrapper));
+    }
+
+    #[test]
     fn the_manual_shows_the_example_of_validation() {
         assert!(include_str!("check/validation.md").contains(include_str!("../checks/examples/lease.rs")));
     }

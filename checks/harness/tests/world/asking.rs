@@ -33,6 +33,8 @@ enum Habit {
     Ticks,
     /// The defect: it forgets a request that would have to wait.
     Forgets,
+    /// The defect: it drops a request of the holder, although that may have overtaken the holder's release.
+    DropsTheHolder,
 }
 
 /// A message is the phase that its sender has entered, or `Holding` for a grant.
@@ -78,6 +80,8 @@ impl Machine for Node {
             Input::Request { request: Ask, .. } if self.phase == Idle => self.enter(Waiting, effects),
             Input::Request { request: Release, .. } if self.phase == Holding => self.enter(Idle, effects),
             Input::Message { message: Holding, .. } => self.enter(Holding, effects),
+            Input::Message { from, message: Waiting }
+                if self.habit == Habit::DropsTheHolder && self.queue.first() == Some(&from) => {}
             Input::Message { from, message: Waiting } if self.queue.is_empty() => {
                 self.queue.push(from);
                 effects.send(from, Holding);
@@ -162,9 +166,7 @@ fn scope(habit: Habit, script: &[Request]) -> Scope<Node, Shadow<Allocation>> {
     if habit == Habit::Ticks { scope.retry_timer(()) } else { scope }
 }
 
-fn is_sensible<G>(world: &World<Node, G>, node: NodeId, request: &Request) -> bool {
-    matches!((request, world.machine(node).unwrap().phase), (Ask, Idle) | (Release, Holding))
-}
+include!("../../snippets/clients.rs");
 
 fn run(check: impl Into<Check>) -> Outcome {
     let traces = tempfile::tempdir().unwrap();
@@ -195,6 +197,19 @@ fn correct_code_meets_the_liveness_claim_only_with_the_filter() {
 fn a_forgotten_request_breaks_the_claim() {
     let why = why_unserved(Habit::Forgets, &SCRIPT);
     assert!(why.contains("lets no running node get Release") && !why.contains("has ended"), "{why}");
+}
+
+#[test]
+fn the_recipe_of_the_manual_finds_a_request_that_overtakes_a_release() {
+    let recipe = |habit| scope(habit, &[]).clients(6, clients).asking(is_sensible).following(Allocation);
+    quorate::test::complete(recipe(Habit::Plain));
+    quorate::test::check(
+        Search::new("p", "m", recipe(Habit::DropsTheHolder), Form::debug()).violated("served", None),
+    );
+
+    // Nobody asks after a release in this script, so it misses the defect.
+    let script = scope(Habit::DropsTheHolder, &[Ask, Ask, Release, Release]);
+    quorate::test::complete(script.asking(is_sensible).following(Allocation));
 }
 
 #[test]
