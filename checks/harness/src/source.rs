@@ -1,6 +1,7 @@
 //! Reads the Rust files that claims and traces point to.
 
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 /// The extension of a model that is no Rust. Its user may have no workspace.
 const MODEL_EXTENSION: &str = ".tla";
@@ -33,8 +34,32 @@ pub(crate) fn of_model(place: &str) -> String {
 /// The workspace. Outside of one, the current folder stands in for it if `file` is a model's.
 fn root_for(file: &str) -> Option<PathBuf> {
     let here = std::env::current_dir().ok()?.canonicalize().ok()?;
-    let workspace = here.ancestors().find(|folder| folder.join("Cargo.lock").exists()).map(Path::to_owned);
-    workspace.or_else(|| file.ends_with(MODEL_EXTENSION).then_some(here))
+    workspace_around(&here).or_else(|| file.ends_with(MODEL_EXTENSION).then_some(here))
+}
+
+fn workspace_around(folder: &Path) -> Option<PathBuf> {
+    folder.ancestors().find(|folder| folder.join("Cargo.lock").exists()).map(Path::to_owned)
+}
+
+/// When a Rust file or a manifest of the current workspace has last changed.
+pub(crate) fn last_change() -> Option<SystemTime> {
+    let mut folders = vec![workspace_around(&std::env::current_dir().ok()?)?];
+    let mut latest = None;
+
+    while let Some(folder) = folders.pop() {
+        for entry in std::fs::read_dir(folder).ok()?.flatten() {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if entry.file_type().ok()?.is_dir() {
+                let is_generated = name == "node_modules" || entry.path().join("CACHEDIR.TAG").exists();
+                if !is_generated && name != "target" && !name.starts_with('.') {
+                    folders.push(entry.path());
+                }
+            } else if name.ends_with(".rs") || name.starts_with("Cargo.") {
+                latest = latest.max(Some(entry.metadata().ok()?.modified().ok()?));
+            }
+        }
+    }
+    latest
 }
 
 /// `FILE:LINE`, in a form that is the same on every machine.

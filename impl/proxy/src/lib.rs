@@ -7,8 +7,7 @@
 //!                                                └── instances ◄── registry, a static list, DNS
 //! ```
 //!
-//! To test this crate, run `cargo test --test cluster proxy::` and
-//! `cargo test --workspace --test server proxy::` in the repository.
+//! To test this crate, run `cargo test --workspace --test cluster --test server proxy::` in the repository.
 #![cfg(unix)]
 
 mod access;

@@ -5,9 +5,12 @@ use super::check::{Check, Outcome};
 use super::counts::Counts;
 use super::identity::Identity;
 use super::matrix::Cell;
+use super::other_programs::OtherPrograms;
 use super::summary::{Standing, Summary};
+use crate::plural::plural;
 use crate::sorting::{SharedSort, inserted};
 use std::collections::BTreeSet;
+use std::path::Path;
 
 /// The labels of the rows below a protocol's cells.
 const MORE_MODELS: &str = "more models";
@@ -64,7 +67,9 @@ impl Registry {
     /// The lines of each protocol's cells in the matrix, or one line for a protocol without cells.
     ///
     /// The checks that no cell selects follow the cells of their protocol. None of them is counted twice.
-    pub(crate) fn count_by_cell(&self, finished: &[(Identity, Outcome)]) -> Vec<String> {
+    /// A cell of another program has the results that it has stored beside `traces`.
+    pub(crate) fn count_by_cell(&self, finished: &[(Identity, Outcome)], traces: &Path) -> Vec<String> {
+        let elsewhere = OtherPrograms::new(traces);
         let finished = self.with_checks(finished);
         let protocols = self.protocols_of(&finished);
         let stages = self.matrix.iter().flat_map(|cell| [cell.stage.as_str(), MORE_MODELS]);
@@ -82,7 +87,7 @@ impl Registry {
             }
 
             lines.push(format!("  {protocol}"));
-            lines.extend(cells.iter().map(|cell| self.line_of(cell, &finished, width)));
+            lines.extend(cells.iter().map(|cell| self.line_of(cell, &finished, &elsewhere, width)));
             lines.extend(beyond_cells(&others, protocol, width));
         }
         lines
@@ -98,7 +103,13 @@ impl Registry {
     }
 
     /// The results of a cell. Without any, the line gives the cell's text.
-    fn line_of(&self, cell: &Cell, finished: &[Finished<'_>], width: usize) -> String {
+    fn line_of(
+        &self,
+        cell: &Cell,
+        finished: &[Finished<'_>],
+        elsewhere: &OtherPrograms<'_>,
+        width: usize,
+    ) -> String {
         let label = indented(&cell.stage);
         let counts = count(finished, &|check| cell.selects(&check.identity));
         if !counts.is_empty() {
@@ -109,6 +120,8 @@ impl Registry {
             ""
         } else if self.checks.iter().any(|check| cell.selects(&check.identity)) {
             "not run here: "
+        } else if let Some((checks, result)) = elsewhere.result_of(cell) {
+            return format!("  {label:width$} {:>10}  {result}: {}", plural(checks, "check"), cell.text);
         } else {
             "another program runs it: "
         };

@@ -11,7 +11,7 @@ use crate::guard::quietly;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
+use std::time::{SystemTime, UNIX_EPOCH};
 use std::{fs, io};
 
 /// The extension of the folder and of its files. It is not `json`, so that nothing takes such a file for a trace.
@@ -80,6 +80,31 @@ impl LastRun {
             .filter(|file| file.extension().is_some_and(|extension| extension == EXTENSION))
             .filter_map(|file| read(&file))
             .collect()
+    }
+
+    /// Whether these results of `traces` were stored after `time`.
+    pub(super) fn is_stored_after(&self, time: SystemTime, traces: &Path) -> bool {
+        let stored = fs::metadata(file(traces, &self.name)).and_then(|file| file.modified());
+        stored.is_ok_and(|stored| stored > time)
+    }
+
+    /// The name by which a cell of the matrix selects the check.
+    pub(super) fn test_name(&self) -> String {
+        format!("{}::{}::{}::{}", self.protocol, self.model, self.kind, self.scope)
+    }
+
+    /// Whether every property has the expected result; `None` if the check has not finished.
+    pub(super) fn has_passed(&self) -> Option<bool> {
+        let results = || self.properties.iter().map(|property| property.result.as_ref());
+        if results().flatten().any(|result| result.unmet.is_some()) {
+            return Some(false);
+        }
+        results().all(|result| result.is_some()).then_some(true)
+    }
+
+    /// The number of runs, if the check is no search.
+    pub(super) fn runs(&self) -> u64 {
+        self.properties.iter().filter_map(|property| property.result.as_ref()?.runs).max().unwrap_or(0)
     }
 
     /// Loads the results of `check`. A missing or unreadable file counts as no run.

@@ -16,7 +16,10 @@ pub(crate) struct Cell {
 impl Cell {
     /// `isSelected` in the explorer's `matrix.ts` follows the same rule.
     pub(super) fn selects(&self, check: &Identity) -> bool {
-        let name = format!("{}::{}::{}::{}", check.protocol, check.model, check.kind, check.scope);
+        self.selects_name(&format!("{}::{}::{}::{}", check.protocol, check.model, check.kind, check.scope))
+    }
+
+    pub(super) fn selects_name(&self, name: &str) -> bool {
         self.selects.as_ref().is_some_and(|filters| filters.split('|').any(|filter| name.contains(filter)))
     }
 

@@ -73,6 +73,7 @@ mod naming;
 mod nearest;
 mod obligations;
 mod omitted;
+mod other_programs;
 mod proptest_check;
 mod recorded;
 mod result;

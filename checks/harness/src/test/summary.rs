@@ -33,7 +33,7 @@ impl<'a> Summary<'a> {
         is_verbose: bool,
     ) -> Summary<'a> {
         let mut summary = Summary {
-            matrix: registry.count_by_cell(finished),
+            matrix: registry.count_by_cell(finished, &super::folder()),
             unevaluated: BTreeMap::new(),
             untried: BTreeMap::new(),
             assumed: BTreeSet::new(),

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
+use std::time::SystemTime;
 
 /// Tells a test that it runs in the child process.
 const CHILD: &str = "QUORATE_TEST_CHILD";
@@ -278,6 +279,45 @@ fn unfolded_summary_is_the_matrix_and_lists_all_that_is_left_out() {
     ] {
         assert!(words.contains(part), "expected {part:?} in {text}");
     }
+}
+
+#[test]
+fn other_program_has_its_result_in_the_summary_until_the_code_changes() {
+    const ROLE: &str = "QUORATE_TEST_ROLE";
+    if is_child() {
+        let mut registry = with_matrix("other_program");
+        if let Ok(role) = std::env::var(ROLE) {
+            let search =
+                Search::new("other_program", "threads", Lock { careless: role == "fails" }, Form::serde());
+            registry = Registry::new("toy", "Threads.");
+            registry.add(search.kind("loom"));
+        }
+        quorate::test::main(registry);
+        std::process::exit(0);
+    }
+
+    let program = Program::new();
+    let workspace = tempfile::tempdir().unwrap();
+    let change = |file: &str, time: SystemTime| {
+        std::fs::File::create(workspace.path().join(file)).unwrap().set_modified(time).unwrap();
+    };
+    let run = |role: Option<&str>| {
+        let mut command = program.command("other_program", "");
+        let output = command.current_dir(&workspace).envs(role.map(|role| (ROLE, role))).output().unwrap();
+        Vec::from_iter(String::from_utf8(output.stderr).unwrap().split_whitespace()).join(" ")
+    };
+    let expect = |row: &str| assert!(run(None).contains(row), "expected {row:?} in {}", run(None));
+
+    change("Cargo.lock", SystemTime::UNIX_EPOCH);
+    expect("loom another program runs it: `cargo test loom`");
+    run(Some("fails"));
+    expect("loom 1 check 1 FAILED: `cargo test loom`");
+    run(Some("passes"));
+    change("notes.md", SystemTime::now());
+    expect("loom 1 check passed: `cargo test loom`");
+
+    change("lock.rs", SystemTime::now());
+    expect("loom another program runs it: `cargo test loom`");
 }
 
 #[test]

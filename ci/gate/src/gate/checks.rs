@@ -1,10 +1,10 @@
 //! The steps `test`, `search` and `check` of the fast gate. The first two search each scope of the full tier once, and
-//! the third compares their results with the pinned ones.
+//! the third compares their results with the pinned ones. The deep gate's `plain-test` runs what a newcomer does.
 
 use crate::job::Job;
 use crate::results::{self, CHECK_JSON};
 use crate::sentences;
-use anyhow::Result;
+use anyhow::{Context, Result, ensure};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// The folder in which the tests leave the results of the quick tier.
@@ -60,4 +60,16 @@ pub(super) fn compare(job: &mut Job<'_>) -> Result<()> {
 
     let found = sentences::current(job)?;
     sentences::compare(job.root, &found)
+}
+
+/// Runs plain `cargo test`. It must end with its summary, which has a result in every row that it covers.
+pub(super) fn plain_test(job: &mut Job<'_>) -> Result<()> {
+    let output = job.run("cargo test --locked")?;
+    let (_, summary) = output.rsplit_once("Summary. ").context("`cargo test` printed no summary")?;
+
+    ensure!(!summary.contains("test result: "), "further tests follow the summary");
+    let is_open = |line: &&str| line.contains("another program runs it") && !line.contains("cargo bench");
+    let open = Vec::from_iter(summary.lines().filter(is_open));
+    ensure!(open.is_empty(), "the summary lacks results of tests that have just run: {open:?}");
+    Ok(())
 }

@@ -190,6 +190,7 @@ fn covering_step(
     Ok(match (program, arguments) {
         ("quorate", ["check", "--deep"]) => Some("the step `check` runs it"),
         ("cargo", ["test"]) if line.starts_with("QUORATE_TIER=full ") => Some("the step `test` runs it"),
+        ("cargo", ["test"]) => Some("the step `plain-test` runs it"),
         ("cargo", ["test", "--workspace"]) => Some("the step `test` runs it"),
         ("cargo", ["install", rest @ ..]) => {
             let rest: Vec<&str> = rest.iter().copied().filter(|word| *word != "--locked").collect();
@@ -286,6 +287,7 @@ mod tests {
         assert!(matches!(is("quorated --id x # exits with 2"), Treatment::Run { code: 2, .. }));
         for line in [
             "quorate check --deep",
+            "cargo test",
             ".ci/run lint",
             ".ci/run --deep --again check/paxos",
             "cargo install --path impl/server",
@@ -295,7 +297,7 @@ mod tests {
             assert!(matches!(is(line), Treatment::Covered(_)), "{line}");
         }
         for line in [
-            "cargo test",
+            "cargo test --test quick",
             "quorate check lock --deep",
             "quorate explore --help",
             "quorated --help",

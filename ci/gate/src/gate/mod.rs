@@ -91,9 +91,10 @@ const GROUPS: [(&str, &[Step]); 8] = [
     ("hunt/sweep", SWEEP),
 ];
 
-/// A tenth of the sweep of seeds, earlier releases, and other people's programs.
+/// Plain `cargo test`, a tenth of the sweep of seeds, earlier releases, and other people's programs.
 const PROGRAMS: &[Step] = &[
     BUILD,
+    Step::new("plain-test", checks::plain_test),
     Step::new("proptest-tenth", sweep::run_tenth),
     Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
     Step::in_parts("runtime-upgrade", upgrades::versions, upgrades::run),
@@ -142,7 +143,7 @@ const SEEDS: &[Step] = &[
     Step::shell("deployment", "cargo run --release --locked --bin quorate-deployment -- --hours 50"),
     Step::shell(
         "balancer",
-        "QUORATE_SCENARIOS=2000 cargo test --release --locked --test drawn -- --nocapture",
+        "QUORATE_SCENARIOS=2000 cargo test --release --locked -p quorate-proxy-tests -- --nocapture",
     ),
     Step::shell("soak", "cargo test --workspace --locked --test soak"),
     Step::shell("runtime-soak", "cargo test --workspace --locked --test runtime-soak"),

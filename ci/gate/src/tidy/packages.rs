@@ -29,7 +29,11 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/proxy", "impl/core impl/internal/net impl/tower impl/internal/version"),
     ("impl/core/tests/shipped", "impl/core impl/filter impl/flat impl/machine impl/wire"),
     ("impl/core/tests/library", "impl/core impl/core/tests/shipped impl/machine"),
+    ("impl/proxy/tests", "impl/"),
+    ("impl/runtime/tests/runtime", "impl/"),
+    ("impl/tower/tests/tower", "impl/"),
     ("impl/server", "impl/"),
+    ("impl/server/tests/units", "impl/"),
     ("impl/server/tests/fixtures", "impl/wire"),
     ("impl/tower/tests/traffic", "impl/tower"),
     ("impl/server/tests/long", "impl/"),
@@ -81,7 +85,6 @@ const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     ("checks/tests/loom", "model"),
     ("ci/gate", "impl/internal/skip"),
     ("impl/runtime", "impl/server/tests/fixtures"),
-    ("impl/runtime", "impl/internal/skip"),
     ("impl/proxy", "impl/tower/tests/traffic"),
 ];
 

@@ -109,6 +109,14 @@ fn a_test_that_makes_plain_cargo_test_build_the_gate_is_found() {
 }
 
 #[test]
+fn doc_tests_of_plain_cargo_test_are_found() {
+    let mut fixture = package("a", "a", &[]);
+    expect(&fixture, units::quick_tests, &["a/Cargo.toml:1: plain `cargo test` runs these doc tests"]);
+    fixture.package("b", "b", "[lib]\ndoctest = false").manifest("default-members = ['b']");
+    expect(&fixture, units::quick_tests, &[]);
+}
+
+#[test]
 fn an_unoptimised_dependency_of_the_harness_is_found() {
     let mut fixture = Fixture::new();
     let derive = "[lib]\nproc-macro = true\n[dependencies]\nparser.path = '../parser'";

@@ -11,8 +11,16 @@ use std::process::Command;
 const SEARCH_LIBRARIES: [&str; 3] = ["quorate", "quorate_core", "quorate_model"];
 
 /// The packages that take long to build, and that the quick tests do not need.
-const WORKSPACE_ONLY: [&str; 5] =
-    ["quorate-checks", "quorate-checks-registry", "quorate-distributed", "quorate-foreign", "quorate-gate"];
+const WORKSPACE_ONLY: [&str; 8] = [
+    "quorate-checks",
+    "quorate-checks-registry",
+    "quorate-deployment",
+    "quorate-distributed",
+    "quorate-foreign",
+    "quorate-gate",
+    "quorate-proxy",
+    "quorate-server",
+];
 
 #[derive(Deserialize)]
 struct Graph {
@@ -79,7 +87,7 @@ pub(super) fn shared_build(workspace: &Workspace, findings: &mut Findings) -> Re
     Ok(())
 }
 
-/// Checks that plain `cargo test` builds none of [`WORKSPACE_ONLY`].
+/// Checks that plain `cargo test` builds none of [`WORKSPACE_ONLY`], and runs no doc tests, which would follow its summary.
 pub(super) fn quick_tests(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let units = units(workspace, "test")?;
     for package in workspace.metadata.workspace_packages() {
@@ -87,6 +95,13 @@ pub(super) fn quick_tests(workspace: &Workspace, findings: &mut Findings) -> Res
         if is_built && WORKSPACE_ONLY.contains(&package.name.as_str()) {
             let message = "plain `cargo test` builds this package; only `cargo test --workspace` may";
             findings.add(&workspace.manifest(package), 1, message);
+        }
+        if units.iter().any(|unit| unit.pkg_id == package.id.repr && unit.mode == "doctest") {
+            findings.add(
+                &workspace.manifest(package),
+                1,
+                "plain `cargo test` runs these doc tests after its summary",
+            );
         }
     }
     Ok(())
