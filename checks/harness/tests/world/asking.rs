@@ -268,6 +268,56 @@ fn a_request_that_the_filter_refuses_everywhere_fails_every_kind_of_check() {
     }
 }
 
+/// Node 0 greets node 1, and has a timer. Node 1 heeds a greeting only after a request.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Greeter {
+    id: NodeId,
+    has_fired: bool,
+    is_listening: bool,
+    is_greeted: bool,
+}
+
+impl Machine for Greeter {
+    type Config = ();
+    type Message = ();
+    type Write = ();
+    type Durable = ();
+    type Request = ();
+    type Response = ();
+    type Notice = ();
+    type TimerKind = ();
+
+    fn recover((): &(), id: NodeId, (): &()) -> Self {
+        Greeter { id, has_fired: false, is_listening: false, is_greeted: false }
+    }
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        match input {
+            Input::Start if self.id == NodeId(0) => effects.set_timer(()),
+            Input::Start => {}
+            Input::Timer(()) => {
+                self.has_fired = true;
+                effects.send(NodeId(1), ());
+            }
+            Input::Request { .. } => self.is_listening = true,
+            Input::Message { .. } => self.is_greeted |= self.is_listening,
+        }
+    }
+
+    fn persist((): &mut (), (): &()) {}
+}
+
+#[test]
+fn a_message_is_not_dead_if_a_filter_on_another_node_admits_the_request_that_revives_it() {
+    let scope = World::of::<Greeter>(2).requests([()]).timer((), 1);
+    let world = scope.asking(|world, id, ()| id == NodeId(1) && world.machine(NodeId(0)).unwrap().has_fired);
+
+    let report = quorate::test::complete(world.claim(|claims| {
+        claims.sometimes("greeted", "node 1 is greeted", |_, world| world.machine(NodeId(1)).unwrap().is_greeted);
+    }));
+    assert!(report.summary().contains("dead messages dropped"), "{report:?}");
+}
+
 #[test]
 fn a_refused_request_is_neither_offered_nor_replayed() {
     let scope = || Scope::<Node>::new("allocator", 3, Habit::Plain).requests([Ask]).lossy(0, 0);

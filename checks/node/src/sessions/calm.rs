@@ -106,7 +106,7 @@ fn once_settled(
         if was_settled && calm.is_settled() {
             let verdict = judge(&mut calm);
             // A change of the membership that was in progress has restarted every timeout.
-            if verdict.is_ok() || calm.term() == term {
+            if verdict.is_ok() || (calm.term() == term && !calm.completes_a_change()) {
                 return verdict.map_err(|fault| format!("if faults stop here, {fault}"));
             }
             last_fault = verdict.err();
@@ -145,6 +145,17 @@ impl Calm {
 
     fn term(&self) -> Option<(u64, Ballot)> {
         self.nodes().filter_map(inspect::leadership).map(|leader| leader.term).max()
+    }
+
+    /// Whether a stop entry is executed within one resend. The leader drops it if expiries have filled the small queue of a
+    /// scope, and its server's later writes then wait behind it.
+    fn completes_a_change(&mut self) -> bool {
+        let configuration = self.newest().progress().configuration;
+        let has_pending = self.members().any(|node| node.pending() > 0);
+        for _ in 0..self.config.retry_ticks {
+            self.tick();
+        }
+        has_pending && self.newest().progress().configuration > configuration
     }
 
     fn is_settled(&self) -> bool {

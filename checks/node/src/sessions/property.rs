@@ -9,7 +9,7 @@ use crate::start::{Model, State};
 use quorate::world::Event;
 use quorate_spec::Claims;
 
-const LIVES: &str = "on one continuation: a session that is in use and can reach a quorum is never ended, and is served on its connection unless its server installs a snapshot; an observer may need one heartbeat to answer a handshake";
+const LIVES: &str = "on one continuation: a session that is in use and can reach a quorum is never ended, and is served on its connection unless its server installs a snapshot or the members change; an observer may need one heartbeat to answer a handshake";
 const ENDS: &str = "on one continuation: a silent session ends soon after its timeout, with its ephemeral nodes and its connection";
 
 /// Together with LK-S10, a session in use ends only if no heartbeat of its server reaches the leader for a whole timeout.
