@@ -225,6 +225,10 @@ impl<M: Spec<State: Hash>> Spec for Steered<M> {
         self.model.sources(claim, step)
     }
 
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        self.model.step_files()
+    }
+
     fn actors(&self, init: &M::State) -> Vec<Actor> {
         self.model.actors(init)
     }

@@ -349,6 +349,12 @@ pub trait Spec: Model + Sized {
         Vec::new()
     }
 
+    /// The Rust files that define the steps, as `file!()` gives them, each after a title. Every trace links to them.
+    #[doc(hidden)]
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        Vec::new()
+    }
+
     /// Whether the model is read from files, so that it is worth asking for a [`Spec::place`].
     #[doc(hidden)]
     fn has_places(&self) -> bool {

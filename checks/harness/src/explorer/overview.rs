@@ -7,7 +7,7 @@ use super::site::HttpResponse;
 use crate::registry::{LastRun, Measurement, Registry};
 use crate::sorting::inserted;
 use crate::source;
-use crate::trace::{EXCERPTS, SOURCES, Trace};
+use crate::trace::{EXCERPTS, Harness, SOURCES, STEP_FILES, Trace};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -58,15 +58,22 @@ pub(super) fn source(registry: &Registry, traces: &Path, check: &str, property: 
     })
 }
 
-/// Responds with a Rust file that a trace names. `name` is an index among its sources, or the place of an excerpt.
+/// Responds with a Rust file that a trace names. `name` is an index among its sources, or the place of an excerpt
+/// or of a file of its steps.
 pub(super) fn source_in(trace: &Trace, name: &str) -> HttpResponse {
     let place = trace.harness.as_ref().and_then(|harness| match name.parse::<usize>() {
         Ok(index) => harness.extra.get(SOURCES)?[index]["place"].as_str(),
-        Err(_) => harness.extra.get(EXCERPTS)?.get(name).map(|_| name),
+        Err(_) => has_place(harness, name).then_some(name),
     });
     place
         .and_then(file_at)
         .unwrap_or_else(|| HttpResponse::missing(format!("This trace has no source {name}.")))
+}
+
+fn has_place(harness: &Harness, place: &str) -> bool {
+    let has_excerpt = harness.extra.get(EXCERPTS).is_some_and(|excerpts| excerpts.get(place).is_some());
+    let mut step_files = harness.extra.get(STEP_FILES).and_then(Value::as_array).into_iter().flatten();
+    has_excerpt || step_files.any(|file| file["place"] == place)
 }
 
 /// The response for `FILE.rs:LINE`; `None` for any other text.

@@ -312,6 +312,12 @@ impl<R: Mapping> Spec for Refinement<R> {
         Vec::from_iter(place.map(|at| ["the mapping".to_owned(), source::place(at.file(), at.line())]))
     }
 
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        let mut files = self.concrete.step_files();
+        files.extend(self.mapping().specification().step_files());
+        files
+    }
+
     fn is_same(&self, one: &Self::State, other: &Self::State) -> bool {
         one == other
     }

@@ -124,6 +124,7 @@ trait Object: Send + Sync {
     fn refusal(&self, state: &State, action: &Action) -> Option<String>;
     fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String>;
     fn sources(&self, claim: &str, step: (&State, &Action, &State)) -> Vec<[String; 2]>;
+    fn step_files(&self) -> Vec<[&'static str; 2]>;
     fn actors(&self, init: &State) -> Vec<Actor>;
     fn initial_messages(&self, init: &State) -> Vec<DiagramMessage>;
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram;
@@ -317,6 +318,10 @@ where
 
     fn sources(&self, claim: &str, (before, action, after): (&State, &Action, &State)) -> Vec<[String; 2]> {
         self.model.sources(claim, (before.typed(), action.typed(), after.typed()))
+    }
+
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        self.model.step_files()
     }
 
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {

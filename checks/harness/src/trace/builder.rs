@@ -48,6 +48,7 @@ where
         self.note_reasons(&run, &mut trace);
         self.look_back(&run, &mut trace);
         self.note_sources(&run, &mut trace);
+        self.note_step_files(&mut trace);
         self.note_dotted(&mut trace);
         self.note_ending(&run, &mut trace);
         self.note_panic(run.last(), &mut trace);

@@ -5,7 +5,7 @@
 
 use super::diff::changes;
 use super::evidence::{Location, MAX_VALUES, in_specification, in_states, in_words};
-use super::format::{DOTTED, Evidence, PANIC, PLACE, SOURCES, Trace};
+use super::format::{DOTTED, Evidence, PANIC, PLACE, SOURCES, STEP_FILES, Trace};
 use super::lasso;
 use super::minimise::minimise;
 use super::record::Recorder;
@@ -126,6 +126,11 @@ where
         {
             harness.extra.insert(DOTTED.to_owned(), self.form.dotted.into());
         }
+    }
+
+    /// Records the files that [`Spec::step_files`] names.
+    pub(super) fn note_step_files(&self, trace: &mut Trace) {
+        add_step_files(&self.model.step_files(), trace);
     }
 
     /// Records the places in the source that [`Spec::sources`] names for a violation.
@@ -332,5 +337,16 @@ pub(super) fn describe(trace: &Trace) -> String {
             format!("the checked code panics after {}{during}: {panic}", plural(steps.len() - 1, "step"))
         }
         _ => format!("a run of {}", plural(steps.len() - 1, "step")),
+    }
+}
+
+fn add_step_files(files: &[[&str; 2]], trace: &mut Trace) {
+    if let Some(harness) = &mut trace.harness
+        && !files.is_empty()
+    {
+        let links = files
+            .iter()
+            .map(|[title, file]| json!({ "title": title, "place": crate::source::place(file, 1) }));
+        harness.extra.insert(STEP_FILES.to_owned(), links.collect());
     }
 }

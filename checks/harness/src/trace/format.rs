@@ -28,6 +28,9 @@ pub(super) const SOURCE_LINE: &str = "mbt::source";
 /// The key in [`Harness::extra`] of the places in the source that explain a violation, each with `title` and `place`.
 pub(crate) const SOURCES: &str = "sources";
 
+/// The key in [`Harness::extra`] of the files that define the steps.
+pub(crate) const STEP_FILES: &str = "step_files";
+
 /// The key in [`Harness::extra`] of the names of the parts of a dotted value, such as the ballot `2.1`.
 pub(super) const DOTTED: &str = "dotted";
 
@@ -113,7 +116,7 @@ pub struct Harness {
     pub evidence: Vec<Evidence>,
     /// Fields that are not verified: unknown fields (preserved as read), a lasso's
     /// `fairness` and `faults`, a deadlock's `waits`, a violation's `sources`, a test's `live_command` and
-    /// `test`, a timed run's `incidents`, the place of a `panic`, `excerpts` of the source, and the
+    /// `test`, a timed run's `incidents`, the place of a `panic`, `step_files`, `excerpts` of the source, and the
     /// fields that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
     #[serde(flatten)]
     pub extra: Map<String, Value>,

@@ -94,7 +94,7 @@ pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
-pub(crate) use format::{EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, SOURCES};
+pub(crate) use format::{EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, SOURCES, STEP_FILES};
 pub(crate) use growth::explain_growth;
 pub(crate) use json::text as decode_text;
 pub(crate) use lasso::loop_heading;

@@ -334,6 +334,10 @@ impl Spec for System {
     fn claims(&self, claims: &mut Claims<Self>) {
         claims.always("consistent", "the hosts' ejections and slow starts are consistent", consistent);
     }
+
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        vec![["the code's steps", file!()]]
+    }
 }
 
 /// Checks the internal invariants of the host list.

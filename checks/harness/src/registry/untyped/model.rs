@@ -107,6 +107,10 @@ impl Spec for Untyped {
         self.0.sources(claim, step)
     }
 
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        self.0.step_files()
+    }
+
     fn refusal(&self, state: &State, action: &Action) -> Option<String> {
         self.0.refusal(state, action)
     }
