@@ -59,7 +59,12 @@ pub(super) fn message_label(message: &Message<u8, Part>) -> String {
             for (offset, vote) in (0..).zip(accepted) {
                 if let Some(vote) = vote {
                     let slot = first.after(offset);
-                    votes.push(format!("{} in slot {slot} at {}", value_label(&vote.value), vote.ballot));
+                    let same = if vote.ballot == *ballot { "the same ballot " } else { "" };
+                    votes.push(format!(
+                        "{} in slot {slot} at {same}{}",
+                        value_label(&vote.value),
+                        vote.ballot
+                    ));
                 }
             }
             format!("Promise {ballot} (voted for {})", votes.join(", "))

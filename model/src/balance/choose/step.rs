@@ -15,6 +15,9 @@ use super::{Choose, Panic, Policy};
 use crate::guard::require;
 use compare::{is_close, read_load, unread};
 
+/// This file, to which traces link.
+pub(super) const FILE: &str = file!();
+
 impl Choose {
     /// The state after `action`, or `None` if the action is not enabled.
     pub(super) fn apply(&self, state: &State, action: &Action) -> Option<State> {
@@ -143,7 +146,7 @@ impl Choose {
 
     /// The newest snapshot, or the previous one if `is_behind`. `None` if the previous one is requested after
     /// the newest was announced.
-    fn snapshot<'s>(&self, state: &'s State, is_behind: bool) -> Option<&'s [HostStatus]> {
+    pub(super) fn snapshot<'s>(&self, state: &'s State, is_behind: bool) -> Option<&'s [HostStatus]> {
         let is_replaced =
             self.planted == Some(Defect::USES_REPLACED_SNAPSHOT) && state.previous != state.newest;
         let may_be_behind = !state.is_announced || is_replaced;
@@ -157,7 +160,7 @@ impl Choose {
     }
 
     /// Returns two lists: all members of the snapshot, and the members that are available.
-    fn members(&self, snapshot: &[HostStatus]) -> (Vec<Host>, Vec<Host>) {
+    pub(super) fn members(&self, snapshot: &[HostStatus]) -> (Vec<Host>, Vec<Host>) {
         let members: Vec<Host> = self.hosts().filter(|host| self.is_member(snapshot, *host)).collect();
         let is_used =
             |host: &Host| snapshot[host.index()].is_up() || self.planted == Some(Defect::IGNORES_HEALTH);
@@ -166,7 +169,7 @@ impl Choose {
     }
 
     /// Whether panic mode applies: too many hosts are down for the others to carry the load.
-    fn is_panic(&self, snapshot: &[HostStatus]) -> bool {
+    pub(super) fn is_panic(&self, snapshot: &[HostStatus]) -> bool {
         let (members, available) = self.members(snapshot);
 
         // This compares `available / members` with `threshold / 100`, without a division.
@@ -204,7 +207,7 @@ impl Choose {
     }
 
     /// The effective weight of a host, scaled by its progress in slow start. Panic mode ignores slow start.
-    fn effective_weight(&self, snapshot: &[HostStatus], host: Host) -> u8 {
+    pub(super) fn effective_weight(&self, snapshot: &[HostStatus], host: Host) -> u8 {
         let steps = if self.is_panic(snapshot) { 0 } else { snapshot[host.index()].warmth };
         self.weights[host.index()] * (steps + 1)
     }

@@ -1,8 +1,11 @@
 //! Sequence diagrams of the steps.
 
+mod label;
+
 use super::action::Action;
-use super::state::{Client, Phase, Server, State};
+use super::state::{Client, Server, State};
 use super::{Recipe, kinds};
+use label::Step;
 use quorate_spec::{Actor, Diagram};
 
 /// The diagram's lanes: the clients, the servers, the guarded resource.
@@ -13,24 +16,21 @@ pub(super) fn actors(model: &Recipe) -> Vec<Actor> {
     clients.chain(servers).chain([resource]).collect()
 }
 
-/// The diagram of one step.
-pub(super) fn picture(model: &Recipe, action: &Action, after: &State) -> Diagram {
+/// The diagram of the step that `action` takes from `before` to `after`.
+pub(super) fn picture(model: &Recipe, before: &State, action: &Action, after: &State) -> Diagram {
+    let step = Step { model, before, after };
     let (actor, label) = match *action {
-        Action::Create(client) => (lane(client), "joins the queue".to_owned()),
-        Action::Lose(client) => (lane(client), "gets no reply".to_owned()),
-        Action::Retry(client) => (lane(client), "reconnects and looks for its node".to_owned()),
-        Action::List(client) => (lane(client), list_label(model, client, after)),
-        Action::Notify(client) => {
-            (lane(client), "is notified that its predecessor's node was deleted".to_owned())
-        }
-        Action::Write(client) => (lane(client), "writes to the guarded resource".to_owned()),
-        Action::Release(client) => (lane(client), "releases the lock".to_owned()),
-        Action::Expire(client) => {
-            (server_lane(after.leader), format!("ends the session of client {}", client.0))
-        }
+        Action::Create(client) => (lane(client), step.create(client)),
+        Action::Lose(client) => (lane(client), "gets no reply to its create".to_owned()),
+        Action::Retry(client) => (lane(client), step.retry(client)),
+        Action::List(client) => (lane(client), step.list(client)),
+        Action::Notify(client) => (lane(client), step.notify(client)),
+        Action::Write(client) => (lane(client), step.write()),
+        Action::Release(client) => (lane(client), step.release(client)),
+        Action::Expire(client) => (server_lane(after.leader), step.expire(client)),
         Action::Learn(client) => (lane(client), "learns that its session has ended".to_owned()),
-        Action::Move(client, server) => (lane(client), format!("connects to server {}", server.0)),
-        Action::Apply(server) => (server_lane(server), "applies the next entry".to_owned()),
+        Action::Move(client, server) => (lane(client), step.relocate(client, server)),
+        Action::Apply(server) => (server_lane(server), step.apply(server)),
         Action::Failover => {
             (server_lane(after.leader), "becomes leader, because the old leader failed".to_owned())
         }
@@ -43,16 +43,6 @@ pub(super) fn picture(model: &Recipe, action: &Action, after: &State) -> Diagram
         _ => None,
     };
     Diagram { actor: Some(actor), kind: kinds::of(action).to_string(), label, fault, ..Diagram::default() }
-}
-
-/// The label of a `List` step: what the client concludes from the queue.
-fn list_label(model: &Recipe, client: Client, after: &State) -> String {
-    let what = match after.clients[usize::from(client.0)].phase {
-        Phase::Holding(node) => format!("holds the lock, with token {}", model.token(node).0),
-        Phase::Waiting { before, .. } => format!("waits for node {}", before.0),
-        _ => "finds that its session has ended".to_owned(),
-    };
-    format!("lists the queue and {what}")
 }
 
 pub(super) fn lane(client: Client) -> String {

@@ -150,11 +150,15 @@ impl Spec for Recipe {
         property::claims(self, claims);
     }
 
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        vec![["the model's steps", step::FILE]]
+    }
+
     fn actors(&self, _: &State) -> Vec<Actor> {
         diagram::actors(self)
     }
 
-    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
-        diagram::picture(self, action, after)
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(self, before, action, after)
     }
 }

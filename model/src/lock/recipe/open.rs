@@ -138,6 +138,20 @@ impl fmt::Debug for OpenRecipe {
     }
 }
 
+/// What a client in this phase has done, as a predicate.
+fn progress(phase: Phase) -> String {
+    match phase {
+        Phase::Idle => "has not asked for the lock".to_owned(),
+        Phase::Asked(node) => format!("has just created node {}", node.0),
+        Phase::Unsure => "got no reply to its create".to_owned(),
+        Phase::Queued(node) => format!("is in the queue with node {}", node.0),
+        Phase::Waiting { before, .. } => format!("was waiting for node {}", before.0),
+        Phase::Holding(_) => "holds the lock".to_owned(),
+        Phase::Done => "has left the queue".to_owned(),
+        Phase::Lost => "has lost its session".to_owned(),
+    }
+}
+
 fn find(mut state: State, client: Client) -> Option<State> {
     require(state.clients[usize::from(client.0)].phase == Phase::Unsure)?;
     let (node, _) = state.queue(state.view(client)).find(|(_, owner)| *owner == client)?;
@@ -245,17 +259,21 @@ impl Spec for OpenRecipe {
             _ => return None,
         };
 
-        let phase = state.clients.get(usize::from(number))?.phase;
-        Some(format!("client {number}, in the phase {phase:?}, {fault}"))
+        let progress = progress(state.clients.get(usize::from(number))?.phase);
+        Some(format!("client {number}, which {progress}, {fault}"))
+    }
+
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        self.recipe.step_files()
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
         diagram::actors(&self.recipe)
     }
 
-    fn picture(&self, _: &State, action: &OpenAction, after: &State) -> Diagram {
+    fn picture(&self, before: &State, action: &OpenAction, after: &State) -> Diagram {
         let (client, label) = match *action {
-            OpenAction::Recipe(action) => return diagram::picture(&self.recipe, &action, after),
+            OpenAction::Recipe(action) => return diagram::picture(&self.recipe, before, &action, after),
             OpenAction::Join(_) => (Client(after.clients.len().saturating_sub(1) as u8), "wants the lock"),
             OpenAction::Find(client) => (client, "reconnects and finds its node"),
             OpenAction::Withdraw(client) => (client, "stops waiting"),

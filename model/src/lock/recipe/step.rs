@@ -10,6 +10,9 @@ use super::planted::Defect;
 use super::state::{Client, Entry, Phase, Server, State, Token};
 use crate::guard::require;
 
+/// This file, to which traces link.
+pub(super) const FILE: &str = file!();
+
 impl Recipe {
     /// The state after `action`, or `None` if the action is not enabled.
     pub fn apply(&self, state: &State, action: Action) -> Option<State> {

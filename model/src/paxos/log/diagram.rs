@@ -1,7 +1,8 @@
 //! Sequence diagrams of the steps, with one arrow per message. Ballots and slots have the same numbers as in
-//! the state.
+//! the state. `remark.rs` ends a label with what is unusual about its step.
 
 mod execution;
+mod remark;
 
 use quorate_spec::{Actor, Diagram, DiagramMessage};
 
@@ -42,7 +43,8 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             let lane = replica_id(model, Replica(acceptor.0));
             let owner = owner_lane(before, ballot);
             let promise = promise(model, before, acceptor, ballot);
-            diagram.label = format!("{} answers {}", voter(model, acceptor), promise.label);
+            let verb = if after.disks.is_empty() { "answers" } else { "writes" };
+            diagram.label = format!("{} {verb} {}", voter(model, acceptor), promise.label);
             diagram.receives = Some(message("Prepare", ballot, "", owner, lane.clone()));
             // With slow disks, a separate step sends the promise.
             if after.disks.is_empty() {
@@ -65,6 +67,10 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
         }
         Action::Learn { learner, slot, value } => learn(before, learner, slot, value, &mut diagram),
         _ => execution::picture(model, before, *action, after, &mut diagram),
+    }
+
+    for remark in remark::all(model, before, *action, after) {
+        diagram.label += &format!(", {remark}");
     }
     diagram
 }

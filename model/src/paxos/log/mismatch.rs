@@ -2,8 +2,8 @@
 
 use super::Log;
 use super::action::Action;
-use super::state::{Acceptor, Ballot, Slot, State, Value};
-use quorate_spec::words::only;
+use super::state::{Acceptor, Ballot, Operation, Slot, State, Value};
+use quorate_spec::words::{only, plural};
 
 /// Why the model does not allow `action`, if the cause is a known one.
 pub(super) fn refusal(model: &Log, state: &State, action: &Action) -> Option<String> {
@@ -130,6 +130,27 @@ fn decision_objection(model: &Log, state: &State, slot: Slot, value: Value) -> O
 
 /// How the code's state `found` differs from the model's state `expected`.
 pub(super) fn difference(expected: &State, found: &State) -> Option<String> {
+    missing_write(expected, found).or_else(|| early_answer(expected, found))
+}
+
+/// A read that the code has answered, and that the model has only begun.
+fn early_answer(expected: &State, found: &State) -> Option<String> {
+    let is_answered = |state: &State, read: u8| state.answered().any(|call| call == Operation::Read(read));
+    let (read, begun) = expected
+        .reads
+        .iter()
+        .find(|(read, _)| is_answered(found, **read) && !is_answered(expected, **read))?;
+
+    Some(format!(
+        "read {read} is answered too early: {} confirmed that ballot {} still leads, and the read must see {}",
+        only("acceptor", begun.confirmed.iter().map(|acceptor| acceptor.0)),
+        begun.ballot.0,
+        plural(begun.index.0, "executed slot")
+    ))
+}
+
+/// A vote or a promise that is not on the code's disk.
+fn missing_write(expected: &State, found: &State) -> Option<String> {
     expected.acceptors().find_map(|acceptor| {
         let mut votes = expected.votes[usize::from(acceptor.0)].iter();
         let missing =

@@ -313,6 +313,10 @@ impl Spec for Log {
         property::claims(self, claims);
     }
 
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        vec![["the model's steps", step::FILE]]
+    }
+
     fn actors(&self, _: &State) -> Vec<Actor> {
         diagram::actors(self)
     }

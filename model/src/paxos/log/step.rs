@@ -19,6 +19,9 @@ use disk::{restart, sync, write_promise, write_vote};
 use execute::answer;
 use read::confirm;
 
+/// This file, to which traces link.
+pub(super) const FILE: &str = file!();
+
 impl Log {
     /// The state after `action`, or `None` if the action is not enabled or changes nothing. The search bounds
     /// on ballots, slots and commands do not apply here.

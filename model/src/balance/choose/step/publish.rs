@@ -49,7 +49,7 @@ impl Choose {
     }
 
     /// Advances a host's slow start, or its ejection, by one tick.
-    fn age(&self, status: &mut HostStatus) {
+    pub(in crate::balance::choose) fn age(&self, status: &mut HostStatus) {
         if status.is_up() {
             status.warmth = (status.warmth + 1).min(self.slow_start);
         } else if self.planted != Some(Defect::EJECTS_FOREVER) {

@@ -8,11 +8,17 @@ pub(super) fn translate(Numbering { replicas, incarnations }: Numbering, reason:
         Some((proposer, ballot)) if proposer.starts_with("Prepare: ") => {
             format!("Prepare: starts ballot {ballot}")
         }
-        _ => action.replace("answers Promise ", "promises ballot "),
+        _ => action
+            .replace("answers Promise ", "promises ballot ")
+            .replace("writes Promise ", "promises ballot "),
     };
     let reason = reason.split("; ").map(starts).collect::<Vec<_>>().join("; ");
     let reason =
         ["acceptor", "learner", "proposer"].iter().fold(reason, |text, role| text.replace(role, "replica"));
+    // The model names an acceptor together with its replica, and here both are the same.
+    let reason = (0..replicas).fold(reason, |text, id| {
+        text.replace(&format!("replica {id} (replica {id})"), &format!("replica {id}"))
+    });
     let renumber = |part: &str| {
         let rest = part.trim_start_matches(|letter: char| letter.is_ascii_digit());
         let Ok(number @ 1..) = part[..part.len() - rest.len()].parse::<u64>() else { return part.to_owned() };
