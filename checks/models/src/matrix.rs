@@ -33,7 +33,7 @@ const COLUMNS: [Column; 3] = [
         code: "impl/core/src/lock/client/recipe.rs",
         model: "lock::recipe",
         refinement: "node::locks::refinement",
-        planted: &[],
+        planted: &["node::locks::planted"],
         threads: &["client", "locks"],
         is_in_runtime: true,
     },

@@ -24,14 +24,16 @@ pub fn summarise(registry: &mut Registry) {
 }
 
 const SHIPPED: &[Summary] = &[
-    Summary::code("paxos", "core", "the server's Multi-Paxos replica; it refines `log`"),
+    Summary::code("paxos", "core", "the server's Multi-Paxos replica; it refines `log`")
+        .start_at("p01-duel", "refines"),
     Summary::code("node", "cluster", "whole servers, whose clients write, read and watch under faults"),
     Summary::code("node", "agreed", "the server's commands and syncs; they refine `agreed`").also_in("paxos"),
     Summary::code("node", "members", "changes of the membership; they refine `reconfiguration`")
         .also_in("paxos"),
     Summary::code("node", "disks", "servers whose disks lose synced writes").also_in("paxos"),
     Summary::code("node", "locks", "servers and lock clients that compete for a lock; they refine `recipe`")
-        .also_in("lock"),
+        .also_in("lock")
+        .start_at("lock-skipped-listing", "LK-S1"),
     Summary::code("lock", "data tree", "the server's znodes and sessions; they refine `tree`"),
     Summary::code("node", "clock", "the server's session expiry; it refines `timers`").also_in("lock"),
     Summary::code("node", "watches", "the server's one-time and persistent watches").also_in("lock"),

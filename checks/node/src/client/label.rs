@@ -19,8 +19,11 @@ pub(super) fn of(item: Labelled<'_, Client>, name_of: &dyn Fn(NodeId) -> String)
         Labelled::Request(Action::Catalog(server, _, call)) => {
             format!("ask {} to {}", name_of(*server), label::catalog_request(&call.request(*server)))
         }
-        Labelled::Notice(LockEvent::Watches(_)) => "waits for its predecessor".to_owned(),
-        Labelled::Notice(LockEvent::Releases) => "releases the lock".to_owned(),
+        Labelled::Notice(LockEvent::Watches(path)) => {
+            // The labels of messages shorten a node's name in the same way.
+            format!("waits for its predecessor …{}", path.get(path.len().saturating_sub(4)..)?)
+        }
+        Labelled::Notice(LockEvent::Releases) => "asks to leave the queue".to_owned(),
         Labelled::Notice(LockEvent::Told(notice)) => match notice {
             client::Notice::Holds(token) => format!("holds the lock with token {}", token.0),
             client::Notice::Free => "is out of the queue".to_owned(),

@@ -1,5 +1,6 @@
 //! An application that takes the lock with the production client.
 
+use super::planted::{Defect, Wrapper};
 use super::tree_action::Target;
 use quorate_core::lock::client::{Config, Lock, Notice, Request, Timer};
 use quorate_core::lock::{Operation, Operations, Password, Query, Zxid};
@@ -85,6 +86,9 @@ pub(crate) struct Locker {
     /// The announcements that are not yet made.
     #[serde(skip)]
     pub(crate) events: Vec<LockEvent>,
+    /// The wrapper that plants a defect in the client, if it has one.
+    #[serde(skip)]
+    planted: Option<Box<Wrapper>>,
 }
 
 impl Locker {
@@ -113,7 +117,12 @@ impl Locker {
             has_unanswered_ping: false,
             outbox: Vec::new(),
             events: Vec::new(),
+            planted: None,
         }
+    }
+
+    pub(crate) fn plant(&mut self, defect: Defect) {
+        self.planted = Some(Box::new(Wrapper::new(defect)));
     }
 
     pub(crate) fn server(&self) -> Option<NodeId> {
@@ -211,7 +220,10 @@ impl Locker {
 
     fn drive(&mut self, input: Input<LockClient>) {
         let mut effects = Effects::default();
-        self.client.handle(input, &mut effects);
+        match &mut self.planted {
+            Some(wrapper) => wrapper.handle(&mut self.client, input, &mut effects),
+            None => self.client.handle(input, &mut effects),
+        }
 
         for effect in effects.drain() {
             match effect {

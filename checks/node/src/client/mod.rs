@@ -3,6 +3,7 @@
 pub(crate) mod call;
 mod label;
 pub(crate) mod locker;
+pub(crate) mod planted;
 pub(crate) mod principal;
 pub(crate) mod tree_action;
 

@@ -8,10 +8,12 @@
 //! | `timers.rs` | when a client leaves a silent server |
 //! | `results.rs`, `admission.rs`, `reconfig.rs` | the reply that a request must get, and when it may be refused |
 //! | `proptest.rs`, `requests.rs`, `workload.rs` | property tests of the lock, and of all requests |
+//! | `defects.rs` | the searches that catch the defects planted in the lock client |
 //! | `rules.rs`, `property.rs` | the properties |
 //! | `prelude.rs`, `lock_scopes.rs`, `watch_scopes.rs`, `runs.rs` | the complete searches, and the share of random runs |
 
 mod admission;
+mod defects;
 mod lock_scopes;
 mod prelude;
 mod property;
@@ -52,11 +54,12 @@ pub(crate) fn register(registry: &mut Registry) {
     }
 }
 
-/// Adds only the checks that nodes and their lock clients refine the model `recipe`.
+/// Adds only the checks that nodes and their lock clients refine the model `recipe`, with the planted defects.
 #[inline]
 pub fn register_locks(registry: &mut Registry) {
     for (tier, scope) in lock_scopes::TIERED {
         let (checked, layer) = scope();
         registry.add(crate::refine::search("locks", checked, vec![layer]).in_tier(*tier));
     }
+    defects::register(registry);
 }

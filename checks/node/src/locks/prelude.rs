@@ -2,6 +2,7 @@
 
 use super::refine::Locks;
 use crate::client::locker::{LockAction, Locker, Plan};
+use crate::client::planted::Defect;
 use crate::client::tree_action::{Target, TreeAction};
 use crate::client::{Action, Client};
 use crate::history::History;
@@ -37,6 +38,8 @@ pub(super) struct Prelude {
     timeout_ms: u32,
     /// The server that gets no messages.
     deaf: Option<NodeId>,
+    /// The defect of every further lock client.
+    defect: Option<Defect>,
 }
 
 impl Prelude {
@@ -45,7 +48,13 @@ impl Prelude {
             config.max_session_ms = LONG;
             config.log.heartbeats = true;
         }
-        Prelude { cluster: start::elected(nodes), clients: Vec::new(), timeout_ms: LONG, deaf: None }
+        Prelude {
+            cluster: start::elected(nodes),
+            clients: Vec::new(),
+            timeout_ms: LONG,
+            deaf: None,
+            defect: None,
+        }
     }
 
     /// Like [`Prelude::new`], with the lock's folder. The client that creates it is no part of the scope.
@@ -69,6 +78,11 @@ impl Prelude {
     /// Makes the server miss the rest of the preparation.
     pub(super) fn without(self, server: NodeId) -> Prelude {
         Prelude { deaf: Some(server), ..self }
+    }
+
+    /// Plants the defect in the lock clients that are added from now on.
+    pub(super) fn planted(self, defect: Defect) -> Prelude {
+        Prelude { defect: Some(defect), ..self }
     }
 
     /// Lets time pass, so that the leader's next tick expires the short-lived session.
@@ -104,6 +118,9 @@ impl Prelude {
         let id = self.next_id();
         let mut locker =
             Locker::new(id, servers.to_vec(), std::mem::replace(&mut self.timeout_ms, LONG), plan);
+        if let Some(defect) = self.defect {
+            locker.plant(defect);
+        }
         locker.act(LockAction::Acquire);
 
         for _ in 0..in_flight as u8 {

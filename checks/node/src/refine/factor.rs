@@ -41,6 +41,8 @@ pub(super) trait Factor: Send + Sync {
 
     fn picture(&self, before: &Erased, action: &Erased, after: &Erased) -> Diagram;
 
+    fn step_files(&self) -> Vec<[&'static str; 2]>;
+
     fn headings(&self) -> Vec<Heading>;
 
     fn is_triggered(&self, claim: usize, state: &Erased) -> bool;
@@ -95,6 +97,10 @@ impl<S: Spec<State: Data, Action: Data> + Send + Sync> Factor for Typed<S> {
 
     fn picture(&self, before: &Erased, action: &Erased, after: &Erased) -> Diagram {
         self.model.picture(before.get(), action.get(), after.get())
+    }
+
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        self.model.step_files()
     }
 
     fn headings(&self) -> Vec<Heading> {

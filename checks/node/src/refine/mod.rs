@@ -30,6 +30,9 @@ pub(crate) type Refining = Refinement<OnWorld<Mapped>>;
 /// Builds a model, and its initial state, from the initial world.
 type Build = Box<dyn FnOnce(&State) -> (Box<dyn Factor>, Erased)>;
 
+/// Rewrites a sentence of a model in the terms of the node.
+pub(crate) type Translation = Box<dyn Fn(&str) -> String + Send + Sync>;
+
 /// One model that a check follows.
 pub(crate) struct Layer {
     name: &'static str,
@@ -38,6 +41,7 @@ pub(crate) struct Layer {
     /// The only kinds of action that the node must take, with the reason.
     required: Option<(&'static [&'static str], &'static str)>,
     only: Option<Vec<&'static str>>,
+    translation: Option<fn(&State) -> Translation>,
 }
 
 impl Layer {
@@ -49,7 +53,7 @@ impl Layer {
             let start = world.ghost().observer::<O>().abstraction(&disks, world.ghost());
             (Box::new(Typed::new(model(&start))), Erased::new(start))
         });
-        Layer { name: O::NAME, build, waived: Vec::new(), required: None, only: None }
+        Layer { name: O::NAME, build, waived: Vec::new(), required: None, only: None, translation: None }
     }
 
     /// The node need not take actions of these kinds.
@@ -63,6 +67,11 @@ impl Layer {
         Layer { required: Some((kinds, reason)), ..self }
     }
 
+    /// The model's sentences need a translation, which `build` makes from the initial world.
+    pub(crate) fn translated(self, build: fn(&State) -> Translation) -> Layer {
+        Layer { translation: Some(build), ..self }
+    }
+
     /// The check reports only these of the model's state claims. Its step claims are part of `refines`, and always apply.
     pub(crate) fn only(self, ids: &[&'static str]) -> Layer {
         Layer { only: Some(ids.to_vec()), ..self }
@@ -73,6 +82,7 @@ impl Layer {
 pub(crate) struct Mapped {
     product: Product,
     waived: Vec<Waiver>,
+    translations: Vec<Translation>,
 }
 
 impl Mapped {
@@ -81,6 +91,8 @@ impl Mapped {
     pub(crate) fn new(start: &State, layers: Vec<Layer>) -> Mapped {
         let mut product = Product::default();
         let mut waived = Vec::new();
+        let translations =
+            layers.iter().filter_map(|layer| layer.translation).map(|build| build(start)).collect();
 
         for (factor, mut layer) in layers.into_iter().enumerate() {
             let (model, state) = (layer.build)(start);
@@ -111,7 +123,7 @@ impl Mapped {
                 waived.push(Waiver { kind: product.lifted_kind(factor, waiver.kind), ..waiver });
             }
         }
-        Mapped { product, waived }
+        Mapped { product, waived, translations }
     }
 }
 
@@ -148,7 +160,7 @@ impl Refines for Mapped {
     }
 
     fn translate(&self, reason: String) -> String {
-        if self.product.names().any(|name| name == "recipe") { with_attempts(&reason) } else { reason }
+        self.translations.iter().fold(reason, |text, translate| translate(&text))
     }
 
     fn waived(&self) -> Vec<Waiver> {
@@ -177,16 +189,4 @@ pub(crate) fn search(name: &str, checked: Checked, layers: Vec<Layer>) -> Search
     .kind("refinement")
     .scope(scope, checked.says)
     .bound("scope", bounds)
-}
-
-/// Renames the clients in a sentence of the model `recipe`. Each is one attempt to take the lock, and they are numbered in
-/// the order of their nodes.
-fn with_attempts(sentence: &str) -> String {
-    let mut parts = sentence.split("client ");
-    let mut text = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        text += if part.starts_with(|c: char| c.is_ascii_digit()) { "attempt " } else { "client " };
-        text += part;
-    }
-    text
 }

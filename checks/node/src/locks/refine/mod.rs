@@ -24,6 +24,7 @@
 mod clients;
 mod entries;
 mod queue;
+mod words;
 
 use super::rules::Findings;
 use super::traffic::Traffic;
@@ -49,7 +50,7 @@ pub(crate) struct Locks {
 }
 
 pub(super) fn layer() -> Layer {
-    Layer::of::<Locks>(|_| OpenRecipe::widest())
+    Layer::of::<Locks>(|_| OpenRecipe::widest()).translated(words::translation)
 }
 
 impl Observer for Locks {
@@ -89,6 +90,14 @@ impl Locks {
     /// How many more attempts the model can follow.
     pub(super) fn attempts_left(&self) -> usize {
         usize::from(OpenRecipe::MAX_CLIENTS).saturating_sub(self.queue.state.clients.len())
+    }
+
+    /// The production client of each attempt so far, in the order of the model's clients.
+    fn attempts(&self) -> Vec<NodeId> {
+        let clients = self.queue.state.members();
+        let tickets =
+            clients.map_while(|(client, _)| self.queue.nodes.values().find(|ticket| ticket.client == client));
+        tickets.map(|ticket| ticket.application).collect()
     }
 
     fn note(&mut self, server: NodeId, notice: &Notice, history: &History) {
