@@ -4,6 +4,7 @@ mod balance;
 mod calibration;
 mod cli;
 mod counterexamples;
+mod explanations;
 mod lock;
 mod models;
 mod paxos;

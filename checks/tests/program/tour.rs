@@ -3,7 +3,7 @@
 use quorate::explorer::{HttpRequest, Library, Site};
 use quorate::registry::{Check, Expect, Identity, Registry};
 use quorate::spec::Tier;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 fn quick_checks(registry: &Registry) -> impl Iterator<Item = &Check> {
     registry.checks().iter().filter(|check| check.tier() == Tier::Quick)
@@ -124,6 +124,22 @@ fn the_tour_fills_the_rows_of_models_and_refinement_with_all_their_quick_checks(
     expected.retain(|cell, _| !cell.ends_with("proptest"));
     assert_eq!(expected.len(), 6);
     assert_eq!(cells(&quorate_tour::registry()), expected);
+}
+
+#[test]
+fn each_cell_of_refinement_refutes_two_defects_in_the_tour() {
+    let tour = quorate_tour::registry();
+    let overview = overview(&tour);
+    let is_in = |column: &str, check: &Check| {
+        let Identity { protocol, model, kind, scope, .. } = check.identity();
+        cell_of(&overview, &format!("{protocol}::{model}::{kind}::{scope}")) == Some((column, "refinement"))
+    };
+
+    for column in ["paxos", "lock", "balance"] {
+        let checks = quick_checks(&tour).filter(|check| is_in(column, check));
+        let defects = BTreeSet::from_iter(checks.filter_map(|check| check.identity().defect.as_ref()));
+        assert!(defects.len() >= 2, "{column}: {defects:?}");
+    }
 }
 
 #[test]
