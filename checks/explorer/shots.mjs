@@ -84,7 +84,7 @@ try {
 
   for (const [name, url, height] of [
     ["tickets", tickets, 560],
-    ["matrix", `${base}#/`, 590],
+    ["matrix", `${base}#/`, 626],
     ["runs", `${base}#/runs`, 800],
     ["verified", `${base}#/verified/lock`, 900],
     ["space", `${base}#/space/naive-n1?s=6`, 800],

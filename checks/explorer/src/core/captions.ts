@@ -1,6 +1,7 @@
 // The sentence beside each step of the vertical diagram, and its line breaks.
 
 import { groupRepeats, mostSevere, repeats } from "./logs.ts";
+import { isEnd } from "./culprits.ts";
 import { flat } from "./diff.ts";
 import { effects } from "./effects.ts";
 import type { Column } from "./fold.ts";
@@ -17,8 +18,10 @@ import {
   cut,
   message,
   modelAction,
+  propertyText,
   stepWords,
   verdictStep,
+  violates,
 } from "./words.ts";
 
 /** A part of a caption in one style. */
@@ -42,6 +45,7 @@ export function caption(trace: Trace, i: number, vars: readonly string[]): Phras
         ...(step?.src === undefined ? [] : [step.src]),
       ])
     : [
+        ...duplicate(trace, i),
         ...sends(trace, i, words),
         ...bars(trace, i, words),
         ...phrases("op", step?.overlaps ? [`concurrent with ${few(step.overlaps).join(", ")}`] : []),
@@ -61,6 +65,11 @@ const phrases = (style: Phrase["style"], texts: string[]): Phrase[] => texts.map
 const few = (texts: string[]): string[] =>
   texts.length > 3 ? [...texts.slice(0, 2), `${texts.length - 2} more`] : texts;
 const labels = (messages: Message[]): string => few([...new Set(messages.map((m) => cut(m.label, 70)))]).join(", ");
+
+function duplicate(trace: Trace, i: number): Phrase[] {
+  const first = message(trace, trace.steps[i]?.recv)?.recv[0] ?? i;
+  return phrases("note", first < i ? [`a duplicate of the message of step ${first}`] : []);
+}
 
 // Names the messages that no later step names, and those that the step's actor does not send.
 function sends(trace: Trace, i: number, words: string): Phrase[] {
@@ -156,6 +165,9 @@ export function modelCaption(trace: Trace, i: number): Phrase[] {
   ]);
 }
 
+/** A longer sentence of a property is cut, and the inspector has all of it. */
+const MAX_CLAIM_LENGTH = 130;
+
 function verdicts(trace: Trace, i: number): Phrase[] {
   if (trace.steps[i]?.panics) return phrases("fails", ["✗\u00a0panics"]);
   const { verdict, property } = trace.check;
@@ -163,21 +175,17 @@ function verdicts(trace: Trace, i: number): Phrase[] {
     .filter(
       (p) =>
         p.kind !== "sometimes" &&
-        !isLiveness(p.kind) &&
+        (!isLiveness(p.kind) || p.name === property) &&
         p.values[i] === "F" &&
         (p.kind === "always step" || p.values[i - 1] !== "F"),
     )
-    .map((p) => p.name);
-  const named = (failing.includes(property) ? [property] : few(failing)).filter(
-    (name) => name !== "refines" || !unexplained(trace, i),
-  );
+    .map((p) => p.name)
+    // The model's column already says that no step matches.
+    .filter((name) => name !== "refines" || !unexplained(trace, i));
+  const named = failing.includes(property) ? [property] : failing;
   return [
-    ...phrases(
-      "fails",
-      named.length > 0
-        ? [`✗\u00a0violates ${named.map((name) => (/^[a-z]+$/.test(name) ? `“${name}”` : name)).join(", ")}`]
-        : [],
-    ),
+    ...phrases("note", isEnd(trace) && named.includes(property) ? ["nothing more can happen"] : []),
+    ...phrases("fails", named.length > 0 ? [violates(named, (id) => propertyText(trace, id), MAX_CLAIM_LENGTH)] : []),
     ...phrases("goal", verdict === "reached" && i === verdictStep(trace) ? [`★\u00a0${property}`] : []),
   ];
 }

@@ -117,7 +117,8 @@ export function fromJson(json: unknown, id = ""): Trace {
     dotted: arr(harness["dotted"]).map((n) => str(n)),
     waits: arr(harness["waits"]).map((n) => str(n)),
     ...opt("faults", Array.isArray(harness["faults"]) ? harness["faults"].map(String) : undefined),
-    sources: arr(harness["sources"]).map((s) => ({ title: str(obj(s)["title"]), place: str(obj(s)["place"]) })),
+    sources: titledPlaces(harness["sources"]),
+    stepFiles: titledPlaces(harness["step_files"]),
     ...optStr("liveCommand", harness["live_command"]),
     excerpts: new Map(
       Object.entries(obj(harness["excerpts"])).map(([place, e]) => [
@@ -412,4 +413,8 @@ export function unexplained(t: Trace, i: number): boolean {
   return (
     (t.expected[i]?.mismatch.length ?? 0) > 0 || t.properties.some((p) => p.name === "refines" && p.values[i] === "F")
   );
+}
+
+function titledPlaces(list: unknown): Trace["sources"] {
+  return arr(list).map((item) => ({ title: str(obj(item)["title"]), place: str(obj(item)["place"]) }));
 }

@@ -21,10 +21,17 @@ export function fileOf(cell: Cell): string | undefined {
   return cell.selects === null && code?.endsWith(".rs") ? code : undefined;
 }
 
+/** The name of a check, which its runs have too. */
+type CheckName = Pick<CheckRecord, "protocol" | "model" | "kind" | "scope">;
+
+const hasCheck = (cell: Cell, { protocol, model, kind, scope }: CheckName): boolean =>
+  isSelected(cell, [protocol, model, kind, scope].join("::"));
+
 export const checksOf = (overview: Overview, cell: Cell): CheckRecord[] =>
-  overview.checks.filter(({ protocol, model, kind, scope }) =>
-    isSelected(cell, [protocol, model, kind, scope].join("::")),
-  );
+  overview.checks.filter((check) => hasCheck(cell, check));
+
+export const cellOf = (overview: Overview, check: CheckName): Cell | undefined =>
+  overview.matrix?.find((cell) => hasCheck(cell, check));
 
 /** The checks that a cell counts. Its command runs the quick tier, so a larger check counts only once it has run. */
 export const countedChecks = (overview: Overview, cell: Cell): CheckRecord[] =>

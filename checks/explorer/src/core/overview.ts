@@ -213,12 +213,16 @@ export function tally(checks: CheckRecord[]): Map<Status, number> {
   return new Map(groups.map(([status, claims]) => [status, new Set(claims.map(nameOf)).size]));
 }
 
-/** The trace to read first: the recommended one, or else the shortest counterexample, or else any witness. */
+/**
+ * The trace to read first: the recommended one, or else the shortest counterexample, or else any witness. A model's
+ * recommendation comes before that of code.
+ */
 export function firstTrace(subjects: Subject[]): Claim | undefined {
   const traced = (subject: Subject): Claim[] =>
     claimsOf(subject.checks).filter(({ property }) => property.result?.trace);
 
-  for (const subject of subjects) {
+  const modelsFirst = [...subjects].sort((one, other) => Number(one.runs_code) - Number(other.runs_code));
+  for (const subject of modelsFirst) {
     const [scope, id] = subject.start ?? [];
     const recommended = traced(subject).find(({ check, property }) => check.scope === scope && property.id === id);
     if (recommended !== undefined) return recommended;

@@ -217,6 +217,8 @@ export interface Trace {
   dotted: string[];
   /** The code that a violation of `refines` is about: the model's action, and the mapping. */
   sources: { title: string; place: string }[];
+  /** The files that define the steps of the model and of the code. */
+  stepFiles: { title: string; place: string }[];
   /** By place, as in `src/lib.rs:12`. */
   excerpts: Map<string, Excerpt>;
   panicPlace?: string;

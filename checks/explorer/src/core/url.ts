@@ -37,6 +37,7 @@ export interface View {
   hide?: string[];
   /** The filters of the list of runs, and the one that it is grouped by. */
   protocol?: string;
+  model?: string;
   subject?: string;
   result?: string;
   by?: string;
@@ -50,7 +51,7 @@ export interface View {
   highlights: number[];
 }
 
-const LIST_KEYS = ["protocol", "subject", "result", "by"] as const;
+const LIST_KEYS = ["protocol", "model", "subject", "result", "by"] as const;
 const TEXT_KEYS = [...LIST_KEYS, "stage", "key", "op", "time"] as const;
 
 export const emptyView = (page: Page = "runs", id = ""): View => ({ page, id, pins: [], highlights: [] });

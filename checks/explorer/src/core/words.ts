@@ -200,6 +200,19 @@ const again = (p: Property, end: number): number[] =>
 /** A property's display name: its sentence, or else its id. */
 export const propertyName = (p: { name: string; text: string }): string => p.text || p.name;
 
+/** Says that properties are violated: the first one in at most `length` characters of its sentence, the others by id. */
+export function violates(ids: readonly string[], textOf: (id: string) => string | undefined, length: number): string {
+  const [first = "", ...others] = ids;
+  const text = textOf(first) || first;
+  const words = text === first && !/^[a-z]+$/.test(first) ? first : `“${cut(text, length)}”`;
+  const rest = others.length > 2 ? [`${others.length} more`] : others;
+  return `✗\u00a0violates ${[text === first ? words : `${words} (${first})`, ...rest].join(", ")}`;
+}
+
+/** The sentence of a trace's property. */
+export const propertyText = (trace: Trace, id: string): string | undefined =>
+  trace.properties.find((p) => p.name === id)?.text;
+
 /** The properties whose value changes at state `i`, each with a word for its new value. */
 export function flipsAt(trace: Trace, i: number): { name: string; to: string }[] {
   if (i === 0)

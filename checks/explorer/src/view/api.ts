@@ -126,7 +126,7 @@ export const runs = (): Promise<Runs> => get("/api/runs");
 export const overview = (): Promise<Overview> => get("/api/overview");
 
 /** The name by which the server knows a check and its model; empty for a trace without a model. */
-export const checkName = (check: Check): string =>
+export const checkName = (check: Pick<Check, "protocol" | "kind" | "model" | "scope">): string =>
   check.model === "" ? "" : [check.protocol, check.kind, check.model, check.scope].join("/");
 
 export interface Source {

@@ -3,7 +3,7 @@
 
 import { effect, signal } from "@preact/signals";
 import type { Alternative, Trace } from "../core/itf.ts";
-import { brief, count, offerWords } from "../core/words.ts";
+import { brief, count, offerWords, propertyText, violates } from "../core/words.ts";
 import { Ahead } from "./ahead.tsx";
 import * as api from "./api.ts";
 import { embedded } from "./embedded.ts";
@@ -170,7 +170,7 @@ function variant(t: Trace, label: string): string {
 function Offer({ a, n, at, t }: { a: Alternative; n: number; at: number; t: Trace }) {
   const words = (
     <>
-      {live.value && n < 9 && <kbd>{n + 1}</kbd>} {brief(offerWords(t, a))} <Effect a={a} />
+      {live.value && n < 9 && <kbd>{n + 1}</kbd>} {brief(offerWords(t, a))} <Effect t={t} a={a} />
     </>
   );
   return (
@@ -190,12 +190,12 @@ function Offer({ a, n, at, t }: { a: Alternative; n: number; at: number; t: Trac
 
 const panics = (a: Alternative): boolean => a.breaks.includes("no-panic");
 
-function Effect({ a }: { a: Alternative }) {
+function Effect({ t, a }: { t: Trace; a: Alternative }) {
   if (panics(a)) return <span class="tone-violated">✗ panics</span>;
   if (a.breaks.length > 0)
     return (
       <span class="tone-violated">
-        ✗ violates {a.breaks.join(", ")}
+        {violates(a.breaks, (id) => propertyText(t, id), 40)}
         {a.taken ? " (taken)" : ""}
       </span>
     );

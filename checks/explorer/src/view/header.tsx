@@ -15,6 +15,7 @@ import {
 } from "../core/words.ts";
 import { isEnd } from "../core/culprits.ts";
 import { isGuessed, suspects } from "../core/places.ts";
+import { Crumbs } from "./crumbs.tsx";
 import { VerdictMark } from "./glyph.tsx";
 import { recorded } from "./historystore.ts";
 import { Aside, Muted } from "./muted.tsx";
@@ -44,10 +45,7 @@ export function Header() {
           </Link>
         )}
         {served && <Link page="runs">all runs</Link>}
-        <span class="crumbs">
-          {t.foreign ? t.source : [t.check.protocol, t.check.model].filter((name) => name !== "").join(" / ")}
-          {t.check.scope !== "" && <span class="scope"> / {t.check.scope}</span>}
-        </span>
+        <Crumbs t={t} />
         <Badge loud={false} />
         <div class="tools">
           <SearchBox />
@@ -278,7 +276,7 @@ function Origin({ t }: { t: Trace }) {
   const place = t.sources.length === 0 && placeOf(check, t.check.property);
   const isExplorable = overview.value?.explorable.includes(check);
   const bounds = boundsText(t.check.config ?? {});
-  if (!place && !isExplorable && !bounds && t.sources.length === 0) return null;
+  if (!place && !isExplorable && !bounds && t.sources.length + t.stepFiles.length === 0) return null;
 
   return (
     <span class="links">

@@ -2,18 +2,7 @@
 
 import { relation } from "../core/causal.ts";
 import type { Trace } from "../core/itf.ts";
-import {
-  actorName,
-  brief,
-  claimWords,
-  count,
-  duration,
-  flipsAt,
-  message,
-  stepWords,
-  truth,
-  verdictStep,
-} from "../core/words.ts";
+import { actorName, brief, count, duration, flipsAt, message, stepWords, truth, verdictStep } from "../core/words.ts";
 import { briefly, isGuessed } from "../core/places.ts";
 import * as api from "./api.ts";
 import { Effects } from "./effects.tsx";
@@ -113,17 +102,14 @@ function Moment({ t, i }: { t: Trace; i: number }) {
 
 /** The properties whose value step `i` changes. */
 function Flips({ t, i }: { t: Trace; i: number }) {
-  // The title already says what happens to the checked property.
-  const flips = flipsAt(t, i)
-    .filter((f) => live.value || i !== verdictStep(t) || f.name !== claimWords(t))
-    .map((f) => (
-      <p
-        key={f.name}
-        class={f.to === "violated" ? "flip tone-violated" : f.to === "reached" ? "flip tone-example" : "flip"}
-      >
-        {f.name}: <b>{f.to}</b>
-      </p>
-    ));
+  const flips = flipsAt(t, i).map((f) => (
+    <p
+      key={f.name}
+      class={f.to === "violated" ? "flip tone-violated" : f.to === "reached" ? "flip tone-example" : "flip"}
+    >
+      {f.name}: <b>{f.to}</b>
+    </p>
+  ));
   return <>{flips}</>;
 }
 

@@ -4,33 +4,16 @@ import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { ranked } from "../core/ranking.ts";
+import { byResult, RESULTS } from "../core/results.ts";
 import { count } from "../core/words.ts";
 import * as api from "./api.ts";
+import { Counterexamples } from "./counterexamples.tsx";
 import { ModelList, RunItem, UntracedItem } from "./entries.tsx";
 import { failed, overview, runs } from "./library.ts";
 import { checkCommand } from "../core/overview.ts";
 import { Aside, Muted } from "./muted.tsx";
 import { Renewed } from "./renewed.tsx";
 import { go, openFile, view } from "./store.ts";
-
-/** The kinds of result in display order: the singular, the plural and an explanation. */
-const RESULTS: Record<string, [string, string, string]> = {
-  failure: ["unexpected", "unexpected", "Results that differ from what their checks expect."],
-  finding: [
-    "finding in real code",
-    "findings in real code",
-    "Violations in unmodified production code, which the checks keep reproducing.",
-  ],
-  refutation: ["refuted claim", "refuted claims", "Counterexamples that their checks expect."],
-  planted: [
-    "run with a planted defect",
-    "runs with planted defects",
-    "Runs of deliberately broken variants, which show that the checks detect bugs.",
-  ],
-  demonstration: ["demonstration", "demonstrations", "Runs that illustrate a behaviour."],
-  witness: ["witness", "witnesses", "Runs that show that a state of interest is reachable."],
-  foreign: ["other trace", "other traces", "Traces from other tools, and traces without a verdict."],
-};
 
 /** What the filters read of a run, a failure or a model. */
 type Entry = { protocol: string; model: string; subject?: string; group?: string };
@@ -67,6 +50,7 @@ const valuesOf = (facet: Facet, entries: Entry[]): string[] =>
     entries.some((e) => facet.of(e) === value),
   );
 const passes = (entry: Entry, except?: Facet): boolean =>
+  [undefined, entry.model].includes(view.value.model) &&
   FACETS.every((facet) => facet === except || [undefined, facet.of(entry)].includes(view.value[facet.key]));
 
 /** A list of up to this many runs is shown unfolded. */
@@ -157,6 +141,7 @@ export function RunsPage() {
         </section>
       )}
       {!isEmpty && chosen.length + untraced.length === 0 && <Aside>No run matches.</Aside>}
+      {q === "" && view.value.model === undefined && <Counterexamples runs={rest} />}
       {q === "" ? <Groups runs={rest} models={models} /> : <Matches runs={rest} models={models} />}
       {list.skipped?.length ? (
         <Fold id="skipped" title={`${count(list.skipped.length, "JSON file")} skipped`}>
@@ -186,7 +171,7 @@ function summary(list: api.Runs): string {
 }
 
 function Filters({ all, found }: { all: Entry[]; found: Entry[] }) {
-  const tab = (key: Facet["key"] | "by", value: string | undefined, text: string, n?: number) => (
+  const tab = (key: Facet["key"] | "model" | "by", value: string | undefined, text: string, n?: number) => (
     <button
       class="tab"
       aria-pressed={view.value[key] === value}
@@ -217,6 +202,8 @@ function Filters({ all, found }: { all: Entry[]; found: Entry[] }) {
           ),
         ]),
       )}
+      {view.value.model !== undefined &&
+        row("model", [tab("model", undefined, "all"), tab("model", view.value.model, view.value.model)])}
       {!view.value.query &&
         row(
           "group by",
@@ -250,10 +237,12 @@ function Fold({
   open?: boolean;
   children: ComponentChildren;
 }) {
-  const isOpen = toggled.value[id] ?? open;
+  // A link to one model opens its fold, even if the user has closed it in the whole list.
+  const key = `${id} ${view.value.model ?? ""}`;
+  const isOpen = toggled.value[key] ?? open;
   return (
     <div class="folder">
-      <button aria-expanded={isOpen} onClick={() => (toggled.value = { ...toggled.value, [id]: !isOpen })}>
+      <button aria-expanded={isOpen} onClick={() => (toggled.value = { ...toggled.value, [key]: !isOpen })}>
         {title}
       </button>
       {isOpen && <div>{children}</div>}
@@ -297,7 +286,7 @@ function Groups({ runs, models }: Listed) {
             id={id}
             runs={own.filter((r) => key(r) === id)}
             models={live.filter((m) => key(m) === id)}
-            open={runs.length <= FEW}
+            open={runs.length <= FEW || view.value.model !== undefined}
             named={facet.key !== "protocol"}
           />
         ))}
@@ -332,7 +321,7 @@ function Model({ id, runs, models, open, named }: Listed & { id: string; open: b
   );
   return (
     <Fold id={id} title={title} open={open}>
-      <RunList runs={kinds.flatMap(({ own }) => own)} named={false} />
+      <RunList runs={byResult(runs)} named={false} />
       {models.length > 0 && (
         <Fold id={`${id} models`} title={<Muted>{count(models.length, "scope")} to step through</Muted>}>
           <ModelList models={models} />

@@ -5,7 +5,7 @@ import { diff, flat } from "../core/diff.ts";
 import { fromJson, type Trace } from "../core/itf.ts";
 import { modelPart } from "../core/search.ts";
 import { buildSpace, runTo, stateForKey, type Graph, type SpaceState, type Transition } from "../core/space.ts";
-import { count, offerWords, sentence } from "../core/words.ts";
+import { count, offerWords, sentence, violates } from "../core/words.ts";
 import * as api from "./api.ts";
 import { Aside, Muted } from "./muted.tsx";
 import { Link } from "./navigation.tsx";
@@ -54,6 +54,7 @@ function Explored({ graph, initial }: { graph: Graph; initial: Trace }) {
   const terminal = space.states.filter((state) => state.isTerminal);
   const selected = space.states[view.value.step ?? 0] ?? (space.states[0] as SpaceState);
   const labelOf = ({ label, actor }: Transition): string => offerWords(initial, { label, actor });
+  const textOf = (id: string): string | undefined => graph.claims.find((claim) => claim.id === id)?.text;
 
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
@@ -87,7 +88,7 @@ function Explored({ graph, initial }: { graph: Graph; initial: Trace }) {
           <h2 aria-live="polite">
             State {selected.index} <Muted>at depth {selected.depth}</Muted>
           </h2>
-          {selected.breaks.length > 0 && <p class="tone-violated">✗ violates {selected.breaks.join(", ")}</p>}
+          {selected.breaks.length > 0 && <p class="tone-violated">{violates(selected.breaks, textOf, 200)}</p>}
           <Link page="model" id={model} settings={{ path: tokensTo(selected) }}>
             {selected.depth === 0 ? "step through the model from here" : "open a shortest run to it"}
           </Link>

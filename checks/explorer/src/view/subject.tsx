@@ -258,8 +258,8 @@ function Defects({ subject, claims }: { subject: Subject; claims: PropertyClaims
   );
 }
 
-/** Recommends the first trace to read. */
-export function Start({ protocol, subjects }: { protocol: string; subjects: Subject[] }) {
+/** Recommends the first trace to read, and a counterexample among the subjects `code` if that is another one. */
+export function Start({ protocol, subjects, code = [] }: { protocol: string; subjects: Subject[]; code?: Subject[] }) {
   const claim = firstTrace(subjects);
   if (claim === undefined) return null;
 
@@ -267,6 +267,9 @@ export function Start({ protocol, subjects }: { protocol: string; subjects: Subj
   const isViolated = property.result?.verdict === "violated";
   const verb = isViolated ? "violates" : "reaches";
   const shortName = property.text.split(":")[0] || property.id;
+
+  const ofCode = firstTrace(code);
+  const hasOther = ofCode?.property.result?.verdict === "violated" && ofCode.property !== property;
   return (
     <p class="start">
       <b>{`Start here: a ${isViolated ? "counterexample" : "run"} of ${protocol}`}</b>
@@ -275,6 +278,12 @@ export function Start({ protocol, subjects }: { protocol: string; subjects: Subj
         {check.model} {verb} “{shortName}” in {count(property.result?.steps ?? 0, "step")}
       </TraceLink>
       . {check.says && sentence(check.says)}
+      {hasOther && (
+        <span class="of-code">
+          {ofCode.check.defect === null ? "In the code: " : "Planted in the code: "}
+          <TraceLink file={ofCode.property.result?.trace}>{ofCode.check.says || ofCode.property.text}</TraceLink>.
+        </span>
+      )}
     </p>
   );
 }

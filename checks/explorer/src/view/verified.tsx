@@ -15,7 +15,7 @@ import {
   type CheckRecord,
   type Subject,
 } from "../core/overview.ts";
-import { checksOf } from "../core/matrix.ts";
+import { cellOf, checksOf } from "../core/matrix.ts";
 import { count, sentence } from "../core/words.ts";
 import { OneCell } from "./cell.tsx";
 import { failed, overview, runs } from "./library.ts";
@@ -160,10 +160,17 @@ function FirstRuns() {
   return (
     <div class="starts">
       {(columns.length > 0 ? columns : protocols.value).map(({ name, subjects }) => (
-        <Start key={name} protocol={name} subjects={subjects} />
+        <Start key={name} protocol={name} subjects={subjects} code={codeInMatrix(subjects)} />
       ))}
     </div>
   );
+}
+
+/** The subjects that are code, with only their checks in the matrix. */
+function codeInMatrix(subjects: Subject[]): Subject[] {
+  const all = overview.value;
+  const isInMatrix = (check: CheckRecord): boolean => all !== null && cellOf(all, check) !== undefined;
+  return subjects.filter((own) => own.runs_code).map((own) => ({ ...own, checks: own.checks.filter(isInMatrix) }));
 }
 
 /** A row for each subject of a protocol. Those without results are folded. */

@@ -157,7 +157,8 @@ export function groupOf(c) {
   return c.verdict === "reached" ? "witness" : "foreign";
 }
 
-function listed(id, t) {
+/** The entry of a trace in the list of runs. */
+export function listed(id, t) {
   const c = t.harness?.check ?? {};
   return {
     id,
