@@ -23,6 +23,11 @@ fn without_reason(holds: bool) -> Evaluation {
     if holds { Ok(()) } else { Err(None) }
 }
 
+/// A reason of the specification, without its paths: they lead into the abstract state, and a trace has the concrete one.
+fn without_paths(reason: Option<Reason>) -> Evaluation {
+    Err(reason.map(|reason| Reason { reads: Vec::new(), ..reason }))
+}
+
 /// Evaluates an invariant of the specification on the abstraction of `state`.
 fn lifted_invariant<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {
     let image = refinement.image(state);
@@ -31,7 +36,7 @@ fn lifted_invariant<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, in
     }
 
     let Shape::Always(predicate) = refinement.abstract_claims()[index].shape() else { return Err(None) };
-    Err(predicate.why(refinement.mapping().specification(), &image.state))
+    without_paths(predicate.why(refinement.mapping().specification(), &image.state))
 }
 
 /// Evaluates a `sometimes` claim of the specification on the abstraction of `state`.
@@ -49,7 +54,11 @@ fn lifted_end<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: u
     let model = refinement.mapping().specification();
     let image = refinement.image(state);
     let Shape::AtEnd(predicate) = claim.shape() else { return Ok(()) };
-    if predicate.holds(model, &image.state) { Ok(()) } else { Err(predicate.why(model, &image.state)) }
+    if predicate.holds(model, &image.state) {
+        Ok(())
+    } else {
+        without_paths(predicate.why(model, &image.state))
+    }
 }
 
 fn is_end_triggered<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, index: usize) -> Evaluation {

@@ -1,10 +1,12 @@
 //! Tests that a trace records why a property is violated, and which steps wrote the offending values.
 
+use quorate::refine::{Mapping, Refinement, Walk};
 use quorate::trace::{CheckInfo, Form, Harness, Recorder, Trace};
 use quorate::verdict::Run;
 use quorate_spec::{Claims, Kind, Reason, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 /// Two learners learn values, a clock ticks, and marks are collected.
 struct Learners;
@@ -162,6 +164,80 @@ fn a_trace_uses_the_explanation_and_evidence_that_the_claim_provides() {
 fn a_claims_explanation_that_names_an_unknown_state_variable_is_reported() {
     let (_, problems) = recorded(&RUN, "lost");
     assert_eq!(problems, ["the reason of lost names the variable lerned, which the state does not have"]);
+}
+
+/// Code that keeps the learners' state under other names.
+struct Renamed;
+
+impl Model for Renamed {
+    type State = [State; 1];
+    type Action = Act;
+
+    fn init_states(&self) -> Vec<[State; 1]> {
+        vec![[State::default()]]
+    }
+
+    fn actions(&self, [state]: &[State; 1], actions: &mut Vec<Act>) {
+        Learners.actions(state, actions);
+    }
+
+    fn next_state(&self, [state]: &[State; 1], action: Act) -> Option<[State; 1]> {
+        Learners.next_state(state, action).map(|next| [next])
+    }
+}
+
+impl Spec for Renamed {
+    fn kinds(&self) -> Vec<Kind> {
+        Learners.kinds()
+    }
+
+    fn kind(&self, action: &Act) -> Kind {
+        Learners.kind(action)
+    }
+
+    fn claims(&self, _: &mut Claims<Self>) {}
+}
+
+impl Mapping for Renamed {
+    type Concrete = Renamed;
+    type Abstract = Learners;
+
+    fn specification(&self) -> &Learners {
+        &Learners
+    }
+
+    fn abstraction(&self, _: &Renamed, [state]: &[State; 1]) -> State {
+        state.clone()
+    }
+
+    fn view(&self, _: &Renamed, state: &[State; 1]) -> u128 {
+        BuildHasherDefault::<DefaultHasher>::default().hash_one(state).into()
+    }
+
+    fn witness(&self, _: &Renamed, _: &[State; 1], act: &Act, _: &[State; 1], walk: &mut Walk<'_, Learners>) {
+        walk.take(*act);
+    }
+
+    fn same(&self, wanted: &Act, named: &Act) -> bool {
+        wanted == named
+    }
+}
+
+#[test]
+fn the_paths_of_a_specifications_reason_are_not_sought_in_the_state_of_the_code() {
+    let refinement = Refinement::new(Renamed, Renamed);
+    let init = refinement.init_states().remove(0);
+    let mut run: Run<Refinement<Renamed>> = Run { init, steps: Vec::new() };
+    for action in [RUN[1], RUN[4]] {
+        let next = refinement.next_state(run.last(), action).unwrap();
+        run.steps.push((action, next));
+    }
+
+    let recorder = Recorder::new(&refinement, Form::debug());
+    let about = CheckInfo { property: "explained".to_owned(), ..CheckInfo::default() };
+    let trace = recorder.trace(&run.init, &run.steps, about);
+    assert!(trace.description.contains("the learners disagree"), "{}", trace.description);
+    assert_eq!(recorder.problems(), Vec::<String>::new());
 }
 
 #[test]

@@ -5,7 +5,7 @@
 use super::factor::{Evaluation, Factor, Heading, Where};
 use crate::erased::Erased;
 use quorate::stateright::Model;
-use quorate_spec::{Claims, Diagram, Kind, OfState, OfStep, Reason, Shape, Spec, Trigger};
+use quorate_spec::{Claims, Diagram, Kind, OfState, OfStep, Shape, Spec, Trigger};
 use serde::{Serialize, Serializer};
 use std::fmt;
 
@@ -116,7 +116,7 @@ impl Product {
 
     fn at_state(&self, states: &States, index: usize) -> Evaluation {
         let Lifted { factor, claim, .. } = self.claims[index];
-        self.factors[factor].at_state(claim, states.of(factor)).map_err(without_paths)
+        self.factors[factor].at_state(claim, states.of(factor))
     }
 
     fn is_triggered(&self, states: &States, index: usize) -> Evaluation {
@@ -129,15 +129,8 @@ impl Product {
         if factor != step.factor {
             return Ok(());
         }
-        self.factors[factor]
-            .over_step(claim, before.of(factor), &step.action, after.of(factor))
-            .map_err(without_paths)
+        self.factors[factor].over_step(claim, before.of(factor), &step.action, after.of(factor))
     }
-}
-
-/// A reason's paths lead into the state of its model, and a trace has the state of the world.
-fn without_paths(reason: Option<Reason>) -> Option<Reason> {
-    reason.map(|reason| Reason { reads: Vec::new(), ..reason })
 }
 
 impl Model for Product {
