@@ -78,6 +78,8 @@ export interface Verified {
   verified: boolean;
   /** True when the server cannot replay the trace, so it is neither verified nor refuted. */
   unknown?: boolean;
+  /** True when every state and violation agrees with the model, and only the description of the run differs. */
+  reworded?: boolean;
   sentence: string;
 }
 

@@ -346,7 +346,7 @@ function point(t: Trace) {
 /** Shows whether the run was replayed and matched the trace. It says "replayed" only after a successful replay. */
 function Badge({ loud }: { loud: boolean }) {
   const v = verified.value;
-  const diverges = served && !embedded && v !== null && !v.verified && v.unknown !== true;
+  const diverges = served && !embedded && v !== null && !v.verified && v.unknown !== true && v.reworded !== true;
   if (live.value || embedded || loud !== diverges) return null;
   if (!served || view.value.id === "" || trace.value?.foreign === true)
     return (
@@ -358,10 +358,10 @@ function Badge({ loud }: { loud: boolean }) {
       </span>
     );
   if (v === null) return <span class="badge unknown">replaying …</span>;
-  if (v.unknown === true)
+  if (v.unknown === true || v.reworded === true)
     return (
       <span class="badge unknown" title={v.sentence}>
-        not replayed here
+        {v.reworded === true ? "replayed, but described differently" : "not replayed here"}
       </span>
     );
   return v.verified ? (

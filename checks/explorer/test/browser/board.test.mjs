@@ -483,6 +483,20 @@ test("a failure without a trace is listed among the unexpected results", { skip 
   }
 });
 
+test("a trace with older labels is replayed, and shows no alert", { skip }, async () => {
+  const server = await serve({
+    verified: () => ({ verified: false, reworded: true, sentence: "harness.steps[1].label differs" }),
+  });
+  try {
+    await on("reworded", `${server.url}#/t/lock-mutex`, {}, async (page) => {
+      await page.waitForSelector('.badge:text("replayed, but described differently")');
+      assert.equal(await page.locator(".badge.wrong, .badge.good").count(), 0);
+    });
+  } finally {
+    await server.close();
+  }
+});
+
 test("a trace that does not replay shows an alert instead of the replayed badge", { skip }, async () => {
   const server = await serve({
     verified: () => ({ verified: false, sentence: "step 5: the state differs: owner is none, the trace says c2" }),

@@ -192,9 +192,11 @@ impl Site<'_> {
                 }
                 HttpResponse::value(&json!({ "verified": true, "sentence": sentence }))
             }
-            Err(divergence) => {
-                HttpResponse::value(&json!({ "verified": false, "sentence": divergence.to_string() }))
-            }
+            Err(divergence) => HttpResponse::value(&json!({
+                "verified": false,
+                "reworded": divergence.is_in_wording(),
+                "sentence": divergence.to_string(),
+            })),
         }
     }
 

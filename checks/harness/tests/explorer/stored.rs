@@ -87,8 +87,14 @@ fn an_unchanged_trace_verifies_and_an_edited_one_does_not() {
         let bad = verdict(&trace.to_string());
         assert_eq!(bad["verified"], false, "{what}: {bad}");
         assert_eq!(bad.get("unknown"), None, "{what}: the result must be a failure, not unknown");
+        assert!(bad["reworded"] == false || what == "a message removed", "{what}: {bad}");
         assert!(!bad["sentence"].as_str().unwrap().is_empty());
     }
+    let mut relabelled: Value = serde_json::from_str(&text).unwrap();
+    relabelled["harness"]["steps"][1]["label"] = "does it in other words".into();
+    let older = verdict(&relabelled.to_string());
+    assert_eq!((&older["verified"], &older["reworded"]), (&false.into(), &true.into()), "{older}");
+
     let foreign = verdict(r#"{"states":[{"x":1}]}"#);
     assert_eq!((&foreign["verified"], &foreign["unknown"]), (&false.into(), &true.into()));
 }

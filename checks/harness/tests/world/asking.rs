@@ -313,7 +313,9 @@ fn a_message_is_not_dead_if_a_filter_on_another_node_admits_the_request_that_rev
     let world = scope.asking(|world, id, ()| id == NodeId(1) && world.machine(NodeId(0)).unwrap().has_fired);
 
     let report = quorate::test::complete(world.claim(|claims| {
-        claims.sometimes("greeted", "node 1 is greeted", |_, world| world.machine(NodeId(1)).unwrap().is_greeted);
+        claims.sometimes("greeted", "node 1 is greeted", |_, world| {
+            world.machine(NodeId(1)).unwrap().is_greeted
+        });
     }));
     assert!(report.summary().contains("dead messages dropped"), "{report:?}");
 }
