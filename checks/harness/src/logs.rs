@@ -132,6 +132,12 @@ fn note_effect(method: &'static str, arguments: Arguments<'_>, at: &'static Loca
     }
 }
 
+/// The source line of the last of a step's `lines` that has one.
+#[doc(hidden)]
+pub fn last_place(lines: Vec<Line>) -> Option<String> {
+    lines.into_iter().rev().find_map(|line| line.resolved()?.place)
+}
+
 /// Calls `draw`, and also returns the lines that a model [supplies](supply) meanwhile.
 pub(crate) fn request<T>(draw: impl FnOnce() -> T) -> (T, Option<Vec<Line>>) {
     IS_REQUESTED.set(true);

@@ -39,3 +39,5 @@ pub use site::{HttpRequest, HttpResponse, Site};
 
 #[doc(hidden)]
 pub use crate::renamed::explorer::*;
+#[doc(hidden)]
+pub use server::is_serving_thread;

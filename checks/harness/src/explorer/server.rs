@@ -5,6 +5,7 @@ use super::library::Library;
 use super::route::refuse;
 use super::site::{HttpRequest, HttpResponse, Site};
 use crate::registry::Registry;
+use std::cell::Cell;
 use std::io;
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
@@ -21,6 +22,16 @@ const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// How often the folder is scanned during a long poll.
 const SCAN_INTERVAL: Duration = Duration::from_millis(400);
+
+thread_local! {
+    static IS_SERVING: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Whether this thread answers a request. A simulation with fresh statics then tolerates the server's other threads.
+#[doc(hidden)]
+pub fn is_serving_thread() -> bool {
+    IS_SERVING.get()
+}
 
 /// The settings of the server.
 #[derive(Clone, Debug)]
@@ -127,6 +138,7 @@ impl<'r> Server<'r> {
     }
 
     fn serve(&self, socket: &TcpStream) {
+        IS_SERVING.set(true);
         let others = self.connections.fetch_add(1, Ordering::Relaxed);
         let (answer, bare) = match (others < MAX_CONNECTIONS).then(|| http::read(socket)) {
             Some(Ok((request, bare))) => (Some(self.answer(&request)), bare),

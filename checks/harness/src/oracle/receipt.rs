@@ -3,9 +3,12 @@
 //! A failure is a panic, and a runtime may swallow the panics of its tasks. So an oracle repeats a failure when it is
 //! dropped, unless the failure was *received*.
 
+use super::lock;
+use super::report::Totals;
 use std::cell::RefCell;
-use std::sync::Arc;
+use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
 
 thread_local! {
     static SIMULATED: RefCell<Option<Receipt>> = const { RefCell::new(None) };
@@ -15,9 +18,54 @@ thread_local! {
 #[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Receipt(Arc<AtomicBool>);
+pub struct Receipt {
+    is_signed: Arc<AtomicBool>,
+    /// `None` if nobody will call [`Receipt::conclude`].
+    inner_runs: Option<Arc<Mutex<Vec<InnerRun>>>>,
+}
+
+/// A run of an oracle that was created inside the simulation. A killed host may hold it, and drops nothing.
+pub(super) struct InnerRun {
+    pub(super) judge: Box<dyn FnOnce() + Send>,
+    pub(super) totals: Arc<Mutex<Totals>>,
+}
+
+impl fmt::Debug for InnerRun {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("InnerRun").finish_non_exhaustive()
+    }
+}
 
 impl Receipt {
+    /// A receipt whose owner calls [`Receipt::conclude`] at the end of its run.
+    pub fn concluding() -> Receipt {
+        Receipt { inner_runs: Some(Arc::default()), ..Receipt::default() }
+    }
+
+    /// Does what dropping them would do for the oracles that were created inside the simulation.
+    ///
+    /// # Panics
+    /// If such an oracle has a failure that nobody has received, or has checked nothing.
+    pub fn conclude(&self) {
+        let Some(runs) = &self.inner_runs else { return };
+        let runs = std::mem::take(&mut *lock(runs));
+
+        let mut oracles = Vec::new();
+        for run in runs {
+            (run.judge)();
+            oracles.push(run.totals);
+        }
+        for totals in oracles {
+            lock(&totals).conclude();
+        }
+    }
+
+    pub(super) fn follow(&self, run: InnerRun) {
+        if let Some(runs) = &self.inner_runs {
+            lock(runs).push(run);
+        }
+    }
+
     /// Like [`stay_on_thread`](super::stay_on_thread). The runs that start on this thread also get this receipt.
     pub fn enter(&self) {
         SIMULATED.set(Some(self.clone()));
@@ -25,11 +73,11 @@ impl Receipt {
 
     /// Declares that the simulation reports a failure of its run, so that no oracle has to.
     pub fn sign(&self) {
-        self.0.store(true, SeqCst);
+        self.is_signed.store(true, SeqCst);
     }
 
     pub(super) fn is_signed(&self) -> bool {
-        self.0.load(SeqCst)
+        self.is_signed.load(SeqCst)
     }
 
     /// The receipt of the simulation on this thread, if there is one.

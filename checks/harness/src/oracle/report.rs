@@ -50,7 +50,7 @@ pub(super) struct Totals {
     unreceived: Vec<(String, Option<Receipt>)>,
     trace: Option<PathBuf>,
     /// Whether the oracle was created outside the simulations in which its runs may start.
-    is_outside_simulation: bool,
+    pub(super) is_outside_simulation: bool,
     has_simulated_runs: bool,
     /// The number of runs when the result was last reported.
     concluded: Option<u64>,
@@ -244,7 +244,7 @@ impl Totals {
     }
 
     /// Stores and prints the result, and fails if nothing was checked.
-    fn conclude(&mut self) {
+    pub(super) fn conclude(&mut self) {
         if self.concluded.replace(self.runs) == Some(self.runs) {
             return repeat(self.receive());
         }

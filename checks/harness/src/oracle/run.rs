@@ -3,7 +3,7 @@
 use super::judge::{Entry, Log, Timing, judge};
 use super::lock;
 use super::observer::{Observer, visible, writes};
-use super::receipt::Receipt;
+use super::receipt::{InnerRun, Receipt};
 use super::report::{Totals, hint};
 use super::witness::Witness;
 use crate::guard::panic_message;
@@ -61,13 +61,30 @@ impl<S: Specification> Run<S> {
             judged: None,
         };
         let receipt = Receipt::current();
-        Run(Arc::new(Shared {
+        let run = Run(Arc::new(Shared {
             rules,
             totals,
             receipt,
             observer: Mutex::default(),
             recording: Mutex::new(recording),
-        }))
+        }));
+        run.report_to_simulation();
+        run
+    }
+
+    fn report_to_simulation(&self) {
+        let Some(receipt) = &self.0.receipt else { return };
+        if lock(&self.0.totals).is_outside_simulation {
+            return;
+        }
+
+        let run = self.downgrade();
+        let judge = Box::new(move || {
+            if let Some(run) = run.upgrade() {
+                run.judge_quietly();
+            }
+        });
+        receipt.follow(InnerRun { judge, totals: Arc::clone(&self.0.totals) });
     }
 
     pub(super) fn downgrade(&self) -> Weak<Shared<S>> {

@@ -81,7 +81,8 @@ impl Context {
 
     /// The seeds of a check: those of this context, or else those from `QUORATE_SEED` on. A check that must find a defect
     /// ignores the variable, since other seeds may miss the defect.
-    pub(super) fn seeds_for(&self, own: &Range<u64>, must_find_defect: bool) -> Range<u64> {
+    #[doc(hidden)]
+    pub fn seeds_for(&self, own: &Range<u64>, must_find_defect: bool) -> Range<u64> {
         match &self.seeds {
             Some(seeds) => seeds.clone(),
             None if must_find_defect => own.clone(),

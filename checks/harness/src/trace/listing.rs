@@ -91,6 +91,10 @@ impl Listing<'_> {
             if index >= first {
                 rows.extend(loop_heading(trace, index).map(Row::Heading));
                 rows.push(headline(harness, index, step));
+                // The labels of a simulation name its calls, but not the code that makes them.
+                if index < first_detailed && harness.check.kind == "simulation" {
+                    rows.extend(last_place(&step.extra).map(|place| Row::detail(&format!("at {place}"))));
+                }
                 let actions = step.refines.as_deref().filter(|actions| *actions != "stutter");
                 rows.extend(actions.map(|actions| Row::detail(&format!("specification: {actions}"))));
             }
@@ -121,6 +125,12 @@ fn headline(harness: &Harness, index: usize, step: &Step) -> Row {
         fails_at(index) && !index.checked_sub(1).is_some_and(fails_at)
     });
     Row::Step { index, text, violated: violated.map(|row| titled(&row.name, &row.text)).collect() }
+}
+
+/// The source line of the last effect that has one, or else of the last event.
+fn last_place(step: &Map<String, Value>) -> Option<&str> {
+    let lines = [LOGS, EFFECTS].into_iter().filter_map(|list| step.get(list)?.as_array()).flatten();
+    lines.rev().find_map(|line| line["place"].as_str())
 }
 
 pub(super) fn logs_and_effects(step: &Map<String, Value>) -> Vec<Row> {
