@@ -43,7 +43,7 @@ impl PausedRuntime {
             }
         });
         // A paused clock advances only while the runtime is parked.
-        builder.on_thread_unpark(move || system::set_uptime(started.get_or_init(Instant::now).elapsed()));
+        builder.on_thread_unpark(move || system::advance_uptime(started.get_or_init(Instant::now).elapsed()));
 
         PausedRuntime { runtime: builder.build().expect("expected a runtime without I/O to build"), idle }
     }

@@ -14,6 +14,14 @@ pub(crate) const FIRST_START: Duration = Duration::from_secs(1_700_000_000);
 /// Each start is this much later than the one before, so that the wall clock does not go back.
 const RESTART_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
 
+/// A thread that reads `Instant` this often without a wait or a poll is taken to wait for the clock. From then on,
+/// each reading takes a [`SPIN_STEP`]. Programs read the wall clock in bulk, for timestamps, so that limit is higher.
+#[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "no clock is replaced"))]
+const MAX_READINGS: u32 = 1_000;
+#[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "no clock is replaced"))]
+const MAX_WALL_READINGS: u32 = 10_000;
+pub(crate) const SPIN_STEP: Duration = Duration::from_micros(1);
+
 /// Returns the time since 1970, unless the simulation itself asks.
 type WallClock = fn() -> Option<Duration>;
 
@@ -22,6 +30,12 @@ thread_local! {
     static STARTED: Cell<Option<Duration>> = const { Cell::new(None) };
     static UPTIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
     static RANDOM: Cell<u64> = const { Cell::new(0) };
+    /// How often this thread has read `Instant` and the wall clock since its last wait or poll.
+    static READINGS: Cell<u32> = const { Cell::new(0) };
+    static WALL_READINGS: Cell<u32> = const { Cell::new(0) };
+    /// Lets a [`SPIN_STEP`] pass.
+    #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "no clock is replaced"))]
+    pub(crate) static ON_SPIN: Cell<fn()> = const { Cell::new(|| UPTIME.set(UPTIME.get() + SPIN_STEP)) };
     /// Called whenever this thread reads a clock.
     #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only a simulation sets it"))]
     pub(crate) static ON_CLOCK: Cell<Option<fn()>> = const { Cell::new(None) };
@@ -73,8 +87,21 @@ pub(crate) fn enter_at(seed: u64, start: Duration) {
     RANDOM.set(seed);
 }
 
+#[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only a simulation calls it"))]
 pub(crate) fn set_uptime(uptime: Duration) {
     UPTIME.set(uptime);
+}
+
+/// Like [`set_uptime`] after a wait, unless a spin has taken the clock further.
+pub(crate) fn advance_uptime(uptime: Duration) {
+    end_spin();
+    UPTIME.set(UPTIME.get().max(uptime));
+}
+
+/// This thread has waited or polled, so its readings of the clocks were no endless loop.
+pub(crate) fn end_spin() {
+    READINGS.set(0);
+    WALL_READINGS.set(0);
 }
 
 /// Whether `intercept_system!` is in effect.
@@ -88,7 +115,10 @@ pub(crate) fn is_intercepted() -> bool {
 /// The bodies of the functions that the macro defines.
 #[cfg(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64"))]
 pub mod glibc {
-    use super::{ON_CLOCK, RANDOM, STARTED, UPTIME, WALL_CLOCK};
+    use super::{
+        MAX_READINGS, MAX_WALL_READINGS, ON_CLOCK, ON_SPIN, RANDOM, READINGS, STARTED, UPTIME, WALL_CLOCK,
+        WALL_READINGS,
+    };
     use crate::history::hash;
     use std::ffi::{CStr, c_char, c_void};
     use std::mem::transmute;
@@ -137,6 +167,17 @@ pub mod glibc {
         length.cast_signed()
     }
 
+    /// Counts a reading. Allocators read the coarse clocks, as often as their own state demands.
+    fn is_spinning(clock: i32) -> bool {
+        let (readings, max) = match clock {
+            libc::CLOCK_MONOTONIC_COARSE | libc::CLOCK_REALTIME_COARSE => return false,
+            libc::CLOCK_REALTIME => (&WALL_READINGS, MAX_WALL_READINGS),
+            _ => (&READINGS, MAX_READINGS),
+        };
+        readings.set(readings.get().saturating_add(1));
+        readings.get() > max
+    }
+
     /// # Safety
     /// `time` must be valid for writing a `timespec`.
     pub unsafe fn clock_gettime(clock: i32, time: *mut [i64; 2]) -> i32 {
@@ -150,6 +191,9 @@ pub mod glibc {
 
         if let Some(hook) = ON_CLOCK.get() {
             hook();
+        }
+        if is_spinning(clock) {
+            ON_SPIN.get()();
         }
         let wall_clock = if clock == libc::CLOCK_REALTIME { WALL_CLOCK.get() } else { None };
         let now = wall_clock.and_then(|read| read()).unwrap_or(started + UPTIME.get());

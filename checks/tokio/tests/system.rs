@@ -66,6 +66,25 @@ fn a_panic_is_seen_after_the_hook_is_replaced() {
 }
 
 #[test]
+fn a_node_that_sets_a_hook_hides_no_panic() {
+    async fn main(_: Io<Script>) {
+        std::panic::set_hook(Box::new(|_| {}));
+        tokio::spawn(async { panic!("planted") });
+    }
+    assert_panics(&["planted"], || Script::new(|io| Box::pin(main(io))).start(0));
+}
+
+#[test]
+fn a_node_may_spin_until_its_clock_has_moved() {
+    async fn main(io: Io<Script>) {
+        let start = Instant::now();
+        while start.elapsed() < Duration::from_micros(5) {}
+        io.publish(format!("{:?}", start.elapsed()));
+    }
+    assert_eq!(Script::new(|io| Box::pin(main(io))).start(0).1, ["6µs"]);
+}
+
+#[test]
 #[should_panic = "needs `quorate_tokio::intercept_io!();`"]
 fn a_simulation_does_not_run_without_its_own_macro() {
     quorate_tokio::Simulation::new(|_| unreachable!("the program would get real sockets")).check();

@@ -1,8 +1,8 @@
 //! Makes a verdict and a trace of a search.
 
-use super::features::{Features, has_fresh_statics};
+use super::features::{Features, beside_foreign_threads, has_fresh_statics};
 use super::model::{Action, PROPERTY, PROPERTY_TEXT, Runs, actions_in};
-use super::platform::execute;
+use super::platform::{execute, foreign_threads};
 use super::replay::follow;
 use super::run::{Choice, Detail, Failure, REPLAY_DIFFERS, Step, plural};
 use super::search::{Counts, Search, Stop};
@@ -12,9 +12,11 @@ use quorate::registry::{
     Check, Conclusion, Context, Expect, Identity, Judgement, Live, Outcome, Property, PropertyResult,
 };
 use quorate::trace::{CheckInfo, Form, Trace};
+use std::collections::BTreeSet;
 use std::io::Write;
+use std::ops::Range;
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Instant;
 
 const GOAL_TEXT: &str = "some run reaches this goal";
@@ -39,8 +41,6 @@ struct Checker {
     expectations: Expectations,
     expect: Expect,
     live: Live<Runs>,
-    /// Whether an exported test runs the check. Only such a test follows a run before the first search.
-    is_exported: OnceLock<bool>,
 }
 
 pub(super) fn build(subject: Subject, identity: Identity, expectations: Expectations) -> Check {
@@ -58,7 +58,7 @@ pub(super) fn build(subject: Subject, identity: Identity, expectations: Expectat
     let is_sampled = !subject.settings.random_runs.is_empty();
     let live = Live::new(Arc::new(Runs::new(subject.clone())), Form::serde(), identity.clone());
     let replays = live.replays();
-    let checker = Checker { subject, expectations, expect, live, is_exported: OnceLock::new() };
+    let checker = Checker { subject, expectations, expect, live };
     let check = Check::custom(identity, properties, move |context, stem| checker.run(context, stem));
     if is_sampled { check.sampled() } else { check }.replays_in(replays)
 }
@@ -67,8 +67,10 @@ impl Checker {
     fn run(&self, context: &Context, stem: &str) -> Outcome {
         let started = Instant::now();
         let mut search = Search::new(&self.subject, context);
-        let first_seed = self.first_seed(context);
-        let ending = search.run(first_seed);
+        let seeds = self.seeds(context);
+        let mut foreign = foreign_threads();
+        let ending = search.run(seeds.clone());
+        foreign.extend(foreign_threads());
         let counts = search.counts;
 
         let settings = &self.subject.settings;
@@ -90,6 +92,7 @@ impl Checker {
             ..PropertyResult::new(self.live.identity(), PROPERTY, PROPERTY_TEXT, self.expect)
         };
         let is_finished = ending.is_ok();
+        let is_stuck = counts.has_unfinished_run;
         let mut results = vec![match ending {
             Ok(()) => {
                 let most = if counts.random_runs > 0 { "most " } else { "" };
@@ -117,6 +120,7 @@ impl Checker {
                 violation.unwrap_or_else(|| unrepeatable(result, &counts.features))
             }
         }];
+        name_foreign_threads(&mut results[0], is_stuck, &foreign);
 
         for goal in self.expectations.goals.iter().filter(|goal| context.wants(goal)) {
             if is_finished || counts.reached.contains_key(goal) {
@@ -127,30 +131,21 @@ impl Checker {
         }
 
         let has_failed = results.iter().any(|result| result.judgement != Judgement::Met);
-        if let Some(seed) = first_seed.filter(|_| has_failed && counts.random_runs > 0) {
-            lines.push(format!("QUORATE_SEED={seed} repeats these random runs"));
+        let follows_variable = !self.looks_for_known_failure() && context.seeds.is_none();
+        if has_failed && counts.random_runs > 0 && follows_variable {
+            lines.push(format!("QUORATE_SEED={} repeats these random runs", seeds.start));
         }
         Outcome { results, lines, ..Outcome::default() }
     }
 
-    /// The seed of the first random run, if `QUORATE_SEED` may set it. A check that looks for a known failure
-    /// keeps the seeds that have found it.
-    fn first_seed(&self, context: &Context) -> Option<u64> {
-        let is_test = context.program.is_empty();
-        let is_exported = *self.is_exported.get_or_init(|| is_test && self.live.model().was_walked());
-        let is_known = is_exported || self.expectations.is_replay || self.expectations.failure.is_some();
+    fn looks_for_known_failure(&self) -> bool {
+        self.expectations.is_replay || self.expectations.failure.is_some()
+    }
+
+    /// The seeds of the random runs. A check that looks for a known failure keeps those that have found it.
+    fn seeds(&self, context: &Context) -> Range<u64> {
         let own = &self.subject.settings.random_runs;
-        if is_known || own.is_empty() || context.seeds.is_some() {
-            return None;
-        }
-
-        let Some(text) = std::env::var_os("QUORATE_SEED") else { return Some(own.start) };
-        let seed: Option<u64> = text.to_str().and_then(|text| text.parse().ok());
-        assert!(seed.is_some(), "QUORATE_SEED expects an integer from 0 to {}, got {text:?}", u64::MAX);
-
-        // As in the harness's checks, a range that would overflow ends at the last seed instead.
-        let count = own.end - own.start;
-        seed.map(|seed| seed.min(u64::MAX - count))
+        if own.is_empty() { own.clone() } else { context.seeds_for(own, self.looks_for_known_failure()) }
     }
 
     fn goal(&self, goal: &str, counts: &Counts) -> PropertyResult {
@@ -228,6 +223,19 @@ impl Checker {
     }
 }
 
+/// A thread outside the simulation can make a check stop, or a host wait for ever, although the program is correct.
+fn name_foreign_threads(result: &mut PropertyResult, is_stuck: bool, foreign: &BTreeSet<String>) {
+    if foreign.is_empty() {
+        return;
+    }
+    if let Conclusion::Unsound { why } = &result.conclusion {
+        let why = beside_foreign_threads(why, foreign);
+        *result = conclude(result.clone(), Conclusion::Unsound { why });
+    } else if is_stuck && let Some(sentence) = &mut result.sentence {
+        *sentence = beside_foreign_threads(sentence, foreign);
+    }
+}
+
 fn unrepeatable(result: PropertyResult, features: &Features) -> PropertyResult {
     let why = format!("a run failed, but {}", features.explain_nondeterminism(REPLAY_DIFFERS));
     conclude(result, Conclusion::Unsound { why })
@@ -260,9 +268,14 @@ fn passes_alike(subject: &Subject, plan: &[Choice], stored: &[Action]) -> bool {
     let path = Runs::new(subject.clone()).path(plan);
     let run = path.last().run();
     if let Some(failure) = &run.failure {
-        let steps = Vec::from_iter(run.steps.iter().map(Step::text));
-        let steps = Vec::from_iter(steps.iter().map(|step| visible(step)));
-        panic!("{}\n  {}", visible(failure.text()), steps.join("\n  "));
+        let mut message = visible(failure.text()).into_owned();
+        for (index, step) in run.steps.iter().enumerate() {
+            message += &format!("\n  {}", visible(&step.text()));
+            if let Some(place) = quorate::logs::last_place(path.last().logs(index)) {
+                message += &format!("\n      at {}", visible(&place));
+            }
+        }
+        panic!("{message}");
     }
 
     // The last step of a trace is its failure.

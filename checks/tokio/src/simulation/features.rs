@@ -18,6 +18,9 @@ pub(super) const OWN_POOL: &str = "Give a library a thread pool or a runtime of 
 const DELIBERATE_STOP: &str = "a server's assertions after a disk error (`fail_stop` excuses them), and a server that \
                                outlives the panic of one of its threads or tasks";
 
+const OWN_PANIC_HOOK: &str = "a panic just after a host has set its own panic hook, before its next poll or system call \
+                              (it is seen only if that hook calls the earlier one)";
+
 /// Whether the test program has invoked `intercept_io!(unsafe fresh_statics)`. It is set before `main`.
 pub(super) static HAS_FRESH_STATICS: AtomicBool = AtomicBool::new(false);
 
@@ -36,6 +39,15 @@ pub(super) fn or_fresh_statics(remedy: &str) -> String {
             "{remedy}. Or give each start of a host its own statics, with `intercept_io!(unsafe fresh_statics)`"
         )
     }
+}
+
+/// Begins a `message` with the `names` of the threads that ran beside a check.
+pub(super) fn beside_foreign_threads(message: &str, names: &BTreeSet<String>) -> String {
+    format!(
+        "other threads of the test program were running ({}), and share its statics. If they are the cause, run one \
+         test at a time, with `--test-threads 1`. Beside them, {message}",
+        list(names.iter().map(|name| format!("{name:?}")))
+    )
 }
 
 /// A thread that was still there when its run ended. A static may keep its handle.
@@ -77,6 +89,8 @@ pub(super) struct Features {
     pub(super) has_waited_in_vain: bool,
     /// Whether a host has woken a thread that the simulation has not started.
     pub(super) has_woken_outsider: bool,
+    /// Whether a host's own panic hook was in place until its next call.
+    pub(super) has_own_panic_hook: bool,
 }
 
 impl Features {
@@ -93,6 +107,7 @@ impl Features {
         self.has_deliberate_stop |= other.has_deliberate_stop;
         self.has_waited_in_vain |= other.has_waited_in_vain;
         self.has_woken_outsider |= other.has_woken_outsider;
+        self.has_own_panic_hook |= other.has_own_panic_hook;
     }
 
     pub(super) fn add_lost_thread(&mut self, thread: &StoppedThread) {
@@ -128,6 +143,7 @@ impl Features {
             (self.has_inherited_file, "writes to a file that a static has kept from an earlier run"),
             (self.has_guarded_change, "crashes and switches of threads while C code holds a static lock"),
             (self.has_deliberate_stop, DELIBERATE_STOP),
+            (self.has_own_panic_hook, OWN_PANIC_HOOK),
             (
                 self.has_woken_outsider,
                 "the work of a thread outside the simulation, such as a pool that ran before it",

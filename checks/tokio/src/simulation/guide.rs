@@ -37,7 +37,7 @@ impl Kind {
             Kind::Split | Kind::Fault(Fault::Reset | Fault::Loss | Fault::Duplicate | Fault::Partition) => {
                 Some(Site::Packet)
             }
-            Kind::Fault(Fault::DiskError | Fault::FullDisk) => Some(Site::File),
+            Kind::Fault(Fault::DiskError | Fault::FullDisk | Fault::ReadError) => Some(Site::File),
             Kind::Survive => Some(Site::Outage),
             Kind::Order | Kind::Delay | Kind::Fault(Fault::Kill | Fault::PowerCut | Fault::Pause) => None,
         }
@@ -73,6 +73,13 @@ impl Guide {
             sampler.tries_calls = tries_calls;
         }
         self
+    }
+
+    pub(super) fn tries_calls(&self) -> bool {
+        match &self.source {
+            Source::Random(sampler) => sampler.tries_calls,
+            Source::Cues(_) => true,
+        }
     }
 
     /// Takes each deviation that is possible at its anchor.

@@ -71,7 +71,8 @@ use std::time::{Duration, SystemTime};
 ///
 /// Invoke it once in a test program, and never in one that ships. It includes
 /// [`intercept_system!`](crate::intercept_system), so do not invoke both. It defines functions of the C library for
-/// the whole program, with `unsafe` code. Threads outside a simulation get the real functions.
+/// the whole program, with `unsafe` code. Threads outside a simulation get the real functions. The tests
+/// of the program then run one at a time, unless `--test-threads` or `RUST_TEST_THREADS` asks for more.
 ///
 /// # Fresh statics
 ///
@@ -95,8 +96,8 @@ use std::time::{Duration, SystemTime};
 /// }
 /// ```
 ///
-/// The test's own statics are not shared with its hosts either, so share a value through an `Arc`. The tests
-/// of the program run one at a time. `docs/check/async-processes.md` has the details.
+/// The test's own statics are not shared with its hosts either, so share a value through an `Arc`. No other
+/// thread may run beside a check. `docs/check/async-processes.md` has the details.
 ///
 /// # Safety
 ///
@@ -231,6 +232,11 @@ impl Simulation {
     /// on Linux, a later sync does not save the bytes of a failed one.
     pub fn disk_errors(self, max: u8) -> Self {
         self.budget(Fault::DiskError, max)
+    }
+
+    /// Allows this many calls of a server that read or open a file, or open a directory, to fail with `EIO`.
+    pub fn read_errors(self, max: u8) -> Self {
+        self.budget(Fault::ReadError, max)
     }
 
     /// Allows a server's disk to fill up this many times, each as long as a delay. Meanwhile, a write that would

@@ -117,7 +117,7 @@ impl State {
     }
 
     /// What the hosts log in the step with this index.
-    fn logs(&self, index: usize) -> Vec<Line> {
+    pub(super) fn logs(&self, index: usize) -> Vec<Line> {
         let logged = self.branch.logged.get_or_init(|| {
             let mut run = Run::default();
             logs::capture(&mut || run = describe(&self.branch.subject, &self.branch.plan));
@@ -188,11 +188,6 @@ impl Runs {
     pub(super) fn new(subject: Subject) -> Runs {
         let branch = Branch::new(subject, Vec::new());
         Runs { initial: State { branch, steps: 0, has_just_deviated: false } }
-    }
-
-    /// Whether any run of this model has been followed.
-    pub(super) fn was_walked(&self) -> bool {
-        self.initial.branch.run.get().is_some()
     }
 
     /// The path through the model that `plan` defines.

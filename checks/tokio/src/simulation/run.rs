@@ -38,6 +38,7 @@ pub(super) enum Fault {
     Pause,
     DiskError,
     FullDisk,
+    ReadError,
 }
 
 impl Fault {
@@ -45,7 +46,7 @@ impl Fault {
     pub(super) const COMMON: [Fault; 6] =
         [Fault::Reset, Fault::Loss, Fault::Duplicate, Fault::Partition, Fault::Kill, Fault::PowerCut];
 
-    pub(super) const ALL: [Fault; 9] = [
+    pub(super) const ALL: [Fault; 10] = [
         Fault::Reset,
         Fault::Loss,
         Fault::Duplicate,
@@ -55,6 +56,7 @@ impl Fault {
         Fault::Pause,
         Fault::DiskError,
         Fault::FullDisk,
+        Fault::ReadError,
     ];
 
     pub(super) fn plural(self) -> &'static str {
@@ -68,6 +70,7 @@ impl Fault {
             Fault::Pause => "pauses",
             Fault::DiskError => "disk errors",
             Fault::FullDisk => "full disks",
+            Fault::ReadError => "errors of reads and of `open`",
         }
     }
 
@@ -80,7 +83,7 @@ impl Fault {
             Fault::Partition => "partition",
             Fault::Kill | Fault::PowerCut => "crash",
             Fault::Pause => "pause",
-            Fault::DiskError | Fault::FullDisk => "disk",
+            Fault::DiskError | Fault::FullDisk | Fault::ReadError => "disk",
         }
     }
 }
@@ -182,6 +185,8 @@ pub(super) enum Deviation {
     Reverse,
     /// The write or sync fails without an effect.
     FailCall,
+    /// The read or `open` fails.
+    FailRead,
     /// Half of the write succeeds, and the next write fails.
     FailHalf,
     /// Half of the write succeeds, and then no file can grow for this long.
@@ -207,6 +212,7 @@ impl Deviation {
             Deviation::PowerCut(..) => Some(Fault::PowerCut),
             Deviation::Pause(..) => Some(Fault::Pause),
             Deviation::FailCall | Deviation::FailHalf => Some(Fault::DiskError),
+            Deviation::FailRead => Some(Fault::ReadError),
             Deviation::FillDisk(_) => Some(Fault::FullDisk),
             _ => None,
         }

@@ -16,6 +16,7 @@ use quorate::registry::Context;
 use quorate::simulate::Random;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 /// A random run has at most this many deviations of tasks. Each takes another pass.
@@ -50,6 +51,8 @@ pub(super) struct Counts {
     pub(super) cpu_seconds: f64,
     pub(super) reached: BTreeMap<String, u64>,
     pub(super) features: Features,
+    /// Whether a client has never finished in some run.
+    pub(super) has_unfinished_run: bool,
 }
 
 impl Counts {
@@ -83,8 +86,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// `first_seed` replaces the start of the seeds of the random runs.
-    pub(super) fn run(&mut self, first_seed: Option<u64>) -> Result<(), Stop> {
+    /// `seeds` are those of the random runs.
+    pub(super) fn run(&mut self, seeds: Range<u64>) -> Result<(), Stop> {
         let first = self.try_plan(&[])?;
         let sites = self.repeat_default_run(&first)?;
 
@@ -93,10 +96,6 @@ impl<'a> Search<'a> {
             self.extend(&mut Vec::new(), deviations)?;
         }
 
-        let chosen = self.context.seeds.as_ref().filter(|_| !settings.random_runs.is_empty());
-        let seeds = chosen.unwrap_or(&settings.random_runs);
-        let start = first_seed.unwrap_or(seeds.start);
-        let seeds = seeds.clone().map(|seed| start + (seed - seeds.start));
         let beyond = usize::from(settings.deviations) + 1;
         for seed in seeds.clone() {
             self.check_runs(beyond)?;
@@ -261,6 +260,7 @@ impl<'a> Search<'a> {
         self.counts.steps += run.length + u64::from(run.failure.is_some());
         self.counts.cpu_seconds += run.cpu_seconds;
         self.counts.features.add(&run.features);
+        self.counts.has_unfinished_run |= matches!(run.failure, Some(Failure::Unfinished(_)));
         self.reached_servers.extend(run.reached_servers.iter().cloned());
         for goal in &run.reached {
             *self.counts.reached.entry(goal.clone()).or_default() += 1;

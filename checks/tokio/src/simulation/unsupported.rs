@@ -3,6 +3,7 @@
 use super::guide::Guide;
 use super::run::{Choice, Command, Detail, Failure, Run};
 use super::setup::Subject;
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -38,6 +39,10 @@ pub(super) fn execute(_: &Subject, _: &[Choice], _: Detail) -> Run {
 
 pub(super) fn execute_guided(subject: &Subject, plan: &[Choice], _: &Guide) -> Run {
     execute(subject, plan, Detail::Verdict)
+}
+
+pub(super) fn foreign_threads() -> BTreeSet<String> {
+    BTreeSet::new()
 }
 
 pub(super) fn has_leaked_too_much() -> bool {

@@ -8,6 +8,7 @@ use quorate_tokio::{Setup, Simulation, cut_power, folder};
 use std::fs::{self, File};
 use std::io::Write;
 use std::os::unix::fs::FileExt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
@@ -193,6 +194,28 @@ fn a_file_change_shows_the_function_that_makes_it() {
     let effects = Vec::from_iter(steps(simulation, "planted").iter().flat_map(effects));
     let writes = Vec::from_iter(effects.iter().filter(|effect| effect.starts_with("writes")));
     assert_eq!(writes, ["writes log in append"], "{effects:?}");
+}
+
+#[test]
+fn an_early_step_of_a_long_run_shows_its_line_in_the_terminal() {
+    // Unlike a call, an event has a line even without debug information.
+    const LINE: u32 = line!() + 2;
+    let simulation = alone(|| async {
+        tracing::info!("the cause");
+        for _ in 0..30 {
+            pause(SECOND).await;
+        }
+        panic!("planted");
+    });
+    let trace = simulation.clone().fails_with("planted").check().results.remove(0).trace.unwrap();
+
+    let replayed = catch_unwind(AssertUnwindSafe(|| simulation.clone().replay(trace)));
+    let checked = catch_unwind(AssertUnwindSafe(|| drop(simulation.check())));
+    for panic in [replayed, checked] {
+        let message = panic.unwrap_err().downcast::<String>().unwrap();
+        let mut lines = message.lines().skip_while(|line| !line.ends_with("app starts at 0 s"));
+        assert!(lines.nth(1).unwrap().ends_with(&format!("explanations.rs:{LINE}")), "{message}");
+    }
 }
 
 /// The stacks of these jobs do not tell who has spawned them, as with `tokio::fs`.

@@ -7,6 +7,8 @@ mod fresh;
 // The tests with shared statics have these modules too.
 mod checking;
 mod drawn;
+mod installed;
+mod locks;
 mod machine;
 #[allow(dead_code, reason = "only the building blocks are used here")]
 mod programs;

@@ -123,10 +123,6 @@ fn what_is_not_simulated_stops_the_check_with_its_name() {
     assert_refused("`execvp`", || std::process::Command::new("true").exec());
     assert_refused("Unix datagrams", std::os::unix::net::UnixDatagram::unbound);
     assert_refused("setsockopt", || UdpSocket::bind("127.0.0.1:0")?.set_multicast_loop_v4(true));
-    assert_refused("waits in `flock`", || {
-        let files = [(); 2].map(|()| File::create(folder("app").join("lock")).unwrap());
-        files.iter().try_for_each(File::lock)
-    });
 }
 
 #[test]
@@ -149,7 +145,30 @@ fn a_wait_that_the_simulation_cannot_see_is_named() {
         let reader = Arc::clone(&reader);
         async move { drop((&*reader).read(&mut [0])) }
     });
-    assert_stops(simulation.stall_limit(SECOND / 5), "blocks its thread");
+    let why = assert_stops(simulation.stall_limit(SECOND / 5), "blocks its thread");
+    assert!(why.contains("`--cfg rustix_use_libc`"), "{why}");
+}
+
+#[test]
+#[allow(unsafe_code, reason = "makes system calls by their numbers")]
+fn a_change_of_a_file_by_the_number_of_its_call_is_refused() {
+    for number in [libc::SYS_fsync, libc::SYS_fdatasync, libc::SYS_flock, libc::SYS_ftruncate] {
+        // SAFETY: none of these calls takes a pointer.
+        assert_refused(&format!("syscall({number})"), move || unsafe { libc::syscall(number, -1, 0) });
+    }
+    // SAFETY: likewise.
+    alone(|| async { assert!(unsafe { libc::syscall(libc::SYS_gettid) } > 0) }).check();
+}
+
+#[test]
+#[allow(unsafe_code, reason = "asks for a timer as smol's reactor does")]
+fn a_program_may_do_without_a_timer_descriptor() {
+    let simulation = alone(|| async {
+        // SAFETY: the call takes no pointer.
+        assert_eq!(unsafe { libc::timerfd_create(libc::CLOCK_MONOTONIC, 0) }, -1);
+        assert_eq!(io::Error::last_os_error().raw_os_error(), Some(libc::ENOSYS));
+    });
+    simulation.check();
 }
 
 #[test]

@@ -282,3 +282,66 @@ fn c_code_sees_the_hosts_clock_and_name() {
     });
     simulation.check();
 }
+
+#[test]
+fn a_loop_that_waits_for_a_clock_ends() {
+    let spins: [fn(Duration); 2] = [
+        |length| {
+            let start = Instant::now();
+            while start.elapsed() < length {}
+        },
+        |length| {
+            let end = SystemTime::now() + length;
+            while SystemTime::now() < end {}
+        },
+    ];
+    for spin in spins {
+        for length in [Duration::from_micros(1), Duration::from_millis(3)] {
+            let work = move || {
+                let start = Instant::now();
+                spin(length);
+                let end = Instant::now();
+                assert!(end - start < length + 2 * SECOND / 1_000);
+
+                // No thread sees an earlier time, and no sleep is cut short.
+                assert!(std::thread::spawn(Instant::now).join().unwrap() >= end);
+                sleep(SECOND / 1_000);
+                assert!(end.elapsed() >= SECOND / 1_000);
+            };
+            on_disk(move |_| work()).check();
+            Simulation::new(move |sim| sim.client("app", async move { work() })).deviations(1).check();
+        }
+    }
+}
+
+#[test]
+fn readings_of_the_clock_between_polls_take_no_time() {
+    let simulation = Simulation::new(|sim| {
+        sim.client("app", async {
+            let start = Instant::now();
+            for _ in 0..100 {
+                assert!((0..100).all(|_| start.elapsed().is_zero()));
+                tokio::task::yield_now().await;
+            }
+        });
+    });
+    simulation.deviations(0).check();
+}
+
+#[test]
+#[allow(unsafe_code, reason = "calls the C library as C code does")]
+fn the_system_admits_the_id_and_the_name_of_a_host() {
+    let simulation = on_disk(|_| {
+        let setting = |name: &str| fs::read_to_string(Path::new("/proc/sys/kernel").join(name)).unwrap();
+        let id = std::process::id();
+        assert!(id < setting("pid_max").trim_end().parse().unwrap());
+        assert_eq!(setting("hostname"), "app\n");
+
+        for probe in [libc::getpgid, libc::getsid] {
+            // SAFETY: the call takes no pointer.
+            let [own, by_id, other] = [0, id, id + 1].map(|id| unsafe { probe(id.cast_signed()) });
+            assert_eq!([by_id, other], [own, -1]);
+        }
+    });
+    simulation.check();
+}

@@ -93,6 +93,29 @@ fn a_run_that_the_simulation_never_finishes_is_judged_with_the_oracle() {
     assert!(message.contains("the model refuses `Issue(1)`"), "{message}");
 }
 
+/// The server holds a run of an oracle that is created for it. It never ends that run, because it is stopped.
+fn held_by_a_server(tickets: &'static [u8]) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        sim.blocking_host("db", move || {
+            let oracle = Oracle::new(Tickets);
+            let run = oracle.start();
+            for ticket in tickets {
+                run.call("db").returned(Issue(*ticket));
+            }
+            std::thread::park();
+        });
+        sim.client("app", pause(SECOND));
+    });
+    simulation.deviations(1).kills(1)
+}
+
+#[test]
+fn a_stopped_host_does_not_silence_an_oracle_of_its_own_run() {
+    held_by_a_server(&[1, 2]).check();
+    held_by_a_server(&[]).fails_with("no run took an action").check();
+    held_by_a_server(&[1, 1]).fails_with("the model refuses `Issue(1)`").check();
+}
+
 /// Issues ticket 1, and then `second`, in a task whose handle the test ignores. The task may outlive the oracle.
 fn issue_in_a_task(second: u8, stays: bool) {
     tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(async {

@@ -2,9 +2,9 @@
 
 use super::baton::{Baton, vanish};
 use super::kernel::{Kernel, TEST, ThreadId};
-use super::libraries;
 use super::real::{thread_cpu_seconds, thread_id};
 use super::statics::{self, exclusion};
+use super::{hooks, libraries};
 use crate::simulation::features::has_fresh_statics;
 use crate::simulation::run::{Failure, Owner};
 use crate::{panics, system};
@@ -54,7 +54,7 @@ impl Shared {
             kernel: Mutex::new(kernel),
             check,
             supervisor: thread_id(),
-            receipt: Receipt::default(),
+            receipt: Receipt::concluding(),
             is_over: Mutex::new(false),
             ending: Condvar::new(),
         }
@@ -62,6 +62,12 @@ impl Shared {
 
     pub(super) fn lock(&self) -> MutexGuard<'_, Kernel> {
         self.kernel.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn restore_hook(&self) {
+        if hooks::restore() {
+            self.lock().journal.run.features.has_own_panic_hook = true;
+        }
     }
 
     /// Chooses the next thread. Returns `None` if that is the caller.
@@ -109,6 +115,7 @@ impl Drop for Seat {
     fn drop(&mut self) {
         IS_SIMULATED.set(false);
         system::ON_CLOCK.set(None);
+        self.0.restore_hook();
         self.0.guard(|| {
             let mut kernel = self.0.lock();
             kernel.journal.run.cpu_seconds += thread_cpu_seconds();
@@ -130,7 +137,7 @@ impl Drop for Seat {
 /// Takes over the current thread, which must be new: hash maps and `rand` keep their seeds in thread-local storage.
 pub(super) fn enter(shared: Arc<Shared>, id: ThreadId) {
     if id == TEST {
-        panics::record_on_this_thread();
+        hooks::begin_run();
     } else {
         panics::record_on_child_thread();
     }
@@ -144,6 +151,7 @@ pub(super) fn enter(shared: Arc<Shared>, id: ThreadId) {
     });
     kernel.publish_time();
     system::WALL_CLOCK.set(Some(|| try_kernel(Kernel::read_wall_clock)));
+    system::ON_SPIN.set(super::calls::spin_on_clock);
     LOGGING.set(Some(Box::new(kernel.journal.logs.enter())));
     drop(kernel);
 
@@ -166,6 +174,7 @@ pub(super) fn unsimulated<T>(work: impl FnOnce(&Arc<Shared>) -> T) -> Option<T> 
     let result = SEAT.try_with(|seat| {
         let seat = seat.borrow();
         let shared = &seat.as_ref()?.0;
+        shared.restore_hook();
         Some(shared.guard(|| work(shared)).unwrap_or_else(|| vanish()))
     });
     IS_SIMULATED.set(true);
@@ -186,10 +195,13 @@ pub(super) fn switch() {
     unsimulated(|shared| {
         shared.lock().mark_end_of_turn();
         if let Some(handover) = shared.end_turn() {
-            shared.hand_over(&handover);
-            handover.own.take();
+            hooks::without_lock(|| {
+                shared.hand_over(&handover);
+                handover.own.take();
+            });
         }
         shared.lock().publish_time();
+        system::end_spin();
     });
 }
 

@@ -7,11 +7,12 @@
 //!
 //! Runs share their process. `leaks`, `leftovers` and `lost` follow the memory, the files and the threads that they leave
 //! behind, `libraries` resets global state, and `outsiders` deals with the other threads of the test program.
-//! `statics` gives each host its own, if the program asks for that.
+//! `hooks` keeps a host from replacing the panic hook. `statics` gives each host its own, if the program asks for that.
 
 mod baton;
 pub mod calls;
 mod current;
+mod hooks;
 mod kernel;
 mod leaks;
 mod leftovers;
@@ -32,6 +33,7 @@ use super::guide::Guide;
 use super::run::{Choice, Command, Detail, Failure, Run};
 use super::setup::Subject;
 use current::try_kernel;
+use std::collections::BTreeSet;
 use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -60,6 +62,11 @@ fn after_self_test(execute: impl FnOnce() -> Run) -> Run {
         Ok(()) => execute(),
         Err(why) => Run::failed(Failure::Unsupported(why.clone())),
     }
+}
+
+/// The names of the threads outside all simulations. With fresh statics, a run refuses to begin beside one.
+pub(super) fn foreign_threads() -> BTreeSet<String> {
+    if has_fresh_statics() { BTreeSet::new() } else { outsiders::foreign_threads() }
 }
 
 pub(super) fn has_leaked_too_much() -> bool {

@@ -1,7 +1,9 @@
 //! Keeps the other threads of the test program from changing a run.
 //!
-//! They share locks with it, such as those of standard output and of lazy statics. If a simulated thread gave up its
-//! turn over such a lock, the run would depend on their timing. So a thread first waits for real on a lock in a
+//! There are such threads if a test starts them, or if the user asks for parallel tests.
+//!
+//! They share locks with a run, such as those of standard output and of lazy statics. If a simulated thread gave up
+//! its turn over such a lock, the run would depend on their timing. So a thread first waits for real on a lock in a
 //! static, or in parking_lot's table, while any thread that could hold it is at work. If one still wakes a simulated
 //! thread, the run is repeated.
 //!
@@ -12,14 +14,14 @@ use super::current::Shared;
 use super::kernel::{Errno, Futex, Kernel};
 use super::lost::PARKED_IN_LOT;
 use super::real::{
-    cpu_seconds_of, has_changed, holds_file_lock, is_at_work, other_threads, real_seconds, task_file,
-    thread_local_block, wait_on,
+    cpu_seconds_of, has_changed, holds_file_lock, is_at_work, other_threads, real_seconds, strangers,
+    task_file, thread_local_block, wait_on,
 };
 use super::wakes::Watch;
 use std::backtrace::Backtrace;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeSet, VecDeque};
 use std::os::fd::RawFd;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// A thread that has had this much processor time has left any short critical section.
@@ -35,25 +37,30 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(5);
 /// The frames between a wait of parking_lot and its interception take less of the stack than this.
 const FRAME_BYTES: usize = 1 << 16;
 
-struct Checks {
-    /// The runs in progress, by their supervisors.
-    running: BTreeMap<i32, Arc<Shared>>,
-    /// The checks that have once waited for the whole `stall_limit`, and do not wait again.
-    impatient: BTreeSet<u64>,
+/// The threads of a run end a little later than the run. So many of the latest are remembered.
+const REMEMBERED_THREADS: usize = 4_096;
+
+/// The checks that have once waited for the whole `stall_limit`, and do not wait again.
+static IMPATIENT: Mutex<BTreeSet<u64>> = Mutex::new(BTreeSet::new());
+
+static SIMULATED: Mutex<VecDeque<i32>> = Mutex::new(VecDeque::new());
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn checks() -> MutexGuard<'static, Checks> {
-    static CHECKS: Mutex<Checks> =
-        Mutex::new(Checks { running: BTreeMap::new(), impatient: BTreeSet::new() });
-    CHECKS.lock().unwrap_or_else(PoisonError::into_inner)
+pub(super) fn remember_simulated(thread: i32) {
+    let mut simulated = lock(&SIMULATED);
+    simulated.push_front(thread);
+    simulated.truncate(REMEMBERED_THREADS);
 }
 
-/// Calls `supervise`. Meanwhile, the threads of that run are known to belong to a simulation.
-pub(super) fn during_run<T>(shared: &Arc<Shared>, supervise: impl FnOnce() -> T) -> T {
-    checks().running.insert(shared.supervisor, Arc::clone(shared));
-    let result = supervise();
-    checks().running.remove(&shared.supervisor);
-    result
+/// The names of the other threads that no run has started.
+pub(super) fn foreign_threads() -> BTreeSet<String> {
+    let mut threads = strangers();
+    let simulated = lock(&SIMULATED);
+    threads.retain(|(thread, _)| !simulated.contains(thread));
+    threads.into_iter().map(|(_, name)| name).collect()
 }
 
 /// Waits until another thread releases the lock of `futex`, or none seems to hold it. Returns whether one has.
@@ -123,7 +130,7 @@ pub(super) fn lock_despite_children(
 /// Waits on `futex` for real, until no thread outside the run can end that wait, or for the `stall_limit`. Returns
 /// whether one has ended it.
 pub(super) fn wait_for_outsider(shared: &Shared, futex: &Futex, is_private: bool) -> bool {
-    if checks().impatient.contains(&shared.check) {
+    if lock(&IMPATIENT).contains(&shared.check) {
         return false;
     }
 
@@ -135,31 +142,21 @@ pub(super) fn wait_for_outsider(shared: &Shared, futex: &Futex, is_private: bool
             return true;
         }
         // One look takes time, in which a thread could wake another and fall asleep itself.
-        let times = times_if_all_blocked(shared, futex);
+        let times = times_if_all_blocked(shared);
         if times.is_some() && times == earlier {
             return false;
         }
         earlier = times;
     }
 
-    checks().impatient.insert(shared.check);
+    lock(&IMPATIENT).insert(shared.check);
     shared.lock().journal.run.features.has_waited_in_vain = true;
     false
 }
 
-/// The processor time of each thread that could reach `futex`, if none of them will continue by itself.
-fn times_if_all_blocked(shared: &Shared, futex: &Futex) -> Option<Vec<(i32, f64)>> {
-    // Runs share nothing but statics.
-    let mut unrelated = BTreeSet::from([shared.supervisor]);
-    if !futex.is_static {
-        let runs = Vec::from_iter(checks().running.values().cloned());
-        for run in runs {
-            unrelated.insert(run.supervisor);
-            unrelated.extend(run.lock().threads.all.iter().map(|thread| thread.system_id));
-        }
-    }
-
-    let outsiders = other_threads().filter(|thread| !unrelated.contains(thread));
+/// The processor time of each other thread, if none of them will continue by itself.
+fn times_if_all_blocked(shared: &Shared) -> Option<Vec<(i32, f64)>> {
+    let outsiders = other_threads().filter(|thread| *thread != shared.supervisor);
     outsiders.map(|thread| is_blocked(thread).then(|| (thread, cpu_seconds_of(thread)))).collect()
 }
 

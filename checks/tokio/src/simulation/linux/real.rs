@@ -7,7 +7,7 @@ use libc::{Elf64_Phdr, dl_phdr_info};
 use std::ffi::c_void;
 use std::fs;
 use std::ops::Range;
-use std::os::fd::RawFd;
+use std::os::fd::{AsRawFd, RawFd};
 use std::ptr::{slice_from_raw_parts_mut, with_exposed_provenance_mut};
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
@@ -22,6 +22,31 @@ pub(super) fn other_threads() -> impl Iterator<Item = i32> {
     entries
         .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
         .filter(|thread| *thread != thread_id())
+}
+
+/// The other threads that can still run code of the program, with their names. The main thread only waits for the
+/// test, and Quorate's `ctrl-c` for a signal.
+pub(super) fn strangers() -> Vec<(i32, String)> {
+    let others = other_threads().filter(|thread| thread.cast_unsigned() != std::process::id());
+    let named = others.filter_map(|thread| Some((thread, name_unless_exiting(thread)?)));
+    named.filter(|(_, name)| name != "ctrl-c").collect()
+}
+
+/// A thread is still listed for a moment after it has been joined.
+fn name_unless_exiting(thread: i32) -> Option<String> {
+    let status = task_file(thread, "stat")?;
+    let (name, fields) = status.split_once('(')?.1.rsplit_once(") ")?;
+    let flags: u32 = fields.split(' ').nth(6)?.parse().ok()?;
+    (flags & libc::PF_EXITING.cast_unsigned() == 0).then(|| name.to_owned())
+}
+
+/// The real id of a thread that cannot have ended yet.
+pub(super) fn id_of_thread(handle: libc::pthread_t) -> i32 {
+    let mut clock = 0;
+    // SAFETY: the handle is valid, and the clock is writable.
+    unsafe { libc::pthread_getcpuclockid(handle, &raw mut clock) };
+    // This inverts the formula of `cpu_seconds_of`.
+    !(clock >> 3)
 }
 
 pub(super) fn task_file(thread: i32, name: &str) -> Option<String> {
@@ -43,6 +68,13 @@ pub(super) fn holds_file_lock(fd: RawFd, kinds: &[&str]) -> bool {
 
     let Ok(path) = fs::read_link(path_of(fd)) else { return true };
     mentions("maps", &format!("{}\n", path.display()))
+}
+
+/// Releases all locks on ranges that belong to this open file, even if it has other descriptors.
+pub(super) fn unlock_ranges(file: &fs::File) {
+    let all = libc::flock { l_type: libc::F_UNLCK as i16, l_whence: 0, l_start: 0, l_len: 0, l_pid: 0 };
+    // SAFETY: the range is readable.
+    unsafe { libc::fcntl(file.as_raw_fd(), libc::F_OFD_SETLK, &raw const all) };
 }
 
 /// Whether the file `name` in `/proc/self` contains `text`.
@@ -83,10 +115,9 @@ pub(super) fn thread_cpu_seconds() -> f64 {
     seconds_on(libc::CLOCK_THREAD_CPUTIME_ID)
 }
 
-/// It is 0 for a thread that has never run, and so has the id 0.
 pub(super) fn cpu_seconds_of(thread: i32) -> f64 {
     // This is how Linux names the clock of a thread.
-    if thread == 0 { 0.0 } else { seconds_on(!thread << 3 | 6) }
+    seconds_on(!thread << 3 | 6)
 }
 
 /// Pins the calling thread, and those that it starts. They never run at once, and switch faster on one processor.

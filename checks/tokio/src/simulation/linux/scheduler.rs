@@ -17,12 +17,16 @@ use std::sync::{Arc, PoisonError};
 /// A run that other threads of the test program disturb is attempted this often.
 const ATTEMPTS: usize = 4;
 
+const STALL_REMEDY: &str = "use the locks, channels and sockets of Rust; if a crate uses rustix before 1.0, whose calls \
+                            bypass the simulation, add `--cfg rustix_use_libc` to the `rustflags`; if it only computes, \
+                            raise `stall_limit`";
+
 pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail, guide: Option<&Guide>) -> Run {
     let mut run = Run::default();
     for _ in 0..ATTEMPTS {
         let kernel = Kernel::new(subject.settings.clone(), plan, detail, guide.cloned());
         let shared = Arc::new(Shared::new(kernel, subject.id));
-        run = outsiders::during_run(&shared, || supervise(subject, &shared));
+        run = supervise(subject, &shared);
         if run.failure.is_some() {
             shared.receipt.sign();
         }
@@ -61,10 +65,7 @@ fn supervise(subject: &Subject, shared: &Arc<Shared>) -> Run {
         if std::mem::replace(&mut earlier, activity) == activity && !kernel.awaits_outsider {
             // A thread cannot be stopped from outside. It stays behind, up to its next call.
             let deed = outsiders::describe_stall(kernel.threads.current().system_id);
-            kernel.stop_check(
-                &format!("blocks its thread for more than {limit:?}, {deed}"),
-                "use the locks, channels and sockets of Rust; if it only computes, raise `stall_limit`",
-            );
+            kernel.stop_check(&format!("blocks its thread for more than {limit:?}, {deed}"), STALL_REMEDY);
             let run = kernel.take_run();
             if has_fresh_statics() {
                 let why = run.failure.as_ref().map_or("", Failure::text);
@@ -103,6 +104,7 @@ fn conclude(mut kernel: Kernel, check: u64) -> Run {
         kernel.journal.run.stopped.push(thread);
     }
 
+    kernel.restore_variables();
     leftovers::keep(&kernel.disks.inherited);
     let may_leave_files = abandoned > 0 || has_fresh_statics() || !kernel.disks.open.is_empty();
     let root = kernel.disks.root().filter(|_| may_leave_files).map(ToOwned::to_owned);
@@ -122,6 +124,8 @@ fn conclude(mut kernel: Kernel, check: u64) -> Run {
 fn run(subject: &Subject, shared: Arc<Shared>) {
     stay_on_this_processor();
     shared.lock().threads.all[TEST].system_id = thread_id();
+    outsiders::remember_simulated(thread_id());
+    let receipt = shared.receipt.clone();
     current::enter(shared, TEST);
     libraries::seed_fastrand();
 
@@ -143,6 +147,10 @@ fn run(subject: &Subject, shared: Arc<Shared>) {
 
     // The panics of dead processes do not count. But the test's own state may assert in its destructor.
     let _ = catch_unwind(AssertUnwindSafe(|| drop(images)));
+    if kernel(|kernel| kernel.journal.run.failure.is_some()) {
+        receipt.sign();
+    }
+    let _ = catch_unwind(AssertUnwindSafe(|| receipt.conclude()));
     kernel(|kernel| {
         if let Some(panic) = panics::take() {
             kernel.journal.fail(Failure::Panic(kernel.disks.without_root(&panic)));

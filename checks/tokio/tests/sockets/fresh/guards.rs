@@ -4,11 +4,15 @@
 
 use crate::programs::SECOND;
 use crate::{alone, assert_stops, in_a_new_process};
+use quorate::explorer::{Server, Start};
+use quorate::registry::Registry;
 use quorate_tokio::{Setup, Simulation};
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::env::{current_exe, var_os};
 use std::ffi::CStr;
 use std::fs;
+use std::io::Write;
+use std::net::TcpStream;
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::mpsc;
@@ -144,4 +148,28 @@ fn the_threads_that_quorate_starts_between_runs_end_before_the_next() {
     alone(|| async {}).check();
     name_this_thread(c"checker");
     Simulation::new(program).deviations(0).random_runs(0..20).check();
+}
+
+#[test]
+fn the_explorer_runs_a_simulation_beside_its_own_threads() {
+    in_a_new_process(|| {
+        let mut registry = Registry::new("test", "a simulation");
+        registry.add(alone(|| async {}));
+        let traces = tempfile::tempdir().unwrap();
+        let start = Start { place: traces.path().to_owned(), port: 0, defects: None };
+        let server = Server::new(&registry, &start).unwrap();
+
+        let answer = thread::scope(|scope| {
+            scope.spawn(|| server.run());
+            let url = server.url();
+            let address = url.trim_start_matches("http://").trim_end_matches('/');
+            let headers = format!("Host: {address}\r\nX-Board: 1\r\nContent-Length: 2");
+            let mut stream = TcpStream::connect(address).unwrap();
+            write!(stream, "POST /api/m/hosts/path HTTP/1.1\r\n{headers}\r\n\r\n{{}}").unwrap();
+            let answer = std::io::read_to_string(stream);
+            server.stop();
+            answer.unwrap()
+        });
+        assert!(answer.contains("app starts"), "{answer}");
+    });
 }

@@ -30,6 +30,10 @@ fn replace(old: usize, new: usize) {
     });
 }
 
+pub(super) fn holds_any() -> bool {
+    HELD.with(|held| held.iter().any(|entry| entry.get() != 0))
+}
+
 pub(super) fn holds_static() -> bool {
     HELD.with(|held| held.iter().any(|entry| entry.get() != 0 && is_static(entry.get())))
 }

@@ -3,11 +3,10 @@
 use super::{Reply, done, from_c, or_pretend, simulate, unmodelled};
 use crate::simulation::linux::current::{is_simulated, try_kernel};
 use crate::simulation::linux::kernel::{Access, DEAD, Errno, Kernel, path_of};
-use crate::simulation::linux::outsiders;
 use libc::{AT_FDCWD, c_char, c_int};
 use std::ffi::{CStr, OsStr};
 use std::fs::File;
-use std::os::fd::{BorrowedFd, IntoRawFd};
+use std::os::fd::IntoRawFd;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
@@ -33,19 +32,27 @@ pub(super) unsafe fn here(path: *const c_char) -> Result<PathBuf, Errno> {
     unsafe { at(AT_FDCWD, path) }
 }
 
-pub(super) fn open(kernel: &mut Kernel, path: PathBuf, flags: c_int, real: &dyn Fn() -> Reply) -> Reply {
+pub(super) fn open(
+    kernel: &mut Kernel,
+    path: PathBuf,
+    flags: c_int,
+    mode: u32,
+    real: &dyn Fn() -> Reply,
+) -> Reply {
     let truncates = flags & libc::O_TRUNC != 0;
     match kernel.open_to_write(path.clone(), truncates) {
         Ok(()) => {
             let is_new = !path.exists();
             let fd = real()? as c_int;
-            kernel.disks.open.insert(fd);
+            kernel.disks.open.insert(fd, kernel.calling_process());
 
             let now = kernel.wall_time();
             if flags & libc::O_TMPFILE == libc::O_TMPFILE {
                 kernel.disks.stamps.create(&path_of(fd), now);
+                kernel.apply_umask(&path_of(fd), mode);
             } else if is_new {
                 kernel.disks.stamps.create(&path, now);
+                kernel.apply_umask(&path, mode);
             } else if truncates {
                 kernel.disks.stamps.modify(&path, now);
             }
@@ -59,10 +66,18 @@ pub(super) fn open(kernel: &mut Kernel, path: PathBuf, flags: c_int, real: &dyn 
     }
 }
 
-pub(super) fn create_directory(kernel: &mut Kernel, path: PathBuf, real: &dyn Fn() -> Reply) -> Reply {
+pub(super) fn create_directory(
+    kernel: &mut Kernel,
+    path: PathBuf,
+    mode: u32,
+    real: &dyn Fn() -> Reply,
+) -> Reply {
     or_pretend(kernel, 0, |kernel| {
         kernel.create_directory(path.clone())?;
-        real().inspect(|_| kernel.disks.stamps.create(&path, kernel.wall_time()))
+        real().inspect(|_| {
+            kernel.disks.stamps.create(&path, kernel.wall_time());
+            kernel.apply_umask(&path, mode);
+        })
     })
 }
 
@@ -185,23 +200,28 @@ pub(super) fn write(kernel: &mut Kernel, fd: c_int, offset: Option<i64>, bytes: 
     })
 }
 
-/// Precedes the real call, which may block on a pipe, and so must be made outside the kernel.
-pub(super) fn before_read(fd: c_int, access: Access) {
-    if is_simulated() && fd > libc::STDERR_FILENO && !Kernel::is_simulated(fd) {
-        simulate(&mut |kernel| kernel.before_read(fd, access).map(done));
-    }
+/// Precedes the real call, which may block on a pipe, and so must be made outside the kernel. Returns whether the
+/// call fails instead, with `errno` set.
+pub(super) fn fails_to_read(fd: c_int, access: Access) -> bool {
+    let is_file = is_simulated() && fd > libc::STDERR_FILENO && !Kernel::is_simulated(fd);
+    is_file && simulate(&mut |kernel| kernel.before_read(fd, access).map(done)) != 0
 }
 
-/// Precedes the real `fcntl`, which may block too.
-pub(super) fn before_control(fd: c_int, command: c_int) {
-    match command {
-        _ if Kernel::is_simulated(fd) => None,
-        libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => try_kernel(|kernel| kernel.duplicate_file(fd)),
-        libc::F_SETLK | libc::F_SETLKW | libc::F_OFD_SETLK | libc::F_OFD_SETLKW => {
-            try_kernel(|kernel| kernel.lock_range(fd))
-        }
-        _ => None,
+/// Likewise, before a file or a directory is opened.
+pub(super) unsafe fn fails_to_open(directory: c_int, path: *const c_char) -> bool {
+    let mut admit = |kernel: &mut Kernel| {
+        // SAFETY: the contract is the same.
+        let path = kernel.may_fail_reads().then(|| unsafe { at(directory, path) }.ok()).flatten();
+        path.map_or(Ok(0), |path| kernel.admit_read("opens", &path).map(done))
     };
+    is_simulated() && simulate(&mut admit) != 0
+}
+
+/// Precedes the real `dup`.
+pub(super) fn before_duplicate(fd: c_int) {
+    if !Kernel::is_simulated(fd) {
+        try_kernel(|kernel| kernel.duplicate_file(fd));
+    }
 }
 
 /// Whether a call of `mmap` may let the program change a file.
@@ -240,28 +260,6 @@ pub(super) unsafe fn report_space(kernel: &Kernel, volume: *mut u8) -> usize {
     volume.f_ffree = VOLUME_BLOCKS;
     volume.f_favail = VOLUME_BLOCKS;
     0
-}
-
-pub(super) unsafe fn flock(kernel: &mut Kernel, fd: c_int, operation: c_int) -> Reply {
-    if kernel.alive().is_err() {
-        return or_pretend(kernel, 0, |_| Err(DEAD));
-    }
-    // SAFETY: the caller passes an open descriptor.
-    kernel.lock_file(fd, unsafe { BorrowedFd::borrow_raw(fd) }.try_clone_to_owned().map(File::from))?;
-
-    // SAFETY: the call takes no pointer.
-    let try_lock = || from_c(unsafe { libc::flock(fd, operation | libc::LOCK_NB) } as usize);
-    match outsiders::lock_despite_children(fd, &["FLOCK"], try_lock) {
-        Err(libc::EWOULDBLOCK) if operation & libc::LOCK_NB == 0 => {
-            Err(kernel.refuse("waits in `flock`", "use `try_lock`, and sleep between attempts"))
-        }
-        reply => reply,
-    }
-}
-
-/// Takes a lock with `F_OFD_SETLK`. Like that of `flock`, it belongs to the open file, which a child process inherits.
-pub(super) fn lock_open_file(fd: c_int, real: &dyn Fn() -> Reply) -> Reply {
-    outsiders::lock_despite_children(fd, &["OFDLCK", "POSIX"], real)
 }
 
 pub(super) fn close(kernel: &mut Kernel, fd: c_int, real: &dyn Fn() -> Reply) -> Reply {

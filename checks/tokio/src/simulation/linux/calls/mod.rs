@@ -1,13 +1,14 @@
 //! The thin, unsafe layer between the C library's interface and the simulated kernel.
 //!
-//! `table` lists the functions that `intercept_io!` defines. `sockets`, `files`, `metadata`, `threads` and
-//! `process` convert their arguments, `c_locks` follows the mutexes of C code, and `startup` precedes `main`.
+//! `table` lists the functions that `intercept_io!` defines. `sockets`, `files`, `locks`, `metadata`, `threads`
+//! and `process` convert their arguments, `c_locks` follows the mutexes of C code, and `startup` precedes `main`.
 //! Every `unsafe fn` here requires what the C function requires of the same arguments.
 
 #![allow(unsafe_code, reason = "stands in for C functions, in a program that invokes `intercept_io!`")]
 
 mod c_locks;
 mod files;
+mod locks;
 mod metadata;
 mod process;
 mod sockets;
@@ -73,6 +74,13 @@ fn simulate(handler: &mut dyn FnMut(&mut Kernel) -> Reply) -> usize {
             unsafe { *libc::__errno_location() = errno };
             usize::MAX
         }
+    }
+}
+
+/// The running thread keeps reading a clock. C code that holds a mutex, as an allocator may, keeps its turn.
+pub(super) fn spin_on_clock() {
+    if current::is_simulated() {
+        simulate(&mut |kernel| kernel.spin_on_clock(!c_locks::holds_any()).map(done));
     }
 }
 

@@ -1,8 +1,8 @@
 //! Calls that concern a whole process. Each host has its own, and the real one is never touched.
 
-use super::{Reply, unmodelled};
+use super::{Reply, from_c, unmodelled};
 use crate::simulation::linux::current::{is_simulated, try_kernel};
-use crate::simulation::linux::kernel::{DEAD, Errno, Kernel};
+use crate::simulation::linux::kernel::{DEAD, Errno, Kernel, SUPERVISOR_ID};
 use crate::simulation::linux::real::static_words;
 use libc::{RLIM64_INFINITY, c_char};
 use std::ffi::{CStr, CString, OsStr};
@@ -90,15 +90,38 @@ pub(super) unsafe fn limit(
     Ok(0)
 }
 
-pub(super) unsafe fn is_tmpdir(name: *const c_char) -> bool {
+/// `getenv`. Each host has its own `TMPDIR`.
+pub(super) unsafe fn variable(kernel: &mut Kernel, name: *const c_char, real: &dyn Fn() -> Reply) -> Reply {
     // SAFETY: the caller passes a C string.
-    unsafe { CStr::from_ptr(name) == c"TMPDIR" }
+    let name = unsafe { CStr::from_ptr(name) };
+    let value = match kernel.variable(name) {
+        _ if name == c"TMPDIR" => kernel.temporary_folder().into_os_string().into_vec(),
+        Some(Some(value)) => value.to_bytes().to_vec(),
+        Some(None) => return Ok(0),
+        None => return real(),
+    };
+    Ok(keep(kernel, value).expose_provenance())
 }
 
-/// The value of `TMPDIR`.
-pub(super) fn tmpdir(kernel: &mut Kernel) -> usize {
-    let folder = kernel.temporary_folder().into_os_string().into_vec();
-    keep(kernel, folder).expose_provenance()
+/// `setenv`, or `unsetenv` if `value` is null.
+pub(super) unsafe fn set_variable(
+    kernel: &mut Kernel,
+    name: *const c_char,
+    value: *const c_char,
+    overwrites: bool,
+) -> Reply {
+    // SAFETY: the caller passes C strings, and `getenv` returns one or null.
+    unsafe {
+        let copy = |text: *const c_char| (!text.is_null()).then(|| CStr::from_ptr(text).to_owned());
+        let key = copy(name).ok_or(libc::EINVAL)?;
+        let old = copy(libc::getenv(name));
+        if !overwrites && kernel.variable(&key).unwrap_or(&old).is_some() {
+            return Ok(0);
+        }
+
+        let result = if value.is_null() { libc::unsetenv(name) } else { libc::setenv(name, value, 1) };
+        from_c(result as usize).inspect(|_| kernel.set_variable(&key, old, copy(value)))
+    }
 }
 
 /// A C string that lasts as long as the run.
@@ -120,22 +143,38 @@ pub(super) fn kill(kernel: &mut Kernel, id: i32, signal: i32) -> Reply {
     }
 }
 
-/// Leads a path below `/proc/ID` to the real process if a simulated one has that id, and otherwise to
-/// nothing. Other paths stay as they are.
+/// `getpgid` or `getsid`, which `real` is. All hosts are in the group and the session of the test.
+pub(super) fn group(kernel: &Kernel, id: i32, real: unsafe extern "C" fn(i32) -> i32) -> Reply {
+    let is_simulated = id >= SUPERVISOR_ID && kernel.has_process(id);
+    // SAFETY: the call takes no pointer.
+    from_c(unsafe { real(if is_simulated { 0 } else { id }) } as usize)
+}
+
+/// Precedes each lookup of a path, and returns the path to use. One below `/proc/ID` leads to the real process if a
+/// simulated one has that id, and otherwise to nothing. Some below `/proc/sys/kernel` lead to the host's own values.
 pub(super) unsafe fn redirect(path: *const c_char) -> *const c_char {
     if !is_simulated() || path.is_null() {
         return path;
     }
     // SAFETY: the caller passes a C string.
-    let Some(name) = unsafe { CStr::from_ptr(path) }.to_bytes().strip_prefix(b"/proc/") else { return path };
-    let (id, rest) = name.split_at(name.iter().take_while(|byte| byte.is_ascii_digit()).count());
-    let Some(id) = str::from_utf8(id).ok().and_then(|id| id.parse().ok()) else { return path };
-
+    let bytes = unsafe { CStr::from_ptr(path) }.to_bytes();
     let redirected = try_kernel(|kernel| {
-        let process = if kernel.has_process(id) { "/proc/self" } else { "/proc/0" };
-        keep(kernel, [process.as_bytes(), rest].concat())
+        kernel.use_folder(Path::new(OsStr::from_bytes(bytes)));
+        let target = replacement(kernel, bytes.strip_prefix(b"/proc/")?)?;
+        Some(keep(kernel, target))
     });
-    redirected.unwrap_or(path)
+    redirected.flatten().unwrap_or(path)
+}
+
+/// The path that stands for `name` in `/proc`.
+fn replacement(kernel: &mut Kernel, name: &[u8]) -> Option<Vec<u8>> {
+    if let Some(setting) = name.strip_prefix(b"sys/kernel/") {
+        return Some(kernel.system_setting(setting)?.into_os_string().into_vec());
+    }
+    let (id, rest) = name.split_at(name.iter().take_while(|byte| byte.is_ascii_digit()).count());
+    let id = str::from_utf8(id).ok()?.parse().ok()?;
+    let process = if kernel.has_process(id) { "/proc/self" } else { "/proc/0" };
+    Some([process.as_bytes(), rest].concat())
 }
 
 /// Writes the host's name as a C string. For the test itself, `real` does.

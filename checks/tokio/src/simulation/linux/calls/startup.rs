@@ -1,4 +1,4 @@
-//! What `intercept_io!(unsafe fresh_statics)` does before `main`.
+//! What `intercept_io!` does before `main`.
 
 use super::original;
 use crate::simulation::features::HAS_FRESH_STATICS;
@@ -45,6 +45,14 @@ macro_rules! define_fresh_statics {
             }
         };
     };
+}
+
+/// Lets the tests run one at a time, unless the user has set the variable. `--test-threads` overrides it too.
+///
+/// Parallel tests share their statics, and nothing can tell whether a host waits for another test or is stuck.
+pub extern "C" fn serialise_tests() {
+    // SAFETY: both arguments are C strings, and `main` has not started a thread yet.
+    unsafe { libc::setenv(c"RUST_TEST_THREADS".as_ptr(), c"1".as_ptr(), 0) };
 }
 
 /// It is apart from [`start`], so that a check stops if a build has bypassed that function.

@@ -2,13 +2,13 @@
 //!
 //! On a simulated thread, and if its condition holds, a function evaluates its handler. Otherwise it is the C
 //! library's. Variadic functions are declared with their largest list of arguments, which the calling conventions
-//! of x86-64 and AArch64 Linux pass alike. `through` names a path that may contain a process id.
+//! of x86-64 and AArch64 Linux pass alike. `through` names a path that the function looks up.
 
 use super::files::{self, at, here, is_writing_mode, may_change};
 use super::process::{self, NO_PROCESS};
 use super::sockets::{self, gather, load_optional, one, receive, store};
 use super::{
-    Reply, c_locks, done, from_c, metadata, or_pretend, original, simulate, slice, threads, unmodelled,
+    Reply, c_locks, done, from_c, locks, metadata, or_pretend, original, simulate, slice, threads, unmodelled,
 };
 use crate::simulation::features::has_fresh_statics;
 use crate::simulation::linux::current::{is_simulated, unsimulated, wake_supervisor};
@@ -72,6 +72,10 @@ macro_rules! functions {
                 #[allow(unsafe_code, reason = "replaces functions of the C library")]
                 const _: () = {
                     use $crate::calls::libc::{addrinfo, c_char, epoll_event, iovec, msghdr, pollfd, timespec};
+
+                    #[used]
+                    #[unsafe(link_section = ".init_array")]
+                    static SERIALISE_TESTS: extern "C" fn() = $crate::calls::startup::serialise_tests;
                     $(
                         #[unsafe(no_mangle)]
                         unsafe extern "C" fn $name($($argument: $type),*) -> $result {
@@ -89,6 +93,11 @@ functions! { kernel, real, call;
     // The runtime.
     [epoll_create, epoll_create1](flags: i32) -> i32 => Ok(kernel.open_poller());
     [eventfd](value: u32, flags: i32) -> i32 => kernel.open_counter(value, flags);
+    // As on a kernel without it. smol's reactor then uses the timeout of `epoll_wait`.
+    [timerfd_create](clock: i32, flags: i32) -> i32 => {
+        kernel.journal.note(|| "finds no `timerfd_create`".to_owned());
+        Err(libc::ENOSYS)
+    };
     [epoll_ctl](poller: i32, operation: i32, fd: i32, event: *mut epoll_event) -> i32 => {
         let wanted = (operation != libc::EPOLL_CTL_DEL).then(|| ((*event).events, (*event).u64));
         kernel.watch(poller, fd, wanted).map(done)
@@ -166,10 +175,22 @@ functions! { kernel, real, call;
         process::limit(kernel, resource, new, null_mut());
     [prlimit, prlimit64](id: i32, resource: u32, new: *const [u64; 2], old: *mut [u64; 2]) -> i32 =>
         process::limit(kernel, resource, new, old);
-    [getenv](name: *const c_char) -> usize, if process::is_tmpdir(name) => Ok(process::tmpdir(kernel));
+    [getenv](name: *const c_char) -> usize => process::variable(kernel, name, real);
+    [setenv](name: *const c_char, value: *const c_char, overwrites: i32) -> i32 =>
+        process::set_variable(kernel, name, value, overwrites != 0);
+    [unsetenv](name: *const c_char) -> i32 => process::set_variable(kernel, name, null(), true);
+    [umask](mask: u32) -> u32 => kernel.replace_umask(mask).map_or_else(real, |old| Ok(old as usize));
+    // These would act on the test program: at its exit, by a signal, or on its output.
+    [__cxa_atexit](handler: usize, argument: usize, image: usize) -> i32 =>
+        kernel.process_id().map_or_else(real, |_| Ok(0));
+    [alarm](seconds: u32) -> u32 => Ok(0);
+    [setitimer](timer: i32, new: usize, old: usize) -> i32 => unmodelled(kernel, call, USE_NET);
+    [dup2, dup3](from: i32, to: i32, flags: i32) -> i32, if (0..=libc::STDERR_FILENO).contains(&to) => Ok(to as usize);
     [getpid]() -> i32 => kernel.process_id().map_or_else(real, |id| Ok(id as usize));
     [getppid]() -> i32 => kernel.process_id().map_or_else(real, |_| Ok(SUPERVISOR_ID as usize));
     [kill](id: usize, signal: usize, c: usize) -> i32 => process::kill(kernel, id as i32, signal as i32);
+    [getpgid](id: i32) -> i32 => process::group(kernel, id, libc::getpgid);
+    [getsid](id: i32) -> i32 => process::group(kernel, id, libc::getsid);
     [gethostname](to: *mut u8, size: usize) -> i32 => process::host_name(kernel, to, size, real);
     [uname](to: *mut u8) -> i32 => process::uname(kernel, to, real);
 
@@ -235,10 +256,14 @@ functions! { kernel, real, call;
 
     // Sockets or files.
     [read](fd: i32, to: *mut u8, count: usize) -> isize, first {
-        files::before_read(fd, Access::Read);
+        if files::fails_to_read(fd, Access::Read) {
+            return -1;
+        }
     }, if Kernel::is_simulated(fd) => Ok(receive(kernel, fd, &one(to, count), 0)?.length);
     [readv](fd: i32, parts: *const iovec, count: i32) -> isize, first {
-        files::before_read(fd, Access::Read);
+        if files::fails_to_read(fd, Access::Read) {
+            return -1;
+        }
     }, if Kernel::is_simulated(fd) => Ok(receive(kernel, fd, slice(parts, count as usize), 0)?.length);
     [write](fd: i32, from: *const u8, count: usize) -> isize, if fd > libc::STDERR_FILENO =>
         match Kernel::is_simulated(fd) {
@@ -252,19 +277,22 @@ functions! { kernel, real, call;
         };
     [close](fd: i32) -> i32 => files::close(kernel, fd, real);
     [dup](fd: i32) -> i32, first {
-        files::before_control(fd, libc::F_DUPFD);
+        files::before_duplicate(fd);
     }, if Kernel::is_simulated(fd) => kernel.duplicate(fd);
     [fcntl, fcntl64](fd: i32, command: i32, value: usize) -> i32, first {
         // A debug build asks this before each `close`, on any thread, and aborts if it fails.
         if Kernel::is_simulated(fd) && command == libc::F_GETFD {
             return libc::FD_CLOEXEC;
         }
-        files::before_control(fd, command);
+        if matches!(command, libc::F_DUPFD | libc::F_DUPFD_CLOEXEC) {
+            files::before_duplicate(fd);
+        }
     }, if (
-        Kernel::is_simulated(fd) || command == libc::F_OFD_SETLK || sockets::duplicates_unix_socket(fd, command)
-    ) => match command {
-        libc::F_OFD_SETLK if !Kernel::is_simulated(fd) => files::lock_open_file(fd, real),
-        _ => sockets::fcntl(kernel, fd, command, value),
+        Kernel::is_simulated(fd) || fd >= 0 && locks::is_range_command(command)
+            || sockets::duplicates_unix_socket(fd, command)
+    ) => match locks::is_range_command(command) && !Kernel::is_simulated(fd) {
+        true => locks::control(kernel, fd, command, value as *mut libc::flock, real),
+        false => sockets::fcntl(kernel, fd, command, value),
     };
     [ioctl](fd: i32, request: u64, value: *mut i32) -> i32, if Kernel::is_simulated(fd) => match request {
         libc::FIONBIO => sockets::set_blocking(kernel, fd, *value == 0),
@@ -272,17 +300,27 @@ functions! { kernel, real, call;
     };
 
     // Files.
-    [open, open64](path: *const c_char, flags: i32, mode: u32) -> i32, through path, if may_change(flags) =>
-        files::open(kernel, here(path)?, flags, real);
-    [openat, openat64](base: i32, path: *const c_char, flags: i32, mode: u32) -> i32, through path,
-        if may_change(flags) =>
-        files::open(kernel, at(base, path)?, flags, real);
-    [creat, creat64](path: *const c_char, mode: u32) -> i32 => files::open(kernel, here(path)?, libc::O_TRUNC, real);
+    [open, open64](path: *const c_char, flags: i32, mode: u32) -> i32, through path, first {
+        // SAFETY: the argument is a C string.
+        if unsafe { files::fails_to_open(libc::AT_FDCWD, path) } {
+            return -1;
+        }
+    }, if may_change(flags) => files::open(kernel, here(path)?, flags, mode, real);
+    [openat, openat64](base: i32, path: *const c_char, flags: i32, mode: u32) -> i32, through path, first {
+        // SAFETY: the argument is a C string.
+        if unsafe { files::fails_to_open(base, path) } {
+            return -1;
+        }
+    }, if may_change(flags) => files::open(kernel, at(base, path)?, flags, mode, real);
+    [creat, creat64](path: *const c_char, mode: u32) -> i32 =>
+        files::open(kernel, here(path)?, libc::O_TRUNC, mode, real);
     [pread, pread64, preadv, preadv64](fd: i32, to: usize, count: usize, offset: i64) -> isize, first {
-        files::before_read(fd, Access::ReadAt);
+        if files::fails_to_read(fd, Access::ReadAt) {
+            return -1;
+        }
     }, if false => real();
     [lseek, lseek64](fd: i32, offset: i64, whence: i32) -> i64, first {
-        files::before_read(fd, Access::Seek);
+        files::fails_to_read(fd, Access::Seek);
     }, if false => real();
     [mmap, mmap64](start: usize, length: usize, protection: i32, flags: i32, fd: i32, offset: i64) -> usize,
         if files::may_write_through(fd, flags) =>
@@ -306,7 +344,7 @@ functions! { kernel, real, call;
     [fsync, fdatasync](fd: i32) -> i32 => files::sync(kernel, fd);
     // It only starts a write-back, and promises nothing about a power cut.
     [sync_file_range](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => Ok(0);
-    [flock](fd: i32, operation: i32) -> i32, if fd >= 0 => files::flock(kernel, fd, operation);
+    [flock](fd: i32, operation: i32) -> i32, if fd >= 0 => locks::flock(kernel, fd, operation);
     [ftruncate, ftruncate64](fd: i32, length: i64) -> i32 => files::truncate(kernel, fd, length, real);
     [fallocate, fallocate64](fd: i32, mode: i32, offset: i64, length: i64) -> i32 =>
         files::allocate(kernel, fd, mode, offset, length);
@@ -357,7 +395,12 @@ functions! { kernel, real, call;
     [readlink](path: *const c_char, to: *mut u8, size: usize) -> isize, through path, if false => real();
 
     // Directories.
-    [opendir](path: *const c_char) -> usize, through path, if false => real();
+    [opendir](path: *const c_char) -> usize, through path, first {
+        // SAFETY: the argument is a C string.
+        if unsafe { files::fails_to_open(libc::AT_FDCWD, path) } {
+            return 0;
+        }
+    }, if false => real();
     [readdir, readdir64](stream: usize) -> usize, first {
         // SAFETY: the contract is the same.
         if let Some(entry) = unsafe { metadata::next_entry(stream) } {
@@ -377,9 +420,9 @@ functions! { kernel, real, call;
         Some(position) => Ok(std::mem::replace(position, to)),
         None => real().or(Ok(0)),
     };
-    [mkdir](path: *const c_char, mode: u32) -> i32 => files::create_directory(kernel, here(path)?, real);
+    [mkdir](path: *const c_char, mode: u32) -> i32 => files::create_directory(kernel, here(path)?, mode, real);
     [mkdirat](base: i32, path: *const c_char, mode: u32) -> i32 =>
-        files::create_directory(kernel, at(base, path)?, real);
+        files::create_directory(kernel, at(base, path)?, mode, real);
     [unlink, rmdir, remove](path: *const c_char) -> i32 => files::remove(kernel, here(path)?, real);
     [unlinkat](base: i32, path: *const c_char, flags: i32) -> i32 =>
         files::remove(kernel, at(base, path)?, real);
@@ -401,7 +444,7 @@ functions! { kernel, real, call;
         (a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => unmodelled(kernel, call, USE_FS);
     [fopen, fopen64](path: *const c_char, mode: *const c_char) -> usize, if is_writing_mode(mode) =>
         unmodelled(kernel, call, USE_FS).or(Ok(0));
-    [sendmmsg, recvmmsg, select, pselect, ppoll, epoll_pwait, timerfd_create, getifaddrs]
+    [sendmmsg, recvmmsg, select, pselect, ppoll, epoll_pwait, getifaddrs]
         (a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => unmodelled(kernel, call, USE_NET);
     [getnameinfo](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize, g: usize) -> i32 =>
         unmodelled(kernel, call, USE_NET);
@@ -430,13 +473,13 @@ functions! { kernel, real, call;
         libc::SYS_renameat2 =>
             files::rename(kernel, [at(a as i32, b as *const c_char)?, at(c as i32, d as *const c_char)?], real),
         libc::SYS_statx => real().inspect(|_| metadata::correct_statx(kernel, e as *mut libc::statx)),
-        libc::SYS_openat2 => Err(libc::ENOSYS),
+        libc::SYS_openat2 | libc::SYS_timerfd_create => Err(libc::ENOSYS),
         _ => unmodelled(kernel, &format!("syscall({number})"), "use the C library's function, and no io_uring"),
     };
 }
 
 /// The numbers for which `syscall` is intercepted, besides `futex`. Allocators need many others.
-const RAW_CALLS: [i64; 15] = [
+const RAW_CALLS: [i64; 25] = [
     libc::SYS_statx,
     libc::SYS_getrandom,
     libc::SYS_eventfd2,
@@ -452,6 +495,16 @@ const RAW_CALLS: [i64; 15] = [
     libc::SYS_syncfs,
     libc::SYS_fchmodat,
     libc::SYS_fchownat,
+    libc::SYS_timerfd_create,
+    libc::SYS_pwrite64,
+    libc::SYS_fsync,
+    libc::SYS_fdatasync,
+    libc::SYS_flock,
+    libc::SYS_ftruncate,
+    libc::SYS_fallocate,
+    libc::SYS_mkdirat,
+    libc::SYS_linkat,
+    libc::SYS_unlinkat,
 ];
 
 /// Some functions return their error number.

@@ -5,7 +5,7 @@ use crate::simulation::features::has_fresh_statics;
 use crate::simulation::linux::baton::Baton;
 use crate::simulation::linux::current::{self, Shared, kernel, unsimulated};
 use crate::simulation::linux::kernel::{Errno, Futex, Kernel, ThreadId, WAIT};
-use crate::simulation::linux::real::{has_changed, is_static, thread_id};
+use crate::simulation::linux::real::{has_changed, id_of_thread, is_static};
 use crate::simulation::linux::{lost, outsiders, statics};
 use crate::simulation::millis;
 use crate::simulation::run::Millis;
@@ -32,7 +32,6 @@ extern "C" fn begin(start: *mut c_void) -> *mut c_void {
     // SAFETY: `create` has leaked this box for the new thread.
     let Start { shared, id, baton, main, argument } = *unsafe { Box::from_raw(start.cast::<Start>()) };
     baton.take();
-    shared.lock().threads.all[id].system_id = thread_id();
     current::enter(shared, id);
     // SAFETY: the caller of `pthread_create` has promised this.
     unsafe { main(argument) }
@@ -60,7 +59,12 @@ pub(super) unsafe fn create(
                 Box::new(Start { shared: Arc::clone(shared), id, baton, main, argument: argument.cast() });
             let code = libc::pthread_create(handle, attributes.cast(), begin, Box::into_raw(start).cast());
             match code {
-                0 => kernel.threads.all[id].handle = *handle,
+                0 => {
+                    let thread = &mut kernel.threads.all[id];
+                    thread.handle = *handle;
+                    thread.system_id = id_of_thread(*handle);
+                    outsiders::remember_simulated(thread.system_id);
+                }
                 _ => kernel.withdraw_thread(id, code),
             }
             code

@@ -1,7 +1,10 @@
-//! The wall clock. Computation and packets take no simulated time, but programs rely on two readings being
-//! different.
+//! The clocks. Computation and packets take no simulated time, but programs rely on two readings of the wall clock
+//! being different, and on the end of a loop that waits for a clock.
 
 use super::Kernel;
+use super::net::Errno;
+use super::threads::Blocker;
+use crate::system::SPIN_STEP;
 use std::time::Duration;
 
 /// Within one millisecond of simulated time, this many readings are a microsecond apart, and later ones a
@@ -16,6 +19,26 @@ impl Kernel {
     pub(crate) fn read_wall_clock(&mut self) -> Duration {
         self.clock_readings += 1;
         self.wall_time()
+    }
+
+    /// The reading of `Instant`, from the start of the run.
+    pub(super) fn uptime(&self) -> Duration {
+        Duration::from_millis(self.now) + self.spun
+    }
+
+    /// A thread reads a clock in a loop. `Instant` advances, and at the end of the millisecond the thread waits for
+    /// the next one, if it `may_wait`.
+    pub(crate) fn spin_on_clock(&mut self, may_wait: bool) -> Result<(), Errno> {
+        if self.threads.current().call.has_waited {
+            return Ok(());
+        }
+        if self.spun + SPIN_STEP <= Duration::from_nanos(MAX_LEAD_NANOS) {
+            self.spun += SPIN_STEP;
+            self.publish_time();
+        } else if may_wait {
+            return Err(self.wait(Blocker::Time, Some(self.now + 1)));
+        }
+        Ok(())
     }
 
     /// The latest reading, without taking another.

@@ -19,6 +19,7 @@ pub(super) enum Moment {
     BeforeSync,
     /// A part of the call is done, so it cannot be repeated.
     Within,
+    BeforeRead,
 }
 
 impl Kernel {
@@ -269,7 +270,8 @@ impl Kernel {
         self.collect_panic();
         self.alive()?;
         let Some(host) = self.current else { return Ok(None) };
-        self.journal.run.features.has_guarded_change |= self.threads.current().holds_static_lock;
+        let is_guarded = self.threads.current().holds_static_lock && moment != Moment::BeforeRead;
+        self.journal.run.features.has_guarded_change |= is_guarded;
 
         let possible = |kernel: &mut Kernel| kernel.file_deviations(host, moment);
         match self.point(Site::File, discriminant(&moment), when, possible) {
@@ -278,18 +280,26 @@ impl Kernel {
                 Err(DEAD)
             }
             Some(Deviation::Yield) => Err(self.step_aside()),
-            Some(fault @ (Deviation::FailCall | Deviation::FailHalf | Deviation::FillDisk(_))) => {
-                Ok(Some(fault))
-            }
+            Some(
+                fault @ (Deviation::FailCall
+                | Deviation::FailRead
+                | Deviation::FailHalf
+                | Deviation::FillDisk(_)),
+            ) => Ok(Some(fault)),
             Some(_) => Err(self.diverge()),
             None => self.alive().map(|()| None),
         }
     }
 
     fn file_deviations(&mut self, host: HostId, moment: Moment) -> Vec<Deviation> {
+        // A crash or a switch here would have the same effect as one before the next change.
+        if moment == Moment::BeforeRead {
+            return vec![Deviation::FailRead];
+        }
+
         let mut deviations =
             if self.threads.current().holds_static_lock { Vec::new() } else { self.crashes(host) };
-        if moment != Moment::Within && self.may_yield() {
+        if moment != Moment::Within && (self.may_yield() || self.may_yield_to_host()) {
             deviations.push(Deviation::Yield);
         }
         if self.hosts[host].is_client() {
@@ -305,7 +315,7 @@ impl Kernel {
                     deviations.extend(self.durations(self.now).into_iter().map(Deviation::FillDisk));
                 }
             }
-            Moment::BeforeChange | Moment::Within => {}
+            Moment::BeforeChange | Moment::Within | Moment::BeforeRead => {}
         }
         deviations
     }
@@ -318,6 +328,13 @@ impl Kernel {
             self.enabled_events()
         };
         !rivals.is_empty() && !self.threads.current().holds_static_lock
+    }
+
+    /// Whether another host could overtake the running thread: one that is about to start, or one with an event.
+    fn may_yield_to_host(&self) -> bool {
+        let is_of_other_host = |event: &Event| self.host_of(*event) != self.current;
+        let has_rival = || self.is_any_host_due() || self.enabled_events().iter().any(is_of_other_host);
+        self.journal.tries_all_switches() && !self.threads.current().holds_static_lock && has_rival()
     }
 
     /// Lets a thread that it has just started or woken overtake the running one.

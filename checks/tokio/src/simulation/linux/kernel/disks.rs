@@ -11,6 +11,7 @@ mod stamps;
 pub(crate) use stamps::{Times, file_id};
 
 use super::sectors::{Changes, Unsynced};
+use crate::history::hash;
 use crate::simulation::run::{Bytes, HostId, Length, Names, Sectors};
 use crate::simulation::settings::Settings;
 use rustix::fs::{AtFlags, CWD, linkat};
@@ -47,12 +48,14 @@ pub(crate) struct Disks {
     moves: Vec<Move>,
     /// The results of [`Disks::distinct_losses`] since the last change.
     pub(super) losses: BTreeMap<HostId, Vec<(Names, Bytes)>>,
-    /// The descriptors on which each host has called `flock`, each with a duplicate.
+    /// The descriptors whose open file each host has locked, each with a duplicate.
     pub(super) locks: BTreeMap<RawFd, (Option<HostId>, File)>,
+    /// For each file that a process has locked with `F_SETLK`, the open file that holds those locks.
+    process_locks: BTreeMap<(Inode, Option<HostId>), File>,
     /// The files on which each host has locked a range.
     range_locks: BTreeSet<(HostId, Inode)>,
-    /// The descriptors that the program has opened for writing, and not closed.
-    pub(crate) open: BTreeSet<RawFd>,
+    /// The descriptors that the program has opened for writing, and not closed, each with its host.
+    pub(crate) open: BTreeMap<RawFd, Option<HostId>>,
     /// The descriptors of other runs to which this one has written.
     pub(crate) inherited: BTreeSet<RawFd>,
 }
@@ -127,8 +130,9 @@ impl Disks {
             moves: Vec::new(),
             losses: BTreeMap::new(),
             locks: BTreeMap::new(),
+            process_locks: BTreeMap::new(),
             range_locks: BTreeSet::new(),
-            open: BTreeSet::new(),
+            open: BTreeMap::new(),
             inherited: BTreeSet::new(),
         }
     }
@@ -137,13 +141,24 @@ impl Disks {
         self.root.as_deref()
     }
 
-    fn create_folder(&mut self, name: &str) -> io::Result<PathBuf> {
+    /// The path of an entry of the root, which is created at its first use.
+    fn in_root(&mut self, name: &str) -> io::Result<PathBuf> {
         let root = match self.root.take() {
             Some(root) => root,
             // A file system in memory is several times faster.
             None => create_root(Path::new("/dev/shm")).or_else(|_| create_root(&std::env::temp_dir()))?,
         };
-        let folder = self.root.insert(root).join(name);
+        Ok(self.root.insert(root).join(name))
+    }
+
+    /// A file outside all folders that contains `text`.
+    pub(super) fn file_with(&mut self, text: &str) -> io::Result<PathBuf> {
+        let path = self.in_root(&format!("text-{:x}", hash(&text)))?;
+        fs::write(&path, text).map(|()| path)
+    }
+
+    fn create_folder(&mut self, name: &str) -> io::Result<PathBuf> {
+        let folder = self.in_root(name)?;
         fs::create_dir(&folder)?;
         self.stamps.create(&folder, self.start);
         Ok(folder)
@@ -165,11 +180,15 @@ impl Disks {
         Ok(self.temporary[&host].clone())
     }
 
+    /// The folder, or the temporary folder, that contains a canonical path.
+    pub(super) fn folder_of(&self, path: &Path) -> Option<&PathBuf> {
+        self.folders.values().chain(self.temporary.values()).find(|folder| path.starts_with(folder))
+    }
+
     /// The name of a canonical path within its host's folder; `None` if it is outside all of them.
     pub(super) fn name_of(&self, path: &Path) -> Option<String> {
         let Some(name) = self.folders.values().find_map(|folder| path.strip_prefix(folder).ok()) else {
-            let is_temporary = self.temporary.values().any(|folder| path.starts_with(folder));
-            return is_temporary.then(|| "a temporary file".to_owned());
+            return self.folder_of(path).map(|_| "a temporary file".to_owned());
         };
         Some(match name.file_name().map(|last| last.to_string_lossy()) {
             None => "its folder".to_owned(),

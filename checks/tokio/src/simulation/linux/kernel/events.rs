@@ -164,6 +164,11 @@ impl Kernel {
         server.or(may_start.then_some(first))
     }
 
+    /// Whether a host would start if the running thread stepped aside. The first client would wait for that thread.
+    pub(super) fn is_any_host_due(&self) -> bool {
+        self.hosts.iter().any(|host| host.is_new() && (!host.is_client() || self.have_clients_started()))
+    }
+
     /// The enabled events. The first is the default.
     pub(super) fn enabled_events(&self) -> Vec<Event> {
         let mut events = Vec::new();

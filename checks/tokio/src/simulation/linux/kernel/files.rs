@@ -1,11 +1,12 @@
-//! Admits each change of a file: it must be inside a host's folder, and a deviation may precede it.
+//! Admits each change of a file: it must be inside a host's folder, and a deviation may precede it. So may a read.
 
 use super::Kernel;
 use super::deviations::Moment;
 use super::disks::{Disks, file_id, is_of_a_run, path_of};
 use super::net::Errno;
 use super::sharing::Access;
-use crate::simulation::run::Deviation;
+use super::threads::Blocker;
+use crate::simulation::run::{Deviation, Fault};
 use libc::{EIO, ENOSPC};
 use std::fs::{self, File};
 use std::io;
@@ -69,6 +70,7 @@ impl Kernel {
                 return Err(self.refuse(&deed, "keep all files in `quorate_tokio::folder(host)`"));
             };
             names.push(name);
+            self.use_folder(path);
         }
 
         let object = names.join(" to ");
@@ -77,7 +79,7 @@ impl Kernel {
             self.spin()?;
         }
         self.journal.observe(verb);
-        let fault = self.file_point(moment, &format!("before it {deed}"))?;
+        let fault = self.change_point(moment, &format!("before it {deed}"), paths)?;
         self.journal.note(|| deed);
         self.log_file_call(verb, || object);
         self.journal.run.work.file_changes += 1;
@@ -95,6 +97,21 @@ impl Kernel {
         self.change(verb, std::slice::from_ref(&path))?;
         self.use_file(fd, &path, Access::Change);
         Ok(())
+    }
+
+    /// Whether reads are places to deviate. Otherwise they have no number, since stored traces name places by number.
+    pub(crate) fn may_fail_reads(&self) -> bool {
+        let is_server = self.current.is_some_and(|host| !self.hosts[host].is_client());
+        self.settings.budget(Fault::ReadError) > 0 && is_server && self.alive().is_ok()
+    }
+
+    /// Admits a call that `verb` describes, and that only reads the located `path`.
+    pub(crate) fn admit_read(&mut self, verb: &str, path: &Path) -> Result<(), Errno> {
+        let Some(name) = self.disks.name_of(path).filter(|_| self.may_fail_reads()) else { return Ok(()) };
+        match self.file_point(Moment::BeforeRead, &format!("before it {verb} {name}"))? {
+            Some(_) => Err(self.disk_error(EIO)),
+            None => Ok(()),
+        }
     }
 
     /// A fault makes a call of the running host fail with `errno`.
@@ -219,18 +236,36 @@ impl Kernel {
         self.file_point(Moment::Within, &format!("after it syncs {name}")).map(drop)
     }
 
-    /// Admits a lock on `fd`, of which `duplicate` is a copy.
+    /// Follows a lock that belongs to the open file of `fd`, of which `duplicate` is a copy.
     pub(crate) fn lock_file(&mut self, fd: RawFd, duplicate: io::Result<File>) -> Result<(), Errno> {
-        self.change_open_file("calls flock on", fd)?;
         self.disks.locks.insert(fd, (self.current, duplicate.map_err(|error| errno(&error))?));
         Ok(())
     }
 
     /// Precedes a lock on a range of `fd`.
     pub(crate) fn lock_range(&mut self, fd: RawFd) {
-        if let Some(host) = self.threads.current().host {
+        if let Some(host) = self.calling_process() {
             self.disks.record_range_lock(host, fd);
         }
+        if let Ok(path) = Kernel::path_of_open_file(fd) {
+            self.use_folder(&path);
+        }
+    }
+
+    /// The descriptor through which the caller's process locks the file of `fd`; `None` outside the folders.
+    pub(crate) fn file_of_process(&mut self, fd: RawFd) -> Option<RawFd> {
+        self.disks.name_of(&Kernel::path_of_open_file(fd).ok()?)?;
+        self.disks.file_of_process(self.calling_process(), fd)
+    }
+
+    /// The id of the first host whose descriptor for the locks on the file of `fd` `is_wanted`.
+    pub(crate) fn locking_process(&self, fd: RawFd, is_wanted: impl Fn(RawFd) -> bool) -> Option<i32> {
+        Some(self.hosts[self.disks.locking_host(fd, is_wanted)?].process_id)
+    }
+
+    /// Makes the running thread wait until a lock on a file `is_free`.
+    pub(crate) fn wait_for_lock(&mut self, is_free: impl Fn() -> bool + Send + 'static) -> Errno {
+        self.wait(Blocker::FileLock(Box::new(is_free)), None)
     }
 
     /// Admits a shared memory map of a file that is open for writing.
@@ -250,5 +285,6 @@ impl Kernel {
         self.sharing.close(fd);
         self.disks.open.remove(&fd);
         self.disks.locks.remove(&fd);
+        self.disks.release_locks_of_process(self.calling_process(), fd);
     }
 }

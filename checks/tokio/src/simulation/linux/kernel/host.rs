@@ -1,6 +1,7 @@
 //! What the kernel knows of a server or a client.
 
 use super::delay::Delay;
+use super::environment::Variables;
 use super::threads::ThreadId;
 use crate::simulation::run::{Bytes, Millis, Names};
 use std::collections::BTreeMap;
@@ -64,6 +65,9 @@ pub(crate) struct ProcessState {
     pub(crate) preempted: Vec<(Id, bool)>,
     /// The soft and the hard limit of each resource that it has set.
     pub(crate) limits: BTreeMap<u32, [u64; 2]>,
+    /// The environment variables and the `umask` that it has set.
+    pub(super) variables: Variables,
+    pub(super) umask: Option<u32>,
     /// The thread and the `epoll` of the runtime that the simulation has built.
     pub(super) runtime: Option<ThreadId>,
     pub(super) poller: Option<RawFd>,

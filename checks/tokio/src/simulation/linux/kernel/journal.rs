@@ -80,10 +80,12 @@ impl Journal {
         !self.plan.is_empty()
     }
 
-    /// Keeps the offers at these positions from the search. A trace lists them, since a random run may take one.
+    /// Keeps the switches at these positions from the search. A trace lists them, since a random run may take one.
     pub(super) fn withdraw(&mut self, positions: &BTreeSet<Position>) {
         if self.detail == Detail::Offers {
-            self.run.offers.retain(|offer| !positions.contains(&offer.choice.at));
+            let is_withdrawn =
+                |choice: Choice| choice.deviation == Deviation::Yield && positions.contains(&choice.at);
+            self.run.offers.retain(|offer| !is_withdrawn(offer.choice));
         }
     }
 
@@ -166,6 +168,11 @@ impl Journal {
 
     pub(super) fn is_guided(&self) -> bool {
         self.guide.is_some()
+    }
+
+    /// The first random run of a seed must never change, so it lacks the switches between hosts inside a step.
+    pub(super) fn tries_all_switches(&self) -> bool {
+        self.guide.as_ref().is_none_or(Guide::tries_calls)
     }
 
     /// Passes a place. Returns whether the guide wants to deviate there; [`Journal::improvise`] must then follow.

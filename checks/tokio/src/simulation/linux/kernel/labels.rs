@@ -94,7 +94,7 @@ impl Kernel {
             Deviation::Wake(id) => format!("that is {}", self.thread_name(id)),
             Deviation::Reverse => "the entries come in the opposite order".to_owned(),
             Deviation::Seed(_) => unreachable!("the journal labels the seeds"),
-            Deviation::FailCall => "the disk fails the call".to_owned(),
+            Deviation::FailCall | Deviation::FailRead => "the disk fails the call".to_owned(),
             Deviation::FailHalf => "the disk fails after half of the bytes".to_owned(),
             Deviation::FillDisk(duration) => {
                 format!("the disk fills up after half of the bytes, for {}", seconds(duration))

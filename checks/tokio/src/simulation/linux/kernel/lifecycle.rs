@@ -38,7 +38,7 @@ impl Kernel {
         // The sockets close first, so that destructors cannot say goodbye.
         self.net.crash(host, matches!(self.hosts[host].status, Status::Dying(Death::PowerCut(..), _)));
         self.forget_descriptors(host);
-        self.disks.release_flocks(host);
+        self.disks.release_locks(host);
 
         let runtime =
             self.hosts[host].process.runtime.filter(|thread| self.threads.all[*thread].is_resting());

@@ -4,8 +4,8 @@
 //! happens next by default, `deviations` what could happen instead, and `journal` records both. `threads` and
 //! `futexes` say what each thread waits for, `dispatch` which one runs, `sharing` where threads race for a file, and
 //! `lifecycle` how a process ends. `waiters` names those who wait when a run does not finish, and `dials` the
-//! servers that nobody reaches. `clock`, `listings` and `process_ids` hide the real machine, and `origins`
-//! finds the program's code behind a call.
+//! servers that nobody reaches. `clock`, `environment`, `listings` and `process_ids` hide the real machine, and
+//! `origins` finds the program's code behind a call.
 
 mod clock;
 mod delay;
@@ -14,6 +14,7 @@ mod deviations;
 mod dials;
 mod disks;
 mod dispatch;
+mod environment;
 mod events;
 mod files;
 mod futexes;
@@ -51,6 +52,7 @@ use descriptors::Descriptors;
 use dials::Refusal;
 use disks::Disks;
 use dispatch::Dispatch;
+use environment::Variables;
 use events::Agenda;
 use host::{Host, Role};
 use journal::Journal;
@@ -98,6 +100,8 @@ pub(super) struct Kernel {
     pub(super) is_building_runtime: bool,
     /// The strings to which the program has pointers.
     pub(super) strings: Vec<CString>,
+    /// The test's own values of the variables that hosts have changed.
+    variables_of_test: Variables,
     descriptors: Descriptors,
     sharing: Sharing,
     /// The first refusal at each port of each server.
@@ -110,6 +114,8 @@ pub(super) struct Kernel {
     now: Millis,
     /// How often the wall clock was read since `now` last moved.
     clock_readings: u64,
+    /// How far loops that wait for a clock have taken `Instant` beyond `now`. It is less than a millisecond.
+    spun: Duration,
     /// The host whose code runs; `None` in the test's own closures.
     current: Option<HostId>,
     has_ended: bool,
@@ -141,6 +147,7 @@ impl Kernel {
             outside_waits: 0,
             is_building_runtime: false,
             strings: Vec::new(),
+            variables_of_test: Variables::new(),
             descriptors: Descriptors::default(),
             sharing: Sharing::default(),
             refusals: BTreeMap::new(),
@@ -150,6 +157,7 @@ impl Kernel {
             origins,
             now: 0,
             clock_readings: 0,
+            spun: Duration::ZERO,
             current: None,
             has_ended: false,
             settings,
@@ -325,12 +333,13 @@ impl Kernel {
 
     /// Sets the clocks of this thread.
     pub(super) fn publish_time(&self) {
-        system::set_uptime(Duration::from_millis(self.now));
+        system::set_uptime(self.uptime());
     }
 
     fn advance_to(&mut self, time: Millis) {
         if time != self.now {
             self.clock_readings = 0;
+            self.spun = Duration::ZERO;
         }
         self.now = time;
         self.net.now = time;

@@ -5,6 +5,7 @@ use super::net::Errno;
 use super::objects::{Counter, Object, Watch};
 use super::threads::Blocker;
 use crate::simulation::run::{HostId, Millis};
+use crate::system;
 use libc::{EINVAL, EPOLLERR, EPOLLET, EPOLLHUP, EPOLLIN, EPOLLONESHOT, EPOLLOUT};
 use std::os::fd::RawFd;
 
@@ -124,6 +125,7 @@ impl Kernel {
         timeout: i32,
     ) -> Result<Vec<(u32, u64)>, Errno> {
         let Object::Poller(poller) = self.object(fd)? else { return Err(EINVAL) };
+        system::end_spin();
         if let Some(host) = self.current.filter(|host| self.hosts[*host].process.poller == Some(poller)) {
             if self.threads.current().call.has_waited {
                 self.end_sleep(host);

@@ -3,11 +3,15 @@
 //! A read or a seek is a place to switch if the thread has already used that file in its turn. Whether that matters is
 //! known only later in the run: when another thread changes the file, or moves the same position. The search gets only
 //! the switches that have mattered, so threads with files of their own cost no runs.
+//!
+//! Likewise, a host may step aside before a change for another that is about to start, or to poll a task. That matters
+//! if another host then uses the same folder, at the same time.
 
 use super::Kernel;
+use super::deviations::Moment;
 use super::net::Errno;
 use super::threads::ThreadId;
-use crate::simulation::run::{Deviation, HostId, Position};
+use crate::simulation::run::{Deviation, HostId, Millis, Position};
 use std::collections::BTreeSet;
 use std::os::fd::RawFd;
 use std::path::{Path, PathBuf};
@@ -31,6 +35,15 @@ pub(super) struct Sharing {
     duplicated: BTreeSet<PathBuf>,
     /// The offered switches that no other thread has noticed yet.
     unnoticed: Vec<Switch>,
+    /// Those that no other host has noticed yet.
+    unnoticed_by_hosts: Vec<HostSwitch>,
+}
+
+struct HostSwitch {
+    at: Position,
+    host: Option<HostId>,
+    time: Millis,
+    folders: Vec<PathBuf>,
 }
 
 struct Switch {
@@ -52,7 +65,8 @@ impl Sharing {
     }
 
     pub(super) fn unnoticed_positions(&self) -> BTreeSet<Position> {
-        self.unnoticed.iter().map(|switch| switch.at).collect()
+        let of_hosts = self.unnoticed_by_hosts.iter().map(|switch| switch.at);
+        self.unnoticed.iter().map(|switch| switch.at).chain(of_hosts).collect()
     }
 }
 
@@ -67,10 +81,55 @@ impl Kernel {
         self.sharing.duplicated.extend(Kernel::path_of_open_file(fd).ok());
     }
 
-    /// Precedes a read or a seek. Fails with `WAIT` if the thread must step aside first.
+    /// The place before a change of the located `paths`. Returns a deviation that makes the change fail.
+    pub(super) fn change_point(
+        &mut self,
+        moment: Moment,
+        when: &str,
+        paths: &[PathBuf],
+    ) -> Result<Option<Deviation>, Errno> {
+        let known = self.journal.run.offers.len();
+        let fault = self.file_point(moment, when)?;
+
+        let mut offers = self.journal.run.offers[known..].iter().map(|offer| offer.choice);
+        if let Some(switch) = offers.find(|choice| choice.deviation == Deviation::Yield)
+            && !self.may_yield()
+        {
+            let folders = paths.iter().filter_map(|path| self.disks.folder_of(path)).cloned().collect();
+            let switch = HostSwitch { at: switch.at, host: self.current, time: self.now, folders };
+            self.sharing.unnoticed_by_hosts.push(switch);
+        }
+        Ok(fault)
+    }
+
+    /// Notices the switches of other hosts that a use of `path` makes matter. An allocator may call this.
+    pub(crate) fn use_folder(&mut self, path: &Path) {
+        let switches = &mut self.sharing.unnoticed_by_hosts;
+        let is_rival = |switch: &HostSwitch| self.current.is_some() && switch.host != self.current;
+        let first_of_now = switches.partition_point(|switch| switch.time < self.now);
+        let notices = |switch: &mut HostSwitch| {
+            is_rival(switch) && switch.folders.iter().any(|folder| path.starts_with(folder))
+        };
+        switches.extract_if(first_of_now.., notices).for_each(drop);
+    }
+
+    /// Precedes a read or a seek. Fails with `WAIT` if the thread must step aside first, or with the error of a fault.
     pub(crate) fn before_read(&mut self, fd: RawFd, access: Access) -> Result<(), Errno> {
-        let Some(host) = self.threaded_host() else { return Ok(()) };
+        let may_fail = access != Access::Seek && self.may_fail_reads();
+        if self.threaded_host().is_none() && !may_fail && self.sharing.unnoticed_by_hosts.is_empty() {
+            return Ok(());
+        }
+
         let Ok(path) = Kernel::path_of_open_file(fd) else { return Ok(()) };
+        self.use_folder(&path);
+        if may_fail {
+            self.admit_read("reads", &path)?;
+        }
+        self.switch_before_read(fd, path, access)
+    }
+
+    fn switch_before_read(&mut self, fd: RawFd, path: PathBuf, access: Access) -> Result<(), Errno> {
+        let Some(host) = self.threaded_host() else { return Ok(()) };
         let Some(name) = self.disks.name_of(&path) else { return Ok(()) };
         if !self.use_file(fd, &path, access) {
             self.log_file_call(if access == Access::Seek { "seeks in" } else { "reads" }, || name);

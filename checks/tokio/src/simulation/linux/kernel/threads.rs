@@ -6,9 +6,11 @@ use super::net::Errno;
 use super::objects::Object;
 use crate::history::hash;
 use crate::simulation::linux::baton::Baton;
+use crate::simulation::millis;
 use crate::simulation::run::{HostId, Millis, Owner, Wait};
 use std::backtrace::Backtrace;
 use std::sync::Arc;
+use std::time::Duration;
 
 pub(crate) type ThreadId = usize;
 
@@ -53,6 +55,8 @@ pub(crate) enum Blocker {
     Join(ThreadId),
     /// Any of these objects, each with the wanted bits of `poll`.
     Io(Vec<(Object, u32)>),
+    /// The function says whether the lock is free.
+    FileLock(Box<dyn Fn() -> bool + Send>),
     Time,
 }
 
@@ -71,7 +75,7 @@ pub(crate) struct Thread {
     pub(crate) baton: Arc<Baton>,
     /// Its `pthread_t`.
     pub(crate) handle: u64,
-    /// Its id in the real system, from its first turn on.
+    /// Its id in the real system.
     pub(crate) system_id: i32,
     pub(crate) seed: u64,
     pub(crate) job: Job,
@@ -112,7 +116,8 @@ pub(crate) struct Thread {
 /// The call that a thread is in.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Call {
-    pub(super) began: Millis,
+    /// The reading of `Instant` at its start.
+    pub(super) began: Duration,
     pub(super) has_waited: bool,
 }
 
@@ -263,15 +268,18 @@ impl Kernel {
     }
 
     pub(crate) fn begin_call(&mut self, holds_static_lock: bool) {
+        let began = self.uptime();
         let thread = self.threads.current_mut();
         thread.holds_static_lock = holds_static_lock;
-        thread.call = Call { began: self.now, has_waited: false };
+        thread.call = Call { began, has_waited: false };
         thread.has_timed_out = false;
     }
 
     /// The time at which the current call times out.
     pub(crate) fn deadline(&self, timeout: Millis) -> Millis {
-        self.threads.current().call.began + timeout
+        // After a spin, a call begins within a millisecond. It must neither time out early, nor wait unless it is asked to.
+        let began = self.threads.current().call.began;
+        if timeout == 0 { began.as_millis() as Millis } else { millis(began) + timeout }
     }
 
     pub(crate) fn is_past(&self, deadline: Option<Millis>) -> bool {
@@ -337,6 +345,7 @@ impl Kernel {
                 Blocker::Io(objects) if !thread.is_dead => {
                     objects.iter().any(|(object, wanted)| self.readiness(*object) & wanted != 0)
                 }
+                Blocker::FileLock(is_free) if !thread.is_dead => is_free(),
                 _ => false,
             };
 

@@ -5,7 +5,6 @@ use super::net::Errno;
 use super::threads::WAIT;
 use crate::simulation::run::{HostId, Millis};
 use crate::system;
-use std::time::Duration;
 
 /// A host that is still busy after this many polls continues a millisecond later, so that a task which waits
 /// with `yield_now` does not stop the world.
@@ -53,7 +52,7 @@ impl Kernel {
     /// before those of due timers and sockets, as if they had come a moment earlier.
     pub(super) fn end_sleep(&mut self, host: HostId) {
         self.hosts[host].process.has_slept = true;
-        system::set_uptime(Duration::from_millis(self.threads.current().call.began));
+        system::set_uptime(self.threads.current().call.began);
     }
 
     /// Decides, after each call of `epoll_wait`, whether the runtime goes on polling.

@@ -98,6 +98,7 @@ impl Kernel {
             Blocker::Futex(_) => "a lock or a channel".to_owned(),
             Blocker::Join(other) => format!("the end of {}", self.thread_name(*other)),
             Blocker::Io(_) => "input or output".to_owned(),
+            Blocker::FileLock(_) => "the lock of a file".to_owned(),
             Blocker::Time => "the end of a sleep".to_owned(),
         }
     }

@@ -2,8 +2,7 @@
 //! ending.
 
 use crate::simulation::features::list;
-use crate::simulation::linux::real::{is_at_work, other_threads, task_file, thread_id};
-use std::backtrace::Backtrace;
+use crate::simulation::linux::real::{is_at_work, strangers, thread_id};
 use std::cell::Cell;
 use std::ffi::c_void;
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
@@ -62,14 +61,6 @@ pub(crate) fn exclude() -> Result<Exclusion, String> {
     Ok(exclusion)
 }
 
-/// The other threads, with their names. The main thread waits for the test, and Quorate's `ctrl-c` for a
-/// signal.
-fn strangers() -> Vec<(i32, String)> {
-    let others = other_threads().filter(|thread| thread.cast_unsigned() != std::process::id());
-    let named = others.filter_map(|thread| Some((thread, task_file(thread, "comm")?.trim().to_owned())));
-    named.filter(|(_, name)| name != "ctrl-c").collect()
-}
-
 fn await_solitude() -> Result<(), String> {
     let mut left = strangers();
     let mut idle_naps = 0;
@@ -83,7 +74,7 @@ fn await_solitude() -> Result<(), String> {
     }
 
     // The explorer has a thread for each connection, and the test waits while it serves.
-    if left.is_empty() || Backtrace::force_capture().to_string().contains("quorate::explorer::") {
+    if left.is_empty() || quorate::explorer::is_serving_thread() {
         return Ok(());
     }
     Err(format!(
