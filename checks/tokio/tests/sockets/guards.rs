@@ -150,6 +150,26 @@ fn a_wait_that_the_simulation_cannot_see_is_named() {
 }
 
 #[test]
+fn a_stall_names_the_deviation_that_leads_to_it() {
+    let (reader, _writer) = io::pipe().unwrap();
+    let reader = Arc::new(reader);
+    let simulation = Simulation::new(move |sim| {
+        let reader = Arc::clone(&reader);
+        let mut starts = 0;
+        sim.blocking_host("db", move || {
+            starts += 1;
+            if starts == 2 {
+                drop((&*reader).read(&mut [0]));
+            }
+            std::thread::park();
+        });
+        sim.blocking_client("app", || std::thread::sleep(SECOND));
+    });
+    // No run before that one may reach the limit, even on a busy machine.
+    assert_stops(simulation.kills(1).stall_limit(2 * SECOND), "after the deviation `db is killed`");
+}
+
+#[test]
 #[allow(unsafe_code, reason = "makes system calls by their numbers")]
 fn a_change_of_a_file_by_the_number_of_its_call_is_refused() {
     for number in [libc::SYS_fsync, libc::SYS_fdatasync, libc::SYS_flock, libc::SYS_ftruncate] {

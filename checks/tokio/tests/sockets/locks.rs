@@ -159,6 +159,35 @@ fn a_wait_for_a_lock_ends_when_its_holder_is_killed_and_not_before() {
     }
 }
 
+#[test]
+fn c_code_that_holds_a_mutex_locks_for_all_hosts_and_still_waits_for_others() {
+    fn lock_as_sqlite_does(file: &File) {
+        let mut mutex = libc::PTHREAD_MUTEX_INITIALIZER;
+        // SAFETY: the mutex is initialised, and this thread unlocks it.
+        unsafe {
+            libc::pthread_mutex_lock(&raw mut mutex);
+            WAITING_LOCKS[1](file);
+            libc::pthread_mutex_unlock(&raw mut mutex);
+        }
+    }
+
+    for (first, wait) in [(lock_as_sqlite_does as fn(&File), "0ns"), (WAITING_LOCKS[1], "1s")] {
+        let program = move |sim: &mut Setup, seen: Seen| {
+            sim.blocking_host("db", move || {
+                let file = open(&folder("db").join("lock"));
+                first(&file);
+                sleep(SECOND);
+            });
+            sim.blocking_client("app", move || {
+                let start = Instant::now();
+                lock_as_sqlite_does(&open(&folder("db").join("lock")));
+                seen.add(format!("{:?}", start.elapsed()));
+            });
+        };
+        assert_eq!(results(|it| it.deviations(0), program), [wait]);
+    }
+}
+
 /// A process with two descriptors of one file, of which the second is read-only.
 struct Locker([File; 2]);
 

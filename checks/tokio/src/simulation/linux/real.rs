@@ -77,6 +77,19 @@ pub(super) fn unlock_ranges(file: &fs::File) {
     unsafe { libc::fcntl(file.as_raw_fd(), libc::F_OFD_SETLK, &raw const all) };
 }
 
+/// Opens the file behind the shared map that contains `address`, unless it has no name.
+pub(super) fn file_mapped_at(address: usize) -> Option<fs::File> {
+    let maps = fs::read_to_string("/proc/self/maps").ok()?;
+    maps.lines().find_map(|line| {
+        let (range, rest) = line.split_once(' ')?;
+        let (start, end) = range.split_once('-')?;
+        let range = usize::from_str_radix(start, 16).ok()?..usize::from_str_radix(end, 16).ok()?;
+        let is_shared = rest.get(3..4) == Some("s");
+        let path = &rest[rest.find('/').filter(|_| is_shared && range.contains(&address))?..];
+        fs::File::open(path).ok()
+    })
+}
+
 /// Whether the file `name` in `/proc/self` contains `text`.
 fn mentions(name: &str, text: &str) -> bool {
     let bytes = fs::read(format!("/proc/self/{name}")).unwrap_or_default();

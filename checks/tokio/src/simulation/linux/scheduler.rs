@@ -19,7 +19,7 @@ const ATTEMPTS: usize = 4;
 
 const STALL_REMEDY: &str = "use the locks, channels and sockets of Rust; if a crate uses rustix before 1.0, whose calls \
                             bypass the simulation, add `--cfg rustix_use_libc` to the `rustflags`; if it only computes, \
-                            raise `stall_limit`";
+                            look for an endless loop, or raise `stall_limit`";
 
 pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail, guide: Option<&Guide>) -> Run {
     let mut run = Run::default();
@@ -64,7 +64,10 @@ fn supervise(subject: &Subject, shared: &Arc<Shared>) -> Run {
         let activity = (kernel.progress, kernel.outside_waits);
         if std::mem::replace(&mut earlier, activity) == activity && !kernel.awaits_outsider {
             // A thread cannot be stopped from outside. It stays behind, up to its next call.
-            let deed = outsiders::describe_stall(kernel.threads.current().system_id);
+            let mut deed = outsiders::describe_stall(kernel.threads.current().system_id);
+            if let Some(label) = &kernel.journal.last_deviation {
+                deed += &format!(", after the deviation `{label}`");
+            }
             kernel.stop_check(&format!("blocks its thread for more than {limit:?}, {deed}"), STALL_REMEDY);
             let run = kernel.take_run();
             if has_fresh_statics() {

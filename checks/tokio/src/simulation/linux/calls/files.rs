@@ -3,10 +3,11 @@
 use super::{Reply, done, from_c, or_pretend, simulate, unmodelled};
 use crate::simulation::linux::current::{is_simulated, try_kernel};
 use crate::simulation::linux::kernel::{Access, DEAD, Errno, Kernel, path_of};
+use crate::simulation::linux::real::file_mapped_at;
 use libc::{AT_FDCWD, c_char, c_int};
 use std::ffi::{CStr, OsStr};
 use std::fs::File;
-use std::os::fd::IntoRawFd;
+use std::os::fd::{AsRawFd, IntoRawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
@@ -245,6 +246,15 @@ pub(super) unsafe fn available(source: c_int, offset: *const i64, count: usize) 
 
 pub(super) fn sync(kernel: &mut Kernel, fd: c_int) -> Reply {
     or_pretend(kernel, 0, |kernel| kernel.sync(fd, false).map(done))
+}
+
+/// `msync`. It syncs the whole file, since the simulation does not know which bytes the map has changed.
+pub(super) fn sync_map(kernel: &mut Kernel, start: usize, flags: c_int, real: &dyn Fn() -> Reply) -> Reply {
+    real()?;
+    match file_mapped_at(start).filter(|_| flags & libc::MS_SYNC != 0) {
+        Some(file) => sync(kernel, file.as_raw_fd()),
+        None => Ok(0),
+    }
 }
 
 /// Replaces the sizes that `statvfs` has written to `volume`.

@@ -70,7 +70,9 @@ pub(super) unsafe fn control(
     }
 
     // C code that holds a mutex, as SQLite does, lists the locks of all hosts in a static, as if they were one process.
-    let Some(own) = kernel.file_of_process(fd).filter(|_| !c_locks::holds_any()) else { return real() };
+    let Some(own) = kernel.file_of_process(fd).filter(|_| !c_locks::holds_any()) else {
+        return if command == F_SETLKW { wait_as_one_process(kernel, fd, *range) } else { real() };
+    };
     // SAFETY: the calls take no pointer. A range may be relative to the position.
     let mode = unsafe {
         libc::lseek(own, libc::lseek(fd, 0, libc::SEEK_CUR), libc::SEEK_SET);
@@ -106,6 +108,15 @@ fn set(kernel: &mut Kernel, fd: c_int, range: Range, waits: bool) -> Reply {
         }
         Err(EWOULDBLOCK) => kernel.spin().and(Err(EWOULDBLOCK)),
         reply => reply,
+    }
+}
+
+/// `F_SETLKW` for the real process.
+fn wait_as_one_process(kernel: &mut Kernel, fd: c_int, range: Range) -> Reply {
+    let is_free = move || !apply(fd, F_GETLK, range).is_ok_and(|found| found.l_type != UNLOCKED);
+    match apply(fd, F_SETLK, range) {
+        Err(EWOULDBLOCK) => Err(kernel.wait_for_lock(is_free)),
+        reply => reply.map(|_| 0),
     }
 }
 

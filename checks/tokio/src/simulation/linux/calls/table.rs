@@ -94,7 +94,7 @@ functions! { kernel, real, call;
     [epoll_create, epoll_create1](flags: i32) -> i32 => Ok(kernel.open_poller());
     [eventfd](value: u32, flags: i32) -> i32 => kernel.open_counter(value, flags);
     // As on a kernel without it. smol's reactor then uses the timeout of `epoll_wait`.
-    [timerfd_create](clock: i32, flags: i32) -> i32 => {
+    [timerfd_create](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => {
         kernel.journal.note(|| "finds no `timerfd_create`".to_owned());
         Err(libc::ENOSYS)
     };
@@ -342,6 +342,8 @@ functions! { kernel, real, call;
             libc::sendfile(fd, from, offset, count)
         });
     [fsync, fdatasync](fd: i32) -> i32 => files::sync(kernel, fd);
+    [msync](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize =>
+        files::sync_map(kernel, a, c as i32, &|| from_c(libc::msync(a as *mut c_void, b, c as i32) as usize));
     // It only starts a write-back, and promises nothing about a power cut.
     [sync_file_range](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => Ok(0);
     [flock](fd: i32, operation: i32) -> i32, if fd >= 0 => locks::flock(kernel, fd, operation);
@@ -439,7 +441,7 @@ functions! { kernel, real, call;
 
     // Calls that stop the check. Six registers hold all their arguments.
     [symlink, symlinkat, mkfifo, mkfifoat, mknod, mknodat, mkstemp, mkstemp64, mkostemp, mkostemp64,
-        msync, sync, syncfs, pwritev2, pwritev64v2, chdir, fchdir, chroot,
+        sync, syncfs, pwritev2, pwritev64v2, chdir, fchdir, chroot,
         setxattr, lsetxattr, fsetxattr, removexattr, lremovexattr, fremovexattr]
         (a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => unmodelled(kernel, call, USE_FS);
     [fopen, fopen64](path: *const c_char, mode: *const c_char) -> usize, if is_writing_mode(mode) =>

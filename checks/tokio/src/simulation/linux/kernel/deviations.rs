@@ -198,9 +198,11 @@ impl Kernel {
     }
 
     pub(super) fn deviate(&mut self, deviation: Deviation, events: &[Event]) -> Work {
+        let label = self.deviation_label(deviation, events);
         if self.journal.has_labels() {
-            self.journal.diagram.label = self.deviation_label(deviation, events);
+            self.journal.diagram.label.clone_from(&label);
         }
+        self.journal.last_deviation = Some(label);
         match (deviation, events[0]) {
             (Deviation::First(index), _) => self.agenda.forced = Some(events[index]),
             (Deviation::Delay(wait), event) => {
@@ -247,12 +249,15 @@ impl Kernel {
             Site::Listing => self.journal.next_listing(),
             _ => self.journal.next_point(),
         };
-        planned.or_else(|| {
-            let describe = |kernel: &Kernel, deviation| {
-                (kernel.current, format!("{when}, {}", kernel.deviation_label(deviation, &[])))
-            };
-            self.branch(site, (self.current, subject), possible, describe)
-        })
+        let label =
+            |kernel: &Kernel, deviation| format!("{when}, {}", kernel.deviation_label(deviation, &[]));
+        let describe = |kernel: &Kernel, deviation| (kernel.current, label(kernel, deviation));
+        let deviation = planned.or_else(|| self.branch(site, (self.current, subject), possible, describe))?;
+        // A replay that differs may find a poll's deviation here, which has no such label.
+        if deviation == Deviation::Yield || deviation.fault().is_some() {
+            self.journal.last_deviation = Some(label(self, deviation));
+        }
+        Some(deviation)
     }
 
     /// The place of a read or a wake.

@@ -27,6 +27,8 @@ pub(crate) struct Journal {
     pub(super) unrecorded_steps: usize,
     /// Whether the run has no deviation.
     pub(super) is_default: bool,
+    /// The label of the latest deviation, except one of a poll. A run that stalls cannot be repeated for a trace.
+    pub(crate) last_deviation: Option<String>,
     notes: Vec<String>,
     details: Vec<String>,
     plan: VecDeque<Choice>,
@@ -59,6 +61,7 @@ impl Journal {
             diagram: Diagram::default(),
             unrecorded_steps: 0,
             is_default: plan.is_empty() && guide.is_none(),
+            last_deviation: None,
             notes: Vec::new(),
             details: Vec::new(),
             // The kernel has applied the seed.
