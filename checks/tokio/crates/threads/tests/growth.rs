@@ -1,17 +1,15 @@
 //! Stores that lose confirmed data in a crash while their file grows.
 
 use crate::SECOND;
+use crate::real::{after_a_real_kill, die_before};
 use persy::{Config, Persy};
 use queue_file::QueueFile;
 use quorate_tokio::{Simulation, folder};
-use rustix::process::{Resource, Rlimit, Signal, getpid, kill_process, setrlimit};
+use rustix::process::{Signal, getpid, kill_process};
 use std::cell::Cell;
 use std::fs::{self, File};
-use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
-use std::process::Command;
 use std::thread::sleep;
-use tempfile::TempDir;
 
 /// The setup calls `prepare`, and each start of the server calls `work`.
 pub(crate) fn simulation(prepare: fn(&Path), work: fn(&Path)) -> Simulation {
@@ -22,24 +20,6 @@ pub(crate) fn simulation(prepare: fn(&Path), work: fn(&Path)) -> Simulation {
         sim.blocking_client("clock", || sleep(3 * SECOND));
     });
     simulation.deviations(1).max_delay(SECOND / 4)
-}
-
-/// Calls `work` in a child process, which must die of `signal`. Returns the folder of its file `data`. The
-/// child runs the calling test, and does not return from this function.
-pub(crate) fn after_a_real_kill(signal: Signal, work: fn(&Path)) -> TempDir {
-    const FILE: &str = "QUORATE_TEST_GROWING_FILE";
-    if let Some(path) = std::env::var_os(FILE) {
-        setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) }).unwrap();
-        work(path.as_ref());
-        panic!("expected to be killed");
-    }
-
-    let folder = tempfile::tempdir().unwrap();
-    let mut child = Command::new(std::env::current_exe().unwrap());
-    child.args(["--exact", std::thread::current().name().unwrap()]);
-    let output = child.env(FILE, folder.path().join("data")).output().unwrap();
-    assert_eq!(output.status.signal(), Some(signal.as_raw()), "{output:?}");
-    folder
 }
 
 /// Leaves two entries, of which the second wraps around the end of the file.
@@ -111,27 +91,6 @@ fn persy_never_opens_after_a_power_cut_in_a_commit() {
         .check();
 }
 
-/// Lets Linux kill this process instead of executing the thread's next `fsync`.
-#[allow(unsafe_code, reason = "installs a seccomp filter")]
-fn die_before_the_next_sync() {
-    let instruction = |code: u32, k: u32, jf: u8| libc::sock_filter { code: code as u16, jt: 0, jf, k };
-    let mut filter = [
-        instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0),
-        instruction(libc::BPF_JMP | libc::BPF_JEQ, libc::SYS_fsync as u32, 1),
-        instruction(libc::BPF_RET, libc::SECCOMP_RET_KILL_PROCESS, 0),
-        instruction(libc::BPF_RET, libc::SECCOMP_RET_ALLOW, 0),
-    ];
-    let program = libc::sock_fprog { len: filter.len() as u16, filter: filter.as_mut_ptr() };
-    // SAFETY: the program is valid, and Linux copies it.
-    unsafe {
-        assert_eq!(libc::prctl(libc::PR_SET_NO_NEW_PRIVS, 1_u64, 0_u64, 0_u64, 0_u64), 0);
-        assert_eq!(
-            libc::prctl(libc::PR_SET_SECCOMP, u64::from(libc::SECCOMP_MODE_FILTER), &raw const program),
-            0
-        );
-    }
-}
-
 /// A test cannot cut the power, so this one cuts off the end of the file that was never synced.
 #[test]
 fn persy_never_opens_after_a_real_kill_that_loses_the_unsynced_end() {
@@ -139,7 +98,7 @@ fn persy_never_opens_after_a_real_kill_that_loses_the_unsynced_end() {
         create_persy(path);
         let store = Persy::open(path, Config::new()).unwrap();
         fs::copy(path, path.with_file_name("synced")).unwrap();
-        die_before_the_next_sync();
+        die_before(libc::SYS_fsync);
         commit_a_large_row(&store);
     });
 

@@ -1,14 +1,11 @@
 //! Stores that do not recover from a write that was interrupted.
 
-use crate::growth::{after_a_real_kill, simulation};
+use crate::growth::simulation;
+use crate::real::{after_a_real_kill, limit};
 use acidjson::AcidJson;
-use rustix::process::{Resource, Rlimit, Signal, getpid, getrlimit, kill_process, setrlimit};
+use rustix::process::{Resource, Signal, getpid, kill_process};
 use simple_wal::LogFile;
 use std::path::Path;
-
-fn limit_file_size(bytes: Option<u64>) {
-    setrlimit(Resource::Fsize, Rlimit { current: bytes, ..getrlimit(Resource::Fsize) }).unwrap();
-}
 
 fn create_log(path: &Path) {
     LogFile::open(path).unwrap();
@@ -44,9 +41,9 @@ fn simple_wal_loses_the_entry_after_a_real_failed_write() {
         unsafe { libc::signal(libc::SIGXFSZ, libc::SIG_IGN) };
         let mut log = LogFile::open(path).unwrap();
 
-        limit_file_size(Some(12));
+        limit(Resource::Fsize, 12);
         assert!(!append(&mut log, 1));
-        limit_file_size(Some(1_000));
+        limit(Resource::Fsize, 1_000);
         assert!(append(&mut log, 2));
 
         drop(log);
@@ -68,7 +65,7 @@ fn acidjson_never_opens_after_a_kill_in_its_first_open() {
 #[test]
 fn acidjson_never_opens_after_a_real_kill_in_its_first_open() {
     let folder = after_a_real_kill(Signal::XFSZ, |path| {
-        limit_file_size(Some(0));
+        limit(Resource::Fsize, 0);
         opens(path);
     });
     assert!(!opens(&folder.path().join("data")));
