@@ -181,6 +181,18 @@ fn a_change_of_a_file_by_the_number_of_its_call_is_refused() {
 }
 
 #[test]
+#[allow(unsafe_code, reason = "sets a timer as C code does")]
+fn only_a_host_is_refused_a_timer_that_would_signal_the_test_program() {
+    unsafe extern "C" {
+        fn setitimer(timer: i32, new: *const [i64; 4], old: *mut [i64; 4]) -> i32;
+    }
+    // SAFETY: the value is readable, and disarms the timer.
+    let disarm = || unsafe { setitimer(libc::ITIMER_REAL, &[0; 4], std::ptr::null_mut()) };
+    assert_refused("`setitimer`", disarm);
+    assert_eq!(disarm(), 0);
+}
+
+#[test]
 #[allow(unsafe_code, reason = "asks for a timer as smol's reactor does")]
 fn a_program_may_do_without_a_timer_descriptor() {
     let simulation = alone(|| async {

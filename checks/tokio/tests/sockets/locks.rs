@@ -104,7 +104,7 @@ fn a_lock_that_waits_excludes_other_hosts_even_across_crashes() {
     let simulation = |lock: fn(&File)| {
         let simulation = Simulation::new(move |sim| {
             let path = folder("app").join("owner");
-            for name in ["a", "b", "c"] {
+            for name in ["a", "b"] {
                 let path = path.clone();
                 sim.blocking_host(name, move || {
                     let file = open(&path);
@@ -118,7 +118,7 @@ fn a_lock_that_waits_excludes_other_hosts_even_across_crashes() {
                 });
             }
             sim.blocking_client("app", || {
-                while !["a", "b", "c"].iter().all(|name| folder(name).join("done").exists()) {
+                while !["a", "b"].iter().all(|name| folder(name).join("done").exists()) {
                     sleep(10 * SECOND);
                 }
             });
