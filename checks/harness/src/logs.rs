@@ -132,10 +132,11 @@ fn note_effect(method: &'static str, arguments: Arguments<'_>, at: &'static Loca
     }
 }
 
-/// The source line of the last of a step's `lines` that has one.
+/// The source line of the last of a step's `lines` that has one. A wait tells the least.
 #[doc(hidden)]
 pub fn last_place(lines: Vec<Line>) -> Option<String> {
-    lines.into_iter().rev().find_map(|line| line.resolved()?.place)
+    let placed = lines.into_iter().filter_map(Line::resolved).filter(|line| line.place.is_some());
+    placed.max_by_key(|line| line.level != "waits")?.place
 }
 
 /// Calls `draw`, and also returns the lines that a model [supplies](supply) meanwhile.

@@ -127,10 +127,11 @@ fn headline(harness: &Harness, index: usize, step: &Step) -> Row {
     Row::Step { index, text, violated: violated.map(|row| titled(&row.name, &row.text)).collect() }
 }
 
-/// The source line of the last effect that has one, or else of the last event.
+/// The source line of the last effect that has one, or else of the last event. A wait tells the least.
 fn last_place(step: &Map<String, Value>) -> Option<&str> {
     let lines = [LOGS, EFFECTS].into_iter().filter_map(|list| step.get(list)?.as_array()).flatten();
-    lines.rev().find_map(|line| line["place"].as_str())
+    lines.filter(|line| line["place"].is_string()).max_by_key(|line| line["method"] != "waits")?["place"]
+        .as_str()
 }
 
 pub(super) fn logs_and_effects(step: &Map<String, Value>) -> Vec<Row> {

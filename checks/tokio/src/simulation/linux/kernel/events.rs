@@ -13,7 +13,7 @@ use crate::simulation::run::{Cut, Failure, Fault, HostId, Millis, Wait, seconds}
 /// sleeping would stop the clock.
 const BUSY_STEPS: u64 = 1_000;
 
-/// A run with more steps, polls and changes of files than this counts as a livelock.
+/// A run with more steps and polls than this counts as a livelock.
 const MAX_PROGRESS: u64 = 2_000_000;
 
 /// So does a run in which a server exits this often. Each exit leaves threads behind, and a short downtime
@@ -337,8 +337,7 @@ impl Kernel {
             if self.next_release().is_some() {
                 self.stop_check("takes too many steps during one delay", "lower `max_delay`");
             }
-            return self
-                .give_up(&format!("the run has taken {MAX_PROGRESS} steps and polls, or changes of files"));
+            return self.give_up(&format!("the run has taken {MAX_PROGRESS} steps and polls"));
         }
         self.advance_to(time);
         Some(())

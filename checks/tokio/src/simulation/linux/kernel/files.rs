@@ -83,7 +83,6 @@ impl Kernel {
         self.journal.note(|| deed);
         self.log_file_call(verb, || object);
         self.journal.run.work.file_changes += 1;
-        self.progress += u64::from(self.current.is_some());
         self.agenda.has_changed = true;
         self.disks.losses.clear();
         Ok(fault)

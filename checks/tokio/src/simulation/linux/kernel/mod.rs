@@ -92,7 +92,7 @@ pub(super) struct Kernel {
     pub(super) journal: Journal,
     pub(super) turns: Turns,
     pub(super) threads: Threads,
-    /// The number of steps, polls and hosts' changes of files so far.
+    /// The number of steps and polls so far.
     pub(super) progress: u64,
     /// Whether the running thread waits for one outside, and how many such waits have failed. Neither is a stall.
     pub(super) awaits_outsider: bool,
