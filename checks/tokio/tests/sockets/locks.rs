@@ -103,7 +103,7 @@ const WAITING_LOCKS: [fn(&File); 3] = [
 fn a_lock_that_waits_excludes_other_hosts_even_across_crashes() {
     let simulation = |lock: fn(&File)| {
         let simulation = Simulation::new(move |sim| {
-            let path = folder("app").join("owner");
+            let path = folder("a").join("owner");
             for name in ["a", "b"] {
                 let path = path.clone();
                 sim.blocking_host(name, move || {
@@ -123,7 +123,7 @@ fn a_lock_that_waits_excludes_other_hosts_even_across_crashes() {
                 }
             });
         });
-        simulation.deviations(1).kills(1).max_delay(SECOND / 4)
+        simulation.deviations(1).kills(1).max_delay(SECOND / 4).downtime(SECOND / 4)
     };
 
     simulation(|_| ()).fails_with("two holders").check();
