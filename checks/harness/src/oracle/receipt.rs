@@ -4,7 +4,6 @@
 //! dropped, unless the failure was *received*.
 
 use super::lock;
-use super::report::Totals;
 use std::cell::RefCell;
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
@@ -27,7 +26,8 @@ pub struct Receipt {
 /// A run of an oracle that was created inside the simulation. A killed host may hold it, and drops nothing.
 pub(super) struct InnerRun {
     pub(super) judge: Box<dyn FnOnce() + Send>,
-    pub(super) totals: Arc<Mutex<Totals>>,
+    /// Reports the result of its oracle, unless that is done.
+    pub(super) conclude: Box<dyn FnOnce() + Send>,
 }
 
 impl fmt::Debug for InnerRun {
@@ -50,13 +50,13 @@ impl Receipt {
         let Some(runs) = &self.inner_runs else { return };
         let runs = std::mem::take(&mut *lock(runs));
 
-        let mut oracles = Vec::new();
+        let mut conclusions = Vec::new();
         for run in runs {
             (run.judge)();
-            oracles.push(run.totals);
+            conclusions.push(run.conclude);
         }
-        for totals in oracles {
-            lock(&totals).conclude();
+        for conclude in conclusions {
+            conclude();
         }
     }
 

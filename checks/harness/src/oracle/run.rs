@@ -84,7 +84,8 @@ impl<S: Specification> Run<S> {
                 run.judge_quietly();
             }
         });
-        receipt.follow(InnerRun { judge, totals: Arc::clone(&self.0.totals) });
+        let totals = Arc::clone(&self.0.totals);
+        receipt.follow(InnerRun { judge, conclude: Box::new(move || lock(&totals).conclude()) });
     }
 
     pub(super) fn downgrade(&self) -> Weak<Shared<S>> {

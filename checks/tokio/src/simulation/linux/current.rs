@@ -135,7 +135,8 @@ impl Drop for Seat {
 }
 
 /// Takes over the current thread, which must be new: hash maps and `rand` keep their seeds in thread-local storage.
-pub(super) fn enter(shared: Arc<Shared>, id: ThreadId) {
+/// `on_spin` is called while the thread keeps reading a clock.
+pub(super) fn enter(shared: Arc<Shared>, id: ThreadId, on_spin: fn()) {
     if id == TEST {
         hooks::begin_run();
     } else {
@@ -151,7 +152,7 @@ pub(super) fn enter(shared: Arc<Shared>, id: ThreadId) {
     });
     kernel.publish_time();
     system::WALL_CLOCK.set(Some(|| try_kernel(Kernel::read_wall_clock)));
-    system::ON_SPIN.set(super::calls::spin_on_clock);
+    system::ON_SPIN.set(on_spin);
     LOGGING.set(Some(Box::new(kernel.journal.logs.enter())));
     drop(kernel);
 

@@ -4,10 +4,11 @@
 
 use super::kernel::{Futex, file_id, path_of};
 use libc::{Elf64_Phdr, dl_phdr_info};
-use std::ffi::c_void;
+use std::ffi::{CStr, OsStr, c_void};
 use std::fs;
 use std::ops::Range;
-use std::os::fd::{AsRawFd, RawFd};
+use std::os::fd::RawFd;
+use std::os::unix::ffi::OsStrExt;
 use std::ptr::{slice_from_raw_parts_mut, with_exposed_provenance_mut};
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
@@ -70,11 +71,16 @@ pub(super) fn holds_file_lock(fd: RawFd, kinds: &[&str]) -> bool {
     mentions("maps", &format!("{}\n", path.display()))
 }
 
-/// Releases all locks on ranges that belong to this open file, even if it has other descriptors.
-pub(super) fn unlock_ranges(file: &fs::File) {
-    let all = libc::flock { l_type: libc::F_UNLCK as i16, l_whence: 0, l_start: 0, l_len: 0, l_pid: 0 };
-    // SAFETY: the range is readable.
-    unsafe { libc::fcntl(file.as_raw_fd(), libc::F_OFD_SETLK, &raw const all) };
+/// Sets or removes a variable of the environment that a host has changed.
+pub(super) fn restore_variable(name: &CStr, value: Option<&CStr>) {
+    let name = OsStr::from_bytes(name.to_bytes());
+    // SAFETY: whoever lets a host change the variable has promised that no C code reads the environment meanwhile.
+    unsafe {
+        match value {
+            Some(value) => std::env::set_var(name, OsStr::from_bytes(value.to_bytes())),
+            None => std::env::remove_var(name),
+        }
+    }
 }
 
 /// Opens the file behind the shared map that contains `address`, unless it has no name.

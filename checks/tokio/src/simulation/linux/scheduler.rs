@@ -3,8 +3,8 @@
 use super::current::{self, Shared, kernel};
 use super::kernel::{Kernel, TEST};
 use super::process::{Image, STACK_BYTES};
-use super::real::{cpu_seconds_of, end_program, stay_on_this_processor, thread_id};
-use super::{leaks, leftovers, libraries, lost, outsiders, statics};
+use super::real::{cpu_seconds_of, end_program, restore_variable, stay_on_this_processor, thread_id};
+use super::{calls, leaks, leftovers, libraries, lost, outsiders, statics};
 use crate::panics;
 use crate::simulation::features::has_fresh_statics;
 use crate::simulation::guide::Guide;
@@ -107,7 +107,9 @@ fn conclude(mut kernel: Kernel, check: u64) -> Run {
         kernel.journal.run.stopped.push(thread);
     }
 
-    kernel.restore_variables();
+    for (name, value) in &kernel.variables_of_test {
+        restore_variable(name, value.as_deref());
+    }
     leftovers::keep(&kernel.disks.inherited);
     let may_leave_files = abandoned > 0 || has_fresh_statics() || !kernel.disks.open.is_empty();
     let root = kernel.disks.root().filter(|_| may_leave_files).map(ToOwned::to_owned);
@@ -129,7 +131,7 @@ fn run(subject: &Subject, shared: Arc<Shared>) {
     shared.lock().threads.all[TEST].system_id = thread_id();
     outsiders::remember_simulated(thread_id());
     let receipt = shared.receipt.clone();
-    current::enter(shared, TEST);
+    current::enter(shared, TEST, calls::spin_on_clock);
     libraries::seed_fastrand();
 
     let mut images = BTreeMap::new();

@@ -10,14 +10,21 @@ use libc::{
     EWOULDBLOCK, F_GETLK, F_OFD_GETLK, F_OFD_SETLK, F_OFD_SETLKW, F_SETLK, F_SETLKW, c_int, flock as Range,
 };
 use std::fs::File;
-use std::io;
-use std::os::fd::BorrowedFd;
+use std::os::fd::{AsRawFd, BorrowedFd};
 
 const UNLOCKED: i16 = libc::F_UNLCK as i16;
 
-unsafe fn duplicate(fd: c_int) -> io::Result<File> {
+/// Lets a crash release the locks that belong to the open file of `fd`.
+unsafe fn follow(kernel: &mut Kernel, fd: c_int) -> Result<(), Errno> {
     // SAFETY: the caller passes an open descriptor.
-    unsafe { BorrowedFd::borrow_raw(fd) }.try_clone_to_owned().map(File::from)
+    let duplicate = unsafe { BorrowedFd::borrow_raw(fd) }.try_clone_to_owned();
+    let file = File::from(duplicate.map_err(|error| error.raw_os_error().unwrap_or(libc::EIO))?);
+    kernel.lock_file(fd, move || {
+        let _ = file.unlock();
+        let all = Range { l_type: UNLOCKED, l_whence: 0, l_start: 0, l_len: 0, l_pid: 0 };
+        let _ = apply(file.as_raw_fd(), F_OFD_SETLK, all);
+    });
+    Ok(())
 }
 
 pub(super) unsafe fn flock(kernel: &mut Kernel, fd: c_int, operation: c_int) -> Reply {
@@ -26,7 +33,7 @@ pub(super) unsafe fn flock(kernel: &mut Kernel, fd: c_int, operation: c_int) -> 
     }
     kernel.change_open_file("calls flock on", fd)?;
     // SAFETY: the contract is the same.
-    kernel.lock_file(fd, unsafe { duplicate(fd) })?;
+    unsafe { follow(kernel, fd) }?;
 
     // SAFETY: the call takes no pointer.
     let apply =
@@ -65,7 +72,7 @@ pub(super) unsafe fn control(
 
     if matches!(command, F_OFD_SETLK | F_OFD_SETLKW) {
         // SAFETY: likewise.
-        kernel.lock_file(fd, unsafe { duplicate(fd) })?;
+        unsafe { follow(kernel, fd) }?;
         return set(kernel, fd, *range, command == F_OFD_SETLKW);
     }
 

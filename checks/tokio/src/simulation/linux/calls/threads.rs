@@ -32,7 +32,7 @@ extern "C" fn begin(start: *mut c_void) -> *mut c_void {
     // SAFETY: `create` has leaked this box for the new thread.
     let Start { shared, id, baton, main, argument } = *unsafe { Box::from_raw(start.cast::<Start>()) };
     baton.take();
-    current::enter(shared, id);
+    current::enter(shared, id, super::spin_on_clock);
     // SAFETY: the caller of `pthread_create` has promised this.
     unsafe { main(argument) }
 }

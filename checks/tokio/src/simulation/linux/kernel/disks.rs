@@ -32,6 +32,10 @@ use std::time::Duration;
 const PRUNE_INTERVAL: usize = 64;
 
 type Inode = u64;
+
+/// Releases the locks of an open file, although a stopped thread keeps it open.
+pub(super) type Release = Box<dyn FnOnce() + Send>;
+
 type Entries = BTreeMap<OsString, Inode>;
 
 pub(crate) struct Disks {
@@ -48,8 +52,8 @@ pub(crate) struct Disks {
     moves: Vec<Move>,
     /// The results of [`Disks::distinct_losses`] since the last change.
     pub(super) losses: BTreeMap<HostId, Vec<(Names, Bytes)>>,
-    /// The descriptors whose open file each host has locked, each with a duplicate.
-    pub(super) locks: BTreeMap<RawFd, (Option<HostId>, File)>,
+    /// The descriptors whose open file each host has locked.
+    pub(super) locks: BTreeMap<RawFd, (Option<HostId>, Release)>,
     /// For each file that a process has locked with `F_SETLK`, the open file that holds those locks.
     process_locks: BTreeMap<(Inode, Option<HostId>), File>,
     /// The files on which each host has locked a range.

@@ -3,13 +3,10 @@
 //! A variable is also set for real, because `env::vars` reads the whole list without a call. So the run keeps the
 //! test's values for all other processes, and puts them back at its end.
 
-#![allow(unsafe_code, reason = "changes the environment back")]
-
 use super::Kernel;
 use std::collections::BTreeMap;
-use std::ffi::{CStr, CString, OsStr};
+use std::ffi::{CStr, CString};
 use std::fs::{self, Permissions};
-use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
@@ -33,17 +30,6 @@ impl Kernel {
     pub(crate) fn variable(&self, name: &CStr) -> Option<&Option<CString>> {
         let own = self.threads.current().host.and_then(|host| self.hosts[host].process.variables.get(name));
         own.or_else(|| self.variables_of_test.get(name))
-    }
-
-    pub(crate) fn restore_variables(&mut self) {
-        let text = |string: &CString| OsStr::from_bytes(string.to_bytes()).to_owned();
-        for (name, value) in std::mem::take(&mut self.variables_of_test) {
-            // SAFETY: a host has changed this variable too, so the test has promised that no C code reads it meanwhile.
-            match value {
-                Some(value) => unsafe { std::env::set_var(text(&name), text(&value)) },
-                None => unsafe { std::env::remove_var(text(&name)) },
-            }
-        }
     }
 
     /// Sets the `umask` of the calling host, and returns the earlier one. It is `None` for the test itself.

@@ -8,7 +8,7 @@ use super::sharing::Access;
 use super::threads::Blocker;
 use crate::simulation::run::{Deviation, Fault};
 use libc::{EIO, ENOSPC};
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::ops::Range;
 use std::os::fd::RawFd;
@@ -236,10 +236,9 @@ impl Kernel {
         self.file_point(Moment::Within, &format!("after it syncs {name}")).map(drop)
     }
 
-    /// Follows a lock that belongs to the open file of `fd`, of which `duplicate` is a copy.
-    pub(crate) fn lock_file(&mut self, fd: RawFd, duplicate: io::Result<File>) -> Result<(), Errno> {
-        self.disks.locks.insert(fd, (self.current, duplicate.map_err(|error| errno(&error))?));
-        Ok(())
+    /// Precedes a lock that belongs to the open file of `fd`. A crash calls `release`.
+    pub(crate) fn lock_file(&mut self, fd: RawFd, release: impl FnOnce() + Send + 'static) {
+        self.disks.locks.insert(fd, (self.current, Box::new(release)));
     }
 
     /// Precedes a lock on a range of `fd`.

@@ -101,7 +101,7 @@ pub(super) struct Kernel {
     /// The strings to which the program has pointers.
     pub(super) strings: Vec<CString>,
     /// The test's own values of the variables that hosts have changed.
-    variables_of_test: Variables,
+    pub(super) variables_of_test: Variables,
     descriptors: Descriptors,
     sharing: Sharing,
     /// The first refusal at each port of each server.

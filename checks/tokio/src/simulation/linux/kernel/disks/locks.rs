@@ -1,7 +1,6 @@
 //! Knows which host holds a lock on a file, and releases those of a crashed host, whose stopped threads close nothing.
 
 use super::{Disks, Inode, path_of};
-use crate::simulation::linux::real::unlock_ranges;
 use crate::simulation::run::{HostId, Names};
 use std::collections::btree_map::Entry;
 use std::fs::{self, File};
@@ -16,13 +15,10 @@ fn inode_of(fd: RawFd) -> Option<Inode> {
 
 impl Disks {
     pub(in super::super) fn release_locks(&mut self, host: HostId) {
-        for (_, (_, file)) in self.locks.extract_if(.., |_, (owner, _)| *owner == Some(host)) {
-            let _ = file.unlock();
-            unlock_ranges(&file);
+        for (_, (_, release)) in self.locks.extract_if(.., |_, (owner, _)| *owner == Some(host)) {
+            release();
         }
-        for (_, file) in self.process_locks.extract_if(.., |(_, owner), _| *owner == Some(host)) {
-            unlock_ranges(&file);
-        }
+        self.process_locks.retain(|(_, owner), _| *owner != Some(host));
         for owner in self.open.values_mut() {
             owner.take_if(|owner| *owner == host);
         }
@@ -50,9 +46,8 @@ impl Disks {
     pub(in super::super) fn release_locks_of_process(&mut self, host: Option<HostId>, fd: RawFd) {
         if !self.process_locks.is_empty()
             && let Some(inode) = inode_of(fd)
-            && let Some(file) = self.process_locks.get(&(inode, host))
         {
-            unlock_ranges(file);
+            self.process_locks.remove(&(inode, host));
         }
     }
 
