@@ -4,10 +4,11 @@
 
 use super::kernel::{Futex, file_id, path_of};
 use libc::{Elf64_Phdr, dl_phdr_info};
-use std::ffi::c_void;
+use std::ffi::{CStr, OsStr, c_void};
 use std::fs;
 use std::ops::Range;
 use std::os::fd::RawFd;
+use std::os::unix::ffi::OsStrExt;
 use std::ptr::{slice_from_raw_parts_mut, with_exposed_provenance_mut};
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
@@ -22,6 +23,31 @@ pub(super) fn other_threads() -> impl Iterator<Item = i32> {
     entries
         .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
         .filter(|thread| *thread != thread_id())
+}
+
+/// The other threads that can still run code of the program, with their names. The main thread only waits for the
+/// test, and Quorate's `ctrl-c` for a signal.
+pub(super) fn strangers() -> Vec<(i32, String)> {
+    let others = other_threads().filter(|thread| thread.cast_unsigned() != std::process::id());
+    let named = others.filter_map(|thread| Some((thread, name_unless_exiting(thread)?)));
+    named.filter(|(_, name)| name != "ctrl-c").collect()
+}
+
+/// A thread is still listed for a moment after it has been joined.
+fn name_unless_exiting(thread: i32) -> Option<String> {
+    let status = task_file(thread, "stat")?;
+    let (name, fields) = status.split_once('(')?.1.rsplit_once(") ")?;
+    let flags: u32 = fields.split(' ').nth(6)?.parse().ok()?;
+    (flags & libc::PF_EXITING.cast_unsigned() == 0).then(|| name.to_owned())
+}
+
+/// The real id of a thread that cannot have ended yet.
+pub(super) fn id_of_thread(handle: libc::pthread_t) -> i32 {
+    let mut clock = 0;
+    // SAFETY: the handle is valid, and the clock is writable.
+    unsafe { libc::pthread_getcpuclockid(handle, &raw mut clock) };
+    // This inverts the formula of `cpu_seconds_of`.
+    !(clock >> 3)
 }
 
 pub(super) fn task_file(thread: i32, name: &str) -> Option<String> {
@@ -43,6 +69,31 @@ pub(super) fn holds_file_lock(fd: RawFd, kinds: &[&str]) -> bool {
 
     let Ok(path) = fs::read_link(path_of(fd)) else { return true };
     mentions("maps", &format!("{}\n", path.display()))
+}
+
+/// Sets or removes a variable of the environment that a host has changed.
+pub(super) fn restore_variable(name: &CStr, value: Option<&CStr>) {
+    let name = OsStr::from_bytes(name.to_bytes());
+    // SAFETY: whoever lets a host change the variable has promised that no C code reads the environment meanwhile.
+    unsafe {
+        match value {
+            Some(value) => std::env::set_var(name, OsStr::from_bytes(value.to_bytes())),
+            None => std::env::remove_var(name),
+        }
+    }
+}
+
+/// Opens the file behind the shared map that contains `address`, unless it has no name.
+pub(super) fn file_mapped_at(address: usize) -> Option<fs::File> {
+    let maps = fs::read_to_string("/proc/self/maps").ok()?;
+    maps.lines().find_map(|line| {
+        let (range, rest) = line.split_once(' ')?;
+        let (start, end) = range.split_once('-')?;
+        let range = usize::from_str_radix(start, 16).ok()?..usize::from_str_radix(end, 16).ok()?;
+        let is_shared = rest.get(3..4) == Some("s");
+        let path = &rest[rest.find('/').filter(|_| is_shared && range.contains(&address))?..];
+        fs::File::open(path).ok()
+    })
 }
 
 /// Whether the file `name` in `/proc/self` contains `text`.
@@ -83,10 +134,9 @@ pub(super) fn thread_cpu_seconds() -> f64 {
     seconds_on(libc::CLOCK_THREAD_CPUTIME_ID)
 }
 
-/// It is 0 for a thread that has never run, and so has the id 0.
 pub(super) fn cpu_seconds_of(thread: i32) -> f64 {
     // This is how Linux names the clock of a thread.
-    if thread == 0 { 0.0 } else { seconds_on(!thread << 3 | 6) }
+    seconds_on(!thread << 3 | 6)
 }
 
 /// Pins the calling thread, and those that it starts. They never run at once, and switch faster on one processor.

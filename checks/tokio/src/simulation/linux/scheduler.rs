@@ -3,8 +3,8 @@
 use super::current::{self, Shared, kernel};
 use super::kernel::{Kernel, TEST};
 use super::process::{Image, STACK_BYTES};
-use super::real::{cpu_seconds_of, end_program, stay_on_this_processor, thread_id};
-use super::{leaks, leftovers, libraries, lost, outsiders, statics};
+use super::real::{cpu_seconds_of, end_program, restore_variable, stay_on_this_processor, thread_id};
+use super::{calls, leaks, leftovers, libraries, lost, outsiders, statics};
 use crate::panics;
 use crate::simulation::features::has_fresh_statics;
 use crate::simulation::guide::Guide;
@@ -17,12 +17,16 @@ use std::sync::{Arc, PoisonError};
 /// A run that other threads of the test program disturb is attempted this often.
 const ATTEMPTS: usize = 4;
 
+const STALL_REMEDY: &str = "use the locks, channels and sockets of Rust; if a crate uses rustix before 1.0, whose calls \
+                            bypass the simulation, add `--cfg rustix_use_libc` to the `rustflags`; if it only computes, \
+                            look for an endless loop, or raise `stall_limit`";
+
 pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail, guide: Option<&Guide>) -> Run {
     let mut run = Run::default();
     for _ in 0..ATTEMPTS {
         let kernel = Kernel::new(subject.settings.clone(), plan, detail, guide.cloned());
         let shared = Arc::new(Shared::new(kernel, subject.id));
-        run = outsiders::during_run(&shared, || supervise(subject, &shared));
+        run = supervise(subject, &shared);
         if run.failure.is_some() {
             shared.receipt.sign();
         }
@@ -60,11 +64,11 @@ fn supervise(subject: &Subject, shared: &Arc<Shared>) -> Run {
         let activity = (kernel.progress, kernel.outside_waits);
         if std::mem::replace(&mut earlier, activity) == activity && !kernel.awaits_outsider {
             // A thread cannot be stopped from outside. It stays behind, up to its next call.
-            let deed = outsiders::describe_stall(kernel.threads.current().system_id);
-            kernel.stop_check(
-                &format!("blocks its thread for more than {limit:?}, {deed}"),
-                "use the locks, channels and sockets of Rust; if it only computes, raise `stall_limit`",
-            );
+            let mut deed = outsiders::describe_stall(kernel.threads.current().system_id);
+            if let Some(label) = &kernel.journal.last_deviation {
+                deed += &format!(", after the deviation `{label}`");
+            }
+            kernel.stop_check(&format!("blocks its thread for more than {limit:?}, {deed}"), STALL_REMEDY);
             let run = kernel.take_run();
             if has_fresh_statics() {
                 let why = run.failure.as_ref().map_or("", Failure::text);
@@ -103,6 +107,9 @@ fn conclude(mut kernel: Kernel, check: u64) -> Run {
         kernel.journal.run.stopped.push(thread);
     }
 
+    for (name, value) in &kernel.variables_of_test {
+        restore_variable(name, value.as_deref());
+    }
     leftovers::keep(&kernel.disks.inherited);
     let may_leave_files = abandoned > 0 || has_fresh_statics() || !kernel.disks.open.is_empty();
     let root = kernel.disks.root().filter(|_| may_leave_files).map(ToOwned::to_owned);
@@ -122,7 +129,9 @@ fn conclude(mut kernel: Kernel, check: u64) -> Run {
 fn run(subject: &Subject, shared: Arc<Shared>) {
     stay_on_this_processor();
     shared.lock().threads.all[TEST].system_id = thread_id();
-    current::enter(shared, TEST);
+    outsiders::remember_simulated(thread_id());
+    let receipt = shared.receipt.clone();
+    current::enter(shared, TEST, calls::spin_on_clock);
     libraries::seed_fastrand();
 
     let mut images = BTreeMap::new();
@@ -143,6 +152,10 @@ fn run(subject: &Subject, shared: Arc<Shared>) {
 
     // The panics of dead processes do not count. But the test's own state may assert in its destructor.
     let _ = catch_unwind(AssertUnwindSafe(|| drop(images)));
+    if kernel(|kernel| kernel.journal.run.failure.is_some()) {
+        receipt.sign();
+    }
+    let _ = catch_unwind(AssertUnwindSafe(|| receipt.conclude()));
     kernel(|kernel| {
         if let Some(panic) = panics::take() {
             kernel.journal.fail(Failure::Panic(kernel.disks.without_root(&panic)));

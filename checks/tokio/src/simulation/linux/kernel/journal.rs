@@ -27,6 +27,8 @@ pub(crate) struct Journal {
     pub(super) unrecorded_steps: usize,
     /// Whether the run has no deviation.
     pub(super) is_default: bool,
+    /// The label of the latest deviation, except one of a poll. A run that stalls cannot be repeated for a trace.
+    pub(crate) last_deviation: Option<String>,
     notes: Vec<String>,
     details: Vec<String>,
     plan: VecDeque<Choice>,
@@ -59,6 +61,7 @@ impl Journal {
             diagram: Diagram::default(),
             unrecorded_steps: 0,
             is_default: plan.is_empty() && guide.is_none(),
+            last_deviation: None,
             notes: Vec::new(),
             details: Vec::new(),
             // The kernel has applied the seed.
@@ -80,10 +83,12 @@ impl Journal {
         !self.plan.is_empty()
     }
 
-    /// Keeps the offers at these positions from the search. A trace lists them, since a random run may take one.
+    /// Keeps the switches at these positions from the search. A trace lists them, since a random run may take one.
     pub(super) fn withdraw(&mut self, positions: &BTreeSet<Position>) {
         if self.detail == Detail::Offers {
-            self.run.offers.retain(|offer| !positions.contains(&offer.choice.at));
+            let is_withdrawn =
+                |choice: Choice| choice.deviation == Deviation::Yield && positions.contains(&choice.at);
+            self.run.offers.retain(|offer| !is_withdrawn(offer.choice));
         }
     }
 
@@ -166,6 +171,11 @@ impl Journal {
 
     pub(super) fn is_guided(&self) -> bool {
         self.guide.is_some()
+    }
+
+    /// The first random run of a seed must never change, so it lacks the switches between hosts inside a step.
+    pub(super) fn tries_all_switches(&self) -> bool {
+        self.guide.as_ref().is_none_or(Guide::tries_calls)
     }
 
     /// Passes a place. Returns whether the guide wants to deviate there; [`Journal::improvise`] must then follow.
