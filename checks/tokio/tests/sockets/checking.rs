@@ -28,9 +28,11 @@ pub(crate) fn caveats(simulation: Simulation) -> String {
     Vec::from_iter(simulation.check().caveats()).join("\n")
 }
 
+/// The variable that makes [`in_a_new_process`] call its test at once.
+pub(crate) const IS_CHILD: &str = "QUORATE_TOKIO_TEST_CHILD";
+
 /// Runs the calling test again in a process of its own, and calls `test` only there.
 pub(crate) fn in_a_new_process(test: impl FnOnce()) {
-    const IS_CHILD: &str = "QUORATE_TOKIO_TEST_CHILD";
     if std::env::var_os(IS_CHILD).is_some() {
         return test();
     }

@@ -1,5 +1,6 @@
 //! Tests run one at a time, unless the user asks for more threads.
 
+use crate::checking::IS_CHILD;
 use crate::{alone, assert_stops, in_a_new_process, outcome};
 use quorate_tokio::Simulation;
 use std::process::Command;
@@ -17,17 +18,18 @@ fn use_the_table() {
 
 #[test]
 fn one_sharer_of_a_lazy_static() {
-    use_the_table();
+    in_a_new_process(use_the_table);
 }
 
 #[test]
 fn another_sharer_of_a_lazy_static() {
-    use_the_table();
+    in_a_new_process(use_the_table);
 }
 
+/// Runs the tests that match `filter` in one process.
 fn output_of(filter: &str, threads: Option<&str>) -> String {
     let mut child = Command::new(std::env::current_exe().unwrap());
-    child.args([filter, "--show-output"]).env_remove("RUST_TEST_THREADS");
+    child.args([filter, "--show-output"]).env(IS_CHILD, "1").env_remove("RUST_TEST_THREADS");
     let output = child.envs(threads.map(|threads| ("RUST_TEST_THREADS", threads))).output().unwrap();
     String::from_utf8(output.stdout).unwrap()
 }
