@@ -160,6 +160,11 @@ impl<A: Workload> History<A> {
         History { numbers_attempts: true, ..History::default() }
     }
 
+    /// The initial history for claims that read the counts.
+    pub(super) fn with_compared_counts() -> History<A> {
+        History { counts: Counts::compared(), ..History::default() }
+    }
+
     /// The function that maps a request id in the log to the id that the client gave its command.
     pub(super) fn meaning(&self) -> fn(&CommandId) -> CommandId {
         if self.numbers_attempts { command_of } else { |stamp| *stamp }

@@ -1,6 +1,6 @@
 //! Property tests of the server, with the mechanisms, thresholds and faults that proptest draws.
 
-use super::history::{Model, World, counts::Mechanism};
+use super::history::{History, Model, World, counts::Mechanism};
 use super::machine::Event;
 use super::{bare_quorum, scopes, steer};
 use crate::PROTOCOL;
@@ -24,9 +24,6 @@ const MAX_PICKS: usize = 200;
 /// Random outages are too short for a server to need a snapshot. In a long one, [`ABSENT`] misses these requests.
 const OUTAGE: Range<u16> = 5..40;
 
-/// The outage goes on until this request, unless the others have compacted what [`ABSENT`] lacks.
-const LATEST_RETURN: u16 = 120;
-
 const ABSENT: NodeId = NodeId(2);
 
 fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Steered<Model> {
@@ -39,6 +36,8 @@ fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Steered<Model> {
     case.limit_faults(&mut scope);
     // An outage begins with a crash, also in a case without others.
     scope.crashes = scope.crashes.max(case.has_long_outages.into());
+
+    scope.past = History::with_compared_counts;
 
     let model = scopes::model(scope).forgetting().claim(bare_quorum::claims).claim(reached);
     let premises = case.clone();
@@ -81,19 +80,7 @@ fn is_enabled(model: &Model, world: &World, event: &Event) -> bool {
 }
 
 fn is_outage(case: &Case, world: &World) -> bool {
-    let request = world.left().next_request;
-    let is_prolonged = || {
-        case.has_snapshots
-            && (OUTAGE.end..LATEST_RETURN).contains(&request)
-            && world.machine(ABSENT).is_none()
-            && !needs_snapshot(world)
-    };
-    case.has_long_outages && (OUTAGE.contains(&request) || is_prolonged())
-}
-
-fn needs_snapshot(world: &World) -> bool {
-    let end = world.node(ABSENT).durable().log.end();
-    (0..ABSENT.0).all(|other| world.node(NodeId(other)).durable().log.offset() > end)
+    case.has_long_outages && OUTAGE.contains(&world.left().next_request)
 }
 
 /// The crash with which the outage begins, if that is due.

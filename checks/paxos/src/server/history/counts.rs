@@ -48,9 +48,26 @@ pub struct Counts {
     counts: Vec<u32>,
     /// The number of responses to commands and reads.
     pub told: u32,
+    /// Whether equality tells apart counts with different sets of mechanisms.
+    #[serde(skip)]
+    is_compared: bool,
 }
 
 impl Counts {
+    /// Counts that a claim may read. A world keeps its old history if the new one is equal, so the default ones miss a
+    /// step that changes nothing else.
+    pub(crate) fn compared() -> Counts {
+        Counts { is_compared: true, ..Counts::default() }
+    }
+
+    /// A bit for each mechanism that has acted, or 0 if these counts are not compared.
+    fn identity(&self) -> u32 {
+        if !self.is_compared {
+            return 0;
+        }
+        self.counts.iter().rev().fold(0, |bits, count| bits << 1 | u32::from(*count > 0))
+    }
+
     /// Adds one to the count of `mechanism`.
     pub fn note(&mut self, mechanism: Mechanism) {
         self.note_many(mechanism, 1);
@@ -75,13 +92,17 @@ impl Counts {
 }
 
 impl PartialEq for Counts {
-    fn eq(&self, _: &Self) -> bool {
-        true
+    fn eq(&self, other: &Self) -> bool {
+        self.identity() == other.identity()
     }
 }
 
 impl Eq for Counts {}
 
 impl Hash for Counts {
-    fn hash<H: Hasher>(&self, _: &mut H) {}
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        if self.is_compared {
+            self.identity().hash(hasher);
+        }
+    }
 }
