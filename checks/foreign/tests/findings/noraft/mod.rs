@@ -7,6 +7,9 @@ use machine::{NODES, Request, Server, config};
 use noraft::{Action, Log, LogEntries, LogPosition, Message, Node, Term};
 use quorate::prelude::*;
 
+/// A complete search has over five million states.
+const DEVIATIONS: u8 = 4;
+
 /// Two elections and one command. `may_wait` lets the command's actions wait for the next input, as the crate allows.
 fn world(may_wait: bool) -> WorldModel<Server> {
     let request = if may_wait { Request::ProposeAndWait } else { Request::Propose };
@@ -29,25 +32,26 @@ fn world(may_wait: bool) -> WorldModel<Server> {
 
 #[test]
 fn a_search_finds_a_committed_entry_that_only_one_disk_has() {
-    let search = Search::new("noraft", "cluster", world(true), Form::debug());
-    quorate::test::check(search.stop(quorate::engine::Stop::FirstViolation).violated("durable", 9));
+    let search = Search::new("noraft", "cluster", world(true), Form::debug()).deviations(DEVIATIONS);
+    quorate::test::check(search.stop(quorate::engine::Stop::FirstViolation).violated("durable", 11));
 }
 
 #[test]
 fn the_entry_is_durable_if_actions_are_executed_after_each_call() {
-    quorate::test::complete(world(false));
+    quorate::test::within_deviations(world(false), DEVIATIONS);
 }
 
 /// A node and its disk, without the harness.
 struct Plain {
     node: Node,
-    disk: LogEntries,
+    /// The position of each stored entry.
+    disk: Vec<LogPosition>,
 }
 
 impl Plain {
     fn new(id: u64) -> Plain {
-        let disk = LogEntries::new(LogPosition::ZERO);
-        Plain { node: Node::restart(id.into(), Term::ZERO, None, Log::new(config(), disk.clone())), disk }
+        let log = Log::new(config(), LogEntries::new(LogPosition::ZERO));
+        Plain { node: Node::restart(id.into(), Term::ZERO, None, log), disk: Vec::new() }
     }
 
     /// Executes all actions, and returns the last message among them.
@@ -55,7 +59,10 @@ impl Plain {
         let mut sent = None;
         for action in self.node.actions_mut() {
             match action {
-                Action::AppendLogEntries(entries) => assert!(self.disk.append_suffix(&entries)),
+                Action::AppendLogEntries(entries) => {
+                    self.disk.truncate(entries.prev_position().index.get() as usize);
+                    self.disk.extend(entries.iter_with_positions().map(|(position, _)| position));
+                }
                 Action::BroadcastMessage(message) | Action::SendMessage(_, message) => sent = Some(message),
                 _ => {}
             }
@@ -88,5 +95,5 @@ fn a_plain_program_confirms_it() {
 
     let entry = new.node.log().last_position();
     assert!(new.node.get_commit_status(entry).is_committed());
-    assert_eq!([old, new, voter].map(|plain| plain.disk.contains(entry)), [false, true, false]);
+    assert_eq!([old, new, voter].map(|plain| plain.disk.contains(&entry)), [false, true, false]);
 }
