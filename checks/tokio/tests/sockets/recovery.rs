@@ -2,7 +2,7 @@
 
 use crate::caveats;
 use crate::programs::{SECOND, pause};
-use quorate_tokio::{Simulation, cut_power, folder, reached};
+use quorate_tokio::{Simulation, cut_power, folder, kill, reached};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::os::fd::AsRawFd;
@@ -48,6 +48,52 @@ fn the_recipe_for_a_store_finds_one_that_never_opens_again() {
         sleep(5 * SECOND);
     };
     recipe(slow).check();
+}
+
+/// A program that stores a byte at its first start, and then returns. The client reads it after `outage`.
+fn short_lived(is_synced: bool, outage: fn()) -> Simulation {
+    Simulation::new(move |sim| {
+        let path = folder("db").join("state");
+        fs::write(&path, [0]).unwrap();
+        let is_stored = Arc::new(AtomicBool::new(false));
+        let flag = Arc::clone(&is_stored);
+        sim.blocking_host("db", move || {
+            if !flag.load(SeqCst) {
+                let file = File::options().write(true).open(&path).unwrap();
+                file.write_at(&[7], 0).unwrap();
+                if is_synced {
+                    file.sync_data().unwrap();
+                }
+                flag.store(true, SeqCst);
+            }
+        });
+        sim.blocking_client("app", move || {
+            while !is_stored.load(SeqCst) {
+                sleep(SECOND);
+            }
+            sleep(SECOND);
+            outage();
+            assert_eq!(fs::read(folder("db").join("state")).unwrap(), [7], "the byte is lost");
+        });
+    })
+    .deviations(1)
+}
+
+#[test]
+fn a_power_cut_takes_the_unsynced_data_of_a_process_that_has_ended() {
+    short_lived(false, || {}).power_cuts(1).fails_with("the byte is lost").check();
+    short_lived(true, || {}).power_cuts(1).check();
+    short_lived(false, || {}).kills(1).check();
+
+    let after_a_kill = || {
+        kill("db");
+        cut_power("db");
+    };
+    for outage in [|| cut_power("db"), after_a_kill] {
+        short_lived(false, outage).fails_with("the byte is lost").check();
+        short_lived(true, outage).check();
+    }
+    short_lived(false, || kill("db")).check();
 }
 
 /// A service that has stored one byte. `load` must return it, or panic.

@@ -186,13 +186,19 @@ impl Kernel {
     }
 
     fn crashes(&mut self, host: HostId) -> Vec<Deviation> {
-        if self.hosts[host].is_client() || !self.hosts[host].is_up() {
+        let is_up = self.hosts[host].is_up();
+        if self.hosts[host].is_client() || !(is_up || self.hosts[host].has_exited_for_good()) {
             return Vec::new();
         }
-        let mut crashes = vec![Deviation::Kill(host)];
+
+        let mut crashes = Vec::from_iter(is_up.then_some(Deviation::Kill(host)));
         if self.journal.allows(Fault::PowerCut) {
             let losses = self.on_disks(|disks| disks.distinct_losses(host));
-            crashes.extend(losses.into_iter().map(|(names, bytes)| Deviation::PowerCut(host, names, bytes)));
+            // Unsynced data outlives its process. The first outcome loses nothing.
+            if is_up || losses.len() > 1 {
+                crashes
+                    .extend(losses.into_iter().map(|(names, bytes)| Deviation::PowerCut(host, names, bytes)));
+            }
         }
         crashes
     }

@@ -118,6 +118,11 @@ impl Host {
         matches!(self.status, Status::Up)
     }
 
+    /// Whether its process has ended of its own accord, and no restart is due.
+    pub(super) fn has_exited_for_good(&self) -> bool {
+        self.status == Status::Down(Death::Exit) && self.restart.is_none()
+    }
+
     pub(super) fn is_powered_off(&self) -> bool {
         matches!(self.status, Status::Down(Death::PowerCut(..)))
     }

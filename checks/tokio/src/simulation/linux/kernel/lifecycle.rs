@@ -196,8 +196,16 @@ impl Kernel {
 
     fn take_down(&mut self, host: HostId, cuts_power: bool) -> Result<(), Errno> {
         self.hosts[host].restart = None;
-        if !self.hosts[host].is_up() {
-            return Ok(());
+        match self.hosts[host].status {
+            Status::Up => {}
+            // The machine still has the unsynced data of its last process.
+            Status::Down(Death::Kill | Death::Exit) if cuts_power => {}
+            Status::Down(Death::Exit) => {
+                // It now stays down until the client restarts it.
+                self.hosts[host].status = Status::Down(Death::Kill);
+                return Ok(());
+            }
+            _ => return Ok(()),
         }
 
         let mut death = Death::Kill;
