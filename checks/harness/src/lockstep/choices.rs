@@ -83,6 +83,7 @@ where
         choices,
         rare: None,
         exercised: None,
+        expected: None,
         is_same: steps::incomparable,
         on_failure: &|_| (),
         is_interrupted: &|| false,
@@ -144,6 +145,8 @@ pub(crate) struct Trial<'a, M: Spec> {
     pub(crate) rare: Option<&'static [&'static str]>,
     /// The kinds of step that must occur. By default those are all kinds of drawn cases, and none of a fixed model.
     pub(crate) exercised: Option<&'static [&'static str]>,
+    /// The claim that some run must violate, if any.
+    pub(crate) expected: Option<&'a str>,
     pub(crate) is_same: Same<M::State>,
     /// Gets the reason of the first failure, before that is shrunk.
     pub(crate) on_failure: &'a dyn Fn(&str),
@@ -252,9 +255,18 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
     fn try_cases(&self, shortest: usize, totals: &mut Totals) -> Result<(), Failure<M>> {
         let seed = self.choices.seed;
         let values = self.family.map_or_else(nothing, |family| family.strategy.clone());
+        let mut cause = None;
         let mut walk = |value: &Value, list: &[u16]| {
             let (run, walked) = self.case(value, list, totals);
-            (run.map_or(0, |run| run.len()), failure(walked, self.model.runs_code()))
+            let steps = run.map_or(0, |run| run.len());
+            let Some(claim) = violated(&walked) else { return (steps, None) };
+
+            // A simpler case that breaks another claim shows another defect, and would hide the one that was found.
+            if cause.is_some_and(|cause| cause != claim) && self.expected != Some(claim) {
+                return (steps, None);
+            }
+            cause = Some(claim);
+            (steps, failure(walked, self.model.runs_code()))
         };
         let (found, (value, list)) = match try_lists(
             self.choices,
@@ -278,8 +290,7 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             }
             None => format!("{found}; seed {seed}, shrunk choices {list:?}"),
         };
-        let property = walked.clone().unwrap_or(Some(NO_PANIC));
-        Err(Failure { text, broken: property.zip(run), panic: walked.err(), drawn })
+        Err(Failure { text, broken: violated(&walked).zip(run), panic: walked.err(), drawn })
     }
 
     /// Runs one case. There is no run if the model cannot be built or started.
@@ -344,6 +355,10 @@ fn unfinished(ends: &[&str], cut: u64, choices: Choices) -> Option<String> {
 
 /// The result of running one list of choices: the violated claim, if any, or the message of a panic.
 type Walked = Result<Option<&'static str>, String>;
+
+fn violated(walked: &Walked) -> Option<&'static str> {
+    walked.clone().unwrap_or(Some(NO_PANIC))
+}
 
 fn failure(walked: Walked, runs_code: bool) -> Option<String> {
     match walked {

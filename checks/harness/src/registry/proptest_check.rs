@@ -44,7 +44,7 @@ use std::time::Instant;
 /// ([`ProptestCheck::property`]). With a planted defect, some run must break the listed claim.
 ///
 /// A failure is printed at once, with its seed. Shrinking then takes about 50,000 steps at most to simplify the case, and
-/// 200,000 to remove steps from its run.
+/// 200,000 to remove steps from its run. The shrunk run violates the same claim.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct ProptestCheck<M: Spec> {
     identity: Identity,
@@ -212,6 +212,7 @@ where
                 choices,
                 rare,
                 exercised,
+                expected: (listed.expect != Expect::Holds).then_some(&listed.id),
                 is_same: same_hash,
                 on_failure,
                 is_interrupted,

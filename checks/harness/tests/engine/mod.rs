@@ -11,5 +11,5 @@ mod quotients;
 mod rebuilt;
 mod threads;
 mod timing;
-mod toy;
+pub(crate) mod toy;
 mod types;

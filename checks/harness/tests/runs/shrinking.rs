@@ -1,5 +1,7 @@
-//! Shrinking ends after a number of steps, whatever the length of the run.
+//! Shrinking keeps the failure, and ends after a number of steps, whatever the length of the run.
 
+use crate::engine::toy::Toy;
+use quorate::lockstep::{Choices, choice_driven};
 use quorate::prelude::*;
 use quorate::registry::{Check, Context};
 use std::sync::Arc;
@@ -54,4 +56,40 @@ fn a_long_failing_run_is_shrunk_within_the_stated_number_of_steps() {
     assert_eq!(outcome.results[0].trace_steps, Some(NEEDED as usize));
     // The search for the failure, and the recording of its trace, take the rest.
     assert!((250_000..350_000).contains(&steps_taken.load(Relaxed)), "{steps_taken:?}");
+}
+
+/// Twenty steps break the claim `state`.
+fn counts() -> Toy<u32> {
+    let toy = Toy::new(|| vec![0_u32], |_| (0..=u8::MAX).collect(), |count, _| Some(count + 1));
+    Toy { always: |_, count| *count < 20, ..toy }
+}
+
+/// A first action of 0 breaks the claim `step`. It is rarely drawn, but shrinking tends towards it.
+fn with_a_simpler_failure() -> Toy<u32> {
+    Toy { step: Some(|_, count, action, _| (*count, *action) != (0, 0)), ..counts() }
+}
+
+#[test]
+fn shrinking_does_not_move_on_to_a_simpler_failure() {
+    let panics = Toy {
+        step: Some(|_, count, action, _| {
+            assert_ne!((*count, *action), (0, 0));
+            true
+        }),
+        ..counts()
+    };
+
+    for toy in [with_a_simpler_failure(), panics] {
+        let report = choice_driven(&toy, Choices { cases: 50, longest: 60, seed: 1 }).unwrap_err();
+        assert!(report.starts_with("state is broken"), "{report}");
+    }
+}
+
+#[test]
+fn shrinking_may_move_on_to_the_failure_that_the_check_expects() {
+    let check = ProptestCheck::new("counting", "toy", with_a_simpler_failure(), Form::debug());
+    let check = Check::from(check.seed(1).steps(60).violated("step"));
+
+    let outcome = check.run(&Context { traces: None, ..Context::default() }, "toy");
+    assert_eq!(outcome.results[0].trace_steps, Some(1));
 }
