@@ -250,7 +250,10 @@ impl Kernel {
     pub(crate) fn withdraw_thread(&mut self, id: ThreadId, code: Errno) {
         self.threads.all[id].state = State::Ended;
         self.agenda.sequel = None;
-        self.stop_check("cannot start a thread", &std::io::Error::from_raw_os_error(code).to_string());
+        self.stop_check(
+            &format!("cannot start a thread ({})", std::io::Error::from_raw_os_error(code)),
+            "each simulated thread is a real one, so raise the limits of `ulimit -u` and `ulimit -v`",
+        );
     }
 
     pub(crate) fn end_thread(&mut self) {
