@@ -37,7 +37,7 @@ pub(super) struct Mutant {
     pub test: String,
     /// A part of the reason that those tests must give.
     pub reports: String,
-    /// The seed at which the timed runs begin. A rare defect names one that is known to find it.
+    /// The seed of a test, or the first one of the timed runs. A rare defect names one that is known to find it.
     pub first_seed: u32,
     /// The patched files.
     pub files: Files,

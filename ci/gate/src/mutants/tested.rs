@@ -6,10 +6,14 @@ use super::workspace::Workspace;
 use crate::job::{Job, fail_on};
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 
 /// A failed test prints this before the path of its trace's page.
 const PAGE: &str = "look at it in a browser: ";
+
+/// Where tests store their last results, below the target directory.
+const RESULTS: &str = "quorate/traces.results";
 
 /// Each test must pass without a mutant. With one, it must fail with the model's reason and a trace.
 pub(crate) fn run(job: &mut Job<'_>) -> Result<()> {
@@ -17,23 +21,28 @@ pub(crate) fn run(job: &mut Job<'_>) -> Result<()> {
     let schema = Schema::new(job.root, &mutants)?;
     let workspace = Workspace::open(job)?;
 
-    let run_test = |test: &str, id: &str| -> Result<(bool, String)> {
+    let run_test = |test: &str, seed: u32, id: &str| -> Result<(bool, String)> {
         let mut cargo = workspace.cargo("test", &schema.files, &[])?;
+        cargo.envs((seed != 0).then(|| ("QUORATE_SEED", seed.to_string())));
         let output = cargo.arg("--test").args(test.split(' ')).env(VARIABLE, id).output()?;
+
+        // The summary of `cargo test` and the explorer would show these as results of the real code.
+        drop(fs::remove_dir_all(workspace.target_directory().join(RESULTS)));
+
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         Ok((output.status.success(), text))
     };
 
-    for test in BTreeSet::from_iter(mutants.iter().map(|mutant| &mutant.test)) {
-        let (has_passed, text) = run_test(test, "")?;
+    for (test, seed) in BTreeSet::from_iter(mutants.iter().map(|mutant| (&mutant.test, mutant.first_seed))) {
+        let (has_passed, text) = run_test(test, seed, "")?;
         ensure!(has_passed, "`{test}` fails without a mutant:\n{text}");
     }
 
     let mut notes = Vec::new();
     let mut problems = Vec::new();
-    for Mutant { id, test, reports, .. } in &mutants {
+    for Mutant { id, test, first_seed, reports, .. } in &mutants {
         ensure!(schema.ids.contains(id), "{id} names a test, so it may change only the bodies of functions");
-        let (has_passed, text) = run_test(test, id)?;
+        let (has_passed, text) = run_test(test, *first_seed, id)?;
         match reason(has_passed, &text, reports) {
             Ok(reason) => notes.push(format!("{id}: {reason}")),
             Err(error) => problems.push(format!("{text}\n{id}: `{test}` {error}")),

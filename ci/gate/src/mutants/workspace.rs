@@ -61,6 +61,10 @@ impl<'a> Workspace<'a> {
         Ok(Workspace { job, metadata: tree::metadata(root)?, _lock: lock })
     }
 
+    pub(super) fn target_directory(&self) -> &Path {
+        self.metadata.target_directory.as_ref()
+    }
+
     /// Compiles a search program against the core with these files replaced, and returns its path.
     pub(super) fn build(&self, program: &str, patched: &Files) -> Result<PathBuf> {
         self.build_named(&format!("mutant-{program}"), patched)
