@@ -4,7 +4,7 @@ use super::patch;
 use super::schema::{Schema, VARIABLE};
 use super::workspace::Workspace;
 use crate::job::Job;
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 
 /// The simulated hours within which a run must find a mutant.
 const HOURS: u32 = 100;
@@ -13,26 +13,28 @@ pub(crate) fn ids(job: &mut Job<'_>) -> Result<Vec<String>> {
     Ok(patch::read_deployment(job.root)?.into_iter().map(|mutant| mutant.id).collect())
 }
 
-/// With this mutant, some run must violate the property that its header names.
+/// With this mutant, each property that its header names must be violated in some run.
 pub(crate) fn run(job: &mut Job<'_>, id: &str) -> Result<()> {
     let mutants = patch::read_deployment(job.root)?;
     let mutant = mutants.iter().find(|mutant| mutant.id == id);
     let mutant = mutant.with_context(|| format!("there is no mutant {id}"))?;
-    let [property] = mutant.breaks.as_slice() else { bail!("{id}: expected one property in `breaks`") };
+    ensure!(!mutant.breaks.is_empty(), "{id}: expected a property in `breaks`");
 
     let schema = Schema::new(job.root, &mutants)?;
     let workspace = Workspace::open(job)?;
     let program = workspace.build_named("quorate-deployment", schema.files_for(mutant))?;
 
-    let mut command = job.command(program)?;
-    command.env(VARIABLE, id).args(["--expect", property]);
-    command.args([format!("--from={}", mutant.first_seed), format!("--hours={HOURS}")]);
-    let output = command.output().context("cannot run quorate-deployment")?;
+    for property in &mutant.breaks {
+        let mut command = job.command(&program)?;
+        command.env(VARIABLE, id).args(["--expect", property]);
+        command.args([format!("--from={}", mutant.first_seed), format!("--hours={HOURS}")]);
+        let output = command.output().context("cannot run quorate-deployment")?;
 
-    ensure!(
-        output.status.success(),
-        "{}{id}: expected a run that violates {property}",
-        String::from_utf8_lossy(&[output.stdout, output.stderr].concat())
-    );
+        ensure!(
+            output.status.success(),
+            "{}{id}: expected a run that violates {property}",
+            String::from_utf8_lossy(&[output.stdout, output.stderr].concat())
+        );
+    }
     Ok(())
 }

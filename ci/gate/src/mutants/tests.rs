@@ -157,6 +157,11 @@ fn a_mutant_of_the_deployment_must_violate_its_own_property() {
     assert_eq!(deployment::ids(&mut job).unwrap(), ["found", "missed"]);
     deployment::run(&mut job, "found").unwrap();
     assert_fails(deployment::run(&mut job, "missed"), "missed: expected a run that violates AV-2");
+
+    let found = "checks/deployment/mutants/found.patch";
+    let patch = std::fs::read_to_string(fixture.root.join(found)).unwrap();
+    fixture.write(found, &patch.replace("breaks: AV-2", "breaks: AV-2 AV-3"));
+    assert_fails(deployment::run(&mut job, "found"), "found: expected a run that violates AV-3");
 }
 
 /// A fake program of checks, in which the property `S<n>` is violated if the core's `limit()` returns n.
