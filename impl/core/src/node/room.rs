@@ -8,6 +8,7 @@
 //! * A node whose disk cannot hold the data becomes *full*, provided that a majority of the voters has room.
 //!   A full node ignores Paxos messages as if it were partitioned, so it writes no more entries and keeps the
 //!   free space that it will need to catch up later.
+//! * A burst of entries is written only as far as it fits. Their sender repeats the others.
 //! * On a small disk, snapshots are taken earlier than usual. A snapshot that would not fit on the disk is
 //!   postponed.
 
@@ -301,27 +302,51 @@ impl Node {
         }
     }
 
-    /// Reserves disk space for entries of `weight` bytes, and returns whether they may be written now. While
-    /// a snapshot is being written, the entries need twice their size, because the checkpoint record that
-    /// follows the snapshot stores a second copy of them. Entries for which the disk has no room are dropped,
-    /// and their sender retransmits them.
-    pub(super) fn take_space(&mut self, weight: impl FnOnce() -> u64) -> bool {
-        if self.capture.is_none() || self.config.disk_space.is_none() {
-            return true;
-        }
-
-        let Some(rest) = self.room.spare.checked_sub(2 * weight()) else { return false };
-        self.room.spare = rest;
-        true
+    /// The bytes of entries that may be written now; `None` if the node does not know its disk's space.
+    ///
+    /// Entries need twice their size. While a snapshot is being written, that is because the checkpoint record
+    /// that follows it stores a second copy of them. At other times, it leaves room for the small records
+    /// without which the node can neither vote nor delete data.
+    fn room_for_entries(&self) -> Option<u64> {
+        let free = self.config.disk_space?.free.saturating_sub(self.room.unmeasured[0]);
+        Some(if self.capture.is_some() { self.room.spare / 2 } else { free / 2 })
     }
 
-    /// Like [`Node::take_space`], for the entries that a peer's message asks this node to write.
-    pub(super) fn take_space_for(&mut self, message: &LogMessage) -> bool {
-        self.take_space(|| match message {
-            paxos::Message::Accept { values, .. } => values.iter().map(Weigh::weight).sum(),
-            paxos::Message::Learn { entries, .. } => entries.iter().map(|entry| entry.value.weight()).sum(),
-            _ => 0,
-        })
+    /// Reserves disk space for entries of `weight` bytes, and returns whether they may be written now.
+    /// Entries for which the disk has no room are dropped, and their sender retransmits them.
+    pub(super) fn take_space(&mut self, weight: impl FnOnce() -> u64) -> bool {
+        let Some(room) = self.room_for_entries() else { return true };
+        let weight = weight();
+
+        if weight <= room && self.capture.is_some() {
+            self.room.spare -= 2 * weight;
+        }
+        weight <= room
+    }
+
+    /// Like [`Node::take_space`], for the entries that a peer's message asks this node to write. An answer to
+    /// a catch-up request is cut to the entries that fit, because a repeated request would get the same answer.
+    pub(super) fn take_space_for(&mut self, message: &mut LogMessage) -> bool {
+        match message {
+            paxos::Message::Accept { values, .. } => {
+                self.take_space(|| values.iter().map(Weigh::weight).sum())
+            }
+            paxos::Message::Learn { entries, .. } => {
+                let Some(room) = self.room_for_entries() else { return true };
+                let mut weight = 0;
+                let fitting = entries.iter().take_while(|entry| {
+                    weight += entry.value.weight();
+                    weight <= room
+                });
+
+                let count = fitting.count().max(1);
+                if count < entries.len() {
+                    *entries = entries[..count].iter().cloned().collect();
+                }
+                self.take_space(|| entries.iter().map(|entry| entry.value.weight()).sum())
+            }
+            _ => true,
+        }
     }
 
     pub(super) fn note_peak(&mut self) {

@@ -244,7 +244,7 @@ impl Node {
         &mut self,
         sender: NodeId,
         configuration: u64,
-        message: LogMessage,
+        mut message: LogMessage,
         effects: &mut Effects<Node>,
     ) {
         if !self.trusts(sender) || self.abstains_from(sender, &message) {
@@ -253,7 +253,7 @@ impl Node {
         // Reserve disk space for the entries in the message, and drop the message if they do not fit. A
         // leader's message to itself is exempt, because `admit_forwarded` reserves the space for a command
         // before the leader proposes it.
-        if sender != self.id() && !self.take_space_for(&message) {
+        if sender != self.id() && !self.take_space_for(&mut message) {
             return;
         }
 

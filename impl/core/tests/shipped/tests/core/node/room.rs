@@ -137,6 +137,35 @@ fn a_burst_during_a_snapshot_is_written_only_as_far_as_it_fits() {
     let written = fleet.node(small).replica().durable().end().0 - before;
     assert!((2..=4).contains(&written), "{written} entries were written");
 
+    for _ in 0..20 {
+        fleet.inner.ask(small, Request::DiskSpace(DiskSpace::new(0, SMALL)));
+        fleet.run(1);
+    }
+    assert_eq!(fleet.applied(small), fleet.applied(leader));
+}
+
+#[test]
+fn a_catch_up_that_is_larger_than_the_disk_proceeds_in_parts() {
+    let mut fleet = fleet_with(&[LARGE; 3]);
+    let NodeId(leader) = fleet.node(0).leader().unwrap();
+    let small = (leader + 1) % 3;
+    let (client, _) = fleet.connect(leader);
+
+    let before = fleet.applied(leader);
+    fleet.isolated = Some(small);
+    fleet.write_all(client, (0..10).map(|_| set("/", data(&[0; 9000]))));
+
+    fleet.inner.ask(small, Request::DiskSpace(DiskSpace::new(0, SMALL)));
+    fleet.isolated = None;
     fleet.run(20);
+
+    let written = fleet.applied(small) - before;
+    assert!((1..=7).contains(&written), "{written} entries were written");
+
+    // Snapshots free the space again.
+    for _ in 0..20 {
+        fleet.inner.ask(small, Request::DiskSpace(DiskSpace::new(0, SMALL)));
+        fleet.run(1);
+    }
     assert_eq!(fleet.applied(small), fleet.applied(leader));
 }
