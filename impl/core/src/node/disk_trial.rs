@@ -6,7 +6,7 @@
 //!
 //! So the leader holds a *trial*: it proposes a no-op, and measures how long the followers take to choose it. If they
 //! are fast, it hands over at once, so that the election ends before their disks can slow down too. Otherwise it leads
-//! on, unless its own sync has exceeded `Timing::sync_limit_ms`.
+//! on, unless one of its own syncs has exceeded `Timing::sync_limit_ms`.
 
 use super::Node;
 use crate::paxos::{self, Slot, TimerKind};
@@ -45,7 +45,8 @@ impl Node {
         // A wait that the links explain says nothing against the followers' disks.
         let ticks = self.now - trial.began;
         let are_followers_fast = !self.config.is_slow(ticks) || self.latencies.is_due_to_links(ticks);
-        let is_hung = self.latencies.sync_wait(self.now) >= self.config.sync_limit_ticks();
+        // A write waits for up to two syncs: the one that is running, and its own.
+        let is_hung = self.latencies.sync_wait(self.now) >= 2 * self.config.sync_limit_ticks();
 
         if self.replica.lacks_on_disk(trial.due) && (are_followers_fast || is_hung) {
             self.yield_to_successor(effects);

@@ -252,13 +252,25 @@ fn a_leader_whose_disk_alone_is_slow_has_a_successor_without_a_further_timeout()
 }
 
 #[test]
-fn a_leader_whose_disk_hangs_yields_to_slow_disks_after_the_sync_limit() {
+fn a_leader_whose_disk_hangs_yields_to_slow_disks_after_twice_the_sync_limit() {
     let mut cluster = writing(1_000, 90_000);
     let [leader, ..] = cluster.roles();
     cluster.host(leader).sync_ms = HUNG;
 
     let led_ms = cluster.run_until(|cluster| !cluster.leads(leader));
-    assert!((10_000..=20_000).contains(&led_ms), "{led_ms} ms");
+    assert!((20_000..=30_000).contains(&led_ms), "{led_ms} ms");
+}
+
+#[test]
+fn a_leader_whose_syncs_stay_within_the_sync_limit_does_not_yield_to_slow_disks() {
+    let mut cluster = writing(1_000, 90_000);
+    let [leader, ..] = cluster.roles();
+    cluster.host(leader).sync_ms = 9_500;
+
+    for second in 0..60 {
+        cluster.run(1_000);
+        assert!(cluster.leads(leader), "after {second} s");
+    }
 }
 
 #[test]
