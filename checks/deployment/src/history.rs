@@ -6,6 +6,7 @@ use quorate::world::{Ghost, Observation};
 use quorate_machine::NodeId;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
 
 /// The number of seconds over which the log's growth is measured.
 pub(crate) const GROWTH_SECONDS: usize = 10;
@@ -16,6 +17,10 @@ pub(crate) struct History {
     pub(crate) quarantined: BTreeSet<NodeId>,
     /// The short-lived violations of this second and of the last. They are kept that long so that no poll misses one.
     mishaps: [Vec<(NodeId, Note)>; 2],
+    /// The number of the newest configuration.
+    configuration: u64,
+    /// The seconds since the first server entered that configuration; `None` for the initial one.
+    configuration_age: Option<u64>,
     executed: u64,
     /// At each of the last seconds, newest first: the entries of the log, less the client's writes.
     surplus: VecDeque<i64>,
@@ -24,6 +29,11 @@ pub(crate) struct History {
 impl History {
     pub(crate) fn has_just_seen(&self, node: NodeId, note: Note) -> bool {
         self.mishaps.iter().any(|mishaps| mishaps.contains(&(node, note)))
+    }
+
+    /// Whether a new configuration has begun within the period.
+    pub(crate) fn has_reconfigured(&self, period: Duration) -> bool {
+        self.configuration_age.is_some_and(|seconds| seconds <= period.as_secs())
     }
 
     /// The recent entries that the client has not asked for.
@@ -37,7 +47,13 @@ impl History {
                 self.mishaps = [Vec::new(), std::mem::take(&mut self.mishaps[0])];
                 self.surplus.truncate(GROWTH_SECONDS);
                 self.surplus.push_front(self.executed as i64 - writes as i64);
+                self.configuration_age = self.configuration_age.map(|seconds| seconds + 1);
             }
+            Note::Reconfigured(number) if number > self.configuration => {
+                self.configuration = number;
+                self.configuration_age = Some(0);
+            }
+            Note::Reconfigured(_) => {}
             Note::Executed(entries) => self.executed = self.executed.max(entries),
             Note::Quarantined => _ = self.quarantined.insert(at),
             Note::StartedSound if self.quarantined.contains(&at) => self.mishaps[0].push((at, note)),

@@ -121,6 +121,8 @@ pub(crate) enum Note {
     },
     /// A server has executed this many entries.
     Executed(u64),
+    /// A server has entered the configuration with this number.
+    Reconfigured(u64),
     /// A quarantine has begun, and all writes up to then are durable.
     Quarantined,
     /// A server has started, and its disk records no quarantine.

@@ -164,19 +164,23 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
         }),
         Property::new(
             "AV-19",
-            "a holder keeps its lock while disks are slow, unless one slows down within 20 ms of a hand-over",
+            "a holder keeps its lock while disks are slow, unless the members change or a hand-over meets the slowdown",
             AT_ONCE,
             keeps_lock,
         )
-        .when(|at| holds_or_had(at, Note::JobInterrupted) && has_only_slow_disks(at, at.node))
+        .when(|at| holds_or_had(at, Note::JobInterrupted) && has_only_slow_disks(at, at.node, RECOVERY))
         .for_each(holders),
         Property::new(
             "AV-20",
-            "a stock client keeps a session of 10 s while disks are slow, with the same exception",
+            "a stock client keeps a session of 10 s while disks are slow, with the same exceptions",
             AT_ONCE,
             |at| keeps_sessions(at, SHORT_SESSION_MS),
         )
-        .when(|at| has_stock_session(at) && has_only_slow_disks(at, view::client(at.world).setup.client())),
+        .when(|at| {
+            // A client learns of an expiry about a session timeout after the outage that has caused it.
+            let period = RECOVERY + Duration::from_millis(SHORT_SESSION_MS);
+            has_stock_session(at) && has_only_slow_disks(at, view::client(at.world).setup.client(), period)
+        }),
         Property::new(
             "AV-21",
             "a server whose disk alone is slow interrupts its own clients' writes for at most 5 s",
@@ -198,11 +202,13 @@ fn is_calm(at: &At) -> bool {
 }
 
 /// Whether disks were lately slow, and the servers and this node had no other fault.
-fn has_only_slow_disks(at: &At, node: NodeId) -> bool {
-    at.incidents(RECOVERY).any(|incident| matches!(incident, Incident::SlowDisks(..)))
-        && Health::allowing_syncs(at, RECOVERY, SLOWEST_MINORITY_SYNC).is_calm_for(at, node)
-        && Health::allowing_syncs(at, RECOVERY, SLOWEST_SYNC).has_majority()
-        && !premise::has_slowed_a_hand_over(at, RECOVERY)
+fn has_only_slow_disks(at: &At, node: NodeId, period: Duration) -> bool {
+    at.incidents(period).any(|incident| matches!(incident, Incident::SlowDisks(..)))
+        && Health::allowing_syncs(at, period, SLOWEST_MINORITY_SYNC).is_calm_for(at, node)
+        && Health::allowing_syncs(at, period, SLOWEST_SYNC).has_majority()
+        && !premise::has_slowed_a_hand_over(at, period)
+        // Each configuration begins with an election, which takes several syncs in a row.
+        && !at.world.ghost().has_reconfigured(period)
 }
 
 fn has_the_only_slow_disk(at: &At) -> bool {

@@ -28,9 +28,14 @@ fn a_small_volume_catches_up_through_data_that_was_deleted() {
 
 #[test]
 fn a_small_volume_survives_a_burst_of_entries_during_its_snapshot() {
-    for seed in [7_200_061, 2_454_473_260, 4_103_262_583, 4_103_262_724] {
+    for seed in [2_282, 4_295, 4_610] {
         assert_passes(seed);
     }
+}
+
+#[test]
+fn a_small_volume_survives_a_burst_of_entries_when_the_quorum_needs_it_again() {
+    assert_passes(11_316);
 }
 
 #[test]
@@ -117,6 +122,26 @@ fn a_follower_with_a_slow_disk_keeps_serving_its_clients() {
 #[test]
 fn a_holder_at_a_slow_follower_keeps_its_lock_when_the_other_disks_slow_down() {
     assert_passes(16_661);
+}
+
+#[test]
+fn a_holder_keeps_its_lock_although_a_write_of_the_leader_waits_for_two_slow_syncs() {
+    assert_passes(211);
+}
+
+#[test]
+fn a_session_may_be_lost_when_the_members_change_on_slow_disks() {
+    // A server is added in the first two runs, and an emptied one is replaced in the third.
+    for seed in [150, 7_610, 9_316] {
+        assert_passes(seed);
+    }
+}
+
+#[test]
+fn a_client_may_learn_late_that_an_election_on_slow_disks_has_cost_its_session() {
+    for seed in [31_198, 32_542, 40_014] {
+        assert_passes(seed);
+    }
 }
 
 #[test]

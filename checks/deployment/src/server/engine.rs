@@ -178,7 +178,10 @@ impl Engine {
         for notice in &notices {
             self.timers.noticed(notice, self.driver.machine(), io.now);
             match notice {
-                Notice::Reconfigured(membership) => self.peers.enter(membership, io.id),
+                Notice::Reconfigured(membership) => {
+                    self.peers.enter(membership, io.id);
+                    io.notes.push(Note::Reconfigured(membership.number()));
+                }
                 Notice::Quarantined(_) => self.ports.interrupt_calls(io),
                 Notice::Superseded | Notice::UnreadableSnapshot => self.has_failed = true,
                 _ => {}
