@@ -149,6 +149,32 @@ fn a_holder_leaves_a_server_that_renews_nothing_unless_it_has_no_other() {
 }
 
 #[test]
+fn a_holder_reaches_a_working_server_within_its_lease_after_three_silent_ones() {
+    let mut cluster = Cluster::new();
+    let lock = Lock::Queue { folder: "/lock".to_owned(), data: Vec::new().into() };
+    let working = NodeId(2);
+    let servers = vec![FOLLOWER, NodeId(3), NodeId(4), working];
+    let config = Config { servers, timeout_ms: 4_000, password: [1; 16], lock };
+    let mut session = LockSession::open(&config, CLIENT, 0);
+
+    for now in (0..8_000).step_by(10) {
+        session.keep_trying(now).unwrap();
+        session.poll(now);
+
+        let answering = if now < 1_000 { FOLLOWER } else { working };
+        for (to, message) in session.take_messages().into_iter().filter(|(to, _)| *to == answering) {
+            let client = Client { node: to.0, on: message.connection().unwrap() };
+            cluster.transmit(client, message);
+            cluster.settle();
+            for reply in cluster.take(client) {
+                session.receive(to, reply, now);
+            }
+        }
+        assert!(now < 1_000 || session.lease(now) == LeaseState::Valid, "at {now} ms");
+    }
+}
+
+#[test]
 fn the_handshake_timeout_grows_up_to_three_fifths_of_the_session_timeout() {
     let lock = Lock::Queue { folder: "/lock".to_owned(), data: Vec::new().into() };
     let config = Config { servers: vec![FOLLOWER], timeout_ms: 15_000, password: [1; 16], lock };
