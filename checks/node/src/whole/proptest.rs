@@ -248,7 +248,7 @@ pub(crate) fn register(registry: &mut Registry) {
         (Subject::Sessions, "lock-sessions", "locks, sessions and watches", 24),
         (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 16),
         (Subject::Members, "node-members", "changes of the membership, with a server that may join", 48),
-        (Subject::SmallDisks, "node-small-disks", "disks that run short of space, and get it back", 14),
+        (Subject::SmallDisks, "node-small-disks", "disks that run short of space, and get it back", 22),
         (Subject::StalledDisk, "node-stalled-disk", "a disk that stalls, often the leader's", 30),
     ];
 
