@@ -60,20 +60,23 @@ fn a_host_loses_nothing_to_a_follower_whose_links_stall_ever_longer() {
 
 #[test]
 fn a_registration_on_slow_disks_is_written_once() {
-    let disk = SlowDisk::new();
+    let disks = [(); 3].map(|()| SlowDisk::new());
     let mut cluster = Cluster::configure(3, 0, "");
-    for server in &mut cluster.servers {
+    for (server, disk) in cluster.servers.iter_mut().zip(&disks) {
         server.spawn_with(disk.command(program()));
     }
     let (agent, mut client) = start_agent(&cluster, 1, "");
     wait_until("the servers to join the catalog", || passing(&mut client, "consul") == 3);
     let before = log_length(&mut client);
 
-    disk.delay(Duration::from_millis(2_500));
+    // The leader's disk stays fast. If it fell behind on the last write, the leader would add an empty entry.
+    let leader = cluster.leader();
+    let followers = [1, 2].map(|offset| &disks[(leader + offset) % 3]);
+    followers.iter().for_each(|disk| disk.delay(Duration::from_millis(2_500)));
     client.put(REGISTER, reporting("web", "1h"));
     agent.wait_until_ready();
 
-    disk.delay(Duration::ZERO);
+    followers.iter().for_each(|disk| disk.delay(Duration::ZERO));
     assert_eq!(log_length(&mut client), before + 2);
 }
 
