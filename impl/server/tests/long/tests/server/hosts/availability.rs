@@ -72,11 +72,16 @@ fn a_registration_on_slow_disks_is_written_once() {
     // The leader's disk stays fast. If it fell behind on the last write, the leader would add an empty entry.
     let leader = cluster.leader();
     let followers = [1, 2].map(|offset| &disks[(leader + offset) % 3]);
-    followers.iter().for_each(|disk| disk.delay(Duration::from_millis(2_500)));
+    for disk in followers {
+        disk.delay(Duration::from_millis(2_500));
+    }
+
     client.put(REGISTER, reporting("web", "1h"));
     agent.wait_until_ready();
 
-    followers.iter().for_each(|disk| disk.delay(Duration::ZERO));
+    for disk in followers {
+        disk.delay(Duration::ZERO);
+    }
     assert_eq!(log_length(&mut client), before + 2);
 }
 
