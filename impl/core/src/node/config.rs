@@ -127,8 +127,11 @@ pub struct Config {
     pub auto_replace: bool,
     /// The used and free space on this node's disk at startup. If it is set, nodes report their disk space to
     /// each other. They then refuse a write that adds data, unless a majority of the voters has room for it.
-    /// Requires `audit_nonce`. The node counts what it writes against this space until
-    /// [`Request::DiskSpace`](super::Request::DiskSpace) brings a new measurement.
+    /// Requires `audit_nonce`.
+    ///
+    /// Send [`Request::DiskSpace`](super::Request::DiskSpace) whenever the space changes. Without new
+    /// measurements, the node goes on writing entries, but postpones snapshots once the entries add up to the
+    /// free space.
     #[serde(default)]
     pub disk_space: Option<DiskSpace>,
 }

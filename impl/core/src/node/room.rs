@@ -23,6 +23,7 @@ use super::operation::Operation;
 use super::proposer::Proposer;
 use super::snapshot::Chunk;
 use super::state::{Applied, State};
+use crate::batch::Batch;
 use crate::paxos::{self, ReplicaRole};
 use postcard::ser_flavors::Size;
 use quorate_machine::{Effects, NodeId, Weigh};
@@ -50,10 +51,24 @@ pub(super) struct Room {
     #[serde(default)]
     spare: u64,
     /// The size in bytes of the log entries that the last measurement of free disk space may not reflect.
-    /// Index 0 counts the entries written since that measurement. Index 1 counts the entries written between
-    /// the last two measurements, which may still have been buffered during the last one.
+    /// Index 0 counts the current burst: the recent entries written since that measurement. Index 1 counts
+    /// the earlier ones. They include the last burst before the measurement, which may still have been buffered.
     #[serde(default)]
     unmeasured: [u64; 2],
+    /// The part of the current burst that was written before the last call of [`Room::age_burst`].
+    #[serde(default)]
+    aged: u64,
+}
+
+impl Room {
+    /// Removes from the current burst the entries that were written before the previous call. A program may
+    /// measure its disk rarely or only once, so the lack of a measurement must not stop the node for good.
+    fn age_burst(&mut self) {
+        let [burst, earlier] = &mut self.unmeasured;
+        *burst -= self.aged;
+        *earlier += self.aged;
+        self.aged = *burst;
+    }
 }
 
 /// The result of checking a connection's next request against the disk limit.
@@ -182,6 +197,11 @@ impl Node {
 
         if self.now.is_multiple_of(period) {
             self.report_space(peers, effects);
+
+            // While the disk is behind, a measurement could not reflect the entries yet.
+            if self.latencies.sync_wait(self.now) == 0 {
+                self.room.age_burst();
+            }
         }
 
         self.review_room();
@@ -271,6 +291,7 @@ impl Node {
     pub(super) fn receive_measurement(&mut self, space: DiskSpace) {
         self.config.disk_space = Some(space);
         self.room.unmeasured = [0, self.room.unmeasured[0]];
+        self.room.aged = 0;
         self.review_room();
     }
 
@@ -324,29 +345,41 @@ impl Node {
         weight <= room
     }
 
-    /// Like [`Node::take_space`], for the entries that a peer's message asks this node to write. An answer to
-    /// a catch-up request is cut to the entries that fit, because a repeated request would get the same answer.
+    /// Like [`Node::take_space`], for the entries that a peer's message asks this node to write.
     pub(super) fn take_space_for(&mut self, message: &mut LogMessage) -> bool {
         match message {
-            paxos::Message::Accept { values, .. } => {
-                self.take_space(|| values.iter().map(Weigh::weight).sum())
+            paxos::Message::Accept { first, values, chosen, .. } => {
+                let proposed = values.len();
+                let fits = self.take_space_for_prefix(values, Weigh::weight);
+
+                // The replica drops a proposal that ends before the chosen slots do.
+                if values.len() < proposed {
+                    *chosen = (*chosen).min(first.after(values.len()));
+                }
+                fits
             }
             paxos::Message::Learn { entries, .. } => {
-                let Some(room) = self.room_for_entries() else { return true };
-                let mut weight = 0;
-                let fitting = entries.iter().take_while(|entry| {
-                    weight += entry.value.weight();
-                    weight <= room
-                });
-
-                let count = fitting.count().max(1);
-                if count < entries.len() {
-                    *entries = entries[..count].iter().cloned().collect();
-                }
-                self.take_space(|| entries.iter().map(|entry| entry.value.weight()).sum())
+                self.take_space_for_prefix(entries, |entry| entry.value.weight())
             }
             _ => true,
         }
+    }
+
+    /// Cuts `batch` to the entries that fit, and reserves space for them. Dropping all of it would not help,
+    /// because the sender would repeat the same batch.
+    fn take_space_for_prefix<T>(&mut self, batch: &mut Batch<T>, weigh: impl Fn(&T) -> u64) -> bool {
+        let Some(room) = self.room_for_entries() else { return true };
+        let mut weight = 0;
+        let fitting = batch.iter().take_while(|entry| {
+            weight += weigh(entry);
+            weight <= room
+        });
+
+        let count = fitting.count().max(1);
+        if count < batch.len() {
+            *batch = batch.part(0..count);
+        }
+        self.take_space(|| batch.iter().map(weigh).sum())
     }
 
     pub(super) fn note_peak(&mut self) {

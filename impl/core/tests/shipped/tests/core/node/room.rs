@@ -157,7 +157,7 @@ fn a_catch_up_that_is_larger_than_the_disk_proceeds_in_parts() {
 
     fleet.inner.ask(small, Request::DiskSpace(DiskSpace::new(0, SMALL)));
     fleet.isolated = None;
-    fleet.run(20);
+    fleet.run(5);
 
     let written = fleet.applied(small) - before;
     assert!((1..=7).contains(&written), "{written} entries were written");
@@ -168,4 +168,38 @@ fn a_catch_up_that_is_larger_than_the_disk_proceeds_in_parts() {
         fleet.run(1);
     }
     assert_eq!(fleet.applied(small), fleet.applied(leader));
+}
+
+#[test]
+fn a_batch_that_is_larger_than_the_disk_is_accepted_in_parts() {
+    let mut fleet = fleet_with(&[LARGE; 3]);
+    let NodeId(leader) = fleet.node(0).leader().unwrap();
+    let small = (leader + 1) % 3;
+    let (client, _) = fleet.connect(leader);
+    fleet.kill((leader + 2) % 3);
+
+    fleet.isolated = Some(small);
+    for _ in 0..10 {
+        fleet.send(client, set("/", data(&[0; 9000])));
+    }
+    fleet.settle();
+    fleet.isolated = None;
+
+    for _ in 0..30 {
+        fleet.inner.ask(small, Request::DiskSpace(DiskSpace::new(0, SMALL)));
+        fleet.run(1);
+    }
+    assert_eq!(fleet.replies(client).len(), 10);
+}
+
+#[test]
+fn nodes_that_get_no_new_measurement_go_on_writing() {
+    let mut fleet = fleet_with(&[SMALL; 3]);
+    let (client, _) = fleet.connect(0);
+
+    for write in 0..40 {
+        fleet.send(client, set("/", data(&[0; 9000])));
+        fleet.run(3);
+        assert_eq!(fleet.replies(client).len(), 1, "write {write}");
+    }
 }
