@@ -31,6 +31,10 @@ struct AsyncProcesses;
 struct AsyncNodes;
 
 #[cfg(doctest)]
+#[doc = include_str!("check/distributed.md")]
+struct Distributed;
+
+#[cfg(doctest)]
 #[doc = include_str!("check/existing-code.md")]
 struct ExistingCode;
 

@@ -11,7 +11,7 @@
 //! ```
 //!
 //! Connections are neither authenticated nor encrypted, so use a trusted network. In the repository,
-//! `docs/check/large-searches.md` is the manual.
+//! `docs/check/distributed.md` is the manual.
 //!
 //! Every process runs the same program. Process 0, the coordinator, announces each check and reports its results.
 //!
