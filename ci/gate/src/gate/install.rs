@@ -175,9 +175,10 @@ fn install_and_try(job: &mut Job<'_>, source: impl Fn(&str) -> Result<String>, p
     let prefix = quote(prefix)?;
     for program in PROGRAMS {
         let source = source(program.package)?;
+        // The optimisation level comes last, because `source` may name a file of settings that has another.
         job.run(&format!(
-            "CARGO_PROFILE_DEV_OPT_LEVEL=0 cargo install --locked --debug --root {prefix} \
-             --target-dir target/quorate/install {source}"
+            "cargo install --locked --debug --root {prefix} --target-dir target/quorate/install {source} \
+             --config profile.dev.opt-level=0"
         ))?;
     }
     let bin = format!("cd {prefix}/empty && exec ../bin");

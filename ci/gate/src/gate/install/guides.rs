@@ -195,8 +195,8 @@ fn write(package: &Path, file: &str, text: &str) -> Result<()> {
 #[cfg(all(test, unix))]
 mod tests {
     use super::super::tests::{COMMIT, committed_workspace, job};
-    use super::{Guide, Outcome};
-    use crate::fixture::{Fixture, assert_fails};
+    use super::{GUIDES, Guide, Outcome};
+    use crate::fixture::{Fixture, assert_fails, repository};
 
     const SETUP: &str = r#"
 ```toml
@@ -236,6 +236,15 @@ fn main() { assert_eq!(STATUS, 404, "{}", env!("DEFECT")) }
         let command = log.lines().find_map(|line| line.strip_prefix("$ cd ")).unwrap();
         std::fs::remove_dir_all(&shlex::split(command).unwrap()[0]).unwrap();
         assert_fails(result, expected);
+    }
+
+    #[test]
+    fn each_guide_of_the_manual_yields_a_package() {
+        for guide in GUIDES {
+            let package = tempfile::tempdir().unwrap();
+            let written = guide.write_package(repository(), package.path());
+            assert!(written.is_ok(), "{}: {written:?}", guide.name);
+        }
     }
 
     #[test]

@@ -62,8 +62,8 @@ fn named_file(code: &str) -> Option<&str> {
     comment.split([',', '\n']).next().filter(|path| path.starts_with("src/") || path.starts_with("tests/"))
 }
 
-/// A TOML file to which a reader adds block after block. Each setting takes one line, and replaces an earlier
-/// one with the same key.
+/// A TOML file to which a reader adds block after block. A setting replaces an earlier one with the same
+/// key. It takes one line, or is an array whose further lines are indented up to the closing bracket.
 #[derive(Default)]
 pub(super) struct Settings {
     /// The lines of each table, by their keys.
@@ -73,7 +73,8 @@ pub(super) struct Settings {
 impl Settings {
     pub(super) fn add(&mut self, block: &str) -> Result<()> {
         let mut table = None;
-        for line in block.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        let mut lines = block.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).peekable();
+        while let Some(line) = lines.next() {
             if line.starts_with('[') {
                 let header = line.split('#').next().unwrap_or(line).trim();
                 table = Some(self.tables.entry(header.to_owned()).or_default());
@@ -82,7 +83,12 @@ impl Settings {
             let table = table.as_mut().with_context(|| format!("expected a table header before {line:?}"))?;
             let (key, _) =
                 line.split_once('=').with_context(|| format!("expected a setting, got {line:?}"))?;
-            table.insert(key.trim().to_owned(), line.to_owned());
+
+            let mut setting = line.to_owned();
+            while let Some(further) = lines.next_if(|line| line.starts_with([' ', ']'])) {
+                setting = format!("{setting}\n{further}");
+            }
+            table.insert(key.trim().to_owned(), setting);
         }
         Ok(())
     }
@@ -112,6 +118,14 @@ mod tests {
         settings.add("[one] # again\nb = 2 # newer\nc = 2\n").unwrap();
         assert_eq!(settings.to_string(), "[one]\na = 1\nb = 2 # newer\nc = 2\n[two]\na = 1\n");
         assert_fails(settings.add("a = 1"), "expected a table header");
-        assert_fails(settings.add("[one]\na = [\n  1,\n]"), "expected a setting");
+        assert_fails(settings.add("[one]\na = [\n1,\n]"), "expected a setting");
+    }
+
+    #[test]
+    fn an_array_of_several_lines_is_one_setting() {
+        let mut settings = Settings::default();
+        settings.add("[one]\na = [\n  1,\n]\nb = [\n  1,\n]\n").unwrap();
+        settings.add("[one]\na = [\n  \"x=y\", # why\n]\n").unwrap();
+        assert_eq!(settings.to_string(), "[one]\na = [\n  \"x=y\", # why\n]\nb = [\n  1,\n]\n");
     }
 }
