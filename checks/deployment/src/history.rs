@@ -22,7 +22,11 @@ pub(crate) struct History {
     /// The seconds since the first server entered that configuration; `None` for the initial one.
     configuration_age: Option<u64>,
     executed: u64,
-    /// At each of the last seconds, newest first: the entries of the log, less the client's writes.
+    /// The sessions that are open after those entries. The entry that will end a session counts from its
+    /// opening, because the sessions that clients abandon during a long outage all expire together afterwards.
+    sessions: u64,
+    /// At each of the last seconds, newest first: the entries of the log and the open sessions, less the
+    /// client's writes.
     surplus: VecDeque<i64>,
 }
 
@@ -46,7 +50,7 @@ impl History {
             Note::Second { writes } => {
                 self.mishaps = [Vec::new(), std::mem::take(&mut self.mishaps[0])];
                 self.surplus.truncate(GROWTH_SECONDS);
-                self.surplus.push_front(self.executed as i64 - writes as i64);
+                self.surplus.push_front((self.executed + self.sessions) as i64 - writes as i64);
                 self.configuration_age = self.configuration_age.map(|seconds| seconds + 1);
             }
             Note::Reconfigured(number) if number > self.configuration => {
@@ -54,7 +58,11 @@ impl History {
                 self.configuration_age = Some(0);
             }
             Note::Reconfigured(_) => {}
-            Note::Executed(entries) => self.executed = self.executed.max(entries),
+            Note::Executed { entries, sessions } if entries > self.executed => {
+                self.executed = entries;
+                self.sessions = sessions;
+            }
+            Note::Executed { .. } => {}
             Note::Quarantined => _ = self.quarantined.insert(at),
             Note::StartedSound if self.quarantined.contains(&at) => self.mishaps[0].push((at, note)),
             Note::StartedSound => {}

@@ -119,8 +119,11 @@ pub(crate) enum Note {
     Second {
         writes: u64,
     },
-    /// A server has executed this many entries.
-    Executed(u64),
+    /// A server has executed this many entries, after which this many ZooKeeper sessions are open.
+    Executed {
+        entries: u64,
+        sessions: u64,
+    },
     /// A server has entered the configuration with this number.
     Reconfigured(u64),
     /// A quarantine has begun, and all writes up to then are durable.

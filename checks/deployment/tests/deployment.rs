@@ -94,6 +94,11 @@ fn the_handshakes_of_a_long_stall_may_arrive_at_once() {
 }
 
 #[test]
+fn the_sessions_that_clients_abandon_during_an_outage_may_expire_together() {
+    assert_passes(50_238);
+}
+
+#[test]
 fn an_agent_stays_connected_when_all_disks_slow_down_at_once() {
     assert_passes(556_192_662);
 }

@@ -111,7 +111,8 @@ impl Engine {
 
         let executed = self.node().state().applied().0;
         if std::mem::replace(&mut self.executed, executed) != executed {
-            io.notes.push(Note::Executed(executed));
+            let sessions = self.node().state().tree().sessions().count() as u64;
+            io.notes.push(Note::Executed { entries: executed, sessions });
         }
     }
 
