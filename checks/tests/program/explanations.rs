@@ -95,7 +95,8 @@ fn the_lock_client_that_skips_a_listing_holds_the_lock_beside_another() {
     );
 
     let holders = reason(&run, "LK-S1");
-    assert!(holders.contains("of client 1 ") && holders.contains("of client 3 "), "{holders}");
+    assert!(holders.contains("of client 1 "), "{holders}");
+    assert!(holders.contains("of client 3 (granted at step 11)"), "{holders}");
     assert!(reason(&run, "refines").contains("which was waiting for node 1, takes the lock"));
 }
 

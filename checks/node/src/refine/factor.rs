@@ -1,7 +1,8 @@
 //! One model of a product, with its claims. Its states and actions are erased.
 
 use crate::erased::{Data, Erased};
-use quorate_spec::{Claim, Claims, Diagram, Kind, Liveness, Reason, Shape, Spec, Truth};
+use quorate::stateright::Model;
+use quorate_spec::{Claim, Claims, Diagram, Kind, Liveness, Reason, Shape, Spec, Truth, Violation};
 use std::panic::Location;
 
 /// The value of a predicate; an error may have a reason.
@@ -24,6 +25,24 @@ pub(super) struct Heading {
     pub(super) holds: Where,
     pub(super) liveness: Option<Liveness>,
     pub(super) place: &'static Location<'static>,
+}
+
+/// Stands for any factor as the model of a [`Violation`].
+pub(super) struct AnyFactor;
+
+impl Model for AnyFactor {
+    type State = Erased;
+    type Action = Erased;
+
+    fn init_states(&self) -> Vec<Erased> {
+        Vec::new()
+    }
+
+    fn actions(&self, _: &Erased, _: &mut Vec<Erased>) {}
+
+    fn next_state(&self, _: &Erased, _: Erased) -> Option<Erased> {
+        None
+    }
 }
 
 /// The methods of [`Spec`] that a refinement needs. A claim is named by its index in [`Factor::headings`].
@@ -50,6 +69,9 @@ pub(super) trait Factor: Send + Sync {
     fn at_state(&self, claim: usize, state: &Erased) -> Evaluation;
 
     fn over_step(&self, claim: usize, before: &Erased, action: &Erased, after: &Erased) -> Evaluation;
+
+    /// The reason of a state claim that `run` violates.
+    fn reason(&self, claim: usize, run: &Violation<AnyFactor>) -> Option<Reason>;
 }
 
 pub(super) struct Typed<S: Spec> {
@@ -145,5 +167,10 @@ impl<S: Spec<State: Data, Action: Data> + Send + Sync> Factor for Typed<S> {
             Truth::Broken => Err(claim.why_step(&self.model, before.get(), action.get(), after.get())),
             _ => Ok(()),
         }
+    }
+
+    fn reason(&self, claim: usize, run: &Violation<AnyFactor>) -> Option<Reason> {
+        let states: Vec<&S::State> = run.states().into_iter().map(Erased::get).collect();
+        self.claims[claim].reason(&run.in_model(&self.model, &states, None))
     }
 }

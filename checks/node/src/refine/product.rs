@@ -2,10 +2,10 @@
 //!
 //! Code refines the product exactly if it refines each model.
 
-use super::factor::{Evaluation, Factor, Heading, Where};
+use super::factor::{AnyFactor, Evaluation, Factor, Heading, Where};
 use crate::erased::Erased;
 use quorate::stateright::Model;
-use quorate_spec::{Claims, Diagram, Kind, OfState, OfStep, Shape, Spec, Trigger};
+use quorate_spec::{Claims, Diagram, Kind, OfState, OfStep, Shape, Spec, Trigger, Violation};
 use serde::{Serialize, Serializer};
 use std::fmt;
 
@@ -133,6 +133,18 @@ impl Product {
     }
 }
 
+/// The reason of the state claim with this index. It rests on the whole run, so that it can name steps.
+fn reason(run: &Violation<Product>, index: usize) -> Option<String> {
+    let Lifted { factor, claim, .. } = run.model.claims[index];
+    let model = &run.model.factors[factor];
+
+    // The claim may hold in the last state, or have no reason there.
+    model.at_state(claim, run.last.of(factor)).err()??;
+
+    let states: Vec<_> = run.states().into_iter().map(|states| states.of(factor)).collect();
+    Some(model.reason(claim, &run.in_model(&AnyFactor, &states, None))?.text)
+}
+
 impl Model for Product {
     type State = States;
     type Action = Step;
@@ -174,7 +186,7 @@ impl Spec for Product {
             if heading.holds != Where::AlwaysStep {
                 claims.triggered(Trigger::State(OfState::at(index, Product::is_triggered)));
                 claims.with_liveness(heading.liveness);
-                claims.because_at(index, |run, index| Some(run.model.at_state(run.last, index).err()??.text));
+                claims.because_at(index, reason);
             }
         }
     }
