@@ -8,9 +8,14 @@ use serde::{Deserialize, Serialize};
 /// The difference between the epochs of two consecutive disks of a server.
 const EPOCH_STEP: u64 = 100;
 
+/// The [number](Disk::number) of the disk with this epoch.
+pub(crate) fn disk_number(epoch: u64) -> u8 {
+    (epoch / EPOCH_STEP) as u8
+}
+
 /// The voters of a configuration, each with the [number](Disk::number) of the disk that may vote.
 pub(crate) fn voters(membership: &Membership) -> impl Iterator<Item = (NodeId, u8)> {
-    membership.voters().map(|member| (member.node, member.disk.map_or(0, |epoch| (epoch / EPOCH_STEP) as u8)))
+    membership.voters().map(|member| (member.node, member.disk.map_or(0, disk_number)))
 }
 
 /// The measurement of a disk that no run can fill.
@@ -49,7 +54,7 @@ impl Disk {
 
     /// The number of disks that the server had before this one.
     pub(crate) fn number(&self) -> u8 {
-        (self.undeleted.epoch / EPOCH_STEP) as u8
+        disk_number(self.undeleted.epoch)
     }
 
     pub(crate) fn configuration(&self) -> u64 {

@@ -37,6 +37,7 @@ pub(crate) const TIERED: &[Listed] = &[
     (Full, remove_observer, Some(Witness::DroppedEntry)),
     (Quick, lagging, None),
     (Quick, failover, None),
+    (Quick, overtaking, Some(Witness::RepeatedStop)),
     (Quick, rivals, Some(Witness::StaleStop)),
     (Quick, swap, None),
     (Full, crash, None),
@@ -123,6 +124,20 @@ fn lagging() -> Checked {
 fn failover() -> Checked {
     let scope = Prelude::new(settings(3, 0), None).stopping(Remove(CANDIDATE)).scope("stop-failover");
     checked(with_election(chain(scope)), "a voter campaigns at any moment of its own removal", &[established])
+}
+
+/// The candidate may find the stop entry without the write, and fill the hole with a no-op. That takes three voters,
+/// and a proposer that is not the first leader, so that it can repeat both.
+fn overtaking() -> Checked {
+    let mut prelude = Prelude::new(settings(3, 0), None).client(&[Connect(FOLLOWER)], &[]);
+    prelude.write_unaccepted();
+
+    let scope = prelude.stopping_at(FOLLOWER, Remove(LEADER)).scope("stop-overtakes");
+    checked(
+        with_election(chain(scope)).fifo(0),
+        "a follower proposes a write and a stop entry, and the leader changes while the write has only its vote",
+        &[write_order, established],
+    )
 }
 
 /// Two changes are the fewest that conflict, and each needs a server to propose it.

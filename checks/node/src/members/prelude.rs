@@ -86,6 +86,14 @@ impl Prelude {
         self.cluster.lose_all();
     }
 
+    /// The newest client writes. The leader proposes the entry, but no other voter learns of it.
+    pub(crate) fn write_unaccepted(&mut self) {
+        let write = self.message_for(Action::Write);
+        self.cluster.deliver(write);
+        self.cluster.deliver_where(|(_, _, message)| message.paxos().is_none());
+        self.cluster.lose_all();
+    }
+
     pub(crate) fn ticking(mut self, server: NodeId, times: u32) -> Prelude {
         for _ in 0..times {
             self.cluster.timer(server.0, Timer::Tick);
@@ -146,11 +154,16 @@ impl Prelude {
     }
 
     /// The leader has polled the members, and its stop entry is in flight.
-    pub(crate) fn stopping(mut self, change: Change) -> Prelude {
+    pub(crate) fn stopping(self, change: Change) -> Prelude {
+        self.stopping_at(LEADER, change)
+    }
+
+    /// Like [`Prelude::stopping`], but this server has polled the members and forwarded the stop entry.
+    pub(crate) fn stopping_at(mut self, server: NodeId, change: Change) -> Prelude {
         let id = NodeId(100);
         let (_, message) =
-            Client::new(id, 0).act(Action::Change(LEADER, change)).expect("it needs no session");
-        self.cluster.deliver((id, LEADER, message));
+            Client::new(id, 0).act(Action::Change(server, change)).expect("it needs no session");
+        self.cluster.deliver((id, server, message));
         self.cluster.deliver_where(|(_, _, message)| message.paxos().is_none());
         self
     }

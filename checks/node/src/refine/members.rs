@@ -124,6 +124,7 @@ pub(crate) fn register_model(registry: &mut Registry) {
                 _ if name == "handover" => {
                     search.waive("Promise", "there is one ballot").waive("Wipe", "no disk is lost")
                 }
+                _ if name == "overtaking" => search.waive("Wipe", "no disk is lost"),
                 _ => search,
             });
         }

@@ -1,11 +1,11 @@
 //! What the servers have executed, promised and voted, in the model's terms. It records each action, whether the model allows it or not.
 
-use crate::disk::voters;
+use crate::disk::{disk_number, voters};
 use crate::history::Changes;
 use crate::server::{Notice, digest};
-use quorate_core::node::{self, Membership, Write};
+use quorate_core::node::{self, Membership, Write, inspect};
 use quorate_core::paxos::{self, Ballot, Value};
-use quorate_model::paxos::reconfiguration::{Action, Configuration, Entry, Node, State, Vote};
+use quorate_model::paxos::reconfiguration::{Action, Configuration, Entry, Node, Stamp, State, Vote};
 use serde::Serialize;
 
 /// The most servers of a scope.
@@ -16,8 +16,15 @@ pub(crate) fn configuration(membership: &Membership) -> Configuration {
 }
 
 pub(crate) fn entry(value: &Value<node::Entry>) -> Entry {
-    let stop = if let Value::Command(entry) = value { entry.stop() } else { None };
-    stop.map_or_else(|| Entry::Command(digest(value) as u32), |next| Entry::Stop(configuration(next)))
+    let name = || digest(value) as u32;
+    let Value::Command(entry) = value else { return Entry::Command(name()) };
+    let Some(id) = inspect::command_of(entry) else { return Entry::Command(name()) };
+
+    let stamp = Stamp::new((id.node.0.into(), disk_number(id.disk)), id.start, id.sequence);
+    match entry.stop() {
+        Some(next) => Entry::StampedStop(stamp, configuration(next)),
+        None => Entry::StampedCommand(stamp, name()),
+    }
 }
 
 /// The round, the owner and the incarnation as decimal digits. No scope has ten servers or incarnations.

@@ -32,6 +32,12 @@ impl CommandId {
     }
 }
 
+/// The id of an entry's command; `None` if the entry is a leader's own, which has no sequence number.
+pub fn command_of(Entry(entry): &Entry) -> Option<CommandId> {
+    let EntryKind::Client { proposal, .. } = entry else { return None };
+    Some(CommandId::new(proposal.proposer, proposal.sequence))
+}
+
 /// The result of executing the next slot's value on a copy of the state.
 #[derive(Debug)]
 #[non_exhaustive]

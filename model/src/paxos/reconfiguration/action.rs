@@ -1,6 +1,7 @@
 //! The actions. Each names its node first.
 
-use super::state::{Entry, Vote};
+use super::entry::Entry;
+use super::state::Vote;
 use quorate_spec::Kind;
 use serde::Serialize;
 

@@ -8,6 +8,9 @@
 //! A node enters a configuration only after it has executed the stop entry, and begins there without a promise or a vote. So a stop
 //! entry may name a disk that has never voted, which is how a lost disk is replaced. No other disk of that node votes.
 //!
+//! A node that forwards its entries to the leader numbers them with a [`Stamp`], and an entry that is not its proposer's next one is
+//! skipped. A new leader may find a stop entry without the command before it. That stop entry takes effect only when both are repeated.
+//!
 //! Source: Lamport, Malkhi & Zhou, *Reconfiguring a State Machine* (2010).
 //!
 //! # The model
@@ -15,7 +18,7 @@
 //! Each instance is Lamport's [`Voting`](super::voting), over slots. The state keeps all promises and votes for ever, also those of a
 //! lost disk, because messages may still report them. A restart changes nothing here, and installing a snapshot is executing its entries.
 //!
-//! The model omits the choice of new voters, which affects only availability, and the sequence numbers that order a node's commands.
+//! The model omits the choice of new voters, which affects only availability.
 //!
 //! | property | statement |
 //! |---|---|
@@ -23,10 +26,13 @@
 //! | RC-S2 | an executed entry was chosen by the configuration that decides its slot |
 //! | RC-S3 | a stop entry takes effect only in the configuration for which it was proposed |
 //! | RC-S4 | a node drops its old promise and votes when it enters a configuration |
-//! | RC-R1 to RC-R4 | a later configuration makes progress, and each [`Witness`] is reached |
+//! | RC-S5 | a stop entry for the present configuration is skipped if, and only if, it is not its proposer's next entry |
+//! | RC-R1 to RC-R5 | a later configuration makes progress, and each [`Witness`] is reached |
 
 mod action;
+mod configuration;
 mod diagram;
+mod entry;
 pub mod planted;
 mod property;
 pub mod scopes;
@@ -34,8 +40,10 @@ mod state;
 mod step;
 
 pub use action::Action;
+pub use configuration::{Configuration, Voter};
+pub use entry::{Entry, Stamp};
 pub use property::Witness;
-pub use state::{Acceptor, Configuration, Entry, Node, State, Vote, Voter};
+pub use state::{Acceptor, Node, State, Vote};
 
 use planted::Defect;
 use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};

@@ -1,7 +1,7 @@
 //! Variants with known defects.
 
 use super::Reconfiguration;
-use super::scopes::{handover, replace, rivals};
+use super::scopes::{handover, overtaking, replace, rivals};
 use crate::{Expectation, Scope};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -11,6 +11,8 @@ pub(super) enum Defect {
     VotesKept,
     AnyDisk,
     StaleStop,
+    EarlyStop,
+    StopSkippedTwice,
 }
 
 /// A scope for each defect, named after it, with the property that the defect violates first.
@@ -61,6 +63,20 @@ pub fn all() -> Vec<Scope<Reconfiguration>> {
             Defect::StaleStop,
             rivals(),
             ("RC-S3", 6),
+        ),
+        planted(
+            "early-stop",
+            "a stop entry takes effect ahead of its proposer's earlier command",
+            Defect::EarlyStop,
+            overtaking(),
+            ("RC-S5", 8),
+        ),
+        planted(
+            "stop-skipped-twice",
+            "a stop entry that was skipped as out of order counts as a duplicate when it is repeated",
+            Defect::StopSkippedTwice,
+            overtaking(),
+            ("RC-S5", 14),
         ),
     ]
 }

@@ -2,7 +2,8 @@
 
 use super::Reconfiguration;
 use super::action::Action;
-use super::state::{Entry, Node, State};
+use super::entry::Entry;
+use super::state::State;
 use quorate_spec::Claims;
 
 /// A situation that a scope is made to reach.
@@ -15,6 +16,8 @@ pub enum Witness {
     ReplacedDisk,
     /// A stop entry is chosen in a later configuration than its own.
     StaleStop,
+    /// A stop entry is skipped as out of order, and takes effect when its proposer repeats it.
+    RepeatedStop,
 }
 
 /// Adds the claims, each with its id and its statement.
@@ -29,13 +32,19 @@ pub(super) fn claims(model: &Reconfiguration, claims: &mut Claims<Reconfiguratio
             "a stop entry takes effect only in the configuration for which it was proposed",
             succession,
         )
-        .when_step(|_, _, action, _| matches!(action, Action::Execute(_, _, Entry::Stop(_))))
+        .when_step(executes_stop)
         .always_step(
             "RC-S4",
             "a node drops its old promise and votes when it enters a configuration",
             fresh_start,
         )
         .when_step(|_, _, action, _| matches!(action, Action::Enter(..)))
+        .always_step(
+            "RC-S5",
+            "a stop entry for the present configuration is skipped if, and only if, it is not its proposer's next entry",
+            order,
+        )
+        .when_step(executes_stop)
         .sometimes("RC-R1", "an entry of a later configuration is executed", has_continued);
 
     match model.witness {
@@ -48,6 +57,11 @@ pub(super) fn claims(model: &Reconfiguration, claims: &mut Claims<Reconfiguratio
         Some(Witness::StaleStop) => {
             claims.sometimes("RC-R4", "a stale stop entry is skipped", has_skipped_stop)
         }
+        Some(Witness::RepeatedStop) => claims.sometimes(
+            "RC-R5",
+            "a skipped stop entry takes effect when it is repeated",
+            has_repeated_stop,
+        ),
         None => claims,
     };
 }
@@ -113,6 +127,28 @@ fn fresh_start(_: &Reconfiguration, _: &State, action: &Action, after: &State) -
     })
 }
 
+/// RC-S5: a stop entry that names the next configuration begins it exactly if it is in order.
+fn order(_: &Reconfiguration, before: &State, action: &Action, after: &State) -> Result<(), String> {
+    let Action::Execute(id, _, entry) = action else { return Ok(()) };
+    let node = &before.nodes[*id];
+    if entry.stop().is_none_or(|next| next.number != node.configurations.len()) {
+        return Ok(());
+    }
+
+    let is_obeyed = after.nodes[*id].configurations.len() > node.configurations.len();
+    match (entry.is_in_order(&node.log), is_obeyed) {
+        (true, false) => Err(format!("node {id} skips {entry}, although that is its proposer's next entry")),
+        (false, true) => {
+            Err(format!("node {id} obeys {entry}, although that is not its proposer's next entry"))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn executes_stop(_: &Reconfiguration, _: &State, action: &Action, _: &State) -> bool {
+    matches!(action, Action::Execute(_, _, entry) if entry.stop().is_some())
+}
+
 fn has_executed(_: &Reconfiguration, state: &State) -> bool {
     executed(state).next().is_some()
 }
@@ -135,9 +171,17 @@ fn has_voted_with_new_disk(_: &Reconfiguration, state: &State) -> bool {
     state.acceptors.iter().any(|((_, (_, disk)), acceptor)| *disk > 0 && !acceptor.votes.is_empty())
 }
 
-/// RC-R4: a node has executed a stop entry that began no configuration.
+/// RC-R4: a node has executed a stop entry that does not name the next configuration.
 fn has_skipped_stop(_: &Reconfiguration, state: &State) -> bool {
-    let stops = |node: &Node| node.log.iter().filter(|entry| matches!(entry, Entry::Stop(_))).count();
-    // The first configuration needs no stop entry.
-    state.nodes.iter().any(|node| stops(node) >= node.configurations.len())
+    executed(state).any(|(id, slot, entry)| {
+        entry.stop().is_some_and(|next| next.number != state.nodes[id].deciding(slot) + 1)
+    })
+}
+
+/// RC-R5: a stop entry that has begun a configuration is also in an earlier slot.
+fn has_repeated_stop(_: &Reconfiguration, state: &State) -> bool {
+    executed(state).any(|(id, slot, entry)| {
+        let node = &state.nodes[id];
+        node.deciding(slot + 1) > node.deciding(slot) && node.log[..slot].contains(entry)
+    })
 }

@@ -2,8 +2,10 @@
 //!
 //! `State::new` takes the number of nodes, and how many of them vote in configuration 0.
 
-use super::state::Entry::{self, Command};
-use super::state::{Configuration, State, Vote};
+use super::configuration::Configuration;
+use super::entry::Entry::{self, Command};
+use super::entry::Stamp;
+use super::state::{State, Vote};
 use super::{Reconfiguration, Witness};
 use crate::Scope;
 
@@ -25,6 +27,11 @@ pub fn all() -> Vec<Scope<Reconfiguration>> {
             "replace",
             "one of three voters loses its disk, and a second ballot proposes its replacement",
             replace(),
+        ),
+        scope(
+            "overtaking",
+            "a second ballot may keep a stop entry but not its proposer's earlier command, and both are repeated",
+            overtaking(),
         ),
     ]
 }
@@ -71,4 +78,26 @@ pub(super) fn replace() -> Reconfiguration {
     let proposals =
         vec![(0, 0, 0, Command(1)), (0, 0, 1, Command(1)), (0, 0, 1, stop), (1, 1, 0, Command(2))];
     Reconfiguration { wiped: Some(2), ..model(State::new(3, 3), Witness::ReplacedDisk, proposals) }
+}
+
+/// Node 1 proposes a command, and then a stop entry that leaves it as the only voter.
+pub(super) fn overtaking() -> Reconfiguration {
+    let stamp = |sequence| Stamp::new((1, 0), 1, sequence);
+    let command = Entry::StampedCommand(stamp(0), 1);
+    let stop = Entry::StampedStop(stamp(1), Configuration::new(1, [(1, 0)]));
+
+    let proposals = vec![
+        // The second ballot adopts the command, or fills its slot with a no-op.
+        (0, 0, 0, command.clone()),
+        (0, 0, 1, command.clone()),
+        (0, 0, 1, Command(0)),
+        (0, 1, 1, stop.clone()),
+        // The proposer repeats both entries.
+        (0, 2, 1, command),
+        (0, 3, 1, stop),
+        // Configuration 1 begins after the first stop entry or after the second.
+        (1, 2, 0, Command(2)),
+        (1, 4, 0, Command(2)),
+    ];
+    model(State::new(2, 2), Witness::RepeatedStop, proposals)
 }

@@ -1,50 +1,10 @@
 //! The nodes, and everything that was ever promised or voted.
 
+use super::configuration::{Configuration, Voter};
+use super::entry::Entry;
 use quorate_flat::{Map, Set};
-use quorate_spec::words::named;
 use serde::Serialize;
 use std::fmt;
-use std::sync::Arc;
-
-/// A node and one of its disks, which are numbered from 0.
-pub type Voter = (usize, u8);
-
-/// The voters of one instance of Paxos.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
-pub struct Configuration {
-    pub(super) number: usize,
-    pub(super) voters: Arc<[Voter]>,
-}
-
-impl Configuration {
-    /// The configuration after `number` changes.
-    pub fn new(number: usize, voters: impl IntoIterator<Item = Voter>) -> Configuration {
-        Configuration { number, voters: voters.into_iter().collect() }
-    }
-}
-
-/// An entry of the log.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
-#[non_exhaustive]
-pub enum Entry {
-    /// The command with this name.
-    Command(u32),
-    /// Ends the configuration directly before this one.
-    Stop(Configuration),
-}
-
-impl fmt::Display for Entry {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Entry::Command(name) => write!(f, "command {name}"),
-            Entry::Stop(Configuration { number, voters }) => {
-                let old = number.saturating_sub(1);
-                let voters = named("node", voters.iter().map(|(node, _)| node));
-                write!(f, "the stop entry from configuration {old} to {number} (new voters: {voters})")
-            }
-        }
-    }
-}
 
 /// A vote.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]

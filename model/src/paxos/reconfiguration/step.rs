@@ -2,8 +2,9 @@
 
 use super::Reconfiguration;
 use super::action::Action;
+use super::entry::Entry;
 use super::planted::Defect;
-use super::state::{Acceptor, Entry, Node, State, Vote};
+use super::state::{Acceptor, Node, State, Vote};
 use crate::guard::require;
 
 /// The actions within the bounds of a search.
@@ -96,6 +97,14 @@ fn is_old_proposal(model: &Reconfiguration, state: &State, node: &Node, vote: &V
         && (0..node.entered).any(|old| state.votes(old, vote.slot).any(|cast| cast == vote))
 }
 
+/// Whether the node takes this entry for the next one of its proposer.
+fn is_due(model: &Reconfiguration, node: &Node, entry: &Entry) -> bool {
+    if model.has(Defect::StopSkippedTwice) && node.log.contains(entry) {
+        return false;
+    }
+    entry.is_in_order(&node.log) || model.has(Defect::EarlyStop)
+}
+
 /// The state after `action`, or `None` if the action is not enabled.
 pub(super) fn apply(model: &Reconfiguration, state: &State, action: Action) -> Option<State> {
     require(is_enabled(model, state, &action))?;
@@ -113,8 +122,9 @@ pub(super) fn apply(model: &Reconfiguration, state: &State, action: Action) -> O
             acceptor.votes.insert(vote);
         }
         Action::Execute(_, slot, entry) => {
-            // A stop entry begins a configuration only if it names the next one. A stale one has no effect.
-            if let Entry::Stop(new) = &entry
+            // A stop entry begins a configuration only if it is in order and names the next one.
+            if let Some(new) = entry.stop()
+                && is_due(model, node, &entry)
                 && (new.number == node.configurations.len() || model.has(Defect::StaleStop))
             {
                 node.configurations.push((slot + 1, new.clone()));
