@@ -99,7 +99,8 @@ fn settings(base: Config) -> Config {
 /// The servers beyond the founders may join.
 fn nodes(config: Config, servers: u16) -> Vec<Config> {
     let mut nodes = vec![config; servers.into()];
-    for joiner in &mut nodes[config.log.replicas.into()..] {
+    let founders = config.log.replicas + config.log.observers;
+    for joiner in &mut nodes[founders.into()..] {
         joiner.has_joined = true;
     }
     nodes

@@ -8,7 +8,7 @@ use crate::refine::Refining;
 use crate::start::State;
 use crate::{BALLOT, PROTOCOL, agent, locks, random, sessions};
 use quorate::proptest::bool::weighted;
-use quorate::proptest::prelude::{Strategy, any};
+use quorate::proptest::prelude::{Just, Strategy, any};
 use quorate::proptest::sample::{select, subsequence};
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::simulate::Random;
@@ -40,6 +40,9 @@ struct Case {
     features: Vec<Ingredient>,
     faults: Vec<Ingredient>,
     settings: Settings,
+    /// Whether the fourth server is an observer from the start. A server that must join first needs two changes to become
+    /// a voter, for which most cases are too short.
+    has_observer: bool,
 }
 
 /// Most fields are those of [`Config`] with the same name. `None` keeps a limit too high to be reached.
@@ -68,8 +71,18 @@ fn cases(subject: Subject) -> impl Strategy<Value = Case> {
     features.retain(|feature| !subject.ingredients().contains(feature) && subject.allows(*feature));
     faults.retain(|fault| subject.allows(*fault));
 
-    (subsequence(features, 0..=3), subsequence(faults, 2..=6), settings())
-        .prop_map(move |(features, faults, settings)| Case { subject, features, faults, settings })
+    let has_observer =
+        if subject == Subject::Members { any::<bool>().sboxed() } else { Just(false).sboxed() };
+
+    (subsequence(features, 0..=3), subsequence(faults, 2..=6), settings(), has_observer).prop_map(
+        move |(features, faults, settings, has_observer)| Case {
+            subject,
+            features,
+            faults,
+            settings,
+            has_observer,
+        },
+    )
 }
 
 fn settings() -> impl Strategy<Value = Settings> {
@@ -210,8 +223,9 @@ impl Settings {
     }
 }
 
-fn model(Case { subject, features, faults, settings }: Case) -> Steered<Refining> {
+fn model(Case { subject, features, faults, settings, has_observer }: Case) -> Steered<Refining> {
     let mut config = settings.config();
+    config.log.observers = has_observer.into();
     if subject == Subject::SmallDisks {
         config.disk_space = Some(room::ample());
     }
@@ -247,7 +261,12 @@ pub(crate) fn register(registry: &mut Registry) {
     let checks = [
         (Subject::Sessions, "lock-sessions", "locks, sessions and watches", 24),
         (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 16),
-        (Subject::Members, "node-members", "changes of the membership, with a server that may join", 48),
+        (
+            Subject::Members,
+            "node-members",
+            "changes of the membership, with an observer or a server that may join",
+            48,
+        ),
         (Subject::SmallDisks, "node-small-disks", "disks that run short of space, and get it back", 22),
         (Subject::StalledDisk, "node-stalled-disk", "a disk that stalls, often the leader's", 30),
     ];
