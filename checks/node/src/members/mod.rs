@@ -135,7 +135,7 @@ fn overtaking() -> Checked {
     let scope = prelude.stopping_at(FOLLOWER, Remove(LEADER)).scope("stop-overtakes");
     checked(
         with_election(chain(scope)).fifo(0),
-        "a follower proposes a write and a stop entry, and the leader changes while the write has only its vote",
+        "a follower proposes a write and a stop entry, and a leader that alone has accepted the write is replaced",
         &[write_order, established],
     )
 }

@@ -15,13 +15,14 @@ pub struct Stamp {
 }
 
 impl Stamp {
-    /// `start` counts the node's starts with this disk, and `sequence` the earlier entries of the process.
+    /// A stamp of the process that uses this disk. `start` counts the node's starts with the disk, and `sequence`
+    /// counts the earlier entries of the process.
     pub fn new(disk: Voter, start: u32, sequence: u64) -> Stamp {
         Stamp { disk, start, sequence }
     }
 
-    /// Whether this stamp is in order, if `last` is the newest of its disk that was. Each process counts from 0,
-    /// and supersedes the earlier ones.
+    /// Whether this stamp comes directly after `last`, which is the stamp of the same disk that last took effect.
+    /// Each process counts from 0, and its first entry makes those of earlier processes obsolete.
     fn follows(self, last: Option<Stamp>) -> bool {
         match last {
             Some(last) if last.start > self.start => false,
@@ -92,7 +93,11 @@ impl fmt::Display for Entry {
                 write!(f, "the stop entry from configuration {old} to {number} (new voters: {voters})")?;
             }
         }
-        self.stamp().map_or(Ok(()), |stamp| write!(f, " as {stamp}"))
+
+        if let Some(stamp) = self.stamp() {
+            write!(f, " as {stamp}")?;
+        }
+        Ok(())
     }
 }
 
