@@ -28,7 +28,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - uses: Swatinem/rust-cache@v2
       - run: cargo run --locked
       - run: cargo test --locked
@@ -42,11 +42,11 @@ jobs:
           persist-credentials: false
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
-          rust-version: "1.95"
+          rust-version: "1.100"
           arguments: --workspace --locked
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
-          rust-version: "1.95"
+          rust-version: "1.100"
           manifest-path: checks/tla/Cargo.toml
           arguments: --locked
 

@@ -20,7 +20,7 @@ jobs:
     timeout-minutes: ${{ inputs.deep && 360 || 120 }}
     # .ci/run installs Debian's packages as root. The init process reaps the servers that tests kill.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init --shm-size=2g
     defaults:
       run:
@@ -36,7 +36,7 @@ jobs:
       # Debian's Node is too old for the explorer's tools.
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
 
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -93,7 +93,7 @@ for (const [at, run] of wrong.entries()) {
     const needed = steps.flatMap((s, i) => (s.necessary === true ? [i] : []));
     const columns = hidden === 0 ? [] : await page.evaluate(shownSteps);
     if (hidden > 0 && needed.some((i) => !columns.includes(String(i))))
-      sum["hides a necessary step"]++, notes.push(`${run.file}: hides a necessary step`);
+      (sum["hides a necessary step"]++, notes.push(`${run.file}: hides a necessary step`));
     await page.goto("about:blank");
     await page.goto(`${base}#/t/${run.id}`);
     await page.waitForSelector(".stage .axis text");
@@ -113,7 +113,7 @@ for (const [at, run] of wrong.entries()) {
       notes.push(`${run.file}: ${now.through} lines through an event, ${now.cut} labels cut`);
     if (ofClients.test(run.model) && aboutClients.test(run.property)) {
       sum["about clients"]++;
-      if (now.ops === 0) sum["without operations"]++, notes.push(`${run.file}: no operations`);
+      if (now.ops === 0) (sum["without operations"]++, notes.push(`${run.file}: no operations`));
     }
   }
   const answer = await fetch(`${base}api/t/${run.id}/nearest`, {
@@ -131,7 +131,7 @@ for (const [at, run] of wrong.entries()) {
   const split = tokens.findIndex((token, i) => token !== steps[i]?.token);
   const values = near.harness.properties.find((p) => p.name === run.property)?.values ?? "";
   if (split < 0 || !values.slice(split).includes("T"))
-    sum["nearest: not tested"]++, notes.push(`${run.file}: the nearest passing run does not test ${run.property}`);
+    (sum["nearest: not tested"]++, notes.push(`${run.file}: the nearest passing run does not test ${run.property}`));
 }
 await close();
 await browser.close();

@@ -19,6 +19,7 @@ if (what !== "browser") {
     entryPoints: names.map((f) => join(here, what, f)),
     bundle: true,
     platform: "node",
+    target: "node26",
     format: "esm",
     packages: "external",
     outdir: out,

@@ -55,7 +55,7 @@ function common(x: string[], y: string[]): [number, number][] {
     }
   }
   const out: [number, number][] = [];
-  for (let i = 0, j = 0; i < x.length && j < y.length; ) {
+  for (let i = 0, j = 0; i < x.length && j < y.length;) {
     const at = i * width + j;
     if (x[i] === y[j]) out.push([i++, j++]);
     else if ((table[at + width] as number) >= (table[at + 1] as number)) i++;

@@ -109,7 +109,7 @@ function items(a: Value[], b: Value[], byIndex: boolean): Change[] {
   const places = byIndex || (m === n && !a.slice(start, m).some((v) => shape(v).is === "record"));
   for (const [k, l] of [...(places ? [] : matches(a, b, start, m, n)), [m, n] as const]) {
     const level = byIndex || k - i === l - j;
-    for (; i < k || j < l; ) {
+    for (; i < k || j < l;) {
       const both = i < k && j < l;
       if (both && (level || alike(a[i], b[j]))) {
         const change = diff(a[i], b[j], indexName(b, j), byIndex);
@@ -142,7 +142,7 @@ function matches(a: Value[], b: Value[], start: number, m: number, n: number): (
         ? cell(i + 1, j + 1) + 1
         : Math.max(cell(i + 1, j), cell(i, j + 1));
   const out: (readonly [number, number])[] = [];
-  for (let i = start, j = start; i < m && j < n; ) {
+  for (let i = start, j = start; i < m && j < n;) {
     if (same(a[i], b[j])) out.push([i++, j++]);
     else if (cell(i + 1, j) >= cell(i, j + 1)) i++;
     else j++;

@@ -16,7 +16,7 @@ export const SHORTEST_FOLD = 3;
  */
 export function fold(length: number, keep: (i: number) => boolean): Column[] {
   const out: Column[] = [];
-  for (let i = 0; i < length; ) {
+  for (let i = 0; i < length;) {
     if (keep(i)) {
       out.push({ from: i, to: i });
       i++;
