@@ -6,6 +6,7 @@ use crate::overview;
 use crate::rounding::rounded;
 use criterion::{Criterion, Throughput};
 use std::panic::Location;
+use std::path::Path;
 use std::time::{Duration, Instant};
 use std::{env, io};
 
@@ -136,9 +137,10 @@ fn under_criterion(
 }
 
 fn store(measured: &Measured<'_>) -> io::Result<()> {
-    // Cargo runs a bench as `target/PROFILE/deps/NAME`.
+    // Cargo builds a bench somewhere below `target/PROFILE`, which holds this lock file.
     let program = env::current_exe()?;
-    let target = program.ancestors().nth(3).ok_or(io::ErrorKind::NotFound)?;
+    let profile = program.ancestors().find(|folder| folder.join(".cargo-build-lock").exists());
+    let target = profile.and_then(Path::parent).ok_or(io::ErrorKind::NotFound)?;
     measured.save(&target.join("quorate"))
 }
 

@@ -37,7 +37,8 @@ function runReadme(artifacts) {
 
   // Cargo would compile the harness a second time.
   const [harness] = artifacts.find(({ target }) => target.name === "quorate" && target.kind[0] === "lib").filenames;
-  const libraries = ["--extern", `quorate=${harness}`, "-L", dirname(harness)];
+  const folders = new Set(artifacts.flatMap(({ filenames }) => filenames.map((file) => dirname(file))));
+  const libraries = ["--extern", `quorate=${harness}`, ...[...folders].map((folder) => `-Ldependency=${folder}`)];
   execFileSync("rustc", ["--edition=2024", "src/main.rs", "-o", "debug/tickets", ...libraries], { cwd: project });
   spawnSync(join(project, "debug/tickets"), { cwd: project, env: {} });
 

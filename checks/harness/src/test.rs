@@ -344,7 +344,10 @@ fn about<M: Spec>() -> CheckInfo {
 /// The folder, such as `target/debug`, in which cargo has built the running program.
 fn profile_folder() -> Option<PathBuf> {
     let program = std::env::current_exe().ok()?;
-    program.ancestors().find(|folder| folder.join(".cargo-lock").exists()).map(Path::to_owned)
+    // With `build.build-dir`, tests lie apart from binaries and examples, and each folder has only one of these files.
+    let is_profile =
+        |folder: &&Path| [".cargo-lock", ".cargo-build-lock"].iter().any(|lock| folder.join(lock).exists());
+    program.ancestors().find(is_profile).map(Path::to_owned)
 }
 
 /// The traces folder inside the `target` directory that holds the running program. Doc tests are built elsewhere, so

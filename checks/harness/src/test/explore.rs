@@ -139,10 +139,11 @@ pub(super) fn test_command() -> String {
 fn main_command() -> Option<String> {
     let profile = profile_folder()?;
     let program = env::current_exe().ok()?;
-    let kind = match program.parent()?.file_name()?.to_str()? {
-        "deps" => return Some(command(None)),
+    // Cargo copies binaries and examples to these places, and runs a test where it has built it.
+    let kind = match program.parent()?.strip_prefix(&profile).ok()?.to_str()? {
+        "" => "bin",
         "examples" => "example",
-        _ => "bin",
+        _ => return Some(command(None)),
     };
 
     let mut command = format!("{VARIABLE}=1 cargo run{}", profile_flag(&profile)?);
@@ -162,29 +163,25 @@ fn profile_flag(folder: &Path) -> Option<String> {
 }
 
 /// The arguments with which `cargo test` runs only this program. Cargo tells a test neither the kind nor the exact name
-/// of its target, but its record of the build has both: `.fingerprint/PACKAGE-HASH/test-KIND-NAME.json`.
+/// of its target, but its record of the build has both. For the program `build/PACKAGE/HASH/out/NAME-HASH`, that
+/// record is `build/PACKAGE/HASH/fingerprint/test-KIND-NAME.json`.
 fn cargo_arguments() -> Option<String> {
     let program = env::current_exe().ok()?;
-    let (_, hash) = program.file_stem()?.to_str()?.rsplit_once('-')?;
-    let profile = program.parent()?.parent()?;
+    let unit = program.parent()?.parent()?;
+    let package = unit.parent()?.file_name()?.to_str()?;
 
-    let names = |folder: &Path| {
-        let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-        entries.filter_map(|entry| entry.file_name().into_string().ok())
-    };
-    let records = profile.join(".fingerprint");
-    let record = names(&records).find(|name| name.ends_with(hash))?;
-    let file =
-        names(&records.join(&record)).find(|name| name.starts_with("test-") && name.ends_with(".json"))?;
+    let records = fs::read_dir(unit.join("fingerprint")).ok()?.flatten();
+    let file = records
+        .filter_map(|entry| entry.file_name().into_string().ok())
+        .find(|name| name.starts_with("test-") && name.ends_with(".json"))?;
 
-    let (package, _) = record.rsplit_once('-')?;
     let target = match file.strip_prefix("test-")?.strip_suffix(".json")?.split_once('-')? {
         ("lib", _) => format!("-p {package} --lib"),
         // Selecting one package could resolve other features, and compile the dependencies again.
         ("integration", name) => format!("--workspace --test {}", name.strip_prefix("test-")?),
         (kind, name) => format!("-p {package} --{kind} {name}"),
     };
-    Some(format!("{} {target}", profile_flag(profile)?))
+    Some(format!("{} {target}", profile_flag(&profile_folder()?)?))
 }
 
 /// A word for a POSIX shell.

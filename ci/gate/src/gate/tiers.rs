@@ -71,12 +71,13 @@ pub(super) fn test_parts(job: &mut Job<'_>) -> Result<Vec<String>> {
 /// `-p` would rebuild dependencies with other features, and `--lib` and `--doc` override `test = false` and `doctest = false`.
 /// So cargo gets the whole workspace, and a runner that passes over the test programs of the other parts.
 pub(super) fn test(job: &mut Job<'_>, part: &str) -> Result<()> {
-    let runs_checks =
-        CHECK_RUNNERS.map(|name| format!("$0 == */deps/{}-*", name.replace('-', "_"))).join(" || ");
+    // Cargo names a test program `NAME-HASH`, and rustdoc names every doc test `rust_out`.
+    let is_program = |name: &str| format!("${{0##*/}} == {}-*", name.replace('-', "_"));
+    let runs_checks = CHECK_RUNNERS.map(is_program).join(" || ");
     let (targets, is_other_part) = match part {
-        DOC_TESTS => ("", "$0 == */debug/deps/*".to_owned()),
+        DOC_TESTS => ("", "${0##*/} != rust_out".to_owned()),
         REFERENCE => ("--test reference", format!("$CARGO_PKG_NAME != {REFERENCE_PACKAGE}")),
-        REFERENCE_PACKAGE => ("--tests", format!("$CARGO_PKG_NAME != {part} || $0 == */deps/{REFERENCE}-*")),
+        REFERENCE_PACKAGE => ("--tests", format!("$CARGO_PKG_NAME != {part} || {}", is_program(REFERENCE))),
         package => ("--tests", format!("$CARGO_PKG_NAME != {package} || {runs_checks}")),
     };
     let runner = ["bash", "-c", &format!(r#"[[ {is_other_part} ]] || exec "$0" "$@""#)];

@@ -92,7 +92,8 @@ test result: ok. 12 passed; 0 failed; 0 ignored
 
     #[test]
     fn each_test_program_has_its_duration() {
-        let text = "     Running tests/main.rs (target/debug/deps/server-0123abcd)
+        let text =
+            "     Running tests/main.rs (target/debug/build/quorate-server/0123abcd/out/server-0123abcd)
 test result: ok. 1 passed; 0 failed; finished in 0.50s
 test result: ok. 9 passed; 0 failed; finished in 61.25s
    Doc-tests quorate
