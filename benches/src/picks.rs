@@ -1,4 +1,4 @@
-//! Benchmarks of load-balancer picks, shared with the package in `benches/pingora`.
+//! Benchmarks of load-balancer picks.
 
 use crate::clock::{Lap, lap, race};
 use quorate_core::balance::{Change, Config, Host, Outcome, PickRequest, Picker, Policy, Publisher, open};

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 #[derive(Parser)]
 #[command(name = "quorate-ci")]
 pub(crate) enum Command {
-    /// Run what must pass before a merge: format, rules, lints, docs, tests, the full tier, and the interface check.
+    /// Run what must pass before a merge: format, rules, lints, docs, tests, and the full tier.
     Fast {
         /// Run only these steps.
         only: Vec<String>,
@@ -28,7 +28,6 @@ pub(crate) enum Command {
     /// Check the design rules that clippy cannot express: dependencies, imports, tests and documents.
     Tidy,
     /// Apply each mutant to a copy of the core, and check that the search named in its patch detects it.
-    #[command(alias = "kills")]
     Mutants(Mutants),
     /// Check that each property and each complete search of production code is violated by its recorded mutant.
     Claims {
@@ -40,21 +39,14 @@ pub(crate) enum Command {
     },
     /// Draw mutants uniformly from the shipped core, plant them in a scratch copy of the checkout, and list them.
     Draw(Draw),
-    /// Replaced by `mutants`, and by cargo-mutants itself.
-    #[command(hide = true)]
-    GeneratedMutants {
-        #[arg(allow_hyphen_values = true)]
-        arguments: Vec<String>,
-    },
     /// Run every bench once, without measuring.
     BenchSmoke,
-    /// Rewrite every pinned file that needs no run of mutants: results, sentences, traces, the interface and the mutants' records.
+    /// Rewrite every pinned file that needs no run of mutants: results, sentences, traces and the mutants' records.
     Pin {
         /// The results of the full tier, such as target/quorate/check.json from the step `check`. Without them, the checks run first.
         results: Option<PathBuf>,
     },
     /// Write the figures of the last measurement into docs/reference/performance.md.
-    #[command(alias = "readme")]
     Performance {
         /// Measure first. Use an idle machine.
         #[arg(long)]
@@ -63,14 +55,8 @@ pub(crate) enum Command {
         #[arg(long)]
         http: bool,
     },
-    /// Does nothing: docs/assurance/gaps.md has no generated part.
-    #[command(hide = true)]
-    Trusted,
     /// Measure which lines and branches of the core the checks of plain `cargo test` execute, and write the table into docs/assurance/overview.md.
     Coverage {
-        /// Has no effect: the checks are always those of the quick tier.
-        #[arg(long, hide = true)]
-        quick: bool,
         /// Report the last measurement again, if the core has not changed since.
         #[arg(long)]
         resume: bool,

@@ -8,7 +8,6 @@
 //! | `sentences` | the pinned sentences of the properties |
 //! | `mutants` | defects patched into a copy of the core, each of which a search must detect |
 //! | `coverage` | the lines and branches of the core that the checks of plain `cargo test` execute |
-//! | [`interface`] | the comparison of the public interface with the released one |
 //! | `docs` | the generated parts of the manual |
 
 mod cli;
@@ -17,7 +16,6 @@ mod docs;
 #[cfg(test)]
 mod fixture;
 mod gate;
-pub mod interface;
 mod job;
 mod listing;
 mod mutants;
@@ -26,7 +24,7 @@ mod sentences;
 mod tidy;
 mod tree;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use cli::Command;
 use job::Job;
 use std::path::{Path, PathBuf};
@@ -77,15 +75,6 @@ fn run(root: &Path, command: Command) -> Result<()> {
             let page = if http { docs::performance::HTTP } else { docs::performance::MAIN };
             docs::performance::write(root, &page, measure)
         }
-        Command::Coverage { resume, plain, .. } => coverage::command(root, resume, !plain),
-        Command::GeneratedMutants { .. } => bail!(
-            "`generated-mutants` is replaced by `quorate-ci mutants`, which runs the patches in checks/mutants.\n\
-             For generated mutants, use cargo-mutants itself: \
-             cargo mutants --package quorate-core --test-package quorate-core,quorate-core-tests,quorate-filter"
-        ),
-        Command::Trusted => {
-            job::print("nothing to generate: edit docs/assurance/gaps.md directly");
-            Ok(())
-        }
+        Command::Coverage { resume, plain } => coverage::command(root, resume, !plain),
     }
 }

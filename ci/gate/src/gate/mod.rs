@@ -10,6 +10,7 @@ mod install;
 mod pin;
 mod plan;
 mod record;
+mod release;
 mod runner;
 mod server;
 mod sweep;
@@ -21,7 +22,7 @@ mod upgrades;
 pub(crate) use pin::pin;
 
 use crate::cli::Command;
-use crate::{coverage, interface, mutants, tidy};
+use crate::{coverage, mutants, tidy};
 use anyhow::Result;
 use clap::{CommandFactory, FromArgMatches};
 use plan::{Plan, Step};
@@ -65,9 +66,9 @@ const FAST: Plan = &[
             )
             .in_background(),
             TLA.in_background(),
-            Step::new("docs", interface::step).aliases(&["interface"]).in_background(),
+            DOCS.in_background(),
             Step::new("claims", mutants::claims::step),
-            Step::new("mutants", mutants::step).aliases(&["kills"]),
+            Step::new("mutants", mutants::step),
             BENCH_SMOKE.only_if_named(),
             PACKAGE.only_if_named(),
         ],
@@ -91,13 +92,13 @@ const GROUPS: [(&str, &[Step]); 8] = [
     ("hunt/sweep", SWEEP),
 ];
 
-/// Plain `cargo test`, a tenth of the sweep of seeds, earlier releases, and other people's programs.
+/// Plain `cargo test`, a tenth of the sweep of seeds, the last release, and other people's programs.
 const PROGRAMS: &[Step] = &[
     BUILD,
     Step::new("plain-test", checks::plain_test),
     Step::new("proptest-tenth", sweep::run_tenth),
     Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
-    Step::in_parts("runtime-upgrade", upgrades::versions, upgrades::run),
+    Step::new("runtime-upgrade", upgrades::run),
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),
     Step::new("traefik", server::traefik),
@@ -125,8 +126,7 @@ const TESTS: &[Step] = &[
 
 const MUTANTS: &[Step] = &[
     Step::in_parts("claims", mutants::claims::models, mutants::claims::run_model),
-    Step::in_parts("mutants", mutants::programs, mutants::run_program)
-        .aliases(&["kills", "generated-mutants"]),
+    Step::in_parts("mutants", mutants::programs, mutants::run_program),
     Step::new("tested-mutants", mutants::tested::run),
     Step::in_parts("deployment-mutants", mutants::deployment::ids, mutants::deployment::run),
 ];
@@ -159,6 +159,17 @@ const TLA: Step = Step::shell(
     "tla",
     "cd checks/tla && cargo fmt -- --check -l && cargo test --locked --no-fail-fast \
      && cargo clippy --locked --all-targets --message-format short -- -D warnings",
+);
+
+/// Runs rustdoc on both workspaces.
+///
+/// `cargo clippy -- -D warnings` sets the last two variables. They are a part of each library's fingerprint, so without
+/// them `cargo doc` would check our libraries again after the steps `lint` and `tla`.
+const DOCS: Step = Step::shell(
+    "docs",
+    "export RUSTDOCFLAGS='-D warnings' RUSTC_WORKSPACE_WRAPPER=\"$(rustc --print sysroot)/bin/clippy-driver\" \
+     CLIPPY_ARGS=-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__ \
+     && cargo doc --workspace --locked --no-deps --keep-going && cd checks/tla && cargo doc --locked --no-deps",
 );
 
 /// Runs each bench once. It uses the test profile, because the bench profile would compile every package

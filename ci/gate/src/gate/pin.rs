@@ -2,7 +2,7 @@
 
 use super::checks;
 use crate::job::Job;
-use crate::{interface, mutants, results, sentences};
+use crate::{mutants, results, sentences};
 use anyhow::Result;
 use std::path::Path;
 
@@ -21,7 +21,6 @@ pub(crate) fn pin(root: &Path, json: Option<&Path>) -> Result<()> {
     results::pin(root, json.unwrap_or(results::CHECK_JSON.as_ref()))?;
     sentences::pin(root, &sentences::current(&mut job)?)?;
     job.run(TRACES)?;
-    interface::update(&job)?;
 
     // These come last, because they fail if a mutant has yet to be run.
     mutants::claims::drop_stale(root)?;

@@ -18,7 +18,6 @@ pub(super) struct Step {
     pub needs: Option<&'static str>,
     /// Whether the step runs at a low priority, and so takes mostly the time that the other lanes leave idle.
     pub is_background: bool,
-    aliases: &'static [&'static str],
     runs_by_default: bool,
 }
 
@@ -30,14 +29,7 @@ pub(super) enum Action {
 
 impl Step {
     pub(super) const fn shell(name: &'static str, line: &'static str) -> Step {
-        Step {
-            name,
-            action: Action::Shell(line),
-            needs: None,
-            is_background: false,
-            aliases: &[],
-            runs_by_default: true,
-        }
+        Step { name, action: Action::Shell(line), needs: None, is_background: false, runs_by_default: true }
     }
 
     pub(super) const fn new(name: &'static str, function: fn(&mut Job<'_>) -> Result<()>) -> Step {
@@ -48,10 +40,6 @@ impl Step {
     /// the work itself, so that a new protocol, package or page cannot be left out.
     pub(super) const fn in_parts(name: &'static str, list: ListParts, run: RunPart) -> Step {
         Step { action: Action::Parts(list, run), ..Step::shell(name, "") }
-    }
-
-    pub(super) const fn aliases(self, aliases: &'static [&'static str]) -> Step {
-        Step { aliases, ..self }
     }
 
     pub(super) const fn needs(self, step: &'static str) -> Step {
@@ -90,15 +78,15 @@ pub(super) fn names(steps: impl IntoIterator<Item = &'static Step>) -> String {
     Vec::from_iter(steps.into_iter().map(|step| step.name)).join(", ")
 }
 
-/// Validates a name from the command line, and resolves an alias. The name of a part is validated when its step runs.
+/// Validates a name from the command line. The name of a part is validated when its step runs.
 pub(super) fn resolve(plan: Plan, name: &str) -> Result<String, String> {
-    for step in steps(plan) {
-        if name == step.name || step.aliases.contains(&name) {
-            return Ok(step.name.to_owned());
-        }
-        if matches!(step.action, Action::Parts(..)) && is_below(name, step.name) {
-            return Ok(name.to_owned());
-        }
+    let has_name = |step: &Step| match step.action {
+        Action::Parts(..) => is_below(name, step.name),
+        Action::Shell(_) | Action::Function(_) => name == step.name,
+    };
+    if steps(plan).any(has_name) {
+        Ok(name.to_owned())
+    } else {
+        Err(format!("expected one of {}", names(steps(plan))))
     }
-    Err(format!("expected one of {}", names(steps(plan))))
 }

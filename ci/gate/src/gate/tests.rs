@@ -21,7 +21,7 @@ fn run(root: &Path, plan: Plan, names: &[&str]) -> Result<()> {
 const PLAN: Plan = &[
     &[&[Step::shell("build", "echo build >> ran; test ! -e broken")]],
     &[&[
-        Step::shell("test", "echo test >> ran; echo '# pass 2'").needs("build").aliases(&["tests"]),
+        Step::shell("test", "echo test >> ran; echo '# pass 2'").needs("build"),
         Step::shell("lint", "echo lint >> ran"),
         Step::shell("report", "echo report >> ran").needs("test").only_if_named(),
         Step::shell("slow", "echo slow >> ran").only_if_named(),
@@ -37,7 +37,7 @@ fn steps_run(names: &[&str]) -> String {
 #[test]
 fn naming_a_step_runs_it_and_its_prerequisites() {
     assert_eq!(steps_run(&[]), "build\ntest\nlint\n");
-    assert_eq!(steps_run(&["tests"]), "build\ntest\n");
+    assert_eq!(steps_run(&["test"]), "build\ntest\n");
     assert_eq!(steps_run(&["report"]), "build\ntest\nreport\n");
     assert_eq!(steps_run(&["slow"]), "slow\n");
 }
@@ -215,19 +215,21 @@ fn the_script_installs_the_tools_of_a_step_for_its_group() {
 }
 
 #[test]
-fn released_commands_and_step_names_are_accepted() {
+fn the_command_line_accepts_steps_groups_and_parts_but_no_other_names() {
+    let parse_line = |line: &str| parse(format!("quorate-ci {line}").split(' ').map(Into::into).collect());
     for line in [
-        "fast format tidy build test check lint docs interface claims mutants kills bench-smoke package",
-        "deep check test patroni prometheus traefik fuzz claims mutants kills coverage generated-mutants",
+        "fast format tidy build test check lint docs claims mutants bench-smoke package",
+        "deep check test patroni prometheus traefik fuzz claims mutants coverage check/paxos",
         "deep bench-smoke package install commands",
         "deep ship strength hunt ship/packages",
-        "coverage --quick --resume",
+        "coverage --resume",
         "coverage --plain",
         "pin target/quorate/check.json",
-        "generated-mutants --seed 7 --viable 500",
-        "trusted",
     ] {
-        parse(format!("quorate-ci {line}").split(' ').map(Into::into).collect()).unwrap();
+        parse_line(line).unwrap();
+    }
+    for line in ["fast nothing", "fast ship", "deep nothing", "deep package/part"] {
+        assert_fails(parse_line(line).map(drop).map_err(Into::into), "expected one of");
     }
 }
 

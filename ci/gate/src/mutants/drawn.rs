@@ -14,9 +14,7 @@ use std::path::Path;
 const CORE: &str = "impl/core/src/";
 
 /// The beginnings of the paths in the core that neither the server nor the runtime runs, with the reasons.
-pub(crate) const NOT_SHIPPED: [(&str, &str); 7] = [
-    ("legacy/", "superseded code"),
-    ("renamed.rs", "old names of other items"),
+pub(crate) const NOT_SHIPPED: [(&str, &str); 5] = [
     ("lock/native", "the native locks"),
     ("lock/service.rs", "the service of the native locks"),
     ("lock/client/share.rs", "the client of the native locks"),
@@ -125,7 +123,7 @@ mod tests {
 
     fn core() -> Files {
         let text = "fn f() { if a < b && c == d { e(g + 1); } }";
-        Files::from(["lib.rs", "legacy/old.rs"].map(|name| (format!("{CORE}{name}"), text.to_owned())))
+        Files::from(["lib.rs", "work.rs"].map(|name| (format!("{CORE}{name}"), text.to_owned())))
     }
 
     #[test]
@@ -136,7 +134,7 @@ mod tests {
         let text = &planted[&format!("{CORE}lib.rs")];
         syn::parse_file(text).unwrap();
         assert_eq!(text.matches("crate::is_mutant(").count(), 6);
-        assert!(!planted[&format!("{CORE}legacy/old.rs")].contains("is_mutant"));
+        assert!(!planted[&format!("{CORE}work.rs")].contains("is_mutant"));
     }
 
     #[test]

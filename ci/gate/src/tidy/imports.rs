@@ -7,9 +7,6 @@ use std::collections::BTreeMap;
 
 const PROTOCOLS: [&str; 3] = ["paxos", "lock", "balance"];
 
-/// The file with the earlier paths of the core's items.
-const CORE_ALIASES: &str = "impl/core/src/renamed.rs";
-
 /// The crates with a top-level module for each protocol.
 const BY_PROTOCOL: [&str; 5] =
     ["quorate_model", "quorate_core", "quorate_core_loom", "quorate_checks", "quorate_model_checks"];
@@ -60,10 +57,9 @@ fn may_use(path: &str, protocol: &str) -> bool {
         _ if protocol == "paxos" && path.starts_with("checks/") && path.ends_with("_on_paxos.rs") => true,
         own if PROTOCOLS.contains(&own) => own == protocol,
         "catalog" if *directory == "impl/core/src/" => protocol == "balance",
-        "legacy" if *directory == "impl/core/src/" => protocol != "paxos",
         // The module `node` combines the protocols. The other shared modules of the model and the core may
         // not import any protocol.
-        module => directory.starts_with("checks/") || ["lib", "node", "renamed"].contains(&module),
+        module => directory.starts_with("checks/") || ["lib", "node"].contains(&module),
     }
 }
 
@@ -96,58 +92,11 @@ pub(super) fn protocols(workspace: &Workspace, findings: &mut Findings) -> Resul
     Ok(())
 }
 
-/// Checks that no library or program in `impl/` imports a superseded module of the core, by any of its paths.
-pub(super) fn legacy(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    let forbidden = legacy_paths(workspace);
-
-    for krate in workspace.crates() {
-        for (module, (path, source)) in krate.modules.iter().filter(|(_, (path, _))| is_shipped(path)) {
-            for reference in source.references.iter().filter(|reference| !reference.at.is_test(path)) {
-                let in_core = match &reference.segments[..] {
-                    [first, rest @ ..] if first == "quorate_core" => Some(rest.to_vec()),
-                    _ if path.starts_with("impl/core/") => krate.absolute(module, reference),
-                    _ => None,
-                };
-                let Some(used) = in_core else { continue };
-
-                if forbidden.iter().any(|prefix| used.starts_with(prefix)) {
-                    findings.add(
-                        path,
-                        reference.at.line,
-                        format!("uses {}, which is superseded", used.join("::")),
-                    );
-                }
-            }
-        }
-    }
-    Ok(())
-}
-
-fn is_shipped(path: &str) -> bool {
-    let is_exempt = ["impl/core/src/legacy/", CORE_ALIASES, "impl/core/tests/shipped/"]
-        .iter()
-        .any(|it| path.starts_with(it));
-    path.starts_with("impl/") && path.contains("/src/") && !is_exempt
-}
-
-/// The paths within the core that lead to superseded code: `legacy` itself, and its re-exports.
-fn legacy_paths(workspace: &Workspace) -> Vec<Vec<String>> {
-    let mut paths = vec![vec!["legacy".to_owned()]];
-    let Some(aliases) = workspace.sources.get(CORE_ALIASES) else { return paths };
-
-    for reference in &aliases.references {
-        if reference.segments.get(1).is_some_and(|module| module == "legacy") {
-            paths.push(reference.at.modules.iter().chain(&reference.binding).cloned().collect());
-        }
-    }
-    paths
-}
-
 /// Maps each pair (importing module, imported module) in a crate to the line of the first such import.
 /// Re-exports, and imports between a module and its descendants, do not count.
 fn edges<'a>(krate: &'a Crate<'_>) -> BTreeMap<(&'a [String], &'a [String]), usize> {
     let mut edges = BTreeMap::new();
-    for (from, (_, source)) in krate.modules.iter().filter(|(module, _)| **module != ["renamed"]) {
+    for (from, (_, source)) in &krate.modules {
         for reference in source.references.iter().filter(|reference| !reference.is_reexport) {
             let to = krate.absolute(from, reference).and_then(|path| krate.definition(&path, 8));
             if let Some(to) = to.filter(|to| !to.starts_with(from) && !from.starts_with(to)) {
@@ -316,9 +265,9 @@ pub(super) fn synchronisation(workspace: &Workspace, findings: &mut Findings) ->
             }
         }
         for attribute in source.attributes.iter().filter(|attribute| attribute.text.contains("feature=")) {
-            // These two files may test a feature. They use it to exclude the modules that share
-            // nothing between threads from the loom build.
-            if !["impl/core/src/lib.rs", CORE_ALIASES].contains(&path.as_str()) {
+            // Only this file may test a feature. It excludes the modules that share nothing between threads
+            // from the loom build.
+            if path != "impl/core/src/lib.rs" {
                 findings.add(
                     path,
                     attribute.line,

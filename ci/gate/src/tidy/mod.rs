@@ -28,7 +28,6 @@ const RULES: &[Rule] = &[
     units::optimised_dependencies,
     imports::model_meets_core,
     imports::protocols,
-    imports::legacy,
     imports::cycles,
     imports::typescript_cycles,
     imports::layers,

@@ -175,29 +175,11 @@ fn only_the_node_module_may_import_several_protocols() {
 }
 
 #[test]
-fn shipped_code_may_not_import_superseded_code_by_any_path() {
-    let files = [
-        ("src/lib.rs", "mod legacy; mod node; mod renamed;"),
-        ("src/legacy/mod.rs", "use crate::legacy::keys;"),
-        ("src/renamed.rs", "mod balance { pub use crate::legacy::keys; }"),
-        ("src/node.rs", "use crate::balance::health;\nuse super::legacy::keys;"),
-    ];
-    let mut fixture = package("impl/core", "quorate-core", &files);
-    fixture.package("impl/server", "server", "");
-    fixture.write("impl/server/src/lib.rs", "use quorate_core::balance::{health, keys::Keys};");
-
-    let expected =
-        ["impl/core/src/node.rs:2: uses legacy::keys", "impl/server/src/lib.rs:1: uses balance::keys::Keys"];
-    expect(&fixture, imports::legacy, &expected);
-}
-
-#[test]
 fn mutual_imports_are_found_through_reexports() {
     let files = [
-        ("src/lib.rs", "mod a; mod b; mod renamed; pub use b::B as Other; use a::A;"),
-        ("src/a.rs", "use crate::Other; use crate::renamed::Old;"),
+        ("src/lib.rs", "mod a; mod b; pub use b::B as Other; use a::A;"),
+        ("src/a.rs", "use crate::Other;"),
         ("src/b.rs", "\nfn f() -> super::a::A {}"),
-        ("src/renamed.rs", "use crate::a::A;"),
     ];
     expect(
         &package("x", "x", &files),

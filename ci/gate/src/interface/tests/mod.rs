@@ -1,6 +1,0 @@
-//! Runs the interface checker on small temporary workspaces.
-
-mod breaking;
-mod commands;
-mod compatible;
-mod workspace;

@@ -1,5 +1,0 @@
-//! The check for breaking changes. Its code is in `ci/gate`, which plain `cargo test` does not build.
-
-fn main() -> std::process::ExitCode {
-    quorate_gate::interface::main()
-}
