@@ -136,7 +136,7 @@ fn connect(target: SocketAddr, timeout: Duration) -> io::Result<TcpStream> {
 }
 
 pub(crate) fn send(mut socket: &TcpStream, message: &impl Serialize) -> io::Result<()> {
-    let bytes = postcard::to_stdvec(message).map_err(io::Error::other)?;
+    let bytes = postcard::to_vec(message).map_err(io::Error::other)?;
     socket.write_all(&[&(bytes.len() as u32).to_le_bytes()[..], &bytes].concat())
 }
 

@@ -134,7 +134,7 @@ impl Mesh {
 
     /// A whole round: returns the `value` of every process.
     pub(crate) fn gather<T: Serialize + DeserializeOwned>(&mut self, value: &T) -> Result<Vec<T>, Lost> {
-        let bytes = postcard::to_stdvec(value).expect("expected numbers and text to serialise");
+        let bytes = postcard::to_vec(value).expect("expected numbers and text to serialise");
         let all = self.exchange(vec![bytes; self.links.processes()])?;
         Ok(all
             .iter()

@@ -33,7 +33,7 @@
 //!
 //! # Format
 //!
-//! A value is encoded by [postcard](https://postcard.jamesmunns.com/wire-format). A record of the log is
+//! A value is encoded by [postcard](https://postcard.rs/wire/1.1/). A record of the log is
 //!
 //! | bytes | what |
 //! |--:|---|
@@ -57,7 +57,6 @@ pub mod zookeeper;
 
 use quorate_machine::Plain;
 use std::marker::PhantomData;
-use std::mem;
 
 const HEADER: usize = 8;
 const ENCODES: &str = "encoding into a `Vec` fails only if the value's `Serialize` fails";
@@ -67,13 +66,12 @@ const ENCODES: &str = "encoding into a `Vec` fails only if the value's `Serializ
 /// # Panics
 /// If the value's own `Serialize` fails.
 pub fn encode<T: Plain>(value: &T, bytes: &mut Vec<u8>) {
-    *bytes = postcard::to_extend(value, mem::take(bytes)).expect(ENCODES);
+    postcard::to_extend(value, bytes).expect(ENCODES);
 }
 
 /// Decodes a value. Returns `None` if `bytes` are invalid, incomplete, or have trailing data.
 pub fn decode<T: Plain>(bytes: &[u8]) -> Option<T> {
-    let (value, rest) = postcard::take_from_bytes(bytes).ok()?;
-    rest.is_empty().then_some(value)
+    postcard::from_bytes_exact(bytes).ok()
 }
 
 /// Appends the record of one write to `log`.

@@ -109,7 +109,7 @@ pub(crate) fn take_peers() -> Option<Rc<dyn Peers>> {
 }
 
 pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(value).expect("expected numbers and text to serialise")
+    postcard::to_vec(value).expect("expected numbers and text to serialise")
 }
 
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> T {

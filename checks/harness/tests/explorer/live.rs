@@ -146,7 +146,7 @@ fn timed_checks_run_as_tests_and_are_served() {
     if is_child() {
         let mut registry = Registry::new("toy", "A server.");
         registry.add(crate::world::timed_verdicts::paused("timed_checks", 0..60));
-        quorate::test::main(registry);
+        let _ = quorate::test::main(registry);
         std::process::exit(0);
     }
 
@@ -176,7 +176,7 @@ fn both_runners_have_the_limits_of_tests_and_main_follows_the_tier() {
     if is_child() {
         let mut registry = Registry::new("toy", "Limits.");
         registry.add(reporting(Tier::Quick)).add(reporting(Tier::Full)).add(reporting(Tier::Deep));
-        quorate::test::main(registry);
+        let _ = quorate::test::main(registry);
         std::process::exit(0);
     }
 
@@ -208,7 +208,7 @@ fn the_checks_of_a_registry_are_summed_up_and_served() {
         registry.add(search("also-bounded", false).deviations(1));
         registry.add(search("known", true).planted("careless").violated("L1", 6));
         registry.add(search("careless", true));
-        quorate::test::main(registry);
+        let _ = quorate::test::main(registry);
         std::process::exit(0);
     }
 
@@ -262,7 +262,7 @@ fn with_matrix(protocol: &str) -> Registry {
 #[test]
 fn unfolded_summary_is_the_matrix_and_lists_all_that_is_left_out() {
     if is_child() {
-        quorate::test::main(with_matrix("unfolded_summary"));
+        let _ = quorate::test::main(with_matrix("unfolded_summary"));
         std::process::exit(0);
     }
 
@@ -292,7 +292,7 @@ fn other_program_has_its_result_in_the_summary_until_the_code_changes() {
             registry = Registry::new("toy", "Threads.");
             registry.add(search.kind("loom"));
         }
-        quorate::test::main(registry);
+        let _ = quorate::test::main(registry);
         std::process::exit(0);
     }
 
@@ -329,7 +329,7 @@ fn counted_once_although_a_check_belongs_to_two_protocols() {
         let mut registry = with_matrix("counted_once");
         registry.add(search("careful")).add(search("alone"));
         registry.add(Check::from(search("shared")).also_in("counted_once"));
-        quorate::test::main(registry);
+        let _ = quorate::test::main(registry);
         std::process::exit(0);
     }
 
@@ -345,7 +345,7 @@ fn delegated_claims_are_counted_and_listed_on_request_and_other_caveats_stay() {
     if is_child() {
         let mut registry = with_matrix("delegated_claims");
         registry.fold_delegated();
-        quorate::test::main(registry);
+        let _ = quorate::test::main(registry);
         std::process::exit(0);
     }
 
@@ -393,7 +393,7 @@ fn a_panic_under_the_runner_has_its_place() {
     if is_child() {
         let mut registry = Registry::new("toy", "A shop.");
         registry.add(Search::new("under_the_runner", "shop", shop(1, vec![Order::Unwrap]), Form::debug()));
-        quorate::test::main(registry);
+        let _ = quorate::test::main(registry);
         std::process::exit(0);
     }
     let text = Program::new().run("under_the_runner", "");

@@ -11,7 +11,7 @@ use std::borrow::Cow;
 
 pub(super) enum Bindings<'a> {
     One(Listing<'a>),
-    Several(SmallVec<[Cow<'a, Set>; 3]>),
+    Several(SmallVec<Cow<'a, Set>, 3>),
 }
 
 impl<'a> Context<'a> {
@@ -57,8 +57,8 @@ impl Bindings<'_> {
             Bindings::Several(sets) => sets,
         };
 
-        let mut picked: SmallVec<[usize; 4]> = smallvec![0; sets.len()];
-        let mut slots = SmallVec::<[Slot<'_>; 3]>::from_iter(sets.iter().map(|set| Slot::Value(&set[0])));
+        let mut picked: SmallVec<usize, 4> = smallvec![0; sets.len()];
+        let mut slots = SmallVec::<Slot<'_>, 3>::from_iter(sets.iter().map(|set| Slot::Value(&set[0])));
         while !visit(&frame.push(depth, &slots))? {
             let Some(moved) = (0..sets.len()).find(|name| picked[*name] + 1 < sets[*name].len()) else {
                 return Ok(false);

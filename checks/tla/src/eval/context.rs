@@ -217,7 +217,7 @@ impl<'a> Context<'a> {
         let state = match self.target() {
             Variables::Whole(values) => Sequence::new(values.iter().cloned()),
             Variables::Assigned(assigned) if assigned.count == names.len() => {
-                let mut values: SmallVec<[&Value; 32]> = smallvec![&Value::Bool(false); names.len()];
+                let mut values: SmallVec<&Value, 32> = smallvec![&Value::Bool(false); names.len()];
                 for (variable, value) in assigned.pairs() {
                     values[*variable] = value;
                 }

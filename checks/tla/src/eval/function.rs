@@ -117,7 +117,7 @@ impl<'a> Context<'a> {
         if binder.sets.len() == 1 {
             return self.owned(&binder.body, &frame.push(expr.depth + 1, &[Slot::Value(key)]));
         }
-        let slots = SmallVec::<[Slot<'_>; 2]>::from_iter(parts_of(key, binder).iter().map(Slot::Value));
+        let slots = SmallVec::<Slot<'_>, 2>::from_iter(parts_of(key, binder).iter().map(Slot::Value));
         self.owned(&binder.body, &frame.push(expr.depth + 1, &slots))
     }
 

@@ -149,7 +149,7 @@ pub(super) fn product_size(sizes: impl Iterator<Item = u128>) -> u128 {
 /// Smaller subsets come first, and those of one size in lexicographic order.
 fn any_subset(base: &Set, visit: &mut dyn FnMut(&Value) -> Outcome<bool>) -> Outcome<bool> {
     for size in 0..=base.len() {
-        let mut picked = SmallVec::<[usize; 8]>::from_iter(0..size);
+        let mut picked = SmallVec::<usize, 8>::from_iter(0..size);
         loop {
             if visit(&Value::Set(Set::of_sorted(picked.iter().map(|index| base[*index].clone()))))? {
                 return Ok(true);
@@ -176,7 +176,7 @@ fn any_function(
         return Ok(false);
     }
 
-    let mut picked: SmallVec<[usize; 8]> = smallvec![0; ranges.len()];
+    let mut picked: SmallVec<usize, 8> = smallvec![0; ranges.len()];
     loop {
         let values = ranges.iter().zip(&picked).map(|(range, index)| range[*index].clone());
         if visit(&Value::function(domain, values))? {

@@ -50,7 +50,7 @@ enum Work<'a> {
     Each(&'a Binder, u32, &'a [Value]),
 }
 
-type Variables = SmallVec<[usize; 32]>;
+type Variables = SmallVec<usize, 32>;
 
 impl Context<'_> {
     pub(super) fn has_step(&self, action: &Expr, frame: &Frame<'_>) -> Outcome<bool> {
@@ -343,7 +343,7 @@ impl<'w> Walk<'w> {
             return self.proceed(place);
         };
 
-        let slots = SmallVec::<[Slot<'_>; 2]>::from_iter(first.iter().map(Slot::Value));
+        let slots = SmallVec::<Slot<'_>, 2>::from_iter(first.iter().map(Slot::Value));
         let rest = Rest { work: Work::Each(binder, depth, later), frame, then: place.rest };
         self.walk(&binder.body, &frame.push(depth, &slots), Place { rest: Some(&rest), ..place })
     }
@@ -393,7 +393,7 @@ impl<'w> Walk<'w> {
         let mut variables = Variables::new();
         let mut is_settled = context.add_variables(kept, frame, &mut variables)?;
 
-        let mut values = SmallVec::<[(usize, &Value); 32]>::new();
+        let mut values = SmallVec::<(usize, &Value), 32>::new();
         for &variable in &variables {
             let value = context.variable(variable)?;
             match context.next.get(variable) {

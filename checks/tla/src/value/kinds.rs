@@ -22,7 +22,7 @@ pub(crate) enum Value {
 }
 
 /// The items of a collection while it is built. Most collections are small.
-pub(crate) type Values = SmallVec<[Value; 8]>;
+pub(crate) type Values = SmallVec<Value, 8>;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Infinite {

@@ -70,7 +70,7 @@ impl Set {
         let (larger, smaller) = if self.len() >= other.len() { (self, other) } else { (other, self) };
 
         // Most steps add one element to a large set, so the smaller side is inserted by bisection.
-        let mut insertions = SmallVec::<[(usize, &Value); 8]>::new();
+        let mut insertions = SmallVec::<(usize, &Value), 8>::new();
         for element in smaller.iter() {
             if let Err(position) = larger.binary_search(element) {
                 insertions.push((position + insertions.len(), element));
@@ -92,7 +92,7 @@ impl Set {
 
     /// The elements that pass a test.
     pub(crate) fn filter<E>(&self, mut test: impl FnMut(&Value) -> Result<bool, E>) -> Result<Set, E> {
-        let mut kept = SmallVec::<[&Value; 16]>::new();
+        let mut kept = SmallVec::<&Value, 16>::new();
         for element in self.iter() {
             if test(element)? {
                 kept.push(element);

@@ -59,8 +59,8 @@ impl History {
         }
 
         let before = self.hash;
-        let buffer = Vec::with_capacity(value.weight() as usize);
-        let encoded = postcard::to_extend(value, buffer).expect("every entry has an encoding");
+        let mut encoded = Vec::with_capacity(value.weight() as usize);
+        postcard::to_extend(value, &mut encoded).expect("every entry has an encoding");
         let mut hasher = crc32fast::Hasher::new_with_initial(before);
         hasher.update(&encoded);
         self.hash = hasher.finalize();

@@ -25,7 +25,6 @@ use super::snapshot::Chunk;
 use super::state::{Applied, State};
 use crate::batch::Batch;
 use crate::paxos::{self, ReplicaRole};
-use postcard::ser_flavors::Size;
 use quorate_machine::{Effects, NodeId, Weigh};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -433,7 +432,7 @@ impl Node {
             return false;
         }
 
-        let bytes = postcard::serialize_with_flavor(&self.state.to_snapshot(), Size::default());
+        let bytes = postcard::serialized_size(&self.state.to_snapshot());
         let fits = bytes.is_ok_and(|bytes: usize| bytes as u64 <= available);
         self.room.too_large = (!fits).then_some((weight, free));
         fits

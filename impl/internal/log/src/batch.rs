@@ -1,7 +1,6 @@
 //! Encodes batches and marks.
 
 use serde::Serialize;
-use std::mem;
 
 /// The size of a batch header, and of a mark.
 pub const BATCH_HEADER: usize = 28;
@@ -101,8 +100,7 @@ impl BatchBuffer {
     }
 
     fn encode(&mut self, value: &impl Serialize) {
-        let bytes = postcard::to_extend(value, mem::take(&mut self.bytes));
-        self.bytes = bytes.expect("a record encodes into a growing buffer");
+        postcard::to_extend(value, &mut self.bytes).expect("a record encodes into a growing buffer");
     }
 
     /// The bytes of the whole batch.

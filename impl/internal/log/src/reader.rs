@@ -194,8 +194,5 @@ impl Batch {
 
 /// Decodes the record at this offset of its file.
 pub fn decode<T: DeserializeOwned>(offset: u64, record: &[u8]) -> Result<T, ReadError> {
-    match postcard::take_from_bytes(record) {
-        Ok((value, [])) => Ok(value),
-        _ => Err(ReadError::UnknownRecord { offset }),
-    }
+    postcard::from_bytes_exact(record).map_err(|_| ReadError::UnknownRecord { offset })
 }

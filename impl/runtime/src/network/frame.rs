@@ -3,7 +3,7 @@
 use bytes::{Buf, BytesMut};
 use quorate_log::field;
 use serde::{Serialize, de::DeserializeOwned};
-use std::{io, mem};
+use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 const HEADER: usize = 8;
@@ -13,7 +13,7 @@ const READ_BYTES: usize = 64 << 10;
 pub(super) fn append(value: &impl Serialize, limit: u32, bytes: &mut Vec<u8>) -> io::Result<()> {
     let start = bytes.len();
     bytes.extend([0; HEADER]);
-    *bytes = postcard::to_extend(value, mem::take(bytes)).map_err(io::Error::other)?;
+    postcard::to_extend(value, bytes).map_err(io::Error::other)?;
 
     let (header, payload) = bytes[start..].split_at_mut(HEADER);
     header[..4].copy_from_slice(&(payload.len() as u32).to_le_bytes());
@@ -68,7 +68,7 @@ impl Frames {
         if crc32fast::hash(payload).to_le_bytes() != header[4..] {
             return Err(invalid("a message fails its checksum"));
         }
-        let Ok((value, [])) = postcard::take_from_bytes(payload) else {
+        let Ok(value) = postcard::from_bytes_exact(payload) else {
             return Err(invalid("a message does not decode as the expected type"));
         };
         self.buffer.advance(HEADER + length);

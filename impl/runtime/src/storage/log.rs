@@ -137,7 +137,7 @@ impl Log {
 
 /// A value as a disk or a peer would give it back, and its encoded size. Fails unless the encoding can be decoded.
 pub(crate) fn round_trip<T: Plain>(value: &T) -> Result<(T, usize), Error> {
-    let bytes = postcard::to_stdvec(value).ok();
+    let bytes = postcard::to_vec(value).ok();
     let decoded = bytes.and_then(|bytes| Some((quorate_wire::decode(&bytes)?, bytes.len())));
     decoded.ok_or_else(|| {
         Error::invalid(format_args!(

@@ -222,7 +222,7 @@ fn the_messages_of_format_2_keep_their_encoding() {
         (Message::MarkerReply(Data::Commands, 20), &[8, 2, 20]),
     ];
     for (message, sent) in messages {
-        assert_eq!(postcard::to_stdvec(&message).unwrap(), sent);
+        assert_eq!(postcard::to_vec(&message).unwrap(), sent);
     }
 }
 
@@ -245,6 +245,6 @@ fn the_checkpoint_of_paxos_keeps_its_encoding() {
 
     let stored =
         [20, 1, 1, 2, 3, 4, 5, 6, 7, 8, 1, 9, 5, 6, 7, 2, 0, 1, 30, 11, 1, 10, 1, 40, 1, 12, 13, 1, 50];
-    assert_eq!(postcard::to_stdvec(&durable).unwrap(), stored);
+    assert_eq!(postcard::to_vec(&durable).unwrap(), stored);
     assert_eq!(quorate_wire::decode(&stored), Some(durable));
 }

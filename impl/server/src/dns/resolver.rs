@@ -133,7 +133,7 @@ fn echo_query<'a>(query: &Packet<'a>, reply: &mut Packet<'a>) {
     *reply.opcode_mut() = query.opcode();
     if query.opt().is_some() {
         *reply.opt_mut() =
-            Some(OPT { opt_codes: Vec::new(), udp_packet_size: QUERY_BYTES as u16, version: 0 });
+            Some(OPT { opt_codes: Vec::new(), udp_packet_size: QUERY_BYTES as u16, version: 0, flags: 0 });
     }
     if query.has_flags(PacketFlag::RECURSION_DESIRED) {
         reply.set_flags(PacketFlag::RECURSION_DESIRED);

@@ -313,8 +313,8 @@ pub(crate) fn encode<S: Serialize>(state: &S) -> Box<[u8]> {
     SCRATCH.with_borrow_mut(|scratch| {
         scratch.clear();
         // Encodes into a reused buffer, so that the result is one allocation of the exact size.
-        let bytes = postcard::to_extend(state, std::mem::take(scratch));
-        *scratch = bytes.unwrap_or_else(|error| panic!("the state cannot be encoded: {error}"));
+        postcard::to_extend(state, scratch)
+            .unwrap_or_else(|error| panic!("the state cannot be encoded: {error}"));
         Box::from(scratch.as_slice())
     })
 }

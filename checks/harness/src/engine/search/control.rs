@@ -139,7 +139,7 @@ impl<'a> Control<'a> {
     pub(crate) fn report(&self, found: u64, examined: u64) {
         let found = self.found.fetch_add(found, Relaxed) + found;
         // `open` counts the unexamined states of the level, for the progress line.
-        self.open.fetch_update(Relaxed, Relaxed, |open| Some(open.saturating_sub(examined))).ok();
+        self.open.try_update(Relaxed, Relaxed, |open| Some(open.saturating_sub(examined))).ok();
 
         if let Some(max) = self.options.limits.states.filter(|max| found >= *max) {
             self.halt(plural(max, "state"));
@@ -156,7 +156,7 @@ impl<'a> Control<'a> {
     /// Takes `steps` from the budget, if there is one.
     pub(crate) fn spend(&self, steps: u64) {
         if let Some(left) = &self.steps_left
-            && left.fetch_update(Relaxed, Relaxed, |left| left.checked_sub(steps)).is_err()
+            && left.try_update(Relaxed, Relaxed, |left| left.checked_sub(steps)).is_err()
         {
             self.halt(STEP_BUDGET.to_owned());
         }

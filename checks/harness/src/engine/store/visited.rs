@@ -165,7 +165,7 @@ impl Table {
     fn reserve_block(&self, ids: &mut Ids, count: usize) -> bool {
         let size = BLOCK.max(count as u32);
         let advance = |next: u32| next.checked_add(size).filter(|end| *end <= self.capacity);
-        let Ok(start) = self.next.fetch_update(Relaxed, Relaxed, advance) else { return false };
+        let Ok(start) = self.next.try_update(Relaxed, Relaxed, advance) else { return false };
 
         if ids.0.end == start {
             // The new block directly follows this thread's previous one, so extend the range. A single thread

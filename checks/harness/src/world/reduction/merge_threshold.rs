@@ -41,7 +41,7 @@ impl Merging {
     /// Raises the threshold of the next search, unless it is at its maximum.
     pub(crate) fn sharpen(&self) -> bool {
         let next = |attempt| Some(attempt + 1).filter(|next| *next < RAISES.len());
-        self.attempt.fetch_update(Relaxed, Relaxed, next).is_ok()
+        self.attempt.try_update(Relaxed, Relaxed, next).is_ok()
     }
 
     /// Turns merging off. Notes in `remarks` the threshold, or why merging was given up, and whether to search again.

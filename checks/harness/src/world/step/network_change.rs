@@ -11,7 +11,7 @@ use crate::world::{Checkable, Crashes, Envelope, Ghost, Network, NetworkKind, Sh
 use smallvec::SmallVec;
 
 type Sent<M> = Shared<Envelope<<M as quorate_machine::Machine>::Message>>;
-type Messages<'a, M> = SmallVec<[&'a Sent<M>; 8]>;
+type Messages<'a, M> = SmallVec<&'a Sent<M>, 8>;
 
 /// The difference between two networks.
 pub(crate) struct Change<'a, M: Checkable> {

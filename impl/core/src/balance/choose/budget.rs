@@ -54,7 +54,7 @@ impl<D: Discipline> RetryBudget<D> {
     pub(super) fn earn(&self) {
         let next = |left| Some(self.retries().earn(left, 1));
         // This cannot fail, because `next` always returns `Some`.
-        let _ = self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next);
+        let _ = self.left.try_update(Ordering::Relaxed, Ordering::Relaxed, next);
     }
 
     /// Spends one retry. Returns whether the budget allowed it.
@@ -70,7 +70,7 @@ impl<D: Discipline> RetryBudget<D> {
 
         if D::IS_ATOMIC {
             // This cannot fail, because the closure always returns `Some`.
-            let _ = self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| Some(spend(left)));
+            let _ = self.left.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| Some(spend(left)));
         } else {
             // A planted defect: another thread can write between the load and the store.
             let before = self.left.load(Ordering::Relaxed);

@@ -216,7 +216,7 @@ fn try_increment<D: Discipline>(counter: &AtomicU64, limit: u64) -> Option<u64> 
     // The remainder strips the flag `IN_TOTAL` from the count.
     let next = |taken: u64| (taken % IN_TOTAL < limit).then(|| taken + 1);
     if D::IS_ATOMIC {
-        return counter.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).ok();
+        return counter.try_update(Ordering::Relaxed, Ordering::Relaxed, next).ok();
     }
 
     // A planted defect: another thread can write between the load and the store.
@@ -264,7 +264,7 @@ impl<D: Discipline> InFlight<D> {
             // An estimate of 0 stands for a host that has never answered, so a sample is at least 1.
             let after = |word| Some(Latency::from_word(word).after(us.max(1), now_ms, decay).to_word());
             // This cannot fail, because `after` always returns `Some`.
-            let _ = self.0.latency.fetch_update(Ordering::Relaxed, Ordering::Relaxed, after);
+            let _ = self.0.latency.try_update(Ordering::Relaxed, Ordering::Relaxed, after);
         }
     }
 }

@@ -5,13 +5,12 @@ use super::{LogMessage, Member, Notice, Stop, Timer, Write};
 use crate::paxos::forwarder::{self, ForwarderMessage};
 use crate::paxos::server::{Command, Server};
 use crate::paxos::{self, snapshot_threshold};
-use postcard::ser_flavors::Size;
 use quorate_machine::{Effect, Effects, Machine, NodeId, Replicated};
 use serde::Serialize;
 use std::mem;
 
 pub(super) fn encoded_size(value: &impl Serialize) -> u64 {
-    postcard::serialize_with_flavor::<_, _, usize>(value, Size::default()).unwrap_or(0) as u64
+    postcard::serialized_size(value).unwrap_or(0) as u64
 }
 
 impl<A: Replicated<Command: Stop>> Member<A> {

@@ -52,7 +52,7 @@ pub(super) async fn probe(
 /// The body of a `HealthCheckRequest` for `service`, in gRPC's framing.
 fn encode_request(service: &str) -> Result<Bytes> {
     // Like protobuf, postcard writes a string as a varint of its length and then its bytes.
-    let message = postcard::to_stdvec(&(SERVICE_TAG, service))?;
+    let message = postcard::to_vec(&(SERVICE_TAG, service))?;
 
     let mut body = vec![UNCOMPRESSED];
     body.extend((message.len() as u32).to_be_bytes());

@@ -91,8 +91,7 @@ async fn simulate(id: usize, mut server: Client) -> Result<()> {
         ticks.tick().await;
         agent.tick(config.tick_ms.into());
         while let Some(HostEffect::Call { number, request, .. }) = agent.effects().pop() {
-            let response =
-                server.send("PUT", "/agents/v1/call?dc=dc1", postcard::to_stdvec(&request)?).await?;
+            let response = server.send("PUT", "/agents/v1/call?dc=dc1", postcard::to_vec(&request)?).await?;
             agent.receive(number, Some(postcard::from_bytes(response.body())?));
         }
     }

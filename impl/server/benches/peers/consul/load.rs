@@ -101,7 +101,7 @@ async fn resolve(socket: &UdpSocket, number: usize) -> Result<usize> {
     let (name, mut answer) = (format!("s{}.service.consul", number % SERVICES), [0; 1232]);
     let mut query = Packet::new_query(number as u16);
     query.questions.push(Question::new(Name::new_unchecked(&name), TYPE::A.into(), CLASS::IN.into(), false));
-    *query.opt_mut() = Some(OPT { opt_codes: Vec::new(), udp_packet_size: 1232, version: 0 });
+    *query.opt_mut() = Some(OPT { opt_codes: Vec::new(), udp_packet_size: 1232, version: 0, flags: 0 });
     socket.send(&query.build_bytes_vec()?).await?;
     socket.recv(&mut answer).await?;
     Ok(header_buffer::answers(&answer)?.into())

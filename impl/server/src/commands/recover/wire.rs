@@ -6,7 +6,7 @@
 use crate::commands::seeding::SeedId;
 use crate::storage::origin::Generation;
 use crate::system::tls::Stream;
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use quorate_core::lock::Zxid;
 use quorate_core::node::Survivor;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -88,11 +88,11 @@ pub(super) enum Standing {
 }
 
 pub(super) async fn send(stream: &mut Stream, value: &impl Serialize) -> Result<()> {
-    send_frame(stream, &postcard::to_extend(value, Vec::new())?).await
+    send_frame(stream, &postcard::to_vec(value)?).await
 }
 
 pub(super) async fn receive<T: DeserializeOwned>(stream: &mut Stream) -> Result<T> {
-    Ok(postcard::from_bytes(&receive_frame(stream).await?)?)
+    postcard::from_bytes(&receive_frame(stream).await?).context("a message of the recovery does not decode")
 }
 
 pub(super) async fn send_frame(stream: &mut Stream, bytes: &[u8]) -> Result<()> {

@@ -107,7 +107,7 @@ async fn sync_host(api: &Api, scope: &Scope, mut transaction: Transaction) -> An
 
 fn encode(api: &Api, reply: Option<CatalogReply>) -> Answer {
     let reply = reply.ok_or_else(|| api.failure(None, ""))?;
-    let bytes = postcard::to_stdvec(&reply).map_err(|error| Reply::text(500, error.to_string()))?;
+    let bytes = postcard::to_vec(&reply).map_err(|error| Reply::text(500, error.to_string()))?;
     Ok(Reply::text(200, bytes))
 }
 

@@ -193,7 +193,7 @@ impl Uplink {
         if let Some(token) = &*self.dns_token.borrow() {
             head = head.header(DNS_TOKEN, token.as_str());
         }
-        Ok(head.body(postcard::to_stdvec(request)?.into())?)
+        Ok(head.body(postcard::to_vec(request)?.into())?)
     }
 }
 

@@ -15,7 +15,7 @@ impl Digests {
 
     /// 64 bits, in hexadecimal.
     pub(super) fn of(self, value: &(impl Serialize + ?Sized)) -> String {
-        let bytes = postcard::to_stdvec(value).expect("every message and entry has an encoding");
+        let bytes = postcard::to_vec(value).expect("every message and entry has an encoding");
         blake3::keyed_hash(&self.0, &bytes).to_hex()[..16].to_owned()
     }
 

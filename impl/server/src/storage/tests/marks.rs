@@ -73,7 +73,7 @@ fn tear_in_every_way(padding: usize, writes: &[Write]) -> usize {
 
 #[test]
 fn every_subset_of_torn_sectors_recovers_and_is_kept_aside() {
-    assert!(postcard::to_stdvec(&zeros(100)).unwrap().ends_with(&[0; 100]));
+    assert!(postcard::to_vec(&zeros(100)).unwrap().ends_with(&[0; 100]));
     let started = Write::Started(2);
 
     // The padding moves the mark to every position in a sector.

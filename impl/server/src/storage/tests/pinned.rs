@@ -168,7 +168,7 @@ fn pinned_directories_hold_every_variant_of_every_stored_type() {
     let mut variants = Variants::default();
     for file in PINNED.iter().flat_map(|(_, files)| files.values()).filter(|file| !is_manifest(file)) {
         for write in decode::<Write>(file).1.iter().flatten() {
-            variants.note::<Write>(&postcard::to_stdvec(write).unwrap());
+            variants.note::<Write>(&postcard::to_vec(write).unwrap());
         }
     }
     // A node writes a checkpoint in the place of this record of its replica.

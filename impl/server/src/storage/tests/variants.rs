@@ -1,9 +1,11 @@
 //! Finds out which variants of which enums an encoded value holds, and which others its types have. It needs no access to those types.
 
-use postcard::{Error, de_flavors::Slice};
+use postcard::{DeserializerError, UnexpectedEnd, de_flavors::Slice};
 use serde::de::{self, Deserialize, DeserializeSeed, Deserializer, IntoDeserializer, Visitor};
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 
+type Error = DeserializerError<UnexpectedEnd, Infallible>;
 type Names = &'static [&'static str];
 
 /// For each enum that was met, with all its variants: the indexes of those that were met.

@@ -248,8 +248,7 @@ impl Timed {
             return;
         }
 
-        let bytes =
-            postcard::experimental::serialized_size(&message).expect("a message has an encoding") as u64;
+        let bytes = postcard::serialized_size(&message).expect("a message has an encoding") as u64;
         let receiver = &mut self.hosts[usize::from(to.0)];
         receiver.received_bytes += bytes;
 

@@ -38,10 +38,10 @@ impl Peer {
 
         let key = self.secret.map(|secret| blake3::derive_key("quorated peer secret 1", secret.as_bytes()));
         let mut hasher = blake3::Hasher::new_keyed(&key.unwrap_or_default());
-        for greeting in [postcard::to_stdvec(&ours).unwrap(), theirs] {
+        for greeting in [postcard::to_vec(&ours).unwrap(), theirs] {
             hasher.update(&(greeting.len() as u64).to_le_bytes()).update(&greeting);
         }
-        let mut hello = postcard::to_stdvec::<Hello>(&(self.id.into(), 1, 0, terms)).unwrap();
+        let mut hello = postcard::to_vec::<Hello>(&(self.id.into(), 1, 0, terms)).unwrap();
         hello.extend(place);
         let tag: [u8; 32] = hasher.update(&[1]).update(&hello).finalize().into();
 
@@ -58,7 +58,7 @@ impl Peer {
         let theirs = self.join()?;
         let ((.., terms), place) = postcard::take_from_bytes::<Hello>(&theirs).unwrap();
         let ((member, ..), membership) = postcard::take_from_bytes::<(u8, u16, String)>(place).unwrap();
-        let mut place = postcard::to_stdvec(&(member, self.id, claimed.to_string())).unwrap();
+        let mut place = postcard::to_vec(&(member, self.id, claimed.to_string())).unwrap();
         place.extend(membership);
 
         // Only a peer gets keepalives.

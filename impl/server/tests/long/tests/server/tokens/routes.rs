@@ -79,7 +79,7 @@ impl Row {
             }
             text => return text.into(),
         };
-        postcard::to_stdvec(&request).unwrap()
+        postcard::to_vec(&request).unwrap()
     }
 }
 
