@@ -55,6 +55,7 @@ fn host(number: usize, behaviour: Behaviour, count: &Arc<AtomicU32>) -> Host {
 
 /// A balancer over hosts with these behaviours, and each host's request count.
 fn over(behaviours: &[Behaviour], config: Config) -> (Balance<Host>, Vec<Arc<AtomicU32>>) {
+    crate::seed_picks();
     let counts: Vec<Arc<AtomicU32>> = behaviours.iter().map(|_| Arc::default()).collect();
     let hosts = behaviours.iter().zip(&counts).enumerate();
     let hosts: Vec<Host> =

@@ -66,6 +66,7 @@ fn list(names: &[&str]) -> Vec<(String, HostSettings)> {
 }
 
 fn over(names: &[&str], change: fn(&mut core::Config)) -> (HttpBalance<Host>, Hosts<Host>) {
+    crate::seed_picks();
     let mut config = Config::default();
     change(&mut config.balancer);
     let (balance, hosts) = HttpBalance::new(config).unwrap();
@@ -139,11 +140,13 @@ async fn other_server_errors_count_like_500_unless_any_client_can_provoke_them()
     for (status, is_failure) in [("507", true), ("520", true), ("999", true), ("501", false), ("505", false)]
     {
         let (balance, hosts) = over(&["a", "b", status], |_| {});
-        let responses = load(&balance, 1, 200).await[status];
+        // A host without blame gets a third of the requests. 800 of 2,000 is six standard deviations more.
+        let (requests, limit) = if is_failure { (200, 5) } else { (2_000, 800) };
+        let responses = load(&balance, 1, requests).await[status];
         let failures: u64 = hosts.status().iter().map(|host| host.failures).sum();
 
         assert_eq!(failures, if is_failure { responses as u64 } else { 0 }, "status {status}");
-        assert!(responses <= if is_failure { 5 } else { 80 }, "{responses} responses with status {status}");
+        assert!(responses <= limit, "{responses} responses with status {status}");
     }
 }
 
@@ -172,8 +175,9 @@ async fn an_explicit_number_of_failures_ejects_at_exactly_that_number() {
 #[tokio::test(start_paused = true)]
 async fn a_hanging_host_that_keeps_its_turn_is_ejected_within_a_second_of_the_attempt_timeout() {
     for gap_ms in [40, 1] {
+        let (balance, hosts) = over(&["a", "b", "hangs"], |_| {});
         fastrand::seed(gap_ms);
-        let ((balance, hosts), mut requests) = (over(&["a", "b", "hangs"], |_| {}), JoinSet::new());
+        let mut requests = JoinSet::new();
         let mut config = Config::default();
         config.requests.try_ms = 5_000;
         config.balancer.policy = Policy::RoundRobin;
@@ -243,6 +247,7 @@ async fn balancers_that_discover_hosts_in_opposite_orders_agree_on_every_key() {
 
 #[tokio::test(start_paused = true)]
 async fn weights_zones_and_health_come_from_a_table_at_run_time() {
+    crate::seed_picks();
     let (mut config, plain) = (Config::default(), HostSettings::default());
     config.balancer.near = Some(core::ZonePreference { zone: 7, threshold: 50 });
     let hosts = ["canary", "main"].map(|name| io::Result::Ok(Change::Insert(name, host(name))));

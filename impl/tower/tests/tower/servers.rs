@@ -43,6 +43,7 @@ fn over<const N: usize>(addresses: [SocketAddr; N], config: Config) -> Balance<H
             })
             .boxed_clone()
     });
+    crate::seed_picks();
     let (balance, discovery) =
         balance(ServiceList::new::<Request>(hosts), config).expect("expected a valid configuration");
     tokio::spawn(discovery.run(|never| match never {}));

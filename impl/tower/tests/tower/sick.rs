@@ -101,11 +101,7 @@ impl Fleet {
     }
 
     fn with(change: fn(&mut Config)) -> Fleet {
-        let seed =
-            std::env::var("QUORATE_SEED").map_or_else(|_| fastrand::u64(..), |seed| seed.parse().unwrap());
-        println!("QUORATE_SEED={seed}");
-        fastrand::seed(seed);
-
+        crate::seed_picks();
         let mut config = Config::default();
         change(&mut config);
         let (balance, hosts) = HttpBalance::new(config).unwrap();
