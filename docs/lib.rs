@@ -140,7 +140,9 @@ mod tests {
 
     #[test]
     fn the_manual_shows_the_example_of_validation() {
-        assert!(include_str!("check/validation.md").contains(include_str!("../checks/examples/lease.rs")));
+        assert!(
+            include_str!("check/validation.md").contains(include_str!("../checks/harness/examples/lease.rs"))
+        );
     }
 
     #[test]

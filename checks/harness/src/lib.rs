@@ -35,7 +35,7 @@
 //! The crate `quorate-tokio` checks async code that is not written as a `Machine`.
 //!
 //! In the repository, `docs/check/tutorial.md` continues the example above, and `docs/check/concepts.md` explains the
-//! results. `checks/examples` has four complete programs: `counter.rs` checks a model, `lock.rs` checks a machine against
+//! results. `checks/harness/examples` has four complete programs: `counter.rs` checks a model, `lock.rs` checks a machine against
 //! a model, `foreign.rs` checks third-party code, and `lease.rs` validates the log of a tokio service.
 //!
 //! # Modules that most users need

@@ -5,7 +5,7 @@
 //! holds the lock. But the database can reject its write, by remembering the highest fencing token that it
 //! has seen.
 //!
-//! `cargo run --example fencing`
+//! `cargo run -p quorate-core --example fencing`
 
 use quorate_core::lock::{
     Caller, Command, Create, Grant, Lifetime, Operation, Operations, Outcome, Output, SessionId, Tree, Zxid,

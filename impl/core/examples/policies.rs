@@ -1,5 +1,5 @@
 //! Compares the policies by client latency, in a simulated service with one slow host:
-//! `cargo run --release --example policies`
+//! `cargo run --release -p quorate-core --example policies`
 //!
 //! Four pickers send 400,000 requests to 20 hosts, in virtual time. Each host serves one request at a time
 //! and is 60 % utilised. Most requests take under a millisecond, and a few take a hundred times as long. One

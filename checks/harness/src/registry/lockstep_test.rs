@@ -31,7 +31,7 @@ const TEXT: &str =
 /// Unlike refinement, it detects behaviour that is missing from the code. A walk that disagrees with the
 /// specification, or that violates a claim, is saved as a trace.
 ///
-/// `checks/examples/lock.rs` registers one. With a planted defect, the code is expected not to follow.
+/// `checks/harness/examples/lock.rs` registers one. With a planted defect, the code is expected not to follow.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct LockstepTest<R: Mapping> {
     identity: Identity,

@@ -30,8 +30,6 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/core/tests/shipped", "impl/core impl/filter impl/flat impl/machine impl/wire"),
     ("impl/core/tests/library", "impl/core impl/core/tests/shipped impl/machine"),
     ("impl/proxy/tests", "impl/"),
-    ("impl/runtime/tests/runtime", "impl/"),
-    ("impl/tower/tests/tower", "impl/"),
     ("impl/server", "impl/"),
     ("impl/server/tests/units", "impl/"),
     ("impl/server/tests/fixtures", "impl/wire"),
@@ -84,7 +82,9 @@ const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     ("checks/tests/loom", "impl/core"),
     ("checks/tests/loom", "model"),
     ("ci/gate", "impl/internal/skip"),
+    ("impl/runtime", "impl/internal/skip"),
     ("impl/runtime", "impl/server/tests/fixtures"),
+    ("impl/tower", "impl/tower"),
     ("impl/proxy", "impl/tower/tests/traffic"),
 ];
 

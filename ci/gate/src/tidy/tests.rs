@@ -109,6 +109,15 @@ fn a_test_that_makes_plain_cargo_test_build_the_gate_is_found() {
 }
 
 #[test]
+fn examples_of_plain_cargo_test_are_found() {
+    let mut fixture = Fixture::new();
+    fixture.package("a", "a", "[lib]\ndoctest = false");
+    expect(&fixture, units::quick_tests, &[]);
+    fixture.write("a/examples/demo.rs", "fn main() {}");
+    expect(&fixture, units::quick_tests, &["a/Cargo.toml:1: plain `cargo test` builds these examples"]);
+}
+
+#[test]
 fn doc_tests_of_plain_cargo_test_are_found() {
     let mut fixture = package("a", "a", &[]);
     expect(&fixture, units::quick_tests, &["a/Cargo.toml:1: plain `cargo test` runs these doc tests"]);

@@ -11,7 +11,7 @@ use std::process::Command;
 const SEARCH_LIBRARIES: [&str; 3] = ["quorate", "quorate_core", "quorate_model"];
 
 /// The packages that take long to build, and that the quick tests do not need.
-const WORKSPACE_ONLY: [&str; 8] = [
+const WORKSPACE_ONLY: [&str; 10] = [
     "quorate-checks",
     "quorate-checks-registry",
     "quorate-deployment",
@@ -19,7 +19,9 @@ const WORKSPACE_ONLY: [&str; 8] = [
     "quorate-foreign",
     "quorate-gate",
     "quorate-proxy",
+    "quorate-runtime",
     "quorate-server",
+    "quorate-tower",
 ];
 
 #[derive(Deserialize)]
@@ -87,13 +89,18 @@ pub(super) fn shared_build(workspace: &Workspace, findings: &mut Findings) -> Re
     Ok(())
 }
 
-/// Checks that plain `cargo test` builds none of [`WORKSPACE_ONLY`], and runs no doc tests, which would follow its summary.
+/// Checks that plain `cargo test` builds no example and none of [`WORKSPACE_ONLY`]. It also runs no doc tests, which
+/// would follow its summary.
 pub(super) fn quick_tests(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let units = units(workspace, "test")?;
     for package in workspace.metadata.workspace_packages() {
         let is_built = units.iter().any(|unit| unit.pkg_id == package.id.repr);
         if is_built && WORKSPACE_ONLY.contains(&package.name.as_str()) {
             let message = "plain `cargo test` builds this package; only `cargo test --workspace` may";
+            findings.add(&workspace.manifest(package), 1, message);
+        }
+        if units.iter().any(|unit| unit.pkg_id == package.id.repr && unit.target.is_example()) {
+            let message = "plain `cargo test` builds these examples, and all that they depend on";
             findings.add(&workspace.manifest(package), 1, message);
         }
         if units.iter().any(|unit| unit.pkg_id == package.id.repr && unit.mode == "doctest") {

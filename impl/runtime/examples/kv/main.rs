@@ -1,7 +1,7 @@
 //! A key-value store on three processes.
 //!
-//! `cargo run --example kv` starts them, and kills one on the way. To type `put KEY VALUE` and `get KEY` yourself, run
-//! `cargo run --example kv -- ID DIRECTORY` in three terminals, with the ids 0, 1 and 2.
+//! `cargo run -p quorate-runtime --example kv` starts them, and kills one on the way. To type `put KEY VALUE` and `get KEY` yourself, run
+//! `cargo run -p quorate-runtime --example kv -- ID DIRECTORY` in three terminals, with the ids 0, 1 and 2.
 
 mod store;
 

@@ -1,7 +1,6 @@
 //! Tests of the balancer through its public interface.
 
 mod balance;
-#[cfg(feature = "consul")]
 mod consul;
 mod defaults;
 mod servers;

@@ -1,9 +1,9 @@
 //! A model without production code: threads that increment a shared counter.
 //!
 //! ```sh
-//! cargo run --example counter -- check     # searches both models, and shows the lost update
-//! cargo run --example counter -- explore   # steps through them in the browser
-//! cargo test --example counter             # runs the same checks as tests
+//! cargo run -p quorate --example counter -- check     # searches both models, and shows the lost update
+//! cargo run -p quorate --example counter -- explore   # steps through them in the browser
+//! cargo test -p quorate --example counter             # runs the same checks as tests
 //! ```
 
 use quorate::prelude::*;

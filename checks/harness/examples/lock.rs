@@ -2,9 +2,9 @@
 //! lockstep test, and linearizability.
 //!
 //! ```sh
-//! cargo run --example lock -- check     # runs all checks, and finds the planted defect
-//! cargo run --example lock -- explore   # shows the traces in the browser
-//! cargo test --example lock             # runs the same checks as tests
+//! cargo run -p quorate --example lock -- check     # runs all checks, and finds the planted defect
+//! cargo run -p quorate --example lock -- explore   # shows the traces in the browser
+//! cargo test -p quorate --example lock             # runs the same checks as tests
 //! ```
 //!
 //! The planted defect: the server sends a grant before it has synced the grant to disk.

@@ -2,8 +2,8 @@
 //! published crate `flate2`, which compresses the messages of a connection.
 //!
 //! ```sh
-//! cargo run --example foreign -- check   # searches the connection, and shows how a message never arrives
-//! cargo test --example foreign           # runs the same checks as tests
+//! cargo run -p quorate --example foreign -- check   # searches the connection, and shows how a message never arrives
+//! cargo test -p quorate --example foreign           # runs the same checks as tests
 //! ```
 //!
 //! The planted defect: the sender flushes only if the connection is idle, so its last message can stay in the compressor.
