@@ -7,6 +7,7 @@ mod checks;
 mod commands;
 mod explorer;
 mod install;
+mod manual;
 mod pin;
 mod plan;
 mod record;
@@ -99,6 +100,7 @@ const PROGRAMS: &[Step] = &[
     Step::new("proptest-tenth", sweep::run_tenth),
     Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
     Step::new("runtime-upgrade", upgrades::run),
+    Step::in_parts("released-manual", manual::pages, manual::run).needs("build"),
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),
     Step::new("traefik", server::traefik),
