@@ -1,5 +1,5 @@
 //! A [`Forwarder`] that replaces lost disks, and paces large data. It is the machine of the package quorate-runtime.
-//! Its items are hidden from the documentation, but the interface check pins them like every other public item.
+//! Its items are hidden from the documentation, because programs use them only through that package.
 //!
 //! The members and their ids never change, but the disks with which they vote do. Each *configuration* is an instance of
 //! Paxos. A *stop entry* in the log ends one, and names the disks of the next, which begins without promises or votes.
