@@ -7,7 +7,6 @@ use quorate_allocator as _;
 pub use quorate_checks_balance as balance;
 pub use quorate_checks_lock as lock;
 pub use quorate_checks_paxos as paxos;
-pub use quorate_checks_registry::together;
 pub use quorate_model_checks::calibration;
 
 use quorate::registry::{Recorded, Registry};

@@ -4,7 +4,7 @@
 //!
 //! **The lock that `quorated` serves is checked in `checks/node`**, because it needs the server's sessions and
 //! watches. Of the shipped code, this crate checks only the data tree. The rest of it checks the library's
-//! native locks, and superseded code. Paths begin at the root of the repository.
+//! native locks. Paths begin at the root of the repository.
 //!
 //! | what | the lock | the data tree |
 //! |---|---|---|
@@ -23,7 +23,8 @@
 //! | `tree` | replicated | the data tree (`data tree` in results), access lists and the session table; refines the model `tree` |
 //! | `native` | replicated | `locks` in results: locks, read/write locks and semaphores that take one round trip; refines the model `native` |
 //! | `service` | replicated | the tree and the locks together: guarded writes, several locks, lock-delays, access lists, limits and rollbacks |
-//! | `legacy` | machines | the superseded front end and session expiry, with the production client |
+//!
+//! The client of the native locks is tested in `impl/core/tests/library`, against a small server.
 //!
 //! The modules `refine` map the production code to the models, and no other module uses both. The package in
 //! `checks/models` checks the models alone.
@@ -46,14 +47,11 @@
 //!
 //! To test this crate, run `cargo test --workspace --test quick --test other-quick --test checks lock::` in the repository.
 
-mod legacy;
 pub mod native;
 pub mod refine;
-mod renamed;
 pub mod service;
 pub mod tree;
 
-pub use legacy::{expiry, frontend, lock_on_paxos};
 pub use quorate_model_checks::lock::PROTOCOL;
 
 use quorate::registry::Registry;
@@ -65,7 +63,6 @@ pub fn register(registry: &mut Registry) {
     register_shipped(registry);
     native::register(registry);
     service::register(registry);
-    legacy::register(registry);
 }
 
 /// Registers only the checks of shipped code: the data tree. The package in `checks/node` checks the client.
@@ -74,6 +71,3 @@ pub fn register_shipped(registry: &mut Registry) {
     tree::register(registry);
     tree::register_drawn(registry);
 }
-
-#[doc(hidden)]
-pub use crate::renamed::root::*;

@@ -110,9 +110,6 @@ const LIBRARY: &[Summary] = &[
 ];
 
 const SUPERSEDED: &[Summary] = &[
-    Summary::code("lock", "frontend", "the library's connections and watches; they refine `recipe`"),
-    Summary::code("lock", "expiry", "the library's session expiry; it refines `clock`"),
-    Summary::code("lock", "expiring", "liveness of the library's session expiry"),
     Summary::model("lock", "grants", "liveness of a client that waits for a lock"),
     Summary::model("lock", "dead-session", "liveness of the expiry of a dead client's session"),
     Summary::model("lock", "catch-up", "liveness of followers and observers that lag"),

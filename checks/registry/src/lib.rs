@@ -7,8 +7,6 @@
 //!
 //! To test this crate, run `cargo test --workspace --test other-quick --test checks` in the repository.
 
-pub mod together;
-
 use quorate::registry::{Identity, Registry};
 use quorate_checks_quick as _;
 
@@ -16,9 +14,7 @@ use quorate_checks_quick as _;
 pub fn register(registry: &mut Registry) {
     quorate_checks_paxos::register(registry);
     quorate_checks_lock::register(registry);
-    together::register_lock(registry);
     quorate_checks_balance::register(registry);
-    together::register_balance(registry);
     quorate_checks_node::register(registry);
     quorate_checks_node::register_disk_faults(registry);
     quorate_model_checks::calibration::register(registry);
@@ -29,7 +25,6 @@ pub fn register(registry: &mut Registry) {
 /// Whether a check matters only for superseded code.
 fn is_superseded(check: &Identity) -> bool {
     match (check.protocol.as_str(), check.model.as_str()) {
-        ("lock", "frontend" | "expiry" | "expiring") => true,
         ("balance", "instances" | "held keys" | "store" | "queries" | "probing" | "registered") => true,
         ("balance", "fleets") => check.scope == "maintenance",
         _ => false,

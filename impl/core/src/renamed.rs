@@ -67,43 +67,6 @@ pub(crate) mod channel {
 }
 
 #[cfg(not(feature = "loom"))]
-pub(crate) mod lock {
-    pub use crate::legacy::expiry::ExpiryMessage as Word;
-    pub use crate::legacy::expiry::ExpiryRequest as Sign;
-    pub use crate::legacy::expiry::ExpiryTimer as Clock;
-    pub use crate::legacy::expiry::SessionStatus as Standing;
-    pub use crate::legacy::expiry::{
-        Event, Expiry, ExpiryConfig, ExpiryMessage, ExpiryRequest, ExpiryTimer, Notice, SessionStatus,
-    };
-    pub use crate::legacy::frontend as door;
-    pub use crate::legacy::frontend;
-    pub use crate::lock::EXCLUSIVE as EVERYBODY;
-    pub use crate::lock::LockReply as Told;
-    pub use crate::lock::LockRequest as Ask;
-    pub use crate::lock::MAX_DELAY_MS as LONGEST_DELAY_MS;
-    pub use crate::lock::ReadRequest as Question;
-    pub use crate::lock::ServiceChunk as Part;
-    pub use crate::lock::ServiceEvent as News;
-    pub use crate::lock::ServiceOutput as Said;
-    pub use crate::lock::WaitOutcome as Settled;
-}
-
-#[cfg(not(feature = "loom"))]
-pub(crate) mod lock_client {
-    pub use crate::lock::client::SessionState as Standing;
-}
-
-#[cfg(not(feature = "loom"))]
-pub(crate) mod legacy_frontend {
-    pub use crate::legacy::frontend::ClientRequest as Wish;
-    pub use crate::legacy::frontend::ConnectRequest as Hello;
-    pub use crate::legacy::frontend::ConnectResponse as Welcome;
-    pub use crate::legacy::frontend::Frontend as Door;
-    pub use crate::legacy::frontend::FrontendMessage as Line;
-    pub use crate::legacy::frontend::FrontendRequest as Order;
-}
-
-#[cfg(not(feature = "loom"))]
 pub(crate) mod pages {
     pub use crate::pages::Cursor as Spot;
 }

@@ -67,6 +67,3 @@ fn offer(applied: &Applied<Service>) -> Vec<Entry> {
     }
     entries
 }
-
-#[doc(hidden)]
-pub use crate::renamed::native_scopes::*;

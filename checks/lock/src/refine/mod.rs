@@ -1,4 +1,4 @@
-//! The refinement mappings from production code to the models. Those of superseded code are in `legacy/`.
+//! The refinement mappings from production code to the models.
 //!
 //! | file | what refines what |
 //! |---|---|
@@ -7,9 +7,3 @@
 
 pub mod native;
 pub mod tree;
-
-pub use crate::legacy::expiry::refine as expiry;
-pub use crate::legacy::frontend::refine as frontend;
-
-#[doc(hidden)]
-pub use crate::renamed::refine::*;

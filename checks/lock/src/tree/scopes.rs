@@ -137,6 +137,3 @@ fn all_writes(applied: &Applied<Tree>) -> Vec<Command> {
     }
     writes
 }
-
-#[doc(hidden)]
-pub use crate::renamed::tree_scopes::*;

@@ -137,10 +137,10 @@ fn minimise_keeps_a_shortest_run_and_writes_a_trace_that_verifies() {
 #[test]
 fn every_message_is_sent_by_a_step_of_its_sender() {
     let folder = Folder::new();
-    folder.run(&["check", "lock", "--scope", "blind-jump", "--traces", "."]).exits(0);
-    let file = folder.path("lock-frontend-planted-blind-jump-LK-S13-end.itf.json");
+    folder.run(&["check", "node", "--scope", "lock-silent-server", "--traces", "."]).exits(0);
+    let file = folder.path("node-locks-refinement-lock-silent-server-ND-R3.itf.json");
     let run = quorate::trace::Trace::load(&file).unwrap().harness.unwrap();
-    assert!(run.messages.iter().any(|message| message.kind == "Log"), "some messages use no connection");
+    assert!(run.messages.iter().any(|message| message.kind == "Paxos"), "some messages use no connection");
     for message in run.messages.iter().filter(|message| message.sent > 0) {
         assert_eq!(run.steps[message.sent].actor.as_ref(), Some(&message.src), "{message:?}");
     }

@@ -4,36 +4,8 @@
 //!
 //! | module | also exported from | successor |
 //! |---|---|---|
-//! | [`frontend`], and the items of [`expiry`] | `lock` | [`node`](crate::node) |
 //! | [`registry`], [`keys`], [`store`], [`reaping`] | `balance` | [`catalog`](crate::catalog) |
 //! | [`queries`], [`watch`], [`Reporter`] | `balance` | the agent of [`node`](crate::node) |
-//!
-//! # Limits of the lock front end
-//!
-//! **Your shell (the program around these modules) must connect `Expiry` to `Frontend`.** `Frontend` answers
-//! pings even without a quorum, so its clients do not learn that their sessions may expire. The shell must
-//! disconnect a client when `Expiry` outputs `Notice::Drop` for its session. The shell must also propose the
-//! removal of empty containers, expired TTL nodes and waiters whose deadline has passed.
-//!
-//! A session has only one write in flight, so each pipelined write costs a round of consensus. `Expiry` scans
-//! all sessions to find the expired ones. A connection can have at most 100,000 watches.
-//!
-//! Compared with ZooKeeper 3.8, `Frontend` has these gaps, none of which `quorated` has:
-//!
-//! * It lacks `checkWatches`, `removeWatches`, `multiRead`, `getEphemerals`, `getAllChildrenNumber`,
-//!   `whoAmI`, `sasl` and `reconfig`, and cannot create a container with the plain `create` opcode. Curator's
-//!   semaphore and `CuratorCache` therefore fail.
-//! * The handshake reply `Connected` always includes the read-only field, which some older clients refuse. To
-//!   omit the field, use `Handshake<Connected>`.
-//! * `/zookeeper` does not exist, `exists` needs no read permission, and an invalid identity such as
-//!   `world:bob` grants access to everyone.
-//! * A list of children larger than `answer_bytes` cannot be read. The Java client cannot read data of the
-//!   maximum size.
-//! * A connection with more than `Config::queue` queued requests is closed without replies. If a client
-//!   disconnects while its close request is queued, its ephemeral nodes stay until the session expires.
-//! * After a reconnection, a persistent watch on a missing node can get a false deletion event.
-//! * A TTL node's lifetime is measured from a timestamp of the server that received the request. A
-//!   reconnection cannot change the session timeout.
 //!
 //! # Limits of the registry
 //!
@@ -64,8 +36,6 @@
 //!
 //! | code | refines the model | largest bounds of that model |
 //! |---|---|---|
-//! | `frontend` | `recipe` | 3 clients, 2 servers |
-//! | `Expiry` | `clock` | 1 session, 2 servers, 2 leader terms |
 //! | `registry` | `registry` | 2 instances, 7 requests (6 for the code) |
 //! | `keys` | `keys` | 1 key, 3 sessions, 7 requests (6 for the code) |
 //! | `queries` | `watchers` | 2 replicas, 2 watchers, 5 entries |
@@ -75,10 +45,6 @@
 
 #![allow(deprecated, reason = "the superseded modules use each other")]
 
-#[deprecated(note = "use `quorate_core::node`")]
-pub mod expiry;
-#[deprecated(note = "use `quorate_core::node`")]
-pub mod frontend;
 #[deprecated(note = "use `quorate_core::catalog`")]
 pub mod keys;
 #[deprecated(note = "use the blocking queries of `quorate_core::node`")]

@@ -64,7 +64,7 @@ mod error;
 mod host;
 mod message;
 mod native;
-pub(crate) mod protocol;
+pub mod protocol;
 mod read;
 mod service;
 mod session;
@@ -74,7 +74,7 @@ mod step;
 pub mod watches;
 mod write;
 
-pub(crate) use access::{Authority, expand_acl, permit};
+pub(crate) use access::{Authority, expand_acl};
 pub use error::Error;
 pub(crate) use message::acl_weight;
 pub use message::{
@@ -88,6 +88,3 @@ pub use service::{Entry, Service, ServiceChunk, ServiceEvent, ServiceOutput};
 pub use snapshot::Chunk;
 pub use state::{Kind, Node, Path, Session, Tree};
 pub(crate) use write::{Moment, Noted};
-
-#[doc(hidden)]
-pub use crate::renamed::lock::*;

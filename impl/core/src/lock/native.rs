@@ -68,7 +68,7 @@ pub struct Demand {
     /// disables it. At most [`MAX_DELAY_MS`].
     pub delay_ms: u32,
     /// The time of the request in milliseconds since 1970, which shows how long a session has waited. The
-    /// [`Frontend`](crate::legacy::frontend::Frontend) fills it in from its own clock.
+    /// server fills it in from its own clock.
     pub asked_ms: u64,
 }
 
@@ -189,16 +189,6 @@ impl Locks {
     /// The token with which the session holds the lock.
     pub fn holds(&self, session: SessionId, name: &str) -> Option<Zxid> {
         self.find(name)?.hold(session).map(|hold| hold.token)
-    }
-
-    /// How the session's wait for the lock ended; `None` while it is still waiting.
-    pub(crate) fn settled(&self, session: SessionId, name: &str) -> Option<WaitOutcome> {
-        let token = match self.status(session, name) {
-            LockReply::Holds(token) => Some(token),
-            LockReply::Waits => return None,
-            LockReply::Free | LockReply::Unfit => None,
-        };
-        Some(WaitOutcome { session, name: name.to_owned(), token })
     }
 
     /// Handles an open session's request to a lock. If the request causes waiters to be granted the lock,

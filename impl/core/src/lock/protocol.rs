@@ -1,6 +1,9 @@
-//! The messages between a server and its clients, and between servers.
+//! The messages between a [`Client`](super::client::Client) and its server.
 //!
-//! They correspond to ZooKeeper's frames. Encoding is left to `quorate-wire`.
+//! They correspond to ZooKeeper's frames. [`LockClient`](crate::node::LockClient) translates them for `quorated`. A
+//! server of your own for native locks turns each into an [`Entry`](super::Entry) or a query of the
+//! [`Service`](super::Service). It must open and resume a session through the log, and answer a connection's
+//! requests in order.
 
 use crate::lock::{
     message::{Answer, Change, Operations, Password, Query, SessionId, Zxid},
@@ -11,7 +14,7 @@ use crate::lock::{
 use quorate_machine::Connection;
 use serde::{Deserialize, Serialize};
 
-/// A message to or from a [`Frontend`](crate::legacy::frontend::Frontend). `M` is the message type of the log.
+/// A message to or from a server's session front end. `M` is the message type of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum FrontendMessage<M> {
     /// Between servers: a message of the replicated log.
@@ -28,26 +31,13 @@ pub enum FrontendMessage<M> {
     Event(Connection, Event),
     /// The connection is gone.
     Closed(Connection),
-    /// From a server to itself: the server's new incarnation number is now on disk, so it may propose commands.
-    Born,
 }
 
 impl<M> FrontendMessage<M> {
-    /// Whether a server sends this message to a client.
-    pub(crate) fn is_for_clients(&self) -> bool {
-        matches!(
-            self,
-            FrontendMessage::Welcome(..)
-                | FrontendMessage::Reply(..)
-                | FrontendMessage::Event(..)
-                | FrontendMessage::Closed(_)
-        )
-    }
-
     /// The connection over which the message travels.
     pub fn connection(&self) -> Option<Connection> {
         match self {
-            FrontendMessage::Log(_) | FrontendMessage::Born => None,
+            FrontendMessage::Log(_) => None,
             FrontendMessage::Hello(on, _)
             | FrontendMessage::Welcome(on, _)
             | FrontendMessage::Call(on, _)
@@ -125,28 +115,12 @@ pub enum ClientRequest {
     Sync,
     /// A heartbeat.
     Ping,
-    /// Adds this `user:digest` identity to the connection.
-    Identify(String),
-    /// Sets a watch on a path, whether or not a node exists there.
-    Arm {
-        /// The path.
-        path: String,
-        /// The kind of watch.
-        interest: Interest,
-    },
     /// Restores watches after a reconnection. The client is notified at once of the changes that it missed.
     Rearm {
         /// The highest zxid that the client has seen.
         seen: Zxid,
         /// The client's watches.
         watches: Vec<(String, Interest)>,
-    },
-    /// Removes a watch.
-    Disarm {
-        /// The path.
-        path: String,
-        /// The kind of watch.
-        interest: Interest,
     },
     /// Closes the session.
     Close,
@@ -172,8 +146,6 @@ pub enum Body {
     Answer(Answer),
     /// The request succeeded and has no result.
     Done,
-    /// The watch that the client asked to remove does not exist.
-    NoWatch,
 }
 
 /// A notification that a server pushes to a client.

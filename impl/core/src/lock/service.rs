@@ -142,13 +142,6 @@ impl Service {
     }
 }
 
-impl Service {
-    /// Whether the session is open and owned by the connection with this number.
-    pub(crate) fn has(&self, (session, connection): (SessionId, u32)) -> bool {
-        self.tree.session(session).is_some_and(|now| now.connection == connection)
-    }
-}
-
 /// The `Owned` event, if this entry ended a session or moved it to another connection.
 fn ownership_event(entry: &Entry, output: &ServiceOutput) -> Option<ServiceEvent> {
     let Entry::Tree(command) = entry else { return None };

@@ -27,9 +27,6 @@
 //!
 //! The server refines [`timers`], which extends this model to many sessions.
 //!
-//! The superseded `quorate_core::lock::Expiry` refines this model, in a world of two servers on an agreed log.
-//! `checks/lock/src/legacy/expiry/refine.rs` maps its steps to actions.
-//!
 //! # Properties
 //!
 //! | property | function | source |

@@ -5,27 +5,26 @@
 
 use quorate::prelude::*;
 use quorate_allocator as _;
-use quorate_checks_lock::frontend::scopes::{lagging, model, queue};
-use quorate_checks_lock::{expiry::scopes::long_term, refine::expiry::refining};
+use quorate_checks_node::scopes::{Checked, deletion, failover, handshake};
 use quorate_model_checks::calibration::two_phase_commit::{TwoPhaseCommit, packed::PackedTwoPhaseCommit};
 use serde_json::Value;
 use std::process::{Command, ExitCode};
 use std::time::Instant;
 
-const SCOPES: [&str; 6] = ["2pc-9", "2pc-9-u64", "two-expiries", "lagging", "long-term", "2pc-7-planted"];
+const SCOPES: [&str; 6] = ["2pc-9", "2pc-9-u64", "deletion", "failover", "handshake", "2pc-7-planted"];
 
 fn registry() -> Registry {
     let rich = |scope, model| Search::new("bench", "2pc", model, Form::debug()).scope(scope, "");
-    let frontend =
-        |name, scope| Search::new("bench", "frontend", model(scope), Form::debug()).scope(name, "");
+    let node =
+        |name, checked: Checked| Search::new("bench", "node", checked.model, Form::debug()).scope(name, "");
     let packed = PackedTwoPhaseCommit(TwoPhaseCommit::new(9));
     let mut registry = Registry::new("engine_processes", "The searches of this benchmark");
     registry
         .add(rich(SCOPES[0], TwoPhaseCommit::new(9)))
         .add(Search::new("bench", "packed", packed, Form::debug()).scope(SCOPES[1], ""))
-        .add(frontend(SCOPES[2], queue(3, 2)))
-        .add(frontend(SCOPES[3], lagging()))
-        .add(Search::new("bench", "expiry", refining(long_term()), Form::debug()).scope(SCOPES[4], ""))
+        .add(node(SCOPES[2], deletion()))
+        .add(node(SCOPES[3], failover()))
+        .add(node(SCOPES[4], handshake()))
         .add(rich(SCOPES[5], TwoPhaseCommit::planted(7)).violated("2PC-1", None));
     quorate_distributed::enable(&mut registry);
     registry

@@ -72,18 +72,16 @@ impl Lock {
 /// The client's state machine for acquiring and releasing its kind of lock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Strategy {
-    /// The recipe, with node names that Curator overlooks.
+    #[serde(rename = "RankedQueue")]
     Queue(Recipe),
     Share(Share),
-    /// The recipe, with node names that Curator can order.
-    RankedQueue(Recipe),
 }
 
 impl Strategy {
     /// The idle state machine for this kind of lock.
     pub(super) fn new(lock: Lock) -> Self {
         match lock {
-            Lock::Queue { folder, data } => Strategy::RankedQueue(Recipe::new(folder, data)),
+            Lock::Queue { folder, data } => Strategy::Queue(Recipe::new(folder, data)),
             Lock::Share { name, share, capacity, delay_ms } => {
                 // The server fills in `asked_ms`.
                 let demand = Demand { share, capacity, until_ms: None, delay_ms, asked_ms: 0 };
@@ -92,47 +90,38 @@ impl Strategy {
         }
     }
 
-    /// Switches a recipe to node names without the prefix by which Curator orders them.
-    pub(super) fn without_ranks(self) -> Self {
-        match self {
-            Strategy::RankedQueue(recipe) => Strategy::Queue(recipe),
-            other => other,
-        }
-    }
-
     pub(super) fn token(&self) -> Option<Zxid> {
         match self {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.token(),
+            Strategy::Queue(recipe) => recipe.token(),
             Strategy::Share(share) => share.token(),
         }
     }
 
     pub(super) fn waits(&self) -> bool {
         match self {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.waits(),
+            Strategy::Queue(recipe) => recipe.waits(),
             Strategy::Share(share) => share.waits(),
         }
     }
 
     pub(super) fn is_idle(&self) -> bool {
         match self {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.is_idle(),
+            Strategy::Queue(recipe) => recipe.is_idle(),
             Strategy::Share(share) => share.is_idle(),
         }
     }
 
-    /// Begins to acquire the lock, if idle. The recipe's flag says whether its node gets a name that Curator can order.
+    /// Begins to acquire the lock, if idle.
     pub(super) fn acquire(&mut self, session: SessionId) -> Step {
         match self {
-            Strategy::Queue(recipe) => recipe.acquire(session, false),
-            Strategy::RankedQueue(recipe) => recipe.acquire(session, true),
+            Strategy::Queue(recipe) => recipe.acquire(session),
             Strategy::Share(share) => share.acquire(),
         }
     }
 
     pub(super) fn release(&mut self) -> Step {
         match self {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.release(),
+            Strategy::Queue(recipe) => recipe.release(),
             Strategy::Share(share) => share.release(),
         }
     }
@@ -141,28 +130,28 @@ impl Strategy {
     /// that point. `None` if the client does not hold the lock now.
     pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
         match self {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.guard(operations),
+            Strategy::Queue(recipe) => recipe.guard(operations),
             Strategy::Share(share) => share.guard(operations),
         }
     }
 
     pub(super) fn forget(&mut self) {
         match self {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.forget(),
+            Strategy::Queue(recipe) => recipe.forget(),
             Strategy::Share(share) => share.forget(),
         }
     }
 
     pub(super) fn resume(&mut self, seen: Zxid, wants: bool) -> Step {
         match self {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.resume(seen),
+            Strategy::Queue(recipe) => recipe.resume(seen),
             Strategy::Share(share) => share.resume(wants),
         }
     }
 
     pub(super) fn on_reply(&mut self, body: Body) -> Step {
         match self {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.on_reply(body),
+            Strategy::Queue(recipe) => recipe.on_reply(body),
             Strategy::Share(share) => share.on_reply(body),
         }
     }
@@ -170,7 +159,7 @@ impl Strategy {
     /// Handles a watch event.
     pub(super) fn on_change(&mut self, change: &Change) -> Step {
         match self {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.on_change(change),
+            Strategy::Queue(recipe) => recipe.on_change(change),
             Strategy::Share(_) => Step::Nothing,
         }
     }
@@ -178,7 +167,7 @@ impl Strategy {
     /// Handles the event that ends a wait for a native lock: a grant or a timeout.
     pub(super) fn on_wait_outcome(&mut self, settled: &WaitOutcome) -> Step {
         match self {
-            Strategy::Queue(_) | Strategy::RankedQueue(_) => Step::Nothing,
+            Strategy::Queue(_) => Step::Nothing,
             Strategy::Share(share) => share.on_wait_outcome(settled),
         }
     }

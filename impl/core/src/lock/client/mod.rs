@@ -21,7 +21,7 @@
 //! | read/write lock | [`Lock::reader`], [`Lock::writer`] |
 //! | leader election | [`Lock::Queue`], with the address as data. Kazoo's `Election` and Curator's `LeaderSelector` can take part |
 //! | barrier | one client holds [`Lock::writer`] to keep it closed; the others pass when they acquire [`Lock::reader`] |
-//! | work queue | tasks are nodes; a worker holds a lock and claims them with [`Request::Guarded`] (see the example `queue`) |
+//! | work queue | tasks are nodes; a worker holds a lock and claims them with [`Request::Guarded`] |
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -162,13 +162,6 @@ impl<M: Plain + Ord> Machine for Client<M> {
 }
 
 impl<M> Client<M> {
-    /// Makes a [`Lock::Queue`] name its nodes `<session>-<attempt>__lock__<number>`, without the prefix that Curator needs. Curator's
-    /// `InterProcessMutex` can then hold the lock at the same time as this client.
-    #[must_use]
-    pub fn with_short_names(self) -> Self {
-        Client { strategy: self.strategy.without_ranks(), ..self }
-    }
-
     /// The client's session, if it has one.
     pub fn session(&self) -> Option<SessionId> {
         self.session
@@ -187,7 +180,7 @@ impl<M> Client<M> {
     /// The path of the client's node, if the client believes that it holds a [`Lock::Queue`].
     pub(crate) fn held_path(&self) -> Option<&str> {
         match &self.strategy {
-            Strategy::Queue(recipe) | Strategy::RankedQueue(recipe) => recipe.held_path(),
+            Strategy::Queue(recipe) => recipe.held_path(),
             Strategy::Share(_) => None,
         }
     }
@@ -347,10 +340,7 @@ impl<M: Plain + Ord> Client<M> {
                 self.run_step(step, effects);
             }
             // Only servers receive these.
-            FrontendMessage::Log(_)
-            | FrontendMessage::Hello(..)
-            | FrontendMessage::Call(..)
-            | FrontendMessage::Born => {}
+            FrontendMessage::Log(_) | FrontendMessage::Hello(..) | FrontendMessage::Call(..) => {}
         }
     }
 
@@ -461,6 +451,3 @@ impl<M: Plain + Ord> Client<M> {
         self.send(FrontendMessage::Call(self.connection, Call { xid: self.xid, wish: request }), effects);
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::lock_client::*;

@@ -121,16 +121,15 @@ impl Recipe {
         self.phase == Phase::Idle
     }
 
-    /// Joins the queue, if idle. If `is_ranked`, the node's name begins with the marker by which Curator orders nodes.
-    /// Otherwise Curator overlooks the node.
-    pub(super) fn acquire(&mut self, session: SessionId, is_ranked: bool) -> Step {
+    /// Joins the queue, if idle.
+    pub(super) fn acquire(&mut self, session: SessionId) -> Step {
         if self.phase != Phase::Idle {
             return Step::Nothing;
         }
 
         self.attempts += 1;
-        let rank = if is_ranked { format!("{CURATOR}-") } else { String::new() };
-        self.phase = Phase::Creating(format!("{rank}{:x}-{}{KAZOO}", session.0, self.attempts));
+        // The first rank is empty.
+        self.phase = Phase::Creating(format!("{CURATOR}-{:x}-{}{KAZOO}", session.0, self.attempts));
         self.request()
     }
 

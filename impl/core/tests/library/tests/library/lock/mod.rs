@@ -1,5 +1,5 @@
-//! Scripted tests of the client's native locks, and of the superseded front end.
+//! Complete searches of the lock client, and the server that they and the property tests use.
 
-mod frontend;
-mod invariants;
+mod native_lock;
+pub(crate) mod server;
 mod shared_lock;

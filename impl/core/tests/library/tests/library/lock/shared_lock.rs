@@ -1,7 +1,7 @@
 //! Every interleaving of the recipe client with models of Curator's and Kazoo's locks: one holder at a time, and everybody gets a turn.
 
 use quorate_core::lock::client::{Client, Config, Lock, Request};
-use quorate_core::lock::frontend::{
+use quorate_core::lock::protocol::{
     Body, Call, ClientRequest, ConnectResponse, Event, FrontendMessage, Reply,
 };
 use quorate_core::lock::{
@@ -59,11 +59,10 @@ struct Ours {
 }
 
 impl Ours {
-    fn new(id: u16, has_short_names: bool, may_lose: bool) -> Ours {
+    fn new(id: u16, may_lose: bool) -> Ours {
         let lock = Lock::Queue { folder: "/".to_owned(), data: Vec::new().into() };
         let config = Config { servers: vec![NodeId(0)], timeout_ms: 9, password: [0; 16], lock };
         let client = Client::recover(&config, NodeId(id), &());
-        let client = if has_short_names { client.with_short_names() } else { client };
         let on = Connection { client: NodeId(id), number: 0 };
         let mut ours = Ours { client, on, call: None, watched: None, may_lose };
         ours.handle(Input::Request { id: RequestId(0), request: Request::Acquire });
@@ -208,19 +207,16 @@ fn search(ours: Vec<Ours>, theirs: Vec<Theirs>) -> Result<(), &'static str> {
 
 #[test]
 fn the_recipe_shares_a_lock_with_curator() {
-    assert_eq!(search(vec![Ours::new(1, false, true)], vec![CURATOR; 2]), Ok(()));
-    assert_eq!(
-        search(vec![Ours::new(1, false, false), Ours::new(2, false, false)], vec![CURATOR; 2]),
-        Ok(())
-    );
+    assert_eq!(search(vec![Ours::new(1, true)], vec![CURATOR; 2]), Ok(()));
+    assert_eq!(search(vec![Ours::new(1, false), Ours::new(2, false)], vec![CURATOR; 2]), Ok(()));
 }
 
 #[test]
-fn the_recipe_shares_a_lock_with_kazoo_and_with_short_names() {
-    assert_eq!(search(vec![Ours::new(1, false, true), Ours::new(2, true, false)], vec![KAZOO]), Ok(()));
+fn the_recipe_shares_a_lock_with_kazoo() {
+    assert_eq!(search(vec![Ours::new(1, true), Ours::new(2, false)], vec![KAZOO]), Ok(()));
 }
 
 #[test]
-fn curator_overlooks_short_names() {
-    assert_eq!(search(vec![Ours::new(1, true, false)], vec![CURATOR]), Err("two holders"));
+fn curator_and_kazoo_do_not_exclude_each_other() {
+    assert_eq!(search(Vec::new(), vec![CURATOR, KAZOO]), Err("two holders"));
 }

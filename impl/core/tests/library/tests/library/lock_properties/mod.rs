@@ -1,6 +1,4 @@
-//! Property tests of the shipped lock client: several clients use superseded front ends, on a faulty network.
-
-#![allow(deprecated, reason = "the servers are superseded code")]
+//! Property tests of the lock client: several clients use several servers, on a faulty network.
 
 mod clients;
 mod cluster;

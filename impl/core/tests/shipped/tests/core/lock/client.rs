@@ -4,7 +4,7 @@ use quorate_core::lock::{
     Answer, Error, Operation, Operations, Outcome, Output as Written, Query, ServiceOutput, SessionId, Stat,
     Zxid,
     client::{Client, Config, Lock, Notice, Request, Response, Timer},
-    frontend::{Body, Call, ClientRequest, ConnectRequest, ConnectResponse, FrontendMessage, Reply},
+    protocol::{Body, Call, ClientRequest, ConnectRequest, ConnectResponse, FrontendMessage, Reply},
 };
 use quorate_machine::{Connection, Driver, NodeId, Output, RequestId};
 

@@ -1,7 +1,7 @@
 //! One client, against a server that the test plays.
 
 use quorate_core::lock::client::{Client, Config, Lock, Notice, Request};
-use quorate_core::lock::frontend::{
+use quorate_core::lock::protocol::{
     Body, Call, ClientRequest, ConnectResponse, Event, FrontendMessage, Reply,
 };
 use quorate_core::lock::{

@@ -1,10 +1,11 @@
 //! One client with its application, which knows only the client's responses and notices.
 
-use crate::lock_properties::cluster::{Delivery, History, Message};
+use crate::lock::server::Message;
+use crate::lock_properties::cluster::History;
 use quorate_core::lock::{
     Answer, LockReply, LockRequest, SessionId, Zxid,
     client::{Client, Config, Lock, Notice, Request, Response, SessionState, Timer},
-    frontend::{Body, Call, ClientRequest, ConnectRequest, ConnectResponse, Reply},
+    protocol::{Body, Call, ClientRequest, ConnectRequest, ConnectResponse, Reply},
 };
 use quorate_core_tests::lock::judge::{EXCLUSION, FENCING};
 use quorate_core_tests::lock::model::Model;
@@ -46,9 +47,7 @@ pub(super) fn status(model: &Model, lock: &Lock, session: SessionId) -> LockRepl
 pub(super) struct Application<'r> {
     record: &'r Record,
     pub(super) config: Config,
-    /// Whether the client omits the prefix by which Curator orders its nodes.
-    pub(super) has_short_names: bool,
-    pub(super) driver: Driver<Client<Delivery>>,
+    pub(super) driver: Driver<Client<()>>,
     /// The connection of the last handshake.
     pub(super) on: Option<Connection>,
     /// The length of the log when the last handshake was sent.
@@ -82,16 +81,12 @@ pub(super) struct Application<'r> {
 }
 
 impl<'r> Application<'r> {
-    pub(super) fn new(record: &'r Record, id: NodeId, config: Config, has_short_names: bool) -> Self {
+    pub(super) fn new(record: &'r Record, id: NodeId, config: Config) -> Self {
         record.saw(&config.lock);
-        record.log(format_args!("client {id}: {config:?}, short names: {has_short_names}"));
-        let mut driver = Driver::start_checked(&config, id, &(), &mut Vec::new());
-        if has_short_names {
-            driver = driver.renamed(id, Client::with_short_names, |_| {});
-        }
+        record.log(format_args!("client {id}: {config:?}"));
+        let driver = Driver::start_checked(&config, id, &(), &mut Vec::new());
         Application {
             record,
-            has_short_names,
             driver,
             config,
             on: None,
@@ -113,7 +108,7 @@ impl<'r> Application<'r> {
         }
     }
 
-    pub(super) fn client(&self) -> &Client<Delivery> {
+    pub(super) fn client(&self) -> &Client<()> {
         self.driver.machine()
     }
 
@@ -216,7 +211,7 @@ impl<'r> Application<'r> {
     fn observe(
         &mut self,
         history: &History,
-        outputs: Vec<Output<Client<Delivery>>>,
+        outputs: Vec<Output<Client<()>>>,
         answer: Option<(RequestId, Response)>,
     ) -> Verdict {
         let mut found = None;

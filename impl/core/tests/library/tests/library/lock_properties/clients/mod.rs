@@ -1,16 +1,16 @@
-//! Real clients take locks through real front ends, while connections break, servers lag and restart, leaders change and sessions expire.
+//! Real clients take locks through small servers, while connections break, servers lag and restart, leaders change and sessions expire.
 //!
 //! An *outsider* writes to the log directly. It queues like Curator, changes and deletes the clients' nodes, and restricts the folders.
 
 mod application;
 
-use crate::lock_properties::cluster::{Cluster, Id, Message};
+use crate::lock::server::{Message, Proposal};
+use crate::lock_properties::cluster::Cluster;
 use application::{Application, queue, status};
 use quorate_core::lock::{
     Caller, Command, Create, Data, Entry, Error, Grant, Holder, Lifetime, Limits, LockReply, Operation,
     Operations, Permissions, Query, ServiceOutput, SessionId, Zxid,
     client::{self, Lock, Request, SessionState, Timer},
-    frontend::Config,
     watches::Interest,
 };
 use quorate_core_tests::lock::generate::Generator;
@@ -31,10 +31,9 @@ const RESOURCE: &str = "/resource";
 const OUTSIDER: SessionId = SessionId(1);
 const FIRST_CLIENT: u16 = 10;
 
-const SITUATIONS: [&str; 11] = [
+const SITUATIONS: [&str; 10] = [
     "a waiter reconnects",
     "a waiter has several nodes before it",
-    "a write is retried after a leader change",
     "a guarded write is accepted",
     "the recipe's guard refuses a former holder",
     "a lock-delay blocks a client",
@@ -109,13 +108,7 @@ fn create(path: String, lifetime: Lifetime, sequential: bool) -> Operation {
 impl<'r> Run<'r> {
     fn new(record: &'r Record, draw: &mut Draw<'_>) -> Verdict<Self> {
         let (servers, family) = (1 + draw.below(3), draw.below(5));
-        let config = Config {
-            log: (),
-            queue: draw.pick(&[50, 2]),
-            greetings: draw.pick(&[50, 2]),
-            timeouts_ms: (250, 1_777),
-        };
-        let cluster = Cluster::new(record, config, servers)?;
+        let cluster = Cluster::new(record, servers);
         let (wires, robbed) = (BTreeMap::new(), BTreeSet::new());
         let mut run = Run { record, cluster, clients: Vec::new(), wires, robbed, may_fail: false };
         run.cluster.append(Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] }))?;
@@ -129,12 +122,7 @@ impl<'r> Run<'r> {
             let servers = (0..servers).map(|next| NodeId(((at + next) % servers) as u16)).collect();
             let timeout_ms = Generator { draw, model: &run.cluster.tip.model }.timeout_ms();
             let config = client::Config { servers, timeout_ms, password: [at as u8; 16], lock };
-            run.clients.push(Application::new(
-                record,
-                NodeId(FIRST_CLIENT + at as u16),
-                config,
-                draw.one_in(4),
-            ));
+            run.clients.push(Application::new(record, NodeId(FIRST_CLIENT + at as u16), config));
         }
         Ok(run)
     }
@@ -186,24 +174,25 @@ impl<'r> Run<'r> {
 
     fn fail(&mut self, draw: &mut Draw<'_>) -> Verdict {
         self.post();
-        let server = draw.below(self.cluster.size());
+        let server = draw.below(self.cluster.servers.len());
         match draw.below(12) {
             0..=6 => {
                 let open = self.wires.iter().filter(|(_, wire)| !wire.is_cut).map(|(on, _)| *on);
                 draw.among(open).into_iter().for_each(|on| self.cut(on));
-                Ok(())
             }
-            7..=9 if self.cluster.applied(server) < self.cluster.history.entries.len() => {
-                self.cluster.advance(server, None, true).map(drop)
+            7..=9 => {
+                if let Some(on) = draw.among(self.cluster.servers[server].connections()) {
+                    self.cluster.servers[server].close(on);
+                    self.cluster.collect(server);
+                }
             }
-            7..=10 => draw.among(self.cluster.awaited(server)).map_or(Ok(()), |id| self.cluster.refuse(id)),
             _ => {
                 let own = self.wires.iter().filter(|(_, wire)| wire.server == server).map(|(on, _)| *on);
                 own.collect::<Vec<_>>().into_iter().for_each(|on| self.cut(on));
-                self.cluster.restart(server)?;
-                self.cluster.sync(server)
+                self.cluster.restart(server);
             }
         }
+        Ok(())
     }
 
     /// What a leader does: it expires a session, reports its clock, or starts its term.
@@ -219,13 +208,9 @@ impl<'r> Run<'r> {
                 Entry::Tree(Command::Expire { session, reign: model.term, touches: open.touches, at_ms })
             }
             (2, _, Some(name)) => Entry::Elapsed { name: name.clone(), at_ms },
-            _ => {
-                let lead = Command::Lead { reign: model.term + 1, leader: NodeId(draw.below(3) as u16) };
-                (0..self.cluster.size()).try_for_each(|server| self.cluster.lose(server))?;
-                Entry::Tree(lead)
-            }
+            _ => Entry::Tree(Command::Lead { reign: model.term + 1, leader: NodeId(draw.below(3) as u16) }),
         };
-        self.cluster.append(entry).map(drop)
+        self.cluster.append(entry)
     }
 
     fn interfere(&mut self, draw: &mut Draw<'_>) -> Verdict {
@@ -255,7 +240,7 @@ impl<'r> Run<'r> {
                 self.may_fail = true;
                 let nodes =
                     draw.pick(&[DEFAULT_LIMITS.nodes, model.nodes.len() as u32 + 1, model.uses() as u32 + 1]);
-                self.cluster.append(Entry::Tree(Command::Limit(Limits { nodes, ..DEFAULT_LIMITS }))).map(drop)
+                self.cluster.append(Entry::Tree(Command::Limit(Limits { nodes, ..DEFAULT_LIMITS })))
             }
             _ => Ok(()),
         }
@@ -264,9 +249,11 @@ impl<'r> Run<'r> {
     /// A write of the outsider.
     fn write(&mut self, operation: Operation) -> Verdict {
         let caller = Caller { session: OUTSIDER, connection: 0, identities: vec!["outsider:1".to_owned()] };
-        self.cluster
-            .append(Entry::Tree(Command::Write { caller, at_ms: 5, operations: Operations::One(operation) }))
-            .map(drop)
+        self.cluster.append(Entry::Tree(Command::Write {
+            caller,
+            at_ms: 5,
+            operations: Operations::One(operation),
+        }))
     }
 }
 
@@ -279,7 +266,7 @@ impl Run<'_> {
             let wire = self.wires.entry(on).or_insert(Wire { server, ..Wire::default() });
             wire.to_server.extend((!wire.is_cut).then_some(message));
         }
-        for message in std::mem::take(&mut self.cluster.sent).messages {
+        for message in std::mem::take(&mut self.cluster.sent) {
             if let Some(wire) =
                 message.connection().and_then(|on| self.wires.get_mut(&on)).filter(|wire| !wire.is_cut)
             {
@@ -304,7 +291,7 @@ impl Run<'_> {
         let Some(message) = messages.pop_front() else { return Ok(false) };
         let is_last = matches!(message, Message::Closed(_));
         match to_server {
-            true => self.cluster.send(wire.server, message)?,
+            true => self.cluster.send(wire.server, message),
             false => self.clients[usize::from(on.client.0 - FIRST_CLIENT)].receive(
                 &self.cluster.history,
                 wire.server,
@@ -332,11 +319,12 @@ impl Run<'_> {
             0 | 1 => draw
                 .among(self.busy())
                 .map_or(Ok(()), |(on, to_server)| self.deliver(on, to_server).map(drop)),
-            2 => draw.among(self.cluster.uncommitted()).map_or(Ok(()), |id| self.commit(id)),
+            2 => draw.among(0..self.cluster.uncommitted.len()).map_or(Ok(()), |index| self.commit(index)),
             _ => {
-                let (server, end) = (draw.below(self.cluster.size()), self.cluster.history.entries.len());
-                let to = end - draw.below(end - self.cluster.applied(server) + 1) / 2;
-                self.cluster.advance(server, Some(to), !draw.one_in(4)).map(drop)
+                let server = draw.below(self.cluster.servers.len());
+                let lag = self.cluster.lag(server);
+                self.cluster.advance(server, lag - draw.below(lag + 1) / 2);
+                Ok(())
             }
         }
     }
@@ -347,13 +335,13 @@ impl Run<'_> {
         for &(on, to_server) in &busy {
             while self.deliver(on, to_server)? {}
         }
-        self.cluster.uncommitted().into_iter().try_for_each(|id| self.commit(id))?;
-        for server in 0..self.cluster.size() {
-            self.cluster.advance(server, Some(self.cluster.history.entries.len()), true)?;
+        while !self.cluster.uncommitted.is_empty() {
+            self.commit(0)?;
         }
-        Ok(!busy.is_empty()
-            || !self.cluster.sent.messages.is_empty()
-            || !self.cluster.uncommitted().is_empty())
+        for server in 0..self.cluster.servers.len() {
+            self.cluster.advance(server, self.cluster.lag(server));
+        }
+        Ok(!busy.is_empty() || !self.cluster.sent.is_empty() || !self.cluster.uncommitted.is_empty())
     }
 
     /// Runs without faults until nothing is in flight, and judges that state.
@@ -390,11 +378,12 @@ impl Run<'_> {
 
 // The properties.
 impl Run<'_> {
-    /// Commits a proposal, and judges it if it is a guarded write.
-    fn commit(&mut self, id: Id) -> Verdict {
-        self.cluster.commit(id)?;
+    /// Commits the proposal with this index among the uncommitted ones, and judges it if it is a guarded write.
+    fn commit(&mut self, index: usize) -> Verdict {
+        let proposal = self.cluster.uncommitted.remove(index);
+        self.cluster.commit(proposal)?;
         let (history, model) = (&self.cluster.history, &self.cluster.tip.model);
-        let (entry, output) = history.entries.last().expect("an entry was committed");
+        let (Proposal { entry, .. }, output) = history.entries.last().expect("an entry was committed");
         let (Entry::Tree(Command::Write { caller, .. }) | Entry::Guarded { caller, .. }) = entry else {
             return Ok(());
         };
@@ -501,21 +490,15 @@ impl Run<'_> {
         }
     }
 
-    /// A client's node has its data and its kind of name, and Curator orders it as the client does.
+    /// A client's node has its data, and Curator orders it as the client does.
     fn check_node(&self, application: &Application<'_>, folder: &str, data: &Data) -> Verdict {
         let (model, session) = (&self.cluster.tip.model, application.client().session());
         let queue = queue(model, folder);
         let (token, _, path) =
             queue.iter().find(|(_, owner, _)| *owner == session).expect("the client has a node");
-        let found = (&self.cluster.history.states[token.0 as usize].nodes[path].data, rank(path).is_none());
-        same(
-            "settings: a client's node is created with the configured data and kind of name",
-            found,
-            (data, application.has_short_names),
-        )?;
-        for (created, _, other) in
-            queue.iter().filter(|(_, owner, _)| *owner == Some(OUTSIDER) && !application.has_short_names)
-        {
+        let found = &self.cluster.history.states[token.0 as usize].nodes[path].data;
+        same("settings: a client's node is created with the configured data", found, data)?;
+        for (created, _, other) in queue.iter().filter(|(_, owner, _)| *owner == Some(OUTSIDER)) {
             self.record.reach("a client waits behind Curator", created < token);
             let property = "LK-S1, LK-L1 Curator orders its nodes and a client's node as they were created";
             ensure(
@@ -533,12 +516,8 @@ impl Run<'_> {
         let before = queue.windows(2).find(|pair| pair[1].1 == application.client().session());
         let before = before.expect("a waiter has a predecessor")[0].2.as_str();
         let on = application.on.expect("a waiter is connected");
-        let is_watched = self
-            .cluster
-            .server(self.wires[&on].server)
-            .watches()
-            .of(on)
-            .any(|own| own == (before, Interest::Data));
+        let server = &self.cluster.servers[self.wires[&on].server];
+        let is_watched = server.watches.of(on).any(|own| own == (before, Interest::Data));
         let property = "LK-S13 a waiter watches the node before its own, also after a reconnection";
         ensure(property, is_watched, format_args!("{on} has no watch on {before}"))
     }
