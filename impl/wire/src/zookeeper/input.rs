@@ -56,11 +56,6 @@ impl<'b> Input<'b> {
         Ok(self.array::<1>("expected a boolean, found the end of the frame")? != [0])
     }
 
-    /// An error in the field that began this many bytes ago.
-    pub(super) fn malformed_before<T>(&self, bytes: usize, what: &'static str) -> Result<T, Malformed> {
-        Err(Malformed { what, at: self.at - bytes })
-    }
-
     /// A buffer, or `None` for null, which has a negative length.
     pub(super) fn nullable(&mut self) -> Result<Option<&'b [u8]>, Malformed> {
         let length = usize::try_from(self.int()?).ok();

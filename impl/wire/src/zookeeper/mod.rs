@@ -28,14 +28,10 @@ pub mod opcode;
 mod operation;
 mod operation_codec;
 mod record;
-mod reply;
-mod request;
 mod response;
 
 pub use handshake::{Connect, Connected, Handshake};
 pub use input::{Input, Malformed};
 pub use operation::Operation;
 pub use record::{Access, Decode, Encode, Event, Header, Reply, Stat, append_frame, frame, open};
-pub use reply::{Body, Part};
-pub use request::{Creation, Request, Watches};
 pub use response::Response;

@@ -28,7 +28,7 @@ impl<'a> Operation<'a> {
     }
 
     /// Reads a request that is no multi.
-    pub(super) fn single(code: i32, input: &mut Input<'a>) -> Result<Self, Malformed> {
+    fn single(code: i32, input: &mut Input<'a>) -> Result<Self, Malformed> {
         Ok(match code {
             opcode::CREATE | opcode::CREATE2 | opcode::CREATE_CONTAINER | opcode::CREATE_TTL => {
                 Operation::create(code, input)?

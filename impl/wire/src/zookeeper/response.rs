@@ -130,7 +130,7 @@ impl Encode for Response<'_> {
 }
 
 /// Appends the result of one operation of a multi.
-pub(super) fn put_result(result: &Result<(i32, Response<'_>), i32>, out: &mut Vec<u8>) {
+fn put_result(result: &Result<(i32, Response<'_>), i32>, out: &mut Vec<u8>) {
     match result {
         Ok((code, response)) => {
             put_part(*code, false, 0, out);

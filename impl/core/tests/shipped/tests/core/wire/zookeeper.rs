@@ -2,8 +2,8 @@
 
 use proptest::prelude::*;
 use quorate_wire::zookeeper::{
-    Access, Body, Connect, Connected, Creation, Decode, Event, Header, Input, Part, Reply, Request, Stat,
-    Watches, frame, open,
+    Access, Connect, Connected, Decode, Event, Header, Input, Operation, Reply, Response, Stat, frame,
+    opcode, open,
 };
 
 fn text() -> impl Strategy<Value = String> {
@@ -18,68 +18,78 @@ fn access() -> impl Strategy<Value = Vec<Access>> {
     )
 }
 
-fn creation() -> impl Strategy<Value = Request> {
-    (text(), any::<Vec<u8>>(), access(), 0..7, any::<i64>(), any::<bool>()).prop_map(
-        |(path, data, acl, mode, ttl_ms, with_stat)| {
-            let has_time = matches!(mode, 5 | 6);
-            let ttl_ms = if has_time { ttl_ms } else { 0 };
-            Request::Create(Creation { path, data, acl, mode, ttl_ms, with_stat: with_stat || mode >= 4 })
-        },
+/// Values for the fields of operations, which borrow them.
+#[derive(Debug)]
+struct Fields {
+    path: String,
+    lists: [Vec<String>; 5],
+    data: Option<Vec<u8>>,
+    acl: Vec<Access>,
+    int: i32,
+    long: i64,
+    flags: [bool; 2],
+}
+
+fn fields() -> impl Strategy<Value = Fields> {
+    let lists = prop::array::uniform5(prop::collection::vec(text(), 0..3));
+    let data = prop::option::of(prop::collection::vec(any::<u8>(), 0..12));
+    (text(), lists, data, access(), any::<(i32, i64, [bool; 2])>()).prop_map(
+        |(path, lists, data, acl, (int, long, flags))| Fields { path, lists, data, acl, int, long, flags },
     )
 }
 
-/// The operations that are allowed in a multi.
-fn write() -> impl Strategy<Value = Request> {
-    prop_oneof![
-        creation(),
-        (text(), any::<i32>()).prop_map(|(path, version)| Request::Delete { path, version }),
-        (text(), any::<i32>()).prop_map(|(path, version)| Request::Check { path, version }),
-        (text(), any::<Vec<u8>>(), any::<i32>()).prop_map(|(path, data, version)| Request::SetData {
+impl Fields {
+    /// The operations that are allowed in a multi.
+    fn writes(&self) -> Vec<Operation<'_>> {
+        let path = self.path.as_str();
+        let data = self.data.as_deref();
+        let create = |opcode, ttl_ms| Operation::Create {
+            opcode,
             path,
             data,
-            version
-        }),
-    ]
-}
+            acl: self.acl.clone(),
+            mode: self.int,
+            ttl_ms,
+        };
+        vec![
+            create(opcode::CREATE, 0),
+            create(opcode::CREATE2, 0),
+            create(opcode::CREATE_CONTAINER, 0),
+            create(opcode::CREATE_TTL, self.long),
+            Operation::Delete { path, version: self.int },
+            Operation::Check { path, version: self.int },
+            Operation::SetData { path, data, version: self.int },
+        ]
+    }
 
-fn watches() -> impl Strategy<Value = Watches> {
-    let paths = || prop::collection::vec(text(), 0..3);
-    (any::<i64>(), paths(), paths(), paths(), paths(), paths()).prop_map(
-        |(seen, data, exist, children, lasting, below)| Watches {
-            seen,
-            data,
-            exist,
-            children,
-            lasting,
-            below,
-        },
-    )
-}
+    fn set_watches(&self, has_persistent: bool) -> Operation<'_> {
+        let [data, exist, children, lasting, below] =
+            self.lists.each_ref().map(|paths| paths.iter().map(String::as_str).collect::<Vec<_>>());
+        let persistent = has_persistent.then_some([lasting, below]);
+        Operation::SetWatches { seen: self.long, data, exist, children, persistent }
+    }
 
-fn request() -> impl Strategy<Value = Request> {
-    prop_oneof![
-        write(),
-        prop::collection::vec(write(), 0..4).prop_map(Request::Multi),
-        (text(), any::<bool>()).prop_map(|(path, watch)| Request::Exists { path, watch }),
-        (text(), any::<bool>()).prop_map(|(path, watch)| Request::GetData { path, watch }),
-        (text(), any::<bool>(), any::<bool>()).prop_map(|(path, watch, with_stat)| Request::GetChildren {
-            path,
-            watch,
-            with_stat
-        }),
-        text().prop_map(|path| Request::GetAcl { path }),
-        text().prop_map(|path| Request::Sync { path }),
-        (text(), access(), any::<i32>()).prop_map(|(path, acl, version)| Request::SetAcl {
-            path,
-            acl,
-            version
-        }),
-        (text(), any::<Vec<u8>>()).prop_map(|(scheme, auth)| Request::Auth { scheme, auth }),
-        watches().prop_map(Request::SetWatches),
-        (text(), any::<bool>()).prop_map(|(path, below)| Request::AddWatch { path, below }),
-        Just(Request::Ping),
-        Just(Request::Close),
-    ]
+    fn operations(&self) -> Vec<Operation<'_>> {
+        let path = self.path.as_str();
+        let [watch, other_flag] = self.flags;
+        let mut all = self.writes();
+        all.extend([
+            Operation::Multi(Vec::new()),
+            Operation::Multi(self.writes()),
+            Operation::Exists { path, watch },
+            Operation::GetData { path, watch },
+            Operation::GetChildren { path, watch, with_stat: other_flag },
+            Operation::GetAcl(path),
+            Operation::Sync(path),
+            Operation::SetAcl { path, acl: self.acl.clone(), version: self.int },
+            Operation::Auth { scheme: path, credentials: self.data.as_deref() },
+            self.set_watches(other_flag),
+            Operation::AddWatch { path, mode: self.int },
+            Operation::Ping,
+            Operation::CloseSession,
+        ]);
+        all
+    }
 }
 
 /// Opcodes, both valid and invalid.
@@ -89,29 +99,32 @@ fn code() -> impl Strategy<Value = i32> {
 
 proptest! {
     #[test]
-    fn a_request_round_trips(request in request(), xid in any::<i32>()) {
-        let header = Header { xid, code: request.code() };
-        let bytes = frame(&(header, request.clone()));
-        prop_assert_eq!(bytes[..4].to_vec(), (bytes.len() as i32 - 4).to_be_bytes().to_vec());
-        let (read, rest) = open::<Header>(&bytes[4..]).unwrap();
-        prop_assert_eq!(read, header);
-        prop_assert_eq!(Request::decode(read.code, rest), Ok(request));
-    }
-
-    #[test]
-    fn a_truncated_request_is_an_error(request in request()) {
-        let bytes = frame(&request);
-        let body = &bytes[4..];
-        for length in 0..body.len() {
-            prop_assert!(Request::decode(request.code(), Input::new(&body[..length])).is_err());
+    fn a_request_round_trips(fields in fields(), xid in any::<i32>()) {
+        for operation in fields.operations() {
+            let header = Header { xid, code: operation.opcode() };
+            let bytes = frame(&(header, operation.clone()));
+            prop_assert_eq!(bytes[..4].to_vec(), (bytes.len() as i32 - 4).to_be_bytes().to_vec());
+            let (read, rest) = open::<Header>(&bytes[4..]).unwrap();
+            prop_assert_eq!(read, header);
+            prop_assert_eq!(Operation::decode(read.code, rest), Ok(operation));
         }
     }
 
     #[test]
-    fn no_input_makes_a_decoder_panic(code in code(), bytes in any::<Vec<u8>>(), request in request()) {
+    fn a_truncated_request_is_an_error(fields in fields(), index in any::<prop::sample::Index>()) {
+        let operations = fields.operations();
+        let operation = index.get(&operations);
+        let body = &frame(operation)[4..];
+        for length in 0..body.len() {
+            prop_assert!(Operation::decode(operation.opcode(), Input::new(&body[..length])).is_err());
+        }
+    }
+
+    #[test]
+    fn no_input_makes_a_decoder_panic(code in code(), bytes in any::<Vec<u8>>()) {
         // Each decoder may return a value or an error, but must not panic.
-        let _ = Request::decode(code, Input::new(&bytes));
-        let _ = Body::decode(&request, Input::new(&bytes));
+        let _ = Operation::decode(code, Input::new(&bytes));
+        let _ = Response::decode(code, Input::new(&bytes));
         let _ = (open::<Connect>(&bytes), open::<Connected>(&bytes), open::<Reply>(&bytes));
         let _ = open::<Event>(&bytes);
     }
@@ -129,16 +142,15 @@ fn a_watch_event_round_trips() {
 fn multi_results_round_trip() {
     let stat = Stat { czxid: 7, num_children: 2, ..Stat::default() };
     let done = vec![
-        Part::Done(1, Body::Path("/a".to_owned())),
-        Part::Done(15, Body::Created("/b".to_owned(), stat)),
-        Part::Done(5, Body::Stat(stat)),
-        Part::Done(2, Body::Empty),
+        Ok((opcode::CREATE, Response::Path("/a"))),
+        Ok((opcode::CREATE2, Response::Created("/b", stat))),
+        Ok((opcode::SET_DATA, Response::Stat(stat))),
+        Ok((opcode::DELETE, Response::Empty)),
     ];
-    let refused = vec![Part::Refused(0), Part::Refused(-101), Part::Refused(-2)];
-    for parts in [done, refused] {
-        let bytes = frame(&Body::Parts(parts.clone()));
-        let read = Body::decode(&Request::Multi(Vec::new()), Input::new(&bytes[4..]));
-        assert_eq!(read, Ok(Body::Parts(parts)));
+    let refused = vec![Err(0), Err(-101), Err(-2)];
+    for response in [done, refused].map(Response::Multi) {
+        let bytes = frame(&response);
+        assert_eq!(Response::decode(opcode::MULTI, Input::new(&bytes[4..])), Ok(response));
     }
 }
 
@@ -146,6 +158,6 @@ fn multi_results_round_trip() {
 fn a_huge_declared_list_length_is_an_error() {
     let mut bytes = vec![0, 0, 0, 1, b'/'];
     bytes.extend(i32::MAX.to_be_bytes());
-    let read = Request::decode(7, Input::new(&bytes));
+    let read = Operation::decode(opcode::SET_ACL, Input::new(&bytes));
     assert_eq!(read.unwrap_err().to_string(), "a list is longer than the frame at byte 9");
 }

@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use quorate_wire::zookeeper::{
-    Access, Connect, Connected, Handshake, Input, Operation, Request, Response, Stat, frame, opcode, open,
+    Access, Connect, Connected, Handshake, Input, Operation, Response, Stat, frame, opcode, open,
 };
 
 fn acl() -> Vec<Access> {
@@ -117,21 +117,6 @@ fn a_handshake_is_read_with_and_without_its_flag() {
         let reply =
             Handshake::new(Connected { session: 5, password: vec![1; 16], ..Connected::default() }, has_flag);
         assert_eq!(open(&frame(&reply)[4..]).map(|(read, _)| read), Ok(reply));
-    }
-}
-
-#[test]
-fn the_adapter_refuses_what_it_cannot_hold_and_names_the_field() {
-    let cases = [
-        (create(opcode::CREATE, 4, 0), "the create mode does not match the request opcode at byte 38"),
-        (create(opcode::CREATE_TTL, 0, 1), "the create mode does not match the request opcode at byte 38"),
-        (create(opcode::CREATE2, 7, 0), "the create mode does not match the request opcode at byte 38"),
-        (Operation::AddWatch { path: "/a", mode: 2 }, "expected watch mode 0 or 1 at byte 6"),
-        (Operation::RemoveWatches { path: "/a", kind: 1 }, "unknown request opcode at byte 0"),
-    ];
-    for (operation, expected) in cases {
-        let error = Request::decode(operation.opcode(), Input::new(&frame(&operation)[4..])).unwrap_err();
-        assert_eq!(error.to_string(), expected);
     }
 }
 
