@@ -98,7 +98,7 @@ const PROGRAMS: &[Step] = &[
     BUILD,
     Step::new("plain-test", checks::plain_test),
     Step::new("proptest-tenth", sweep::run_tenth),
-    Step::shell("first-release", "cargo test --workspace --locked --test first_release"),
+    Step::shell("upgrade", "cargo test --workspace --locked --test upgrade"),
     Step::new("runtime-upgrade", upgrades::run),
     Step::in_parts("released-manual", manual::pages, manual::run).needs("build"),
     Step::new("patroni", server::patroni),

@@ -101,19 +101,6 @@ impl Message {
         }
     }
 
-    /// Whether the message reports [disk space](super::Config::disk_space). The calling program must drop
-    /// such a message unless it knows that the peer's release can decode it. The node cannot tell that from
-    /// the peer's format version.
-    pub fn is_space_report(&self) -> bool {
-        matches!(self, Message::Peer(PeerMessage(Peer::Space(_))))
-    }
-
-    /// Whether the message proposes to replace a slow leader. The calling program must drop such a message
-    /// unless it knows that the peer's release can decode it.
-    pub fn is_challenge(&self) -> bool {
-        matches!(self, Message::Peer(PeerMessage(Peer::Challenge { .. })))
-    }
-
     /// The sender's health data, if the message carries any.
     pub fn vitals(&self) -> Option<&Vitals> {
         if let Message::Peer(PeerMessage(Peer::Vitals(vitals))) = self { Some(vitals) } else { None }

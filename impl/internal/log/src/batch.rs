@@ -46,8 +46,7 @@ impl BatchHeader {
 
 /// The evidence that the batch before `next_batch` was synced: a header of `next_batch` with an impossible length.
 ///
-/// The real batch overwrites it, and is the same evidence. A release that writes no marks takes one for a torn batch, so it
-/// also refuses damage before it.
+/// The real batch overwrites it, and is the same evidence.
 pub fn mark(salt: u64, next_batch: u64) -> [u8; BATCH_HEADER] {
     let mut bytes = [0; BATCH_HEADER];
     BatchHeader { number: next_batch, length: u64::MAX, checksum: 0 }.encode(salt, &mut bytes);

@@ -26,7 +26,7 @@ use tokio::task::JoinSet;
 
 const KEEPALIVE: Duration = Duration::from_secs(1);
 
-/// The last byte on a connection that a newer one has replaced. To earlier releases, every byte is a keepalive.
+/// The last byte on a connection that a newer one has replaced.
 const DISPLACED: u8 = 1;
 
 /// The longest wait for a handshake or a keepalive.

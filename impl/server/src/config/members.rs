@@ -144,14 +144,11 @@ fn read_secrets(path: &Path) -> Result<Vec<Secret>> {
 
     // A line with spaces may be a comment, which anybody could guess.
     let is_secret = |line: &&[u8]| line.len() >= MIN_SECRET_BYTES && line.iter().all(u8::is_ascii_graphic);
-    let mut secrets: Vec<&[u8]> = secret.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii).collect();
-    if secrets.len() != 2 || !secrets.iter().all(is_secret) {
-        secrets.clear();
+    let lines: Vec<&[u8]> = secret.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii).collect();
+    if lines.len() == 2 && lines.iter().all(is_secret) {
+        return Ok(lines.into_iter().map(Secret::new).collect());
     }
-
-    // Earlier releases take the whole file for one secret.
-    secrets.push(secret);
-    Ok(secrets.into_iter().map(Secret::new).collect())
+    Ok(vec![Secret::new(secret)])
 }
 
 /// The cluster id for a new data directory. Hosts do not count, since each server may know them by other names, and itself as 0.0.0.0.

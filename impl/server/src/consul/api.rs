@@ -80,9 +80,7 @@ impl Api {
         let text = match (reply, self.engine.not_ready_reason()) {
             (Some(CatalogReply::Unsupported(node)), _) => {
                 let id = self.engine.links().id_of(node).unwrap_or_default();
-                format!(
-                    "The first use of Consul's API needs every voter, but server {id} has not connected or runs an older release"
-                )
+                format!("The first use of Consul's API needs every voter, but server {id} has not connected")
             }
             (_, Some(reason)) => format!("No cluster leader: {reason}{remark}"),
             (_, None) => format!("The cluster did not answer in time{remark}"),

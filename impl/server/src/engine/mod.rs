@@ -312,17 +312,15 @@ impl Engine {
         self.handle.vitals().note(&event, &self.outputs.links);
         match event {
             Event::Messages(from, messages) => self.receive(from, messages),
-            Event::Connected { peer, has_catalog, format } => {
+            Event::Connected { peer, format } => {
                 self.request(Request::PeerFormat(peer, Some(format)));
-                self.report_peer_version(peer);
-                self.request(Request::CatalogSupport(peer, has_catalog));
+                self.request(Request::CatalogSupport(peer, true));
                 self.outputs.timers.peer_connected(self.driver.machine(), self.outputs.now_ms);
             }
             Event::Lost(peer) => {
                 if !self.outputs.links.is_connected(peer) {
                     self.request(Request::PeerFormat(peer, None));
                 }
-                self.report_peer_version(peer);
                 if self.outputs.timers.peer_lost(peer, self.driver.machine(), self.outputs.now_ms)
                     && let Some(leader) = self.outputs.links.id_of(peer)
                 {
@@ -330,13 +328,6 @@ impl Engine {
                 }
             }
         }
-    }
-
-    /// Tells the node whether the peer speaks only version 1 of the peer protocol.
-    fn report_peer_version(&mut self, peer: NodeId) {
-        let peers = self.outputs.links.status();
-        let is_outdated = peers.iter().any(|status| status.node == peer && status.version == Some(1));
-        self.request(Request::Outdated(peer, is_outdated));
     }
 
     /// Carries out a command that another task has sent through the [`Handle`].

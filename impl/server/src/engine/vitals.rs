@@ -3,19 +3,14 @@
 use super::health::PeerReport;
 use crate::cluster::peers::{Event, Links};
 use quorate_core::node::{Message, Vitals};
-use quorate_core::paxos;
 use quorate_machine::NodeId;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The first format in which servers read and send vitals.
-const FORMAT: u32 = 2;
 const PERIOD: Duration = Duration::from_millis(500);
 /// A peer is silent after this many periods without a message. Periods are counted, so a pause of this process is one at most.
 const SILENT_PERIODS: u32 = 6;
-/// A voter asks for admission at every tick. It counts as admitted after this many periods without such a request.
-const ADMISSION_PERIODS: u32 = 3;
 
 #[derive(Default)]
 pub(super) struct VitalsExchange {
@@ -27,19 +22,18 @@ pub(super) struct VitalsExchange {
 
 #[derive(Default)]
 struct Peer {
-    reads_vitals: bool,
+    /// Whether this server can send to it. Its own messages may arrive earlier.
+    is_connected: bool,
     vitals: Option<Vitals>,
     silent_periods: u32,
-    /// The periods for which its last request for admission still counts.
-    unadmitted_periods: u32,
 }
 
 impl VitalsExchange {
     pub(super) fn note(&mut self, event: &Event, links: &Links) {
         match event {
-            Event::Connected { peer, format, .. } => {
+            Event::Connected { peer, .. } => {
                 let peer = self.peers.entry(*peer).or_default();
-                peer.reads_vitals = *format >= FORMAT;
+                peer.is_connected = true;
                 peer.silent_periods = 0;
                 self.announced = None;
             }
@@ -58,7 +52,6 @@ impl VitalsExchange {
             self.next_period = Some(now + PERIOD);
             for peer in self.peers.values_mut() {
                 peer.silent_periods = peer.silent_periods.saturating_add(is_reading.into());
-                peer.unadmitted_periods = peer.unadmitted_periods.saturating_sub(1);
             }
         } else if self.announced == state {
             return;
@@ -66,18 +59,16 @@ impl VitalsExchange {
 
         self.announced = state;
         for (node, peer) in &self.peers {
-            if peer.reads_vitals {
+            if peer.is_connected {
                 links.send(*node, vitals.into());
             }
         }
     }
 
     pub(super) fn report_of(&self, node: NodeId) -> PeerReport {
-        let Some(peer) = self.peers.get(&node) else { return PeerReport::Unknown };
-        match peer.vitals {
-            _ if peer.reads_vitals && peer.silent_periods >= SILENT_PERIODS => PeerReport::Silent,
-            Some(vitals) if peer.reads_vitals => PeerReport::Vitals(vitals),
-            _ if peer.unadmitted_periods > 0 => PeerReport::Unadmitted,
+        match self.peers.get(&node).filter(|peer| peer.is_connected) {
+            Some(peer) if peer.silent_periods >= SILENT_PERIODS => PeerReport::Silent,
+            Some(Peer { vitals: Some(vitals), .. }) => PeerReport::Vitals(*vitals),
             _ => PeerReport::Unknown,
         }
     }
@@ -86,12 +77,8 @@ impl VitalsExchange {
 impl Peer {
     fn receive(&mut self, messages: &[Message]) {
         self.silent_periods = 0;
-        for message in messages {
-            if let Some(vitals) = message.vitals() {
-                self.vitals = Some(*vitals);
-            } else if let Message::Paxos(paxos::Message::Introduce { .. }) = message {
-                self.unadmitted_periods = ADMISSION_PERIODS;
-            }
+        if let Some(vitals) = messages.iter().rev().find_map(Message::vitals) {
+            self.vitals = Some(*vitals);
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::clock::DiskClock;
 use super::directory::{Directory, File, Source, SystemDirectory};
 use super::error::{Problem, StorageError, is_full};
-use super::format::{self, BATCH_HEADER, BatchBuffer, CUT_PREFIX, Header, Name, RESERVE};
+use super::format::{self, BatchBuffer, CUT_PREFIX, Header, Name, RESERVE};
 use super::reader::End;
 use std::fmt::Display;
 use std::io::{self, Read, SeekFrom};
@@ -260,10 +260,6 @@ impl Disk {
     pub(super) fn mark(&mut self, file: &mut Appender) -> Result<(), StorageError> {
         debug_assert_eq!(file.unsynced(), 0, "a mark must not reach the disk before its batch");
         self.write_at(file, file.end, &format::mark(file.header.salt, file.next_batch))
-    }
-
-    pub(super) fn erase_mark(&mut self, file: &mut Appender) -> Result<(), StorageError> {
-        self.write_at(file, file.end, &[0; BATCH_HEADER])
     }
 
     /// Makes a file durable under its final name.

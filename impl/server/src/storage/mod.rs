@@ -307,7 +307,7 @@ impl Storage {
     pub(crate) fn close(mut self) -> Result<(), StorageError> {
         self.unless_failed(|storage| {
             storage.inspect()?;
-            storage.seal_marked()
+            if storage.seal_at.is_some() { storage.seal() } else { Ok(()) }
         })
     }
 
@@ -438,16 +438,6 @@ impl Storage {
         let header = Header { first_batch: self.segment.next_batch(), base, snapshot, ..header };
         self.segment = self.disk.create_with(header, &mut self.batch)?;
         self.seal()
-    }
-
-    /// Replaces the mark, if there is one, by a seal. A release without marks would warn of a torn batch.
-    fn seal_marked(&mut self) -> Result<(), StorageError> {
-        if self.seal_at.is_none() {
-            return Ok(());
-        }
-
-        self.seal()?;
-        self.disk.erase_mark(&mut self.segment)
     }
 
     /// Records in the manifest that every batch so far is durable.

@@ -73,7 +73,7 @@ impl Storage {
             // The inspection comes first, because a seal would put a manifest into an emptied directory.
             storage.inspect()?;
             storage.measure();
-            if has_paused { storage.seal_marked() } else { Ok(()) }
+            if has_paused { storage.seal() } else { Ok(()) }
         })
     }
 

@@ -31,8 +31,8 @@ struct Row {
     peer_addr: String,
     zk_addr: Option<String>,
     zxid: Option<u64>,
-    /// Whether it answers and votes; `None` if its release cannot say.
-    votes: Option<bool>,
+    /// Whether it answers and votes.
+    votes: bool,
     problem: Option<String>,
     /// The name of the problem's cause.
     cause: Option<String>,
@@ -107,7 +107,7 @@ pub(super) async fn run(remote: &Remote) -> anyhow::Result<String> {
     }
 
     let voters = members.iter().filter(|member| member.voter);
-    if voters.clone().filter(|voter| voter.votes == Some(false)).count() * 2 >= voters.count() {
+    if voters.clone().filter(|voter| !voter.votes).count() * 2 >= voters.count() {
         output += &format!("next step: {WITHOUT_MAJORITY}\n");
     }
     Ok(output)
@@ -130,11 +130,6 @@ fn format_table(table: &[Cells]) -> String {
 /// Says how many more voters may fail before the quorum is lost.
 fn describe_fault_tolerance(members: &[Row]) -> String {
     let voters: Vec<&Row> = members.iter().filter(|member| member.voter).collect();
-    // Only a release without membership changes cannot say whether it votes.
-    if voters.iter().any(|voter| voter.votes.is_none()) {
-        return "the membership cannot change until every server is upgraded".to_owned();
-    }
-
-    let voting = voters.iter().filter(|voter| voter.votes == Some(true)).count();
+    let voting = voters.iter().filter(|voter| voter.votes).count();
     Tolerance { voters: voters.len(), voting }.describe()
 }

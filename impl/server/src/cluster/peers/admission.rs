@@ -75,7 +75,7 @@ impl Caller {
         }
 
         // This server may have missed the change that added or moved the caller.
-        let Some(Place::Member { node, address, membership }) = &theirs.place else { return false };
+        let Place::Member { node, address, membership } = &theirs.place else { return false };
         let stored = membership.by_node(*node).map(|member| &member.server.peer_addr);
         let claimed = stored.into_iter().chain([address]).filter_map(|address| address.parse().ok());
         let claimed: Vec<Address> = claimed.filter(|address| self.is_for(address)).collect();

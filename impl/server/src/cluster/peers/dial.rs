@@ -110,12 +110,11 @@ impl Dialer {
 
     /// Opens the outbox, and tells the engine.
     async fn report_connected(&self, address: &Address, theirs: &Hello) {
-        self.link.outbox(self.lane).open(theirs.version());
+        self.link.outbox(self.lane).open();
         if self.is_reported() {
-            info!(peer = self.link.id, %address, protocol = theirs.version(), "connected to a peer");
-            let has_catalog = theirs.terms.has_catalog();
+            info!(peer = self.link.id, %address, "connected to a peer");
             let format = theirs.terms.format();
-            let _ = self.events.send(Event::Connected { peer: self.link.node, has_catalog, format }).await;
+            let _ = self.events.send(Event::Connected { peer: self.link.node, format }).await;
         }
     }
 
@@ -167,8 +166,6 @@ impl Dialer {
         let terms = &outbound.theirs.terms;
         if self.is_reported() {
             self.link.callers.send_modify(|callers| callers.reached(terms.process()));
-            self.link.reads_space.store(terms.process().is_some(), Ordering::Relaxed);
-            self.link.reads_challenges.store(terms.reads_challenges(), Ordering::Relaxed);
         }
         if terms.has_flag(Flag::RefusesClone) {
             self.link.has_refused.store(true, Ordering::Relaxed);

@@ -10,7 +10,7 @@
 //! and covers both nonces, so it cannot be replayed. Only TLS encrypts and authenticates later frames.
 
 use super::connection::{Inbox, LinkError};
-use super::hello::Hello;
+use super::hello::{Hello, TOO_OLD};
 use super::settings::Secret;
 use quorate_machine::Plain;
 use serde::de::DeserializeOwned;
@@ -19,14 +19,14 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 
 const MAGIC: [u8; 8] = *b"quorated";
-/// The oldest and the newest version that this release speaks. A connection uses the newest that both sides speak.
-/// Version 2 adds membership changes.
-const VERSIONS: (u16, u16) = (1, 2);
+/// The version of the protocol that this release speaks.
+pub(crate) const VERSION: u16 = 2;
 const DEADLINE: Duration = Duration::from_secs(5);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Greeting {
     magic: [u8; 8],
+    /// The oldest and the newest version that the sender speaks.
     versions: (u16, u16),
     has_secret: bool,
     nonce: [u8; 32],
@@ -123,7 +123,6 @@ fn parse<T: DeserializeOwned>(payload: &[u8]) -> Result<T, LinkError> {
 /// A handshake after the greetings.
 struct Session {
     inbox: Inbox,
-    version: u16,
     /// Without a secret the key is public.
     key: [u8; 32],
     /// Both greetings, which both proofs cover.
@@ -131,19 +130,23 @@ struct Session {
 }
 
 impl Session {
-    /// Exchanges greetings, and agrees on a version.
+    /// Exchanges greetings, and checks that they agree.
     async fn greet<S>(stream: &mut S, secret: Option<&Secret>, side: Side) -> Result<Session, LinkError>
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
-        let mut ours =
-            Greeting { magic: MAGIC, versions: VERSIONS, has_secret: secret.is_some(), nonce: [0; 32] };
+        let mut ours = Greeting {
+            magic: MAGIC,
+            versions: (VERSION, VERSION),
+            has_secret: secret.is_some(),
+            nonce: [0; 32],
+        };
         getrandom::fill(&mut ours.nonce).map_err(|error| std::io::Error::other(error.to_string()))?;
         send(stream, &ours).await?;
 
         let mut inbox = Inbox::default();
         let received = inbox.handshake_frame(stream).await?;
-        let version = ours.agree(&parse(&received)?)?;
+        ours.agree(&parse(&received)?)?;
 
         // Both sides hash the dialer's greeting first.
         let mut sent = Vec::new();
@@ -157,7 +160,7 @@ impl Session {
             transcript.extend((greeting.len() as u64).to_le_bytes());
             transcript.extend(greeting);
         }
-        Ok(Session { inbox, version, key: secret.map_or([0; 32], |secret| secret.0), transcript })
+        Ok(Session { inbox, key: secret.map_or([0; 32], |secret| secret.0), transcript })
     }
 
     /// The keyed hash that authenticates one side's encoded hello.
@@ -169,15 +172,10 @@ impl Session {
             .finalize()
     }
 
-    /// Encodes and authenticates this side's hello. Version 1 of the protocol has no `place`.
+    /// Encodes and authenticates this side's hello.
     fn prove(&self, side: Side, hello: &Hello) -> Proof {
         let mut bytes = Vec::new();
         quorate_wire::encode(hello, &mut bytes);
-        if self.version >= 2
-            && let Some(place) = &hello.place
-        {
-            quorate_wire::encode(place, &mut bytes);
-        }
         Proof { tag: self.tag(side, &bytes).into(), hello: bytes }
     }
 
@@ -188,33 +186,31 @@ impl Session {
             _ => return Err(LinkError::WrongSecret),
         };
 
-        let (hello, rest) = postcard::take_from_bytes(&proof.hello).map_err(|_| LinkError::Foreign)?;
-        let place = if self.version >= 2 { Some(parse(rest)?) } else { None };
-        Ok(Hello { place, ..hello })
+        parse(&proof.hello)
     }
 }
 
 impl Greeting {
-    /// Returns the newest version that both sides speak. Fails if there is none, or if only one
-    /// side has a secret.
-    fn agree(&self, theirs: &Greeting) -> Result<u16, LinkError> {
+    /// Fails if the other side does not speak [`VERSION`], or if only one side has a secret.
+    fn agree(&self, theirs: &Greeting) -> Result<(), LinkError> {
         if theirs.magic != self.magic {
             return Err(LinkError::Foreign);
         }
 
-        let (oldest, newest) = self.versions;
-        let (their_oldest, their_newest) = theirs.versions;
-        let version = newest.min(their_newest);
-        if version < oldest.max(their_oldest) {
+        let (oldest, newest) = theirs.versions;
+        if newest < VERSION {
+            return Err(LinkError::refused(TOO_OLD));
+        }
+        if oldest > VERSION {
             return Err(LinkError::refused(format!(
-                "the protocol versions are {oldest} to {newest} here, but {their_oldest} to {their_newest} there"
+                "the protocol version is {VERSION} here, but {oldest} to {newest} there"
             )));
         }
 
         match (self.has_secret, theirs.has_secret) {
             (true, false) => Err(LinkError::refused("a peer secret is set here, but none there")),
             (false, true) => Err(LinkError::refused("a peer secret is set there, but none here")),
-            _ => Ok(version),
+            _ => Ok(()),
         }
     }
 }

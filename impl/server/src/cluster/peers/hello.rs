@@ -17,6 +17,8 @@ const FORMAT_2: &str = "format.2";
 const FORMAT_3: &str = "format.3";
 /// Likewise for the messages by which followers replace a slow leader.
 const CHALLENGES: &str = "challenges";
+/// A peer must show all of these, because the server sends such entries and messages to every peer.
+const REQUIRED: [&str; 5] = [FORMAT_1, FORMAT_2, FORMAT_3, CHALLENGES, CATALOG];
 
 /// Facts about one server, which travel among the settings and are not compared: that its log has never had an entry, and
 /// the [`Vote`] of an empty server.
@@ -54,6 +56,9 @@ impl Flag {
 const NEW_CLUSTER: &str = "new_cluster";
 const STRICT: &str = "strict";
 
+pub(super) const TOO_OLD: &str =
+    "it runs a release that is too old for this one; upgrade the whole cluster to 0.1.17 first";
+
 const OTHER_CLUSTER: &str = "the data directories belong to different clusters. A server that is new to this cluster needs a new one and --join";
 
 const FOREIGN_CERTIFICATE: &str = "the caller's certificate is not for a member's host, or is only for clients. Use a \
@@ -72,7 +77,7 @@ pub(super) enum Lane {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Terms {
     cluster: [u8; 16],
-    /// Compared only in version 1, which cannot follow a change of the membership.
+    /// The number of the newest membership that the server knows. It may differ between the two sides.
     configuration: u64,
     /// The members of configuration 0.
     voters: Vec<u64>,
@@ -88,9 +93,7 @@ pub(super) struct Hello {
     pub(super) to: u64,
     pub(super) lane: Lane,
     pub(super) terms: Terms,
-    /// `None` in version 1. From version 2 on, it is encoded after the hello.
-    #[serde(skip)]
-    pub(super) place: Option<Place>,
+    pub(super) place: Place,
 }
 
 /// A server's place in its cluster.
@@ -139,13 +142,9 @@ impl Terms {
         self.value_of(flag.name()).is_some()
     }
 
-    /// `None` for a release that neither names its process nor reads reports of disk space.
+    /// The random number of the sender's process; `None` for an outsider.
     pub(super) fn process(&self) -> Option<u64> {
         self.value_of(PROCESS)
-    }
-
-    pub(super) fn reads_challenges(&self) -> bool {
-        self.value_of(CHALLENGES).is_some()
     }
 
     pub(super) fn has_blank_log(&self) -> bool {
@@ -204,10 +203,6 @@ impl Terms {
             .count() as u32
     }
 
-    pub(super) fn has_catalog(&self) -> bool {
-        self.settings.iter().any(|(name, _)| name == CATALOG)
-    }
-
     fn is_same_cluster(&self, theirs: &Terms) -> bool {
         self.cluster == theirs.cluster && self.has_same_first_members(theirs)
     }
@@ -242,24 +237,30 @@ impl Terms {
 impl Hello {
     /// The hello of a process that is no member, and has no terms.
     pub(super) fn outsider(from: u64, to: u64) -> Hello {
-        Hello { from, to, lane: Lane::Control, terms: Terms::default(), place: Some(Place::Joining) }
-    }
-
-    /// The version of the protocol in which this hello was received.
-    pub(super) fn version(&self) -> u16 {
-        if self.place.is_some() { 2 } else { 1 }
+        Hello { from, to, lane: Lane::Control, terms: Terms::default(), place: Place::Joining }
     }
 
     pub(super) fn is_joining(&self) -> bool {
-        self.place == Some(Place::Joining)
+        self.place == Place::Joining
     }
 
-    /// Compares the hellos of both sides, and fails with all mismatches. Both sides come to the same verdict.
+    /// Whether the sender lacks a [`REQUIRED`] name. An outsider sends no names, and exchanges no messages.
+    fn is_too_old(&self) -> bool {
+        let is_outsider = self.is_joining() && self.terms.vote().is_none();
+        !is_outsider && REQUIRED.iter().any(|name| self.terms.value_of(name).is_none())
+    }
+
+    /// Compares the hellos of both sides, and fails with all mismatches. Both sides come to the same verdict,
+    /// unless one of them is too old to know it.
     pub(super) fn agree(&self, theirs: &Hello) -> Result<(), Refusal> {
         if self.terms.has_flag(Flag::RefusesCertificate) || theirs.terms.has_flag(Flag::RefusesCertificate) {
             let recovers = self.terms.has_flag(Flag::Recovers) || theirs.terms.has_flag(Flag::Recovers);
             let reason = if recovers { UNSERVED_CERTIFICATE } else { FOREIGN_CERTIFICATE };
             return Err(Refusal(reason.to_owned()));
+        }
+
+        if theirs.is_too_old() {
+            return Err(Refusal(TOO_OLD.to_owned()));
         }
 
         let mut reasons = Vec::new();
@@ -281,9 +282,6 @@ impl Hello {
 
         let is_reconfigured = self.terms.configuration > 0 || theirs.terms.configuration > 0;
         let may_found = self.terms.vote().is_some();
-        if theirs.version() == 1 && (is_reconfigured || (self.is_joining() && !may_found)) {
-            reasons.push("it runs a release without membership changes; upgrade it".to_owned());
-        }
 
         // A joining server has no terms yet, but two that would found a cluster must agree on them.
         if may_found && theirs.terms.vote().is_some() {

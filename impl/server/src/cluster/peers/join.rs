@@ -118,7 +118,7 @@ async fn ask(member: Member, settings: Settings) -> Result<Answer> {
     let ours = Hello::outsider(settings.own_id(), id);
 
     match dial::open(&address, &settings, &ours).await.map(|outbound| outbound.theirs) {
-        Ok(Hello { terms, place: Some(Place::Member { membership, .. }), .. }) => {
+        Ok(Hello { terms, place: Place::Member { membership, .. }, .. }) => {
             Ok(Answer { id, terms, membership })
         }
         Ok(_) => bail!("server {id} ({address}: it is no member)"),

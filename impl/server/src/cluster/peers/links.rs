@@ -23,7 +23,6 @@ pub(crate) enum Event {
     /// An outgoing connection to a peer has been established.
     Connected {
         peer: NodeId,
-        has_catalog: bool,
         /// The newest format that its release can read.
         format: u32,
     },
@@ -40,8 +39,6 @@ pub(crate) struct PeerStatus {
     pub(crate) is_voter: bool,
     /// The reason why there is no connection; `None` while there is one.
     pub(crate) problem: Option<String>,
-    /// The version of the protocol on that connection.
-    pub(crate) version: Option<u16>,
     pub(crate) sent_bytes: u64,
     pub(crate) queued_bytes: u64,
     /// The messages that found the queue full, or no connection.
@@ -71,9 +68,6 @@ pub(super) struct Link {
     outboxes: [Outbox; 2],
     /// Announces a change after each attempt to connect.
     pub(super) callers: watch::Sender<Callers>,
-    pub(super) reads_space: AtomicBool,
-    /// Whether it reads the challenges of a slow leader.
-    pub(super) reads_challenges: AtomicBool,
     /// Whether it has ever taken this process for a clone.
     pub(super) has_refused: AtomicBool,
     /// Whether it has ever called this process, which therefore has the member's address.
@@ -233,7 +227,7 @@ impl Links {
         self.table()
             .peers
             .get(&peer)
-            .is_some_and(|peer| peer.link.outbox(Lane::Control).usage().version.is_some())
+            .is_some_and(|peer| peer.link.outbox(Lane::Control).usage().problem.is_none())
     }
 
     /// Adopts a membership if it is newer than any known one.
@@ -268,8 +262,6 @@ impl Links {
             id,
             outboxes: Default::default(),
             callers: Default::default(),
-            reads_space: false.into(),
-            reads_challenges: false.into(),
             has_refused: false.into(),
             has_called: false.into(),
         });
@@ -294,16 +286,12 @@ impl Links {
         let terms = terms.with_flag(Flag::Serves, self.table().serves);
         let place =
             Place::Member { node: self.shared.node, address: settings.advertised.to_string(), membership };
-        Hello { from: settings.own_id(), to, lane, terms, place: Some(place) }
+        Hello { from: settings.own_id(), to, lane, terms, place }
     }
 
     /// The link to the known peer that the sender of a hello claims to be.
     pub(super) fn claimed_by(&self, theirs: &Hello) -> Option<Arc<Link>> {
-        let node = match &theirs.place {
-            Some(Place::Member { node, .. }) => *node,
-            Some(Place::Joining) => return None,
-            None => self.membership().by_id(theirs.from)?.node,
-        };
+        let Place::Member { node, .. } = theirs.place else { return None };
         let link = Arc::clone(&self.table().peers.get(&node)?.link);
         (link.id == theirs.from && theirs.terms.cluster() == self.cluster()).then_some(link)
     }
@@ -317,30 +305,21 @@ impl Links {
         }
 
         let link = match &theirs.place {
-            Some(Place::Member { node, address, membership })
+            Place::Member { node, address, membership }
                 if *node != self.shared.node && node.0 < Membership::MAX_NODES =>
             {
                 self.learn(membership);
                 Some(self.get_or_add_link(*node, theirs.from, address))
             }
-            Some(Place::Joining) => return Err(LinkError::refused("its data directory is empty")),
+            Place::Joining => return Err(LinkError::refused("its data directory is empty")),
             // The sender claims an impossible node id.
-            Some(_) => None,
-            None => self.version_1_link(theirs.from),
+            Place::Member { .. } => None,
         };
 
         match link {
             Some(link) if link.id == theirs.from => Ok(link),
             _ => Err(LinkError::refused(format!("server {} is not a peer of this server", theirs.from))),
         }
-    }
-
-    /// The link to a member that speaks version 1, in which observers connect only to voters.
-    fn version_1_link(&self, id: u64) -> Option<Arc<Link>> {
-        let membership = self.membership();
-        let peer = membership.by_id(id)?;
-        let is_voter = membership.by_node(self.shared.node).is_some_and(|member| member.server.is_voter);
-        if is_voter || peer.server.is_voter { Some(self.get_or_add_link(peer.node, id, "")) } else { None }
     }
 
     /// Whether the peer is worth dialing before it has connected to this server.
@@ -363,10 +342,7 @@ impl Links {
 
     /// Queues a message, or drops it.
     pub(crate) fn send(&self, to: NodeId, message: Message) {
-        if let Some(peer) = self.table().peers.get(&to)
-            && (!message.is_space_report() || peer.link.reads_space.load(Ordering::Relaxed))
-            && (!message.is_challenge() || peer.link.reads_challenges.load(Ordering::Relaxed))
-        {
+        if let Some(peer) = self.table().peers.get(&to) {
             let lane = if message.is_bulk() { Lane::Bulk } else { Lane::Control };
             peer.link.outbox(lane).push(message);
         }
@@ -383,7 +359,6 @@ impl Links {
                 node: member.node,
                 id: member.server.id,
                 is_voter: member.server.is_voter,
-                version: control.version,
                 problem: control.problem,
                 sent_bytes: control.sent_bytes + bulk.sent_bytes,
                 queued_bytes: control.queued_bytes + bulk.queued_bytes,

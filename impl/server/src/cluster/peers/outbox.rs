@@ -14,8 +14,6 @@ pub(super) const KEPT_BYTES: usize = 256 << 10;
 
 /// The state of an outbox.
 pub(super) struct Usage {
-    /// The connection's version of the protocol; `None` while there is no connection.
-    pub(super) version: Option<u16>,
     /// The reason why there is no connection; `None` while there is one.
     pub(super) problem: Option<String>,
     pub(super) sent_bytes: u64,
@@ -34,8 +32,7 @@ pub(super) struct Outbox {
 
 #[derive(Default)]
 struct Queue {
-    /// `None` while there is no connection.
-    version: Option<u16>,
+    is_connected: bool,
     problem: Option<String>,
     frames: Vec<u8>,
     /// The bytes that were taken and are not yet in the socket.
@@ -49,20 +46,16 @@ impl Outbox {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn open(&self, version: u16) {
-        self.lock().version = Some(version);
+    pub(super) fn open(&self) {
+        self.lock().is_connected = true;
     }
 
     pub(super) fn usage(&self) -> Usage {
         let queue = self.lock();
-        let problem = match queue.version {
-            Some(_) => None,
-            None => Some(queue.problem.as_deref().unwrap_or("connecting").to_owned()),
-        };
+        let problem = queue.problem.as_deref().unwrap_or("connecting");
 
         Usage {
-            version: queue.version,
-            problem,
+            problem: (!queue.is_connected).then(|| problem.to_owned()),
             sent_bytes: queue.sent_bytes,
             queued_bytes: (queue.frames.len() + queue.taken) as u64,
             dropped: queue.dropped,
@@ -72,7 +65,7 @@ impl Outbox {
     /// Drops what is queued, and every message until the next [`Outbox::open`].
     pub(super) fn close(&self, problem: String) {
         let mut queue = self.lock();
-        queue.version = None;
+        queue.is_connected = false;
         queue.problem = Some(problem);
         queue.frames = Vec::new();
         queue.taken = 0;
@@ -82,7 +75,7 @@ impl Outbox {
     /// protocol repeats what is lost.
     pub(super) fn push(&self, message: Message) {
         let mut queue = self.lock();
-        if queue.version.is_none() || queue.frames.len() + queue.taken >= QUEUE_BYTES {
+        if !queue.is_connected || queue.frames.len() + queue.taken >= QUEUE_BYTES {
             queue.dropped += 1;
             return;
         }
@@ -146,7 +139,7 @@ mod tests {
         outbox.push(large());
         assert_eq!(counts(), (0, 1));
 
-        outbox.open(1);
+        outbox.open();
         outbox.lock().frames.resize(QUEUE_BYTES - 1, 0);
         outbox.push(large());
         outbox.push(large());
@@ -164,7 +157,7 @@ mod tests {
     async fn both_buffers_keep_their_capacity_until_a_keepalive_is_sent() {
         let outbox = Outbox::default();
         let mut buffer = Vec::new();
-        outbox.open(1);
+        outbox.open();
         for _ in 0..2 {
             outbox.push(large());
             outbox.take(&mut buffer).await;

@@ -88,7 +88,7 @@ impl Survey {
         self.answers.recv().await.expect("the survey holds a sender")
     }
 
-    /// The generation of this cluster. An older release that helps to found it answers with the configured id.
+    /// The generation of this cluster. A server that helps to found it answers with the configured id.
     pub(crate) fn generation(&self, cluster: [u8; 16]) -> Generation {
         let generations = self.shared.generations();
         let reported = [cluster, self.shared.terms.cluster()].map(|id| generations.get(&id).copied());
@@ -111,7 +111,7 @@ impl Shared {
 
     fn hello(&self, to: u64) -> Hello {
         let terms = self.terms.clone().with_vote(*self.vote.borrow());
-        Hello { from: self.settings.own_id(), to, lane: Lane::Control, terms, place: Some(Place::Joining) }
+        Hello { from: self.settings.own_id(), to, lane: Lane::Control, terms, place: Place::Joining }
     }
 
     /// What a member's hello means for this server.
@@ -124,10 +124,8 @@ impl Shared {
         let cluster = terms.cluster();
         let is_configured = cluster.starts_with(&self.terms.cluster()[..CONFIGURED_ID_BYTES]);
         let has_listed_members = self.terms.has_same_first_members(terms);
-        let founded = Answer::Founded { cluster, is_blank: terms.has_blank_log() };
         let membership = match place {
-            Some(Place::Member { membership, .. }) if is_configured || !self.is_named => membership,
-            None if is_configured && has_listed_members => return founded,
+            Place::Member { membership, .. } if is_configured || !self.is_named => membership,
             _ => return Answer::Closed("the cluster id is another one there".to_owned()),
         };
 
@@ -147,7 +145,7 @@ impl Shared {
         }
 
         match membership.number() {
-            0 if has_listed_members => founded,
+            0 if has_listed_members => Answer::Founded { cluster, is_blank: terms.has_blank_log() },
             configuration => Answer::Changed { configuration, place: terms.identity_of(this_server) },
         }
     }

@@ -17,7 +17,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 pub(super) enum Request {
     /// Asks for a [`Summary`].
     Inspect,
-    /// The second request of releases up to 0.1.6, whose choice of a history is unsafe. It is refused.
+    /// Keeps the positions of the later variants. Only releases up to 0.1.6 send it, and are refused.
     Outdated,
     /// Executes these entries on the state of the last summary, and asks for the resulting [`Contents`].
     Complete(Survivor),

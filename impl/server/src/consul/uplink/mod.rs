@@ -24,7 +24,7 @@ pub(crate) const PATH: &str = "/agents/v1/call";
 pub(crate) const SCOPE_PATH: &str = "/agents/v1/scope";
 
 pub(crate) const TOKEN: HeaderName = HeaderName::from_static("x-consul-token");
-/// The token for a DNS read, if that is not the agent's own. Older servers ignore it.
+/// The token for a DNS read, if that is not the agent's own.
 pub(crate) const DNS_TOKEN: HeaderName = HeaderName::from_static("x-quorate-dns-token");
 /// The headers of a [`Receipt`].
 pub(crate) const SCOPE_DIGEST: HeaderName = HeaderName::from_static("x-quorate-scope");
@@ -40,7 +40,7 @@ pub(crate) struct Uplink {
     route: watch::Sender<Route>,
 }
 
-/// The names of services, each with a token that may write it. They follow a request, where older servers ignore them.
+/// The names of services, each with a token that may write it. They follow a request.
 pub(crate) type ServiceTokens = Vec<(Name, Name)>;
 
 /// A server's answer to a request of the agent itself.

@@ -17,7 +17,6 @@ pub(crate) enum Cause {
     SlowDisk,
     Quota,
     DiskSpace,
-    OlderRelease,
 }
 
 impl Cause {
@@ -55,13 +54,12 @@ impl Cause {
             Cause::FullDisk => "full_disk",
             Cause::DiskSpace => "disk_space",
             Cause::Quota => "quota",
-            Cause::OlderRelease => "older_release",
         }
     }
 
     /// Whether a member stays ready despite it.
     pub(crate) fn is_warning(self) -> bool {
-        matches!(self, Cause::SlowDisk | Cause::Quota | Cause::DiskSpace | Cause::OlderRelease)
+        matches!(self, Cause::SlowDisk | Cause::Quota | Cause::DiskSpace)
     }
 
     /// Whether no quorum can count on such a member, even if it has a vote.

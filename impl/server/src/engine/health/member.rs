@@ -16,18 +16,16 @@ pub(super) const UNREACHABLE: &str = "unreachable: ";
 /// The latest news of a connected peer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum PeerReport {
-    /// It has just connected, or its release sends no vitals.
+    /// It has just connected.
     #[default]
     Unknown,
-    /// Its release sends no vitals, and it asks for a vote.
-    Unadmitted,
     /// Its vitals are overdue, or it has ignored a poll.
     Silent,
     Vitals(Vitals),
 }
 
 impl PeerReport {
-    /// Adds the result of a poll, which is newer, and which older releases answer too.
+    /// Adds the result of a poll, which is newer.
     pub(crate) fn with_poll(self, reply: Option<&Progress>) -> PeerReport {
         let known = if let PeerReport::Vitals(vitals) = self { Some(vitals) } else { None };
         let Some(progress) = reply else {
@@ -49,8 +47,8 @@ impl PeerReport {
 pub(crate) struct MemberHealth {
     pub(crate) id: u64,
     pub(crate) is_voter: bool,
-    /// Whether a quorum can count on it; `None` if its release cannot say.
-    pub(crate) votes: Option<bool>,
+    /// Whether a quorum can count on it.
+    pub(crate) votes: bool,
     pub(crate) zxid: Option<u64>,
     /// Its most serious problem.
     pub(crate) problem: Option<Problem>,
@@ -91,7 +89,7 @@ impl MemberHealth {
         };
 
         let is_out = problem.as_ref().is_some_and(|problem| problem.cause.is_outage());
-        let votes = Some(vitals.votes && !is_behind && !is_out);
+        let votes = vitals.votes && !is_behind && !is_out;
         MemberHealth { id, is_voter, votes, zxid: Some(vitals.zxid), problem }
     }
 
@@ -99,7 +97,7 @@ impl MemberHealth {
     pub(super) fn of_peer(peer: &PeerStatus, report: PeerReport, configuration: u64) -> MemberHealth {
         let PeerStatus { id, is_voter, health, .. } = *peer;
         let without_vitals = |votes, problem| MemberHealth { id, is_voter, votes, zxid: None, problem };
-        let failed = |problem| without_vitals(Some(false), Some(problem));
+        let failed = |problem| without_vitals(false, Some(problem));
         let unreachable = |error| failed(Problem::new(Cause::Unreachable, format!("{UNREACHABLE}{error}")));
 
         if let Some(error) = &peer.problem {
@@ -110,17 +108,12 @@ impl MemberHealth {
             return failed(Problem::new(cause, text));
         }
 
-        let has_vote = health.map_or(report != PeerReport::Unadmitted, |health| health.votes);
+        let has_vote = health.is_none_or(|health| health.votes);
         match report {
-            // Version 1 of the peer protocol answers no polls.
-            _ if peer.version == Some(1) && has_vote => {
-                let problem = Problem::new(Cause::OlderRelease, "connected, with an older release");
-                without_vitals(None, Some(problem))
-            }
             PeerReport::Vitals(vitals) => MemberHealth::from_vitals(id, is_voter, &vitals, configuration),
             PeerReport::Silent => unreachable("no answer"),
-            _ if is_voter && !has_vote => failed(no_vote(id)),
-            _ => without_vitals(Some(is_voter), None),
+            PeerReport::Unknown if is_voter && !has_vote => failed(no_vote(id)),
+            PeerReport::Unknown => without_vitals(is_voter, None),
         }
     }
 
@@ -129,7 +122,7 @@ impl MemberHealth {
         if disk.is_full && !self.cause().is_some_and(Cause::is_outage) {
             let text = "full disk: it takes no writes until the data fits; enlarge the disk, free space on it, or delete data";
             self.problem = Some(Problem::new(Cause::FullDisk, text));
-            self.votes = Some(false);
+            self.votes = false;
         } else if self.problem.is_none()
             && disk.space.is_some_and(|space| stored_bytes >= space.limit() / 4 * 3)
         {
@@ -154,7 +147,7 @@ impl MemberHealth {
 
     /// Whether it is a voter that is not known to be missing from a quorum.
     pub(super) fn is_voting(&self) -> bool {
-        self.is_voter && self.votes != Some(false)
+        self.is_voter && self.votes
     }
 }
 

@@ -23,7 +23,6 @@ fn judge(own: Status, reports: [PeerReport; 2]) -> Health {
         id: id.into(),
         is_voter: true,
         problem: None,
-        version: Some(2),
         sent_bytes: 0,
         queued_bytes: 0,
         dropped: 0,
@@ -107,11 +106,11 @@ fn an_ignored_poll_does_not_hide_a_hung_disk() {
 }
 
 #[test]
-fn a_peer_without_vitals_counts_unless_it_asks_for_a_vote() {
-    let health = judge(healthy(), [PeerReport::Unknown, PeerReport::Unadmitted]);
+fn a_peer_that_has_just_connected_counts_as_voting() {
+    let health = judge(healthy(), [PeerReport::Unknown, PeerReport::Silent]);
 
     assert_eq!(health.voting_peers(), 1);
-    assert_eq!(health.peers[1].cause(), Some(Cause::NoVote));
+    assert_eq!(health.peers[0].cause(), None);
 }
 
 #[test]

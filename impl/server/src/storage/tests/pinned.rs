@@ -1,19 +1,22 @@
 //! Data directories that earlier builds wrote, which every later build must read in the same way.
 //!
 //! Each directory in `data/` has a text file with its records, and with the state that executing them gives. A released directory never
-//! changes. To cover a new variant, extend `workload::every_variant`, give [`NEWEST`] a new value, and run these tests once with
+//! changes, nor does the backup of its state that stands beside it. To cover a new variant, extend `workload::every_variant`, give [`NEWEST`] a new value, and run these tests once with
 //! `QUORATE_PIN=data`. After renaming a field or a variant, `QUORATE_PIN=text` rewrites only the texts; read their diff.
 
 use super::simulated::{Files, Simulated};
 use super::variants::Variants;
 use super::{SMALL, catalog, identity, workload};
+use crate::storage::backup::Backup;
 use crate::storage::format::{BATCH_HEADER, BatchBuffer, FILE_HEADER, Header, Kind, Manifest, mark};
+use crate::storage::origin::Generation;
 use crate::storage::reader::Reader;
 use crate::storage::{Identity, Storage, Tuning};
-use quorate_core::node::{Config, Durable, Node, Write};
+use quorate_core::node::{Config, Durable, Fault, Node, Seed, State, Write};
 use quorate_core::paxos::{self, Slot};
 use quorate_machine::{Driver, NodeId};
 use serde::{Serialize, de::DeserializeOwned};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 use std::{fmt::Debug, fs, io::Cursor};
@@ -35,6 +38,11 @@ static PINNED: LazyLock<Vec<(PathBuf, Files)>> = LazyLock::new(|| {
         directories.map(|dir| (dir.clone(), paths(&dir).map(file).collect())).collect();
     if pin == "data" || pin == "text" {
         pinned.iter().for_each(|(dir, files)| fs::write(dir.with_extension("txt"), describe(files)).unwrap());
+    }
+    if pin == "data" {
+        for (dir, files) in pinned.iter().filter(|(dir, _)| !dir.with_extension("backup").exists()) {
+            fs::write(dir.with_extension("backup"), encode_backup(files)).unwrap();
+        }
     }
     assert!(pinned.len() >= 2, "{} holds no pinned directories", root.display());
     pinned
@@ -91,19 +99,36 @@ fn describe(files: &Files) -> String {
             records::<Write>(name, file)
         });
     }
-    lines.extend(describe_state(&Simulated::holding(files, 0).storage(SMALL).unwrap().1));
+    lines.extend(describe_state(&open(files)));
     lines.join("\n") + "\n"
+}
+
+fn open(files: &Files) -> Durable {
+    Simulated::holding(files, 0).storage(SMALL).unwrap().1
+}
+
+/// The state after the whole log.
+fn final_state(durable: &Durable) -> State {
+    let chosen = durable.log().chosen;
+    let mut state =
+        Driver::<Node>::start(&Config::new(3), NodeId(1), durable, &mut Vec::new()).machine().state().clone();
+    assert_eq!(state.applied(), chosen);
+    for slot in chosen.0..durable.log().end().0 {
+        state.apply(&durable.log().entry(Slot(slot)).unwrap().value);
+    }
+    state
+}
+
+fn encode_backup(files: &Files) -> Vec<u8> {
+    let state = final_state(&open(files));
+    let backup = Backup { unix_time: 0, server: 1, is_stale: false, generation: Generation::First, state };
+    backup.encode().flatten().collect()
 }
 
 /// The replica's disk, and the state after its whole log.
 fn describe_state(durable: &Durable) -> Vec<String> {
     let paxos::Durable { epoch, admitted, known, incarnation, promised, chosen, .. } = durable.log();
-    let mut state =
-        Driver::<Node>::start(&Config::new(3), NodeId(1), durable, &mut Vec::new()).machine().state().clone();
-    assert_eq!(state.applied(), *chosen);
-    for slot in chosen.0..durable.log().end().0 {
-        state.apply(&durable.log().entry(Slot(slot)).unwrap().value);
-    }
+    let state = final_state(durable);
     let mut lines = vec![
         "# state".to_owned(),
         format!("starts {}, epoch {epoch}, admitted {admitted}, known {known:?}", durable.starts()),
@@ -134,6 +159,28 @@ fn pinned_directories_open_to_their_recorded_state() {
             .zip(recorded.lines())
             .for_each(|(found, recorded)| assert_eq!(found, recorded, "{dir:?}"));
         assert_eq!(found.lines().count(), recorded.lines().count(), "{dir:?}");
+    }
+}
+
+#[test]
+fn pinned_backups_of_every_cluster_format_hold_the_state_of_their_directories() {
+    let mut formats = BTreeSet::new();
+    for (dir, files) in PINNED.iter() {
+        let state = Backup::read(&dir.with_extension("backup")).unwrap().state;
+        assert_eq!(state, final_state(&open(files)), "{dir:?}");
+
+        let restored = Seed::restored(&state, 1000).unwrap();
+        assert_eq!(restored.state().zxid().0, state.zxid().0 + 1000, "{dir:?}");
+        formats.insert(state.format());
+    }
+    assert_eq!(formats, BTreeSet::from_iter(0..=quorate_core::node::FORMAT));
+}
+
+#[test]
+fn a_pinned_quarantine_lasts() {
+    for name in ["v1-history-snapshot", "v1-policy-snapshot", "v1-ipv6-snapshot"] {
+        let (_, files) = PINNED.iter().find(|(dir, _)| dir.ends_with(name)).unwrap();
+        assert_eq!(open(files).fault(), Some(Fault::Diverged), "{name}");
     }
 }
 

@@ -12,11 +12,11 @@ fn terms_of(ids: impl IntoIterator<Item = u64>, configuration: u64, config: &Con
 }
 
 /// A place among this many members, whose addresses are as long as they can be.
-fn place(members: usize) -> Option<Place> {
+fn place(members: usize) -> Place {
     let mut server = Server::new(u64::MAX, true, "h".repeat(253) + ":65535");
     server.client_addr = Some(server.peer_addr.clone());
     let (address, membership) = (server.peer_addr.clone(), Membership::initial(vec![server; members]).into());
-    Some(Place::Member { node: NodeId(0), address, membership })
+    Place::Member { node: NodeId(0), address, membership }
 }
 
 fn terms() -> Terms {
@@ -81,14 +81,13 @@ async fn a_second_server_with_the_same_id_is_refused() {
 }
 
 #[test]
-fn versions_agree_if_their_ranges_overlap() {
+fn a_greeting_is_accepted_if_its_range_has_this_version() {
     let greeting = |versions| Greeting { magic: MAGIC, versions, has_secret: false, nonce: [0; 32] };
-    assert_eq!(greeting((1, 2)).agree(&greeting((2, 3))).unwrap(), 2);
-    assert_eq!(greeting(VERSIONS).agree(&greeting((1, 1))).unwrap(), 1);
-    assert_eq!(
-        verdict(greeting((1, 1)).agree(&greeting((2, 3)))),
-        "handshake refused: the protocol versions are 1 to 1 here, but 2 to 3 there"
-    );
+    let judge = |versions| verdict(greeting((VERSION, VERSION)).agree(&greeting(versions)));
+
+    assert_eq!([(1, 2), (2, 2), (2, 3)].map(judge), ["accepted"; 3]);
+    assert_eq!(judge((1, 1)), format!("handshake refused: {TOO_OLD}"));
+    assert_eq!(judge((3, 4)), "handshake refused: the protocol version is 2 here, but 3 to 4 there");
 }
 
 /// A later release must be able to read this, in order to find a common version or to name the mismatch.
@@ -143,14 +142,44 @@ async fn a_long_frame_is_refused_by_its_header() {
     assert_eq!(accept_on(far, &terms()).await, "the other side does not speak quorated's peer protocol");
 }
 
+/// [`Terms`] as they cross the socket: the cluster id, the configuration, the voters, the observers and the settings.
+type SentTerms = ([u8; 16], u64, Vec<u64>, Vec<u64>, Vec<(String, u64)>);
+
+/// The names by which 0.1.17 decides what it may send to a peer.
+const CAPABILITIES: [&str; 5] = ["format.1", "format.2", "format.3", "challenges", "catalog"];
+
 #[test]
-fn version_1_is_accepted_until_the_membership_changes() {
-    let session = Session { inbox: Inbox::default(), version: 1, key: [0; 32], transcript: Vec::new() };
-    let proof = session.prove(Side::Acceptor, &Hello { from: 2, to: 1, ..hello(terms()) });
-    assert!(proof.hello.starts_with(&[2, 1, 1, 7]) && proof.hello.ends_with(b"catalog\x01"));
-    let theirs = session.verify(Side::Acceptor, Some(proof)).unwrap();
-    assert_eq!((theirs.version(), hello(terms()).agree(&theirs)), (1, Ok(())));
-    assert!(
-        hello(terms().in_configuration(1)).agree(&theirs).unwrap_err().to_string().contains("upgrade it")
-    );
+fn the_hello_has_the_layout_and_the_capabilities_that_0_1_17_reads() {
+    let session = Session { inbox: Inbox::default(), key: [0; 32], transcript: Vec::new() };
+    let proof = session.prove(Side::Dialer, &hello(terms()));
+
+    let (sent, rest) = postcard::take_from_bytes::<(u64, u64, u8, SentTerms)>(&proof.hello).unwrap();
+    let (from, to, lane, (cluster, configuration, voters, observers, settings)) = sent;
+    assert_eq!((from, to, lane), (1, 2, 1));
+    assert_eq!((cluster, configuration, voters, observers), ([7; 16], 0, vec![1, 2], vec![]));
+    for name in CAPABILITIES {
+        assert!(settings.contains(&(name.to_owned(), 1)), "{name}");
+    }
+
+    // The place follows directly: the variant `Member`, and its node.
+    assert_eq!(rest[..2], [1, 0]);
+    assert_eq!(parse::<Place>(rest).unwrap(), place(2));
+}
+
+#[tokio::test]
+async fn a_peer_that_lacks_a_capability_is_refused_as_too_old() {
+    for lacking in CAPABILITIES {
+        let mut sent: SentTerms = parse(&postcard::to_vec(&terms()).unwrap()).unwrap();
+        sent.4.retain(|(name, _)| name != lacking);
+        let old: Terms = parse(&postcard::to_vec(&sent).unwrap()).unwrap();
+
+        let (_, acceptor) = shake(&hello(old.clone()), &terms()).await;
+        assert_eq!(acceptor, format!("handshake refused: server 1: {TOO_OLD}"), "{lacking}");
+
+        let (joiner, _) = shake(&Hello::outsider(1, 2), &old).await;
+        assert_eq!(joiner, format!("handshake refused: {TOO_OLD}"), "{lacking}");
+    }
+
+    let (_, acceptor) = shake(&Hello::outsider(1, 2), &terms()).await;
+    assert_eq!(acceptor, "accepted", "an outsider has no terms");
 }

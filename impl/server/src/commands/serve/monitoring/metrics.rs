@@ -1,7 +1,7 @@
 //! The metrics, in Prometheus's text format.
 
 use super::health::add_health;
-use crate::cluster::peers::PeerStatus;
+use crate::cluster::peers::{PROTOCOL_VERSION, PeerStatus};
 use crate::engine::replies::Budget;
 use crate::engine::{Health, Histogram, Role, Status};
 use crate::system::tls::Credentials;
@@ -23,8 +23,8 @@ const PEER_METRICS: [PeerMetric; 6] = [
     },
     PeerMetric {
         name: "peer_protocol",
-        help: "The negotiated version of the peer protocol; 0 without a connection.",
-        value: |peer| peer.version.unwrap_or(0).into(),
+        help: "The version of the peer protocol; 0 without a connection.",
+        value: |peer| if peer.problem.is_none() { PROTOCOL_VERSION.into() } else { 0 },
     },
     PeerMetric {
         name: "peer_history_differs",
