@@ -12,7 +12,7 @@ use tokio_rustls::{TlsAcceptor, client::TlsStream};
 
 fn read_pem(path: &Path) -> Result<Pem> {
     let contents = fs::read(path).with_context(|| path.display().to_string())?;
-    Ok(Pem::new(path, contents))
+    Ok(Pem::new(path, &contents))
 }
 
 /// Warns if the other side will refuse the certificate.

@@ -4,6 +4,7 @@ use crate::registry::Registry;
 use crate::sorting::inserted;
 use crate::trace::export::to_rust;
 use crate::trace::{Delivery, EXCERPTS, Harness, INCIDENTS, PANIC, Trace, excerpts};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use std::io::Write;
@@ -60,7 +61,7 @@ pub fn page(trace: &Trace, max_bytes: usize) -> String {
 
 fn with(json: &str, notice: &str) -> String {
     let (encoding, body) = if json.len() > PLAIN {
-        (r#" data-encoding="gzip+base64""#, base64(&gzip(json)))
+        (r#" data-encoding="gzip+base64""#, BASE64_STANDARD.encode(gzip(json)))
     } else {
         ("", json.replace('<', "\\u003c"))
     };
@@ -74,21 +75,6 @@ fn gzip(text: &str) -> Vec<u8> {
     let mut writer = GzEncoder::new(Vec::new(), Compression::best());
     // Writing to memory does not fail.
     writer.write_all(text.as_bytes()).and_then(|()| writer.finish()).unwrap_or_default()
-}
-
-/// Encodes `bytes` as padded base64 (RFC 4648, section 4).
-fn base64(bytes: &[u8]) -> String {
-    const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut out = String::with_capacity(bytes.len().div_ceil(3) * 4);
-    for group in bytes.chunks(3) {
-        let byte = |index: usize| u32::from(group.get(index).copied().unwrap_or(0));
-        let bits = byte(0) << 16 | byte(1) << 8 | byte(2);
-        for index in 0..4 {
-            let letter = LETTERS[(bits >> (18 - 6 * index) & 63) as usize];
-            out.push(if index <= group.len() { char::from(letter) } else { '=' });
-        }
-    }
-    out
 }
 
 /// The suffix of `trace` that starts at state `from`, as a separate trace.
@@ -171,14 +157,6 @@ mod tests {
         assert_eq!(PAGE.matches(TRACE_ELEMENT).count(), 1);
         assert_eq!(PAGE.matches("connect-src 'self'").count(), 1);
         assert!(PAGE.contains("default-src 'none'"));
-    }
-
-    #[test]
-    fn base64_matches_the_standard() {
-        let pairs = [("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy")];
-        for (plain, coded) in pairs {
-            assert_eq!(base64(plain.as_bytes()), coded);
-        }
     }
 
     #[test]

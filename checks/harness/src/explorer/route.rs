@@ -267,21 +267,5 @@ pub(super) fn refuse(request: &HttpRequest) -> Option<HttpResponse> {
 
 /// Percent-decodes a path segment. If the result is not UTF-8, the segment is returned unchanged.
 fn unescape(part: &str) -> String {
-    let bytes = part.as_bytes();
-    let mut out = Vec::with_capacity(bytes.len());
-    let mut at = 0;
-    while at < bytes.len() {
-        let hex = bytes.get(at + 1..at + 3).and_then(|two| std::str::from_utf8(two).ok());
-        match (bytes[at], hex.and_then(|two| u8::from_str_radix(two, 16).ok())) {
-            (b'%', Some(byte)) => {
-                out.push(byte);
-                at += 3;
-            }
-            (byte, _) => {
-                out.push(byte);
-                at += 1;
-            }
-        }
-    }
-    String::from_utf8(out).unwrap_or_else(|_| part.to_owned())
+    percent_encoding::percent_decode_str(part).decode_utf8().unwrap_or(part.into()).into_owned()
 }

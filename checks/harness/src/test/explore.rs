@@ -4,6 +4,7 @@ use super::{Written, folder, profile_folder};
 use crate::explorer::{Server, Start};
 use crate::registry::{Check, Registry};
 use crate::trace::{Origin, Trace};
+use std::borrow::Cow;
 use std::cell::Cell;
 use std::io::Write;
 use std::path::Path;
@@ -185,7 +186,6 @@ fn cargo_arguments() -> Option<String> {
 }
 
 /// A word for a POSIX shell.
-fn quoted(word: &str) -> String {
-    let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "-_:./+=".contains(c));
-    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
+fn quoted(word: &str) -> Cow<'_, str> {
+    shlex::try_quote(word).expect("expected no NUL in an argument or in a test's name")
 }

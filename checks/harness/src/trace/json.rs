@@ -1,5 +1,5 @@
 //! A JSON parser for untrusted input. It accepts nesting as deep as any trace of this harness, integers of any
-//! size, and UTF-8 or UTF-16 with or without a byte order mark.
+//! size, and UTF-8, or UTF-16 with a byte order mark.
 //!
 //! The reader keeps a list of open values instead of recursing, so that no input overflows the stack. Its result is at
 //! most [`LEVELS`] deep, which is safe for all recursive code that processes traces.
@@ -10,22 +10,14 @@ use serde_json::{Map, Number, Value, json};
 /// The deepest nesting that is read.
 pub(super) const LEVELS: usize = 1_000;
 
-/// Decodes the bytes of a file as UTF-8 or UTF-16.
-pub(crate) fn text(bytes: Vec<u8>) -> Result<String, TraceError> {
-    let wide = |bytes: &[u8], to_unit: fn([u8; 2]) -> u16| {
-        let units = bytes.chunks_exact(2).map(|pair| to_unit([pair[0], pair[1]]));
-        let text = char::decode_utf16(units).collect::<Result<String, _>>();
-        let whole = text.ok().filter(|_| bytes.len().is_multiple_of(2));
-        whole.ok_or_else(|| "invalid UTF-16 after a UTF-16 byte order mark".to_owned())
-    };
-    let text = if let Some(rest) = bytes.strip_prefix(&[0xff, 0xfe]) {
-        wide(rest, u16::from_le_bytes)
-    } else if let Some(rest) = bytes.strip_prefix(&[0xfe, 0xff]) {
-        wide(rest, u16::from_be_bytes)
-    } else {
-        String::from_utf8(bytes).map_err(|error| error.utf8_error().to_string())
-    };
-    text.map_err(|problem| TraceError::NotJson(format!("not text: {problem}")))
+/// Decodes the bytes of a file as UTF-8, unless a byte order mark says UTF-16.
+pub(super) fn text(bytes: &[u8]) -> Result<String, TraceError> {
+    let (text, encoding, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    if is_malformed {
+        let line = 1 + text.lines().take_while(|line| !line.contains(char::REPLACEMENT_CHARACTER)).count();
+        return Err(TraceError::NotJson(format!("not text: invalid {} in line {line}", encoding.name())));
+    }
+    Ok(text.into_owned())
 }
 
 /// Parses `text` as one value.

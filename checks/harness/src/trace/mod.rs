@@ -96,7 +96,6 @@ pub use format::{
 };
 pub(crate) use format::{EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, SOURCES, STEP_FILES};
 pub(crate) use growth::explain_growth;
-pub(crate) use json::text as decode_text;
 pub(crate) use lasso::loop_heading;
 pub(crate) use listing::{Listing, Row, indented};
 pub(crate) use markdown::markdown;

@@ -54,7 +54,7 @@ impl Trace {
             )));
         }
         let bytes = std::fs::read(path).map_err(failed)?;
-        json::text(bytes)
+        json::text(&bytes)
     }
 
     /// Parses the text of a trace file.

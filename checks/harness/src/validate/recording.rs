@@ -4,6 +4,7 @@
 
 use super::line::{Line, is_metadata, root, shortened};
 use crate::plural::plural;
+use encoding_rs::{Encoding, UTF_8};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -147,6 +148,13 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
         let unreadable = |error| InputError(format!("{name}: {error}"));
         let mut reader = BufReader::new(File::open(path).map_err(unreadable)?);
         self.processes.push(Process { file: path.to_owned(), events: Vec::new() });
+
+        // Each line of a file in UTF-16 would be skipped as plain text, and the run judged without its events.
+        if let Some((encoding, _)) = Encoding::for_bom(reader.fill_buf().map_err(unreadable)?)
+            && encoding != UTF_8
+        {
+            return Err(InputError(format!("{name}: expected text in UTF-8, found {}", encoding.name())));
+        }
 
         let mut bytes = Vec::new();
         let mut plain = Vec::new();

@@ -31,6 +31,18 @@ fn a_run_without_events_is_not_accepted() {
 }
 
 #[test]
+fn a_file_in_utf_16_is_refused_instead_of_skipped() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = ["narrow", "wide"].map(|name| folder.path().join(name));
+    let wide: Vec<u8> = format!("\u{feff}{UNLOCK_1}\n").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    std::fs::write(&files[0], LOCK_0).unwrap();
+    std::fs::write(&files[1], wide).unwrap();
+
+    let error = mutex().validate(&files).unwrap_err().to_string();
+    assert!(error.ends_with("wide: expected text in UTF-8, found UTF-16LE"), "{error}");
+}
+
+#[test]
 fn a_last_line_may_be_torn_at_any_byte() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let last = r#"{"action": "Lock", "note": "é\u00e9", "more": [-1.5e3, true, null]}"#.as_bytes();

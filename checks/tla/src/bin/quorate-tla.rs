@@ -138,10 +138,7 @@ impl Arguments {
 
 /// A word as a shell would need it.
 fn quoted(word: &str) -> String {
-    if word.chars().all(|character| character.is_alphanumeric() || "-_./=".contains(character)) {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\'', r"'\''"))
+    shlex::try_quote(word).expect("expected no NUL in an argument").into_owned()
 }
 
 /// The library reports an unusable specification by a panic, so that a test fails. Here that is an error of usage.

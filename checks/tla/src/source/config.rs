@@ -79,6 +79,7 @@ type Parsed<T> = std::result::Result<T, String>;
 impl Config {
     pub(crate) fn read(path: &Path) -> Result<Config> {
         let text = without_comments(&module::read(path)?).replace("ACTION-CONSTRAINT", "ACTION_CONSTRAINT");
+        module::require_text(path.display(), &text)?;
         let mut config = Config { path: path.display().to_string(), ..Config::default() };
 
         let mut tokens = Tokens(&text);

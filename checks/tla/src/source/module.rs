@@ -7,6 +7,7 @@ use super::words::{self, Vocabulary};
 use crate::error::{Error, Result};
 use crate::library;
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
@@ -171,6 +172,15 @@ fn built_in(name: &str) -> Result<Node> {
 pub(super) fn read(path: &Path) -> Result<String> {
     let bytes =
         std::fs::read(path).map_err(|cause| Error(format!("cannot read {}: {cause}", path.display())))?;
-    // The comments of older specifications are often in another encoding.
-    Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
+    // The comments of older specifications are often in another encoding. Elsewhere, `require_text` refuses such bytes.
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+    Ok(text.into_owned())
+}
+
+/// Fails if `code`, which has no comments, has lost bytes in [`read`]. Different strings might then compare equal.
+pub(super) fn require_text(path: impl Display, code: &str) -> Result<()> {
+    match code.lines().position(|line| line.contains(char::REPLACEMENT_CHARACTER)) {
+        Some(index) => Err(Error(format!("{path}:{}: expected text in UTF-8 outside comments", index + 1))),
+        None => Ok(()),
+    }
 }

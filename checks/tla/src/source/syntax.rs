@@ -1,6 +1,7 @@
 //! Parses TLA+ with the tree-sitter grammar.
 
 use super::comments::{string_length, without_comments};
+use super::module::require_text;
 use super::node::{Node, Origin, Parts, Source};
 use crate::error::{Error, Result};
 use std::sync::Arc;
@@ -30,6 +31,7 @@ pub(super) fn module(path: &str, text: &str, name: Option<&str>, origin: Origin)
             break;
         }
     }
+    require_text(path, &text)?;
     parse(Source { name: path.to_owned(), text, origin })
 }
 

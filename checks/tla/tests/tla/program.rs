@@ -86,3 +86,26 @@ fn validate_rejects_the_log_of_a_defective_program_in_python() {
         assert_ends(&folder, "validate Blocks.tla server.jsonl", code, parts);
     }
 }
+
+#[test]
+fn utf_16_is_read_and_latin_1_only_in_comments() {
+    let folder = folder();
+    let write = |name: &str, bytes: &[u8]| std::fs::write(folder.path().join(name), bytes).unwrap();
+    let module = |values: &[u8]| {
+        let head = b"caf\xe9\n---- MODULE M ----\nVARIABLE x (* caf\xe9 *)\nInit == x \\in ";
+        [head, values, b"\nNext == UNCHANGED x\n====\ncaf\xe9"].concat()
+    };
+
+    let config = "\u{feff}INIT Init\r\nNEXT Next\r\n".encode_utf16().flat_map(u16::to_le_bytes);
+    write("M.cfg", &Vec::from_iter(config));
+    write("M.tla", &module(br#"{"a", "b"}"#));
+    assert_ends(&folder, "check M.tla", 0, &["2 states"]);
+
+    // With replaced bytes, the two strings would be one.
+    write("M.tla", &module(b"{\"\xe9\", \"\xe8\"}"));
+    assert_ends(&folder, "check M.tla", 2, &["M.tla:4: expected text in UTF-8"]);
+
+    write("M.tla", &module(b"{1}"));
+    write("M.cfg", b"INIT Init \\* caf\xe9\nNEXT N\xe9xt");
+    assert_ends(&folder, "check M.tla", 2, &["M.cfg:2: expected text in UTF-8"]);
+}

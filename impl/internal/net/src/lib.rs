@@ -16,4 +16,6 @@ pub mod probe;
 pub mod systemd;
 pub mod tcp;
 #[cfg(feature = "tls")]
+pub mod text;
+#[cfg(feature = "tls")]
 pub mod tls;

@@ -8,6 +8,7 @@ pub(crate) use route::{Instance, Route, RouteTls};
 
 use anyhow::{Context, Result, ensure};
 use clap::{ArgGroup, Parser};
+use quorate_net::text;
 use route::{PolicyName, validate_address};
 use serde::Deserialize;
 use std::{
@@ -109,8 +110,8 @@ impl Config {
     }
 
     fn read(path: &Path) -> Result<Config> {
-        let text = std::fs::read_to_string(path)?;
-        Ok(toml::from_str(&text)?)
+        let bytes = std::fs::read(path)?;
+        Ok(toml::from_str(&text::decode(&bytes)?)?)
     }
 
     /// Whether the two addresses cannot both be served. With `reuse_port`, a specific one can overlap a wildcard.

@@ -78,12 +78,12 @@ impl Client {
     /// If a file cannot be read or used.
     pub fn with_tls(self, ca: Option<&Path>, identity: Option<(&Path, &Path)>) -> Result<Client, Error> {
         self.with_tls_from(ca, identity, |path| match std::fs::read(path) {
-            Ok(contents) => Ok(Pem::new(path, contents)),
+            Ok(contents) => Ok(Pem::new(path, &contents)),
             Err(error) => Err(Error::Invalid(format!("cannot read {}: {error}", path.display()))),
         })
     }
 
-    /// For `quorated lock`, which reads files in more encodings.
+    /// For `quorated lock`, which limits the size of the files.
     #[doc(hidden)]
     pub fn with_tls_from<E: From<Error>>(
         mut self,

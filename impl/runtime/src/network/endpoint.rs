@@ -173,7 +173,7 @@ pub(super) async fn send(stream: &mut (impl AsyncWrite + Unpin), bytes: &[u8]) -
 
 fn load_tls(files: &TlsFiles, host: &str) -> Result<(Arc<ClientConfig>, TlsAcceptor), Error> {
     let read = |path: &Path| match fs::read(path) {
-        Ok(contents) => Ok(Pem::new(path, contents)),
+        Ok(contents) => Ok(Pem::new(path, &contents)),
         Err(error) => Err(Error::in_file(ErrorKind::Invalid, path, error)),
     };
     let certificate = read(&files.certificate)?;

@@ -1,4 +1,9 @@
 //! Java properties files, as `java.util.Properties.load` reads them.
+//!
+//! Java reads Latin-1, while editors save UTF-8, and no rule tells the two apart. So a file in Latin-1 is accepted only
+//! where the encoding makes no difference: if all but its comments are ASCII.
+
+use quorate_net::text;
 
 /// One key with its value. ZooKeeper trims both.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -19,15 +24,20 @@ impl Property {
     }
 }
 
-/// The only syntax error of the format.
 #[derive(Debug, thiserror::Error)]
-#[error("expected four hex digits after \\u")]
-pub(super) struct InvalidEscape {
+#[error("{cause}")]
+pub(super) struct SyntaxError {
     pub(super) line: usize,
+    cause: &'static str,
 }
 
+const INVALID_ESCAPE: &str = "expected four hex digits after \\u, and surrogates only in pairs";
+const NOT_ASCII: &str = "expected only ASCII outside comments, because the file is neither UTF-8 nor UTF-16; save it as \
+                         UTF-8, or write \\u escapes";
+
 /// The properties in the order of the file.
-pub(super) fn parse(text: &str) -> Result<Vec<Property>, InvalidEscape> {
+pub(super) fn parse(bytes: &[u8]) -> Result<Vec<Property>, SyntaxError> {
+    let (text, is_malformed) = text::decode_lossy(bytes);
     let text = text.replace("\r\n", "\n");
     let mut lines = (1..).zip(text.split(['\n', '\r']).map(str::trim_start));
     let mut properties = Vec::new();
@@ -42,9 +52,13 @@ pub(super) fn parse(text: &str) -> Result<Vec<Property>, InvalidEscape> {
             logical += lines.next().map_or("", |(_, next)| next);
         }
 
+        if is_malformed && !logical.is_ascii() {
+            return Err(SyntaxError { line, cause: NOT_ASCII });
+        }
+
         let (key, value) = split(&logical);
-        let key = unescape(key).ok_or(InvalidEscape { line })?;
-        let value = unescape(value).ok_or(InvalidEscape { line })?;
+        let key = unescape(key).ok_or(SyntaxError { line, cause: INVALID_ESCAPE })?;
+        let value = unescape(value).ok_or(SyntaxError { line, cause: INVALID_ESCAPE })?;
         properties.push(Property { line, key, value });
     }
     Ok(properties)
@@ -95,7 +109,7 @@ fn unescape(text: &str) -> Option<String> {
         };
         units.extend_from_slice(unescaped.encode_utf16(&mut [0; 2]));
     }
-    Some(String::from_utf16_lossy(&units).trim().to_owned())
+    Some(String::from_utf16(&units).ok()?.trim().to_owned())
 }
 
 #[cfg(test)]
@@ -106,7 +120,8 @@ mod tests {
     fn separators_comments_escapes_and_continuations_are_read_as_in_java() {
         let text = "# comment \\\r\n ! comment\r\na=1\r  b : 2 \n\nc\t3\nd\ne\\=f\\ g = x\\:y\\\\\nh=1,\\\r\n   #2\n\
                     i==\\u00e9\\ud83d\\ude00\\tz\nj=end\\";
-        let found: Vec<_> = parse(text).unwrap().into_iter().map(|it| (it.line, it.key, it.value)).collect();
+        let found: Vec<_> =
+            parse(text.as_bytes()).unwrap().into_iter().map(|it| (it.line, it.key, it.value)).collect();
         let expected = [
             (3, "a", "1"),
             (4, "b", "2"),
@@ -122,6 +137,19 @@ mod tests {
 
     #[test]
     fn a_broken_unicode_escape_names_its_line() {
-        assert_eq!(parse("a=1\ndataDir=C:\\users").unwrap_err().line, 2);
+        assert_eq!(parse(b"a=1\ndataDir=C:\\users").unwrap_err().line, 2);
+        assert_eq!(parse(b"a=1\n\nb=\\ud83d").unwrap_err().line, 3);
+    }
+
+    #[test]
+    fn latin_1_is_read_in_comments_and_refused_where_it_would_matter() {
+        assert_eq!(parse(b"# caf\xe9\ndataDir=caf\\u00e9").unwrap()[0].value, "café");
+        assert_eq!(parse("dataDir=café".as_bytes()).unwrap()[0].value, "café");
+
+        // The second value is `Ã©` in Latin-1, which the comment suggests, and `é` in UTF-8.
+        for file in [&b"a=1\ndataDir=caf\xe9"[..], b"# caf\xe9\ndataDir=\xc3\xa9"] {
+            let error = parse(file).unwrap_err();
+            assert_eq!((error.line, error.cause), (2, NOT_ASCII));
+        }
     }
 }

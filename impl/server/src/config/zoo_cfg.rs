@@ -106,8 +106,7 @@ struct File {
 impl File {
     /// Parses a properties file. If a key is repeated, its last value counts.
     fn read(path: &Path) -> Result<File> {
-        let text = text::read(path)?;
-        let properties = properties::parse(&text)
+        let properties = properties::parse(&text::read_bytes(path)?)
             .map_err(|error| anyhow!("{}:{}: {error}", path.display(), error.line))?;
 
         let mut file = File { path: path.to_owned(), properties: BTreeMap::new(), opt_in: OptIn::default() };

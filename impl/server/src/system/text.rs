@@ -1,6 +1,7 @@
 //! Reads text files as editors save them.
 
 use anyhow::{Context, Result, ensure};
+use quorate_net::text::decode;
 use std::fmt;
 use std::fs::File;
 use std::io::Read;
@@ -20,9 +21,11 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// The text of a file in UTF-8, in UTF-16 with a byte order mark, or else in Latin-1, which is what Java assumes.
+/// The text of a file in UTF-8, or in UTF-16 with a byte order mark.
 pub(crate) fn read(path: &Path) -> Result<String> {
-    read_bytes(path).map(|bytes| decode(&bytes))
+    let bytes = read_bytes(path)?;
+    let text = decode(&bytes).with_context(|| path.display().to_string())?;
+    Ok(text.into_owned())
 }
 
 /// The contents of a file of at most [`MAX_BYTES`].
@@ -36,30 +39,8 @@ pub(crate) fn read_bytes(path: &Path) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Chooses the encoding by the byte order mark.
-pub(crate) fn decode(bytes: &[u8]) -> String {
-    match bytes {
-        [0xff, 0xfe, rest @ ..] => decode_utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => decode_utf16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] => decode_utf8_or_latin1(rest),
-        _ => decode_utf8_or_latin1(bytes),
-    }
-}
-
-fn decode_utf16(bytes: &[u8], to_unit: fn([u8; 2]) -> u16) -> String {
-    let (pairs, _odd_byte) = bytes.as_chunks();
-    let units: Vec<u16> = pairs.iter().copied().map(to_unit).collect();
-    String::from_utf16_lossy(&units)
-}
-
-fn decode_utf8_or_latin1(bytes: &[u8]) -> String {
-    match str::from_utf8(bytes) {
-        Ok(text) => text.to_owned(),
-        Err(_) => bytes.iter().copied().map(char::from).collect(),
-    }
-}
-
-/// Reads a secret, without the byte order mark and the white space that editors add.
+/// Reads a secret, without the byte order mark and the white space that editors add. It is not decoded, because
+/// any bytes make a secret.
 pub(crate) fn read_trimmed(path: &Path) -> Result<Vec<u8>> {
     let bytes = read_bytes(path)?;
     Ok(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).trim_ascii().to_vec())
@@ -67,7 +48,7 @@ pub(crate) fn read_trimmed(path: &Path) -> Result<Vec<u8>> {
 
 /// Reads a token for an HTTP header.
 pub(crate) fn read_token(path: &Path) -> Result<Vec<u8>> {
-    let token = read_trimmed(path)?;
+    let token = read(path)?.trim_ascii().as_bytes().to_vec();
     check_token(&token).with_context(|| path.display().to_string())?;
     Ok(token)
 }
@@ -78,4 +59,61 @@ pub(crate) fn check_token(token: &[u8]) -> Result<()> {
         "expected a token of at least {MIN_TOKEN_BYTES} ASCII characters, without spaces"
     );
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::system::tls::read_pem;
+
+    fn with_file<T>(bytes: &[u8], read: fn(&Path) -> Result<T>) -> Result<T> {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, bytes).unwrap();
+        read(file.path())
+    }
+
+    fn in_each_encoding(text: &str) -> [Vec<u8>; 4] {
+        let marked = format!("\u{feff}{text}");
+        let wide = |bytes: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(bytes).collect();
+        [text.into(), marked.clone().into(), wide(u16::to_le_bytes), wide(u16::to_be_bytes)]
+    }
+
+    #[test]
+    fn each_encoding_gives_the_same_text_and_the_same_token() {
+        for bytes in in_each_encoding("café 😀\r\n") {
+            assert_eq!(with_file(&bytes, read).unwrap(), "café 😀\r\n");
+        }
+        for bytes in in_each_encoding("0123456789abcdef\r\n") {
+            assert_eq!(with_file(&bytes, read_token).unwrap(), b"0123456789abcdef");
+        }
+    }
+
+    #[test]
+    fn malformed_bytes_are_refused_with_their_line() {
+        let latin_1 = b"a\r\ncaf\xe9\r\n";
+        let lone_surrogate = b"\xff\xfe\n\0\0\xd8a\0";
+        let odd_length = b"\xfe\xff\0\n\0";
+        for bytes in [&latin_1[..], lone_surrogate, odd_length] {
+            let error = format!("{:#}", with_file(bytes, read).unwrap_err());
+            assert!(error.contains(": line 2: expected text in UTF-8"), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_secret_keeps_bytes_that_are_not_text() {
+        assert_eq!(with_file(b"\xff\xfe\xe9\0\r\n", read_trimmed).unwrap(), b"\xff\xfe\xe9\0");
+    }
+
+    #[test]
+    fn a_pem_file_may_have_malformed_bytes_only_outside_its_sections() {
+        let certificates = |bytes: &[u8]| with_file(bytes, read_pem).unwrap().certificates();
+        let section = "-----BEGIN CERTIFICATE-----\r\nAQID\r\n-----END CERTIFICATE-----\r\n";
+        let named = [b"friendlyName: caf\xe9\n", section.as_bytes()].concat();
+        for bytes in in_each_encoding(section).into_iter().chain([named]) {
+            assert_eq!(*certificates(&bytes).unwrap()[0], [1, 2, 3]);
+        }
+
+        let damaged = b"-----BEGIN CERTIFICATE-----\nAQ\xe9ID\n-----END CERTIFICATE-----\n";
+        assert!(certificates(damaged).unwrap_err().to_string().contains("invalid PEM"));
+    }
 }

@@ -1,6 +1,5 @@
 //! Reads the text of a history from a file, a pipe or a folder of Jepsen's store.
 
-use crate::trace::decode_text;
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
@@ -14,7 +13,7 @@ pub(crate) struct Input {
     /// The file that was read; `-` for standard input.
     pub(crate) path: PathBuf,
     pub(crate) text: String,
-    /// Whether bytes that are not UTF-8 were replaced by U+FFFD.
+    /// Whether malformed bytes were replaced by U+FFFD.
     pub(crate) is_lossy: bool,
     /// Tells histories apart: a hash of a file's canonical path, or of a pipe's contents.
     pub(crate) id: String,
@@ -40,14 +39,9 @@ impl Input {
             _ => blake3::hash(&bytes),
         };
 
-        let is_utf16 = matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
-        let is_lossy = !is_utf16 && str::from_utf8(&bytes).is_err();
-        let text = if is_lossy {
-            String::from_utf8_lossy(&bytes).into_owned()
-        } else {
-            decode_text(bytes).map_err(|_| io::Error::other("invalid UTF-16 after a byte order mark"))?
-        };
-        Ok(Input { path, text, is_lossy, id: hash.to_hex()[..12].to_owned() })
+        // A log may quote any bytes. The parser refuses them where the verdict depends on them.
+        let (text, _, is_lossy) = encoding_rs::UTF_8.decode(&bytes);
+        Ok(Input { path, text: text.into_owned(), is_lossy, id: hash.to_hex()[..12].to_owned() })
     }
 }
 

@@ -57,7 +57,7 @@ enum Ties {
 }
 
 impl Recording {
-    /// Parses a history in any of the formats. With `is_lossy`, U+FFFD stands for bytes that were not UTF-8.
+    /// Parses a history in any of the formats. With `is_lossy`, U+FFFD stands for malformed bytes.
     pub(crate) fn parse(
         text: &str,
         is_lossy: bool,

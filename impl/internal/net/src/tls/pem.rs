@@ -3,6 +3,7 @@
 use super::certificate::validity;
 use super::remedy::explain;
 use super::trust::TrustStore;
+use crate::text;
 use rustls::RootCertStore;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
 use std::fmt::Display;
@@ -20,13 +21,15 @@ pub struct PemError {
 #[derive(PartialEq, Eq)]
 pub struct Pem {
     pub(super) path: PathBuf,
-    contents: Vec<u8>,
+    text: String,
 }
 
 impl Pem {
     /// Wraps what was read from `path`. Nothing is parsed yet.
-    pub fn new(path: &Path, contents: Vec<u8>) -> Pem {
-        Pem { path: path.to_owned(), contents }
+    pub fn new(path: &Path, contents: &[u8]) -> Pem {
+        // Around the sections, OpenSSL writes names in Latin-1. Within one, a replaced byte is invalid Base64.
+        let (text, _) = text::decode_lossy(contents);
+        Pem { path: path.to_owned(), text: text.into_owned() }
     }
 
     /// An error about this file.
@@ -36,7 +39,7 @@ impl Pem {
 
     /// The certificates in the file. There is at least one.
     pub fn certificates(&self) -> Result<Vec<CertificateDer<'static>>, PemError> {
-        let certificates = CertificateDer::pem_slice_iter(&self.contents)
+        let certificates = CertificateDer::pem_slice_iter(self.text.as_bytes())
             .collect::<Result<Vec<_>, _>>()
             .map_err(|error| self.error(format_args!("invalid PEM: {error}")))?;
 
@@ -56,7 +59,7 @@ impl Pem {
     }
 
     pub(super) fn private_key(&self) -> Result<PrivateKeyDer<'static>, PemError> {
-        PrivateKeyDer::from_pem_slice(&self.contents).map_err(|_| {
+        PrivateKeyDer::from_pem_slice(self.text.as_bytes()).map_err(|_| {
             self.error(
                 "expected a private key in PEM format, without a password (`openssl pkey` removes one)",
             )

@@ -4,6 +4,7 @@ use crate::system::text::{self, Secret};
 use anyhow::{Context, Result};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use quorate_auth::store::{self, Store};
+use quorate_net::text::decode_lossy;
 use quorate_net::tls::Pem;
 use std::path::{Path, PathBuf};
 
@@ -27,7 +28,7 @@ pub(super) struct Source {
 impl Source {
     pub(super) fn read(path: &Path, password: Option<&Password>) -> Result<Source> {
         let bytes = text::read_bytes(path)?;
-        let is_protected = store::is_store(&bytes) || text::decode(&bytes).contains(ENCRYPTED_KEY);
+        let is_protected = store::is_store(&bytes) || decode_lossy(&bytes).0.contains(ENCRYPTED_KEY);
         let password = match password.filter(|_| is_protected) {
             Some(Password::Text(Secret(text))) => text.clone(),
             Some(Password::File(file)) => text::read(file)?.trim_end_matches(['\r', '\n']).to_owned(),
@@ -49,7 +50,7 @@ impl Source {
 
     /// Like [`Self::identity`], but also decrypts a key in PEM format.
     pub(super) fn key(&self) -> Result<Pem> {
-        let text = text::decode(&self.bytes);
+        let (text, _) = decode_lossy(&self.bytes);
         let Some((_, rest)) = text.split_once(ENCRYPTED_KEY).filter(|_| !self.password.is_empty()) else {
             return self.identity();
         };
@@ -58,7 +59,7 @@ impl Source {
         let base64: String = rest.split('-').next().unwrap_or_default().split_whitespace().collect();
         let encrypted = BASE64_STANDARD.decode(base64).with_context(context)?;
         let key = store::decrypt_key(&encrypted, &self.password).with_context(context)?;
-        Ok(Pem::new(&self.path, section("PRIVATE KEY", &key).into_bytes()))
+        Ok(Pem::new(&self.path, section("PRIVATE KEY", &key).as_bytes()))
     }
 
     pub(super) fn authorities(&self) -> Result<Pem> {
@@ -67,7 +68,7 @@ impl Source {
 
     fn to_pem(&self, select: fn(Store) -> Result<String>) -> Result<Pem> {
         if !store::is_store(&self.bytes) {
-            return Ok(Pem::new(&self.path, text::decode(&self.bytes).into_bytes()));
+            return Ok(Pem::new(&self.path, &self.bytes));
         }
 
         let path = self.path.display();
@@ -75,7 +76,7 @@ impl Source {
             if self.password.is_empty() { " (no password is set; see --store-password-file)" } else { "" };
         let store = store::open(&self.bytes, &self.password).with_context(|| format!("{path}{hint}"))?;
         let text = select(store).with_context(|| path.to_string())?;
-        Ok(Pem::new(&self.path, text.into_bytes()))
+        Ok(Pem::new(&self.path, text.as_bytes()))
     }
 }
 

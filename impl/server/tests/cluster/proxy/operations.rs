@@ -2,6 +2,7 @@
 
 use quorate_server_fixtures::cluster::program;
 use quorate_server_fixtures::instances::entry;
+use quorate_server_fixtures::operator::{assert_fails, quorated};
 use quorate_server_fixtures::proxy::{Process, route, unused_address, wait_for};
 use quorate_server_fixtures::wire::{GET, Wire, get, named, outcome, scripted};
 use rustix::process::Signal;
@@ -30,6 +31,26 @@ fn an_invalid_configuration_exits_with_2_and_names_the_cause() {
         let mut proxy = Process::proxy(&config);
         assert!(proxy.read("log").contains(cause), "{cause}");
         assert_eq!(proxy.exit_code(), Some(2));
+    }
+}
+
+#[test]
+fn the_proxy_and_the_server_read_the_same_encodings() {
+    let marked = "\u{feff}# saved on Windows\r\n'café' = 1\r\n";
+    let read = "unknown field `café`";
+    let files = [
+        (marked.into(), read),
+        (marked.encode_utf16().flat_map(u16::to_le_bytes).collect(), read),
+        (marked.encode_utf16().flat_map(u16::to_be_bytes).collect(), read),
+        (b"\n# caf\xe9".to_vec(), "line 2: expected text in UTF-8"),
+    ];
+
+    let dir = tempfile::tempdir().unwrap();
+    for (bytes, expected) in files {
+        std::fs::write(dir.path().join("file.toml"), bytes).unwrap();
+        for command in ["--check --config file.toml", "proxy --check --config file.toml"] {
+            assert_fails(quorated(dir.path(), command), expected);
+        }
     }
 }
 

@@ -88,7 +88,7 @@ impl Caller {
         certificates: &Certificates,
         runtime: &Runtime,
     ) -> SocketAddr {
-        let pem = |name: &str| Pem::new(name.as_ref(), certificates.read(name).into());
+        let pem = |name: &str| Pem::new(name.as_ref(), certificates.read(name).as_bytes());
         let identity = self.certificate.map(|[name, ..]| tls::identity(&pem(name), &pem(name)).unwrap());
         let config = Arc::new(tls::client_config(pem("ca").authorities().unwrap(), identity));
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
