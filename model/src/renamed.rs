@@ -8,18 +8,6 @@ pub(crate) mod balance_choose_state {
     pub use crate::balance::choose::state::HostStatus as Standing;
 }
 
-pub(crate) mod balance_keys_scopes {
-    pub use crate::balance::keys::scopes::MAX_REQUESTS as LONGEST;
-}
-
-pub(crate) mod balance_keys_state {
-    pub use crate::balance::keys::state::Refusal as Why;
-}
-
-pub(crate) mod balance_registry_scopes {
-    pub use crate::balance::registry::scopes::MAX_REQUESTS as LONGEST;
-}
-
 pub(crate) mod balance_requests_state {
     pub use crate::balance::requests::state::Attempt as Try;
 }

@@ -22,11 +22,10 @@
 //! | subject | kind | what it is |
 //! |---|---|---|
 //! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/loom/tests/balance.rs` |
-//! | `health` | machine | the health check of one instance (`health-check` in results); refines the model `health` |
+//! | `health` | machine | the health check of one instance (`health-check` in results); refines the model `health`. `registered` and `probing` join it to the catalog, and claim that an instance is readmitted or removed |
 //! | `requests` | machine | the attempts of one request; refines the model `requests` |
 //! | `dispatcher` | value | health, blame and the host of each attempt; refines the models `dispatch` and `overload` |
 //! | `catalog` | replicated | nodes, services, checks, keys and sessions (`records` in results); refines the model `catalog` |
-//! | `legacy` | both | the superseded registry, keys and blocking queries |
 //!
 //! The modules `refine` map the production code to the models, and no other module uses both. The package in
 //! `checks/models` checks the models alone.
@@ -50,14 +49,11 @@
 
 pub mod fleets;
 pub mod health;
-mod legacy;
 pub mod outages;
 pub mod refine;
-mod renamed;
 pub mod requests;
 mod sickness;
 
-pub use legacy::{keys, queries, registry, registry_on_paxos};
 pub use quorate_model_checks::balance::PROTOCOL;
 
 use quorate::registry::Registry;
@@ -67,11 +63,13 @@ use quorate::registry::Registry;
 pub fn register(registry: &mut Registry) {
     quorate_model_checks::balance::register(registry);
     register_shipped(registry);
-    fleets::register_maintenance(registry);
-    legacy::register(registry);
+    health::registered::register(registry);
+    health::liveness::register(registry);
 }
 
-/// Registers only the checks of shipped code: picks, the catalog, health checks and requests.
+/// Registers the checks of picks, the catalog, health checks and requests that plain `cargo test` compiles.
+///
+/// `registered` and `probing` are left out: they have no quick scope, and each model type lengthens the build.
 #[inline]
 pub fn register_shipped(registry: &mut Registry) {
     refine::choose::register(registry);
@@ -79,13 +77,10 @@ pub fn register_shipped(registry: &mut Registry) {
     refine::catalog::register(registry);
     refine::dispatch::register(registry);
     refine::overload::register(registry);
-    fleets::register_shipped(registry);
+    fleets::register(registry);
     outages::register(registry);
-    health::register_shipped(registry);
+    health::register(registry);
     requests::register(registry);
     refine::proptest::register(registry);
     sickness::register(registry);
 }
-
-#[doc(hidden)]
-pub use crate::renamed::root::*;

@@ -47,6 +47,8 @@ const SHIPPED: &[Summary] = &[
     Summary::code("balance", "outages", "the default settings, while hosts die, hang and return"),
     Summary::code("balance", "requests", "the attempts and deadlines of a request; they refine `requests`"),
     Summary::code("balance", "health-check", "one health check; it refines `health`"),
+    Summary::code("balance", "registered", "a health check together with the catalog"),
+    Summary::code("balance", "probing", "liveness of a health check on the catalog"),
     Summary::code("balance", "records", "the server's Consul catalog; it refines `catalog`"),
     Summary::code("node", "health", "the checks that a server runs; they refine `health`").also_in("balance"),
     Summary::code("node", "watchers", "the server's blocking queries; they refine `watchers`")
@@ -89,6 +91,9 @@ const MODELS: &[Summary] = &[
     Summary::model("balance", "health", "a health check's thresholds, flapping, late results and removal"),
     Summary::model("balance", "catalog", "Consul's nodes, instances, checks, sessions and keys"),
     Summary::model("balance", "watchers", "blocking queries on replicas that lag"),
+    Summary::model("balance", "recovery", "liveness of readmitting and removing an instance"),
+    Summary::model("balance", "rotation", "liveness of round robin, while hosts change"),
+    Summary::model("balance", "convergence", "liveness of watchers that abandon their queries"),
     Summary::model("node", "hosts", "a host that reports its health to changing servers").also_in("balance"),
 ];
 
@@ -113,17 +118,6 @@ const SUPERSEDED: &[Summary] = &[
     Summary::model("lock", "grants", "liveness of a client that waits for a lock"),
     Summary::model("lock", "dead-session", "liveness of the expiry of a dead client's session"),
     Summary::model("lock", "catch-up", "liveness of followers and observers that lag"),
-    Summary::code("balance", "instances", "the library's service registry; it refines `registry`"),
-    Summary::code("balance", "held keys", "the library's keys and sessions; they refine `keys`"),
-    Summary::code("balance", "store", "the library's registry together with its keys"),
-    Summary::code("balance", "queries", "the library's blocking queries; they refine `watchers`"),
-    Summary::code("balance", "registered", "a health check together with the library's registry"),
-    Summary::code("balance", "probing", "liveness of a health check on the library's registry"),
-    Summary::model("balance", "registry", "instances, their checks, and the indexes of lists"),
-    Summary::model("balance", "keys", "keys that sessions lock"),
-    Summary::model("balance", "recovery", "liveness of readmitting and removing an instance"),
-    Summary::model("balance", "rotation", "liveness of round robin, while hosts change"),
-    Summary::model("balance", "convergence", "liveness of watchers that abandon their queries"),
 ];
 
 const THIRD_PARTY: &[Summary] = &[

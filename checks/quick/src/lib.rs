@@ -17,7 +17,7 @@ pub fn registry() -> Registry {
     models::lock::register_shipped(&mut registry);
     quorate_checks_lock::register_shipped(&mut registry);
 
-    models::balance::register_shipped(&mut registry);
+    models::balance::register(&mut registry);
     quorate_checks_balance::register_shipped(&mut registry);
 
     quorate_checks_node::register_searches(&mut registry);

@@ -7,7 +7,7 @@
 //!
 //! To test this crate, run `cargo test --workspace --test other-quick --test checks` in the repository.
 
-use quorate::registry::{Identity, Registry};
+use quorate::registry::Registry;
 use quorate_checks_quick as _;
 
 /// Adds all checks of the three protocols, of the node that joins them, and of the calibration models, in the order in which a newcomer should see them.
@@ -19,14 +19,4 @@ pub fn register(registry: &mut Registry) {
     quorate_checks_node::register_disk_faults(registry);
     quorate_model_checks::calibration::register(registry);
     quorate_model_checks::summarise(registry);
-    registry.defer(is_superseded);
-}
-
-/// Whether a check matters only for superseded code.
-fn is_superseded(check: &Identity) -> bool {
-    match (check.protocol.as_str(), check.model.as_str()) {
-        ("balance", "instances" | "held keys" | "store" | "queries" | "probing" | "registered") => true,
-        ("balance", "fleets") => check.scope == "maintenance",
-        _ => false,
-    }
 }

@@ -26,23 +26,6 @@ fn cargo_test_checks_each_protocols_models_and_code_with_and_without_defects() {
 }
 
 #[test]
-fn a_check_of_superseded_code_is_deep_but_runs_when_it_is_named() {
-    let registry = quorate_checks::registry();
-    assert!(checks(&registry, "balance").iter().all(|check| check.identity().model != "store"));
-
-    let folder = tempfile::tempdir().unwrap();
-    for selection in ["store", "--scope=late-removal"] {
-        let arguments =
-            ["quorate", "check", selection, "--quick", "--traces", folder.path().to_str().unwrap()];
-        let mut output = Vec::new();
-        let code = quorate::cli::run(&registry, arguments, &mut output, false);
-
-        let text = String::from_utf8(output).unwrap();
-        assert!(code == 0 && text.contains("late-removal"), "{selection}: {text}");
-    }
-}
-
-#[test]
 fn every_kind_of_check_is_in_the_quick_tier() {
     let registry = quorate_checks::registry();
     for kind in ["exhaustive", "refinement", "planted", "random", "lockstep", "inductive"] {

@@ -3,15 +3,11 @@
 //! The log deduplicates commands by client id and sequence number. A restarted server would reuse the ids of its
 //! previous incarnation, and mistake the old replies for new ones. So each incarnation has its own number, which
 //! is on disk before anything is proposed.
+//!
+//! Nothing in this crate writes these records. They are a stored format of programs that put a front end of their own
+//! before a [`Server`](crate::paxos::server::Server).
 
-use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
-
-/// The client id under which a server proposes commands to its log. The id differs for each incarnation. It
-/// also differs for each disk, because incarnation numbers restart after a disk is lost.
-pub(crate) fn name(disk: u64, incarnation: u32, id: NodeId) -> u64 {
-    disk.wrapping_add(incarnation.into()) << 16 | u64::from(id.0)
-}
 
 /// A server's durable state. `D` is the durable state of its log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]

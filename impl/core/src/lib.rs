@@ -26,17 +26,14 @@
 //! | [`paxos::server::clients`] | the client table, which deduplicates commands |
 //! | [`paxos::quorum`] | quorum sizes and vote counting |
 //! | [`paxos::log`] | a growing sequence of numbered slots with holes |
-//! | [`legacy`] | superseded modules, which `quorated` does not run |
 //!
-//! Paxos, the locks and the balancer share `channel`, `batch`, `incarnation` and `pages`, and do not depend on each other.
+//! Paxos, the locks and the balancer share `channel`, `batch` and `pages`, and do not depend on each other.
 //! Only `node` joins them.
 //!
 //! # Tests
 //!
 //! To test this crate, run `cargo test --test core --test core-units` and
 //! `cargo test --workspace --test library` in the repository.
-
-#![cfg_attr(test, allow(deprecated, reason = "the test runner lists the unit tests of superseded modules"))]
 
 // The loom build skips the modules that share nothing between threads.
 pub mod balance;
@@ -49,18 +46,12 @@ pub mod channel;
 #[cfg(not(feature = "loom"))]
 pub mod incarnation;
 #[cfg(not(feature = "loom"))]
-pub mod legacy;
-#[cfg(not(feature = "loom"))]
 pub mod lock;
 #[cfg(not(feature = "loom"))]
 pub mod node;
 #[cfg(not(feature = "loom"))]
 pub mod pages;
 pub mod paxos;
-mod renamed;
 mod sync;
 #[cfg(not(feature = "loom"))]
 mod work;
-
-#[doc(hidden)]
-pub use crate::renamed::root::*;

@@ -24,12 +24,10 @@
 //! if one started from a snapshot. Two maps are equal if they hold the same entries, whatever their boundaries.
 
 mod first_keys;
-mod guess;
 mod key;
 mod overlay;
 mod page;
 
-pub(crate) use guess::guess_both;
 pub use key::{Key, head};
 pub(crate) use overlay::{OverlaidPages, TextKey};
 pub use page::Page;
@@ -57,7 +55,7 @@ pub struct Pages<K, V> {
 }
 
 /// The position of a key in a [`Pages`], or the page where an absent key would go. Valid until the next write.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Cursor {
     page: usize,
     index: Option<usize>,
@@ -138,21 +136,7 @@ impl<K: Key, V> Pages<K, V> {
 
     /// Finds the position of a key. Pass the cursor to other methods to avoid a second search.
     pub fn seek(&self, key: &K) -> Cursor {
-        self.seek_in_page(self.firsts.nearest(key), key)
-    }
-
-    /// Like [`Pages::seek`], but faster if the key is right after the given cursor, or near it. The cursor is
-    /// only a hint, so it may be stale.
-    pub fn seek_after(&self, Cursor { page, index }: Cursor, key: &K) -> Cursor {
-        let next = index.map(|index| index + 1);
-        let entry = self.pages.get(page).zip(next).and_then(|(page, next)| page.0.entries.get(next));
-        if entry.is_some_and(|(other, _)| other == key) {
-            return Cursor { page, index: next };
-        }
-        self.seek_in_page(if self.firsts.is_within(page, key) { page } else { self.firsts.nearest(key) }, key)
-    }
-
-    fn seek_in_page(&self, page: usize, key: &K) -> Cursor {
+        let page = self.firsts.nearest(key);
         Cursor { page, index: self.pages.get(page).and_then(|page| page.0.index_of(key)) }
     }
 
@@ -393,6 +377,3 @@ where
             .ok_or_else(|| serde::de::Error::custom("expected non-empty pages with strictly ascending keys"))
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::pages::*;

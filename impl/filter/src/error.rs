@@ -1,6 +1,5 @@
 //! Parse errors.
 
-use quorate_core::balance::filter::Invalid;
 use winnow::{
     error::{AddContext, ParserError},
     stream::Stream,
@@ -22,9 +21,12 @@ pub enum Reason {
     /// A different token was expected.
     #[error("expected {0}")]
     Expected(&'static str),
-    /// The comparison or filter that starts here is invalid.
-    #[error(transparent)]
-    Invalid(#[from] Invalid),
+    /// The regular expression that starts here is too long.
+    #[error("a value has more than 512 bytes")]
+    Long,
+    /// The comparison that starts here is one too many.
+    #[error("there are more than 64 comparisons")]
+    Many,
     /// The value that starts here is not a valid regular expression.
     #[error("invalid regular expression: {0}")]
     Pattern(String),

@@ -3,9 +3,9 @@
 //! The parser makes one pass from left to right. It backtracks over at most one keyword or symbol, so its
 //! time is linear in the length of the text.
 
+use crate::comparison::{Comparison, Kind, Operator, Selector};
 use crate::error::{Error, Reason};
-use crate::{language::Language, pattern};
-use quorate_core::balance::filter::{Invalid, MAX_COMPARISONS, MAX_VALUE_BYTES, Operator};
+use crate::pattern::{self, Pattern};
 use winnow::{
     ascii::{digit0, digit1, escaped, multispace0},
     combinator::{alt, cut_err, delimited, eof, fail, not, opt, preceded, repeat, terminated},
@@ -14,13 +14,25 @@ use winnow::{
     token::{self, one_of, take_till, take_while},
 };
 
+const MAX_COMPARISONS: usize = 64;
+const MAX_PATTERN_BYTES: usize = 512;
+
+/// One element of a filter in postfix order. A list, unlike a tree, needs no recursion to evaluate or drop.
+#[derive(Clone, Debug)]
+pub(crate) enum Part {
+    Comparison(Comparison),
+    And,
+    Or,
+    Not,
+}
+
 type Parsed<T> = ModalResult<T, Reason>;
-type Rule<L> = fn(&mut &str, &mut Remaining<L>) -> Parsed<Vec<<L as Language>::Part>>;
+type Rule = fn(&mut &str, &mut Remaining) -> Parsed<Vec<Part>>;
 
 /// How many more parentheses, comparisons and slow character classes the filter may have. The limits are
 /// checked during parsing, so that an oversized filter fails early.
-struct Remaining<'l, L> {
-    language: &'l L,
+struct Remaining<'s> {
+    selectors: &'s [(&'s str, Kind)],
     parentheses: usize,
     comparisons: usize,
     /// How many more slow-to-compile character classes the filter's regular expressions may have.
@@ -30,12 +42,12 @@ struct Remaining<'l, L> {
 }
 
 /// Parses a complete filter into its parts, in postfix order. An empty text has none.
-pub(crate) fn parse<L: Language>(text: &str, language: &L) -> Result<Vec<L::Part>, Error> {
+pub(crate) fn parse(text: &str, selectors: &[(&str, Kind)]) -> Result<Vec<Part>, Error> {
     if text.trim().is_empty() {
         return Ok(Vec::new());
     }
     let mut remaining = Remaining {
-        language,
+        selectors,
         parentheses: 64,
         comparisons: MAX_COMPARISONS,
         classes: 256,
@@ -49,22 +61,22 @@ pub(crate) fn parse<L: Language>(text: &str, language: &L) -> Result<Vec<L::Part
 }
 
 /// Parses a disjunction: `all { "or" all }`
-fn any<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Parsed<Vec<L::Part>> {
-    chain(input, remaining, all, "or", &L::OR)
+fn any(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
+    chain(input, remaining, all, "or", &Part::Or)
 }
 
 /// Parses a conjunction: `one { "and" one }`
-fn all<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Parsed<Vec<L::Part>> {
-    chain(input, remaining, one, "and", &L::AND)
+fn all(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
+    chain(input, remaining, one, "and", &Part::And)
 }
 
-fn chain<L: Language>(
+fn chain(
     input: &mut &str,
-    remaining: &mut Remaining<L>,
-    operand: Rule<L>,
+    remaining: &mut Remaining,
+    operand: Rule,
     between: &'static str,
-    operator: &L::Part,
-) -> Parsed<Vec<L::Part>> {
+    operator: &Part,
+) -> Parsed<Vec<Part>> {
     let mut parts = operand(input, remaining)?;
     while opt(word(between)).parse_next(input)?.is_some() {
         parts.extend(operand(input, remaining)?);
@@ -74,7 +86,7 @@ fn chain<L: Language>(
 }
 
 /// Parses one operand with optional negations: `{ "not" } ( "(" any ")" | comparison )`
-fn one<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Parsed<Vec<L::Part>> {
+fn one(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
     let negations: usize = repeat(0.., word("not")).parse_next(input)?;
     multispace0(input)?;
     let mut parts = if input.starts_with('(') {
@@ -85,12 +97,11 @@ fn one<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Parsed<Ve
         preceded(multispace0, ')').context("`and`, `or` or `)`").parse_next(input)?;
         parts
     } else {
-        remaining.comparisons =
-            remaining.comparisons.checked_sub(1).ok_or(ErrMode::Cut(Invalid::Many.into()))?;
-        vec![comparison(input, remaining)?]
+        remaining.comparisons = remaining.comparisons.checked_sub(1).ok_or(ErrMode::Cut(Reason::Many))?;
+        vec![Part::Comparison(comparison(input, remaining)?)]
     };
     if negations % 2 == 1 {
-        parts.push(L::NOT);
+        parts.push(Part::Not);
     }
     Ok(parts)
 }
@@ -113,7 +124,7 @@ impl Operand {
         }
     }
 
-    fn into_selector<L: Language>(self, language: &L) -> Result<L::Selector, Reason> {
+    fn into_selector(self, selectors: &[(&str, Kind)]) -> Result<Selector, Reason> {
         let path = match self {
             Operand::Path(path) => path,
             // A JSON pointer, RFC 6901.
@@ -124,7 +135,7 @@ impl Operand {
                 return Err(Reason::Expected("a selector, such as Service.Meta.env"));
             }
         };
-        language.selector(path)
+        Selector::find(path, selectors)
     }
 }
 
@@ -138,7 +149,7 @@ enum Verb {
 }
 
 /// Parses a comparison: `selector verb value | value "in" selector | selector "is" "empty"`
-fn comparison<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Parsed<L::Part> {
+fn comparison(input: &mut &str, remaining: &mut Remaining) -> Parsed<Comparison> {
     let start = *input;
     let first = operand.context("a selector or a value").parse_next(input)?;
     let (verb, is_negated) = verb(input)?;
@@ -147,19 +158,19 @@ fn comparison<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Pa
     let (selector, operator) = if verb == Verb::In {
         let selector = operand.context("a selector").parse_next(input)?;
         let selector =
-            selector.into_selector(remaining.language).or_else(|reason| fail_at(input, second, reason))?;
+            selector.into_selector(remaining.selectors).or_else(|reason| fail_at(input, second, reason))?;
         (selector, Operator::Contains(first.into_value()))
     } else {
         let selector =
-            first.into_selector(remaining.language).or_else(|reason| fail_at(input, start, reason))?;
+            first.into_selector(remaining.selectors).or_else(|reason| fail_at(input, start, reason))?;
         let mut value = || operand.context("a value").parse_next(input).map(Operand::into_value);
         let operator = match verb {
             Verb::Equals => Operator::Equals(value()?),
             Verb::In | Verb::Contains => Operator::Contains(value()?),
             Verb::Matches => {
                 let text = value()?;
-                if text.len() > MAX_VALUE_BYTES {
-                    return fail_at(input, second, Invalid::Long);
+                if text.len() > MAX_PATTERN_BYTES {
+                    return fail_at(input, second, Reason::Long);
                 }
                 let Some(classes) = remaining.classes.checked_sub(pattern::slow_classes(&text)) else {
                     return fail_at(
@@ -169,20 +180,20 @@ fn comparison<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Pa
                     );
                 };
                 remaining.classes = classes;
-                let pattern = pattern::compile(text, &mut remaining.table_bytes);
+                let pattern = Pattern::compile(&text, &mut remaining.table_bytes);
                 Operator::Matches(pattern.or_else(|why| fail_at(input, second, Reason::Pattern(why)))?)
             }
             Verb::IsEmpty => Operator::IsEmpty,
         };
         (selector, operator)
     };
-    L::test(selector, operator, is_negated).or_else(|reason| fail_at(input, start, reason))
+    Comparison::new(selector, operator, is_negated).or_else(|reason| fail_at(input, start, reason))
 }
 
 /// Fails with an error that points at `position`, which is earlier in the input.
-fn fail_at<'t, T>(input: &mut &'t str, position: &'t str, reason: impl Into<Reason>) -> Parsed<T> {
+fn fail_at<'t, T>(input: &mut &'t str, position: &'t str, reason: Reason) -> Parsed<T> {
     *input = position;
-    Err(ErrMode::Cut(reason.into()))
+    Err(ErrMode::Cut(reason))
 }
 
 /// Parses a comparison operator, such as `==` or `not in`. Returns the operator and whether it is negated.

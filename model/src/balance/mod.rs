@@ -5,8 +5,6 @@
 //! | [`choose`] | picks from a published snapshot, stale loads, ejection, panic mode, slow start | what a pick guarantees although all its inputs may be stale |
 //! | [`schedule`] | smooth weighted round robin (`round-robin` on the command line) | each cycle picks every host exactly as often as its weight |
 //! | [`health`] | the health check of one host: thresholds, flapping, late results, removal | the status follows from the history of results, and stale results never count |
-//! | [`keys`] | a key that one session holds at a time | leader election when the previous leader may only be slow |
-//! | [`registry`] | the instances of one service, with requests that arrive late | a removed instance stays removed, and an index reflects every change |
 //! | [`catalog`] | nodes, instances, checks, sessions and keys, with transactions and timers | nothing outlives what it depends on, and a late expiry is harmless |
 //! | [`hosts`] | the agent of an application host, and servers that fail | losing a server hides no instance, and an old result revives none |
 //! | [`queries`] | replicas of the registry, and watchers with blocking queries | no watcher sees an older result, and none misses the last change |
@@ -56,11 +54,9 @@ pub mod choose;
 pub mod dispatch;
 pub mod health;
 pub mod hosts;
-pub mod keys;
 pub mod liveness;
 pub mod overload;
 pub mod queries;
-pub mod registry;
 pub mod requests;
 pub mod schedule;
 

@@ -17,7 +17,7 @@ use quorate::{
 use quorate_core::balance::{Config, Policy, ZonePreference};
 use quorate_spec::Spec;
 
-const SCOPES: [(&str, &str); 9] = [
+const SCOPES: [(&str, &str); 10] = [
     ("zones", "two zones, with hosts that are down or full"),
     ("limits", "hosts below and at their request limit"),
     ("weights", "weights from 0 to the largest"),
@@ -27,27 +27,15 @@ const SCOPES: [(&str, &str); 9] = [
     ("sampling", "least requests at and above its threshold, lowered to 5 hosts"),
     ("clocks", "latencies of different ages, on a clock that wraps"),
     ("ring", "two balancers with different histories hash the same keys"),
+    ("maintenance", "default settings, with instances in maintenance or not yet checked"),
 ];
 
 /// Registers the searches.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    register_shipped(registry);
-    register_maintenance(registry);
-}
-
-/// Registers the scopes that run only shipped code.
-#[inline]
-pub(crate) fn register_shipped(registry: &mut Registry) {
     for (name, says) in SCOPES {
         registry.add(search(name, says));
     }
-}
-
-/// Registers the scope whose hosts come from the superseded module `watch`.
-#[inline]
-pub(crate) fn register_maintenance(registry: &mut Registry) {
-    registry.add(search("maintenance", "default settings, with instances in maintenance or not yet checked"));
 }
 
 #[inline]

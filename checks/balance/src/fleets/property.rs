@@ -2,9 +2,7 @@
 
 use super::fleet::{Fleets, Profile, balancer, picks};
 use quorate_core::balance::{
-    Change, Config, Host, PickReason, PickRequest, Policy,
-    health::{Incarnation, Status},
-    open,
+    Change, Condition, Config, Dispatcher, Host, PickReason, PickRequest, Policy, open,
 };
 use quorate_spec::Claims;
 use quorate_spec::words::{list, named};
@@ -185,23 +183,24 @@ pub(super) fn maintenance(claims: &mut Claims<Fleets>) {
         .when(|_, fleet| fleet.iter().any(|host| host.is_maintained || host.is_new));
 }
 
-#[allow(deprecated, reason = "checks the superseded `watch`")]
-fn spares_withheld_instances(config: Config, fleet: &[Profile]) -> Result<(), String> {
-    use quorate_core::balance::registry::{Checked, Instance, Name, Record};
-    use quorate_core::balance::watch;
+/// The condition of a host, from the checks that Consul's API lists for it.
+fn condition(host: &Profile) -> Condition {
+    let status = if host.is_healthy { "passing" } else { "critical" };
+    let output = if host.is_new { "" } else { "the result of a probe" };
+    let own = Condition::of_check("service:web", status, output);
+    if host.is_maintained {
+        own.max(Condition::of_check("_service_maintenance:web", "critical", "an upgrade"))
+    } else {
+        own
+    }
+}
 
-    let record = |(id, host): (u64, &Profile)| Record {
-        instance: Instance::new(Name::new("web", &id.to_string()), "host", 80).check("http").into(),
-        incarnation: Incarnation(id),
-        described: id,
-        is_maintained: host.is_maintained,
-        checks: vec![Checked {
-            status: if host.is_healthy { Status::Passing } else { Status::Critical },
-            number: (!host.is_new).into(),
-        }],
-    };
-    let (mut publisher, mut picker) = open(config).expect("expected a valid configuration");
-    publisher.publish(&watch::changes(publisher.members(), &Vec::from_iter((0..).zip(fleet).map(record))));
+fn spares_withheld_instances(config: Config, fleet: &[Profile]) -> Result<(), String> {
+    let listed = (0..).zip(fleet).map(|(id, host)| (Host::new(id, host.weight), condition(host)));
+    let mut dispatcher = Dispatcher::new(config).expect("expected a valid configuration");
+    dispatcher.set_hosts(&Vec::from_iter(listed));
+    let mut picker = dispatcher.publisher().picker();
+
     let members = having(fleet, |host| !host.is_maintained && !host.is_new);
     let up = &members & &having(fleet, |host| host.is_healthy);
     let used: BTreeSet<_> = picks(&mut picker, 32).flatten().map(|(host, _)| host).collect();

@@ -114,6 +114,3 @@ impl Ghost<Party> for History {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::health_history::*;

@@ -10,17 +10,21 @@
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs` | the status of the instance, for the explorer |
+//! | `listing.rs` | the production catalog with one instance, for the next two |
+//! | `registered.rs` | the check and the catalog in finite runs, with restarts, late commands and new registrations |
+//! | `liveness/` | the check and the catalog in endless runs, under fairness |
 
 pub mod diagram;
 mod effects;
 pub mod history;
+mod listing;
+pub(crate) mod liveness;
 pub mod machine;
 pub mod planted;
 pub mod property;
 pub mod refine;
+pub(crate) mod registered;
 pub mod scopes;
-
-pub use crate::legacy::registered;
 
 use super::PROTOCOL;
 use history::History;
@@ -38,13 +42,6 @@ use refine::{Refining, refining};
 /// Registers the exhaustive searches, the random runs and the planted defects of the health check.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    register_shipped(registry);
-    registered::register(registry);
-}
-
-/// Like [`register`], without the searches that include the superseded registry.
-#[inline]
-pub(crate) fn register_shipped(registry: &mut Registry) {
     registry.add(
         search(scopes::probes(), "probes that are answered late, twice or never")
             .kind("refinement")
@@ -128,6 +125,3 @@ fn marks(
 ) -> Vec<Mark> {
     diagram::marks(model.concrete(), before, event, after)
 }
-
-#[doc(hidden)]
-pub use crate::renamed::health::*;

@@ -13,22 +13,11 @@
 //! | `dispatch.rs` | the dispatcher refines the model `dispatch` |
 //! | `overload.rs` | the dispatcher refines the model `overload` |
 //! | `proptest.rs` | the property tests of picks, health checks, retries, the dispatcher and the catalog |
-//! | `lockstep.rs` | released functions for long random runs of some refinements |
 //! | `schedule/claim.rs` | the schedule of smooth round robin refines the model `schedule` |
 
 pub(crate) mod catalog;
 pub mod choose;
 pub(crate) mod dispatch;
-pub mod lockstep;
 pub(crate) mod overload;
 pub(crate) mod proptest;
 pub mod schedule;
-
-pub use crate::health::refine as health;
-pub use crate::legacy::keys::refine as keys;
-pub use crate::legacy::queries::refine as queries;
-pub use crate::legacy::registry::refine as registry;
-pub use crate::requests::refine as requests;
-
-#[doc(hidden)]
-pub use crate::renamed::refine::*;

@@ -102,6 +102,3 @@ impl Ghost<Party> for History {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::requests_history::*;

@@ -95,6 +95,3 @@ fn marks(
 ) -> Vec<Mark> {
     diagram::marks(model.concrete(), before, event, after)
 }
-
-#[doc(hidden)]
-pub use crate::renamed::requests::*;

@@ -6,9 +6,7 @@ use crate::scoped::scoped;
 use quorate::registry::{Registry, Search};
 use quorate_model::{
     Scope,
-    balance::{
-        catalog, choose, dispatch, health, keys, overload, queries, registry as instances, requests, schedule,
-    },
+    balance::{catalog, choose, dispatch, health, overload, queries, requests, schedule},
 };
 
 /// The protocol name under which load balancing is checked.
@@ -26,19 +24,6 @@ pub fn describe(registry: &mut Registry) {
 /// Registers the searches of all load-balancing models.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    register_shipped(registry);
-    register_instances(registry);
-    for scope in keys::scopes::all() {
-        registry.add(key(scope));
-    }
-    for planted in keys::planted::all() {
-        registry.add(key(planted.scope).planted(planted.id));
-    }
-}
-
-/// Registers the models of what `quorated` offers: all but `registry` and `keys`, which `catalog` supersedes.
-#[inline]
-pub fn register_shipped(registry: &mut Registry) {
     describe(registry);
     register_choose(registry);
     for scope in schedule::scopes::all() {
@@ -103,17 +88,6 @@ pub fn register_choose(registry: &mut Registry) {
     }
 }
 
-/// Adds the model of the service registry, with its planted defects.
-#[inline]
-pub fn register_instances(registry: &mut Registry) {
-    for scope in instances::scopes::all() {
-        registry.add(service(scope));
-    }
-    for planted in instances::planted::all() {
-        registry.add(service(planted.scope).planted(planted.id));
-    }
-}
-
 #[inline]
 fn watchers(scope: Scope<queries::Queries>) -> Search<queries::Queries> {
     let queries::Queries { replicas, watchers, longest, .. } = scope.model;
@@ -155,21 +129,6 @@ fn overloading(scope: Scope<overload::Overload>) -> Search<overload::Overload> {
         .rust(uses, &format!("Overload::new(Traffic::{traffic:?}, {longest}, {planted:?})"))
         .bound("hosts", traffic.hosts() as u64)
         .bound("steps", longest)
-}
-
-#[inline]
-fn service(scope: Scope<instances::Registry>) -> Search<instances::Registry> {
-    let instances::Registry { instances, longest, .. } = scope.model;
-    let uses = "use quorate_model::balance::registry::{Registry, planted::Defect::*};";
-    scoped(PROTOCOL, "registry", scope, uses).bound("instances", instances).bound("requests", longest)
-}
-
-#[inline]
-fn key(scope: Scope<keys::Keys>) -> Search<keys::Keys> {
-    let keys::Keys { sessions, longest, .. } = scope.model;
-    scoped(PROTOCOL, "keys", scope, "use quorate_model::balance::keys::{Keys, planted::Defect::*};")
-        .bound("sessions", sessions)
-        .bound("requests", longest)
 }
 
 #[inline]

@@ -2,8 +2,8 @@
 
 use quorate::{engine::Stop, world::Scope};
 use quorate_checks_balance::{
+    health::refine::{Refining, refining},
     health::{history::History, machine::Party, scopes},
-    refine::health::{Refining, refining},
 };
 use quorate_mutants as search;
 use std::process::ExitCode;

@@ -2,7 +2,7 @@
 
 use quorate::{engine::Stop, world::Scope};
 use quorate_checks_balance::{
-    refine::requests::{Refining, refining},
+    requests::refine::{Refining, refining},
     requests::{history::History, machine::Party, scopes},
 };
 use quorate_mutants as search;

@@ -7,8 +7,8 @@ use serde_json::Value;
 /// The defects from the literature.
 const KNOWN: &str = "B01 B03 B05 B07 B09 B11 B13 B15 B17 B19 B21 B23 B25 C01 C03 C05";
 
-/// The variants whose production code is superseded, and so has no mutants.
-const SUPERSEDED: [&str; 3] = ["B21", "B23-report", "C03"];
+/// The variant that no production code can have, because no waiting query depends on another to wake it.
+const WITHOUT_MUTANT: &str = "C03";
 
 #[test]
 fn every_known_defect_has_a_model_variant_and_a_mutant_that_violate_the_listed_property() {
@@ -30,7 +30,7 @@ fn every_known_defect_has_a_model_variant_and_a_mutant_that_violate_the_listed_p
         assert!(is_broken, "{id}: no variant {variant} breaks {in_model}");
         let is_detected =
             mutants.iter().any(|mutant| mutant["id"] == patch && mutant["property"] == in_source);
-        assert!(is_detected || SUPERSEDED.contains(&variant), "{id}: no mutant {patch} breaks {in_source}");
+        assert!(is_detected || variant == WITHOUT_MUTANT, "{id}: no mutant {patch} breaks {in_source}");
         ids.push(id);
     }
     ids.dedup();

@@ -44,14 +44,6 @@ fn the_steps_of_the_core_name_their_commands() {
 }
 
 #[test]
-fn the_messages_of_the_log_name_the_entry_whose_index_an_answer_carries() {
-    let text = replayed("balance", "wrong-index", "queries-planted-wrong-index-RB-S18-watch");
-    for label in ["server 0 receives Propose (sync)", "server 1 receives Entries (sync)"] {
-        assert!(text.contains(label), "{text}");
-    }
-}
-
-#[test]
 fn the_steps_of_the_node_say_what_clients_ask_and_get() {
     let text = replayed("node", "lock", "locks-refinement-lock-LK-R1");
     for label in ["tells client 2 “created /lock/…0001 (zxid 8)”", "holds the lock with token 8"] {

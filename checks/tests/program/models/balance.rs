@@ -3,9 +3,7 @@
 use crate::models::expected::{all_agree, pinned};
 use quorate::stateright::{Checker, Model, Property};
 use quorate::test::tier;
-use quorate_model::balance::{
-    catalog, choose, dispatch, health, keys, overload, queries, registry, requests, schedule,
-};
+use quorate_model::balance::{catalog, choose, dispatch, health, overload, queries, requests, schedule};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
@@ -14,11 +12,9 @@ fn stateright_agrees_in_every_scope() {
     all_agree("balance/round-robin", schedule::scopes::all());
     all_agree("balance/health", health::scopes::all());
     all_agree("balance/requests", requests::scopes::all());
-    all_agree("balance/registry", registry::scopes::all());
     all_agree("balance/watchers", queries::scopes::all());
     all_agree("balance/catalog", tier().select(catalog::scopes::tiered()));
     all_agree("balance/overload", tier().select(overload::scopes::tiered()));
-    all_agree("balance/keys", keys::scopes::all());
 }
 
 /// A model with one property that always holds, so that stateright visits all its states.
@@ -68,8 +64,6 @@ fn every_claim_that_must_hold_is_violated_by_some_planted_defect() {
     assert_eq!(unbroken(&health::Check::probing(), &broken), [""; 0]);
     let broken: Vec<&str> = requests::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&requests::Requests::new(3, 2), &broken), [""; 0]);
-    let broken: Vec<&str> = registry::planted::all().iter().map(|planted| planted.property).collect();
-    assert_eq!(unbroken(&registry::Registry::new(1, 1), &broken), [""; 0]);
     let broken: Vec<&str> = queries::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&queries::Queries::new(1, 1), &broken), [""; 0]);
     let broken: Vec<&str> = catalog::planted::all().iter().map(|(property, _)| *property).collect();
@@ -82,8 +76,6 @@ fn every_claim_that_must_hold_is_violated_by_some_planted_defect() {
     for (_, scope) in overload::scopes::tiered() {
         assert_eq!(unbroken(&scope.model, &broken), [""; 0]);
     }
-    let broken: Vec<&str> = keys::planted::all().iter().map(|planted| planted.property).collect();
-    assert_eq!(unbroken(&keys::Keys::new(2, 1), &broken), [""; 0]);
 }
 
 /// The ids of the claims of `model` that must hold, except those listed in `broken`.

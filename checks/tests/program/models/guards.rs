@@ -67,11 +67,9 @@ guarded! {
     recipe_model_refuses_unlisted_actions: lock::recipe::scopes::all(), ["Move"];
     clock_model_refuses_unlisted_actions: lock::clock::scopes::all(), ["Order", "Tick"];
     native_model_refuses_unlisted_actions: lock::native::scopes::all(), ["Release"];
-    registry_model_refuses_unlisted_actions: balance::registry::scopes::all(), ["Deregister", "Maintain", "Register", "Report"];
     choose_model_refuses_unlisted_actions: balance::choose::scopes::all(), ["Drain"];
     health_model_refuses_unlisted_actions: balance::health::scopes::all(), ["Count"];
     requests_model_refuses_unlisted_actions: balance::requests::scopes::all(), [];
-    keys_model_refuses_unlisted_actions: balance::keys::scopes::all(), ["Delete", "Set"];
     schedule_model_refuses_unlisted_actions: balance::schedule::scopes::all(), [];
     log_model_refuses_unlisted_actions: paxos::log::scopes::all(), ["ReadIndex"];
     agreed_model_refuses_unlisted_actions: paxos::agreed::scopes::all(), ["Ask"];

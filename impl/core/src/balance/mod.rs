@@ -68,7 +68,6 @@
 //! | `condition.rs` | from the registry's checks and the balancer's probes to a host's health |
 //! | `health/` | the health check of one instance |
 //! | `requests/` | the attempts of one request |
-//! | `filter/` | filter expressions that select instances |
 //! | `choose/` | what threads share: the published snapshot, the pickers, the counters |
 //!
 //! Everything except `choose/` consists of plain values and pure functions. Randomness and time are
@@ -83,7 +82,6 @@ pub mod choose;
 mod condition;
 mod ending;
 mod error;
-pub mod filter;
 pub mod health;
 mod latency;
 mod message;
@@ -110,6 +108,3 @@ pub use ring::Ring;
 pub use schedule::{Schedule, Shares, below};
 pub use snapshot::{Candidate, Method, Snapshot};
 pub use state::{Member, Members};
-
-#[doc(hidden)]
-pub use crate::renamed::balance::*;

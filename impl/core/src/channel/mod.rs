@@ -121,6 +121,3 @@ const UNPOISONED: &str = "no thread panics while it holds the lock";
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().expect(UNPOISONED)
 }
-
-#[doc(hidden)]
-pub use crate::renamed::channel::*;

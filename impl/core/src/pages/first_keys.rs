@@ -33,13 +33,6 @@ impl<K: Key> FirstKeys<K> {
         FirstKeys { heads: keys.iter().map(Key::head).collect(), keys }
     }
 
-    /// Whether the key certainly belongs in this page, judging only by the keys' integer prefixes. `false` if unsure.
-    pub(super) fn is_within(&self, page: usize, key: &K) -> bool {
-        let head = key.head();
-        let is_after = self.heads.get(page).is_some_and(|first| *first < head);
-        is_after && self.heads.get(page + 1).is_none_or(|next| head < *next)
-    }
-
     /// The index of the page that holds a key, or would hold it.
     pub(super) fn nearest(&self, key: &K) -> usize {
         let tied = self.with_head(key.head());

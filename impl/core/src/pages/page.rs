@@ -66,12 +66,6 @@ impl<K: Hash, V> Inner<K, V> {
         self.fingerprints.iter().step_by(PER_CACHE_LINE).fold(0, |sum, fingerprint| sum ^ fingerprint)
     }
 
-    /// The index of the first entry with the key's fingerprint. If the key is present, this is nearly always
-    /// its index. No entry is loaded.
-    pub(super) fn guess(&self, key: &K) -> Option<usize> {
-        self.find_fingerprint(fingerprint(key), 0)
-    }
-
     /// The first index at or after `from` whose fingerprint is `wanted`.
     fn find_fingerprint(&self, wanted: Fingerprint, from: usize) -> Option<usize> {
         let fingerprints = &self.fingerprints[from..];

@@ -504,6 +504,3 @@ impl<A: Replicated> Agreed for Forwarder<A> {
         true
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::paxos_forwarder::*;

@@ -146,6 +146,3 @@ pub use message::{
 };
 pub use state::{Config, Durable, Partial, Replica, Snapshot, Write};
 pub use status::Status;
-
-#[doc(hidden)]
-pub use crate::renamed::paxos::*;

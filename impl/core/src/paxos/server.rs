@@ -422,6 +422,3 @@ impl<A: Replicated> Listener<A::Output, A::Change> for Answers<'_, A> {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::paxos_server::*;

@@ -12,7 +12,7 @@
 //!
 //! # What refines it
 //!
-//! `quorate_core::balance::catalog::Catalog`, through `checks/balance/src/refine/catalog.rs`. Letter case, node ids, servers, probes and
+//! `quorate_core::catalog::Catalog`, through `checks/balance/src/refine/catalog.rs`. Letter case, node ids, servers, probes and
 //! the limit on tombstones are not modelled.
 //!
 //! # Properties

@@ -47,19 +47,10 @@ pub struct Host {
     pub last_failure: Option<Outcome>,
     /// Whether there was no room for its ejection in this tick.
     pub is_passed_over: bool,
-    /// Always false. It remains for compatibility.
-    pub is_only_slow: bool,
     /// Whether a probe has reported a failure, and none has passed since.
     pub is_sick: bool,
     /// The timeouts of probes for which its last answer keeps it a reserve.
     pub grace: u8,
-    /// Always false, like the next field. Both remain for compatibility.
-    #[doc(hidden)]
-    #[serde(skip)]
-    pub is_displaced: bool,
-    #[doc(hidden)]
-    #[serde(skip)]
-    pub is_just_displaced: bool,
 }
 
 impl Host {
@@ -161,10 +152,6 @@ pub struct Request {
     pub host: usize,
     /// The earlier attempts, in order.
     pub failed: Vec<(usize, Outcome)>,
-    /// Always true. It remains for compatibility.
-    #[doc(hidden)]
-    #[serde(skip)]
-    pub is_silent: bool,
     /// Whether the request had tried every host that was up.
     pub is_last_resort: bool,
     /// Whether the attempt is due for a copy, because its host is hung.

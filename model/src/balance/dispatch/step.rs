@@ -61,14 +61,7 @@ impl Dispatch {
         match input {
             Input::Send(method) => {
                 let failed = Vec::new();
-                return Some(Request {
-                    method,
-                    host: 0,
-                    failed,
-                    is_silent: true,
-                    is_last_resort: false,
-                    is_recalled: false,
-                });
+                return Some(Request { method, host: 0, failed, is_last_resort: false, is_recalled: false });
             }
             Input::End(index, outcome) => return Some(self.end(state, index, outcome)),
             Input::List(id, listing) => state.hosts[id].listing = listing,

@@ -40,8 +40,8 @@
 //! | RB-L4 reaping | [`property::is_reaped`] | Consul's documentation |
 //! | RB-R2, RB-R3, RB-R5 | [`property`] | |
 //!
-//! [`super::liveness::recovery`] checks RB-L1 and RB-L4 in endless runs. With the superseded registry,
-//! `checks/balance/src/legacy/liveness` does the same, and `checks/balance/src/legacy/registered.rs` checks finite runs.
+//! [`super::liveness::recovery`] checks RB-L1 and RB-L4 in endless runs. On the production check and catalog,
+//! `checks/balance/src/health/liveness` does the same, and `checks/balance/src/health/registered.rs` checks finite runs.
 
 pub mod action;
 mod diagram;

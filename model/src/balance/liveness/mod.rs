@@ -10,8 +10,7 @@
 //! | RB-L2-fair no starvation | [`rotation`] | [`super::schedule`] | picks, and changes of weight and health |
 //! | RB-L3-fair convergence, RB-L5-fair no lost wake-up | [`convergence`] | [`super::queries`] | timeouts and cut connections |
 //!
-//! `checks/balance/src/legacy/liveness` checks RB-L1-fair and RB-L4-fair on the superseded registry only, which
-//! `quorated` does not run.
+//! `checks/balance/src/health/liveness` checks RB-L1-fair and RB-L4-fair on the production health check and catalog.
 
 pub mod convergence;
 pub mod recovery;

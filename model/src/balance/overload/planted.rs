@@ -10,8 +10,6 @@ use crate::{Expectation, Scope};
 pub enum Defect {
     /// Any five failures in a row eject a host.
     FailuresCounted,
-    /// It has no effect, since the balancer does not tell URLs apart. It remains for compatibility.
-    UrlsIgnored,
     /// A read that was shed is retried without budget.
     FreeRetries,
     /// A read moves on whenever a probe of its host times out.

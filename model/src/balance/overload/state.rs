@@ -28,8 +28,6 @@ pub struct Host {
     pub strikes: u8,
     /// Whether no attempt that began after its last strike has succeeded.
     pub is_in_burst: bool,
-    /// Always `None`. It remains for compatibility.
-    pub failing_url: Option<Request>,
 }
 
 /// An attempt that has a worker, or waits for one.

@@ -17,8 +17,8 @@
 //! | the watcher receives the answer | `Hear` |
 //! | its connection is cut, or its query times out | `Leave` |
 //!
-//! A result is modelled by its index only. The model [`super::registry`] has the contents of lists, and
-//! claims that an index grows exactly when its list changes. Staleness bounds only delay `Look`, so they are
+//! A result is modelled by its index only. The model [`super::catalog`] has the contents of lists, and
+//! claims that an index grows when its list changes. Staleness bounds only delay `Look`, so they are
 //! checked on the production code only.
 //!
 //! Source: Consul's documentation of blocking queries.
@@ -26,9 +26,6 @@
 //! # What refines it
 //!
 //! The agent of `quorate_core::node`, with an instance of the model for each watch: see `checks/node/src/agent/refine/watchers.rs`.
-//!
-//! Also the superseded `quorate_core::balance::queries`, with the client `watch`.
-//! `checks/balance/src/legacy/queries/refine.rs` maps their steps to actions.
 //!
 //! # Properties
 //!

@@ -155,6 +155,3 @@ impl Mapping for RefinesSchedule {
         wanted == named
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::refine_schedule_claim::*;

@@ -77,6 +77,3 @@ pub fn open_under<D: Discipline>(config: Config) -> Result<(Publisher<D>, Picker
     let picker = publisher.picker();
     Ok((publisher, picker))
 }
-
-#[doc(hidden)]
-pub use crate::renamed::balance_choose::*;

@@ -2,7 +2,7 @@
 //!
 //! The registry stores every instance's status, so that all servers agree on it. One server runs the check.
 //! The check receives the registry's state ([`HealthRequest::Registered`]) and announces status changes
-//! ([`Notice::Became`]). A [`Reporter`](crate::legacy::Reporter) translates in both directions.
+//! ([`Notice::Became`]).
 //!
 //! * **Thresholds.** Consecutive failures make an instance critical, and consecutive successes make it
 //!   recover. The thresholds apply from the first result: a new instance is critical until it has passed.
@@ -347,6 +347,3 @@ impl Machine for Health {
         assert!(!is_awaited || status.is_some(), "a probe is in flight for an unregistered instance");
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::balance_health::*;

@@ -249,6 +249,3 @@ impl Machine for Attempts {
         assert!(tried.len() <= usize::from(*number), "{} hosts were tried in {number} attempts", tried.len());
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::balance_requests::*;

@@ -264,9 +264,6 @@ fn static_index(resident: ClientId) -> usize {
     (resident.0 % CLIENTS_PER_SHARD) as usize
 }
 
-#[doc(hidden)]
-pub use crate::renamed::paxos_server_clients::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

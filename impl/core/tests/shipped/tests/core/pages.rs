@@ -1,6 +1,6 @@
 //! Tests of `Pages`, mostly by comparison with `BTreeMap`.
 
-use quorate_core::pages::{Cursor, Key, Page, Pages};
+use quorate_core::pages::{Key, Page, Pages};
 use std::collections::BTreeMap;
 
 /// Pseudo-random keys from Knuth's multiplicative hash, so that consecutive keys land in unrelated pages.
@@ -59,12 +59,10 @@ fn names(count: u64) -> impl Iterator<Item = String> {
 }
 
 #[test]
-fn seek_and_seek_after_find_keys_with_common_prefixes() {
+fn seek_finds_keys_with_common_prefixes() {
     let (mut pages, mut map) = (Pages::<String, u64>::default(), BTreeMap::new());
-    let mut cursor = Cursor::default();
     for (step, name) in (0..).zip(names(40_000)) {
-        // The last cursor may be stale: its entry may have been removed, or its page split.
-        cursor = if step % 2 == 0 { pages.seek(&name) } else { pages.seek_after(cursor, &name) };
+        let cursor = pages.seek(&name);
         assert_eq!(pages.at(cursor), map.get(&name));
         match (step % 3, pages.at(cursor)) {
             (0, Some(_)) => assert_eq!(pages.remove(&name), map.remove(&name)),
@@ -78,8 +76,7 @@ fn seek_and_seek_after_find_keys_with_common_prefixes() {
     assert!(pages.iter().eq(map.iter()) && pages.pages() > 30);
     for (name, next) in map.keys().zip(map.keys().skip(1)) {
         assert!(name.head() <= next.head());
-        let cursor = pages.seek(name);
-        assert_eq!(pages.at(pages.seek_after(cursor, next)), map.get(next));
+        assert_eq!(pages.at(pages.seek(next)), map.get(next));
     }
 }
 

@@ -1,71 +1,43 @@
 //! One test for each statement in Consul's documentation of filtering. Each test quotes its statement.
 
-#![allow(deprecated, reason = "applies filters in the superseded registry")]
+use super::{error, filter, keeps, parse};
+use quorate_filter::{Error, Reason};
+use serde_json::{Value, json};
 
-use quorate_core::balance::{
-    filter::Invalid,
-    health::Status,
-    registry::{Command, Found, Instance, Name, Output, Query, Registry, Set},
-};
-use quorate_filter::{Error, Reason, parse};
-use quorate_machine::Replicated;
-
-/// A registry with three instances of one service. The first has every field set, the second has other
-/// values, and the third has no optional fields and is in maintenance mode.
-fn registry() -> Registry {
-    let mut registry = Registry::default();
-    let mut index = 0;
-    let mut apply = |command| {
-        index += 1;
-        registry.apply(index, &command)
-    };
-    let mut first = instance("1").tag("primary").tag("v1").check("disk").check("http");
-    (first.port, first.weight) = (80, 10);
-    first.meta = [("env", "prod"), ("my-key", "one two"), ("a/b", "x")]
-        .map(|(key, value)| (key.into(), value.into()))
-        .into();
-    let mut second = instance("2").tag("v2").check("http");
-    second.meta.insert("env".into(), "qa".into());
-    for (instance, statuses) in [
-        (first, &[("disk", Status::Warning), ("http", Status::Passing)][..]),
-        (second, &[("http", Status::Critical)]),
-        (instance("3"), &[]),
-    ] {
-        let name = instance.name.clone();
-        let output = apply(Command::Register { instance: instance.into(), seen: 0 });
-        let Output::Registered { incarnation, .. } = output else { panic!("{output:?}") };
-        for (check, status) in statuses {
-            let (name, check) = (name.clone(), (*check).into());
-            let report = Command::Report { name, incarnation, check, status: *status, number: 1 };
-            assert_eq!(apply(report), Output::Done);
-        }
-    }
-    apply(Command::Maintain { name: Name::new("web", "3"), is_on: true });
-    registry
-}
-
-fn instance(id: &str) -> Instance {
-    Instance::new(Name::new("web", id), &format!("10.0.0.{id}"), 8080)
-}
-
-fn list() -> Set {
-    Set { service: "web".into(), tag: None, is_passing: false }
+/// Three instances of one service. The first has every field set, the second has other values, and the third has
+/// no optional fields and is in maintenance mode.
+fn instances() -> [Value; 3] {
+    let first = json!({
+        "Service": {
+            "Service": "web", "ID": "1", "Address": "10.0.0.1", "Port": 80, "Weights": {"Passing": 10},
+            "EnableTagOverride": true,
+            "Tags": ["primary", "v1"],
+            "Meta": {"env": "prod", "my-key": "one two", "a/b": "x"},
+        },
+        "Checks": [{"CheckID": "disk", "Status": "warning"}, {"CheckID": "http", "Status": "passing"}],
+    });
+    let second = json!({
+        "Service": {
+            "Service": "web", "ID": "2", "Address": "10.0.0.2", "Port": 8080, "Weights": {"Passing": 1},
+            "EnableTagOverride": false,
+            "Tags": ["v2"],
+            "Meta": {"env": "qa"},
+        },
+        "Checks": [{"CheckID": "http", "Status": "critical"}],
+    });
+    let third = json!({
+        "Service": {"Service": "web", "ID": "3", "Address": "10.0.0.3", "Port": 8080, "Tags": [], "Meta": null},
+        "Checks": [{"CheckID": "_service_maintenance:3", "Status": "critical"}],
+    });
+    [first, second, third]
 }
 
 /// The ids of the instances that match the filter, concatenated.
-fn found(filter: &str) -> String {
-    let filter = parse(filter).unwrap_or_else(|error| panic!("{filter}: {error}"));
-    let Found::Instances(found) = registry().query(&Query::Filtered(list(), filter)).found else {
-        panic!("expected a list of instances")
-    };
-    found.iter().map(|record| record.instance.name.id.as_str()).collect()
-}
-
-fn error(filter: &str) -> Error {
-    match parse(filter) {
-        Ok(read) => panic!("expected an error for {filter}, but it parsed as {read}"),
-        Err(error) => error,
-    }
+fn found(text: &str) -> String {
+    let filter = filter(text);
+    let instances = instances();
+    let kept = instances.iter().filter(|instance| filter.matches(instance));
+    kept.map(|instance| instance["Service"]["ID"].as_str().unwrap()).collect()
 }
 
 /// "Equality & Inequality checks: `<Selector> == "<Value>"`, `<Selector> != "<Value>"`"
@@ -75,6 +47,8 @@ fn equality_and_inequality_compare_a_selector_with_a_value() {
     assert_eq!(found(r#"Service.ID != "2""#), "13");
     assert_eq!(found("Service.Port==80"), "1");
     assert_eq!(found("Service.Port != 80"), "23");
+    assert_eq!(found("Service.EnableTagOverride == true"), "1");
+    assert_eq!(found("Service.EnableTagOverride == False"), "23", "a missing field has its zero value");
     assert_eq!(
         found("Service.Weights.Passing == 10 and Service.Address == `10.0.0.1` and Service.Service == web"),
         "1"
@@ -126,7 +100,7 @@ fn a_selector_name_is_made_of_letters_digits_and_underscores() {
 /// in and of themselves."
 #[test]
 fn a_map_key_can_be_written_in_brackets() {
-    assert_eq!(parse(r#"Service.Meta["env"] == a"#), parse("Service.Meta.env == a"));
+    assert_eq!(found(r#"Service.Meta["env"] == qa"#), "2");
     assert_eq!(found(r#"Service.Meta["my-key"] == "one two""#), "1");
     assert_eq!(found("Service.Meta[ `a/b` ] == x"), "1");
 }
@@ -145,8 +119,8 @@ fn a_selector_can_be_a_json_pointer() {
 /// point numbers."
 #[test]
 fn a_value_is_a_bare_word_a_number_or_a_string() {
-    assert_eq!(parse("Service.ID == a.b"), parse(r#"Service.ID == "a.b""#));
-    assert_eq!(parse("Service.ID == -1.50"), parse(r#"Service.ID == "-1.50""#));
+    assert!(keeps(&filter("Service.ID == a.b"), "a.b"));
+    assert!(keeps(&filter("Service.ID == -1.50"), "-1.50"));
     let reason = Reason::Expected("a number or a quoted string");
     for filter in ["Service.ID == 3x", "Service.ID == 080", "Service.ID == 1.2.3", "Service.ID == -"] {
         assert_eq!(error(filter), Error { column: 15, reason: reason.clone() }, "{filter}");
@@ -157,9 +131,10 @@ fn a_value_is_a_bare_word_a_number_or_a_string() {
 /// backticks they are treated as raw strings and escape sequences such as `\n` will not be expanded."
 #[test]
 fn escapes_are_expanded_in_double_quotes_but_not_in_backticks() {
-    assert_eq!(parse(r#"Service.ID == "a\x62\u0063\\\n""#), parse("Service.ID == `abc\\\n`"));
-    assert_ne!(parse(r#"Service.ID == "\n""#), parse(r"Service.ID == `\n`"));
-    assert_eq!(parse(r#"Service.ID == "\"""#), parse(r#"Service.ID == `"`"#));
+    assert!(keeps(&filter(r#"Service.ID == "a\x62\u0063\\\n""#), "abc\\\n"));
+    assert!(keeps(&filter(r"Service.ID == `\n`"), r"\n"));
+    assert!(keeps(&filter(r#"Service.ID == "\"""#), "\""));
+    assert!(keeps(&filter(r#"Service.ID == `"`"#), "\""));
     let reason = Reason::Expected("an escape, such as `\\n` or `\\x22`");
     assert_eq!(error(r#"Service.ID == "é\q""#), Error { column: 18, reason });
 }
@@ -185,55 +160,30 @@ fn and_or_not_and_parentheses_combine_expressions() {
 /// `( <Expression 1> and (not <Expression 2> )) or <Expression 3>`"
 #[test]
 fn not_binds_tighter_than_and_which_binds_tighter_than_or() {
-    let plain = "Service.ID == `1` and not Service.ID == `2` or Service.ID == `3`";
-    let grouped = "( Service.ID == `1` and (not Service.ID == `2` )) or Service.ID == `3`";
-    assert_eq!(parse(plain), parse(grouped));
-    let written = parse(grouped).expect("expected a valid filter").to_string();
-    assert_eq!(written, plain.replace('`', "\""));
+    let plain = filter("a in Service.ID and not b in Service.ID or c in Service.ID");
+    let grouped = filter("( a in Service.ID and (not b in Service.ID )) or c in Service.ID");
+    let ids = ["", "b", "ab", "a", "c", "ac", "bc", "abc"];
+    for filter in [plain, grouped] {
+        assert_eq!(ids.map(|id| u8::from(keeps(&filter, id))), [0, 0, 0, 1, 1, 1, 1, 1]);
+    }
 }
 
 /// "In general whitespace is ignored, except within literal strings."
 #[test]
 fn whitespace_matters_only_inside_strings() {
     let spread = "\t\r\n ( \n Service.ID \t == \n 1 \n ) or\nnot  Service.Tags\tis  not\r\nempty ";
-    assert_eq!(parse(spread), parse("(Service.ID==1)or not(Service.Tags is not empty)"));
-    assert_ne!(parse("Service.ID == `a b`"), parse("Service.ID == `a  b`"));
+    assert_eq!(found(spread), "13");
+    assert_eq!(found("(Service.ID==1)or not(Service.Tags is not empty)"), "13");
+    assert_eq!(["a b", "a  b"].map(|id| keeps(&filter("Service.ID == `a  b`"), id)), [false, true]);
 }
 
 /// "Each endpoint that supports filtering accepts a potentially different list of selectors."
 #[test]
-fn a_misspelt_selector_is_named_and_the_known_ones_are_listed() {
-    let error = error("Service.ID == 1 and Service.Mata.env == prod");
-    assert_eq!(
-        (error.column, &error.reason),
-        (21, &Reason::Invalid(Invalid::Selector("Service.Mata.env".to_owned())))
-    );
-    let text = error.to_string();
-    let (_, known) =
-        text.split_once("expected one of ").expect("expected the error to list the known selectors");
-    for selector in known.replace(" and ", ", ").replace("<key>", "key").split(", ") {
-        let read = parse(&format!("{selector} == 1")).or_else(|_| parse(&format!("{selector} is empty")));
-        assert!(
-            read.is_ok_and(|read| read.to_string().starts_with(selector)),
-            "the listed selector {selector} must parse"
-        );
-    }
-}
-
-/// From Consul's tables of selectors: the catalog endpoint uses flat names, such as `ServicePort` for `Service.Port`.
-#[test]
-fn catalog_selector_names_are_accepted() {
-    for (flat, nested) in [
-        ("ServiceName == 1", "Service.Service == 1"),
-        ("ServiceID == 1", "Service.ID == 1"),
-        ("ServiceAddress == 1", "Service.Address == 1"),
-        ("ServicePort == 1", "Service.Port == 1"),
-        ("ServiceWeights.Passing == 1", "Service.Weights.Passing == 1"),
-        ("a in ServiceTags", "a in Service.Tags"),
-        ("ServiceMeta is empty", "Service.Meta is empty"),
-        ("ServiceMeta.a == 1", "Service.Meta.a == 1"),
-    ] {
-        assert_eq!(parse(flat), parse(nested), "{flat}");
+fn only_the_given_selectors_are_accepted() {
+    let reason = Reason::Expected("a known selector");
+    for selector in ["Service.Mata.env", "Service", "Service.Meta.env.name", "ServiceID", "service.id"] {
+        let text = format!("Service.ID == 1 and {selector} == prod");
+        assert_eq!(error(&text), Error { column: 21, reason: reason.clone() }, "{selector}");
     }
 }
 
@@ -261,9 +211,11 @@ fn each_selector_has_its_own_operators() {
     assert_eq!([of("Service.Tags"), of("Service.Meta")], [[0, 0, 1, 1, 0, 0, 1, 1]; 2]);
     assert_eq!(of("Checks"), [0, 0, 0, 0, 0, 0, 1, 1]);
     let text = error("Service.ID == 1 or (1 in Service.Port)").to_string();
-    assert_eq!(text, "column 21: Service.Port does not support this operator; it supports == and !=");
+    assert_eq!(text, "column 21: expected `==` or `!=` with an integer");
     let text = error("Service.Port == http").to_string();
-    assert_eq!(text, "column 1: Service.Port expects an integer, got \"http\"");
+    assert_eq!(text, "column 1: expected `==` or `!=` with an integer");
+    let text = error("Service.EnableTagOverride == 1").to_string();
+    assert_eq!(text, "column 1: expected `==` or `!=` with true or false");
 }
 
 /// As in `go-bexpr`: if a selector passes through a list, the comparison holds if it holds for any element.
@@ -291,22 +243,6 @@ fn a_missing_key_is_different_from_every_value() {
 fn an_empty_filter_matches_every_instance() {
     assert_eq!(found(""), "123");
     assert_eq!(found(" \n"), "123");
-}
-
-/// From Consul's documentation of blocking queries: an answer has the index of the unfiltered list, because
-/// the filter is applied afterwards.
-#[test]
-fn a_filtered_list_has_the_index_of_the_whole_list() {
-    let mut registry = registry();
-    let none = Query::Filtered(list(), parse("Service.ID == 9").expect("expected a valid filter"));
-    let before = registry.query(&none);
-    assert_eq!(
-        (before.index, before.found),
-        (registry.index(&Query::Instances(list())), Found::Instances(Vec::new()))
-    );
-    registry.apply(100, &Command::Deregister { name: Name::new("web", "1"), incarnation: None });
-    assert_eq!(registry.index(&none), registry.index(&Query::Instances(list())));
-    assert!(registry.index(&none) > before.index);
 }
 
 /// The expressions that `go-bexpr` rejects in its own tests are rejected here too, with the column of the error.

@@ -1,9 +1,9 @@
-//! Property tests: printed filters parse back, and filters evaluate as documented.
+//! Property tests: drawn filters evaluate as documented, and no text breaks the parser.
 
+use super::{filter, keeps, parse};
 use proptest::prelude::*;
-use quorate_core::balance::filter::{Comparison, Filter, Operator, Part, Selector};
-use quorate_filter::parse;
 use regex_automata::{Anchored, Input, dfa::Automaton, dfa::dense};
+use serde_json::json;
 
 /// Valid tokens of the filter language, and slightly wrong ones.
 const PIECES: [&str; 32] = [
@@ -41,58 +41,75 @@ const PIECES: [&str; 32] = [
     "\n",
 ];
 
-fn comparison() -> impl Strategy<Value = Part> {
-    let text = prop_oneof![any::<String>(), Just("a".to_owned()), "[a-c\"\\\\`\n ]{0,4}"];
-    let text = text.prop_filter("values have at most 512 bytes", |text| text.len() <= 512).boxed();
-    let selector = prop_oneof![
-        Just(Selector::Service),
-        Just(Selector::Id),
-        Just(Selector::Address),
-        Just(Selector::CheckId),
-        Just(Selector::CheckStatus),
-        text.clone().prop_map(Selector::Fact),
+/// The text of an expression, and its value for the instance with the id 1.
+#[derive(Clone, Debug)]
+struct Expression {
+    text: String,
+    precedence: Precedence,
+    holds: bool,
+}
+
+/// The precedence of an expression's outermost operator.
+#[derive(Clone, Copy, PartialEq, PartialOrd, Debug)]
+enum Precedence {
+    Or,
+    And,
+    Not,
+}
+
+impl Expression {
+    /// The text as an operand of `operator`, in parentheses only if it needs them.
+    fn within(&self, operator: Precedence) -> String {
+        if self.precedence < operator { format!("({})", self.text) } else { self.text.clone() }
+    }
+
+    fn not(self) -> Expression {
+        let precedence = Precedence::Not;
+        Expression { text: format!("not {}", self.within(precedence)), precedence, holds: !self.holds }
+    }
+
+    fn and(self, other: Expression) -> Expression {
+        let precedence = Precedence::And;
+        let text = format!("{} and {}", self.within(precedence), other.within(precedence));
+        Expression { text, precedence, holds: self.holds && other.holds }
+    }
+
+    fn or(self, other: Expression) -> Expression {
+        let text = format!("{} or {}", self.text, other.text);
+        Expression { text, precedence: Precedence::Or, holds: self.holds || other.holds }
+    }
+}
+
+/// Expressions of at most 64 comparisons.
+fn expression() -> impl Strategy<Value = Expression> {
+    let comparisons = vec![
+        ("Service.ID == 1", true),
+        ("Service.ID != 1", false),
+        ("2 not in Service.ID", true),
+        ("Service.Tags is not empty", false),
     ];
-    let pattern = prop_oneof![Just("^a"), Just("[^\"]\\w\\\\"), Just("")].prop_map(|text| {
-        let filter = parse(&format!("Service.ID matches `{text}`")).expect("expected a valid filter");
-        match filter.parts() {
-            [Part::Test(Comparison { operator, .. })] => operator.clone(),
-            parts => panic!("{parts:?}"),
-        }
+    let comparison = prop::sample::select(comparisons).prop_map(|(text, holds)| Expression {
+        text: text.to_owned(),
+        precedence: Precedence::Not,
+        holds,
     });
-    let operator = prop_oneof![
-        text.clone().prop_map(Operator::Equals),
-        text.clone().prop_map(Operator::Contains),
-        pattern
-    ];
-    let names = prop_oneof![Just(Selector::Tags), Just(Selector::Meta)];
-    let comparison = prop_oneof![
-        (selector, operator),
-        (names, prop_oneof![text.prop_map(Operator::Contains), Just(Operator::IsEmpty)]),
-        (
-            prop_oneof![Just(Selector::Port), Just(Selector::Weight)],
-            any::<i64>().prop_map(|n| Operator::Equals(n.to_string()))
-        ),
-        Just((Selector::Checks, Operator::IsEmpty)),
-    ];
-    (comparison, any::<bool>()).prop_map(|((selector, operator), is_negated)| {
-        Part::Test(Comparison { selector, operator, is_negated })
+
+    comparison.prop_recursive(6, 40, 2, |inner| {
+        prop_oneof![
+            (inner.clone(), inner.clone()).prop_map(|(first, last)| first.and(last)),
+            (inner.clone(), inner.clone()).prop_map(|(first, last)| first.or(last)),
+            inner.prop_map(Expression::not),
+        ]
     })
 }
 
-fn filter() -> impl Strategy<Value = Filter> {
-    let parts = comparison().prop_map(|part| vec![part]).prop_recursive(6, 40, 2, |inner| {
-        let operator = prop_oneof![Just(Part::And), Just(Part::Or)];
-        prop_oneof![
-            (inner.clone(), inner.clone(), operator).prop_map(|(first, last, operator)| [
-                first,
-                last,
-                vec![operator]
-            ]
-            .concat()),
-            inner.prop_map(|parts| [parts, vec![Part::Not]].concat()),
-        ]
-    });
-    parts.prop_map(|parts| Filter::new(parts).expect("expected a valid filter"))
+/// Any text, and often one with characters that need escapes.
+fn text() -> impl Strategy<Value = String> {
+    prop_oneof![any::<String>(), "[a-c\"\\\\`\n ]{0,4}"]
+}
+
+fn quoted(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', r"\\").replace('\n', r"\n").replace('"', r"\x22"))
 }
 
 /// Tokens in random order, most of them separated by spaces.
@@ -104,56 +121,48 @@ fn pieces() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn a_filter_combines_its_comparisons_like_a_stack_machine(filter in filter()) {
-        let mut stack = Vec::new();
-        for part in filter.parts() {
-            let mut pop = || -> bool { stack.pop().unwrap() };
-            let value = match part {
-                Part::Test(comparison) => comparison.is_negated,
-                Part::Not => !pop(),
-                Part::And => pop() & pop(),
-                Part::Or => pop() | pop(),
-            };
-            stack.push(value);
-        }
-        prop_assert_eq!(vec![filter.holds(|comparison| comparison.is_negated)], stack);
+    fn a_filter_has_the_value_of_its_expression(expression in expression()) {
+        prop_assert_eq!(keeps(&filter(&expression.text), "1"), expression.holds);
     }
 
     #[test]
     fn operators_compare_whole_texts_substrings_and_numbers(field in 0..13_u32, value in 0..13_u32) {
         let text = field.to_string();
         let part = value.to_string();
-        let equals = Operator::Equals(part.clone());
-        let contains = Operator::Contains(part.clone());
+        let instance = json!({"Service": {"ID": text, "Port": field}});
+        let holds = |comparison| filter(&format!("{comparison} {value}")).matches(&instance);
 
-        prop_assert_eq!(equals.holds(&text), field == value);
-        prop_assert_eq!(equals.holds_for_number(field), field == value);
-        prop_assert_eq!(contains.holds(&text), text.starts_with(&part) || text.ends_with(&part));
+        prop_assert_eq!(holds("Service.ID =="), field == value);
+        prop_assert_eq!(holds("Service.Port =="), field == value);
+        prop_assert_eq!(holds("Service.ID contains"), text.starts_with(&part) || text.ends_with(&part));
     }
 
     #[test]
-    fn a_filter_round_trips_through_text_and_json(filter in filter()) {
-        let text = filter.to_string();
-        prop_assert_eq!(parse(&text), Ok(filter.clone()), "{}", text);
-        let json = serde_json::to_string(&filter).expect("expected a filter to serialise");
-        prop_assert_eq!(serde_json::from_str::<Filter>(&json).ok(), Some(filter));
+    fn any_quoted_key_and_value_stand_for_themselves(key in text(), value in text(), other in text()) {
+        let filter = filter(&format!("Service.Meta[{}] == {}", quoted(&key), quoted(&value)));
+        let holds = |key: &str, value: &str| filter.matches(&json!({"Service": {"Meta": {key: value}}}));
+
+        prop_assert!(holds(&key, &value));
+        prop_assert_eq!(holds(&other, &value), other == key);
+        prop_assert_eq!(holds(&key, &other), other == value);
     }
 
     #[test]
     fn any_text_parses_or_gives_an_error_with_a_valid_column(text in prop_oneof![any::<String>(), pieces()]) {
         match parse(&text) {
-            Ok(filter) => prop_assert_eq!(parse(&filter.to_string()), Ok(filter)),
+            Ok(_) if text.trim().is_empty() => {}
+            Ok(read) => prop_assert_ne!(keeps(&filter(&format!("not ({text})")), "a"), keeps(&read, "a")),
             Err(error) => prop_assert!((1..=text.chars().count() + 1).contains(&error.column), "{}", error),
         }
     }
 
-    /// The transition table agrees with the `regex-automata` DFA from which it was built.
+    /// A filter changes the classes and the limits of `regex-automata`, but not what a plain expression matches.
     #[test]
     fn a_compiled_pattern_matches_the_same_texts_as_regex_automata(pattern in "[ab.$^|*+?é-]{0,5}(\\(a\\|b\\))?", text in "[abé\n]{0,6}") {
         let Ok(filter) = parse(&format!("Service.ID matches `{pattern}`")) else { return Ok(()) };
         let library = dense::Builder::new().build(&pattern).expect("expected a valid pattern");
         let wanted = library.try_search_fwd(&Input::new(&text).anchored(Anchored::No)).expect("expected the DFA to have no quit bytes");
-        let holds = filter.holds(|comparison| comparison.operator.holds(&text));
+        let holds = keeps(&filter, &text);
         prop_assert_eq!(holds, wanted.is_some(), "pattern {} on the text {:?}", pattern, text);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The boundaries matter: a replica may take the first chunks of a snapshot from one peer, and the rest from another.
 
-use quorate_core::pages::{Cursor, Key, Page, Pages};
+use quorate_core::pages::{Key, Page, Pages};
 use quorate_core_tests::laws::{assert_plain, edited};
 use quorate_core_tests::runner::{Draw, Record, check, words};
 use quorate_machine::Weigh;
@@ -125,25 +125,23 @@ fn pages<K, V>(map: &Pages<K, V>) -> Vec<Page<K, V>> {
 struct Run {
     map: Pages<Name, Blob>,
     model: Model,
-    /// The cursor of the previous write, which may be stale.
-    hint: Cursor,
 }
 
 impl Run {
     fn write(&mut self, record: &Record, way: usize, key: Name, mut blob: Blob) {
-        let (Run { map, model, hint }, order) = (self, |other: &Name| other.cmp(&key));
+        let Run { map, model } = self;
+        let order = |other: &Name| other.cmp(&key);
         let old = model.get(key);
-        *hint = map.seek_after(*hint, &key);
-        assert_eq!(*hint, map.seek(&key), "a hint does not change the result of a search");
-        assert_eq!([map.get(&key), map.at(*hint), map.find(order).map(|entry| entry.1)], [old.as_ref(); 3]);
+        let cursor = map.seek(&key);
+        assert_eq!([map.get(&key), map.at(cursor), map.find(order).map(|entry| entry.1)], [old.as_ref(); 3]);
         assert_eq!(map.contains(&key), old.is_some());
         let mut found = None;
         match way {
             0 | 1 => found = map.insert(key, blob),
-            2 | 3 => found = map.put(*hint, key, blob),
+            2 | 3 => found = map.put(cursor, key, blob),
             4 => found = map.update(&key, |own| std::mem::replace(own, blob)),
             5 => found = map.update_at(order, |own| std::mem::replace(own, blob)),
-            6 => map.edit(*hint, |own| {
+            6 => map.edit(cursor, |own| {
                 blob.bytes = own.bytes;
                 found = Some(std::mem::replace(own, blob));
             }),
