@@ -6,7 +6,7 @@ use super::frame::{Frame, Slot};
 use super::listing::{Listing, product_size};
 use crate::expr::{Binder, Expr};
 use crate::value::Set;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 use std::borrow::Cow;
 
 pub(super) enum Bindings<'a> {
@@ -57,7 +57,7 @@ impl Bindings<'_> {
             Bindings::Several(sets) => sets,
         };
 
-        let mut picked: SmallVec<usize, 4> = smallvec![0; sets.len()];
+        let mut picked: SmallVec<usize, 4> = std::iter::repeat_n(0, sets.len()).collect();
         let mut slots = SmallVec::<Slot<'_>, 3>::from_iter(sets.iter().map(|set| Slot::Value(&set[0])));
         while !visit(&frame.push(depth, &slots))? {
             let Some(moved) = (0..sets.len()).find(|name| picked[*name] + 1 < sets[*name].len()) else {

@@ -3,7 +3,7 @@
 use super::fault::{Cause, Fault, MAX_HEIGHT, Outcome};
 use crate::stack::on_large_stack;
 use crate::value::{Sequence, Strings, Value};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 use std::cell::Cell;
 use std::sync::Arc;
 
@@ -217,7 +217,8 @@ impl<'a> Context<'a> {
         let state = match self.target() {
             Variables::Whole(values) => Sequence::new(values.iter().cloned()),
             Variables::Assigned(assigned) if assigned.count == names.len() => {
-                let mut values: SmallVec<&Value, 32> = smallvec![&Value::Bool(false); names.len()];
+                let mut values: SmallVec<&Value, 32> =
+                    std::iter::repeat_n(&Value::Bool(false), names.len()).collect();
                 for (variable, value) in assigned.pairs() {
                     values[*variable] = value;
                 }

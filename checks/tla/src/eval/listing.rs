@@ -5,7 +5,7 @@ use super::fault::{Fault, MAX_ELEMENTS, MAX_VISITED, Outcome};
 use super::frame::Frame;
 use crate::expr::{Expr, Kind, Primitive};
 use crate::value::{Set, Value};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 use std::borrow::Cow;
 
 /// A tentative evaluation gives up at a larger set.
@@ -176,7 +176,7 @@ fn any_function(
         return Ok(false);
     }
 
-    let mut picked: SmallVec<usize, 8> = smallvec![0; ranges.len()];
+    let mut picked: SmallVec<usize, 8> = std::iter::repeat_n(0, ranges.len()).collect();
     loop {
         let values = ranges.iter().zip(&picked).map(|(range, index)| range[*index].clone());
         if visit(&Value::function(domain, values))? {

@@ -1,5 +1,8 @@
 //! Removes comments before the text is parsed.
 
+use crate::error::{Error, Result};
+use std::fmt::Display;
+
 /// The distance between tab stops, as TLC's parser has it. Columns decide where the items of a list end.
 const TAB_WIDTH: usize = 8;
 
@@ -47,4 +50,12 @@ pub(super) fn string_length(line: &str) -> usize {
         is_escaped = character == '\\' && !is_escaped;
     }
     line.len()
+}
+
+/// Fails if `code`, which has no comments, had malformed bytes in its file. Different strings might then compare equal.
+pub(super) fn require_text(path: impl Display, code: &str) -> Result<()> {
+    match code.lines().position(|line| line.contains(char::REPLACEMENT_CHARACTER)) {
+        Some(index) => Err(Error(format!("{path}:{}: expected text in UTF-8 outside comments", index + 1))),
+        None => Ok(()),
+    }
 }

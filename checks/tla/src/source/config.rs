@@ -1,6 +1,6 @@
 //! TLC's configuration file, with the overrides of a test.
 
-use super::comments::{string_length, without_comments};
+use super::comments::{require_text, string_length, without_comments};
 use super::module;
 use crate::error::{Error, Result};
 use std::path::Path;
@@ -79,7 +79,7 @@ type Parsed<T> = std::result::Result<T, String>;
 impl Config {
     pub(crate) fn read(path: &Path) -> Result<Config> {
         let text = without_comments(&module::read(path)?).replace("ACTION-CONSTRAINT", "ACTION_CONSTRAINT");
-        module::require_text(path.display(), &text)?;
+        require_text(path.display(), &text)?;
         let mut config = Config { path: path.display().to_string(), ..Config::default() };
 
         let mut tokens = Tokens(&text);

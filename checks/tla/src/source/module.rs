@@ -7,7 +7,6 @@ use super::words::{self, Vocabulary};
 use crate::error::{Error, Result};
 use crate::library;
 use std::collections::BTreeMap;
-use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
@@ -175,12 +174,4 @@ pub(super) fn read(path: &Path) -> Result<String> {
     // The comments of older specifications are often in another encoding. Elsewhere, `require_text` refuses such bytes.
     let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
     Ok(text.into_owned())
-}
-
-/// Fails if `code`, which has no comments, has lost bytes in [`read`]. Different strings might then compare equal.
-pub(super) fn require_text(path: impl Display, code: &str) -> Result<()> {
-    match code.lines().position(|line| line.contains(char::REPLACEMENT_CHARACTER)) {
-        Some(index) => Err(Error(format!("{path}:{}: expected text in UTF-8 outside comments", index + 1))),
-        None => Ok(()),
-    }
 }

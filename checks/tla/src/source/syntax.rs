@@ -1,10 +1,12 @@
 //! Parses TLA+ with the tree-sitter grammar.
 
-use super::comments::{string_length, without_comments};
-use super::module::require_text;
+use super::comments::{require_text, string_length, without_comments};
 use super::node::{Node, Origin, Parts, Source};
 use crate::error::{Error, Result};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
+
+/// The names of its kinds of node outlive every tree.
+static GRAMMAR: LazyLock<tree_sitter::Language> = LazyLock::new(|| tree_sitter_tlaplus::LANGUAGE.into());
 
 /// The kinds of node that the tree leaves out, because their parent's kind implies them.
 const PUNCTUATION: &str = "all_map_to bullet_conj bullet_disj case_arrow case_box def_eq double_line gets \
@@ -62,7 +64,7 @@ pub(crate) fn formula(formula: &str) -> Result<Node> {
 fn parse(source: Source) -> Result<Node> {
     check_brackets(&source)?;
     let mut parser = tree_sitter::Parser::new();
-    parser.set_language(&tree_sitter_tlaplus::LANGUAGE.into()).expect("expected a compatible grammar");
+    parser.set_language(&GRAMMAR).expect("expected a compatible grammar");
     let tree = parser.parse(&source.text, None).expect("expected a parser without a time limit");
     if tree.root_node().has_error() {
         return Err(syntax_error(tree.root_node(), &source));
@@ -120,7 +122,8 @@ fn copy(node: tree_sitter::Node<'_>, source: &Arc<Source>, depth: usize) -> Resu
             children.push(copy(child, source, depth + 1)?);
         }
     }
-    Ok(regrouped(Parts { kind: node.kind(), children, source: Arc::clone(source), range: node.byte_range() }))
+    let kind = GRAMMAR.node_kind_for_id(node.kind_id()).expect("expected a kind of this grammar");
+    Ok(regrouped(Parts { kind, children, source: Arc::clone(source), range: node.byte_range() }))
 }
 
 /// The grammar takes the `~(a)` of `~(a) = b` for a call. This moves such a prefix above an operator that binds
