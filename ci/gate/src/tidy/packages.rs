@@ -50,7 +50,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("checks/foreign", "checks/harness checks/spec"),
     ("checks/models", "checks/harness checks/spec impl/flat impl/machine model"),
     ("checks/server", "checks/harness model"),
-    ("checks/faults", "checks/harness impl/core impl/machine"),
+    ("checks/faults", "checks/harness impl/machine"),
     ("checks/paxos", PROTOCOL_CHECKS),
     ("checks/lock", PROTOCOL_CHECKS),
     ("checks/balance", PROTOCOL_CHECKS),
