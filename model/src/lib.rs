@@ -21,7 +21,6 @@ mod guard;
 pub mod lock;
 pub mod paxos;
 mod permutations;
-mod renamed;
 mod second_opinion;
 
 pub use expectation::{Expectation, Scope};

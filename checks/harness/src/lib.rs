@@ -107,7 +107,6 @@ pub mod prelude;
 mod random;
 pub mod refine;
 pub mod registry;
-mod renamed;
 pub mod replicated;
 mod seed;
 pub mod simulate;
@@ -123,6 +122,3 @@ pub mod validate;
 pub mod verdict;
 pub mod world;
 pub mod wrapper;
-
-#[doc(hidden)]
-pub use crate::renamed::root::*;

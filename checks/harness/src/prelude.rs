@@ -52,6 +52,3 @@ pub use crate::world::{
 pub use quorate_machine::{Driver, Effects, Input, Machine, NodeId, RequestId};
 pub use quorate_spec::{Claims, Fairness, Kind, Spec, Tier, kinds, property};
 pub use stateright::Model;
-
-#[doc(hidden)]
-pub use crate::renamed::prelude::*;

@@ -230,6 +230,3 @@ fn outward<M: Machine, W>(
         Effect::CancelTimer(kind) => effects.cancel_timer(kind),
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::wrapper::*;

@@ -11,7 +11,6 @@ mod livelocks;
 pub mod lock;
 mod matrix;
 pub mod paxos;
-mod renamed;
 mod scoped;
 mod summaries;
 

@@ -37,7 +37,6 @@
 mod cases;
 pub mod log;
 pub mod refine;
-mod renamed;
 pub mod server;
 
 pub use quorate_model_checks::paxos::PROTOCOL;
@@ -63,6 +62,3 @@ pub fn register_shipped(registry: &mut Registry) {
     log::register(registry);
     server::proptest::register(registry);
 }
-
-#[doc(hidden)]
-pub use crate::renamed::root::*;

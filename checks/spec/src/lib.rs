@@ -45,7 +45,6 @@ mod named;
 mod predicate;
 pub mod property;
 mod reason;
-mod renamed;
 pub mod set;
 mod step;
 mod tier;
@@ -422,6 +421,3 @@ pub struct Previews {
     /// Whatever the model keeps for one thread of one search.
     pub scratch: Option<Box<dyn std::any::Any + Send>>,
 }
-
-#[doc(hidden)]
-pub use crate::renamed::root::*;

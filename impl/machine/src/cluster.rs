@@ -302,6 +302,3 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::cluster::*;

@@ -83,7 +83,6 @@ mod effects;
 pub mod environment;
 mod labelled;
 mod places;
-mod renamed;
 mod replicated;
 mod shell;
 
@@ -299,6 +298,3 @@ pub trait Machine: Sized {
         None
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::root::*;

@@ -59,6 +59,3 @@ pub mod overload;
 pub mod queries;
 pub mod requests;
 pub mod schedule;
-
-#[doc(hidden)]
-pub use crate::renamed::balance::*;

@@ -81,6 +81,3 @@ pub(crate) use search::resources::{full, resident_bytes, thread_nanoseconds};
 pub(crate) use search::watchdog::Watchdog;
 pub use soundness::determinism::Impurity;
 pub use soundness::symmetry::Symmetry;
-
-#[doc(hidden)]
-pub use crate::renamed::engine::*;

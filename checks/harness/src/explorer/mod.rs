@@ -38,6 +38,4 @@ pub use server::{Server, Start, serve};
 pub use site::{HttpRequest, HttpResponse, Site};
 
 #[doc(hidden)]
-pub use crate::renamed::explorer::*;
-#[doc(hidden)]
 pub use server::is_serving_thread;

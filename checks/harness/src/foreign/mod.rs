@@ -367,6 +367,3 @@ impl<F: Foreign> Spec for Replayed<F> {
         self.foreign.picture(&before.projection, event, &after.projection)
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::foreign::*;

@@ -458,6 +458,3 @@ impl Registry {
         self.models().find(fits).or_else(|| self.models().find(|live| live.identity().protocol == name))
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::registry::*;

@@ -114,6 +114,3 @@ pub(crate) use unrecorded::steps_of_run;
 pub use verify::{Divergence, Verified, replay, verify};
 pub(crate) use verify::{Named, offered};
 pub(crate) use write::digest;
-
-#[doc(hidden)]
-pub use crate::renamed::trace::*;

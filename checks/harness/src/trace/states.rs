@@ -265,6 +265,3 @@ pub fn path_text(path: &[PathSegment]) -> String {
     });
     parts.collect::<Vec<_>>().join(".")
 }
-
-#[doc(hidden)]
-pub use crate::renamed::trace_states::*;

@@ -73,6 +73,3 @@ pub(crate) use model::asking::FILTERED;
 pub(crate) use model::shorthand::UNNAMED;
 pub(crate) use report::spec::NEVER_SENT;
 pub(crate) use state::timer_order::Clocks;
-
-#[doc(hidden)]
-pub use crate::renamed::world::*;

@@ -198,6 +198,3 @@ impl History {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::log_history::*;

@@ -96,6 +96,3 @@ fn check(scope: Scope, kind: &str, says: &str, model: fn(Scope) -> Refining) -> 
         .bound("crashes", crashes)
         .bound("scope", bounds)
 }
-
-#[doc(hidden)]
-pub use crate::renamed::log::*;

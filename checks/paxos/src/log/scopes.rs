@@ -281,6 +281,3 @@ pub fn campaigns(mut scope: Scope, count: u8) -> Scope {
     scope.timers.insert(TimerKind::Election, count);
     scope
 }
-
-#[doc(hidden)]
-pub use crate::renamed::log_scopes::*;

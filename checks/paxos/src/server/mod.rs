@@ -183,6 +183,3 @@ fn sampling(scope: Scope, plan: Plan) -> Sampling<Model> {
 fn tally(_: &Model, world: &World) -> Vec<(&'static str, u64)> {
     world.ghost().counts.all()
 }
-
-#[doc(hidden)]
-pub use crate::renamed::server::*;

@@ -85,6 +85,3 @@ pub struct State {
     /// How often the clock may still tick.
     pub ticks: u8,
 }
-
-#[doc(hidden)]
-pub use crate::renamed::balance_choose_state::*;

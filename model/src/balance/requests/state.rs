@@ -104,6 +104,3 @@ impl State {
         self.requests.iter().filter(|request| !request.tries.is_empty()).count()
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::balance_requests_state::*;

@@ -129,6 +129,3 @@ impl Spec for Schedule {
         Diagram { kind: self.kind(action).to_string(), label, ..Diagram::default() }
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::balance_schedule::*;

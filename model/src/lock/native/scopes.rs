@@ -16,6 +16,3 @@ pub fn all() -> Vec<Scope<Native>> {
         expect: Vec::new(),
     }]
 }
-
-#[doc(hidden)]
-pub use crate::renamed::lock_native_scopes::*;

@@ -16,6 +16,3 @@ pub fn all() -> Vec<Scope<Tree>> {
 
 /// The maximum number of writes in one run.
 pub const MAX_WRITES: u64 = 6;
-
-#[doc(hidden)]
-pub use crate::renamed::lock_tree_scopes::*;

@@ -135,6 +135,3 @@ fn first_index(entries: &[Entry], id: CommandId) -> Option<Index> {
     let index = entries.iter().position(|entry| *entry == Entry::Command(id))?;
     Some(Index(index as u64))
 }
-
-#[doc(hidden)]
-pub use crate::renamed::paxos_agreed_state::*;

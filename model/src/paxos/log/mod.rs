@@ -325,6 +325,3 @@ impl Spec for Log {
         diagram::picture(self, before, action, after)
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::paxos_log::*;

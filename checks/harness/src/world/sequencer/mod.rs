@@ -425,6 +425,3 @@ impl<A: Replicated> Sequencer<A> {
         (1..self.config.servers).map(NodeId)
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::world_sequencer::*;

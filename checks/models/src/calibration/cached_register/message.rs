@@ -46,6 +46,3 @@ impl Message {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::calibration_cached_register_message::*;

@@ -30,6 +30,3 @@ pub mod refine;
 pub mod register;
 pub mod scopes;
 pub mod server;
-
-#[doc(hidden)]
-pub use crate::renamed::calibration_cached_register::*;

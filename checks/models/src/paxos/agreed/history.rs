@@ -252,6 +252,3 @@ impl<R: LogReader> Ghost<R::Log> for History<R> {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::renamed::paxos_agreed_history::*;
