@@ -39,11 +39,9 @@ mod summary;
 mod timed;
 mod written;
 
-pub use regression::{replay, replay_or_search};
-// Only exported tests call these.
-#[doc(hidden)]
-pub use regression::{replay_by_place, replay_by_text};
+pub use regression::replay_or_search;
 pub(crate) use report::{look, save, steps_of};
+// Only exported tests call these.
 #[doc(hidden)]
 pub use rerun::{redraw_in, replay_in};
 pub use runner::{main, main_except};

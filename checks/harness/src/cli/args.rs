@@ -61,7 +61,6 @@ pub(super) enum Command {
     #[command(subcommand)]
     Trace(TraceCommand),
     /// Show which check detects which known defect (runs those checks; may take minutes)
-    #[command(alias = "report")]
     Defects(DefectsArgs),
     /// Browse traces and step through models in a web browser
     Explore(ExploreArgs),

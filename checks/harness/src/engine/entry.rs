@@ -3,18 +3,15 @@
 use super::erased::deviations::Deviations;
 use super::erased::instance::search_erased;
 use super::erased::{Casts, Typed, Watch};
-use super::expand::representation::{Encoded, Exact, Packed, Plain};
-use super::hash_audit::Audit;
-use super::options::{Options, Store};
+use super::expand::representation::{Exact, Packed};
+use super::options::Options;
 use super::report::Report;
 use super::report::convert::Recast;
 use super::search::conclude::conclude;
 use super::soundness::symmetry::{Quotient, Symmetry};
 use super::split::conclude_together;
-use super::subject::{ByProperties, BySpec, Subject};
-use crate::fingerprint::fingerprint;
+use super::subject::{ByProperties, BySpec};
 use quorate_spec::{Claim, Spec};
-use serde::{Serialize, de::DeserializeOwned};
 use stateright::Model;
 use std::convert::identity;
 use std::hash::Hash;
@@ -98,21 +95,6 @@ where
     model.report(search_erased, options, to, claims)
 }
 
-/// Searches like [`search`], with an engine monomorphized for this model, so states need not be `'static`.
-/// This costs seconds of compile time per model, and runs a few percent faster at most.
-#[must_use = "the report may hold a violation"]
-pub fn search_typed<M>(model: &M, options: &Options) -> Report<M>
-where
-    M: Spec + Sync,
-    M::State: Clone + Hash + Eq + Send + Sync,
-    M::Action: Clone + Send + Sync,
-{
-    let keep = Plain::new(options.store == Store::Audit, fingerprint);
-    let mut report = conclude(model, &keep, BySpec, options);
-    report.audit = keep.into_audit().map(|audit| Audit { of: BySpec.state_name(model), ..audit });
-    report
-}
-
 /// Searches a plain stateright model, and checks its `properties()`.
 ///
 /// An `eventually` property must hold in every run that goes on as long as it can, including runs that cycle.
@@ -125,24 +107,6 @@ where
 {
     let model = Typed::new(model, ByProperties);
     model.report(search_erased, options, (identity, identity), model.claims())
-}
-
-/// Searches like [`search`], but stores the states of the frontier as bytes (postcard). For states made of many small
-/// allocations this takes a fraction of the memory, and is often no slower.
-///
-/// # Panics
-/// If a state is not the same after encoding and decoding.
-#[must_use = "the report may hold a violation"]
-pub fn search_encoded<M>(model: &M, options: &Options) -> Report<M>
-where
-    M: Spec + Sync,
-    M::State: Clone + Hash + Eq + Send + Sync + Serialize + DeserializeOwned,
-    M::Action: Clone + Send + Sync,
-{
-    match options.store {
-        Store::Fingerprint => conclude(model, &Encoded::new(), BySpec, options),
-        Store::Audit => search_typed(model, options),
-    }
 }
 
 /// Searches a model whose states pack into 16 bytes. States are compared exactly, so fingerprints cannot collide, and

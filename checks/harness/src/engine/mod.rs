@@ -37,7 +37,6 @@ mod checkpoint;
 mod entry;
 mod erased;
 mod expand;
-mod graph;
 mod hash_audit;
 mod inductive;
 mod liveness;
@@ -59,14 +58,11 @@ pub use checkpoint::{Checkpoint, search_resumable};
 pub use entry::search;
 pub(crate) use entry::{search_as, search_symmetric_as};
 #[doc(hidden)]
-pub use entry::{
-    search_encoded, search_model, search_packed, search_symmetric, search_typed, search_within_deviations,
-};
+pub use entry::{search_model, search_packed, search_symmetric, search_within_deviations};
 pub(crate) use erased::Watch;
 pub(crate) use erased::deviations::{Deviations, deviation_limit};
 #[doc(hidden)]
 pub use expand::representation::Packed;
-pub use graph::{Edge, Graph, graph};
 pub use hash_audit::Audit;
 pub use inductive::{Induction, inductive};
 pub(crate) use liveness::{Steps, assumptions, loop_of};

@@ -49,28 +49,17 @@ where
     (run, halt.broken())
 }
 
-/// Tries random lists of choices, and shrinks the first that breaks a claim. Every claim must be triggered at least
-/// once. If there is an `at_end` claim, as many lists of the greatest length follow, and all of their runs must end.
+/// Tries random lists of choices, and shrinks the first that breaks a claim. Unlike a
+/// [`ProptestCheck`](crate::registry::ProptestCheck), this writes no trace, so it need not hash or print states.
+///
+/// All claims are evaluated, and those in `demanded` must be triggered at least once. If one of those is an `at_end`
+/// claim, as many lists of the greatest length follow, and all of their runs must end.
 ///
 /// # Errors
 /// For a violated claim or a panic of the model: the claim or message, the seed, the shrunk choices and the
 /// shrunk run, ready to print. If no list fails: the claims that were never triggered, the number of runs
-/// that did not end, and the failures that the model reports ([`Spec::after_runs`]).
-pub fn choice_driven<M: Spec>(model: &M, choices: Choices) -> Result<(), String>
-where
-    M::State: Clone,
-    M::Action: Clone + fmt::Debug,
-{
-    let claims = stated::claims(model);
-    let all: Vec<&str> = claims.as_slice().iter().map(Claim::id).collect();
-    choice_driven_for(model, choices, &all)
-}
-
-/// As [`choice_driven`], but only the claims in `demanded` must be triggered, and runs must end only if
-/// one of them is an `at_end` claim. All claims are evaluated.
-///
-/// # Errors
-/// As [`choice_driven`]. Also if `demanded` names a claim that the model does not have.
+/// that did not end, and the failures that the model reports ([`Spec::after_runs`]). Also if `demanded` names a claim
+/// that the model does not have.
 pub fn choice_driven_for<M: Spec>(model: &M, choices: Choices, demanded: &[&str]) -> Result<(), String>
 where
     M::State: Clone,

@@ -1,8 +1,8 @@
 //! Lockstep: runs the production code and the specification side by side.
 //!
-//! There are two directions. [`model_driven`] walks through the *specification* and makes the code follow; it finds
-//! missing behaviour, which refinement cannot. [`choice_driven`] lets proptest choose the *code's* events, evaluates
-//! the refinement claims after each, and shrinks a failing run.
+//! There are two directions. A [`LockstepTest`](crate::registry::LockstepTest) walks through the *specification* and makes
+//! the code follow; it finds missing behaviour, which refinement cannot. A [`ProptestCheck`](crate::registry::ProptestCheck)
+//! lets proptest choose the *code's* events, evaluates the refinement claims after each, and shrinks a failing run.
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -27,7 +27,7 @@ mod kind_counts;
 mod model_driven;
 
 pub(crate) use cases::Family;
-pub use choices::{Choices, choice_driven, choice_driven_for, follow};
+pub use choices::{Choices, choice_driven_for, follow};
 pub(crate) use choices::{Failure, Passed, Trial, example};
-pub use model_driven::{Lockstep, Reach, model_driven};
-pub(crate) use model_driven::{Walks, walks};
+pub use model_driven::Reach;
+pub(crate) use model_driven::{Lockstep, Walks, walks};

@@ -2,11 +2,10 @@
 
 use super::claims::Watched;
 use crate::{
-    caveats,
     guard::{caught, culprit, quietly},
     refine::{Mapping, REFINES, Refinement},
     simulate::{Plan, Random},
-    stated, steps,
+    steps,
     trace::NO_PANIC,
     verdict::Run,
 };
@@ -32,37 +31,37 @@ pub struct Reach {
 /// The result of lockstep driven by the specification.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[must_use = "the code may have disagreed, or never followed some kind of action"]
-pub struct Lockstep {
+pub(crate) struct Lockstep {
     /// The number of walks through the specification.
-    pub walks: u64,
+    pub(crate) walks: u64,
     /// For each kind of specification action: how often the code performed it when asked, and how often the
     /// code failed to within the search limits.
-    pub followed: Map<Kind, (u64, u64)>,
+    pub(crate) followed: Map<Kind, (u64, u64)>,
     /// The counts of `followed` for each action with its arguments, keyed by its `Debug` text.
-    pub actions: Map<String, (u64, u64)>,
+    pub(crate) actions: Map<String, (u64, u64)>,
     /// The number of concrete events taken.
-    pub events: u64,
+    pub(crate) events: u64,
     /// The first disagreement between code and specification, or the first violated claim: the seed, and the reason.
-    pub broken: Option<(u64, String)>,
+    pub(crate) broken: Option<(u64, String)>,
     /// The events that lead to the disagreement in `broken`, each with the specification actions that it
     /// performs.
-    pub steps: Vec<String>,
+    pub(crate) steps: Vec<String>,
     /// Whether `broken` describes a panic of the model or the mapping. Such a panic is no evidence against the
     /// code.
-    pub panicked: bool,
+    pub(crate) panicked: bool,
     /// The kinds of specification action that the code never performed when asked, except those that the
     /// mapping waives.
-    pub never: Vec<Kind>,
+    pub(crate) never: Vec<Kind>,
     /// The kinds of action that the code performed as the second or later action of one step. These do not
     /// count in `followed`, which considers only the first action of a step.
-    pub behind: Set<Kind>,
+    pub(crate) behind: Set<Kind>,
     /// Errors in the scope's configuration, such as a timer without a budget.
-    pub premises: Vec<String>,
+    pub(crate) premises: Vec<String>,
 }
 
 impl Lockstep {
     /// Every reason why this result fails, one sentence each; empty if it passes.
-    pub fn failures(&self) -> Vec<String> {
+    pub(crate) fn failures(&self) -> Vec<String> {
         match &self.broken {
             Some((seed, why)) => vec![format!("walk {seed}: {why}")],
             None => self
@@ -75,29 +74,7 @@ impl Lockstep {
     }
 }
 
-/// Takes random walks through the specification, as set by `plan`, and makes the code perform each action. For
-/// each action, it searches within `reach` for a sequence of stutters followed by one event that maps to this
-/// action first. The code need not follow every action, because it may be more deterministic than the
-/// specification. If the code does not follow an action, the miss is counted and another action is picked.
-///
-/// If several events match, the seed chooses among them. A walk that violates a claim of the refinement fails too. A
-/// claim that no walk triggers is not a failure, so search the refinement or run it at random as well.
-pub fn model_driven<R>(refinement: &Refinement<R>, plan: &Plan, reach: Reach) -> Lockstep
-where
-    R: Mapping,
-    Event<R>: std::fmt::Debug,
-    AbstractAction<R>: std::fmt::Debug,
-    <R::Abstract as Model>::State: std::fmt::Debug,
-{
-    let _silence = crate::logs::silence();
-    let Walks { lockstep, untested, .. } = walks(refinement, plan, reach, &|| false);
-    let mut lines = refinement.gaps();
-    lines.extend(stated::not_evaluated(&untested, "no walk triggered or reached them"));
-    caveats::show(&lines);
-    lockstep
-}
-
-/// The result of [`model_driven`], with what a registered check needs besides.
+/// The result of [`walks`].
 pub(crate) struct Walks<R: Mapping> {
     pub(crate) lockstep: Lockstep,
     /// The id of the violated claim, and the run that violates it. A disagreement violates `refines`.
@@ -108,7 +85,13 @@ pub(crate) struct Walks<R: Mapping> {
     pub(crate) untested: Vec<&'static str>,
 }
 
-/// As [`model_driven`]. It begins no walk once `is_interrupted` holds.
+/// Takes random walks through the specification, as set by `plan`, and makes the code perform each action. For
+/// each action, it searches within `reach` for a sequence of stutters followed by one event that maps to this
+/// action first. The code need not follow every action, because it may be more deterministic than the
+/// specification. If the code does not follow an action, the miss is counted and another action is picked.
+///
+/// If several events match, the seed chooses among them. A walk that violates a claim of the refinement fails too. A
+/// claim that no walk triggers is not a failure. No walk begins once `is_interrupted` holds.
 pub(crate) fn walks<R>(
     refinement: &Refinement<R>,
     plan: &Plan,

@@ -22,8 +22,8 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// [`choice_driven`](crate::lockstep::choice_driven) as a registered check. A run that breaks a claim is saved
-/// as a trace.
+/// A check in which proptest chooses the steps of each run. A run that breaks a claim is shrunk, and saved as a
+/// trace.
 ///
 /// ```
 /// use quorate::prelude::*;

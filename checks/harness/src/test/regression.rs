@@ -7,7 +7,6 @@ use crate::steps;
 use crate::trace::{CheckInfo, Form, NO_PANIC, Named, Recorder, offered};
 use crate::verdict::{Run, Verdict};
 use quorate_spec::{Shape, Spec};
-use serde::Serialize;
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -29,13 +28,12 @@ where
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
     let form = Form::debug();
-    if property != NO_PANIC && steps::initial_at(model, init).is_some() {
-        let find = |state: &M::State, (text, ordinal): &(&str, usize)| {
-            offered(model, &form, state, &Named { event: None, text, ordinal: *ordinal })
-        };
-        if replay_with(model, form, property, init, events, find) && is_invariant(model, property) {
-            return;
-        }
+    if property != NO_PANIC
+        && let Some(init) = steps::initial_at(model, init)
+        && replay(model, form, property, init, events)
+        && is_invariant(model, property)
+    {
+        return;
     }
 
     eprintln!("the run does not decide {property}, so the model is searched");
@@ -82,72 +80,10 @@ where
     }
 }
 
-/// Replays events, and panics if `property` fails. `init` is the index of the initial state; each event is the JSON of an
-/// action. Prefer [`replay_or_search`], which does not pass just because an action has changed.
-///
-/// If the model no longer offers one of the events, the run can no longer happen, and the test passes. A liveness
-/// claim fails only while the events still form a fair loop that misses its goal.
-///
-/// # Panics
-/// If the property fails, the model has no such property or initial state, or an event is not the JSON of an action.
-pub fn replay<M>(model: &M, property: &str, init: usize, events: &[&str])
-where
-    M: Spec,
-    M::State: Clone + Debug + Hash + Serialize,
-    M::Action: Clone + Debug + Serialize,
-{
-    let form = Form::serde();
-    let find = |state: &M::State, event: &&str| {
-        let event = serde_json::from_str(event).unwrap_or_else(|error| panic!("{event}: {error}"));
-        offered(model, &form, state, &Named { event: Some(&event), text: "", ordinal: 0 })
-    };
-    replay_with(model, form, property, init, events, find);
-}
-
-/// Like [`replay`], for a model without serde: each event is the printed text of an action.
-///
-/// # Panics
-/// If the property fails, or the model has no such property or initial state.
-pub fn replay_by_text<M>(model: &M, property: &str, init: usize, events: &[&str])
-where
-    M: Spec,
-    M::State: Clone + Debug + Hash,
-    M::Action: Clone + Debug,
-{
-    let form = Form::debug();
-    let find = |state: &M::State, text: &&str| {
-        offered(model, &form, state, &Named { event: None, text, ordinal: 0 })
-    };
-    replay_with(model, form, property, init, events, find);
-}
-
-/// Like [`replay_by_text`], for models in which different actions may have the same text. Each event is that text
-/// and the action's index among the enabled actions with that text.
-///
-/// # Panics
-/// If the property fails, or the model has no such property or initial state.
-pub fn replay_by_place<M>(model: &M, property: &str, init: usize, events: &[(&str, usize)])
-where
-    M: Spec,
-    M::State: Clone + Debug + Hash,
-    M::Action: Clone + Debug,
-{
-    let form = Form::debug();
-    let find = |state: &M::State, (text, ordinal): &(&str, usize)| {
-        offered(model, &form, state, &Named { event: None, text, ordinal: *ordinal })
-    };
-    replay_with(model, form, property, init, events, find);
-}
-
-/// Returns whether it has taken every event.
-fn replay_with<M, E>(
-    model: &M,
-    form: Form<M>,
-    property: &str,
-    init: usize,
-    events: &[E],
-    find: impl Fn(&M::State, &E) -> Option<M::Action>,
-) -> bool
+/// Takes the events for as long as the model offers them, and panics if `property` fails in that run. Returns whether
+/// it has taken every event.
+#[track_caller]
+fn replay<M>(model: &M, form: Form<M>, property: &str, init: M::State, events: &[(&str, usize)]) -> bool
 where
     M: Spec,
     M::State: Clone + Hash,
@@ -155,21 +91,18 @@ where
 {
     let recorder = Recorder::new(model, form);
     assert!(recorder.knows(property), "the model has no property {property}");
-    let index = init;
-    let init = steps::initial_at(model, index);
-    let init = init.unwrap_or_else(|| panic!("the model has no initial state {index} within its boundary"));
+
     let mut run: Run<M> = Run { init, steps: Vec::new() };
-    for (index, event) in events.iter().enumerate() {
-        let next = find(run.last(), event)
+    for &(text, ordinal) in events {
+        let next = offered(model, &form, run.last(), &Named { event: None, text, ordinal })
             .and_then(|action| Some((action.clone(), steps::take(model, run.last(), action)?)));
-        match next {
-            Some(step) => run.steps.push(step),
-            None => {
-                eprintln!("the run can no longer happen: step {} is not enabled", index + 1);
-                break;
-            }
-        }
+        let Some(step) = next else {
+            eprintln!("the run can no longer happen: step {} is not enabled", run.len() + 1);
+            break;
+        };
+        run.steps.push(step);
     }
+
     if recorder.found_at(property, &run.init, &run.steps).is_some() {
         fail(&recorder, property, &run);
     }

@@ -85,15 +85,6 @@ pub fn to_rust(trace: &Trace, model: Option<&RustModel>) -> Result<String, Expor
     Ok(out)
 }
 
-/// The same as [`to_rust`].
-///
-/// # Errors
-/// [`ExportError`] says what is missing.
-#[doc(hidden)]
-pub fn to_rust_by_place(trace: &Trace, model: Option<&RustModel>) -> Result<String, ExportError> {
-    to_rust(trace, model)
-}
-
 fn property_of(check: &CheckInfo) -> &str {
     if check.panic.is_some() { NO_PANIC } else { &check.property }
 }

@@ -1,4 +1,4 @@
-//! Lists a run that has no trace. A trace needs states that can be hashed and printed, and `choice_driven` requires
+//! Lists a run that has no trace. A trace needs states that can be hashed and printed, and `choice_driven_for` requires
 //! neither.
 
 use super::lines::fields;

@@ -75,18 +75,6 @@ fn the_counterexample_of_an_actor_model_replays_and_exports_a_test() {
     };
     assert!(panic_of(|| replay(false)).contains("is broken at step 5"));
     replay(true);
-
-    let texts = Vec::from_iter(events(&test).into_iter().map(|(text, _)| text));
-    let by_text = |is_durable| {
-        quorate::test::replay_by_text(
-            &Adapter::actors(model(is_durable)),
-            "signed parcels are kept",
-            0,
-            &texts,
-        );
-    };
-    assert!(panic_of(|| by_text(false)).contains("is broken at step 5"));
-    by_text(true);
 }
 
 #[test]

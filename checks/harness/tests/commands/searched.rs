@@ -334,9 +334,6 @@ fn the_defects_table_shows_whether_each_defect_was_caught_survived_as_expected_o
     std::fs::remove_file(&file).unwrap();
     run_in(folder.path(), checks(), &["check"]);
     assert!(file.is_file(), "an unfiltered `check` must write the table too");
-
-    let (_, formerly) = run_in(folder.path(), checks(), &["report"]);
-    assert_eq!(formerly, text, "`report` is an alias of `defects`");
 }
 
 #[test]

@@ -33,7 +33,7 @@ pub(super) fn run_registry(folder: &Path, registry: &Registry, arguments: &[&str
     all.extend(arguments);
     match arguments.first() {
         Some(&"check") => all.extend(["--threads", "1", "--progress", "never", "--traces", &traces]),
-        Some(&"defects" | &"report") => all.extend(["--traces", &traces]),
+        Some(&"defects") => all.extend(["--traces", &traces]),
         _ => {}
     }
     let mut out = Vec::new();

@@ -3,7 +3,7 @@
 use crate::engine::toy::{Toy, says};
 use quorate::engine::{Checkpoint, Ended, Limits};
 use quorate::engine::{
-    Options, Packed, Report, Store, search, search_encoded, search_model, search_packed, search_resumable,
+    Options, Packed, Report, Store, search, search_model, search_packed, search_resumable,
 };
 use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome, Search};
 use quorate::trace::Form;
@@ -52,7 +52,6 @@ fn a_hash_that_omits_a_field_is_detected_without_an_audit() {
         let options = Options { threads, ..Options::default() };
         is_found(&search(&holed(), &options));
         assert!(says(&search_model(&holed(), &options).failures(), &["hash broken", "Holed"]));
-        is_found(&search_encoded(&holed(), &options));
     }
     let folder = tempfile::tempdir().unwrap();
     let checkpoint = Checkpoint {

@@ -3,8 +3,8 @@
 
 use crate::engine::toy::Toy;
 use quorate::engine::{
-    Checkpoint, Limits, Options, Packed, Report, Symmetry, search, search_encoded, search_packed,
-    search_resumable, search_symmetric, search_typed,
+    Checkpoint, Limits, Options, Packed, Report, Symmetry, search, search_packed, search_resumable,
+    search_symmetric,
 };
 use quorate::registry::Search;
 use quorate::test::{LIMITS, complete, complete_within};
@@ -59,8 +59,6 @@ fn every_kind_of_search_accepts_many_initial_states() {
     for threads in [1, 2] {
         let options = Options { threads, ..Options::default() };
         all(&search(&toy(), &options), "search");
-        all(&search_typed(&toy(), &options), "search_typed");
-        all(&search_encoded(&toy(), &options), "search_encoded");
         all(&search_packed(&toy(), &options), "search_packed");
         all(&search_symmetric(&toy(), &symmetry, &options), "search_symmetric");
         let folder = tempfile::tempdir().unwrap();

@@ -2,8 +2,8 @@
 //! engine give the same results.
 
 use crate::engine::toy::Toy;
-use quorate::engine::{Induction, Options, Report, inductive, search, search_typed};
-use quorate::lockstep::{Choices, choice_driven};
+use quorate::engine::{Checkpoint, Induction, Options, Report, inductive, search, search_resumable};
+use quorate::lockstep::{Choices, choice_driven_for};
 use quorate::verdict::Verdict;
 
 /// Everything in a report that does not depend on time.
@@ -33,10 +33,18 @@ fn typed_and_erased_engines_give_the_same_report() {
         Toy { step: Some(|_, before, by, after| *by != 5 || after - before != 1_000), ..toy() },
         Toy { end: Some(|_, n| n % 977 != 0), ..toy() },
     ];
+    let folder = tempfile::tempdir().unwrap();
+    let checkpoint = Checkpoint {
+        path: folder.path().join("search"),
+        every_seconds: 1e9,
+        configuration: "toy".to_owned(),
+    };
     for (at, toy) in toys.iter().enumerate() {
         for threads in [1, 2] {
             let options = Options { threads, ..Options::default() };
-            assert_eq!(outcome(&search(toy, &options)), outcome(&search_typed(toy, &options)), "toy {at}");
+            // A resumable search is monomorphized for its model.
+            let typed = search_resumable(toy, &options, &checkpoint).unwrap();
+            assert_eq!(outcome(&search(toy, &options)), outcome(&typed), "toy {at}");
         }
     }
     assert!(search(&toys[0], &Options::single()).unique_states > 10_000);
@@ -57,6 +65,6 @@ fn induction_requires_every_successor_to_be_enumerated() {
 #[test]
 fn proptest_runs_start_from_every_initial_state() {
     let toy = Toy { always: |_, n| *n < 5, ..Toy::new(|| vec![0_u32, 9], |_| vec![0], |n, _| Some(n / 2)) };
-    let found = choice_driven(&toy, Choices { cases: 50, longest: 10, seed: 1 });
+    let found = choice_driven_for(&toy, Choices { cases: 50, longest: 10, seed: 1 }, &[]);
     assert!(found.is_err_and(|text| text.starts_with("state")), "the initial state 9 violates the claim");
 }

@@ -130,7 +130,7 @@ fn reports(text: &str) -> [(String, Trace); 4] {
         failure(|| quorate::test::complete(model())),
         failure(|| quorate::test::check(Search::new("says", "search", model(), Form::debug()))),
         failure(|| quorate::test::check(ProptestCheck::new("says", "proptest", model(), Form::debug()))),
-        failure(|| quorate::test::replay(&model(), "silent", 0, &["null"])),
+        failure(|| quorate::test::replay_or_search(&model(), "silent", 0, &[("()", 0)])),
     ]
 }
 

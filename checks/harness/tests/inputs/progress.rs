@@ -2,7 +2,7 @@
 
 use super::{HandlerFn, SECOND, scope, searched};
 use quorate::engine::{Options, search};
-use quorate::lockstep::{Choices, choice_driven, follow};
+use quorate::lockstep::{Choices, choice_driven_for, follow};
 use quorate::prelude::*;
 use quorate::simulate::{Plan, random_runs};
 use quorate::world::Clock;
@@ -47,7 +47,7 @@ fn a_self_loop_of_a_world_is_an_end_in_bare_runs() {
     assert_eq!(broken, Some("told"));
     assert!(quorate::steps::is_end(&model, run.last()));
     assert!(
-        choice_driven(&model, Choices { cases: 5, longest: 5, seed: 0 })
+        choice_driven_for(&model, Choices { cases: 5, longest: 5, seed: 0 }, &["told"])
             .unwrap_err()
             .contains("told is broken")
     );

@@ -1,8 +1,8 @@
 //! `at_end` claims in refinements and in random runs.
 
 use crate::properties::graph::{Graph, Same, failures, is_green, refinement, run};
-use quorate::engine::{Options, Symmetry, search, search_encoded, search_symmetric};
-use quorate::lockstep::{Choices, choice_driven, follow};
+use quorate::engine::{Options, Symmetry, search, search_symmetric};
+use quorate::lockstep::{Choices, choice_driven_for, follow};
 use quorate::prelude::*;
 use quorate::registry::{Conclusion, Judgement};
 use quorate::simulate::{Plan, random_runs};
@@ -79,12 +79,15 @@ fn runs_that_need_not_end_must_still_trigger_the_claim() {
 #[test]
 fn proptest_fails_if_its_longest_runs_do_not_end() {
     let choices = Choices { cases: 20, longest: 10, seed: 1 };
-    let failure = choice_driven(&Graph::ending_in_nine(LIVELOCK), choices).unwrap_err();
+    let failure = choice_driven_for(&Graph::ending_in_nine(LIVELOCK), choices, &["probe"]).unwrap_err();
     assert!(
         failure.contains("not evaluated: probe (in ") && failure.contains(" of 20 runs of 10 steps"),
         "{failure}"
     );
-    assert_eq!(choice_driven(&Graph::ending_in_nine(&[(0, 9), (0, 1), (1, 2), (2, 9)]), choices), Ok(()));
+    assert_eq!(
+        choice_driven_for(&Graph::ending_in_nine(&[(0, 9), (0, 1), (1, 2), (2, 9)]), choices, &["probe"]),
+        Ok(())
+    );
 }
 
 /// From 0 a run goes to 1 or 9. The only step from 1 is a fault that leaves the boundary.
@@ -141,11 +144,9 @@ fn a_state_with_only_a_self_loop_is_an_end_in_every_check() {
     let stuck = Graph::ending_in_nine(EDGES);
 
     let identity = Symmetry { canonical: |_: &Graph, state: &u8| *state, images: |_, state| vec![*state] };
-    for report in [
-        search(&stuck, &Options::single()),
-        search_encoded(&stuck, &Options::single()),
-        search_symmetric(&stuck, &identity, &Options::single()),
-    ] {
+    for report in
+        [search(&stuck, &Options::single()), search_symmetric(&stuck, &identity, &Options::single())]
+    {
         assert_eq!(report.failures(), ["probe: violated (1 step)"]);
     }
 
@@ -164,7 +165,8 @@ fn a_state_with_only_a_self_loop_is_an_end_in_every_check() {
 #[test]
 fn bare_runs_of_states_that_they_cannot_compare_name_the_remedy() {
     let stuck = Graph::ending_in_nine(&[(0, 9), (0, 1), (1, 1)]);
-    let failure = choice_driven(&stuck, Choices { cases: 20, longest: 5, seed: 0 }).unwrap_err();
+    let failure =
+        choice_driven_for(&stuck, Choices { cases: 20, longest: 5, seed: 0 }, &["probe"]).unwrap_err();
     assert!(failure.contains("implement `Spec::is_same`"), "{failure}");
 }
 

@@ -1,11 +1,9 @@
 //! Every kind of check, with a true and a false property of every form.
 
 use crate::properties::graph::{Graph, LINE, Opaque, Stated, failures, panic_of, refinement, run};
-use quorate::engine::{
-    Options, Report, Symmetry, search, search_encoded, search_model, search_symmetric, search_typed,
-};
+use quorate::engine::{Options, Report, Symmetry, search, search_model, search_symmetric};
 use quorate::foreign::Replayed;
-use quorate::lockstep::{Choices, choice_driven};
+use quorate::lockstep::{Choices, choice_driven_for};
 use quorate::prelude::*;
 use quorate::registry::{Check, Demonstration, Inductive, ProptestCheck};
 use quorate::stateright::Property;
@@ -42,8 +40,6 @@ const FAILS_IN_RUNS: &str = "xxxxxx?";
 
 const TABLE: &[Row] = &[
     ("search", |graph| reported(&search(&graph, &Options::single())), HOLDS, FAILS),
-    ("typed search", |graph| reported(&search_typed(&graph, &Options::single())), HOLDS, FAILS),
-    ("encoded search", |graph| reported(&search_encoded(&graph, &Options::single())), HOLDS, FAILS),
     ("symmetric search", symmetric, "++++++x", FAILS),
     ("plain search", |graph| reported(&search_model(&graph, &Options::single())), "----+++", "----xxx"),
     ("registered search", searched, HOLDS, FAILS),
@@ -107,7 +103,12 @@ fn lockstep(code: Graph, specification: Graph) -> Said {
 }
 
 fn chosen(graph: Graph) -> Said {
-    (Vec::from_iter(choice_driven(&graph, Choices { cases: 9, longest: 2, seed: 1 }).err()), Vec::new())
+    (
+        Vec::from_iter(
+            choice_driven_for(&graph, Choices { cases: 9, longest: 2, seed: 1 }, &["probe"]).err(),
+        ),
+        Vec::new(),
+    )
 }
 
 fn induction(graph: Graph) -> Said {

@@ -13,10 +13,9 @@ mod starts;
 mod store;
 
 use quorate::engine::{Limits, Options, Stop, search};
-use quorate::lockstep::{Choices, Reach, choice_driven, model_driven};
+use quorate::lockstep::Reach;
 use quorate::refine::{Mapping, Refinement, Waiver, Walk};
-use quorate::registry::{Check, Context, Expect, Judgement, LockstepTest, Sampling, Search};
-use quorate::simulate::Plan;
+use quorate::registry::{Check, Context, Expect, Judgement, LockstepTest, ProptestCheck, Sampling, Search};
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
@@ -252,23 +251,31 @@ fn random_runs_fail_if_the_code_never_performs_an_action() {
     );
 }
 
+/// The reasons why a check is not met.
+fn unmet(check: impl Into<Check>) -> String {
+    let outcome = check.into().run(&Context { traces: None, ..Context::default() }, "toy");
+    let unmet = outcome.results.iter().filter(|result| result.judgement != Judgement::Met);
+    Vec::from_iter(unmet.map(|result| format!("{:?} {:?}", result.judgement, result.sentence))).concat()
+}
+
 #[test]
 fn proptest_runs_fail_if_the_code_never_performs_an_action() {
-    let choices = Choices { cases: 20, longest: 8, seed: 1 };
-    assert_eq!(choice_driven(&whole(), choices), Ok(()));
-    assert_eq!(choice_driven(&idle(), choices), Err(format!("seed 1: {MISSED}")));
-    assert_eq!(choice_driven(&server(false, false, true), choices), Ok(()));
+    let run =
+        |model| unmet(ProptestCheck::new("toy", "lock", model, Form::debug()).cases(20).steps(8).seed(1));
+    assert_eq!(run(whole()), "");
+    let failure = run(idle());
+    assert!(failure.contains(&format!("seed 1: {MISSED}")), "{failure}");
+    assert_eq!(run(server(false, false, true)), "");
 }
 
 #[test]
 fn lockstep_fails_if_the_code_can_never_perform_a_kind_of_model_action() {
-    let follow = |model| {
-        let reach = Reach { events: 2, states: 100 };
-        model_driven(&model, &Plan { seeds: 0..5, steps: 4 }, reach).failures()
-    };
-    assert_eq!(follow(whole()), [""; 0]);
-    assert_eq!(follow(idle()), ["the code never follows Release"]);
-    assert_eq!(follow(server(false, false, true)), [""; 0]);
+    let reach = Reach { events: 2, states: 100 };
+    let follow = |model| unmet(LockstepTest::new("toy", "lock", model).seeds(0..5).steps(4).reach(reach));
+    assert_eq!(follow(whole()), "");
+    let failure = follow(idle());
+    assert!(failure.contains("the code never follows Release"), "{failure}");
+    assert_eq!(follow(server(false, false, true)), "");
 }
 
 #[test]

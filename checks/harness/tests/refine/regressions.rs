@@ -3,7 +3,7 @@
 use crate::adapter::commands::events;
 use crate::explorer::steps::failure;
 use quorate::prelude::*;
-use quorate::test::{redraw_in, replay_by_place, replay_in, replay_or_search};
+use quorate::test::{redraw_in, replay_in, replay_or_search};
 use quorate::trace::Trace;
 use quorate::trace::export::{RustModel, to_rust};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -109,9 +109,6 @@ fn a_test_that_builds_its_model_searches_it_once_the_run_is_gone() {
     fails_with("is broken at step 3", || replay_or_search(&DEFECTIVE, "three", 1, &events));
     fails_with("has no property four", || replay_or_search(&FIXED, "four", 0, &events));
     replay_or_search(&FIXED, "three", 0, &events);
-
-    // The older functions keep their rule.
-    replay_by_place(&RENAMED, "three", 0, &events);
 }
 
 #[test]

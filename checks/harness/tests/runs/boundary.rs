@@ -1,12 +1,13 @@
 //! Tests that searches, random runs, traces and the explorer agree on a model's boundary (`within_boundary`)
 //! and on its terminal states.
 
-use quorate::engine::{Induction, Options, graph, inductive, search};
-use quorate::lockstep::{Choices, choice_driven, follow};
+use quorate::engine::{Induction, Options, inductive, search};
+use quorate::lockstep::{Choices, choice_driven_for, follow};
 use quorate::registry::{Check, Context, Goal, Identity, Live, Sampling, Search};
 use quorate::simulate::{Plan, random_runs};
 use quorate::trace::{CheckInfo, Form, Recorder, Trace};
 use quorate::verdict::Run;
+use quorate_harness_tests::reachable;
 use quorate_spec::{Claims, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
@@ -129,7 +130,7 @@ fn an_initial_state_outside_the_boundary_is_ignored() {
     assert!(problem.what.contains("no initial state"), "{problem}");
     let all = live().graph(100);
     assert_eq!(all.nodes[0].token, "init~1");
-    assert_eq!(all.nodes.len(), graph(&Hits, 100).states.len());
+    assert_eq!(all.nodes.len(), reachable(&Hits).len());
     let sample = random_runs(&Hits, &Plan { seeds: 0..20, steps: 0 });
     assert_eq!(sample.broken().count(), 0, "the violating initial state is outside the boundary");
     assert_eq!(follow(&Hits, &[]).1, None);
@@ -152,12 +153,17 @@ fn the_explorer_does_not_leave_the_boundary() {
 
 #[test]
 fn an_exported_test_does_not_leave_the_boundary() {
-    let hit = "\"Hit\"";
-    quorate::test::replay(&Hits, "few", 1, &[hit, hit]);
-    let broken = std::panic::catch_unwind(|| {
-        quorate::test::replay(&Hits, "few", 1, &[hit, "\"Down\"", hit]);
-    });
-    assert!(broken.is_err());
+    let failure = |events: &[(&str, usize)]| {
+        let panic = std::panic::catch_unwind(|| quorate::test::replay_or_search(&Hits, "few", 1, events));
+        *panic.unwrap_err().downcast::<String>().unwrap()
+    };
+    let (hit, down) = (("Hit", 0), ("Down", 0));
+
+    // Two hits in a row leave the boundary, so the failure is the longer run that a search finds.
+    for events in [&[hit, hit][..], &[hit, down, hit]] {
+        let message = failure(events);
+        assert!(message.contains("is broken at step 3"), "{message}");
+    }
 }
 
 /// A model that counts up to `last`, with the boundary at 3. If `last` is beyond the boundary, no terminal
@@ -264,7 +270,7 @@ fn a_claim_that_no_run_triggered_fails() {
     assert!(open.contains("Unmet") && open.contains("never triggered: ends"), "{open}");
     assert!(judged(&sampled(2, "small")).contains("seed 0"), "an end within the boundary violates `ends`");
     let lists = Choices { cases: 5, longest: 9, seed: 1 };
-    let open = choice_driven(&Inc { last: 9 }, lists).unwrap_err();
+    let open = choice_driven_for(&Inc { last: 9 }, lists, &["small", "ends"]).unwrap_err();
     assert!(open.contains("never triggered: ends"), "{open}");
 }
 

@@ -1,7 +1,7 @@
 //! The memory used by random runs does not grow with their number.
 
 use crate::runs::invariants::{Shelf, Shelves, shelves};
-use quorate::lockstep::{Choices, choice_driven};
+use quorate::lockstep::{Choices, choice_driven_for};
 use quorate::refine::{Mapping, Refinement, Walk};
 use quorate::simulate::{Plan, random_runs};
 use quorate::world::{Event, World};
@@ -106,7 +106,7 @@ fn an_abstract_state_is_computed_once_per_run() {
 #[test]
 fn proptest_runs_leave_no_abstract_states_cached() {
     let model = refinement();
-    choice_driven(&model, Choices { cases: 20, longest: 50, seed: 1 }).unwrap();
+    choice_driven_for(&model, Choices { cases: 20, longest: 50, seed: 1 }, &["refines"]).unwrap();
     assert_eq!(model.remembered(), 0);
 }
 
@@ -182,6 +182,6 @@ fn the_step_cache_of_a_world_does_not_grow_with_the_runs() {
 #[test]
 fn proptest_runs_leave_no_world_steps_cached() {
     let model = Refinement::new(shelves(3), Books(Line("grows")));
-    choice_driven(&model, Choices { cases: 20, longest: 9, seed: 1 }).unwrap();
+    choice_driven_for(&model, Choices { cases: 20, longest: 9, seed: 1 }, &["refines"]).unwrap();
     assert_eq!(cached(model.concrete()), 0);
 }

@@ -185,9 +185,9 @@ fn an_exported_test_takes_the_actions_of_the_trace() {
     assert!(text.contains("quorate::test::replay_or_search(&model, \"shut\", 0, &events);"), "{text}");
     assert!(text.contains("(r#\"Turn\"#, 3),"), "the second door is pulled: {text}");
     let events = [("Turn", 5), ("Turn", 5)];
-    let broken = std::panic::catch_unwind(|| quorate::test::replay_by_place(&Doors, "shut", 0, &events));
+    let broken = std::panic::catch_unwind(|| quorate::test::replay_or_search(&Doors, "shut", 0, &events));
     assert!(broken.is_err(), "the last door is pulled twice");
-    quorate::test::replay_by_place(&Doors, "shut", 0, &[("Turn", 0), ("Turn", 0)]);
+    quorate::test::replay_or_search(&Doors, "shut", 0, &[("Turn", 0), ("Turn", 0)]);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Code that panics is reported by its check, wherever it panics.
 
 use quorate::foreign::{Foreign, Replayed, sample_projection};
-use quorate::lockstep::{Choices, choice_driven};
+use quorate::lockstep::{Choices, choice_driven_for};
 use quorate::registry::{
     Check, Conclusion, Context, Expect, Identity, Inductive, Judgement, Outcome, Property, PropertyResult,
     Sampling, Search,
@@ -275,7 +275,8 @@ fn random_runs_and_proptest_report_the_seed_of_a_panic() {
         std::panic::catch_unwind(|| random_runs(&Touchy(At::Next), &Plan { seeds: 7..9, steps: 9 }));
     let message = *sampled.err().unwrap().downcast::<String>().unwrap();
     assert!(message.starts_with("seed 7, after ") && message.contains("Next at "), "{message}");
-    let tried = choice_driven(&Touchy(At::Next), Choices { cases: 20, longest: 9, seed: 5 }).unwrap_err();
+    let tried =
+        choice_driven_for(&Touchy(At::Next), Choices { cases: 20, longest: 9, seed: 5 }, &[]).unwrap_err();
     assert!(tried.contains("the model panics: Next at ") && tried.contains("seed 5"), "{tried}");
     assert!(tried.contains("1  up by "), "the run is printed: {tried}");
     assert!(tried.contains(&format!("panics at {}:", file!())), "{tried}");

@@ -1,9 +1,10 @@
 //! Tests of FIFO links: which sequences of messages a receiver can see, with cuts, crashes and partitions.
 
-use quorate::engine::{Options, Symmetry, graph, search, search_symmetric};
+use quorate::engine::{Options, Symmetry, search, search_symmetric};
 use quorate::prelude::*;
 use quorate::trace::{CheckInfo, Delivery, Recorder, verify};
 use quorate::world::{Renaming, Role, Symmetric};
+use quorate_harness_tests::reachable;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -73,7 +74,7 @@ fn pair<const CRASHES: u16>(requests: &[&str]) -> Scope<Relay, Heard> {
 /// What node 1 has heard in each world in which every request is sent and no message is in flight.
 fn heard(scope: Scope<Relay, Heard>) -> BTreeSet<String> {
     let requests = scope.requests.len();
-    let worlds = graph(&scope.world(), usize::MAX).states.into_iter();
+    let worlds = reachable(&scope.world()).into_iter();
     let over = worlds
         .filter(|world| world.network().is_empty() && usize::from(world.left().next_request) == requests);
     over.map(|world| world.ghost().0.clone()).collect()

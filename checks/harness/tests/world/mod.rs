@@ -37,7 +37,7 @@ mod variants;
 use ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Ended, Options, Report, search},
-    lockstep::{Choices, choice_driven},
+    lockstep::{Choices, choice_driven_for},
     simulate::{Plan, random_runs},
     verdict::Verdict,
     world::{Codec, Event, NetworkKind, Persistence, Postcard, RestartPolicy, Scope, World, WorldModel},
@@ -214,8 +214,9 @@ fn random_runs_and_proptest_detect_the_planted_defect_and_pass_the_correct_ledge
     let planted = WorldModel::new(scope::<true>(Persistence::Asynchronous)).claim(claims::<true>);
     let sample = random_runs(&planted, &Plan { seeds: 0..20, steps: 10 });
     assert!(sample.broken().next().is_some_and(|(claim, _, _)| claim.id() == "durable"));
-    let text = choice_driven(&planted, Choices { cases: 50, longest: 10, seed: 1 })
-        .expect_err("expected the planted defect to be detected");
+    let text =
+        choice_driven_for(&planted, Choices { cases: 50, longest: 10, seed: 1 }, &["durable", "spread"])
+            .expect_err("expected the planted defect to be detected");
     assert!(text.starts_with("durable is broken; seed 1"), "{text}");
     assert!(text.contains("\n     1  ") && !text.contains("\n     2  "), "shrunk to one event:\n{text}");
 
@@ -223,7 +224,7 @@ fn random_runs_and_proptest_detect_the_planted_defect_and_pass_the_correct_ledge
     let sample = random_runs(&sound, &Plan { seeds: 0..50, steps: 20 });
     assert!(sample.broken().next().is_none());
     assert!(sample.vacuous().next().is_none(), "20 steps are enough to reach everything");
-    choice_driven(&sound, Choices { cases: 50, longest: 20, seed: 1 })
+    choice_driven_for(&sound, Choices { cases: 50, longest: 20, seed: 1 }, &["durable", "spread"])
         .expect("expected the correct code to pass");
 }
 

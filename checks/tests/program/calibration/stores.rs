@@ -2,7 +2,7 @@
 //! packed, and with or without symmetry reduction.
 
 use quorate::engine::{
-    Options, Store, Symmetry, graph, search, search_encoded, search_model, search_symmetric,
+    Checkpoint, Options, Store, Symmetry, search, search_model, search_resumable, search_symmetric,
 };
 use quorate::verdict::Verdict;
 use quorate_checks::calibration::eight_timers::{EightTimers, stateright_version};
@@ -62,10 +62,16 @@ fn an_audit_of_a_sound_hash_passes_with_the_same_state_count() {
 
 #[test]
 fn encoded_and_packed_states_give_the_same_results_as_plain_ones() {
+    let folder = tempfile::tempdir().unwrap();
+    let checkpoint = Checkpoint {
+        path: folder.path().join("search"),
+        every_seconds: 1e9,
+        configuration: "planted".to_owned(),
+    };
     for threads in [1, 2] {
         let options = Options { threads, ..Options::default() };
         let plain = search(&TwoPhaseCommit::planted(6), &options);
-        let bytes = search_encoded(&TwoPhaseCommit::planted(6), &options);
+        let bytes = search_resumable(&TwoPhaseCommit::planted(6), &options, &checkpoint).unwrap();
         let packed = PackedTwoPhaseCommit(TwoPhaseCommit::planted(6)).search(&options);
         assert_eq!(plain.levels, bytes.levels);
         assert_eq!(plain.levels, packed.levels);
@@ -171,21 +177,4 @@ fn a_canonical_form_that_merges_inequivalent_states_is_caught() {
     };
     let report = search_symmetric(&TwoPhaseCommit::new(3), &symmetry, &Options::single());
     assert!(report.asymmetries.contains(&"symmetric states have different successors".to_owned()));
-}
-
-#[test]
-fn the_graph_has_every_state_and_every_step() {
-    let whole = graph(&TwoPhaseCommit::new(3), usize::MAX);
-    let report = search(&TwoPhaseCommit::new(3), &Options::single());
-    assert_eq!((whole.states.len(), whole.initial, whole.open), (288, 1, 0));
-    assert_eq!(whole.edges.len() as u64, report.transitions);
-    assert_eq!(whole.depths.iter().max(), Some(&(report.depth - 1)));
-    for edge in &whole.edges {
-        let after = TwoPhaseCommit::new(3).next_state(&whole.states[edge.from as usize], edge.action);
-        assert_eq!(after.as_ref(), Some(&whole.states[edge.to as usize]));
-    }
-    let part = graph(&TwoPhaseCommit::new(3), 100);
-    assert_eq!(part.states.len(), 100);
-    assert!(part.open > 0);
-    assert_eq!(part.states, whole.states[..100]);
 }

@@ -403,13 +403,6 @@ impl Simulation {
             std::fs::write(file, stored).expect("expected to keep the trace");
         }
     }
-
-    /// The runs as a model, for [`quorate::test::replay`].
-    pub fn model(
-        self,
-    ) -> impl Spec<State: Clone + Debug + Hash + Serialize, Action: Clone + Debug + Serialize> {
-        model::Runs::new(self.subject)
-    }
 }
 
 impl From<Simulation> for Check {

@@ -133,11 +133,11 @@ fn a_trace_has_lanes_packets_and_times_and_can_branch() {
     assert_eq!(check.live().unwrap().walk(&tokens).trace.harness.unwrap().steps[3].label, other.label);
 
     // An exported test fails until the defect is fixed.
-    let events =
-        Vec::from_iter(harness.steps.iter().filter_map(|step| Some(step.event.as_ref()?.to_string())));
-    let events = Vec::from_iter(events.iter().map(String::as_str));
-    assert!(catch_unwind(|| quorate::test::replay(&stale(false).model(), "assertions", 0, &events)).is_err());
-    quorate::test::replay(&stale(true).model(), "assertions", 0, &events);
+    let steps = Vec::from_iter(harness.steps.iter().map(|step| step.token.as_str()));
+    assert!(
+        catch_unwind(|| quorate::test::replay_in(|| stale(false).check(), 0, "assertions", &steps)).is_err()
+    );
+    quorate::test::replay_in(|| stale(true).check(), 0, "assertions", &steps);
 }
 
 #[test]

@@ -47,6 +47,8 @@ pub struct Host {
     pub last_failure: Option<Outcome>,
     /// Whether there was no room for its ejection in this tick.
     pub is_passed_over: bool,
+    /// Always false. Stored traces have this field, and a replay compares whole states.
+    pub is_only_slow: bool,
     /// Whether a probe has reported a failure, and none has passed since.
     pub is_sick: bool,
     /// The timeouts of probes for which its last answer keeps it a reserve.

@@ -28,6 +28,8 @@ pub struct Host {
     pub strikes: u8,
     /// Whether no attempt that began after its last strike has succeeded.
     pub is_in_burst: bool,
+    /// Always `None`. Stored traces have this field, and a replay compares whole states.
+    pub failing_url: Option<Request>,
 }
 
 /// An attempt that has a worker, or waits for one.

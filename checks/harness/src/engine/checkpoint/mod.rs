@@ -38,11 +38,16 @@ pub struct Checkpoint {
     pub configuration: String,
 }
 
-/// Searches like [`search_encoded`](super::search_encoded), and resumes from the checkpoint if there is one.
+/// Searches like [`search`](super::search()), and resumes from the checkpoint if there is one. The states of the
+/// frontier are stored as bytes (postcard).
+///
 /// A search that stops at a limit leaves a checkpoint; a search that finishes removes it.
 ///
 /// # Errors
 /// [`CheckpointError`] if the file belongs to another search, is damaged, or cannot be read or written.
+///
+/// # Panics
+/// If a state is not the same after encoding and decoding.
 pub fn search_resumable<M>(
     model: &M,
     options: &Options,

@@ -2,11 +2,12 @@
 //! graph must drop no message, and a search that uses it must give the same results as an unreduced search.
 
 use super::MessageStatus;
-use crate::engine::{Options, Report, graph, search};
+use crate::engine::{Options, Report, search};
 use crate::world::{Scope, World, WorldModel};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
+use std::collections::HashSet;
 
 /// A test machine that counts a message if its number is higher than any received before. A crash makes it
 /// forget the highest number.
@@ -78,10 +79,16 @@ fn steps(report: &Report<Receivers>) -> Option<usize> {
 /// world. Only the complete graph may call a message dead.
 #[test]
 fn a_truncated_local_graph_drops_no_message() {
-    // The reference: every world of the unreduced model, with none left unexpanded ("open").
+    // The reference: every world of the unreduced model.
     let whole = receivers(false, 0);
-    let all = graph(&whole, 100_000);
-    assert_eq!(all.open, 0);
+    let mut all = HashSet::new();
+    let mut pending = Vec::from_iter(crate::steps::initial(&whole).into_iter().map(|(_, world)| world));
+    while let Some(world) = pending.pop() {
+        if all.insert(world.clone()) {
+            let events = crate::steps::offers(&whole, &world).into_iter();
+            pending.extend(events.filter_map(|event| crate::steps::take(&whole, &world, event)));
+        }
+    }
 
     // The complete local graph gives the range of step limits to try.
     let uncut = receivers(true, usize::MAX)
@@ -99,7 +106,7 @@ fn a_truncated_local_graph_drops_no_message() {
         cuts += usize::from(is_open);
         // After the loop, this holds the count of the last graph, which has no limit.
         dead = 0;
-        for world in &all.states {
+        for world in &all {
             for sent in world.network().messages() {
                 let node = world.node(sent.to);
                 let crashes = world.left().crashes.of(sent.to);
