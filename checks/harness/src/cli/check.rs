@@ -184,9 +184,9 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
     }
 
     let (mut selected, left_out): (Vec<&Check>, _) =
-        with_property.into_iter().partition(|check| args.includes(tier_of(registry, check, args)));
+        with_property.into_iter().partition(|check| args.includes(tier_of(check, args)));
     if selected.is_empty() {
-        let problem = match left_out.iter().all(|check| tier_of(registry, check, args) == Tier::Deep) {
+        let problem = match left_out.iter().all(|check| tier_of(check, args) == Tier::Deep) {
             true => "all selected checks are in the deep tier; run them with --deep",
             false if args.skip_quick => {
                 "none of the selected checks is in the full tier; run them without --skip-quick"
@@ -205,9 +205,8 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
 }
 
 /// The tier of a check that `args` select. A deferred check is deep only if they select whole protocols.
-fn tier_of(registry: &Registry, check: &Check, args: &CheckArgs) -> Tier {
-    let mut models = registry.model_names(check.identity());
-    let is_model_named = models.any(|model| args.protocols.iter().any(|name| name == model));
+fn tier_of(check: &Check, args: &CheckArgs) -> Tier {
+    let is_model_named = args.protocols.contains(&check.identity().model);
     let is_named = is_model_named || args.scope.is_some() || args.property.is_some() || args.seeds.is_some();
 
     if is_named { check.tier_when_named() } else { check.tier() }
@@ -221,9 +220,7 @@ fn in_scope<'a>(
 ) -> Result<Vec<&'a Check>, Failure> {
     let mut checks = named.clone();
     if let Some(wanted) = &args.scope {
-        let has = |check: &Check| {
-            registry.scope_names(check.identity()).any(|name| name.eq_ignore_ascii_case(wanted))
-        };
+        let has = |check: &Check| check.identity().scope.eq_ignore_ascii_case(wanted);
         checks.retain(|check| has(check));
         if checks.is_empty() {
             let known = suggestions(wanted, named.iter().map(|check| check.identity().scope.as_str()));

@@ -225,11 +225,7 @@ fn is_named(registry: &Registry, check: &Check, names: &[String]) -> bool {
     let identity = check.identity();
     let selects = |name: &String| {
         let is_protocol = registry.protocols().iter().any(|protocol| protocol.name == *name);
-        if is_protocol {
-            registry.is_about(check, name)
-        } else {
-            registry.model_names(identity).any(|model| model == name)
-        }
+        if is_protocol { registry.is_about(check, name) } else { identity.model == *name }
     };
     names.is_empty() || names.iter().any(selects)
 }
@@ -238,7 +234,7 @@ fn is_named(registry: &Registry, check: &Check, names: &[String]) -> bool {
 fn known_names(registry: &Registry, names: &[String]) -> Result<(), Failure> {
     let protocols: Vec<&str> = registry.protocols().iter().map(|protocol| protocol.name.as_str()).collect();
     let checks = registry.checks().iter();
-    let models: Vec<&str> = checks.flat_map(|check| registry.model_names(check.identity())).collect();
+    let models: Vec<&str> = checks.map(|check| check.identity().model.as_str()).collect();
 
     for name in names.iter().map(String::as_str) {
         if !protocols.contains(&name) && !models.contains(&name) {

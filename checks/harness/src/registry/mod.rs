@@ -25,7 +25,7 @@
 //! | `obligations.rs` | the claims and actions that those two require, and those that they excuse |
 //! | `induction.rs`, `lockstep_test.rs`, `demonstration.rs` | inductive invariants, lockstep tests, and example runs |
 //! | `timed_runs.rs` | checks by timed runs |
-//! | `aliases.rs` | earlier names of models and scopes |
+//! | `stored_names.rs` | the earlier names of models and scopes in stored traces |
 //! | `launcher.rs` | the hook for checks on several processes |
 //! | `context.rs` | the settings that all checks of one run share |
 //! | `result.rs` | the result of one property in one check, and whether it was expected |
@@ -51,7 +51,6 @@
 //! | `falsify.rs` | random runs that find out which claims a defect breaks |
 
 mod after_cut;
-mod aliases;
 mod any_live;
 mod check;
 mod context;
@@ -85,6 +84,7 @@ mod searched;
 mod shorten;
 mod small_search;
 mod stateright;
+mod stored_names;
 mod summary;
 mod timed_runs;
 mod untraced;
@@ -117,8 +117,8 @@ pub(crate) use untyped::{Action, State, Untyped};
 use crate::escape::file_name;
 use crate::trace::{CheckInfo, digest};
 use crate::validate::Validator;
-use aliases::Aliases;
 use std::sync::Arc;
+use stored_names::Part;
 
 /// A registered protocol.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -151,8 +151,6 @@ pub struct Registry {
     protocols: Vec<Protocol>,
     checks: Vec<Check>,
     recorded: Vec<Recorded>,
-    model_aliases: Aliases,
-    scope_aliases: Aliases,
     descriptions: Vec<Description>,
     shared_rows: Vec<SharedRow>,
     summaries: Vec<Summary>,
@@ -175,8 +173,6 @@ impl Registry {
             protocols: Vec::new(),
             checks: Vec::new(),
             recorded: Vec::new(),
-            model_aliases: Aliases::default(),
-            scope_aliases: Aliases::default(),
             descriptions: Vec::new(),
             shared_rows: Vec::new(),
             summaries: Vec::new(),
@@ -310,18 +306,6 @@ impl Registry {
         self
     }
 
-    /// Makes `old` an alias of the model `new` of `protocol`, on the command line and in stored traces.
-    pub fn model_alias(&mut self, protocol: &str, old: &str, new: &str) -> &mut Self {
-        self.model_aliases.add(protocol, old, new);
-        self
-    }
-
-    /// Makes `old` an alias of the scope `new` of `protocol`, on the command line and in stored traces.
-    pub fn scope_alias(&mut self, protocol: &str, old: &str, new: &str) -> &mut Self {
-        self.scope_aliases.add(protocol, old, new);
-        self
-    }
-
     /// Declares a group of `checks` that this program does not contain, and the `command` that runs them. The
     /// `check` command prints both under "Not run:".
     pub fn omits(&mut self, checks: &str, command: &str) -> &mut Self {
@@ -332,21 +316,6 @@ impl Registry {
     /// The lines that [`Registry::omits`] has added.
     pub(crate) fn omitted(&self) -> &[String] {
         &self.omitted
-    }
-
-    /// The name of a check's scope, then its earlier names.
-    pub(crate) fn scope_names<'a>(&'a self, own: &'a Identity) -> impl Iterator<Item = &'a str> {
-        self.scope_aliases.of(&own.protocol, &own.scope)
-    }
-
-    /// The name of a check's model, then its earlier names.
-    pub(crate) fn model_names<'a>(&'a self, own: &'a Identity) -> impl Iterator<Item = &'a str> {
-        self.model_aliases.of(&own.protocol, &own.model)
-    }
-
-    /// Every (model, scope) pair of names, current or earlier, that refers to the check.
-    fn names<'a>(&'a self, own: &'a Identity) -> impl Iterator<Item = (&'a str, &'a str)> {
-        self.model_names(own).flat_map(|model| self.scope_names(own).map(move |scope| (model, scope)))
     }
 
     /// The recorded source mutants, in order.
@@ -432,14 +401,13 @@ impl Registry {
     /// The registered model that can replay a trace with the origin `about`.
     pub fn model_of(&self, about: &CheckInfo) -> Option<&Arc<dyn LiveModel>> {
         let CheckInfo { protocol, kind, model, scope, .. } = about;
-        let had_these_names = |live: &&Arc<dyn LiveModel>| {
-            let own = live.identity();
-            own.protocol == *protocol
-                && own.kind == *kind
-                && self.names(own).any(|names| names == (model, scope))
-        };
-        let has_these_names = |live: &&Arc<dyn LiveModel>| live.identity().is(protocol, kind, model, scope);
-        self.models().find(has_these_names).or_else(|| self.models().find(had_these_names))
+        let named =
+            |model, scope| self.models().find(|live| live.identity().is(protocol, kind, model, scope));
+        // Another program may use one of the earlier names for a check of its own.
+        named(model, scope).or_else(|| {
+            let model = stored_names::current(protocol, Part::Model, model);
+            named(model, stored_names::current(protocol, Part::Scope, scope))
+        })
     }
 
     /// Looks up a model by a short or full name: `naive-n1`, `paxos/naive-n3/one-crash` or
@@ -447,13 +415,14 @@ impl Registry {
     /// match, returns the first.
     pub fn model_named(&self, name: &str) -> Option<&Arc<dyn LiveModel>> {
         let fits = |live: &&Arc<dyn LiveModel>| {
-            let own @ Identity { protocol, kind, .. } = live.identity();
-            self.names(own).any(|(model, scope)| {
-                let short =
-                    [model.to_owned(), format!("{protocol}/{model}"), format!("{protocol}/{model}/{scope}")];
-                short.iter().any(|known| known == name)
-                    || format!("{protocol}/{kind}/{model}/{scope}") == name
-            })
+            let Identity { protocol, kind, model, scope, .. } = live.identity();
+            let names = [
+                model.clone(),
+                format!("{protocol}/{model}"),
+                format!("{protocol}/{model}/{scope}"),
+                format!("{protocol}/{kind}/{model}/{scope}"),
+            ];
+            names.iter().any(|known| known == name)
         };
         self.models().find(fits).or_else(|| self.models().find(|live| live.identity().protocol == name))
     }

@@ -1,7 +1,6 @@
 //! The command line of a registry: its output and its exit codes.
 
 mod after_cut;
-mod aliases;
 mod deviations;
 mod falsify;
 mod hostile;
@@ -9,6 +8,7 @@ mod other_tools;
 mod sampled;
 mod searched;
 mod stopped;
+mod stored_names;
 mod summary;
 mod tiers;
 mod toys;

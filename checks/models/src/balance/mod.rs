@@ -12,13 +12,9 @@ use quorate_model::{
 /// The protocol name under which load balancing is checked.
 pub const PROTOCOL: &str = "balance";
 
-/// Registers the protocol's name and description, and aliases for the earlier names of its models and scopes.
+/// Registers the protocol's name and description.
 pub fn describe(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "service discovery, health checks and load balancing");
-    registry.model_alias(PROTOCOL, "turns", "round-robin");
-    registry.scope_alias(PROTOCOL, "told-twice", "notified-twice");
-    registry.scope_alias(PROTOCOL, "told-late", "notified-late");
-    registry.scope_alias(PROTOCOL, "urls-ignored", "long-ejection");
 }
 
 /// Registers the searches of all load-balancing models.

@@ -13,10 +13,9 @@ use quorate_model::{
 /// The protocol name under which locks are checked.
 pub const PROTOCOL: &str = "lock";
 
-/// Registers the protocol's name and description, and aliases for the earlier names of its models and scopes.
+/// Registers the protocol's name and description.
 pub fn describe(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "locks and coordination: a tree of nodes, and sessions that may expire");
-    registry.scope_alias(PROTOCOL, "reigns", "terms").scope_alias(PROTOCOL, "L15-reign", "L15-term");
 }
 
 /// Registers the searches of all lock models.

@@ -58,8 +58,6 @@ pub fn register(registry: &mut Registry) {
 /// Adds the exhaustive searches of the core: every scope, and the planted defects.
 #[inline]
 pub fn register_searches(registry: &mut Registry) {
-    registry.scope_alias(PROTOCOL, "lessons", "catch-up");
-    registry.scope_alias(PROTOCOL, "taught-transfer", "catch-up-transfer");
     for (tier, named) in scopes::tiered().into_iter().chain(scopes::tiered_mechanisms()) {
         // Each scope is a function of the same name, from which an exported test rebuilds the model.
         let function = named.scope.name.replace('-', "_");

@@ -12,14 +12,9 @@ use std::collections::{BTreeSet, VecDeque};
 
 /// Values of `T` that contain every variant. Options are `Some`, collections have one element, and neighbouring fields differ.
 ///
-/// ```
-/// let values = quorate_compat::specimens::<Result<(bool, bool), Result<Vec<u8>, Option<String>>>>();
-/// assert_eq!(values, [Ok((true, false)), Err(Ok(vec![129])), Err(Err(Some("/s1".to_owned())))]);
-/// ```
-///
 /// # Panics
 /// If `T` rejects the invented data.
-pub fn specimens<T: DeserializeOwned>() -> Vec<T> {
+pub(crate) fn specimens<T: DeserializeOwned>() -> Vec<T> {
     let mut source = Source { pending: VecDeque::from([Vec::new()]), ..Source::default() };
     let mut values = Vec::new();
     while let Some(choices) = source.pending.pop_front() {
@@ -215,4 +210,10 @@ impl<'de> de::MapAccess<'de> for Elements<'_> {
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, Error> {
         seed.deserialize(&mut *self.source)
     }
+}
+
+#[test]
+fn specimens_have_every_variant_and_different_neighbours() {
+    let values = specimens::<Result<(bool, bool), Result<Vec<u8>, Option<String>>>>();
+    assert_eq!(values, [Ok((true, false)), Err(Ok(vec![129])), Err(Err(Some("/s1".to_owned())))]);
 }
