@@ -192,7 +192,6 @@ function page(path: string, embedded: boolean): View {
   if (kind === "m") return { ...emptyView("model", read(id)), path: rest === "" ? [] : rest.split(".").map(read) };
   if (kind === "space" || kind === "verified" || kind === "runs") return emptyView(kind, read(id));
   if (kind === "source") return { ...emptyView(kind, read(id)), other: read(rest) };
-  // `report` is an alias of `defects`, so that existing links keep working.
-  if (kind === "defects" || kind === "report") return emptyView("defects");
+  if (kind === "defects") return emptyView("defects");
   return path === "" && embedded ? emptyView("trace") : emptyView("home");
 }

@@ -44,10 +44,6 @@ test("the URL of an embedded trace has no id", () => {
   assert.equal(parseView("#/?protocol=lock").page, "runs", "a link with a filter opens the list");
 });
 
-test("#/report is an alias of the defects page", () => {
-  assert.equal(parseView("#/report").page, "defects");
-});
-
 test("malformed parts of a URL are ignored", () => {
   for (const odd of ["#/t/%E0%A4%A", "#/zzz?s=-1&s=x", "#s=&hl=a,b", "#/m//..", "#?&&=", "#/t/a?v=q&theme=pink&z=-2"])
     assert.equal(typeof parseView(odd).page, "string");
