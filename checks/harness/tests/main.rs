@@ -12,6 +12,7 @@ mod linear;
 mod liveness;
 mod manifests;
 mod properties;
+mod reachable;
 mod refine;
 mod runs;
 mod semantics;

@@ -1,13 +1,13 @@
 //! Tests that searches, random runs, traces and the explorer agree on a model's boundary (`within_boundary`)
 //! and on its terminal states.
 
+use crate::reachable::reachable;
 use quorate::engine::{Induction, Options, inductive, search};
 use quorate::lockstep::{Choices, choice_driven_for, follow};
 use quorate::registry::{Check, Context, Goal, Identity, Live, Sampling, Search};
 use quorate::simulate::{Plan, random_runs};
 use quorate::trace::{CheckInfo, Form, Recorder, Trace};
 use quorate::verdict::Run;
-use quorate_harness_tests::reachable;
 use quorate_spec::{Claims, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::Model;

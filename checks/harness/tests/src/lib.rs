@@ -2,12 +2,10 @@
 
 #![allow(missing_docs, reason = "the actions of a toy explain themselves")]
 
-use quorate::steps;
 use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
-use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::hash::Hash;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The server, with or without its planted defect.
 #[derive(Clone, Copy, Debug)]
@@ -151,17 +149,4 @@ impl Spec for Toy {
             },
         }
     }
-}
-
-/// Every state that `model` reaches within its boundary.
-pub fn reachable<M: Model<State: Clone + Eq + Hash>>(model: &M) -> HashSet<M::State> {
-    let mut reached = HashSet::new();
-    let mut pending = Vec::from_iter(steps::initial(model).into_iter().map(|(_, state)| state));
-    while let Some(state) = pending.pop() {
-        if reached.insert(state.clone()) {
-            let actions = steps::offers(model, &state).into_iter();
-            pending.extend(actions.filter_map(|action| steps::take(model, &state, action)));
-        }
-    }
-    reached
 }

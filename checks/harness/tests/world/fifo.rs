@@ -1,10 +1,10 @@
 //! Tests of FIFO links: which sequences of messages a receiver can see, with cuts, crashes and partitions.
 
+use crate::reachable::reachable;
 use quorate::engine::{Options, Symmetry, search, search_symmetric};
 use quorate::prelude::*;
 use quorate::trace::{CheckInfo, Delivery, Recorder, verify};
 use quorate::world::{Renaming, Role, Symmetric};
-use quorate_harness_tests::reachable;
 use serde::Serialize;
 use std::collections::BTreeSet;
 

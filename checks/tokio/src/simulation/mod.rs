@@ -49,13 +49,10 @@ pub use platform::calls;
 pub use setup::Setup;
 
 use check::Expectations;
-use quorate::prelude::Spec;
 use quorate::registry::{Check, Identity, Outcome};
 use run::{FOREVER, Fault, Millis};
-use serde::Serialize;
 use setup::Subject;
-use std::fmt::{Debug, Display};
-use std::hash::Hash;
+use std::fmt::Display;
 use std::net::IpAddr;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
