@@ -16,9 +16,6 @@ pub fn summarise(registry: &mut Registry) {
     registry.summarise(
         LIBRARY.iter().map(|summary| summary.library().under("Libraries that the server does not run")),
     );
-    registry.summarise(
-        SUPERSEDED.iter().map(|summary| summary.superseded().under("Superseded code and its models")),
-    );
     registry.summarise(THIRD_PARTY.iter().map(|summary| summary.under("Other projects' code")));
     registry.summarise(CALIBRATION.iter().map(|summary| summary.under("Tests of the harness")));
 }
@@ -74,6 +71,9 @@ const MODELS: &[Summary] = &[
     Summary::model("lock", "tree", "znodes, sessions and atomic writes of several znodes"),
     Summary::model("lock", "clock", "the expiry of one session across leader terms"),
     Summary::model("node", "timers", "the expiry of several sessions with unequal timeouts").also_in("lock"),
+    Summary::model("lock", "grants", "liveness of a client that waits for a lock"),
+    Summary::model("lock", "dead-session", "liveness of the expiry of a dead client's session"),
+    Summary::model("lock", "catch-up", "liveness of followers and observers that lag"),
     Summary::model(
         "balance",
         "choose",
@@ -112,12 +112,6 @@ const LIBRARY: &[Summary] = &[
     Summary::code("lock", "locks", "native locks, not the server's; they refine `native`"),
     Summary::code("lock", "service", "the native locks together with the data tree"),
     Summary::model("lock", "native", "mutexes, semaphores and read/write locks, with lock-delay"),
-];
-
-const SUPERSEDED: &[Summary] = &[
-    Summary::model("lock", "grants", "liveness of a client that waits for a lock"),
-    Summary::model("lock", "dead-session", "liveness of the expiry of a dead client's session"),
-    Summary::model("lock", "catch-up", "liveness of followers and observers that lag"),
 ];
 
 const THIRD_PARTY: &[Summary] = &[

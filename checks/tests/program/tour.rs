@@ -257,7 +257,7 @@ fn the_readme_shows_the_matrix_and_each_command_selects_checks_of_its_kind() {
 }
 
 #[test]
-fn a_protocol_includes_the_nodes_checks_and_lists_shipped_code_before_libraries_and_superseded_code() {
+fn a_protocol_includes_the_nodes_checks_and_lists_shipped_code_before_libraries() {
     let registry = quorate_checks::registry();
     let parts = [
         ("paxos", ["node agreed", "node members", "node disks"]),
@@ -271,9 +271,7 @@ fn a_protocol_includes_the_nodes_checks_and_lists_shipped_code_before_libraries_
         let text = String::from_utf8(output).unwrap();
         assert!(of_node.iter().all(|name| text.contains(name)), "{text}");
 
-        let rank = |line: &str| {
-            ["[shipped ", "[library ", "[superseded "].iter().position(|label| line.contains(label))
-        };
+        let rank = |line: &str| ["[shipped ", "[library "].iter().position(|label| line.contains(label));
         let ranks = Vec::from_iter(text.lines().filter_map(rank));
         assert!(ranks.is_sorted() && ranks.first() == Some(&0) && ranks.last() > Some(&0), "{text}");
     }

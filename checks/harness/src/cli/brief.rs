@@ -29,7 +29,7 @@ const LEGEND: &str = "Properties that hold in every state, are refuted on purpos
                       or hold in random runs:";
 
 /// The width of the longest label of what a row's checks run.
-const SUBJECT: usize = "superseded model".len();
+const SUBJECT: usize = "production code".len();
 
 /// The summary table, filled in as checks finish.
 pub(super) struct Brief {

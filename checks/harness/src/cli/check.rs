@@ -184,9 +184,9 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
     }
 
     let (mut selected, left_out): (Vec<&Check>, _) =
-        with_property.into_iter().partition(|check| args.includes(tier_of(check, args)));
+        with_property.into_iter().partition(|check| args.includes(check.tier()));
     if selected.is_empty() {
-        let problem = match left_out.iter().all(|check| tier_of(check, args) == Tier::Deep) {
+        let problem = match left_out.iter().all(|check| check.tier() == Tier::Deep) {
             true => "all selected checks are in the deep tier; run them with --deep",
             false if args.skip_quick => {
                 "none of the selected checks is in the full tier; run them without --skip-quick"
@@ -202,14 +202,6 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
         (registry.shared_row(check).is_some(), protocol, registry.standing(check))
     });
     Ok((selected, left_out))
-}
-
-/// The tier of a check that `args` select. A deferred check is deep only if they select whole protocols.
-fn tier_of(check: &Check, args: &CheckArgs) -> Tier {
-    let is_model_named = args.protocols.contains(&check.identity().model);
-    let is_named = is_model_named || args.scope.is_some() || args.property.is_some() || args.seeds.is_some();
-
-    if is_named { check.tier_when_named() } else { check.tier() }
 }
 
 /// Keeps the checks of the selected scope. If `--seeds` is given, keeps only the randomized checks.

@@ -87,8 +87,6 @@ pub struct Check {
     /// Further claims that the check evaluates. It reports one of them only if that one is violated or selected.
     pub(super) covered: Vec<Property>,
     pub(super) tier: Tier,
-    /// Whether [`Registry::defer`](super::Registry::defer) has moved the check from `tier` to the deep tier.
-    pub(super) is_deferred: bool,
     pub(super) also_in: Option<&'static str>,
     pub(super) sampled: bool,
     /// Whether each case has a model of its own, of which `live` is only an example.
@@ -116,7 +114,6 @@ impl Check {
             properties,
             covered,
             tier: Tier::Quick,
-            is_deferred: false,
             also_in: None,
             sampled: false,
             draws_models: false,
@@ -179,7 +176,6 @@ impl Check {
     pub(crate) fn with_deviations(&self, deviations: u8) -> Option<Check> {
         self.with_deviations.as_ref().map(|build| Check {
             tier: self.tier,
-            is_deferred: self.is_deferred,
             also_in: self.also_in,
             ..build(deviations)
         })
@@ -202,11 +198,6 @@ impl Check {
 
     /// The tier that it belongs to.
     pub fn tier(&self) -> Tier {
-        if self.is_deferred { Tier::Deep } else { self.tier }
-    }
-
-    /// The tier that applies when a command names the check's model, scope or property.
-    pub(crate) fn tier_when_named(&self) -> Tier {
         self.tier
     }
 

@@ -53,8 +53,6 @@ impl Registry {
             (Some(Standing::Shipped), true) => "shipped code",
             (Some(Standing::Library), false) => "library model",
             (Some(Standing::Library), true) => "library code",
-            (Some(Standing::Superseded), false) => "superseded model",
-            (Some(Standing::Superseded), true) => "superseded code",
         }
     }
 

@@ -284,16 +284,6 @@ impl Registry {
         self
     }
 
-    /// Moves the added checks that `is_deferred` selects to the deep tier. A command that names the model, the scope or a
-    /// property of such a check still runs it in its original tier.
-    #[doc(hidden)]
-    pub fn defer(&mut self, is_deferred: fn(&Identity) -> bool) -> &mut Self {
-        for check in &mut self.checks {
-            check.is_deferred |= is_deferred(&check.identity);
-        }
-        self
-    }
-
     /// Offers `validator` as `validate --model NAME`. The model of a check is offered without this.
     pub fn validator(&mut self, name: &str, validator: Validator) -> &mut Self {
         self.validators.push(validator.named(name));

@@ -8,7 +8,6 @@ use serde::Serialize;
 pub(crate) enum Standing {
     Shipped,
     Library,
-    Superseded,
 }
 
 /// One sentence about the subject of some checks, and its position in the explorer's overview.
@@ -69,11 +68,6 @@ impl Summary {
     /// Labels the subject as a library that the product does not run. It is printed after the shipped code.
     pub const fn library(self) -> Self {
         Summary { standing: Some(Standing::Library), ..self }
-    }
-
-    /// Labels the subject as superseded. It is printed last.
-    pub const fn superseded(self) -> Self {
-        Summary { standing: Some(Standing::Superseded), ..self }
     }
 
     pub(super) fn describes(&self, check: &Identity) -> bool {

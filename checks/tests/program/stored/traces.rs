@@ -88,20 +88,33 @@ fn replay(text: &str) -> (u8, String) {
     (code, String::from_utf8(output).unwrap())
 }
 
-#[test]
-fn traces_of_every_remaining_model_replay() {
+fn assert_replays(release: &str) {
     let mut failures = String::new();
-    for (name, text) in stored("30a3ba3") {
-        if is_deleted(check_of(&Trace::from_json(&text).unwrap())) {
-            continue;
-        }
+    for (name, text) in stored(release) {
+        let trace = assert_opens_whole(&name, &text, &text);
         let (code, output) = replay(&text);
-        if code != 0 || !output.contains("Replays: ") {
+        let is_expected = if is_deleted(check_of(&trace)) {
+            // The run is still printed, and then the missing model is an error.
+            code == 2 && output.contains(&check_of(&trace).property)
+        } else {
+            code == 0 && output.contains("Replays: ")
+        };
+        if !is_expected {
             let verdict = output.lines().find(|line| line.contains("DOES NOT REPLAY")).unwrap_or_default();
             failures += &format!("{name}: exit code {code}: {verdict}\n");
         }
     }
     assert!(failures.is_empty(), "{failures}");
+}
+
+#[test]
+fn traces_of_30a3ba3_replay_unless_their_model_is_deleted() {
+    assert_replays("30a3ba3");
+}
+
+#[test]
+fn traces_of_b4539b54_replay() {
+    assert_replays("b4539b54");
 }
 
 #[test]
