@@ -55,10 +55,14 @@ pub(crate) fn relative(root: &Path, path: &Path) -> String {
     parts.join("/")
 }
 
-/// The packages of the workspace, with their resolved dependencies.
+/// The packages of the workspace, with their resolved dependencies on this platform. Those for WebAssembly reach crates
+/// that no build of ours has.
 pub(crate) fn metadata(root: &Path) -> Result<Metadata> {
-    let locked = root.join("Cargo.lock").exists().then(|| "--locked".to_owned());
-    Ok(MetadataCommand::new().current_dir(root).other_options(Vec::from_iter(locked)).exec()?)
+    let mut options = vec!["--filter-platform=host-tuple".to_owned()];
+    if root.join("Cargo.lock").exists() {
+        options.push("--locked".to_owned());
+    }
+    Ok(MetadataCommand::new().current_dir(root).other_options(options).exec()?)
 }
 
 /// The workspace of `quorate-tla`, if the checkout has it. Its manifest says why it is separate.

@@ -64,7 +64,7 @@ pub(crate) fn check_token(token: &[u8]) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::system::tls::read_pem;
+    use quorate_net::tls::Pem;
 
     fn with_file<T>(bytes: &[u8], read: fn(&Path) -> Result<T>) -> Result<T> {
         let file = tempfile::NamedTempFile::new().unwrap();
@@ -106,6 +106,7 @@ mod tests {
 
     #[test]
     fn a_pem_file_may_have_malformed_bytes_only_outside_its_sections() {
+        let read_pem = |path: &Path| Ok(Pem::new(path, &read_bytes(path)?));
         let certificates = |bytes: &[u8]| with_file(bytes, read_pem).unwrap().certificates();
         let section = "-----BEGIN CERTIFICATE-----\r\nAQID\r\n-----END CERTIFICATE-----\r\n";
         let named = [b"friendlyName: caf\xe9\n", section.as_bytes()].concat();
