@@ -273,6 +273,8 @@ fn a_protocol_includes_the_nodes_checks_and_lists_shipped_code_before_libraries(
 
         let rank = |line: &str| ["[shipped ", "[library "].iter().position(|label| line.contains(label));
         let ranks = Vec::from_iter(text.lines().filter_map(rank));
-        assert!(ranks.is_sorted() && ranks.first() == Some(&0) && ranks.last() > Some(&0), "{text}");
+        assert!(ranks.is_sorted() && ranks.first() == Some(&0), "{text}");
+        // All of the balancer's code is shipped.
+        assert_eq!(ranks.last() == Some(&1), protocol != "balance", "{text}");
     }
 }

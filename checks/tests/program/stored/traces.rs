@@ -45,6 +45,9 @@ fn stored(release: &str) -> Vec<(String, String)> {
     traces
 }
 
+/// The keys that have no field in `Harness` or its steps, and that their readers look up in `extra`.
+const READ_BY_NAME: [&str; 6] = ["dotted", "effects", "excerpts", "fairness", "faults", "live_command"];
+
 /// Loads a trace and asserts that saving it gives `expected`. No part may be kept merely as an unknown one.
 fn assert_opens_whole(name: &str, text: &str, expected: &str) -> Trace {
     let trace = Trace::from_json(text).unwrap_or_else(|error| panic!("{name}: {error}"));
@@ -56,7 +59,8 @@ fn assert_opens_whole(name: &str, text: &str, expected: &str) -> Trace {
     assert!(trace.notices.is_empty(), "{name}: {:?}", trace.notices);
     let harness = trace.harness.as_ref().unwrap();
     let of_steps = harness.steps.iter().flat_map(|step| step.extra.keys());
-    let unknown = Vec::from_iter(harness.extra.keys().chain(of_steps));
+    let extra = harness.extra.keys().chain(of_steps);
+    let unknown = Vec::from_iter(extra.filter(|key| !READ_BY_NAME.contains(&key.as_str())));
     assert!(unknown.is_empty(), "{name}: unknown keys {unknown:?}");
     trace
 }
