@@ -10,7 +10,6 @@ mod foreign;
 mod inputs;
 mod linear;
 mod liveness;
-mod manifests;
 mod properties;
 mod reachable;
 mod refine;

@@ -228,10 +228,12 @@ mod tests {
         let mut busy = Job::new(&fixture.root, "busy");
         let idle = Job::new(&fixture.root, "idle");
 
-        // The limit ends the loop after one second of CPU time.
-        busy.run("(ulimit -t 1; while :; do :; done) || true").unwrap();
+        // The loop reads its own CPU time. `ulimit -t` counts sampled ticks, and strikes early on a busy machine.
+        let spin = "for i in {1..10000}; do :; done";
+        busy.run(&format!("until times > spent && ! grep -q '^0m0' <(head -1 spent); do {spin}; done"))
+            .unwrap();
 
-        assert!((0.9..2.0).contains(&busy.cpu_seconds()), "{}", busy.cpu_seconds());
+        assert!((1.0..3.0).contains(&busy.cpu_seconds()), "{}", busy.cpu_seconds());
         assert!(idle.cpu_seconds() < 0.5, "{}", idle.cpu_seconds());
     }
 

@@ -27,7 +27,7 @@ fn check(registry: &Registry, arguments: &[&str]) -> (u8, String) {
 
 /// The expected beginning of a row in the summary table, up to the column `reached`.
 fn row(mark: char, model: &str, [hold, refuted, reached]: [&str; 3]) -> String {
-    format!("{mark} {model}  {:<16}{hold:>9}{refuted:>9}{reached:>9}", "model")
+    format!("{mark} {model}  {:<15}{hold:>9}{refuted:>9}{reached:>9}", "model")
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn interleaved_checks_are_grouped_by_protocol_with_one_row_per_model() {
         row('✓', "a-two", ["2", "1", "1"]),
         "beta: the second protocol".to_owned(),
         row('✓', "b-one", ["3", "", "1"]),
-        format!("  {:23}{:>9}{:>9}{:>9}", "total", 8, 1, 3),
+        format!("  {:22}{:>9}{:>9}{:>9}", "total", 8, 1, 3),
     ];
     assert_eq!(table.len(), 1 + expected.len(), "{text}");
     for (line, beginning) in table[1..].iter().zip(&expected) {

@@ -307,6 +307,6 @@ mod tests {
         fixture
             .write("status", "200")
             .write("library/src/lib.rs", "pub const STATUS: u16 = include!(\"../../status\");");
-        assert_fails(package(&mut job(&fixture)), "couldn't read");
+        assert_fails(package(&mut job(&fixture)), "couldn't find file");
     }
 }
