@@ -56,7 +56,7 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
         let mut unevaluated = Vec::new();
         for claim in stated::claims(&model).as_slice() {
             match (claim.shape(), claim.liveness()) {
-                (Shape::Always(_) | Shape::AlwaysStep(_), None) => claims.push(Claim::clone(claim)),
+                (Shape::Always(_) | Shape::AlwaysStep(_), None) => claims.push(*claim),
                 _ => unevaluated.push(claim.id()),
             }
         }

@@ -47,8 +47,8 @@ impl Model for Lock {
 
     fn actions(&self, state: &State, actions: &mut Vec<Act>) {
         let free = state.clients.iter().all(|phase| matches!(phase, Phase::Idle | Phase::Asking));
-        for client in 0..2 {
-            match state.clients[client] {
+        for (client, phase) in state.clients.iter().enumerate() {
+            match phase {
                 Phase::Idle => actions.push(Act::Ask(client)),
                 Phase::Asking if free || self.careless => actions.push(Act::Grant(client)),
                 Phase::Asking => {}

@@ -78,6 +78,7 @@ fn steps(report: &Report<Receivers>) -> Option<usize> {
 /// Truncates the local graph at many sizes, and asks it about every message in every reachable
 /// world. Only the complete graph may call a message dead.
 #[test]
+#[expect(clippy::mutable_key_type, reason = "a world's caches are no part of its hash")]
 fn a_truncated_local_graph_drops_no_message() {
     // The reference: every world of the unreduced model.
     let whole = receivers(false, 0);

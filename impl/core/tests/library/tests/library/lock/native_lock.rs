@@ -171,6 +171,7 @@ fn connection(message: &Message) -> Connection {
 }
 
 /// Checks all states, and returns them.
+#[expect(clippy::mutable_key_type, reason = "the cached lists of a lock are no part of its hash")]
 fn search(start: World) -> HashSet<World> {
     let mut seen = HashSet::new();
     let mut open = vec![start];

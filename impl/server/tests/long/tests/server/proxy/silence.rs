@@ -30,7 +30,7 @@ impl Setup {
 
         let count = Arc::clone(&unanswered);
         runtime.spawn(async move {
-            for number in 1.. {
+            for number in 1..u32::MAX {
                 tokio::spawn(serve(listener.accept().await.unwrap().0, number, Arc::clone(&count)));
             }
         });
