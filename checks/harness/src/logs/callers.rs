@@ -147,7 +147,7 @@ pub fn caller(stack: &Backtrace) -> Option<String> {
     let text = stack.to_string();
     let frame = program_frames(&text).find(|frame| name_in(frame.path).is_some())?;
 
-    let function = frame.path.split("::{").next()?;
+    let function = function_in(frame.path)?;
     Some(match frame.location.and_then(place_in) {
         Some(place) => format!("{function} at {place}"),
         None => function.to_owned(),
@@ -156,11 +156,42 @@ pub fn caller(stack: &Backtrace) -> Option<String> {
 
 /// The last name of a path, without closures and type arguments.
 fn name_in(path: &str) -> Option<&str> {
-    let path = path.split("::{").next()?;
-    let has_arguments = path.ends_with('>');
-    let path = if has_arguments { path.rsplit_once("::<")?.0 } else { path };
-    let (_, name) = path.rsplit_once("::")?;
-    name.chars().all(|c| c.is_alphanumeric() || c == '_').then_some(name)
+    function_in(path)?.rsplit_once("::").map(|(_, name)| name)
+}
+
+/// A path up to the name of its function. Type arguments may hold paths and closures too, so those do not count.
+fn function_in(path: &str) -> Option<&str> {
+    let mut function = None;
+    for start in outer_separators(path).map(|separator| separator + 2) {
+        let rest = &path[start..];
+        if rest.starts_with('{') {
+            break;
+        }
+        let length = rest.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(rest.len());
+        if length > 0 {
+            function = Some(&path[..start + length]);
+        }
+    }
+    // The compiler writes the `call` methods of a closure, which has a frame of its own.
+    function.filter(|function| !is_closure_call(function))
+}
+
+fn is_closure_call(function: &str) -> bool {
+    function.contains(" as core::ops::function::Fn")
+        && [">::call", ">::call_mut", ">::call_once"].iter().any(|method| function.ends_with(method))
+}
+
+/// The position of each `::` that is outside angle brackets.
+fn outer_separators(path: &str) -> impl Iterator<Item = usize> {
+    let mut depth = 0;
+    path.char_indices().filter_map(move |(index, character)| {
+        match character {
+            '<' => depth += 1,
+            '>' if !path[..index].ends_with('-') => depth -= 1,
+            _ => {}
+        }
+        (depth == 0 && path[index..].starts_with("::")).then_some(index)
+    })
 }
 
 /// The place in a line such as `at ./src/main.rs:12:9`, if it is in the workspace.
@@ -195,6 +226,20 @@ mod tests {
             callers,
             [("count_vote", Some("checks/harness/tests/src/lib.rs:7")), ("receive", None), ("handle", None)]
         );
+    }
+
+    #[test]
+    fn a_name_does_not_come_from_type_arguments() {
+        for (path, name) in [
+            ("<tokio::runtime::runtime::Runtime>::block_on::<app::main::{closure#0}>", Some("block_on")),
+            ("<app::Log<app::open::{closure#1}>>::append::{closure#0}", Some("append")),
+            ("app::retry::<fn() -> u8, alloc::vec::Vec<u8>>::{closure#0}::{closure#2}", Some("retry")),
+            ("app::Log<T>::append", Some("append")),
+            ("<app::main::{closure#0} as core::ops::function::FnOnce<()>>::call_once::{shim:vtable#0}", None),
+            ("start_thread", None),
+        ] {
+            assert_eq!(name_in(path), name, "{path}");
+        }
     }
 
     #[test]

@@ -107,5 +107,5 @@ impl Kernel {
 /// Whether the stack is that of a worker of the program's own runtime, which waits for a task.
 fn is_idle_worker(stack: &Backtrace) -> bool {
     let text = stack.to_string();
-    text.contains("::multi_thread::park::") || text.contains("::multi_thread::worker::Context::park")
+    text.contains("::multi_thread::park::") || text.contains("::multi_thread::worker::Context>::park")
 }
