@@ -14,7 +14,8 @@ fn dependencies(manifest: &str) -> BTreeSet<String> {
 
 #[test]
 fn the_dependencies_are_those_of_the_core_and_loom() {
-    let mut expected = dependencies("../../../impl/core/Cargo.toml");
-    expected.insert("loom.workspace = true".to_owned());
-    assert_eq!(dependencies("Cargo.toml"), expected);
+    // This build leaves out some modules of the core, and so the dependencies that only those use.
+    let core = dependencies("../../../impl/core/Cargo.toml");
+    let own = dependencies("Cargo.toml");
+    assert_eq!(Vec::from_iter(own.difference(&core)), ["loom.workspace = true"]);
 }
