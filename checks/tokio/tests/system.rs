@@ -8,9 +8,16 @@ use quorate_tokio::{Io, Tick};
 use script::{Script, assert_panics, notices};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 quorate_tokio::intercept_system!();
+
+/// The process has one panic hook. Two of these tests replace it, and every start of a node may put it back.
+fn lock_hook() -> MutexGuard<'static, ()> {
+    static HOOK: Mutex<()> = Mutex::new(());
+    HOOK.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 fn random() -> String {
     RandomState::new().hash_one(0).to_string()
@@ -18,6 +25,7 @@ fn random() -> String {
 
 #[test]
 fn random_numbers_depend_only_on_the_seed_and_the_node() {
+    let _hook = lock_hook();
     let script = Script::new(|io| Box::pin(async move { io.publish(random()) }));
     let draw = |seed, id| Script { seed, ..script }.start(id).1;
     assert_eq!(draw(1, 0), draw(1, 0));
@@ -33,6 +41,7 @@ fn the_standard_clocks_follow_tokios() {
         io.publish(format!("{:?} {:?}", start.elapsed(), UNIX_EPOCH.elapsed().unwrap()));
     }
 
+    let _hook = lock_hook();
     let (mut node, _) = Script::new(|io| Box::pin(main(io))).start(0);
     let mut outputs = Vec::new();
     node.timer(Tick, &mut outputs);
@@ -50,6 +59,7 @@ fn other_threads_keep_the_real_functions() {
 #[test]
 fn a_remedy_that_is_in_use_is_not_advised() {
     static COUNTER: AtomicU8 = AtomicU8::new(0);
+    let _hook = lock_hook();
     let (mut node, _) =
         Script::new(|io| Box::pin(async move { io.write(COUNTER.fetch_add(1, Relaxed)) })).start(0);
     let parts = ["step 0, Start: expected Write(0), got Write(1)", "a static"];
@@ -59,6 +69,7 @@ fn a_remedy_that_is_in_use_is_not_advised() {
 
 #[test]
 fn a_panic_is_seen_after_the_hook_is_replaced() {
+    let _hook = lock_hook();
     let script = Script::new(|_| Box::pin(async { panic!("planted") }));
     assert_panics(&["tests/system.rs:", "planted"], || script.start(0));
     drop(std::panic::take_hook());
@@ -71,6 +82,7 @@ fn a_node_that_sets_a_hook_hides_no_panic() {
         std::panic::set_hook(Box::new(|_| {}));
         tokio::spawn(async { panic!("planted") });
     }
+    let _hook = lock_hook();
     assert_panics(&["planted"], || Script::new(|io| Box::pin(main(io))).start(0));
 }
 
@@ -81,6 +93,7 @@ fn a_node_may_spin_until_its_clock_has_moved() {
         while start.elapsed() < Duration::from_micros(5) {}
         io.publish(format!("{:?}", start.elapsed()));
     }
+    let _hook = lock_hook();
     assert_eq!(Script::new(|io| Box::pin(main(io))).start(0).1, ["6µs"]);
 }
 
