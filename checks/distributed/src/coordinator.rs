@@ -74,7 +74,7 @@ impl Drop for Coordinator {
     }
 }
 
-/// Makes sure that a check that lost a process does not pass, although the deep tier accepts a cut search, and although
+/// Makes sure that a check that lost a process does not pass, although its search may be cut, and although
 /// every selected property may have been decided before.
 fn leave_undecided(outcome: &mut Outcome, check: &Check, loss: &str) {
     let (text, cut) = ("every process takes part until the end", Judgement::Cut(loss.to_owned()));

@@ -6,6 +6,9 @@ use std::io::Write;
 /// The start of a line that names an assumption of liveness claims that the user did not state.
 pub(crate) const ALSO_ASSUMES: &str = "liveness also assumes that ";
 
+/// The start of a line that names a property, or a part of the runs, that a check has left out.
+pub(crate) const NOT_EVALUATED: &str = "not evaluated: ";
+
 /// The start of a line that names faults or inputs that no run had.
 pub(crate) const NOT_TRIED: &str = "not tried: ";
 
@@ -21,7 +24,7 @@ pub(crate) fn among(lines: &[String]) -> impl Iterator<Item = &str> {
 }
 
 pub(crate) fn is_caveat(line: &str) -> bool {
-    line.starts_with("not evaluated: ")
+    line.starts_with(NOT_EVALUATED)
         || line.starts_with(ALSO_ASSUMES)
         || line.starts_with(NOT_TRIED)
         || line.starts_with(NOTE)

@@ -58,7 +58,7 @@ use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyRe
 use crate::seed::Pinned;
 use crate::stated::titled;
 use crate::trace::{CheckInfo, Form, Trace};
-use crate::validate::{Validation, Validator};
+use crate::validate::{Validation, Validator, Verdict};
 use crate::world::WorldModel;
 use explore::Turn;
 use quorate_spec::{Spec, Tier};
@@ -208,7 +208,9 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     }
 
     let stem = stem.trim_end_matches('-');
-    eprintln!("quorate: {stem}: {}", searched(&outcome));
+    let broken = outcome.results.iter().find(|result| result.is_unexpected_violation());
+    let verdict = broken.map(|result| format!("FAILED: {} is violated: ", printable(&result.property)));
+    eprintln!("quorate: {}{stem}: {}", verdict.unwrap_or_default(), searched(&outcome));
     if let Some(rerun) = rerun {
         let failure = failure(&rerun.rejudged(outcome), DETAILED);
         rerun::end(failure.map(|failure| format!("{stem}: {failure}")));
@@ -251,7 +253,7 @@ fn failure(outcome: &Outcome, detailed: usize) -> Option<String> {
 /// Describes each result that is not the expected one, with the state changes of its last `detailed` steps.
 fn unmet(outcome: &Outcome, detailed: usize) -> String {
     let mut message = String::new();
-    for result in &outcome.results {
+    for result in outcome.violations_first() {
         let (Judgement::Unmet(reason) | Judgement::Cut(reason)) = &result.judgement else { continue };
         let _ = write!(
             message,
@@ -309,7 +311,7 @@ fn searched(outcome: &Outcome) -> String {
 /// Validates the run that is recorded in `files`, one for each process.
 ///
 /// # Panics
-/// Unless the run is accepted. The message has the report, and the path of a page that shows the run.
+/// Unless the run is accepted. The message has the report, and the path of a page that shows an unexplained event.
 #[track_caller]
 pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Path>>) -> Validation {
     let written = Written::by_this_test();
@@ -317,10 +319,11 @@ pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Pat
         Ok(validation) => validation,
         Err(error) => panic!("{}", printable(&error.to_string())),
     };
-    let Some(trace) = &validation.trace else {
+    if validation.verdict == Verdict::Accepted {
         caveats::show_all(validation.caveats.iter().map(String::as_str));
         return validation;
-    };
+    }
+    let Some(trace) = &validation.trace else { panic!("{validation}") };
 
     let name = test_name().unwrap_or_else(|| validator.name().to_owned());
     let file = folder().join(file_name(&["validate", &name]) + ".itf.json");

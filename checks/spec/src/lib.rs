@@ -96,6 +96,9 @@ pub struct Remarks {
     pub lines: Vec<String>,
     /// Reasons to fail the check, one sentence each.
     pub failures: Vec<String>,
+    /// The properties that the model was given but cannot state as claims, each with its id and the reason. They leave a
+    /// search undecided.
+    pub undecided: Vec<(String, String)>,
     /// Whether the search disproved one of its own assumptions. If so, its result is discarded, and the search
     /// restarts with the model's corrected assumptions.
     pub again: bool,

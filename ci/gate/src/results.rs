@@ -72,7 +72,7 @@ pub(crate) fn compare(root: &Path, json: &Path) -> Result<()> {
     fail_on(&problems)
 }
 
-/// Fails if a limit cut a search whose results are in the file `json`. `quorate check` itself accepts that in the deep tier.
+/// Fails if a limit cut a search whose results are in the file `json`. `quorate check` itself accepts that if the search may be cut.
 ///
 /// A search that examined every run within its bound on deviations is not cut.
 pub(crate) fn require_uncut(json: &Path) -> Result<()> {

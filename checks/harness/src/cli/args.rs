@@ -104,7 +104,7 @@ pub(super) struct CheckArgs {
     /// Leave out the quick tier, for example because tests have run it
     #[arg(long, conflicts_with = "quick")]
     pub(super) skip_quick: bool,
-    /// Also run the deep tier: larger scopes, whose searches may stop at a limit
+    /// Also run the deep tier: the largest scopes
     #[arg(long)]
     pub(super) deep: bool,
     /// Memory limit for the process, in GB or with a unit such as 512MiB; a check that would exceed it is cut short

@@ -119,7 +119,7 @@ fn run_and_print(
         protocol.into_iter().for_each(|text| out.line(text));
         totals.checks += 1;
         totals.collision_odds += outcome.collision_odds;
-        for result in &outcome.results {
+        for result in outcome.violations_first() {
             // An expected result appears only in the summary table, unless a limit cut its search short.
             let is_plain = result.judgement == Judgement::Met
                 && !matches!(result.conclusion, Conclusion::Bounded { .. });
@@ -127,7 +127,9 @@ fn run_and_print(
                 out.line(line(result, &widths, paint));
                 below(result, paint).into_iter().for_each(|text| out.line(text));
             }
-            if let Some(json) = &mut json {
+        }
+        if let Some(json) = &mut json {
+            for result in &outcome.results {
                 let written = writeln!(json, "{}", result.to_json()).and_then(|()| json.flush());
                 written.map_err(|error| fail(format!("--json: {error}")))?;
             }

@@ -2,6 +2,7 @@
 //! `--verbose`, `brief.rs` summarizes the expected results instead.
 
 use super::paint::Paint;
+use crate::caveats::NOT_EVALUATED;
 use crate::escape::abridged;
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Expect, Judgement, PropertyResult};
@@ -100,6 +101,11 @@ fn first(reason: &str) -> &str {
     reason.lines().next().unwrap_or_default()
 }
 
+/// Why a result is undecided: a limit has cut its check, or its property was left out.
+fn undecided(limit: &str) -> String {
+    if limit.starts_with(NOT_EVALUATED) { format!("UNDECIDED, {limit}") } else { format!("CUT at {limit}") }
+}
+
 /// The verdict as text.
 fn verdict(result: &PropertyResult) -> String {
     let steps = || plural(result.trace_steps.unwrap_or(0), "step");
@@ -115,7 +121,7 @@ fn verdict(result: &PropertyResult) -> String {
         (Judgement::Cut(limit), Conclusion::Bounded { frontier: frontier @ 1.., .. }) => {
             format!("CUT at {limit}, {} unexplored", grouped(*frontier))
         }
-        (Judgement::Cut(limit), _) => format!("CUT at {limit}"),
+        (Judgement::Cut(limit), _) => undecided(limit),
         (Judgement::Met, Conclusion::Complete) => "holds (complete)".to_owned(),
         (Judgement::Met, Conclusion::Bounded { limit, .. }) if result.deviations().is_some() => {
             format!("holds within {limit}")
@@ -268,9 +274,9 @@ impl Totals {
             1 => lines.push(paint.bad("Not everything came out as expected:")),
             _ => {
                 lines.push(
-                    paint.warn("Some checks are undecided: they were cut short, or had too few seeds."),
+                    paint.warn("Some checks are undecided: they were cut short, had too few seeds, or left out a property."),
                 );
-                lines.extend(self.limits().into_iter().map(|limit| format!("  CUT at {limit}")));
+                lines.extend(self.limits().into_iter().map(|limit| format!("  {}", undecided(limit))));
             }
         }
         for result in &self.results {

@@ -17,7 +17,7 @@ Exit codes:
   0  accepted
   1  rejected
   2  invalid usage, an invalid recording, or a file that cannot be read or written
-  3  unknown: the budget ran out, or the events have too many orders"#;
+  3  unknown: the budget ran out, the events have too many orders, a field may be misnamed, or a property was left out"#;
 
 #[derive(clap::Args, Debug)]
 #[command(after_help = HELP)]
@@ -31,6 +31,9 @@ pub(super) struct ValidateArgs {
     /// The kinds of action that may happen without an event
     #[arg(long, value_name = "KIND", value_delimiter = ',')]
     unlogged: Vec<String>,
+    /// The fields of the log that stand for no argument of an action
+    #[arg(long, value_name = "FIELD", value_delimiter = ',')]
+    extra_fields: Vec<String>,
     /// The most states to visit; then the result is "unknown" [default: 1000000, plus 100 for each event]
     #[arg(long, value_name = "STATES", value_parser = clap::value_parser!(u64).range(1..))]
     budget: Option<u64>,
@@ -46,7 +49,8 @@ pub(super) fn validate(
     out: &mut Out<'_>,
     paint: Paint,
 ) -> Result<u8, Failure> {
-    let mut validator = validator(registry, &args.model)?.unlogged(&args.unlogged);
+    let mut validator =
+        validator(registry, &args.model)?.unlogged(&args.unlogged).extra_fields(&args.extra_fields);
     if let Some(states) = args.budget {
         validator = validator.budget(states);
     }

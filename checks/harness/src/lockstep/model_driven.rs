@@ -129,6 +129,7 @@ where
         refinement.concrete().forget();
     }
     lockstep.premises = refinement.concrete().after_runs().failures;
+    lockstep.premises.extend(refinement.consulted.failures());
     let waived = refinement.mapping().waived();
     let followed = |kind: &Kind| lockstep.followed.get(kind).is_some_and(|(yes, _)| *yes > 0);
     let kinds = refinement.mapping().specification().kinds().into_iter();

@@ -3,11 +3,13 @@
 //! Each step is one operation for the linearizability checker, with the interval of its call. The interval of a relaxed
 //! call extends to the joins before and after it. The order within one caller is kept by [`Ordered`].
 
+use super::ends::{Ends, reason};
 use super::witness::{Allowed, Witness};
 use crate::linear::{Found, History, Sequential, find_order};
 use crate::refine::Specification;
 use crate::trace::Form;
 use crate::validate::{Rules, Taken};
+use quorate_spec::Truth;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use std::panic::Location;
@@ -80,7 +82,8 @@ pub(super) struct Shown {
 }
 
 pub(super) enum Failure {
-    /// The steps begin with the initial state, and end with the step that the model refuses.
+    /// The steps begin with the initial state. They end with the step that the model refuses, or where an `at_end` claim
+    /// is false.
     Refused {
         steps: Vec<Shown>,
         reason: String,
@@ -88,10 +91,11 @@ pub(super) enum Failure {
     Other(String),
 }
 
-/// Judges `log`. If it is accepted, this counts its actions and triggers in `taken`.
+/// Judges `log`, and also its `ends` if it is finished. If it is accepted, this counts its actions and triggers in `taken`.
 pub(super) fn judge<S: Specification>(
     rules: &Rules<S>,
     log: &Log<S>,
+    ends: Option<&Ends<'_, S>>,
     taken: &mut Taken,
 ) -> Result<(), Failure> {
     let initial = rules.model.init_states();
@@ -102,22 +106,21 @@ pub(super) fn judge<S: Specification>(
         return Err(Failure::Other(format!("an initial state of the model breaks {broken}")));
     }
 
-    let history = history(Vec::from_iter(log.entries.iter().map(|entry| log.interval(entry))));
-    let budget = BUDGET + log.entries.len() as u64;
-    let (ids, is_whole) = match find_order(&Ordered::new(rules, log), &history, budget) {
-        Found::Order(order) => (order, true),
-        Found::Nothing { longest } => (longest, false),
-        Found::Cut { .. } => {
-            return Err(Failure::Other(format!(
-                "undecided after {budget} partial orders: use fewer concurrent calls"
-            )));
-        }
-    };
-
-    let order: Vec<usize> = ids.into_iter().map(|id| history[id].asked).collect();
-    let path = replay(rules, log, &order);
+    let (order, is_whole) = longest_order(rules, log, None)?;
+    let mut path = replay(rules, log, &order, None);
     if !is_whole {
         return Err(refusal(rules, log, &order, &path));
+    }
+
+    if let Some(ends) = ends {
+        // The first order that was found need not be the one that the code has taken.
+        if let Some(reason) = ends.objection(&path[order.len()].state) {
+            let (other, true) = longest_order(rules, log, Some(ends))? else {
+                return Err(Failure::Refused { steps: shown_steps(rules, log, &order, &path), reason });
+            };
+            path = replay(rules, log, &other, Some(ends));
+        }
+        note_end(ends, &path[path.len() - 1].state, taken);
     }
 
     rules.note_start(&path[0].state, taken);
@@ -130,6 +133,40 @@ pub(super) fn judge<S: Specification>(
         rules.note_step(&state, last, &pair[1].state, taken);
     }
     Ok(())
+}
+
+/// The longest order of the entries that the model allows, and whether it is whole. With `ends`, a whole order must also
+/// lead to a state in which the run may be finished.
+fn longest_order<S: Specification>(
+    rules: &Rules<S>,
+    log: &Log<S>,
+    ends: Option<&Ends<'_, S>>,
+) -> Result<(Vec<usize>, bool), Failure> {
+    let mut intervals = Vec::from_iter(log.entries.iter().map(|entry| log.interval(entry)));
+    // One more operation stands for the finish, after all that have returned.
+    intervals.extend(ends.map(|_| (u64::MAX, Some(u64::MAX))));
+    let history = history(intervals);
+
+    let budget = BUDGET + log.entries.len() as u64;
+    let (ids, is_whole) = match find_order(&Ordered::new(rules, log, ends), &history, budget) {
+        Found::Order(order) => (order, true),
+        Found::Nothing { longest } => (longest, false),
+        Found::Cut { .. } => {
+            return Err(Failure::Other(format!(
+                "undecided after {budget} partial orders: use fewer concurrent calls"
+            )));
+        }
+    };
+    let indices = ids.into_iter().map(|id| history[id].asked);
+    Ok((indices.take_while(|index| *index < log.entries.len()).collect(), is_whole))
+}
+
+/// Counts the `at_end` claims as evaluated in the last state of a run.
+fn note_end<S: Specification>(ends: &Ends<'_, S>, state: &S::State, taken: &mut Taken) {
+    for claim in ends.rules.ends.iter().filter(|claim| reason(ends.excluded, claim.id()).is_none()) {
+        let is_triggered = claim.at_end(&ends.rules.model, state) != Truth::Silent;
+        *taken.is_triggered.entry(claim.id()).or_default() |= is_triggered;
+    }
 }
 
 /// A history whose operations are the indices of `intervals`.
@@ -158,6 +195,8 @@ struct Ordered<'a, S: Specification> {
     rules: &'a Rules<S>,
     entries: &'a [Entry<S>],
     successors: Vec<Vec<usize>>,
+    /// Judges the operation after the last entry, which stands for the finish.
+    ends: Option<&'a Ends<'a, S>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -169,14 +208,14 @@ struct Progress<State> {
 }
 
 impl<'a, S: Specification> Ordered<'a, S> {
-    fn new(rules: &'a Rules<S>, log: &'a Log<S>) -> Self {
+    fn new(rules: &'a Rules<S>, log: &'a Log<S>, ends: Option<&'a Ends<'a, S>>) -> Self {
         let mut successors = vec![Vec::new(); log.entries.len()];
         for (index, entry) in log.entries.iter().enumerate() {
             if let Some(predecessor) = entry.after {
                 successors[predecessor].push(index);
             }
         }
-        Ordered { rules, entries: &log.entries, successors }
+        Ordered { rules, entries: &log.entries, successors, ends }
     }
 }
 
@@ -196,7 +235,13 @@ impl<S: Specification> Sequential for Ordered<'_, S> {
         index: &usize,
         _: Option<&()>,
     ) -> impl IntoIterator<Item = Self::State> {
-        let entry = &self.entries[*index];
+        let initial = if before.state.is_none() { self.rules.model.init_states() } else { Vec::new() };
+        let mut states = before.state.iter().chain(&initial);
+        let Some(entry) = self.entries.get(*index) else {
+            let may_finish =
+                self.ends.is_some_and(|ends| states.any(|state| ends.objection(state).is_none()));
+            return Vec::from_iter(may_finish.then(|| before.clone()));
+        };
         if entry.after.is_some() && !before.ready.contains(index) {
             return Vec::new();
         }
@@ -205,9 +250,8 @@ impl<S: Specification> Sequential for Ordered<'_, S> {
         ready.retain(|other| other != index);
         ready.sort_unstable();
 
-        let initial = if before.state.is_none() { self.rules.model.init_states() } else { Vec::new() };
         let mut after = Vec::new();
-        for state in before.state.iter().chain(&initial) {
+        for state in states {
             for allowed in entry.witness.attempts(self.rules, state).flatten() {
                 after.push(Progress { state: Some(allowed.state), ready: ready.clone() });
             }
@@ -216,8 +260,14 @@ impl<S: Specification> Sequential for Ordered<'_, S> {
     }
 }
 
-/// A run of the model that takes the entries in `order`. Its first item is the initial state.
-fn replay<S: Specification>(rules: &Rules<S>, log: &Log<S>, order: &[usize]) -> Vec<Allowed<S>> {
+/// A run of the model that takes the entries in `order`. Its first item is the initial state. With `ends`, the run may
+/// be finished in its last state.
+fn replay<S: Specification>(
+    rules: &Rules<S>,
+    log: &Log<S>,
+    order: &[usize],
+    ends: Option<&Ends<'_, S>>,
+) -> Vec<Allowed<S>> {
     // Each level has the states after one more entry, each with the index of its parent in the level before.
     let initial =
         rules.model.init_states().into_iter().map(|state| (0, Allowed::<S> { actions: Vec::new(), state }));
@@ -236,7 +286,9 @@ fn replay<S: Specification>(rules: &Rules<S>, log: &Log<S>, order: &[usize]) -> 
     }
 
     let mut path = Vec::new();
-    let mut position = 0;
+    let may_finish = |state| ends.is_none_or(|ends| ends.objection(state).is_none());
+    let mut position =
+        levels[order.len()].iter().position(|(_, last)| may_finish(&last.state)).expect(IMPURE);
     for mut level in levels.into_iter().rev() {
         let (parent, step) = level.swap_remove(position);
         path.push(step);
@@ -270,29 +322,47 @@ fn refusal<S: Specification>(
         }
     }
 
-    let variables = |state| Form::<S>::debug().vars(&rules.model, state);
-    let show = |entry: &Entry<S>, actions: &[S::Action], state| Shown {
-        caller: entry.caller.clone(),
-        kind: actions.last().map_or("read", |action| rules.model.kind(action).0),
-        label: entry.witness.label(actions),
-        state: variables(state),
-        place: crate::source::place(entry.place.file(), entry.place.line()),
-        overlaps: log.overlapping(entry).map(|other| other.caller.clone()).collect(),
-    };
-
-    let first = order.len().saturating_sub(MAX_SHOWN);
-    let state = variables(&path[first].state);
-    let mut steps = vec![Shown { kind: "init", state, ..Shown::default() }];
-    for (index, step) in order.iter().zip(&path[1..]).skip(first) {
-        let entry = &log.entries[*index];
-        if !step.actions.is_empty() || entry.witness.has_results() {
-            steps.push(show(entry, &step.actions, &step.state));
-        }
-    }
+    let mut steps = shown_steps(rules, log, order, path);
     let actions = refused.witness.first_actions(rules, last);
-    steps.push(show(refused, &actions, last));
+    steps.push(show(rules, log, refused, &actions, last));
 
     let label = refused.witness.label(&actions);
     let reason = format!("the model refuses `{label}` of {}: {}", refused.caller, reasons.join("; or "));
     Failure::Refused { steps, reason }
+}
+
+/// The last steps of `path`, which takes the entries in `order`. The first one only gives the state before the others.
+fn shown_steps<S: Specification>(
+    rules: &Rules<S>,
+    log: &Log<S>,
+    order: &[usize],
+    path: &[Allowed<S>],
+) -> Vec<Shown> {
+    let first = order.len().saturating_sub(MAX_SHOWN);
+    let state = Form::<S>::debug().vars(&rules.model, &path[first].state);
+    let mut steps = vec![Shown { kind: "init", state, ..Shown::default() }];
+    for (index, step) in order.iter().zip(&path[1..]).skip(first) {
+        let entry = &log.entries[*index];
+        if !step.actions.is_empty() || entry.witness.has_results() {
+            steps.push(show(rules, log, entry, &step.actions, &step.state));
+        }
+    }
+    steps
+}
+
+fn show<S: Specification>(
+    rules: &Rules<S>,
+    log: &Log<S>,
+    entry: &Entry<S>,
+    actions: &[S::Action],
+    state: &S::State,
+) -> Shown {
+    Shown {
+        caller: entry.caller.clone(),
+        kind: actions.last().map_or("read", |action| rules.model.kind(action).0),
+        label: entry.witness.label(actions),
+        state: Form::<S>::debug().vars(&rules.model, state),
+        place: crate::source::place(entry.place.file(), entry.place.line()),
+        overlaps: log.overlapping(entry).map(|other| other.caller.clone()).collect(),
+    }
 }

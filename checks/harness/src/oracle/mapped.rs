@@ -1,10 +1,11 @@
 //! An observation whose actions depend on the model's state, so that the mapping must see it once for each order of calls.
 
 use crate::refine::describes::observe;
-use crate::refine::{Describes, Specification, Walk};
+use crate::refine::{Consulted, Describes, Specification, Walk};
 use crate::world::Observation;
 use quorate_machine::{Machine, NodeId, Plain};
 use std::borrow::Cow;
+use std::sync::Arc;
 
 type Take<S> = Box<dyn Fn(&mut Walk<'_, S>) + Send + Sync>;
 
@@ -53,6 +54,14 @@ impl<S: Specification> Mapped<S> {
     /// A step that `take` takes from a copy of `fields`.
     pub(super) fn of<T: Plain>(at: NodeId, fields: T, take: fn(NodeId, T, &mut Walk<'_, S>)) -> Self {
         Mapped(Box::new(move |walk| take(at, fields.clone(), walk)))
+    }
+
+    /// This step, which tells `consulted` what becomes of the results of the mapping's `action`.
+    pub(super) fn reporting_to(self, consulted: Arc<Consulted>) -> Self {
+        Mapped(Box::new(move |walk| {
+            (self.0)(walk);
+            consulted.add(&walk.treatments);
+        }))
     }
 
     /// The actions in `state`. If the model refuses one, that is the last.

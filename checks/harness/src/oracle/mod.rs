@@ -42,6 +42,7 @@
 //! holding the last failing case, which is the shrunk one.
 
 mod call;
+mod ends;
 mod judge;
 mod mapped;
 mod observer;
@@ -59,6 +60,8 @@ pub use witness::Witness;
 use crate::refine::Specification;
 use crate::registry::Identity;
 use crate::validate::Rules;
+use observer::{INPUTS, WRITES};
+use quorate_spec::Claim;
 use report::Totals;
 use run::Shared;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -76,7 +79,7 @@ pub fn stay_on_thread() {
 /// failure.
 ///
 /// When the oracle and its runs have been dropped, it prints the claims and the kinds of action that no run has exercised.
-/// It panics then if no run has taken any action.
+/// It panics then if no run has taken any action, or if a part of the mapping has had no effect: see [`Oracle::waive`].
 pub struct Oracle<S: Specification> {
     rules: Arc<Rules<S>>,
     totals: Arc<Mutex<Totals>>,
@@ -97,6 +100,25 @@ impl<S: Specification> Oracle<S> {
             runs: Arc::default(),
             is_original: true,
         }
+    }
+
+    /// Waives one of these demands. The `reason` is printed with the result.
+    ///
+    /// | `name` | without the waiver, the test fails if |
+    /// |---|---|
+    /// | the id of an `at_end` claim | the claim is false where a run is finished. With it, the claim must hold only if the model is at an end there |
+    /// | `"inputs"` | the mapping has `map_input`, but no run reports an input |
+    /// | `"writes"` | the mapping names an action for a write that [`Run::outputs`] has skipped, and no run reports a write |
+    ///
+    /// # Panics
+    /// If `name` is none of these.
+    #[must_use]
+    #[track_caller]
+    pub fn waive(self, name: &'static str, reason: &'static str) -> Self {
+        let known = Vec::from_iter(self.rules.ends.iter().map(Claim::id).chain([INPUTS, WRITES]));
+        assert!(known.contains(&name), "expected to waive one of {}, got {name}", known.join(", "));
+        lock(&self.totals).waived.push((name, reason));
+        self
     }
 
     /// Stores the result of the test under this name, so that the explorer's overview lists it among the checks, with

@@ -1,17 +1,23 @@
 //! Turns the inputs and outputs of a machine into steps of the model, by a [`Describes`] mapping.
 
+use super::ends::{Waivers, reason};
 use super::mapped::Mapped;
 use super::witness::Witness;
 use crate::guard::quietly;
-use crate::refine::describes::{Sight, first_start};
-use crate::refine::{Describes, Unanswered};
+use crate::refine::describes::{Sight, first_start, starts_of};
+use crate::refine::{Consulted, Describes, Unanswered};
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId, Output};
 use std::any::type_name;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// Why a run may lack the request of a reply.
 const UNREPORTED: &str = "report it with `input` before its only reply";
+
+/// The names by which a test waives the inputs and the writes that its mapping reads.
+pub(super) const INPUTS: &str = "inputs";
+pub(super) const WRITES: &str = "writes";
 
 /// What one run knows of its mappings.
 #[derive(Default)]
@@ -22,6 +28,10 @@ pub(super) struct Observer {
     started: BTreeSet<(&'static str, NodeId)>,
     unanswered: Unanswered,
     pub(super) reported: Reported,
+    /// The claims that do not apply to the code.
+    pub(super) excluded: Waivers,
+    /// All runs of an oracle share this.
+    consulted: Arc<Consulted>,
 }
 
 /// What a test has reported, and what its mapping would have read.
@@ -29,8 +39,14 @@ pub(super) struct Observer {
 pub(super) struct Reported {
     uses_mapping: bool,
     maps_inputs: bool,
+    /// A message or a timer.
     has_input: bool,
+    /// A request or a start, which `map_input` sees too.
+    has_other_input: bool,
+    /// A write for which the mapping names an action in some state, or may do so.
     skips_mapped_write: bool,
+    /// A write for which it is known to name one.
+    skips_action: bool,
     has_write: bool,
 }
 
@@ -39,7 +55,9 @@ impl Reported {
         self.uses_mapping |= other.uses_mapping;
         self.maps_inputs |= other.maps_inputs;
         self.has_input |= other.has_input;
+        self.has_other_input |= other.has_other_input;
         self.skips_mapped_write |= other.skips_mapped_write;
+        self.skips_action |= other.skips_action;
         self.has_write |= other.has_write;
     }
 
@@ -55,6 +73,24 @@ impl Reported {
         omissions
     }
 
+    /// One sentence for each part of the mapping that the test has kept from having any effect, and has not `waived`.
+    pub(super) fn failures(self, waived: &Waivers) -> Vec<String> {
+        let lacks_inputs = self.maps_inputs && !self.has_input && !self.has_other_input;
+        let lacks_writes = self.skips_action && !self.has_write;
+
+        let mut failures = Vec::new();
+        for (is_lacking, name, method) in [(lacks_inputs, INPUTS, "input"), (lacks_writes, WRITES, "synced")]
+        {
+            if is_lacking && reason(waived, name).is_none() {
+                failures.push(format!(
+                    "undecided: the mapping reads {name}, but no run has reported any. \
+                     Report them with `{method}`, or call `Oracle::waive({name:?}, reason)`"
+                ));
+            }
+        }
+        failures
+    }
+
     /// The caveats of a pass.
     pub(super) fn gaps(self) -> Vec<String> {
         let agrees =
@@ -64,6 +100,10 @@ impl Reported {
 }
 
 impl Observer {
+    pub(super) fn new(consulted: Arc<Consulted>) -> Observer {
+        Observer { consulted, ..Observer::default() }
+    }
+
     /// The step that `seen` stands for; `None` if it is known to be a stutter.
     pub(super) fn observation<M: Machine, S: Describes<M>>(
         &mut self,
@@ -74,6 +114,8 @@ impl Observer {
         let sight = self.sight(model);
         self.started.insert((type_name::<M>(), at));
         self.reported.has_write |= matches!(seen, Observation::Durable(_));
+        self.reported.has_other_input |=
+            matches!(seen, Observation::Requested { .. } | Observation::Restarted);
 
         let mut request = None;
         if sight.requests {
@@ -86,7 +128,9 @@ impl Observer {
         if sight.needs_only_action(seen) {
             return model.action(at, seen).map(Witness::new);
         }
-        Some(Witness::mapped(Mapped::observation(at, seen, request)))
+        Some(Witness::mapped(
+            Mapped::observation(at, seen, request).reporting_to(Arc::clone(&self.consulted)),
+        ))
     }
 
     /// Like [`Observer::observation`], for an input.
@@ -131,12 +175,25 @@ impl Observer {
         outputs: &[Output<M>],
     ) {
         let sight = self.sight(model);
-        let is_mapped = |write| sight.state || quietly(|| model.action(at, &write).is_some()).unwrap_or(true);
-        self.reported.skips_mapped_write |= writes(outputs).any(is_mapped);
+        for write in writes(outputs) {
+            // The present state is unknown during a call, so an initial one stands in for it.
+            let names_action = || {
+                let mapped = Mapped::observation(at, &write, None);
+                starts_of::<M, S>(model).iter().take(1).any(|state| !mapped.actions(model, state).is_empty())
+            };
+            let is_named = self.reported.skips_action
+                || quietly(|| if sight.state { names_action() } else { model.action(at, &write).is_some() })
+                    .unwrap_or(!sight.state);
+            self.reported.skips_action = is_named;
+            self.reported.skips_mapped_write |= sight.state || is_named;
+        }
     }
 
     fn sight<M: Machine, S: Describes<M>>(&mut self, model: &S) -> Sight {
-        let sight = *self.sights.entry(type_name::<M>()).or_insert_with(|| Sight::of(model));
+        let sight = *self.sights.entry(type_name::<M>()).or_insert_with(|| {
+            self.excluded.extend(model.unevaluated());
+            Sight::of(model)
+        });
         self.reported.uses_mapping = true;
         self.reported.maps_inputs |= sight.inputs;
         sight

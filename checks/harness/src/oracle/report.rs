@@ -1,11 +1,13 @@
 //! What an oracle reports: the trace of a failure, and at the end of the test what no run has exercised.
 
+use super::ends::Waivers;
 use super::judge::{Failure, Shown};
 use super::observer::Reported;
 use super::receipt::Receipt;
+use crate::caveats::NOTE;
 use crate::escape::{file_name, printable};
 use crate::plural::plural;
-use crate::refine::REFINES;
+use crate::refine::{Consulted, REFINES};
 use crate::registry::{
     Check, Conclusion, Expect, Identity, Judgement, LastRun, Outcome, Property, PropertyResult,
 };
@@ -16,7 +18,7 @@ use crate::{caveats, stated};
 use quorate_spec::Kind;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::thread;
 
 const TEXT: &str = "the model allows what the code did";
@@ -45,6 +47,8 @@ pub(super) struct Totals {
     pub(super) runs: u64,
     pub(super) taken: Taken,
     pub(super) reported: Reported,
+    pub(super) consulted: Arc<Consulted>,
+    pub(super) waived: Waivers,
     failure: Option<String>,
     /// The messages of the failures that may not have been received, each with the receipt of its simulation.
     unreceived: Vec<(String, Option<Receipt>)>,
@@ -69,6 +73,8 @@ impl Totals {
             runs: 0,
             taken,
             reported: Reported::default(),
+            consulted: Arc::default(),
+            waived: Vec::new(),
             failure: None,
             unreceived: Vec::new(),
             trace: None,
@@ -193,11 +199,13 @@ impl Totals {
         let Taken { kinds, unevaluated, is_triggered, .. } = &self.taken;
         let untaken = self.kinds.iter().filter(|kind| !kinds.contains(kind)).map(|kind| kind.0);
         let idle = is_triggered.iter().filter(|(_, is_triggered)| !**is_triggered).map(|(id, _)| *id);
+        // An `at_end` claim is evaluated as soon as one run is finished.
+        let unevaluated = unevaluated.iter().copied().filter(|id| !is_triggered.contains_key(id));
 
         [
             (Vec::from_iter(untaken), "no run took these actions"),
             (Vec::from_iter(idle), "no run triggered these claims"),
-            (Vec::from_iter(unevaluated.iter().copied()), "an oracle checks only invariants and step claims"),
+            (Vec::from_iter(unevaluated), "the runs of an oracle cannot decide these claims"),
         ]
     }
 
@@ -205,7 +213,13 @@ impl Totals {
     pub(super) fn gaps(&self) -> Vec<String> {
         let gaps =
             self.unexercised().into_iter().filter_map(|(names, why)| stated::not_evaluated(&names, why));
-        gaps.chain(self.reported.gaps()).collect()
+        gaps.chain(self.own_gaps()).collect()
+    }
+
+    /// The caveats that are due to this test, and not to its model.
+    fn own_gaps(&self) -> Vec<String> {
+        let waived = self.waived.iter().map(|(name, reason)| format!("{NOTE}{name} is waived: {reason}"));
+        self.reported.gaps().into_iter().chain(waived).collect()
     }
 
     fn show_gaps(&self) {
@@ -227,7 +241,7 @@ impl Totals {
                 parts.join("; ")
             ));
         }
-        caveats::show(&self.reported.gaps());
+        caveats::show(&self.own_gaps());
     }
 
     fn outcome(&self, identity: &Identity) -> Outcome {
@@ -243,7 +257,18 @@ impl Totals {
         Outcome { results: vec![result], lines: self.gaps(), ..Outcome::default() }
     }
 
-    /// Stores and prints the result, and fails if nothing was checked.
+    /// Why the test fails although the model has allowed every run.
+    fn flaw(&self) -> Option<String> {
+        let unconsulted = self.consulted.failures();
+        if unconsulted.is_empty() && self.taken.count == 0 {
+            let advice = if self.runs <= 1 { CREATE_OUTSIDE } else { "" };
+            return Some(format!("{NO_ACTION}{}{advice}", hint(&self.reported.omissions())));
+        }
+        let flaws = [unconsulted, self.reported.failures(&self.waived)].concat();
+        (!flaws.is_empty()).then(|| flaws.join("\n  "))
+    }
+
+    /// Stores and prints the result, and fails if nothing was checked, or if a part of the mapping had no effect.
     pub(super) fn conclude(&mut self) {
         if self.concluded.replace(self.runs) == Some(self.runs) {
             return repeat(self.receive());
@@ -251,17 +276,15 @@ impl Totals {
         if thread::panicking() {
             self.failure.get_or_insert_with(|| "the test panicked".to_owned());
         }
-        let is_vacuous = self.failure.is_none() && self.taken.count == 0;
-        if is_vacuous {
-            self.fail(NO_ACTION.to_owned());
-        }
+        let flaw = if self.failure.is_none() { self.flaw() } else { None };
+        self.failure = self.failure.take().or_else(|| flaw.clone());
 
         if let Some((check, place)) = &self.listed {
             store(check, place, &self.outcome(check.identity()));
         }
-        let omissions = self.reported.omissions();
-        let advice = if self.runs <= 1 { CREATE_OUTSIDE } else { "" };
-        assert!(!is_vacuous, "{NO_ACTION}{}{advice}", hint(&omissions));
+        if let Some(flaw) = flaw {
+            panic!("{flaw}");
+        }
         repeat(self.receive());
 
         if self.failure.is_none() {

@@ -1,5 +1,6 @@
 //! Records what the code does in one run.
 
+use super::ends::Ends;
 use super::judge::{Entry, Log, Timing, judge};
 use super::lock;
 use super::observer::{Observer, visible, writes};
@@ -38,8 +39,16 @@ pub(super) struct Recording<S: Specification> {
     pub(super) latest: BTreeMap<String, usize>,
     /// The callers of the calls that have no outcome yet, by their start times.
     pub(super) open: BTreeMap<u64, String>,
-    /// The time of the last judgement.
-    judged: Option<u64>,
+    /// The time of the last judgement, and how far it went.
+    judged: Option<(u64, Stage)>,
+}
+
+/// Whether a judgement includes the `at_end` claims.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    /// The run may still go on, or something has cut it short.
+    Unfinished,
+    Finished,
 }
 
 impl<S: Specification> Recording<S> {
@@ -61,11 +70,12 @@ impl<S: Specification> Run<S> {
             judged: None,
         };
         let receipt = Receipt::current();
+        let observer = Observer::new(Arc::clone(&lock(&totals).consulted));
         let run = Run(Arc::new(Shared {
             rules,
             totals,
             receipt,
-            observer: Mutex::default(),
+            observer: Mutex::new(observer),
             recording: Mutex::new(recording),
         }));
         run.report_to_simulation();
@@ -162,7 +172,8 @@ impl<S: Specification> Run<S> {
     ///
     /// # Panics
     /// If the model allows no order of the calls, or if a call has no outcome. Also if a million partial orders do not
-    /// decide the question.
+    /// decide the question, or if every allowed order leaves an `at_end` claim false: see
+    /// [`Oracle::waive`](super::Oracle::waive).
     #[track_caller]
     pub fn finish(&self) {
         self.0.finish();
@@ -227,50 +238,62 @@ impl<S: Specification> Shared<S> {
         !lock(&self.recording).open.is_empty()
     }
 
-    fn is_judged(&self) -> bool {
+    fn is_judged(&self, stage: Stage) -> bool {
         let recording = lock(&self.recording);
-        recording.judged == Some(recording.clock)
+        recording.judged >= Some((recording.clock, stage))
     }
 
     #[track_caller]
     fn finish(&self) {
-        if let Err(message) = self.keeping_panics(|| self.verdict()) {
+        if let Err(message) = self.keeping_panics(|| self.verdict(Stage::Finished)) {
             panic!("{message}");
         }
     }
 
-    /// Judges the run where a panic would abort or be lost. The oracle keeps a failure.
+    /// Judges a run that was not finished, where a panic would abort or be lost. The oracle keeps a failure.
     pub(super) fn judge_quietly(&self) {
         // An earlier failure usually is the cause of this one, and must not be replaced by it.
         let has_failed =
             self.receipt.as_ref().is_some_and(Receipt::is_signed) || lock(&self.totals).has_unreceived();
-        if !has_failed && !self.is_judged() {
-            let _ = panic::catch_unwind(AssertUnwindSafe(|| self.keeping_panics(|| self.verdict())));
+        if !has_failed && !self.is_judged(Stage::Unfinished) {
+            let _ = panic::catch_unwind(AssertUnwindSafe(|| {
+                self.keeping_panics(|| self.verdict(Stage::Unfinished))
+            }));
         }
     }
 
-    fn verdict(&self) -> Result<(), String> {
+    fn verdict(&self, stage: Stage) -> Result<(), String> {
         if self.receipt.is_some() || Receipt::current().is_some() {
-            return self.judge(false);
+            return self.judge(stage, false);
         }
 
         // The stack of a loom thread is too small for a search and a trace.
-        let joined = thread::scope(|scope| scope.spawn(|| self.judge(true)).join());
+        let joined = thread::scope(|scope| scope.spawn(|| self.judge(stage, true)).join());
         joined.unwrap_or_else(|payload| panic::resume_unwind(payload))
     }
 
-    fn judge(&self, writes_trace: bool) -> Result<(), String> {
+    fn judge(&self, stage: Stage, writes_trace: bool) -> Result<(), String> {
         let reported = lock(&self.observer).reported;
+        let excluded = lock(&self.observer).excluded.clone();
         let mut recording = lock(&self.recording);
         let mut totals = lock(&self.totals);
-        recording.judged = Some(recording.clock);
+        recording.judged = Some((recording.clock, Stage::Finished));
         totals.reported.add(reported);
+
+        let waived = totals.waived.clone();
+        let has_ends = !self.rules.ends.is_empty();
+        let ends = Ends { rules: &self.rules, waived: &waived, excluded: &excluded };
+        let ends = (has_ends && stage == Stage::Finished).then_some(&ends);
 
         let message = if let Some(caller) = recording.open.values().next() {
             totals.fail(format!("a call of {caller} has no outcome: end it with `returned` or `abandoned`"))
-        } else if let Err(failure) = judge(&self.rules, &recording.log, &mut totals.taken) {
+        } else if let Err(failure) = judge(&self.rules, &recording.log, ends, &mut totals.taken) {
             totals.report(failure, writes_trace) + &hint(&totals.reported.omissions())
         } else {
+            // Only a run that has passed so far, and has claims left, needs another judgement when it is finished.
+            if has_ends {
+                recording.judged = Some((recording.clock, stage));
+            }
             return Ok(());
         };
 
@@ -283,7 +306,7 @@ impl<S: Specification> Drop for Shared<S> {
     fn drop(&mut self) {
         if thread::panicking() {
             self.judge_quietly();
-        } else if !self.is_judged() {
+        } else if !self.is_judged(Stage::Finished) {
             self.finish();
         }
         // Outputs for which the mapping names nothing leave a run judged, but may have skipped a write.

@@ -1,7 +1,7 @@
 //! [`Describes`], the short form of a mapping, and the order in which its methods see a step.
 
 use super::walk::Method;
-use super::{Waiver, Walk};
+use super::{Waiver, Walk, consulted};
 use crate::guard::quietly;
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId};
@@ -71,6 +71,9 @@ pub trait Describes<M: Machine>: Specification<State: Serialize> {
 
     /// Replaces [`Describes::action`] by a general form: it may read [`Walk::state`], and [`Walk::take`] any number of
     /// actions.
+    ///
+    /// A mapping that has both methods must call `action` here. The check fails if `action` names a kind of action that
+    /// this method always skips, or if this method takes another action of that kind instead.
     fn map_observation(&self, at: NodeId, seen: &Observation<M>, walk: &mut Walk<'_, Self>) {
         walk.met_default = Some(Method::Observation.of::<M>());
         if let Some(action) = self.action(at, seen) {
@@ -110,7 +113,8 @@ pub trait Describes<M: Machine>: Specification<State: Serialize> {
         Vec::new()
     }
 
-    /// The `at_end` and liveness claims of the model that do not apply to the code, each with its id and a reason.
+    /// The `at_end` and liveness claims of the model that do not apply to the code, each with its id and a reason. An
+    /// oracle respects this in the runs that use the mapping.
     fn unevaluated(&self) -> Vec<(&'static str, &'static str)> {
         Vec::new()
     }
@@ -211,7 +215,12 @@ pub(crate) fn observe<M: Machine, S: Describes<M>>(
         }
         _ => {}
     }
+
+    let first = walk.taken().len();
     model.map_observation(at, seen, walk);
+    if walk.met_default != Some(Method::Observation.of::<M>()) && walk.refused().is_none() {
+        consulted::compare(at, seen, first, walk);
+    }
 }
 
 /// Takes the actions of the first start of node `at`. A mapping may take every [`Observation::Restarted`] for a restart,

@@ -84,6 +84,7 @@ pub struct Refinement<R: Mapping> {
     earlier_image_count: AtomicU64,
     /// One counter for each kind of specification action, then one for stutters, then one for all steps.
     tally: Tally,
+    pub(crate) consulted: super::Consulted,
     /// The number of steps that checked a cached abstract state by recomputing the abstraction.
     view_checks: AtomicU64,
     /// Whether a step was found that the specification does not allow. A run ends at such a step, so the action
@@ -147,6 +148,7 @@ impl<R: Mapping> Refinement<R> {
             distinct_images: Mutex::default(),
             earlier_image_count: AtomicU64::new(0),
             tally,
+            consulted: super::Consulted::default(),
             view_checks: AtomicU64::new(0),
             refuted: AtomicBool::new(false),
             place: std::panic::Location::caller(),
@@ -199,12 +201,19 @@ impl<R: Mapping> Refinement<R> {
         self.tally.reset();
     }
 
-    /// One sentence for each action of the specification that was neither performed nor waived.
+    /// One sentence for each action of the specification that was neither performed nor waived, or that the mapping names
+    /// without effect.
     pub(super) fn missed(&self) -> Vec<String> {
         // A violation ends its run, so the counts are incomplete.
         if self.refuted.load(Relaxed) {
             return Vec::new();
         }
+        // This may well be the reason why an action was never performed.
+        let unconsulted = self.consulted.failures();
+        if !unconsulted.is_empty() {
+            return unconsulted;
+        }
+
         let adequacy = self.adequacy();
         let model = self.mapping.specification();
         let has_actions =
@@ -440,6 +449,8 @@ impl<R: Mapping> Refinement<R> {
 
     /// Counts the actions of `walk` for adequacy. Returns the counters that it raised, if they fit into a cache entry.
     fn count_actions(&self, walk: &Walk<'_, Abstract<R>>, is_stutter: bool) -> Option<Counters> {
+        self.consulted.add(&walk.treatments);
+
         let mut counters = Some(Counters::default());
         let mut raise = |counter| {
             self.tally.raise(counter);

@@ -4,10 +4,11 @@
 //! that it does not allow; the list is then not consulted.
 //! An action's *actor* is the participant that performs it in a diagram.
 
+use super::consulted::Treatment;
 use crate::guard::quietly;
 use crate::steps;
 use crate::trace::{changes, from_debug};
-use quorate_spec::{Claim, Spec, Truth};
+use quorate_spec::{Claim, Kind, Spec, Truth};
 use std::borrow::Cow;
 use std::panic::Location;
 
@@ -48,6 +49,8 @@ pub struct Walk<'m, S: Spec<State: Clone>> {
     pub(super) place: Option<&'static Location<'static>>,
     /// The last method of [`Describes`](super::Describes) that the mapping does not override and that has had this walk.
     pub(super) met_default: Option<(Method, &'static str)>,
+    /// What a mapping's own `map_observation` has done with the results of its `action`.
+    pub(crate) treatments: Vec<(Kind, Treatment)>,
 }
 
 impl<'m, S: Spec> Walk<'m, S>
@@ -57,7 +60,16 @@ where
 {
     /// A walk that starts in `state`. The step claims among `claims` are checked along the way.
     pub fn new(model: &'m S, claims: &'m [Claim<S>], state: Cow<'m, S::State>) -> Self {
-        Walk { model, claims, state, taken: Vec::new(), refused: None, place: None, met_default: None }
+        Walk {
+            model,
+            claims,
+            state,
+            taken: Vec::new(),
+            refused: None,
+            place: None,
+            met_default: None,
+            treatments: Vec::new(),
+        }
     }
 
     /// The specification.

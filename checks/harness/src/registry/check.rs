@@ -66,6 +66,12 @@ impl Outcome {
         crate::caveats::among(&self.lines)
     }
 
+    /// The results in the order in which a reader needs them: the unexpected violations come first.
+    pub(crate) fn violations_first(&self) -> impl Iterator<Item = &PropertyResult> {
+        let others = self.results.iter().filter(|result| !result.is_unexpected_violation());
+        self.results.iter().filter(|result| result.is_unexpected_violation()).chain(others)
+    }
+
     /// Attaches `sentence` to the first result that is undecided because the search was cut short. If a later search
     /// has decided them all, it becomes a remark.
     pub(super) fn add_to_cut(&mut self, sentence: impl FnOnce() -> Option<String>) {

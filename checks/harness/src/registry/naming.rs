@@ -45,7 +45,7 @@ macro_rules! naming_methods {
             self
         }
 
-        /// Runs the check only under `--deep`, where a search may stop at a limit and is then reported as bounded.
+        /// Runs the check only under `--deep`.
         pub fn deep(self) -> Self {
             self.in_tier(quorate_spec::Tier::Deep)
         }

@@ -200,6 +200,10 @@ impl PropertyResult {
         (holds && *limit == deviation_limit(max)).then_some(max)
     }
 
+    pub(crate) fn is_unexpected_violation(&self) -> bool {
+        self.conclusion == Conclusion::Violated && self.expect == Expect::Holds
+    }
+
     /// The result as one JSON object on one line.
     pub fn to_json(&self) -> String {
         let (met, reason) = match &self.judgement {
@@ -231,8 +235,8 @@ impl PropertyResult {
     }
 
     /// The reason why the current result is not the expected one; `None` if it is as expected.
-    pub(super) fn unmet(&self, deep: bool) -> Option<String> {
-        match self.clone().judge(deep).judgement {
+    pub(super) fn unmet(&self, may_be_cut: bool) -> Option<String> {
+        match self.clone().judge(may_be_cut).judgement {
             Judgement::Met => None,
             Judgement::Unmet(reason) | Judgement::Cut(reason) => Some(reason),
         }
@@ -244,10 +248,10 @@ impl PropertyResult {
         PropertyResult { conclusion, ..self }.judge(false)
     }
 
-    /// Compares the actual result with the expected one. If `deep` is set, the check is in the deep tier, and a
-    /// search that was cut short by a limit still meets [`Expect::Holds`].
-    pub fn judge(mut self, deep: bool) -> PropertyResult {
-        let accepts_cut = deep || self.deviations().is_some();
+    /// Compares the actual result with the expected one. If `may_be_cut` is set, a search that was cut short by a
+    /// limit still meets [`Expect::Holds`].
+    pub fn judge(mut self, may_be_cut: bool) -> PropertyResult {
+        let accepts_cut = may_be_cut || self.deviations().is_some();
         self.judgement = judge(self.expect, &self.conclusion, self.trace_steps, accepts_cut);
         // A planted defect often violates more claims than its author listed.
         if let (true, Conclusion::Violated, Expect::Holds, Some(steps)) = (
@@ -289,20 +293,20 @@ struct Line<'a> {
     reason: Option<&'a str>,
 }
 
-fn judge(expect: Expect, conclusion: &Conclusion, steps: Option<usize>, deep: bool) -> Judgement {
+fn judge(expect: Expect, conclusion: &Conclusion, steps: Option<usize>, may_be_cut: bool) -> Judgement {
     let unmet = |reason: String| Judgement::Unmet(reason);
     match (expect, conclusion) {
         (_, Conclusion::Vacuous) => unmet("vacuous: its trigger never fired".to_owned()),
         (_, Conclusion::Unsound { why }) => unmet(why.clone()),
         (_, Conclusion::Bounded { limit, .. }) if limit.starts_with(PANIC) => unmet(PANICKED.to_owned()),
         (_, Conclusion::Bounded { limit, .. }) if limit == INTERRUPTED => Judgement::Cut(limit.clone()),
-        (Expect::Violated { .. }, Conclusion::Bounded { limit, .. }) if deep => {
+        (Expect::Violated { .. }, Conclusion::Bounded { limit, .. }) if may_be_cut => {
             unmet(format!("not refuted before the search was cut ({limit})"))
         }
-        (Expect::Reachable { .. }, Conclusion::Bounded { limit, .. }) if deep => {
+        (Expect::Reachable { .. }, Conclusion::Bounded { limit, .. }) if may_be_cut => {
             unmet(format!("not reached before the search was cut ({limit})"))
         }
-        (_, Conclusion::Bounded { .. }) if deep => Judgement::Met,
+        (_, Conclusion::Bounded { .. }) if may_be_cut => Judgement::Met,
         (_, Conclusion::Bounded { limit, .. }) => Judgement::Cut(limit.clone()),
         (Expect::Holds, Conclusion::Complete) => Judgement::Met,
         (Expect::Holds, Conclusion::Sampled { steps: 0, .. }) => unmet("no random step was taken".to_owned()),
@@ -355,8 +359,8 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_search_passes_only_in_the_deep_tier() {
-        let holds = |deep| judge(Expect::Holds, &cut(), None, deep);
+    fn a_cut_search_passes_only_if_it_may_be_cut() {
+        let holds = |may_be_cut| judge(Expect::Holds, &cut(), None, may_be_cut);
         assert_eq!(holds(false), Judgement::Cut("10 states".to_owned()));
         assert_eq!(holds(true), Judgement::Met);
         let refuted = judge(Expect::Violated { steps: None }, &cut(), None, true);

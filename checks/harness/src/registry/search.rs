@@ -47,7 +47,8 @@ pub(super) struct Terms {
     pub(super) only: Vec<String>,
     pub(super) tier: Tier,
     pub(super) waived: Vec<(&'static str, &'static str)>,
-    pub(super) hash_broken: bool,
+    /// The reason why a limit may cut the search.
+    pub(super) may_be_cut: Option<&'static str>,
     pub(super) deviations: Option<u8>,
     survives: bool,
 }
@@ -117,7 +118,7 @@ where
     }
 
     /// Reports only these properties, and does not require every kind of action to be taken. An unlisted
-    /// property is still reported if it is expected to be violated, or if it is violated and no known defect
+    /// property is still reported if it has an expectation, or if it is violated and no known defect
     /// explains that.
     ///
     /// # Panics
@@ -152,15 +153,23 @@ where
         self
     }
 
-    /// Sets limits on states, depth, time or memory that stop the search early.
+    /// Sets limits on states, depth, time or memory that stop the search early. The check is then undecided, unless it
+    /// [may be cut](Search::may_be_cut).
     pub fn limits(mut self, limits: Limits) -> Self {
         self.limits = limits;
         self
     }
 
+    /// Lets the check pass if its claims hold in the states that it has searched before a limit. The `reason` is printed
+    /// with the results. An interrupted search stays undecided, and so does one with a bound on deviations.
+    pub fn may_be_cut(mut self, reason: &'static str) -> Self {
+        self.terms.may_be_cut = Some(reason);
+        self
+    }
+
     /// Searches only the runs that leave a default order at most `deviations` times. The order is
     /// [`Spec::default_order`], and every fault is a deviation. A property that holds in all of them
-    /// is bounded, and meets its expectation. Any other limit leaves the check undecided, even in the deep tier.
+    /// is bounded, and meets its expectation. Any other limit leaves the check undecided.
     pub fn deviations(mut self, deviations: u8) -> Self {
         self.terms.set_deviations(deviations);
         self
@@ -174,12 +183,6 @@ where
     pub fn waive(mut self, kind: &'static str, reason: &'static str) -> Self {
         must_declare(&*self.model, kind);
         self.terms.waived.push((kind, reason));
-        self
-    }
-
-    /// The model's `Hash` is known to be broken, and an audit is expected to report it.
-    pub fn hash_broken(mut self) -> Self {
-        self.terms.hash_broken = true;
         self
     }
 
@@ -237,7 +240,7 @@ impl Terms {
             only: Vec::new(),
             tier: Tier::Quick,
             waived: Vec::new(),
-            hash_broken: false,
+            may_be_cut: None,
             deviations: None,
             survives: false,
         }
@@ -245,7 +248,7 @@ impl Terms {
 
     /// Whether a property may pass although a limit cut the search.
     pub(super) fn accepts_cut(&self) -> bool {
-        self.tier == Tier::Deep && self.deviations.is_none()
+        self.may_be_cut.is_some() && self.deviations.is_none()
     }
 
     fn set_deviations(&mut self, deviations: u8) {
@@ -288,7 +291,7 @@ impl Terms {
     /// Whether the check has a planted defect but expects no violation, so that it could pass without finding
     /// the defect.
     pub(super) fn overlooks_its_defect(&self) -> bool {
-        let is_refuted = self.hash_broken || self.expect.keys().any(|id| self.must_break(id));
+        let is_refuted = self.expect.keys().any(|id| self.must_break(id));
         self.identity.defect.is_some() && !self.survives && !is_refuted
     }
 
@@ -297,6 +300,6 @@ impl Terms {
     }
 
     pub(super) fn reports(&self, id: &str) -> bool {
-        self.only.is_empty() || self.only.iter().any(|only| only == id) || self.must_break(id)
+        self.only.is_empty() || self.only.iter().any(|only| only == id) || self.expect.contains_key(id)
     }
 }

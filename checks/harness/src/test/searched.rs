@@ -99,13 +99,14 @@ impl Searched<'_> {
         let beginning = Beginning::now(&self.limits);
         let report = self.search_until_violated(claims.as_slice());
 
-        let has_failed = !failures(&report).is_empty();
-        self.print(&report, has_failed);
-        if has_failed {
+        if let Some(first) = failures(&report).into_iter().next() {
             let after = self.look_further(&report, claims.as_slice(), &beginning);
+            let violations = report.violations().or_else(|| after.as_ref()?.last().violations());
+            self.print(&report, Some(&violations.unwrap_or(first)));
             return Err(self.explain(lent, turn, report, after.as_ref()));
         }
 
+        self.print(&report, None);
         caveats::show(&report.remarks.lines);
         if rerun.is_some() {
             rerun::end(None);
@@ -149,9 +150,10 @@ impl Searched<'_> {
         if is_cut || whole.failures_unless(true).is_empty() { first } else { whole }
     }
 
-    fn print(&self, report: &Report<Untyped>, has_failed: bool) {
-        let verdict = if has_failed { "FAILED" } else { "" };
-        let parts = [verdict.to_owned(), self.name.clone(), (self.bounds)(), report.summary()];
+    fn print(&self, report: &Report<Untyped>, failure: Option<&str>) {
+        let has_failed = failure.is_some();
+        let verdict = failure.map_or_else(String::new, |failure| format!("FAILED: {failure}"));
+        let parts = [verdict, self.name.clone(), (self.bounds)(), report.extent()];
         let parts = parts.iter().filter(|part| !part.is_empty()).map(|part| printable(part));
         eprintln!("quorate: {}", parts.collect::<Vec<_>>().join(": "));
 
@@ -191,6 +193,8 @@ impl Searched<'_> {
         }
 
         let mut lines = failures(&report);
+        // The cut, or a claim that is merely open, must not stand before a broken one.
+        lines.sort_by_key(|line| !line.contains(": violated ("));
         let growth = if report.is_too_large() { lent.growth(self.growth) } else { None };
         if let Some(after) = after.filter(|_| found.is_none()) {
             lines.extend(after.lines(&|max, passed| self.test_within(max, passed), &failures));

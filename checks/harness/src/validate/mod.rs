@@ -22,6 +22,7 @@
 //! | `pattern.rs`, `arguments.rs`, `value.rs` | compare an event with an action and a state |
 //! | `rules.rs`, `matcher.rs` | one step of a model, with its claims; the steps that explain an event |
 //! | `search.rs`, `nearest.rs` | the search for a run that explains all events; why an event does not fit |
+//! | `misnamed.rs` | whether a field of the log has another name than in the model |
 //! | `independence.rs` | whether other orders of the events need to be tried |
 //! | `mapping.rs`, `unlogged.rs` | validation by code that names each event's actions; its unlogged steps |
 //! | `reader.rs` | validation by a model that finds the steps of an event itself |
@@ -34,6 +35,7 @@ mod independence;
 mod line;
 mod mapping;
 mod matcher;
+mod misnamed;
 mod nearest;
 mod outcome;
 mod pattern;
@@ -79,6 +81,7 @@ pub struct Validator {
     name: String,
     method: Arc<Method>,
     unlogged: Vec<String>,
+    extra_fields: Vec<String>,
     budget: Option<u64>,
     reads_every_line: bool,
 }
@@ -135,7 +138,14 @@ impl Validator {
     fn of<T>(method: Arc<Method>) -> Self {
         let path = std::any::type_name::<T>().split('<').next().unwrap_or_default();
         let name = path.rsplit("::").next().unwrap_or_default().to_owned();
-        Validator { name, method, unlogged: Vec::new(), budget: None, reads_every_line: false }
+        Validator {
+            name,
+            method,
+            unlogged: Vec::new(),
+            extra_fields: Vec::new(),
+            budget: None,
+            reads_every_line: false,
+        }
     }
 
     pub(crate) fn named(mut self, name: &str) -> Self {
@@ -150,6 +160,13 @@ impl Validator {
     /// Allows any number of steps of these kinds before each event.
     pub fn unlogged(mut self, kinds: impl IntoIterator<Item: Into<String>>) -> Self {
         self.unlogged.extend(kinds.into_iter().map(Into::into));
+        self
+    }
+
+    /// Declares that these fields of the log stand for no argument of an action. An event that has an unknown field and also
+    /// lacks an argument is otherwise [undecided](Verdict::Unknown), because the field may be that argument.
+    pub fn extra_fields(mut self, fields: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.extra_fields.extend(fields.into_iter().map(Into::into));
         self
     }
 
@@ -170,7 +187,8 @@ impl Validator {
         let files: Vec<_> = files.into_iter().map(|file| file.as_ref().to_owned()).collect();
         let recording = Recording::read(&files, self.reads_every_line)?;
 
-        let outcome = (self.method)(&recording, self)?;
+        let mut outcome = (self.method)(&recording, self)?;
+        outcome.doubts.extend(outcome.misnamed.doubts(&recording, &self.extra_fields));
         Ok(Validation::new(&self.name, &recording, outcome))
     }
 

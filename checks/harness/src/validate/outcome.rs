@@ -1,5 +1,7 @@
 //! What a search or a mapping finds out about a recording.
 
+use super::misnamed::Misnamed;
+use super::reader::Gaps;
 use super::recording::EventId;
 use super::rules::Taken;
 use quorate_spec::Kind;
@@ -19,12 +21,33 @@ pub(super) struct Outcome {
     pub(super) uncompared: BTreeSet<String>,
     /// For each field of an action, the number of events that lack it.
     pub(super) missing: BTreeMap<String, usize>,
+    pub(super) misnamed: Misnamed,
+    /// The reasons why a run that explains every event still decides nothing, one sentence each.
+    pub(super) doubts: Vec<String>,
     /// The number of unlogged steps of each kind.
     pub(super) assumed: BTreeMap<Kind, usize>,
     /// What the model itself leaves unchecked.
     pub(super) caveats: Vec<String>,
-    /// `None` if the run is accepted.
+    /// `None` if a run explains every event.
     pub(super) stop: Option<Stop>,
+}
+
+impl Outcome {
+    /// Records the fields that an event and its action, which has this `kind`, do not share.
+    pub(super) fn note_fields(&mut self, event: EventId, kind: Option<Kind>, gaps: &Gaps) {
+        let named = |field: &String| match kind {
+            Some(kind) => format!("{kind}.{field}"),
+            None => format!("{field} without an action"),
+        };
+
+        self.uncompared.extend(gaps.uncompared.iter().map(named));
+        for field in &gaps.missing {
+            *self.missing.entry(named(field)).or_default() += 1;
+        }
+        if let Some(kind) = kind {
+            self.misnamed.add(event, kind, &gaps.uncompared, &gaps.missing);
+        }
+    }
 }
 
 /// The end of the longest run that explains a part of the recording.

@@ -35,6 +35,9 @@ pub trait EventReader<M: Model>: Send + Sync {
 
     /// Lines for the end of every report.
     fn caveats(&self, model: &M) -> Vec<String>;
+
+    /// The reasons why no log can be accepted, one sentence each.
+    fn doubts(&self, model: &M) -> Vec<String>;
 }
 
 /// Why an event does not fit a state.

@@ -22,7 +22,8 @@ pub enum Verdict {
     Accepted,
     /// None does.
     Rejected(Unexplained),
-    /// The budget ran out, or the events have too many orders for it.
+    /// The budget ran out, or the events have too many orders for it. Or a run explains every event, but a field may be
+    /// [misnamed](super::Validator::extra_fields), or a property was left out.
     Unknown,
 }
 
@@ -52,7 +53,7 @@ pub struct Validation {
     pub states: u64,
     /// The kinds of action that the explaining run never took.
     pub never_taken: Vec<Kind>,
-    /// Unless the run is accepted: its last explained steps and the next event, for the explorer.
+    /// If an event is unexplained: the last explained steps and that event, for the explorer.
     pub trace: Option<Trace>,
     /// What the validation left unchecked, one line each. The report ends with them.
     pub caveats: Vec<String>,
@@ -63,7 +64,7 @@ pub struct Validation {
 impl Validation {
     pub(super) fn new(model: &str, recording: &Recording, outcome: Outcome) -> Validation {
         let caveats = gaps::caveats(recording, &outcome);
-        let Outcome { kinds: mut never_taken, taken, states, stop, .. } = outcome;
+        let Outcome { kinds: mut never_taken, taken, states, stop, doubts, .. } = outcome;
         never_taken.retain(|kind| !taken.kinds.contains(kind));
 
         let events = recording.order.len();
@@ -77,7 +78,8 @@ impl Validation {
             lines: Vec::new(),
         };
         match &stop {
-            None => validation.accept(model),
+            None if doubts.is_empty() => validation.accept(model),
+            None => validation.doubt(&doubts),
             Some(stop) if stop.is_reduced => validation.suspect(recording, stop),
             Some(stop) if stop.is_cut => validation.give_up(recording, stop),
             Some(stop) => validation.reject(recording, stop),
@@ -103,6 +105,11 @@ impl Validation {
             [] => "Every kind of action was taken.".to_owned(),
             kinds => format!("Never taken: {}.", list(kinds)),
         });
+    }
+
+    fn doubt(&mut self, doubts: &[String]) {
+        self.verdict = Verdict::Unknown;
+        self.lines.extend(doubts.iter().map(|doubt| format!("Unknown: {doubt}")));
     }
 
     fn give_up(&mut self, recording: &Recording, stop: &Stop) {

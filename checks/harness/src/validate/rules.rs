@@ -2,6 +2,7 @@
 
 use crate::refine::{NOT_OFFERED, Walk};
 use crate::stated::{self, titled};
+use crate::steps;
 use quorate_spec::{Claim, Kind, Shape, Spec, Truth};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,6 +47,7 @@ pub struct Taken {
 pub struct Rules<M: Spec> {
     pub(crate) model: M,
     claims: Vec<Claim<M>>,
+    pub(crate) ends: Vec<Claim<M>>,
     unevaluated: Vec<&'static str>,
 }
 
@@ -53,14 +55,18 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
     /// Collects the invariants and step claims of `model`.
     pub fn new(model: M) -> Self {
         let mut claims = Vec::new();
+        let mut ends = Vec::new();
         let mut unevaluated = Vec::new();
         for claim in stated::claims(&model).as_slice() {
+            if matches!(claim.shape(), Shape::AtEnd(_)) {
+                ends.push(Claim::clone(claim));
+            }
             match (claim.shape(), claim.liveness()) {
                 (Shape::Always(_) | Shape::AlwaysStep(_), None) => claims.push(*claim),
                 _ => unevaluated.push(claim.id()),
             }
         }
-        Rules { model, claims, unevaluated }
+        Rules { model, claims, ends, unevaluated }
     }
 
     /// Takes `action` in `state`, as [`Walk::take`] does, and checks the invariants.
@@ -114,11 +120,18 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
         }
     }
 
-    /// The state after an action that the model lists in `state`.
+    /// The state after an action that the model lists in `state`. If it lists none there, the `at_end` claims must hold.
     pub(super) fn after(&self, state: &M::State, action: &M::Action) -> Result<M::State, String> {
         let mut walk = Walk::new(&self.model, &self.claims, Cow::Borrowed(state));
         walk.take_offered(action.clone());
-        self.finish(walk)
+        let next = self.finish(walk)?;
+
+        match self.ends.iter().find(|claim| claim.at_end(&self.model, &next) == Truth::Broken) {
+            Some(claim) if steps::is_end(&self.model, &next) => {
+                Err(format!("the step leads to an end that breaks {}", self.describe(claim, &next)))
+            }
+            _ => Ok(next),
+        }
     }
 
     /// The model's own words if it refuses the action, and otherwise `reason`.
@@ -143,9 +156,14 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
     /// The first invariant that `state` violates, with its reason.
     pub(crate) fn broken_invariant(&self, state: &M::State) -> Option<String> {
         let claim = self.claims.iter().find(|claim| claim.at_state(&self.model, state) == Truth::Broken)?;
-        Some(match claim.why(&self.model, state) {
+        Some(self.describe(claim, state))
+    }
+
+    /// A claim that is false in `state`, with its reason.
+    pub(crate) fn describe(&self, claim: &Claim<M>, state: &M::State) -> String {
+        match claim.why(&self.model, state) {
             Some(why) if !why.text.is_empty() => format!("{}: {}", claim.id(), why.text),
             _ => titled(claim.id(), claim.text()),
-        })
+        }
     }
 }

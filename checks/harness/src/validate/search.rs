@@ -11,7 +11,7 @@ use super::line::is_metadata;
 use super::matcher::{Matcher, Successor};
 use super::nearest;
 use super::outcome::{Outcome, SHOWN_STEPS, Shown, Stop};
-use super::reader::EventReader;
+use super::reader::{EventReader, Gaps};
 use super::recording::{EventId, InputError};
 use crate::engine::fingerprint;
 use crate::steps;
@@ -283,7 +283,10 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
         let ancestry: Vec<_> = self.ancestry(candidate).collect();
         let mut outcome =
             Outcome { kinds: model.kinds(), states: self.origins.len() as u64, ..Outcome::default() };
-        outcome.caveats = self.matcher.reader().map(|reader| reader.caveats(model)).unwrap_or_default();
+        if let Some(reader) = self.matcher.reader() {
+            outcome.caveats = reader.caveats(model);
+            outcome.doubts = reader.doubts(model);
+        }
         let mut state = candidate.state.clone();
         let mut shown = Vec::new();
 
@@ -330,16 +333,12 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
                 }
             }
             (Some(event), Some(action)) => {
-                let kind = matcher.model.kind(action);
                 let value = matcher.value(event, action);
                 let arguments = Arguments::of(&value);
-
-                for field in matcher.pattern(event).uncompared(&arguments) {
-                    outcome.uncompared.insert(format!("{kind}.{field}"));
-                }
-                for field in matcher.pattern(event).missing(&arguments) {
-                    *outcome.missing.entry(format!("{kind}.{field}")).or_default() += 1;
-                }
+                let pattern = matcher.pattern(event);
+                let uncompared = pattern.uncompared(&arguments).map(str::to_owned).collect();
+                let gaps = Gaps { uncompared, missing: pattern.missing(&arguments) };
+                outcome.note_fields(event, Some(matcher.model.kind(action)), &gaps);
             }
         }
     }
@@ -352,15 +351,8 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
         outcome: &mut Outcome,
     ) {
         let model = self.matcher.model;
-        let gaps = reader.gaps(model, &self.matcher.fields(event), actions);
-        let named = |field: &String| match actions.first() {
-            Some(action) => format!("{}.{field}", model.kind(action)),
-            None => format!("{field} without an action"),
-        };
-
-        outcome.uncompared.extend(gaps.uncompared.iter().filter(|field| !is_metadata(field)).map(named));
-        for field in &gaps.missing {
-            *outcome.missing.entry(named(field)).or_default() += 1;
-        }
+        let mut gaps = reader.gaps(model, &self.matcher.fields(event), actions);
+        gaps.uncompared.retain(|field| !is_metadata(field));
+        outcome.note_fields(event, actions.first().map(|action| model.kind(action)), &gaps);
     }
 }

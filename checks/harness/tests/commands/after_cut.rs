@@ -159,10 +159,17 @@ fn an_expected_violation_beyond_the_cut_does_not_make_the_check_pass() {
     assert_eq!((code, &result["met"]), (3, &false.into()));
 }
 
-/// How often a check in this tier has evaluated its claim on a step, and the steps of its first search.
-fn steps_in(tier: Tier) -> (u64, u64) {
+#[test]
+fn the_deep_tier_goes_on_looking_and_passes_a_cut_only_if_that_is_declared() {
+    assert_eq!(checked(search(broken).deep()).0, 1);
+    assert_eq!(checked(search(counted).deep()).0, 3);
+    assert_eq!(checked(search(counted).deep().may_be_cut("it is too large")).0, 0);
+}
+
+/// How often a check has evaluated its claim on a step, and the steps of its first search.
+fn steps_of(search: Search<Workers>) -> (u64, u64) {
     STEPS.set(0);
-    let check = Check::from(search(counted).limits(Limits { states: Some(40_000), ..LIMITS }).in_tier(tier));
+    let check = Check::from(search.limits(Limits { states: Some(40_000), ..LIMITS }));
     let outcome = check.run(&Context { traces: None, threads: 1, ..Context::default() }, "workers");
     (STEPS.get(), outcome.results[0].transitions)
 }
@@ -170,10 +177,10 @@ fn steps_in(tier: Tier) -> (u64, u64) {
 #[test]
 fn the_later_searches_take_as_many_steps_as_the_first_and_a_pass_takes_none() {
     // Each search also repeats a sample of its steps, to test determinism.
-    let (passing, first) = steps_in(Tier::Deep);
+    let (passing, first) = steps_of(search(counted).may_be_cut("it is too large"));
     assert!((first..first * 3 / 2).contains(&passing), "{passing} evaluations for {first} steps");
 
-    let (failing, _) = steps_in(Tier::Quick);
+    let (failing, _) = steps_of(search(counted));
     assert!((first..first * 3 / 2).contains(&(failing - passing)), "{failing} evaluations for {first} steps");
 }
 

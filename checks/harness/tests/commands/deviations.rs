@@ -84,7 +84,7 @@ fn a_pass_is_bounded_and_names_its_bound() {
 }
 
 #[test]
-fn what_the_bound_leaves_open_is_undecided_even_in_the_deep_tier() {
+fn what_the_bound_leaves_open_is_undecided_even_if_the_search_may_be_cut() {
     let cases = [
         (counter(goal), "not reached within 1 deviation"),
         (counter(liveness), "cannot decide liveness"),
@@ -92,7 +92,10 @@ fn what_the_bound_leaves_open_is_undecided_even_in_the_deep_tier() {
         (counter(invariant).limits(Limits { depth: Some(3), ..Limits::default() }), "CUT at depth 3"),
     ];
     for (search, words) in cases {
-        assert_eq!(first_result(search.deviations(1).deep(), &[], 3, words).get("deviations"), None);
+        assert_eq!(
+            first_result(search.deviations(1).may_be_cut("it is large"), &[], 3, words).get("deviations"),
+            None
+        );
     }
 
     first_result(counter(invariant).deviations(0), &[], 3, "not taken within the bound: one");

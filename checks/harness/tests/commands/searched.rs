@@ -124,8 +124,9 @@ impl Spec for Endless {
 }
 
 #[test]
-fn a_deep_tier_check_needs_the_deep_flag_and_passes_even_if_it_hits_a_limit() {
+fn a_deep_tier_check_needs_the_deep_flag_and_may_declare_that_it_is_cut() {
     let cut = || sound().limits(Limits { states: Some(3), ..Limits::default() }).only(&["T-S1"]).deep();
+    let cut = || cut().may_be_cut("it is too large");
     let (code, text) = run_checks(vec![cut().into(), toy().violated("T-S1", 7).into()], &["check"]);
     assert_eq!(code, 0, "{text}");
     assert!(
@@ -138,6 +139,7 @@ fn a_deep_tier_check_needs_the_deep_flag_and_passes_even_if_it_hits_a_limit() {
         text.contains("~ toy sound  T-S1      bounded: ") && text.contains("nothing is known beyond"),
         "{text}"
     );
+    assert!(text.contains("not evaluated: the states beyond 3 states (it is too large)"), "{text}");
     let (code, _) = run_checks(vec![cut().into()], &["check"]);
     assert_eq!(code, 2, "nothing is selected");
 }

@@ -49,7 +49,7 @@ fn a_check_that_runs_out_of_time_is_undecided_in_any_tier() {
         World::of::<Tickets>(1).config(Config::Hasty).ghost::<Issued>().requests([Take, Take]).world();
     let checks: [Check; 7] = [
         search().into(),
-        search().deep().into(),
+        search().may_be_cut("it is endless").deep().into(),
         search().violated("true", None).deep().into(),
         Sampling::new("p", "m", Endless, Form::debug()).seeds(0..u64::MAX).into(),
         ProptestCheck::new("p", "m", Endless, Form::debug()).cases(u32::MAX).into(),

@@ -165,7 +165,9 @@ fn an_orbit_that_is_too_large_to_list_gives_a_note() {
 }
 
 #[test]
-fn a_symmetric_search_says_that_it_is_not_audited() {
+fn an_audit_turns_the_symmetry_off() {
     let search = Search::new("p", "m", Counters::<2> { top: 1 }, Form::debug()).symmetric(by_sum());
-    assert!(audited(search).lines.iter().any(|line| line.starts_with("not audited")));
+    let outcome = audited(search);
+    let hash = outcome.results.iter().find(|result| result.property == "hash").expect("expected an audit");
+    assert_eq!((hash.unique_states, &hash.judgement), (4, &quorate::registry::Judgement::Met));
 }

@@ -31,6 +31,56 @@ fn a_liveness_claim_that_random_runs_skip_is_shown() {
     assert!(shown.contains("random_runs_pass_with_a_false_eventually"), "{shown}");
 }
 
+/// A search reaches the broken claim only after another one.
+const BROKEN: Graph = Graph { probe: Some(Stated::State), number: 1, ..LINE };
+
+fn stopping_search() -> Search<Graph> {
+    Search::new("p", "m", BROKEN, Form::debug()).stop(quorate::engine::Stop::FirstViolation)
+}
+
+#[test]
+fn two_searches_find_a_violation() {
+    let of_check = std::panic::catch_unwind(|| quorate::test::check(stopping_search())).unwrap_err();
+    let of_model = std::panic::catch_unwind(|| quorate::test::complete(BROKEN)).unwrap_err();
+    for panic in [of_check, of_model] {
+        let message = panic.downcast::<String>().unwrap();
+        assert!(message.lines().nth(1).unwrap().starts_with("  probe"), "{message}");
+    }
+}
+
+#[test]
+fn the_report_of_a_violation_begins_with_its_claim() {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args(["--exact", "properties::caveats::two_searches_find_a_violation", "--nocapture"]);
+    let printed = String::from_utf8(command.output().unwrap().stderr).unwrap();
+    assert_eq!(printed.matches("quorate: FAILED: probe is violated").count(), 2, "{printed}");
+
+    let summary = search(&BROKEN, &Options::single()).summary();
+    assert!(summary.starts_with("probe is violated in 1 step · every state searched"), "{summary}");
+
+    let mut registry = Registry::new("p", "");
+    registry.add(stopping_search());
+    let folder = tempfile::tempdir().unwrap();
+    let mut output = Vec::new();
+    quorate::cli::run(
+        &registry,
+        ["p", "check", "--traces", folder.path().to_str().unwrap()],
+        &mut output,
+        false,
+    );
+    let output = String::from_utf8(output).unwrap();
+    let first = output.lines().find(|line| line.starts_with(['✓', '✗', '!'])).unwrap();
+    assert!(first.contains("probe") && first.contains("VIOLATED"), "{output}");
+}
+
+#[test]
+fn an_expectation_counts_although_only_other_claims_are_listed() {
+    let search =
+        Search::new("p", "m", Graph { probe: Some(Stated::Reachable), number: 9, ..LINE }, Form::debug());
+    let search = search.only(&["base"]).reached("probe", None);
+    assert!(std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| quorate::test::check(search))).is_err());
+}
+
 /// The graph `0→1→2` with fair steps, and with these claims.
 struct Fair(fn(&mut Claims<Fair>));
 

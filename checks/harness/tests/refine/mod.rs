@@ -2,7 +2,9 @@
 //! searches, random runs and lockstep.
 
 mod by_action;
+mod consulted;
 mod drawn;
+mod finished;
 mod lamport;
 mod many;
 mod obligations;

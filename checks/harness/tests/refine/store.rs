@@ -200,6 +200,20 @@ fn an_oracle_names_what_the_test_has_not_reported() {
 }
 
 #[test]
+fn an_oracle_that_sees_no_write_of_its_mapping_is_undecided_unless_that_is_waived() {
+    let (_, [with_write, _]) = serve(Defect::None, 1);
+    let skip = |oracle: Oracle<Stored>| {
+        let run = oracle.start();
+        run.take(Action::Keep(2));
+        run.outputs(NODE, &with_write);
+    };
+    assert!(
+        failure(|| skip(Oracle::new(Stored))).unwrap().starts_with("undecided: the mapping reads writes")
+    );
+    skip(Oracle::new(Stored).waive("writes", "the test has no disk"));
+}
+
+#[test]
 fn states_differ_in_a_waiting_request_that_the_mapping_will_read() {
     // Both requests write 1, so only the waiting request tells the two states apart.
     #[derive(Clone, PartialEq, Eq, Hash, Debug)]

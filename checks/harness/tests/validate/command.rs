@@ -39,6 +39,14 @@ fn the_exit_code_gives_the_verdict() {
 }
 
 #[test]
+fn a_misnamed_field_is_undecided_unless_it_is_declared_extra() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = write(folder.path(), &[&[r#"{"action": "Lock", "id": 0}"#]]);
+    assert_eq!(run(folder.path(), "validate --model mutex", &files).0, 3);
+    assert_eq!(run(folder.path(), "validate --model mutex --extra-fields id", &files).0, 0);
+}
+
+#[test]
 fn the_trace_of_a_long_rejected_run_ends_at_the_event() {
     let folder = tempfile::tempdir().unwrap();
     let mut first = vec![LOCK_0; 300];

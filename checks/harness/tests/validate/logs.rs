@@ -127,6 +127,7 @@ fn nested_fields_that_are_not_compared_are_named() {
 
     for (action, fields, expected) in cases {
         let event = format!(r#"{{"action": "renew", {fields}}}"#);
-        assert_named(&accepted(&Validator::new(Only(action)), &[&[&event]]), expected);
+        let validator = Validator::new(Only(action)).extra_fields(["client"]);
+        assert_named(&accepted(&validator, &[&[&event]]), expected);
     }
 }

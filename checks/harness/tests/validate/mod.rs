@@ -6,6 +6,7 @@ mod drawn;
 mod input;
 mod logs;
 mod mapped;
+mod misnamed;
 mod orders;
 mod values;
 mod verdicts;

@@ -4,11 +4,11 @@ use super::*;
 
 #[test]
 fn an_accepted_run_lists_what_it_never_took_or_compared() {
-    let validation = accepted(&mutex(), &[&[r#"{"action": "Lock", "clinet": 2, "time": 5}"#]]);
+    let validation = accepted(&mutex(), &[&[r#"{"action": "Lock", "client": 1, "request": 2, "time": 5}"#]]);
     assert_eq!(validation.never_taken, [Kind("Unlock"), Kind("Tick")]);
 
     let report = validation.to_string();
-    for line in ["Never taken: Unlock and Tick.", "not evaluated: Lock.clinet (", "not evaluated: held ("] {
+    for line in ["Never taken: Unlock and Tick.", "not evaluated: Lock.request (", "not evaluated: held ("] {
         assert!(report.contains(line), "{report}");
     }
 }

@@ -94,7 +94,7 @@ fn faults(registry: &mut Registry) {
         .add(search("killed", "during", 4, killed))
         .add(search("killed", "later", 4, Quirk::None))
         .add(runs("killed", "later", 1, Quirk::None))
-        .add(search("lost", "deep", 4, killed).only(&["safe"]).deep())
+        .add(search("lost", "deep", 4, killed).only(&["safe"]).may_be_cut("it is a fixture").deep())
         .add(runs("lost", "runs", 1, killed))
         .add(search("lost", "silent", 4, Quirk::Signals("STOP", true)))
         .add(search("lost", "coordinator", 4, Quirk::Signals("KILL", false)));

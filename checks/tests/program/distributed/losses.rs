@@ -31,7 +31,7 @@ fn a_killed_worker_is_named_in_this_check_and_in_the_later_ones() {
 }
 
 #[test]
-fn a_loss_does_not_pass_in_the_deep_tier() {
+fn a_loss_does_not_pass_even_if_the_search_may_be_cut() {
     assert_lost(&check("lost --scope deep --deep --processes 2"), "1 (127.0.0.1:");
 }
 

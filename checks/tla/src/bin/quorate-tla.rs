@@ -26,6 +26,7 @@ Usage:
 Options for the specification:
   --config FILE             its configuration [default: SPEC.cfg]
   --constant NAME=VALUE     overrides a constant; may be repeated
+  --safety-only             lets `check` pass without judging the liveness of the properties
 
 `quorate-tla COMMAND --help` lists the other options of a command.
 
@@ -33,13 +34,14 @@ Exit codes:
   0  no violation, or the logs are accepted
   1  a violation, the logs are rejected, or a formula cannot be evaluated in some state
   2  invalid usage, or a file that cannot be read
-  3  undecided: the run was interrupted, or has reached a limit";
+  3  undecided: the run was interrupted, has reached a limit, or has left out a PROPERTY or a POSTCONDITION";
 
 #[derive(Default)]
 struct Arguments {
     module: Option<PathBuf>,
     config: Option<String>,
     constants: Vec<String>,
+    is_safety_only: bool,
     /// Those for the harness, from the command on.
     others: Vec<OsString>,
 }
@@ -68,12 +70,23 @@ fn run() -> Result<ExitCode, String> {
             println!(
                 "`{command}` takes SPEC.tla, --config FILE and --constant NAME=VALUE in place of a model's name.\n"
             );
+            if command == "check" {
+                println!("With --safety-only, it may pass without judging the liveness of the properties.\n");
+            }
         }
         (Some(command @ ("check" | "validate")), None) => {
             return Err(format!("`{command}` expects a file that ends with .tla\n\n{USAGE}"));
         }
         (Some("validate"), _) if arguments.others.len() == 1 => {
             return Err(format!("`validate` expects a log after the specification\n\n{USAGE}"));
+        }
+        (Some("validate"), _) if arguments.is_safety_only => {
+            return Err("`validate` never judges liveness, and takes no --safety-only".to_owned());
+        }
+        (_, None)
+            if arguments.config.is_some() || !arguments.constants.is_empty() || arguments.is_safety_only =>
+        {
+            return Err("the options for a specification expect a file that ends with .tla".to_owned());
         }
         (_, None) => {}
         (Some(command), Some(module)) => {
@@ -84,7 +97,12 @@ fn run() -> Result<ExitCode, String> {
                 arguments.others.splice(1..1, ["--model".into(), name.into()]);
             } else {
                 stopping(|| spec.init_states())?;
-                registry.add(Search::new("tla", &name, spec, Form::debug()).stop(Stop::FirstViolation));
+                let search = Search::new("tla", &name, spec, Form::debug()).stop(Stop::FirstViolation);
+                registry.add(if arguments.is_safety_only {
+                    search.bound("liveness", "waived")
+                } else {
+                    search
+                });
             }
         }
     }
@@ -108,6 +126,7 @@ impl Arguments {
             match flag {
                 "--config" => arguments.config = Some(value()?),
                 "--constant" => arguments.constants.push(value()?),
+                "--safety-only" if attached.is_none() => arguments.is_safety_only = true,
                 _ if !text.ends_with(".tla") => arguments.others.push(argument),
                 _ if arguments.module.is_none() => arguments.module = Some(argument.into()),
                 _ => return Err(format!("expected one specification, but got {text} too")),
@@ -121,6 +140,7 @@ impl Arguments {
         words.extend(self.module.iter().map(|module| quoted(&module.to_string_lossy())));
         words.extend(self.config.iter().map(|config| format!("--config {}", quoted(config))));
         words.extend(self.constants.iter().map(|constant| format!("--constant {}", quoted(constant))));
+        words.extend(self.is_safety_only.then(|| "--safety-only".to_owned()));
         words.join(" ")
     }
 
@@ -132,7 +152,7 @@ impl Arguments {
             let (name, value) = constant.split_once('=').ok_or_else(malformed)?;
             spec = stopping(|| spec.constant(name.trim(), value))?;
         }
-        Ok(spec)
+        Ok(if self.is_safety_only { spec.safety_only() } else { spec })
     }
 }
 

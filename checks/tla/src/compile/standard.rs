@@ -2,7 +2,7 @@
 
 use super::compiler::Compiler;
 use crate::error::Result;
-use crate::expr::{Expr, Kind, Primitive, Ref};
+use crate::expr::{Expr, Kind, Liveness, Primitive, Ref};
 use crate::source::Node;
 use crate::value::{Infinite, Set, Value};
 use std::sync::Arc;
@@ -59,7 +59,11 @@ impl Compiler<'_> {
             ("\\implies", 2) => Kind::Implies(argument(0), argument(1)),
             ("\\land" | "\\lor", 2) => junction(name == "\\land", arguments),
 
-            ("\\eventually" | "\\leads_to" | "\\plus_arrow", _) => Kind::Liveness,
+            ("\\eventually", 1) if !matches!(argument(0).kind, Kind::Always(_)) => {
+                Kind::Temporal(Liveness::UnlessNegated)
+            }
+            ("\\eventually" | "\\leads_to", _) => Kind::Temporal(Liveness::EvenIfNegated),
+            ("\\plus_arrow", _) => Kind::Temporal(Liveness::Unknown),
             _ if UNSUPPORTED.contains(&name) => Kind::Unsupported("is not supported".to_owned()),
             _ if IMPURE.split_whitespace().any(|impure| impure == name) => Kind::Unsupported(
                 "is not supported, because its value depends on more than the state".to_owned(),

@@ -83,7 +83,7 @@ impl<'a> Context<'a> {
             Kind::Filter(binder) => self.filter(expr, binder, frame),
             Kind::Map(binder) => self.map(expr, binder, frame),
 
-            Kind::Always(_) | Kind::Liveness => Err(Fault::new("is temporal, and has no value in a step")),
+            Kind::Always(_) | Kind::Temporal(_) => Err(Fault::new("is temporal, and has no value in a step")),
             Kind::NoArm => Err(Fault::new("has no arm whose condition is true")),
             Kind::Unsupported(why) => Err(Fault::new(why)),
             _ => self.connective(expr, frame).map(Value::Bool),

@@ -80,7 +80,7 @@ impl Expr {
         match self.kind {
             Kind::Variable(_) => Traits::READS_STATE,
             Kind::Prime(_) | Kind::Unchanged(_) => Traits::ACTION,
-            Kind::Always(_) | Kind::Liveness => Traits::TEMPORAL,
+            Kind::Always(_) | Kind::Temporal(_) => Traits::TEMPORAL,
             Kind::Unsupported(_) => Traits::UNSUPPORTED,
             Kind::Mark(..) => Traits::MARKED,
             Kind::Primitive(Primitive::Print, _) => Traits::PRINTS,

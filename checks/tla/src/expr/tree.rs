@@ -75,7 +75,7 @@ pub(crate) enum Kind {
     Enabled(Ref),
     Always(Ref),
     /// Any other temporal formula.
-    Liveness,
+    Temporal(Liveness),
 
     /// Gives the steps of its body to the action of `Next` that has this index.
     Mark(usize, Ref),
@@ -83,6 +83,17 @@ pub(crate) enum Kind {
     NoArm,
     /// As in TLC, it is an error only if it is evaluated. The text says why.
     Unsupported(String),
+}
+
+/// Whether a temporal formula is pure liveness, which no finite run can violate.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Liveness {
+    /// As with `<>P`, whose negation is safety.
+    UnlessNegated,
+    /// As with `<>[]P`, `P ~> Q` and fairness.
+    EvenIfNegated,
+    /// As with `-+->` and `\EE`, which may demand safety too.
+    Unknown,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -176,7 +187,7 @@ impl Expr {
     pub(crate) fn children(&self) -> Vec<&Ref> {
         match &self.kind {
             Kind::Literal(_) | Kind::Variable(_) | Kind::Local(_) | Kind::Operator(_) => Vec::new(),
-            Kind::Liveness | Kind::NoArm | Kind::Unsupported(_) => Vec::new(),
+            Kind::Temporal(_) | Kind::NoArm | Kind::Unsupported(_) => Vec::new(),
             Kind::Not(one) | Kind::Prime(one) | Kind::Unchanged(one) | Kind::Enabled(one) => vec![one],
             Kind::Always(one) | Kind::Mark(_, one) | Kind::Let { body: one, .. } => vec![one],
             Kind::Implies(one, other)

@@ -120,4 +120,8 @@ impl EventReader<Logged> for Named {
     fn caveats(&self, model: &Logged) -> Vec<String> {
         model.caveats()
     }
+
+    fn doubts(&self, model: &Logged) -> Vec<String> {
+        model.program.undecided_beside_code()
+    }
 }

@@ -108,4 +108,8 @@ impl<E: DeserializeOwned> EventReader<Logged> for Translated<E> {
     fn caveats(&self, model: &Logged) -> Vec<String> {
         model.caveats()
     }
+
+    fn doubts(&self, model: &Logged) -> Vec<String> {
+        model.program.undecided_beside_code()
+    }
 }

@@ -52,6 +52,9 @@ impl Mapped {
                 program::describe(&program.resolver)
             )));
         }
+        if let Some(why) = program.undecided_beside_code().first() {
+            return Err(Error(format!("every check of code would be undecided: {why}")));
+        }
         let initial = start(program, program.initial.clone())?;
         Ok(Mapped { program: Arc::clone(program), initial, steps: Arc::new(Cache::new(MAX_CACHED)) })
     }
@@ -76,11 +79,10 @@ impl Mapped {
     pub fn add_claims<M: Model<State = State>>(&self, claims: &mut Claims<M>) {
         state::add_claims(&self.program, claims);
 
-        // A result names each `at_end` claim that an oracle skips, or that a mapping lists as unevaluated.
+        // A result names each liveness claim that an oracle skips, or that a mapping lists as unevaluated. A search that
+        // evaluates these stand-ins finds them vacuous, and fails.
         for (what, why) in self.unevaluated() {
-            claims.at_end(what, why, |_, _| -> bool {
-                panic!("expected the mapping's `unevaluated` to return `Mapped::unevaluated`")
-            });
+            claims.eventually(what, why, |_, _| true);
         }
     }
 

@@ -5,7 +5,7 @@ use super::transition::{Expansion, Step, Transition};
 use crate::compile::Resolver;
 use crate::error::{Error, or_stop};
 use crate::log;
-use crate::program::{self, Predicate, Program, Reduction, UNNAMED};
+use crate::program::{self, Predicate, Program, Reduction, UNNAMED, Unjudged};
 use crate::source::{Config, Modules, Sources};
 use crate::stack::on_large_stack;
 use crate::state::{self, Extras, Standing, State};
@@ -32,11 +32,15 @@ thread_local! {
 /// It is a model whose claims are the configuration's invariants, the safety of its properties, and `no-deadlock`
 /// unless `CHECK_DEADLOCK` is `FALSE`. The `unique_states` of a complete search are TLC's "distinct states".
 ///
+/// A search is undecided if the configuration has a `POSTCONDITION`, or a `PROPERTY` with more than such safety. See
+/// [`Tla::safety_only`].
+///
 /// Its first use checks the constants and the assumptions. That and any later error of evaluation is a panic.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Tla {
     sources: Sources,
+    is_safety_only: bool,
     /// Built late, because an assumption may hold only after several constants have been overridden.
     program: Arc<OnceLock<Arc<Program>>>,
     search: Arc<OnceLock<Search>>,
@@ -80,13 +84,20 @@ impl Tla {
     pub fn constant(&self, name: &str, value: impl fmt::Display) -> Tla {
         let mut sources = self.sources.clone();
         or_stop(sources.config.set(name, &value.to_string()));
-        Tla::of(sources)
+        Tla { is_safety_only: self.is_safety_only, ..Tla::of(sources) }
+    }
+
+    /// A copy whose search may pass without judging the liveness of its properties. It waives nothing else.
+    #[must_use]
+    pub fn safety_only(&self) -> Tla {
+        Tla { is_safety_only: true, ..Tla::of(self.sources.clone()) }
     }
 
     /// The specification as a model that code follows.
     ///
     /// # Panics
-    /// If an assumption is false, a formula cannot be evaluated, or there is no initial state.
+    /// If an assumption is false, a formula cannot be evaluated, or there is no initial state. Also if a property has
+    /// a conjunct that may be safety, but cannot be checked.
     pub fn mapped(&self) -> Mapped {
         or_stop(Mapped::new(self.program()))
     }
@@ -126,7 +137,7 @@ impl Tla {
     }
 
     fn of(sources: Sources) -> Tla {
-        Tla { sources, program: Arc::default(), search: Arc::default() }
+        Tla { sources, is_safety_only: false, program: Arc::default(), search: Arc::default() }
     }
 
     fn program(&self) -> &Arc<Program> {
@@ -135,6 +146,12 @@ impl Tla {
 
     fn search(&self) -> &Search {
         self.search.get_or_init(|| or_stop(on_large_stack(|| Search::new(self.program()))))
+    }
+
+    /// The caveats of every kind of check.
+    fn remarks(&self) -> Remarks {
+        let lines = self.program().caveats.iter().map(|(what, why)| format!("not evaluated: {what} ({why})"));
+        Remarks { lines: lines.collect(), ..Remarks::default() }
     }
 
     fn all_hold(&self, predicates: &[Predicate], state: &[Value], next: Option<&[Value]>) -> bool {
@@ -315,7 +332,23 @@ impl Spec for Tla {
     }
 
     fn after_search(&self, complete: bool) -> Remarks {
-        let mut remarks = self.after_runs();
+        let mut remarks = self.remarks();
+        for part in &self.program().unjudged {
+            let why = match part {
+                Unjudged::Liveness(_) if self.is_safety_only => {
+                    remarks.lines.push(format!("not evaluated: {part} (the search is of safety only)"));
+                    continue;
+                }
+                Unjudged::Liveness(_) => "is left to TLC; waive it by `--safety-only` or `Tla::safety_only`",
+                _ => "is left to TLC; use a configuration without it",
+            };
+            // A property has one result, whatever the number of its parts.
+            match remarks.undecided.iter_mut().find(|(id, _)| id == part.name()) {
+                Some((_, known)) => *known += &format!("; {part} {why}"),
+                None => remarks.undecided.push((part.name().to_owned(), format!("{part} {why}"))),
+            }
+        }
+
         remarks.reductions = self.sources.config.reductions();
         for line in &remarks.reductions {
             remarks
@@ -335,8 +368,15 @@ impl Spec for Tla {
     }
 
     fn after_runs(&self) -> Remarks {
-        let lines = self.program().caveats.iter().map(|(what, why)| format!("not evaluated: {what} ({why})"));
-        Remarks { lines: lines.collect(), ..Remarks::default() }
+        let mut remarks = self.remarks();
+        for part in &self.program().unjudged {
+            if matches!(part, Unjudged::Conjunct { .. }) {
+                remarks.failures.push(format!("undecided: {part} may be safety, but cannot be checked"));
+            } else {
+                remarks.lines.push(format!("not evaluated: {part} (it applies only to a search)"));
+            }
+        }
+        remarks
     }
 
     fn has_places(&self) -> bool {

@@ -1,7 +1,7 @@
 //! Compiles what the configuration names, and evaluates predicates.
 
 use super::actions::{self, Action};
-use super::property::{Breach, Caveat, LEFT_TO_TLC, Property};
+use super::property::{Breach, Caveat, LEFT_TO_TLC, Property, Unjudged};
 use super::settings;
 use super::temporal::{self, Form};
 use crate::compile::Resolver;
@@ -19,6 +19,9 @@ use std::sync::{Arc, OnceLock};
 /// The most formulas of tests that stay compiled, and the most routes to their actions.
 const MAX_CACHED: usize = 4_096;
 
+/// The keywords that only TLC reads, and by which it can fail a search.
+const DEMANDS: [&str; 4] = ["POSTCONDITION", "POSTCONDITIONS", "_PERIODIC", "_POSSIBLE"];
+
 pub(crate) struct Program {
     pub resolver: Resolver,
     pub evaluator: Evaluator,
@@ -29,7 +32,9 @@ pub(crate) struct Program {
     pub actions: Vec<Action>,
     pub invariants: Vec<Predicate>,
     pub properties: Vec<Property>,
-    /// What no kind of check evaluates.
+    /// The demands that no kind of check evaluates.
+    pub unjudged: Vec<Unjudged>,
+    /// What else no kind of check evaluates. None of it could fail a check.
     pub caveats: Vec<Caveat>,
     /// A search of the specification needs neither.
     caches: OnceLock<Caches>,
@@ -58,11 +63,22 @@ impl Program {
         let config = &resolver.sources.config;
         let (init, next) = behaviour(&resolver, &mut caveats)?;
         let (next, actions) = actions::mark(&next);
+
+        let mut properties = Vec::new();
+        let mut unjudged = Vec::new();
         // A predicate that is also an invariant needs no second claim.
-        let properties = config.properties.iter().filter(|name| !config.invariants.contains(name));
+        for name in config.properties.iter().filter(|name| !config.invariants.contains(name)) {
+            properties.extend(Property::new(name, &resolver, &mut unjudged)?);
+        }
+        for (keyword, name) in
+            config.foreign.iter().filter(|(keyword, _)| DEMANDS.contains(&keyword.as_str()))
+        {
+            unjudged.push(Unjudged::Line { keyword: keyword.clone(), name: name.clone() });
+        }
 
         Ok(Program {
-            properties: properties.filter_map(|name| Property::new(name, &resolver, &mut caveats)).collect(),
+            properties,
+            unjudged,
             invariants: predicates(&resolver, &config.invariants)?,
             initial: initial_states(&init, &evaluator)?,
             resolver,
@@ -104,9 +120,21 @@ impl Program {
         if config.check_deadlock == Some(true) {
             lines.push("CHECK_DEADLOCK TRUE".to_owned());
         }
+        // The specification's liveness rests on its own fairness, which code and logs do not have.
+        let others = self.unjudged.iter().filter(|part| !matches!(part, Unjudged::Conjunct { .. }));
+        lines.extend(others.map(Unjudged::to_string));
 
         let own = lines.iter().map(|line| (intern(line), "it applies only to a search of the specification"));
         Vec::from_iter(BTreeSet::from_iter(self.caveats.iter().copied().chain(own)))
+    }
+
+    /// Why a check of code or of a log is undecided, one sentence each.
+    pub(crate) fn undecided_beside_code(&self) -> Vec<String> {
+        let conjuncts = self.unjudged.iter().filter(|part| matches!(part, Unjudged::Conjunct { .. }));
+        let advice = "Write it as `P`, `[]P` or `[][A]_v`, or use a configuration without it.";
+        conjuncts
+            .map(|conjunct| format!("{conjunct} may be safety, but cannot be checked. {advice}"))
+            .collect()
     }
 
     /// The definitions that the configuration lists after one keyword.
@@ -234,7 +262,10 @@ fn initial_states(init: &Ref, evaluator: &Evaluator) -> Result<Vec<Sequence>> {
 
 fn caveats(sources: &Sources, unused: &[String]) -> Vec<Caveat> {
     let Sources { modules, config } = sources;
-    let mut caveats = Vec::from_iter(config.foreign.iter().map(|line| (intern(line), "only TLC reads it")));
+    let mut caveats = Vec::new();
+    for (keyword, name) in config.foreign.iter().filter(|(keyword, _)| !DEMANDS.contains(&keyword.as_str())) {
+        caveats.push((intern(&format!("{keyword} {name}")), "only TLC reads it"));
+    }
     for name in unused {
         caveats.push((
             intern(&format!("the value of {name}")),
@@ -282,7 +313,7 @@ fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref
                 return Some(Arc::clone(&parts[0]));
             }
             (Form::Initial, _) => {}
-            (Form::Other, _) if is_liveness(conjunct.whole) => has_fairness = true,
+            (Form::Other, _) if mentions_liveness(conjunct.whole) => has_fairness = true,
             _ => unsupported = Some(conjunct.whole.node.error("is not supported in a SPECIFICATION")),
         }
         None
@@ -305,11 +336,11 @@ fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref
 }
 
 /// Whether a conjunct of a specification has fairness or `<>` in it. Any other would restrict the steps.
-fn is_liveness(expr: &Ref) -> bool {
+fn mentions_liveness(expr: &Ref) -> bool {
     let called = expr.definition().filter(|definition| !definition.is_recursive());
-    matches!(expr.kind, Kind::Liveness)
-        || expr.children().into_iter().any(is_liveness)
+    matches!(expr.kind, Kind::Temporal(_))
+        || expr.children().into_iter().any(mentions_liveness)
         || called.is_some_and(|definition| {
-            definition.body().has(Traits::TEMPORAL) && is_liveness(definition.body())
+            definition.body().has(Traits::TEMPORAL) && mentions_liveness(definition.body())
         })
 }

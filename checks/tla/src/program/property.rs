@@ -2,15 +2,48 @@
 
 use super::temporal::{self, Form};
 use crate::compile::Resolver;
+use crate::error::Result;
 use crate::expr::{Ref, Traits};
-use crate::intern::intern;
 use crate::value::Sequence;
+use std::fmt;
 use std::sync::Arc;
 
 pub(super) const LEFT_TO_TLC: &str = "temporal formulas are left to TLC";
 
 /// A part of the specification or its configuration that a check does not evaluate, and the reason.
 pub(crate) type Caveat = (&'static str, &'static str);
+
+/// A demand of the configuration that this crate cannot judge.
+#[derive(PartialEq)]
+pub(crate) enum Unjudged {
+    /// The conjuncts of this property that no finite run can violate.
+    Liveness(String),
+    /// A conjunct that may be safety, in a form or with an operator that is not supported.
+    Conjunct { property: String, text: String },
+    /// A line such as `POSTCONDITION Done`, which is about a whole search.
+    Line { keyword: String, name: String },
+}
+
+impl Unjudged {
+    /// The definition that the configuration names.
+    pub(crate) fn name(&self) -> &str {
+        match self {
+            Unjudged::Liveness(name)
+            | Unjudged::Conjunct { property: name, .. }
+            | Unjudged::Line { name, .. } => name,
+        }
+    }
+}
+
+impl fmt::Display for Unjudged {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Unjudged::Liveness(property) => write!(f, "the liveness of PROPERTY {property}"),
+            Unjudged::Conjunct { property, text } => write!(f, "`{text}` in PROPERTY {property}"),
+            Unjudged::Line { keyword, name } => write!(f, "{keyword} {name}"),
+        }
+    }
+}
 
 pub(crate) struct Property {
     pub name: String,
@@ -29,15 +62,13 @@ pub(crate) struct Breach {
 }
 
 impl Property {
-    /// The parts that can be checked, if there are any. The others are added to the `caveats`.
-    pub(super) fn new(name: &str, resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Option<Property> {
-        let formula = match resolver.compile_text(name) {
-            Ok(formula) => formula,
-            Err(error) => {
-                caveats.push((intern(&format!("PROPERTY {name}")), intern(&error.0)));
-                return None;
-            }
-        };
+    /// The parts that can be checked, if there are any. The others are added to `unjudged`.
+    pub(super) fn new(
+        name: &str,
+        resolver: &Resolver,
+        unjudged: &mut Vec<Unjudged>,
+    ) -> Result<Option<Property>> {
+        let formula = resolver.compile_text(name)?;
 
         let part = |form: Form| {
             temporal::part(&formula, |conjunct| {
@@ -54,20 +85,22 @@ impl Property {
         let is_checked = property.initial.is_some() || property.always.is_some() || property.step.is_some();
 
         temporal::part(&formula, |conjunct| {
-            let caveat = if conjunct.form == Form::Other {
-                let rest = if is_checked { "the rest of " } else { "" };
-                (intern(&format!("{rest}PROPERTY {name}")), LEFT_TO_TLC)
-            } else if conjunct.body.has(Traits::UNSUPPORTED) {
-                let what = format!("`{}` in PROPERTY {name}", conjunct.whole.node.brief());
-                (intern(&what), "it uses a part of TLA+ that is not supported")
+            let is_other = conjunct.form == Form::Other;
+            let part = if is_other && temporal::is_liveness(conjunct.whole, false) {
+                Unjudged::Liveness(name.to_owned())
+            } else if is_other || conjunct.body.has(Traits::UNSUPPORTED) {
+                Unjudged::Conjunct {
+                    property: name.to_owned(),
+                    text: conjunct.whole.node.brief().to_string(),
+                }
             } else {
                 return None;
             };
-            if !caveats.contains(&caveat) {
-                caveats.push(caveat);
+            if !unjudged.contains(&part) {
+                unjudged.push(part);
             }
             None
         });
-        is_checked.then_some(property)
+        Ok(is_checked.then_some(property))
     }
 }

@@ -3,7 +3,7 @@
 //! A conjunct may stand within definitions, a `LET`, or a `\A` over constants. So the part of one form is a copy of all
 //! that surrounds its conjuncts, without the others.
 
-use crate::expr::{Binder, Expr, Kind, Ref, Traits};
+use crate::expr::{Binder, Expr, Kind, Liveness, Ref, Traits};
 use crate::value::Value;
 use std::sync::Arc;
 
@@ -86,6 +86,34 @@ fn project(expr: &Ref, way: Way, pick: &mut Pick<'_>) -> Option<Ref> {
         _ => return pick(way.conjunct(expr)),
     };
     Some(expr.with_kind(kind))
+}
+
+/// Whether `formula`, or else its negation, is known to be pure liveness, so that no finite run can violate it.
+pub(super) fn is_liveness(formula: &Ref, is_negated: bool) -> bool {
+    let alike = |part: &Ref| is_liveness(part, is_negated);
+    match &formula.kind {
+        Kind::Temporal(Liveness::EvenIfNegated) => true,
+        Kind::Temporal(Liveness::UnlessNegated) => !is_negated,
+        Kind::Always(body) => is_negated || alike(body),
+        Kind::Not(body) => is_liveness(body, !is_negated),
+
+        // One live alternative is enough, because any finite run can still satisfy that.
+        Kind::And(parts) if is_negated => parts.iter().any(alike),
+        Kind::Or(parts) if !is_negated => parts.iter().any(alike),
+        Kind::And(parts) | Kind::Or(parts) => parts.iter().all(alike),
+        Kind::Implies(premise, conclusion) if is_negated => is_liveness(premise, false) && alike(conclusion),
+        Kind::Implies(premise, conclusion) => is_liveness(premise, true) || alike(conclusion),
+        Kind::If(_, then, otherwise) => alike(then) && alike(otherwise),
+
+        Kind::Forall(Binder { body, .. }) | Kind::Exists(Binder { body, .. }) | Kind::Let { body, .. } => {
+            alike(body)
+        }
+        Kind::Call(call) => {
+            let definition = call.callee.definition();
+            !definition.is_recursive() && alike(definition.body())
+        }
+        _ => false,
+    }
 }
 
 impl Way {

@@ -37,8 +37,8 @@ pub(crate) struct Config {
     pub properties: Vec<String>,
     pub constraints: Vec<String>,
     pub action_constraints: Vec<String>,
-    /// The lines that only TLC reads, such as `ALIAS Shown`.
-    pub foreign: Vec<String>,
+    /// The lines that only TLC reads, such as `ALIAS Shown`, each as its keyword and its name.
+    pub foreign: Vec<(String, String)>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -162,7 +162,7 @@ impl Config {
             "ACTION_CONSTRAINT" | "ACTION_CONSTRAINTS" => tokens.add_names(&mut self.action_constraints),
             _ if FOREIGN.contains(&keyword) => {
                 while let Some(name) = tokens.name() {
-                    self.foreign.push(format!("{keyword} {name}"));
+                    self.foreign.push((keyword.to_owned(), name.to_string()));
                 }
             }
             _ => return Err(format!("expected a keyword such as INVARIANT, got `{keyword}`")),

@@ -30,6 +30,18 @@ fn of(spec: Tla) -> Validator {
 }
 
 #[test]
+fn a_misnamed_argument_is_undecided() {
+    let validator = of(open("Undo"));
+    rejected(&validator, &[r#"{"action": "Add", "k": 7}"#]);
+
+    let validation = validated(&validator, &[r#"{"action": "Add", "K": 7}"#]);
+    assert_eq!(validation.verdict, Verdict::Unknown);
+    assert_has(&validation.to_string(), &["has the field `K`", "lacks `k`"]);
+
+    accepted(&validator, &[r#"{"action": "Add", "k": 2, "K": 7}"#, r#"{"action": "Add"}"#]);
+}
+
+#[test]
 fn an_event_names_an_action_in_any_of_the_usual_forms() {
     let validator = of(open("Undo"));
     for (event, other) in [
@@ -47,7 +59,7 @@ fn an_event_names_an_action_in_any_of_the_usual_forms() {
 
 #[test]
 fn a_report_names_what_the_log_leaves_open() {
-    let validator = of(undo("NEXT Next CONSTRAINT Small"));
+    let validator = of(undo("NEXT Next CONSTRAINT Small")).extra_fields(["amount"]);
     assert_eq!(validated(&validator, &[r#"{"action": "Add(2)"}"#]).never_taken, [Kind("Undo"), Kind("Jump")]);
     assert_has(
         &accepted(&validator, &[r#"{"action": "Add", "amount": 1, "message": "added"}"#]),

@@ -43,6 +43,40 @@ fn check_has_the_exit_codes_of_the_harness() {
 }
 
 #[test]
+fn a_search_that_leaves_out_a_property_or_a_postcondition_is_undecided() {
+    let folder = folder();
+    // The formula, its keyword, and the exit codes without and with `--safety-only`.
+    for (formula, keyword, code, code_of_safety) in [
+        ("[](x < 3)", "PROPERTY", 0, 0),
+        ("<>(x = 3)", "PROPERTY", 3, 0),
+        (r"[](x < 3) /\ <>(x = 3)", "PROPERTY", 3, 0),
+        (r"[](x < 2) /\ <>(x = 3)", "PROPERTY", 1, 1),
+        ("~<>(x = 2)", "PROPERTY", 3, 3),
+        ("[](y < 2)", "PROPERTY", 2, 2),
+        ("FALSE", "POSTCONDITION", 3, 3),
+    ] {
+        let body = "EXTENDS Naturals VARIABLE x Init == x = 0 Next == x' = IF x < 2 THEN x + 1 ELSE x";
+        let module = format!("---- MODULE Two ----\n{body}\nP == {formula}\n====\n");
+        std::fs::write(folder.path().join("Two.tla"), module).unwrap();
+        std::fs::write(folder.path().join("Two.cfg"), format!("{PLAIN} {keyword} P")).unwrap();
+
+        let (text, json): (&[&str], &[&str]) = match code {
+            2 => (&["`y` is not defined"], &[]),
+            3 => (&["UNDECIDED"], &[r#""property":"P""#, r#""met":false,"reason":"not evaluated: "#]),
+            _ => (&[], &[]),
+        };
+        assert_ends(&folder, "check Two.tla", code, text);
+        assert_ends(&folder, "check Two.tla --json -", code, json);
+        assert_ends(&folder, "check Two.tla --safety-only", code_of_safety, &[]);
+        assert_eq!(run(&folder, "check Two.tla --property P").0 == 0, code == 0, "{formula}");
+    }
+
+    assert_ends(&folder, "check Blocks.tla --safety-only --json -", 0, &[r#""liveness":"waived""#]);
+    assert_ends(&folder, "validate Blocks.tla log --safety-only", 2, &["takes no --safety-only"]);
+    assert_ends(&folder, "list --constant Max=1", 2, &["expect a file that ends with .tla"]);
+}
+
+#[test]
 fn a_counterexample_replays_and_becomes_a_page() {
     let folder = folder();
     let spec = "Tickets.tla --config TicketsStopped.cfg";

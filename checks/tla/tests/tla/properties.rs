@@ -1,9 +1,12 @@
-//! The safety of a `PROPERTY`, in searches and beside code.
+//! A `PROPERTY`, in searches and beside code.
 
 use crate::fixture::*;
 use quorate::prelude::*;
 use quorate::test::complete;
+use quorate::validate::{Validator, Verdict};
 use quorate_tla::{Tla, step};
+
+const NEXT: &str = r#"{"action": "Next"}"#;
 
 /// `x` counts to 3, and starts again.
 fn with(property: &str, lines: &str) -> Tla {
@@ -44,14 +47,53 @@ fn a_constraint_hides_no_violation_at_its_edge() {
 }
 
 #[test]
-fn what_is_not_checked_stays_a_caveat() {
-    for (property, caveat) in [
-        (r"Below(4) /\ <>(x = 9)", "the rest of PROPERTY Wanted"),
-        ("x = 0 => [](x = 0)", "not evaluated: PROPERTY Wanted"),
-        ("[](x = 1 => [](x = 1))", "not evaluated: PROPERTY Wanted"),
-        (r#"Below(4) /\ [](TLCGet("level") < 2)"#, r#"`[](TLCGet("level") < 2)` in PROPERTY Wanted"#),
+fn liveness_leaves_a_search_undecided_unless_it_is_waived_and_is_only_listed_beside_code() {
+    for property in [
+        "<>(x = 9)",
+        r"Below(4) /\ <>(x = 9)",
+        "x = 0 => <>(x = 9)",
+        "[](x = 1 => <>(x = 9))",
+        r"\A n \in {1, 9} : x = 0 ~> x = n",
+        r"[](<>(x = 1) /\ <>[](x = 2))",
+        "~Below(9)",
+        "~<>[](x = 1)",
+        "WF_x(Next)",
     ] {
-        assert_has(&complete(with(property, "")).remarks.lines.join("\n"), &[caveat]);
+        let spec = with(property, "");
+        assert_has(&failure(|| complete(spec.clone())), &["Wanted: undecided", "--safety-only"]);
+
+        let caveat = ["the liveness of PROPERTY Wanted"];
+        assert_has(&complete(spec.safety_only()).remarks.lines.join("\n"), &caveat);
+        assert_has(
+            &quorate::test::validates(&Validator::new(spec.clone()), [&log(&[NEXT])]).to_string(),
+            &caveat,
+        );
+
+        let oracle = Oracle::new(spec.mapped());
+        oracle.start().take(step!("Next"));
+        assert_has(&oracle.caveats().join("\n"), &caveat);
+    }
+}
+
+#[test]
+fn safety_that_cannot_be_checked_leaves_every_kind_of_check_undecided() {
+    for property in [
+        "~<>(x = 2)",
+        "x = 0 => [](x = 0)",
+        "[](x = 1 => [](x = 1))",
+        r"[](x < 2 /\ <>(x = 1))",
+        "(x = 0) -+-> (x = 1)",
+        r#"Below(4) /\ [](TLCGet("level") < 2)"#,
+    ] {
+        let spec = with(property, "").safety_only();
+        assert_has(&failure(|| complete(spec.clone())), &["Wanted: undecided", "in PROPERTY Wanted"]);
+        assert_has(&failure(|| spec.mapped()), &["undecided", "in PROPERTY Wanted"]);
+
+        let random_runs = Sampling::new("tla", "test", spec.clone(), Form::debug()).seeds(0..1);
+        assert_has(&failure(|| quorate::test::check(random_runs)), &["undecided", "in PROPERTY Wanted"]);
+
+        let validation = Validator::new(spec).validate([&log(&[NEXT])]).unwrap();
+        assert_eq!(validation.verdict, Verdict::Unknown, "{validation}");
     }
 }
 

@@ -11,7 +11,7 @@ fn each_specification_has_as_many_states_as_in_tlc() {
     let counts =
         [("Shapes", 13), ("N", 201), ("Names", 15), ("Tickets", 11), ("Counters", 12), ("Language", 1)];
     for (name, count) in counts {
-        assert_eq!(complete(open(name)).unique_states, count, "{name}");
+        assert_eq!(complete(open(name).safety_only()).unique_states, count, "{name}");
     }
 }
 
@@ -105,13 +105,13 @@ fn only_the_configured_invariants_are_checked() {
 fn a_result_names_what_was_not_evaluated() {
     let lines = |spec| complete(spec).remarks.lines.join("\n");
     assert_has(
-        &lines(open("Counters")),
-        &["not evaluated: PROPERTY Returns", "fairness in Spec", "ASSUME in Counter"],
+        &lines(open("Counters").safety_only()),
+        &["not evaluated: the liveness of PROPERTY Returns", "fairness in Spec", "ASSUME in Counter"],
     );
     assert_has(&lines(open("Names")), &["note: the action Never was never enabled"]);
 
-    let spec = over_x("Next == x' = x  Done == TRUE", &format!("{PLAIN} ALIAS Done POSTCONDITION Done"));
-    assert_has(&lines(spec), &["not evaluated: ALIAS Done", "not evaluated: POSTCONDITION Done"]);
+    let spec = over_x("Next == x' = x  Done == TRUE", &format!("{PLAIN} ALIAS Done"));
+    assert_has(&lines(spec), &["not evaluated: ALIAS Done"]);
 }
 
 #[test]

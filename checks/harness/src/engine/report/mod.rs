@@ -184,6 +184,9 @@ impl<M: Model> Report<M> {
         list.append(&mut self.sample.failures());
         list.extend_from_slice(&self.asymmetries);
         list.extend_from_slice(&self.remarks.failures);
+        for (id, why) in &self.remarks.undecided {
+            list.push(format!("{id}: undecided ({why})"));
+        }
         list
     }
 
@@ -210,15 +213,36 @@ impl<M: Model> Report<M> {
         }]
     }
 
-    /// A one-line summary of the search.
+    /// The violated claims, in one phrase.
+    pub(crate) fn violations(&self) -> Option<String> {
+        let mut phrases = Vec::new();
+        for Finding { claim, verdict, .. } in &self.findings {
+            if let Verdict::Violated(run) = verdict {
+                phrases.push(format!("{} is violated in {}", claim.id(), plural(run.len(), "step")));
+            }
+        }
+        (!phrases.is_empty()).then(|| phrases.join(", "))
+    }
+
+    /// A one-line summary of the search. It begins with the violated claims, if there are any.
     pub fn summary(&self) -> String {
+        match self.violations() {
+            Some(violations) => format!("{violations} · {}", self.extent()),
+            None => self.extent(),
+        }
+    }
+
+    /// How far the search went, and its remarks.
+    pub(crate) fn extent(&self) -> String {
         let how = match &self.ended {
-            Ended::Complete => "complete".to_owned(),
+            Ended::Complete if self.is_green() => "complete".to_owned(),
+            Ended::Complete => "every state searched".to_owned(),
             Ended::Bounded { limit, .. } if self.deviations.is_some() => format!("every run within {limit}"),
             Ended::Bounded { limit, frontier } => {
                 format!("cut at {limit} with {} open", plural(frontier, "state"))
             }
             Ended::Panicked { .. } => "ended by a panic".to_owned(),
+            Ended::Stopped if self.violations().is_some() => "stopped there".to_owned(),
             Ended::Stopped => "stopped on purpose".to_owned(),
             Ended::Empty => "no initial state".to_owned(),
         };

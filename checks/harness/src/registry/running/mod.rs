@@ -14,7 +14,7 @@ use super::result::{Conclusion, Expect, Judgement, PropertyResult};
 use super::search::{Remarks, Search, Terms};
 use super::searched::{Searched, Typed};
 use super::untyped::{State, Untyped};
-use crate::caveats::ALSO_ASSUMES;
+use crate::caveats::{ALSO_ASSUMES, NOT_EVALUATED};
 use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, assumptions};
 use crate::guard::{caught, quietly};
 use crate::trace::{CheckInfo, NO_PANIC, explain_growth};
@@ -113,21 +113,24 @@ impl Running<'_> {
         self.live.model.claims(&mut claims);
         let claims = claims.as_slice();
 
-        let needs_cycles = typed.has_symmetry() && claims.iter().any(|claim| claim.liveness().is_some());
-        if !needs_cycles
+        let why_unreduced = if claims.iter().any(|claim| claim.liveness().is_some()) {
+            Some("liveness needs every cycle")
+        } else {
+            (options.store == Store::Audit).then_some("an audit compares every state")
+        };
+        if why_unreduced.is_none()
             && self.terms.deviations.is_none()
-            && let Some(mut report) = typed.search_symmetric(options, claims)
+            && let Some(report) = typed.search_symmetric(options, claims)
         {
-            let unaudited = "not audited: a search with symmetry compares only canonical forms";
-            report.remarks.lines.extend((options.store == Store::Audit).then(|| unaudited.to_owned()));
             return report;
         }
 
         let omitted = Omitted::new(self.live, uncompared);
         let mut report = typed.search(options, self.terms.deviations.map(Into::into), claims, &omitted);
         omitted.add_to(&mut report);
-        let unreduced = "the symmetry reduction is off, because liveness needs every cycle";
-        report.remarks.lines.extend(needs_cycles.then(|| unreduced.to_owned()));
+        if let Some(why) = why_unreduced.filter(|_| typed.has_symmetry()) {
+            report.remarks.lines.push(format!("the symmetry reduction is off, because {why}"));
+        }
         report
     }
 
@@ -141,7 +144,9 @@ impl Running<'_> {
                 ..Remarks::default()
             })
         }));
-        for Remarks { reductions, lines, failures, .. } in remarks {
+        let mut left_out = Vec::new();
+        for Remarks { reductions, lines, failures, undecided, .. } in remarks {
+            left_out.extend(undecided);
             outcome.lines.extend(reductions.into_iter().map(|reduction| format!("reduced: {reduction}")));
             outcome.lines.extend(lines);
             let results = failures.into_iter().map(|failure| self.failure(report, "premises", failure));
@@ -156,6 +161,17 @@ impl Running<'_> {
                 outcome.results.push(self.finding(report, finding));
             }
         }
+        for (id, why) in left_out {
+            if !self.terms.reports(&id) || !self.context.wants(&id) {
+                continue;
+            }
+            // A claim with this id is only a part of the property. It can refute the whole, but not prove it.
+            match outcome.results.iter_mut().find(|result| result.property == id) {
+                Some(part) if part.judgement != Judgement::Met || part.expect != Expect::Holds => {}
+                Some(part) => *part = self.undecided(report, &id, &why),
+                None => outcome.results.push(self.undecided(report, &id, &why)),
+            }
+        }
         if self.context.property.is_none() {
             outcome.results.extend(self.coverage(report));
             outcome.results.extend(self.audit(report));
@@ -168,6 +184,11 @@ impl Running<'_> {
             }
         }
         outcome.lines.extend(report.lines());
+        if let (Ended::Bounded { limit, .. }, Some(reason)) = (&report.ended, self.terms.may_be_cut)
+            && self.terms.accepts_cut()
+        {
+            outcome.lines.push(format!("{NOT_EVALUATED}the states beyond {limit} ({reason})"));
+        }
         outcome.results.extend(self.premises(report));
         outcome.results.extend(self.panic(report));
         outcome.collision_odds = report.collision_odds;
@@ -323,8 +344,7 @@ impl Running<'_> {
     /// the sampled states revealed a disagreement.
     fn audit(&self, report: &Report<Untyped>) -> Option<PropertyResult> {
         let audit = report.audit.as_ref().or((!report.sample.is_clean()).then_some(&report.sample))?;
-        let expect = if self.terms.hash_broken { Expect::Violated { steps: None } } else { Expect::Holds };
-        let mut result = self.result(report, "hash", "`Hash` agrees with `Eq` on states", expect);
+        let mut result = self.result(report, "hash", "`Hash` agrees with `Eq` on states", Expect::Holds);
         result.triggers = audit.compared;
         let cut = |limit: &str, frontier| Conclusion::Bounded { limit: limit.to_owned(), frontier };
         result.conclusion = match &report.ended {
@@ -379,6 +399,13 @@ impl Running<'_> {
         let about = CheckInfo { panic, unmet, ..self.about(report, Expect::Holds) };
         (result.trace, result.sentence) = self.save(run, about, NO_PANIC);
         Some(result.judge(self.terms.accepts_cut()))
+    }
+
+    /// The result of a property that the model could not turn into a claim.
+    fn undecided(&self, report: &Report<Untyped>, property: &str, why: &str) -> PropertyResult {
+        let result = self.result(report, property, "a property of the model", Expect::Holds);
+        let conclusion = Conclusion::Bounded { limit: format!("{NOT_EVALUATED}{why}"), frontier: 0 };
+        PropertyResult { conclusion, ..result }.judge(false)
     }
 
     fn failure(&self, report: &Report<Untyped>, property: &str, sentence: String) -> PropertyResult {
