@@ -16,6 +16,7 @@ mod letters;
 mod liar;
 mod links;
 mod lockstep;
+mod long_scripts;
 mod misuse;
 mod omitted;
 mod omitted_losses;

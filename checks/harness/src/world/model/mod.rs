@@ -95,8 +95,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// A world for `scope`, without claims.
     ///
     /// # Panics
-    /// If the machine is [replayed](quorate_machine::Machine::IS_REPLAYED), and the network is monotone.
+    /// If the machine is [replayed](quorate_machine::Machine::IS_REPLAYED), and the network is monotone. Also if the script
+    /// has more than 65,535 requests.
     pub fn new(scope: Scope<M, G>) -> Self {
+        let requests = scope.requests.len();
+        assert!(
+            requests <= usize::from(u16::MAX),
+            "{}: a script can have at most {} requests, got {requests}",
+            scope.name,
+            u16::MAX
+        );
         assert!(
             !M::IS_REPLAYED || scope.network != NetworkKind::Monotone,
             "a monotone network delivers a message without end, and each delivery is a new state of an async node: \

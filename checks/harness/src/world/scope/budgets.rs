@@ -81,7 +81,7 @@ impl RemainingBudgets {
     ///
     /// # Panics
     /// If the scope has more than [`MAX_TIMER_BUDGETS`] timer budgets, a budget for a role that no node has,
-    /// more than 255 requests, `foretold` with more than [`MAX_PROPHECY_REPLICAS`] replicas, or link failures
+    /// `foretold` with more than [`MAX_PROPHECY_REPLICAS`] replicas, or link failures
     /// with more than [`Links::REPLICAS`] replicas.
     pub fn of<M: Machine, G>(scope: &Scope<M, G>) -> Vec<RemainingBudgets> {
         let budgets = scope.timer_budgets();
@@ -94,7 +94,6 @@ impl RemainingBudgets {
             let exists = (0..scope.replicas).any(|id| scope.role_of(NodeId(id)).name == *role);
             assert!(exists, "{}: a timer has a budget for the role {role}, which no node has", scope.name);
         }
-        assert!(scope.requests.len() <= 255, "{}: more than 255 requests", scope.name);
         assert!(
             scope.links == 0 || scope.replicas <= Links::REPLICAS,
             "{}: link failures need at most {} replicas",
@@ -148,9 +147,9 @@ impl RemainingBudgets {
                     distributions.push(extended);
                 }
             }
+            distributions.sort_unstable();
+            distributions.dedup();
         }
-        distributions.sort_unstable();
-        distributions.dedup();
 
         let mut budgets = Vec::new();
         for counts in distributions {

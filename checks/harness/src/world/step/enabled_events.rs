@@ -24,7 +24,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             requests.push(request.clone());
         } else if let Some((max_requests, list_requests)) = scope.clients {
             let sent_after_script = usize::from(next) - scope.requests.len();
-            if sent_after_script < usize::from(max_requests) {
+            // The script and the clients share one counter.
+            if sent_after_script < usize::from(max_requests) && next < u16::MAX {
                 list_requests(world, &mut requests);
             }
         }

@@ -47,8 +47,8 @@ impl Budgets {
             Budgets { replicas, timers, crashes: scope.crashes, foretold: scope.foretold, fields: 0 };
         budgets.fields = budgets.request_field(requests);
 
-        // A field is one byte, and must hold a replica's id plus 1.
-        let fits = budgets.fields <= FIELDS && replicas < 255;
+        // A field is one byte, and must hold a replica's id plus 1, or its crashes plus 1.
+        let fits = budgets.fields <= FIELDS && replicas < 255 && scope.crashes < u8::MAX;
         fits.then_some(budgets)
     }
 
