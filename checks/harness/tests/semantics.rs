@@ -236,8 +236,9 @@ fn rising(scope: Scope<Node, Published>) -> &'static str {
 fn a_crash_can_lose_the_write_of_the_first_start() {
     for (has_barrier, expected) in [(false, "violated"), (true, "complete")] {
         let crashing = || scope(1, Program::Epoch { has_barrier }).crashes(1);
+        assert_eq!(rising(crashing()), expected);
         assert_eq!(rising(crashing().slow_disk()), expected);
-        assert_eq!(rising(crashing().crashes_between_outputs()), expected);
+        assert_eq!(rising(crashing().crashes_between_outputs().atomic_writes()), expected);
         assert_eq!(rising(crashing().slow_disk().after_start()), "complete");
     }
 }
@@ -245,7 +246,10 @@ fn a_crash_can_lose_the_write_of_the_first_start() {
 #[test]
 fn a_crash_can_interrupt_a_restart() {
     let scope = scope(1, Program::Epoch { has_barrier: false }).after_start();
-    assert_eq!(rising(scope.crashes(2).crashes_between_outputs().restarts_later()), "violated");
+    assert_eq!(
+        rising(scope.crashes(2).atomic_writes().crashes_between_outputs().restarts_later()),
+        "violated"
+    );
 }
 
 #[test]

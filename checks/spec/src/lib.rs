@@ -216,6 +216,13 @@ pub trait Spec: Model + Sized {
         false
     }
 
+    /// Whether this is a world whose disk is slow only by default. A check then need not take a sync, and may compare its
+    /// runs with those under atomic writes.
+    #[doc(hidden)]
+    fn has_default_slow_disk(&self) -> bool {
+        false
+    }
+
     /// Whether the running search has disproved one of its assumptions, so that continuing it is pointless.
     /// [`Spec::after_search`] should then request a restart.
     fn is_void(&self) -> bool {

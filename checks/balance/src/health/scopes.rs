@@ -19,7 +19,7 @@ pub fn config(source: Source) -> Config {
 /// Four probes; answers may be late, or never come.
 pub fn probes() -> Scope<Party, History> {
     let setup = Setup { health: config(Source::Probes), defect: None };
-    let mut scope = Scope::new("probes", 2, setup).no_other_timers();
+    let mut scope = Scope::new("probes", 2, setup).no_other_timers().atomic_writes();
     let answers = [(Status::Passing, 2), (Status::Warning, 1), (Status::Critical, 2)];
     scope.timers = [(Next, 4), (Deadline, 2), (Calm, 1), (Reap, 1)]
         .map(|(timer, budget)| (Timer::Check(timer), budget))

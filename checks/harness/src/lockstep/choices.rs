@@ -290,12 +290,17 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             let model = built.as_ref().unwrap_or(self.model);
             let run = started.insert(begin(model, list).expect(NO_START));
 
-            let kinds = Vec::from_iter(model.kinds().iter().map(|kind| kind.0));
+            let mut kinds = Vec::from_iter(model.kinds().iter().map(|kind| kind.0));
             let rare = self.rare.or_else(|| built.is_some().then(|| faults_among(&kinds)));
             let mut walker = Walker::new(model, rare, self.is_same);
             let halt = walker.walk(list, run);
             for (claim, triggers) in walker.triggers() {
                 totals.count(claim, *triggers);
+            }
+            for optional in crate::atomic_writes::optional_kinds(model) {
+                if run.actions().all(|action| model.kind(action) != *optional) {
+                    kinds.retain(|kind| *kind != optional.0);
+                }
             }
             totals.kinds.add(&kinds, &mut run.actions().map(|action| model.kind(action).0));
             totals.steps += run.len() as u64;

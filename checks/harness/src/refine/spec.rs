@@ -207,6 +207,10 @@ impl<R: Mapping> Spec for Refinement<R> {
         remarks
     }
 
+    fn has_default_slow_disk(&self) -> bool {
+        self.concrete.has_default_slow_disk()
+    }
+
     fn is_void(&self) -> bool {
         self.concrete.is_void()
     }

@@ -27,7 +27,7 @@ impl Beginning {
     }
 
     /// What remains of `limits`. The allocator may keep the memory of an earlier search, which must not count as free.
-    fn remaining(&self, limits: Limits) -> Limits {
+    pub(crate) fn remaining(&self, limits: Limits) -> Limits {
         let process = self.bytes.zip(limits.bytes).map(|(initial, growth)| initial.saturating_add(growth));
         let seconds = limits.seconds.map(|max| (max - self.time.elapsed().as_secs_f64()).max(0.0));
         Limits { seconds, ..limits }.or(Limits { process, ..Limits::default() })

@@ -106,6 +106,10 @@ impl LiveModel for AnyLive {
         &self.identity
     }
 
+    fn has_default_slow_disk(&self) -> bool {
+        self.model.has_default_slow_disk()
+    }
+
     fn claims(&self) -> Vec<ClaimInfo> {
         claims_of(&self.model)
     }

@@ -44,6 +44,10 @@ impl Lent {
         &self.live.model
     }
 
+    pub(crate) fn form(&self) -> Form<Untyped> {
+        self.live.form
+    }
+
     /// The trace of `run`, and the problems that recording it has met.
     pub(crate) fn trace(
         &self,

@@ -56,6 +56,12 @@ pub trait LiveModel: Send + Sync {
     /// Its kinds of action.
     fn kinds(&self) -> Vec<&'static str>;
 
+    /// See [`Spec::has_default_slow_disk`].
+    #[doc(hidden)]
+    fn has_default_slow_disk(&self) -> bool {
+        false
+    }
+
     /// The number of its initial states.
     fn init_count(&self) -> usize;
 

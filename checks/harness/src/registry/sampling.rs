@@ -212,7 +212,9 @@ where
         let expect = sampling.expect.unwrap_or(Expect::of(&identity));
         let listed = Property::representative(&claims, sampling.property, expect);
         steering.rare = sampling.faults.unwrap_or_else(|| faults_among(&kinds));
-        let exercised = sampling.exercised.map_or(kinds, <[_]>::to_vec);
+        let optional = crate::atomic_writes::optional_kinds(live.model());
+        let required = kinds.into_iter().filter(|kind| optional.iter().all(|other| other.0 != *kind));
+        let exercised = sampling.exercised.map_or_else(|| required.collect(), <[_]>::to_vec);
         let demands = Demands { exercised, triggered, unfinished: sampling.unfinished, after };
         let (properties, covered, replays) = (vec![listed.clone()], listed.covered(&claims), live.replays());
         let others = covered.clone();

@@ -118,6 +118,7 @@ trait Object: Send + Sync {
     fn reason(&self, at: usize, run: &Violation<Untyped>) -> Option<String>;
     fn is_triggered(&self, at: usize, state: &State) -> bool;
     fn is_triggered_by(&self, at: usize, before: &State, action: &Action, after: &State) -> bool;
+    fn has_default_slow_disk(&self) -> bool;
     fn before_search(&self);
     fn after_search(&self, complete: bool) -> Remarks;
     fn forget(&self);
@@ -282,6 +283,10 @@ where
 
     fn is_triggered_by(&self, at: usize, before: &State, action: &Action, after: &State) -> bool {
         self.claims()[at].triggered_by(&self.model, before.typed(), action.typed(), after.typed())
+    }
+
+    fn has_default_slow_disk(&self) -> bool {
+        self.model.has_default_slow_disk()
     }
 
     fn before_search(&self) {

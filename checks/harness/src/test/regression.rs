@@ -1,6 +1,7 @@
 //! Regression tests that replay a run on a model that they build.
 
 use super::{LIMITS, Written, about, folder, save, short_name, steps_of, test_name};
+use crate::atomic_writes::{self, SYNC};
 use crate::engine::{Ended, Options, Stop, search};
 use crate::escape::{file_name, printable};
 use crate::steps;
@@ -16,7 +17,8 @@ use std::hash::Hash;
 ///
 /// A run that can no longer happen does not show that the defect is gone: a message may just have a new name. So this then
 /// searches the model for another violation of `property`, within [`LIMITS`]. It also searches if one run without a
-/// violation says too little, as for a liveness claim or a panic.
+/// violation says too little, as for a liveness claim or a panic. So does a run without a sync if the disk is slow by
+/// default: it may have been recorded with atomic writes, and its replies now wait for the disk.
 ///
 /// # Panics
 /// If the property fails, the search does not decide it, or the model has no such property.
@@ -56,7 +58,14 @@ where
     M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
-    let until = |stop| search(model, &Options { limits: LIMITS, stop, ..Options::single() });
+    let until = |stop| {
+        let options = Options { limits: LIMITS, stop, ..Options::single() };
+        let mut report = search(model, &options);
+        atomic_writes::search_after_cut((model, form), &mut report, &options, &|options| {
+            search(model, options)
+        });
+        report
+    };
     let mut report = until(Stop::FirstViolation);
     let is_decided = report.finding(property).is_some_and(|finding| finding.verdict.run().is_some());
     if matches!(report.ended, Ended::Stopped) && !is_decided {
@@ -81,7 +90,7 @@ where
 }
 
 /// Takes the events for as long as the model offers them, and panics if `property` fails in that run. Returns whether
-/// it has taken every event.
+/// it is the run that was recorded.
 #[track_caller]
 fn replay<M>(model: &M, form: Form<M>, property: &str, init: M::State, events: &[(&str, usize)]) -> bool
 where
@@ -106,7 +115,8 @@ where
     if recorder.found_at(property, &run.init, &run.steps).is_some() {
         fail(&recorder, property, &run);
     }
-    run.len() == events.len()
+    let has_sync = run.actions().any(|action| model.kind(action) == SYNC);
+    run.len() == events.len() && (has_sync || !model.has_default_slow_disk())
 }
 
 #[track_caller]

@@ -2,10 +2,11 @@
 
 use super::explore::{CHECKS, Turn};
 use super::steps_of;
+use crate::atomic_writes::{AtomicWrites, SYNC};
 use crate::escape::printable;
 use crate::registry::{Check, Expect, Outcome, PropertyResult};
 use crate::seed::Pinned;
-use crate::trace::NO_PANIC;
+use crate::trace::{NO_PANIC, Trace};
 use std::cell::RefCell;
 use std::panic::{catch_unwind, resume_unwind};
 
@@ -35,7 +36,7 @@ struct Ended(Option<String>);
 /// `steps` are the tokens of a trace. `test` ends at that check.
 ///
 /// The check itself runs only if the replay cannot decide `property`: the run can no longer happen, the check draws its
-/// models, or the property is not an invariant or a step claim.
+/// models, the property is not an invariant or a step claim, or the run has no sync although the disk is slow by default.
 ///
 /// # Panics
 /// If the property fails, the check runs and fails, or `test` has no such check or property.
@@ -97,21 +98,33 @@ impl Rerun {
         }
 
         let walk = live.walk(tokens);
-        let mut rows = walk.trace.harness.iter().flat_map(|harness| &harness.properties);
-        let Some(row) = rows.find(|row| row.name == *property) else { return };
-        if let Some(at) = row.values.find('F') {
-            let why = printable(row.why.get(&at).unwrap_or(&row.text));
-            end(Some(format!(
-                "{property} is broken at step {at}: {why}{}",
-                steps_of(&walk.trace, usize::MAX)
-            )));
+        if !self.judge(&walk.trace) {
+            return;
         }
 
-        if walk.followed < tokens.len() {
+        let mut steps = walk.trace.harness.iter().flat_map(|harness| &harness.steps);
+        if live.has_default_slow_disk() && !steps.any(|step| step.kind == SYNC.0) {
+            // A random check might not find the run again.
+            let _assumed = AtomicWrites::assume();
+            self.judge(&live.walk(tokens).trace);
+            eprintln!("the run may have been recorded with atomic writes, so the check runs");
+        } else if walk.followed < tokens.len() {
             eprintln!("step {} of the run is no longer enabled, so the check runs", walk.followed);
         } else if claim.kind.starts_with("always") {
             end(None);
         }
+    }
+
+    /// Ends the test if the property fails in `trace`. Returns whether the trace has values of the property.
+    fn judge(&self, trace: &Trace) -> bool {
+        let property = &self.property;
+        let mut rows = trace.harness.iter().flat_map(|harness| &harness.properties);
+        let Some(row) = rows.find(|row| row.name == *property) else { return false };
+        if let Some(at) = row.values.find('F') {
+            let why = printable(row.why.get(&at).unwrap_or(&row.text));
+            end(Some(format!("{property} is broken at step {at}: {why}{}", steps_of(trace, usize::MAX))));
+        }
+        true
     }
 
     /// The seed with which the check must begin.

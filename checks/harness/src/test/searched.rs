@@ -2,6 +2,7 @@
 
 use super::explore::Turn;
 use super::{LIMITS, cores, folder, rerun, save, short_name, steps_of, test_name};
+use crate::atomic_writes;
 use crate::caveats;
 use crate::engine::{Deviations, Ended, Limits, Options, Recast, Report, Stop, search_as};
 use crate::escape::{file_name, printable};
@@ -97,7 +98,12 @@ impl Searched<'_> {
         let mut claims = Claims::default();
         lent.model().claims(&mut claims);
         let beginning = Beginning::now(&self.limits);
-        let report = self.search_until_violated(claims.as_slice());
+        let mut report = self.search_until_violated(claims.as_slice());
+        if self.deviations.is_none() {
+            let options = Options { limits: beginning.remaining(self.limits), ..self.options() };
+            let search = |options: &Options| (self.search)(options, None, claims.as_slice());
+            atomic_writes::search_after_cut((lent.model(), lent.form()), &mut report, &options, &search);
+        }
 
         if let Some(first) = failures(&report).into_iter().next() {
             let after = self.look_further(&report, claims.as_slice(), &beginning);

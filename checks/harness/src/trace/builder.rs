@@ -47,6 +47,7 @@ where
         let run = Run { init: init.clone(), steps: steps.to_vec() };
         self.note_reasons(&run, &mut trace);
         self.look_back(&run, &mut trace);
+        self.blame_slow_disk(&run, &mut trace);
         self.note_sources(&run, &mut trace);
         self.note_step_files(&mut trace);
         self.note_dotted(&mut trace);

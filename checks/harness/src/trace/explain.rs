@@ -9,6 +9,8 @@ use super::format::{DOTTED, Evidence, PANIC, PLACE, SOURCES, STEP_FILES, Trace};
 use super::lasso;
 use super::minimise::minimise;
 use super::record::Recorder;
+use super::tokens::init_index;
+use crate::atomic_writes;
 use crate::guard::quietly;
 use crate::plural::plural;
 use crate::sorting::SharedSort;
@@ -29,6 +31,9 @@ const ENVIRONMENT: [&str; 4] = ["network", "connections", "clocks", "left"];
 
 /// The key in [`Harness::extra`](super::Harness::extra) that marks the evidence as a guess: the claim gave no reason.
 const GUESSED: &str = "guessed";
+
+/// The key in [`Harness::extra`](super::Harness::extra) of the sentence that ends the description of a violation.
+const ADVICE: &str = "advice";
 
 /// The run with some steps left out.
 struct Without<M: Spec> {
@@ -116,6 +121,21 @@ where
         let states: Vec<&M::State> = run.states().take(at + 1).collect();
         if let Ok(Some(more)) = quietly(|| self.model.hindsight(property, &states, action)) {
             *why = format!("{why}; {more}");
+        }
+    }
+
+    /// Records that a violating run would pass with atomic writes, if the disk is slow only by default.
+    pub(super) fn blame_slow_disk(&self, run: &Run<M>, trace: &mut Trace) {
+        let Some(harness) = &mut trace.harness else { return };
+        let check = &harness.check;
+        let Some(at) = check.at.filter(|_| check.verdict == "violated" && trace.loop_start.is_none()) else {
+            return;
+        };
+        let Some(init) = harness.steps.first().and_then(|step| init_index(&step.token)) else { return };
+
+        let advice = || atomic_writes::advice(self.model, self, (init, &run.steps[..at]), &check.property);
+        if let Ok(Some(advice)) = quietly(advice) {
+            harness.extra.insert(ADVICE.to_owned(), advice.into());
         }
     }
 
@@ -325,7 +345,9 @@ pub(super) fn describe(trace: &Trace) -> String {
             let doubt = if harness.extra.contains_key(GUESSED) { "perhaps because " } else { "" };
             let why = why.unwrap_or_else(|| doubt.to_owned() + &in_words(&harness.evidence));
             let why = if why.is_empty() { why } else { format!(": {why}") };
-            format!("{title} is broken at {}{why}", step(at))
+            let advice = harness.extra.get(ADVICE).and_then(Value::as_str);
+            let advice = advice.map_or_else(String::new, |advice| format!("; {advice}"));
+            format!("{title} is broken at {}{why}{advice}", step(at))
         }
         ("reached", Some(at)) => format!("{title} is reached at {}", step(at)),
         ("panicked", _) => {

@@ -63,6 +63,7 @@ pub use state::network::{Envelope, Links, Network, NetworkKind, Partition};
 pub use state::node::codec::{Codec, Postcard};
 #[doc(hidden)]
 pub use state::node::incarnation::starting_incarnation;
+pub use state::node::unsynced_steps::MAX_UNSYNCED_STEPS;
 pub use state::node::{Checkable, Node, Persistence};
 pub use state::remaining_budgets::{Crashes, MAX_PROPHECY_REPLICAS, MAX_TIMER_BUDGETS, RemainingBudgets};
 pub use state::renaming::{Renaming, Symmetric};

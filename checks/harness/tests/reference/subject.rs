@@ -293,6 +293,7 @@ pub(super) fn scope_with_ghost<G: Ghost<Tabled>>(case: &Case) -> Scope<Tabled, G
         .roles(role)
         .requests(vec![(); budgets.requests.into()])
         .crashes(budgets.crashes)
+        .atomic_writes()
         .links(budgets.links);
 
     if case.net == Net::Fifo {

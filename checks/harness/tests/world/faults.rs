@@ -76,7 +76,11 @@ fn a_state_is_terminal_even_if_a_crash_is_still_enabled() {
         claims.at_end("answered", "every request is answered in the end", all);
     };
     for crashes in [0, 1] {
-        assert_eq!(broken(scope(&[false]).crashes(crashes), answered), Some(1), "{crashes} crashes");
+        assert_eq!(
+            broken(scope(&[false]).crashes(crashes).atomic_writes(), answered),
+            Some(1),
+            "{crashes} crashes"
+        );
     }
 }
 

@@ -46,14 +46,17 @@ fn lockstep_runs_too_short_to_send_all_requests_fail_with_advice() {
 }
 
 #[test]
-fn a_search_warns_that_a_missing_sync_barrier_is_only_detected_with_slow_disk() {
+fn a_search_warns_that_atomic_writes_hide_a_missing_barrier() {
     let warns = |scope: Scope<Tickets, Issued>| {
         let report = quorate::engine::search(&scope.world(), &quorate::engine::Options::single());
-        report.remarks.lines.iter().any(|line| line.contains("only `.slow_disk()` finds it"))
+        report.remarks.lines.iter().any(|line| line.contains("`.atomic_writes()` hides that"))
     };
-    assert!(warns(scope().crashes(1)));
-    assert!(!warns(scope().crashes(1).config(Config::Careful)), "this server has its barrier");
-    assert!(!warns(scope().crashes(1).slow_disk()) && !warns(scope()));
+    assert!(warns(scope().crashes(1).atomic_writes()));
+    assert!(
+        !warns(scope().crashes(1).atomic_writes().config(Config::Careful)),
+        "this server has its barrier"
+    );
+    assert!(!warns(scope().crashes(1)) && !warns(scope()));
 }
 
 #[test]

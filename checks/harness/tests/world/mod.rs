@@ -6,6 +6,7 @@ mod bounds;
 mod calls;
 mod classics;
 mod clocks;
+mod default_disk;
 mod derived;
 mod faults;
 mod fifo;

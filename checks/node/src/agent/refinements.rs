@@ -198,7 +198,7 @@ fn with_restart(mut scope: Bounds, calls: &[Call]) -> Bounds {
     let requests =
         (1..).zip(calls).map(|(number, call)| Member::Client(Action::Catalog(FOLLOWER, number, *call)));
 
-    with_commit(with_heartbeats(scope)).crashes(1).requests(requests).roles(|members, id| {
+    with_commit(with_heartbeats(scope)).crashes(1).atomic_writes().requests(requests).roles(|members, id| {
         let mut role = if id.0 < members.servers { crate::scopes::role(id) } else { members.role(id) };
         role.crashes = id == FOLLOWER;
         role.is_asked = id.0 == members.servers;
@@ -384,7 +384,7 @@ fn silence() -> Refined {
 /// Messages may overtake each other, so a heartbeat can arrive between the two halves of the audit after a restart.
 fn unaudited() -> Refined {
     let prelude = Prelude::pair().after_ticks(&[LEADER], 6);
-    let mut scope = with_heartbeats(prelude.scope("agent-unaudited")).crashes(1);
+    let mut scope = with_heartbeats(prelude.scope("agent-unaudited")).crashes(1).atomic_writes();
     scope.streams = None;
     scope.config.server.crashing = vec![FOLLOWER];
 

@@ -144,7 +144,7 @@ pub(super) fn emptied_voter() -> (Checked, DiskFaults) {
     }
 
     let prelude = Prelude::new(nodes, None).client(&[Connect(FOLLOWER)], &[Write]);
-    let mut scope = chain(scope("emptied-voter", prelude, FOLLOWER)).crashes(1);
+    let mut scope = chain(scope("emptied-voter", prelude, FOLLOWER)).crashes(1).atomic_writes();
     scope.crash_takes = CrashLoss::Either;
 
     let says = "one of three voters loses its disk at any moment of a write";

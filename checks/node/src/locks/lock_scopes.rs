@@ -201,7 +201,7 @@ fn restart() -> Refined {
 fn restart_of(name: &'static str, nodes: Vec<Config>, liveness: &[Property]) -> Refined {
     let prelude =
         Prelude::with_folder(nodes).locker(&[LEADER], Release, List).locker(&[FOLLOWER], Release, Create);
-    let mut scope = with_quiet_audit(prelude.unordered_scope(name).crashes(1));
+    let mut scope = with_quiet_audit(prelude.unordered_scope(name).crashes(1).atomic_writes());
     scope.config.server.crashing = vec![FOLLOWER];
 
     let checked = checked(

@@ -187,7 +187,7 @@ fn install() -> Checked {
         .client(&at(FOLLOWER, &[Add(Parent, Below)]), &[Tree(Watch(Parent, Children))]);
     let script = at(FOLLOWER, &[Rearm(Parent, prelude.zxid())]);
 
-    let mut scope = prelude.client(&[], &script).scope("watch-install").fifo(1).crashes(1);
+    let mut scope = prelude.client(&[], &script).scope("watch-install").fifo(1).crashes(1).atomic_writes();
     scope.config.server.crashing = vec![FOLLOWER];
     checked(
         scope.timer(Member::Server(Timer::Log(TimerKind::Heartbeat)), 1),

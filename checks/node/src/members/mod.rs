@@ -209,7 +209,7 @@ fn named(nodes: Vec<Config>) -> Prelude {
 fn with_wipe(mut scope: Bounds) -> Bounds {
     (scope.crash_takes, scope.config.server.crashing) = (CrashLoss::Disk, vec![CANDIDATE]);
     scope.config.server.wiring.dead_link = Some([FOLLOWER, CANDIDATE]);
-    scope.fifo(0).crashes(1)
+    scope.fifo(0).crashes(1).atomic_writes()
 }
 
 /// Three voters keep a quorum without the lost disk. One heartbeat lets its server catch up.

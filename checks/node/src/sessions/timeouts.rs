@@ -134,7 +134,8 @@ fn restart() -> (Checked, Layer) {
         .ticking(LEADER, SHORT);
 
     let election = Member::Server(Timer::Log(TimerKind::Election));
-    let mut scope = scope("expiry-restart", prelude).crashes(1).timer_of(role(LEADER), election, 1);
+    let mut scope =
+        scope("expiry-restart", prelude).crashes(1).atomic_writes().timer_of(role(LEADER), election, 1);
     scope.config.server.crashing = vec![LEADER];
 
     refining(

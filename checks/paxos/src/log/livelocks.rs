@@ -90,7 +90,7 @@ fn elections(name: &'static str) -> Scope {
 /// Any replica may be elected. Replica 0 may crash at any time, whether it leads or not, and stays down.
 pub fn fair_failover() -> Scope {
     let role = |_: &Setup, id| Role { crashes: id == FIRST, comes_back: false, ..Role::REPLICA };
-    elections("fair-failover").crashes(1).roles(role)
+    elections("fair-failover").crashes(1).atomic_writes().roles(role)
 }
 
 /// Any replica may be elected. The link from replica 1 to replica 0 may fail at any time, and stays down.

@@ -224,6 +224,7 @@ fn scope(name: &'static str, pair: Pair) -> Scope {
         .idle_timer(TimerKind::Heartbeat)
         .idle_timer(TimerKind::Resend)
         .crashes(1)
+        .atomic_writes()
         .restarts_later()
         .roles(|_, id| Role { comes_back: id != OUTSIDER, ..Role::REPLICA });
     let scope = if has_elections {

@@ -36,6 +36,7 @@ fn model(case: Case) -> Steered<Refining<Reader>> {
         .partitions(budget(Fault::Partitions, 4))
         .links(if case.has_twin() { 3 } else { budget(Fault::OneWayLinks, 4) })
         .crashes(12)
+        .atomic_writes()
         .restarts_later();
     if case.has(Fault::SlowDisks) {
         scope = scope.slow_disk();

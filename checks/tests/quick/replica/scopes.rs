@@ -56,7 +56,7 @@ pub(super) fn register(registry: &mut Registry) {
             &["Lose", "Install", "Restart"][..],
         ),
         (
-            scope("replica-restart").clients(2, command_or_query).crashes(1),
+            scope("replica-restart").clients(2, command_or_query).crashes(1).atomic_writes(),
             "two commands or queries, and a replica that restarts while its messages are in flight",
             &["Install"][..],
         ),

@@ -59,7 +59,7 @@ pub(crate) fn register(registry: &mut Registry) {
     registry.add(search(scope("reaping", REAPING, None), says));
     for (name, claim) in [("readmission-crash", READMISSION), ("reaping-crash", REAPING)] {
         let says = "an instance fails and may recover, two messages are lost, and the check crashes";
-        registry.add(search(scope(name, claim, None).lossy(2, 0).crashes(1), says));
+        registry.add(search(scope(name, claim, None).lossy(2, 0).crashes(1).atomic_writes(), says));
     }
     for (defect, id, says, (claim, steps)) in LIVELOCKS {
         let search = search(scope(id, claim, Some(defect)), says).planted(id).only(&[claim]);

@@ -159,6 +159,10 @@ impl<'m> Subject<Erased<'m>> for ByObject {
         model.0.kinds()
     }
 
+    fn optional_kinds(self, model: &Erased<'m>) -> &'static [Kind] {
+        model.0.optional_kinds()
+    }
+
     fn kind(self, model: &Erased<'m>, action: &Action) -> Kind {
         model.0.kind(action)
     }

@@ -93,6 +93,7 @@ pub(super) trait Object: Sync {
     fn is_triggered_by(&self, claim: usize, before: &State, action: &Action, after: &State) -> bool;
 
     fn kinds(&self) -> Vec<Kind>;
+    fn optional_kinds(&self) -> &'static [Kind];
     fn kind(&self, action: &Action) -> Kind;
     fn state_name(&self) -> &'static str;
     fn runs_code(&self) -> bool;
@@ -297,6 +298,10 @@ where
 
     fn kinds(&self) -> Vec<Kind> {
         self.subject.kinds(self.model)
+    }
+
+    fn optional_kinds(&self) -> &'static [Kind] {
+        self.subject.optional_kinds(self.model)
     }
 
     fn kind(&self, action: &Action) -> Kind {

@@ -60,6 +60,7 @@ impl<M: Model, N: Model> Recast<M, N> {
             endless: report.endless,
             remarks: report.remarks,
             declared: report.declared,
+            optional: report.optional,
             runs_code: report.runs_code,
             deviations: report.deviations,
         }

@@ -111,6 +111,8 @@ pub struct Report<M: Model> {
     /// The notes and failures that the model itself reported about the search.
     pub remarks: Remarks,
     pub(super) declared: usize,
+    /// The declared kinds that need not be taken.
+    pub(super) optional: &'static [Kind],
     /// Whether the steps executed production code.
     pub(super) runs_code: bool,
     pub(super) deviations: Option<u8>,
@@ -133,9 +135,9 @@ impl<M: Model> Report<M> {
         self.deviations
     }
 
-    /// The declared kinds of action that were never taken.
+    /// The declared kinds of action that had to be taken, and never were.
     pub fn unhit(&self) -> Vec<Kind> {
-        unhit(&self.coverage[..self.declared])
+        unhit(&self.coverage[..self.declared], self.optional)
     }
 
     /// Kinds that were taken without being declared.
@@ -173,7 +175,7 @@ impl<M: Model> Report<M> {
         }
 
         // Kinds of action that were declared but never taken, or the reverse.
-        list.append(&mut uncovered(&self.coverage, self.declared));
+        list.append(&mut uncovered(&self.coverage, self.declared, self.optional));
         for impurity in &self.impure {
             list.push(format!("{IMPURE}: {}", impurity.says));
         }
@@ -314,12 +316,16 @@ impl<M: Model> Report<M> {
     }
 }
 
-fn unhit(coverage: &[(Kind, u64)]) -> Vec<Kind> {
-    coverage.iter().filter(|(_, count)| *count == 0).map(|(kind, _)| *kind).collect()
+fn unhit(coverage: &[(Kind, u64)], optional: &[Kind]) -> Vec<Kind> {
+    coverage
+        .iter()
+        .filter(|(kind, count)| *count == 0 && !optional.contains(kind))
+        .map(|(kind, _)| *kind)
+        .collect()
 }
 
 /// One sentence for each kind of action that was declared but never taken, or taken but never declared.
-fn uncovered(coverage: &[(Kind, u64)], declared: usize) -> Vec<String> {
+fn uncovered(coverage: &[(Kind, u64)], declared: usize, optional: &[Kind]) -> Vec<String> {
     let (declared_kinds, undeclared_kinds) = coverage.split_at(declared);
     // A model that declares no kinds has opted out of this check.
     if declared_kinds.is_empty() {
@@ -327,7 +333,7 @@ fn uncovered(coverage: &[(Kind, u64)], declared: usize) -> Vec<String> {
     }
 
     let mut failures = Vec::new();
-    for kind in unhit(declared_kinds) {
+    for kind in unhit(declared_kinds, optional) {
         failures.push(format!("no step of kind {kind} was ever taken"));
     }
     for (kind, _) in undeclared_kinds {

@@ -305,6 +305,7 @@ where
         endless,
         remarks,
         declared: search.subject.kinds(search.model).len(),
+        optional: search.subject.optional_kinds(search.model),
         runs_code: search.subject.runs_code(search.model),
         deviations: None,
         ended,

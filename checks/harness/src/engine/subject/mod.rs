@@ -2,7 +2,7 @@
 
 pub(super) mod step_label;
 
-use crate::stated;
+use crate::{atomic_writes, stated};
 use quorate_spec::{Claim, Fairness, Kind, Previews, Remarks, Spec};
 use stateright::Model;
 use step_label::{Class, Label};
@@ -14,6 +14,11 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
 
     /// Every kind of action that should be taken.
     fn kinds(self, model: &M) -> Vec<Kind>;
+
+    /// Those of the kinds that need not be taken.
+    fn optional_kinds(self, _model: &M) -> &'static [Kind] {
+        &[]
+    }
 
     /// The kind of one action.
     fn kind(self, model: &M, action: &M::Action) -> Kind;
@@ -117,6 +122,10 @@ impl<M: Spec> Subject<M> for BySpec {
         model.kinds()
     }
 
+    fn optional_kinds(self, model: &M) -> &'static [Kind] {
+        atomic_writes::optional_kinds(model)
+    }
+
     #[inline]
     fn kind(self, model: &M, action: &M::Action) -> Kind {
         model.kind(action)
@@ -213,6 +222,10 @@ impl<M: Spec> Subject<M> for ByPart {
 
     fn kinds(self, model: &M) -> Vec<Kind> {
         model.kinds()
+    }
+
+    fn optional_kinds(self, model: &M) -> &'static [Kind] {
+        atomic_writes::optional_kinds(model)
     }
 
     #[inline]

@@ -14,6 +14,7 @@ use super::result::{Conclusion, Expect, Judgement, PropertyResult};
 use super::search::{Remarks, Search, Terms};
 use super::searched::{Searched, Typed};
 use super::untyped::{State, Untyped};
+use crate::atomic_writes;
 use crate::caveats::{ALSO_ASSUMES, NOT_EVALUATED};
 use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, assumptions};
 use crate::guard::{caught, quietly};
@@ -68,8 +69,16 @@ fn check(typed: Arc<dyn Searched>, live: Arc<AnyLive>, terms: Terms, settings: S
         let running = Running { terms: &terms, live: &live, context, stem };
         let options = running.options(settings);
         let beginning = Beginning::now(&options.limits);
-        let report = running.search(&*typed, &options, settings.uncompared);
-        let mut outcome = running.outcome(&report, has_after.then(|| caught(|| typed.after())));
+        let search = |options: &Options| running.search(&*typed, options, settings.uncompared);
+        let mut report = search(&options);
+        // The callback reads what the model has counted, which a further search would reset.
+        let after = has_after.then(|| caught(|| typed.after()));
+        if !is_bounded {
+            let options = Options { limits: beginning.remaining(options.limits), ..options.clone() };
+            atomic_writes::search_after_cut((&live.model, live.form), &mut report, &options, &search);
+        }
+
+        let mut outcome = running.outcome(&report, after);
         if report.is_too_large() {
             running.look_further(&*typed, &report, (&options, &beginning), &mut outcome);
             outcome.add_to_cut(|| explain_growth(&live.model, live.form, &|| typed.growth()));

@@ -87,6 +87,10 @@ impl Spec for Untyped {
         }
     }
 
+    fn has_default_slow_disk(&self) -> bool {
+        self.0.has_default_slow_disk()
+    }
+
     fn before_search(&self) {
         self.0.before_search();
     }

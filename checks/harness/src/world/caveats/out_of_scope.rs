@@ -216,7 +216,7 @@ impl<M: Checkable> OutOfScope<M> {
         }
 
         if let Some(id) = lock(&self.found).early {
-            let early = " sends or replies before its write is synced: if a `barrier` is missing there, only `.slow_disk()` finds it";
+            let early = " sends or replies before its write is synced: if a `barrier` is missing there, `.atomic_writes()` hides that";
             lines.push(scope.name_of(id) + early);
         }
         lines

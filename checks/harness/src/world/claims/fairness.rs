@@ -30,9 +30,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// deliver a message, so use [`Scope::lossy`](crate::world::Scope::lossy) or [`Scope::fifo`](crate::world::Scope::fifo).
     ///
     /// # Panics
-    /// If the world assumes nothing of this kind.
+    /// If the world assumes nothing of this kind, or for `"sync"` without [`Scope::slow_disk`](crate::world::Scope::slow_disk).
     #[track_caller]
     pub fn not_assuming(mut self, kind: &'static str) -> Self {
+        assert!(
+            kind != "sync" || !self.scope().has_default_slow_disk(),
+            "{}: the default disk syncs within a few steps; add `.slow_disk()` for one that may stall",
+            self.scope().name
+        );
+
         let assumed = self.assumptions();
         let kinds: Vec<&str> = assumed.iter().flat_map(Fairness::kinds).map(|kind| kind.0).collect();
         assert!(

@@ -43,6 +43,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         let mut clone = Node::clone(original);
         clone.durable = interner.share(Part::Disk, disk);
         clone.unsynced.clear();
+        clone.unsynced_steps = Default::default();
         clone.inputs.edit().choices = choices.to_vec();
         node_step::perform(self.scope(), interner, id, clone, &Step::Restart, Writes::ATOMIC, None)
             .finish(original)

@@ -102,6 +102,10 @@ impl<M: Checkable, G: Ghost<M>> Spec for ExtendedWorld<M, G> {
         remarks
     }
 
+    fn has_default_slow_disk(&self) -> bool {
+        self.plain.has_default_slow_disk()
+    }
+
     fn is_void(&self) -> bool {
         self.plain.is_void()
     }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 /// Builder methods.
 impl<M: Machine, G> Scope<M, G> {
     /// Sets the script: clients send these requests in this order, each once, to any replica. Replaces an
-    /// earlier script.
+    /// earlier script. A run has at most 65,535 requests.
     pub fn requests(mut self, script: impl IntoIterator<Item = M::Request>) -> Self {
         self.requests = script.into_iter().collect();
         self
@@ -82,8 +82,11 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Replicas crash up to `times` times in total. A crashed replica loses its memory and restarts
-    /// immediately.
+    /// Replicas crash up to `times` times in total. A crashed replica loses its memory and any suffix of its unsynced
+    /// writes, and restarts immediately.
+    ///
+    /// A sync is then a separate event, and a node is at most [`MAX_UNSYNCED_STEPS`](crate::world::MAX_UNSYNCED_STEPS)
+    /// steps ahead of its disk. [`Scope::slow_disk`] lifts that bound, and [`Scope::atomic_writes`] loses no write.
     pub fn crashes(mut self, times: u8) -> Self {
         self.crashes = times;
         self
@@ -109,8 +112,15 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Writes become durable only at a sync, which is a separate event. A crash loses any suffix of the
-    /// unsynced writes.
+    /// Assumes that every write is durable before anything else happens, so that a crash loses none. A search has fewer
+    /// states then, but cannot find a missing barrier. Its verdict names the assumption.
+    pub fn atomic_writes(mut self) -> Self {
+        self.persistence = Persistence::Atomic;
+        self
+    }
+
+    /// Writes become durable only at a sync, which is a separate event, also in a scope without crashes. A node may take
+    /// any number of steps before its sync, and a check fails if it never takes one.
     pub fn slow_disk(mut self) -> Self {
         self.persistence = Persistence::Asynchronous;
         self

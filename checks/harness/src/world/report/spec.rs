@@ -29,7 +29,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     /// The kinds of event that the scope's budgets allow. A check fails if one of them never
-    /// occurs.
+    /// occurs, except for the sync of a disk that is slow by default.
     fn kinds(&self) -> Vec<Kind> {
         let scope = self.scope();
         let (drops, duplicates) = match scope.network {
@@ -54,7 +54,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             (can_disconnect, "heal"),
             (scope.timer_budgets().iter().any(|budget| *budget > 0), "timer"),
             (!scope.requests.is_empty() || scope.clients.is_some(), "request"),
-            (scope.persistence == Persistence::Asynchronous, "sync"),
+            (scope.persistence == Persistence::Asynchronous || scope.has_default_slow_disk(), "sync"),
             (scope.crashes > 0 && scope.crash_loss() != CrashLoss::Disk, "crash"),
             (scope.crashes > 0 && scope.crash_loss() != CrashLoss::Memory, "wipe"),
             (scope.crashes > 0 && scope.crash_within, "crash-during"),
@@ -154,6 +154,10 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         self.report_scope_limits(&mut remarks);
         self.report_unsent_requests(&mut remarks);
         remarks
+    }
+
+    fn has_default_slow_disk(&self) -> bool {
+        self.scope().has_default_slow_disk()
     }
 
     fn is_void(&self) -> bool {

@@ -2,8 +2,8 @@
 
 use super::{CrashLoss, Persistence, RestartPolicy, Scope};
 use crate::plural::plural;
-use crate::world::NetworkKind;
 use crate::world::state::timer_pace::Pace;
+use crate::world::{MAX_UNSYNCED_STEPS, NetworkKind};
 use quorate_machine::{Machine, NodeId};
 use std::fmt;
 
@@ -68,7 +68,10 @@ impl<M: Machine, G> Scope<M, G> {
         let crashes = count(self.crashes.into(), "crash");
         write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
         match self.persistence {
-            Persistence::Atomic => write!(f, ", atomic writes"),
+            Persistence::Bounded if self.crashes > 0 => {
+                write!(f, ", unsynced suffix lost, at most {MAX_UNSYNCED_STEPS} unsynced steps per node")
+            }
+            Persistence::Atomic | Persistence::Bounded => write!(f, ", atomic writes"),
             Persistence::Asynchronous => write!(f, ", unsynced suffix lost"),
         }
     }

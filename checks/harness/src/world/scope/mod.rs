@@ -9,6 +9,7 @@ pub(super) mod timers;
 
 use super::state::network::NetworkKind;
 use super::{Codec, Envelope, Node, Persistence, Role, Streams, World};
+use crate::atomic_writes::AtomicWrites;
 use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
 use std::sync::Arc;
@@ -150,7 +151,7 @@ pub struct Scope<M: Machine, G = ()> {
     pub past: fn() -> G,
     /// When a crashed replica restarts.
     pub comeback: RestartPolicy,
-    /// When a write reaches the disk.
+    /// When a write reaches the disk. By default that depends on whether the scope has crashes.
     pub persistence: Persistence,
     /// How messages travel.
     pub network: NetworkKind,
@@ -239,7 +240,7 @@ impl<M: Machine, G: Default> Scope<M, G> {
             persist: M::persist,
             past: G::default,
             comeback: RestartPolicy::AtOnce,
-            persistence: Persistence::Atomic,
+            persistence: Persistence::Bounded,
             network: if M::IS_REPLAYED {
                 NetworkKind::Lossy { drops: 0, duplicates: 0 }
             } else {
@@ -280,6 +281,21 @@ impl<M: Machine, G> Scope<M, G> {
     #[inline]
     pub(super) fn shows_inputs(&self) -> bool {
         self.streams.as_ref().is_some_and(|streams| streams.shows_inputs)
+    }
+
+    /// Whether the disk is slow only because the scope has crashes.
+    #[inline]
+    pub(super) fn has_default_slow_disk(&self) -> bool {
+        self.persistence == Persistence::Bounded && self.crashes > 0
+    }
+
+    /// The persistence that the nodes have.
+    #[inline]
+    pub(super) fn write_mode(&self) -> Persistence {
+        match self.persistence {
+            Persistence::Bounded if self.crashes == 0 || AtomicWrites::are_assumed() => Persistence::Atomic,
+            persistence => persistence,
+        }
     }
 
     /// Whether replicas crash but no crash can lose a write. A missing barrier then has no effect.

@@ -65,7 +65,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     #[inline]
     pub(crate) fn writes(&self, crashes: u8) -> Writes {
         let persistence = |crashes: u8| {
-            if self.scope().foretold && crashes == 0 { Persistence::Atomic } else { self.scope().persistence }
+            if self.scope().foretold && crashes == 0 {
+                Persistence::Atomic
+            } else {
+                self.scope().write_mode()
+            }
         };
         Writes { now: persistence(crashes), after_crash: persistence(crashes.saturating_sub(1)) }
     }

@@ -6,6 +6,7 @@
 //! * A *crash point* interrupts the step after some outputs. `unsynced_at[n]` counts the unsynced writes after `n` outputs.
 //! * *Atomic* writes are synced within their step. A send or reply is *early* if it precedes the sync of a write, in a
 //!   scope that never loses one.
+//! * On the default disk, a step ends with a sync if the node would otherwise have too many *unsynced steps*.
 
 use crate::trace::panic::announce;
 use crate::world::cache::ignored_messages::IdleMessages;
@@ -14,6 +15,7 @@ use crate::world::scope::labels::outline;
 use crate::world::state::node::earlier_disks::{DiskPast, SharedDisk, Tail};
 use crate::world::state::node::incarnation::Incarnation;
 use crate::world::state::node::inputs::{NodeInputs, Supply};
+use crate::world::state::node::unsynced_steps::UnsyncedSteps;
 use crate::world::state::node::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
 use crate::world::{Codec, Envelope, Observation, Persistence, RestartPolicy, Scope, Shared};
 use quorate_machine::{Driver, Input, Machine, NodeId, Output};
@@ -27,6 +29,7 @@ pub(crate) fn blank<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId, inputs: &N
         // The disk of a replica that has not lost one yet.
         durable: Shared::new((scope.disk)(id, 0)),
         unsynced: VecDeque::new(),
+        unsynced_steps: UnsyncedSteps::default(),
         log: Vec::new(),
         lost: 0,
         incarnation: Incarnation::default(),
@@ -143,25 +146,46 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
     fn drive(&mut self, input: impl FnOnce(&mut Driver<M>, &mut Vec<Output<M>>)) {
         let mut out = Vec::new();
         let Some(driver) = &mut self.node.driver else { return };
+
+        // An input that leaves the node as it is must not count as a step, or no delivery would be idle. Every input
+        // changes a replayed machine.
+        let is_ahead = self.writes.now == Persistence::Bounded && !self.node.unsynced.is_empty();
+        let before = (is_ahead && !M::IS_REPLAYED).then(|| driver.clone());
         input(driver, &mut out);
+        let has_changed = before.is_none_or(|before| before != *driver);
+
         self.perform_outputs(out);
-        self.sync_if_atomic();
+        if has_changed {
+            self.catch_up();
+        }
     }
 
-    fn sync_if_atomic(&mut self) {
+    /// Ends a step that has changed the node, with the syncs that may not wait.
+    fn catch_up(&mut self) {
         // A sync releases held effects, which may write again.
-        while self.writes.now == Persistence::Atomic
-            && !self.node.unsynced.is_empty()
-            && !self.is_interrupted()
-        {
-            self.sync_writes(self.node.unsynced.len());
+        while !self.node.unsynced.is_empty() && !self.is_interrupted() {
+            let unsynced = self.node.unsynced.len();
+            match self.writes.now {
+                Persistence::Atomic => self.sync_writes(unsynced),
+                Persistence::Asynchronous => return,
+                Persistence::Bounded => match self.node.unsynced_steps.overdue_writes() {
+                    Some(writes) => self.sync_writes(writes),
+                    None => return self.node.unsynced_steps.push(unsynced),
+                },
+            }
         }
     }
 
     /// Syncs the writes before the next pending write barrier.
     fn sync(&mut self) {
-        if let Some(writes) = self.node.next_sync() {
-            self.sync_writes(writes);
+        let Some(writes) = self.node.next_sync() else { return };
+        self.sync_writes(writes);
+
+        // A released message to the node itself may have caused further writes.
+        if self.writes.now == Persistence::Bounded
+            && self.node.unsynced.len() > self.node.unsynced_steps.writes()
+        {
+            self.catch_up();
         }
     }
 
@@ -179,6 +203,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
     /// driver is not told.
     fn make_durable(&mut self, writes: usize) {
         self.extend_tail(writes);
+        self.node.unsynced_steps.sync(writes);
 
         // A timed run changes its disks in place.
         let mut copy = None;
@@ -316,6 +341,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
     /// Discards what a crash destroys: the memory, the timers and the unsynced writes.
     fn go_down(&mut self) {
         self.node.unsynced.clear();
+        self.node.unsynced_steps = UnsyncedSteps::default();
         self.node.driver = None;
         if M::IS_REPLAYED {
             self.node.incarnation.0 += 1;
@@ -376,7 +402,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.node.is_unstarted = false;
         self.seen.push(Observation::Restarted);
         self.perform_outputs(out);
-        self.sync_if_atomic();
+        self.catch_up();
     }
 
     /// Whether the step has shown nothing to the rest of the world, and no other choice could.

@@ -5,6 +5,7 @@
 //! budgets, `split` the partition, and `down` the failed links. The scope's `crash_loss` is what a crash may destroy.
 //! The *interner* lets equal parts of worlds share an allocation, and caches operations on them by *serial* number.
 
+use crate::atomic_writes::AtomicWrites;
 use crate::world::cache::interner::{Operation, Part};
 use crate::world::scope::CrashLoss;
 use crate::world::state::network::Envelope;
@@ -160,7 +161,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             Event::Sync { .. } => node.next_sync().is_some(),
             Event::Crash { keep, .. } => {
                 let takes_memory = scope.crash_loss() != CrashLoss::Disk || node.past.pending().is_some();
-                takes_memory && scope.may_crash(id) && is_up && *keep <= node.unsynced().len()
+                // If a run is repeated with atomic writes, those that its crash keeps are durable already.
+                let can_keep = *keep <= node.unsynced().len() || AtomicWrites::are_assumed();
+                takes_memory && scope.may_crash(id) && is_up && can_keep
             }
             Event::Wipe { .. } => scope.crash_loss() != CrashLoss::Memory && scope.may_crash(id) && is_up,
             Event::CrashDuring { event, .. } => {

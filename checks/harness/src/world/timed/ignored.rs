@@ -27,6 +27,7 @@ pub(super) fn bounds<M: Checkable, G: Ghost<M>>(world: &WorldModel<M, G>) -> Vec
         (scope.cuts > 0, "connection cuts"),
         (roles.any(|role| !(role.is_asked && role.crashes && role.comes_back)), "limits on roles"),
         (scope.is_after_start(), "`after_start`"),
+        (scope.persistence == crate::world::Persistence::Atomic, "`atomic_writes`"),
         (scope.bound.is_some(), "custom bound"),
     ];
     bounds.into_iter().filter(|(is_set, _)| *is_set).map(|(_, name)| name).collect()

@@ -84,7 +84,8 @@ fn history_entry(entry: &sequencer::Entry<u32>) -> Entry {
 /// The sequencer's scope, with lost replies, snapshots, crashes and evictions all enabled.
 pub(super) fn scope() -> Named<Snapshots> {
     let mut scope = Scope::new("sequencer", 2, sequencer::Config { batch: 2, ..sequencer::Config::new(2) })
-        .no_other_timers();
+        .no_other_timers()
+        .atomic_writes();
     scope.timers = Map::from([(Timer::Lose, 1), (Timer::Snapshot, 1), (Timer::Evict(0), 1)]);
     scope.clients = Some((3, client_requests));
     scope.crashes = 1;

@@ -61,6 +61,7 @@ pub fn lost_disk() -> Scope {
         bound: Some(("1 slot, only replica 1 has a new disk, may lose it, and never campaigns", loses_one)),
         crashes: 1,
         crash_takes: CrashLoss::Disk,
+        persistence: Persistence::Atomic,
         disk: new_beside_others,
         dead: Some(dead),
         ..scope("lost-disk", 1, 2, 2)
@@ -91,6 +92,7 @@ pub fn new_disks() -> Scope {
         bound: Some(("1 slot", slots::<1>)),
         crashes: 1,
         crash_takes: CrashLoss::Disk,
+        persistence: Persistence::Atomic,
         disk: new_disk,
         dead: Some(dead),
         ..scope("new-disks", 1, 1, 1)

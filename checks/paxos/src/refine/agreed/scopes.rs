@@ -75,9 +75,8 @@ fn snapshot() -> Named<Notes> {
     scope.timers.insert(TimerKind::Capture, 2);
     scope.config.server.compact_every = 1;
     (scope.config.server.log.commit_messages, scope.config.server.log.chunks) = (true, 2);
-    scope.crashes = 1;
     Named {
-        scope,
+        scope: scope.crashes(1).atomic_writes(),
         says: "a server catches up by snapshot, and a crashed server recovers from its own snapshot",
         waived: [
             waive(&["Evict", "Refuse"], "covered by the scope `agreed-evictions`"),

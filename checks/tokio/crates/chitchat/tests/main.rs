@@ -74,7 +74,7 @@ fn scope(name: &'static str, nodes: u16, node: Node) -> Scope<Hosted<Node>, Repl
 
 fn restart(node: Node) -> Cluster {
     let scope = scope("restart", 2, node).requests([Set('a', 1), Set('b', 1), Set('c', 1)]);
-    scope.timer(Tick, 1).lossy(0, 0).crashes(1).claim(safety)
+    scope.timer(Tick, 1).lossy(0, 0).crashes(1).atomic_writes().claim(safety)
 }
 
 #[test]

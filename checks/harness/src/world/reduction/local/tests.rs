@@ -55,7 +55,7 @@ type Receivers = WorldModel<Receiver, ()>;
 /// twice. If `reduced`, dead messages are dropped by a local graph of at most about `max_steps`
 /// steps.
 fn receivers(reduced: bool, max_steps: usize) -> Receivers {
-    let mut scope = Scope::new("hearers", 2, ());
+    let mut scope = Scope::new("hearers", 2, ()).atomic_writes();
     scope.requests = vec![1, 2, 3];
     scope.crashes = 1;
     scope.reduced = reduced;

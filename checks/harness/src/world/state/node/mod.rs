@@ -5,6 +5,7 @@ mod display;
 pub(crate) mod earlier_disks;
 pub(crate) mod incarnation;
 pub(crate) mod inputs;
+pub(crate) mod unsynced_steps;
 
 use super::network::Envelope;
 use crate::world::cache::ignored_messages::IdleMessages;
@@ -23,6 +24,7 @@ use std::{
         atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
     },
 };
+use unsynced_steps::UnsyncedSteps;
 
 /// A [`Machine`] that a world can store and compare.
 pub trait Checkable: Machine + Clone + Eq + Hash + Debug + Send + Sync + 'static {}
@@ -36,6 +38,10 @@ pub enum Persistence {
     /// Writes become durable at a sync, which is a separate event. A crash loses any suffix of the unsynced
     /// writes.
     Asynchronous,
+    /// The default. In a scope with crashes it is like `Asynchronous`, but a node has at most
+    /// [`MAX_UNSYNCED_STEPS`](crate::world::MAX_UNSYNCED_STEPS) steps that are not synced: a further step ends with
+    /// the sync of the oldest. In a scope without crashes, writes are atomic.
+    Bounded,
 }
 
 /// One replica.
@@ -48,6 +54,8 @@ pub struct Node<M: Machine> {
     pub(crate) durable: Shared<M::Durable>,
     /// The unsynced writes, oldest first.
     pub(crate) unsynced: VecDeque<M::Write>,
+    /// Empty unless the persistence is [`Persistence::Bounded`].
+    pub(crate) unsynced_steps: UnsyncedSteps,
     /// The synced bytes of the log, where the scope has a codec.
     pub(crate) log: Vec<u8>,
     /// How many times the replica has lost its disk.
@@ -152,6 +160,7 @@ impl<M: Checkable + Symmetric> Node<M> {
             driver,
             durable: Shared::new(durable),
             unsynced,
+            unsynced_steps: self.unsynced_steps,
             log,
             lost: self.lost,
             incarnation: self.incarnation,
