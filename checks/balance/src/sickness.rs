@@ -31,7 +31,7 @@ const REQUESTS: usize = 6;
 pub(crate) fn register(registry: &mut Registry) {
     let says = "the default policy with 2 to 6 hosts that refuse, fail, hang, slow down and recover";
     let check = ProptestCheck::drawn(PROTOCOL, "outages", fleets(), |fleet| fleet, Form::serde());
-    registry.add(check.scope("balance-sickness", says).cases(100).steps(PHASES));
+    registry.add(check.scope("balance-sickness", says).cases(100).steps(PHASES).rare(&[]));
 }
 
 fn fleets() -> impl Strategy<Value = Fleet> {

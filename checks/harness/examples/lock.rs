@@ -285,13 +285,17 @@ fn random_runs(is_hasty: bool) -> Sampling<Followed<Party, Lock>> {
 
 /// Random runs that proptest generates and shrinks.
 fn proptest_runs(is_hasty: bool) -> ProptestCheck<Followed<Party, Lock>> {
-    ProptestCheck::new("lock", "server", refinement(is_hasty, 4), Form::serde()).scope("few", "4 uses")
+    let check = ProptestCheck::new("lock", "server", refinement(is_hasty, 4), Form::serde());
+    // About one case in a hundred shows the planted defect.
+    check.scope("few", "4 uses").cases(500)
 }
 
 // ---- Lockstep: the code must be able to take each step of the model. -----------------------------------------------
 
 fn lockstep() -> LockstepTest<OnWorld<ByAction<Party, Lock>>> {
-    LockstepTest::new("lock", "server", refinement(false, 4)).scope("walks", "4 uses").seeds(0..20).steps(4)
+    // No action of the model needs a crash, so no walk would take one.
+    let refinement = Scope { crashes: 0, ..scope(false, 4) }.following(Lock);
+    LockstepTest::new("lock", "server", refinement).scope("walks", "4 uses").seeds(0..20).steps(4)
 }
 
 // ---- Linearizability: the clients' replies must match a lock that serves them one at a time. -----------------------

@@ -5,8 +5,8 @@
 use quorate_spec::{Claim, Claims, Liveness, Shape, Spec};
 use stateright::{Expectation, Model, Property};
 
-/// The reason why random runs do not evaluate a liveness claim.
-pub(crate) const NEEDS_SEARCH: &str = "liveness needs an exhaustive search";
+/// What random runs leave open of a liveness claim.
+const NEEDS_SEARCH: &str = "except where a run ends: a loop needs an exhaustive search";
 
 /// What a result calls the stateright properties that restate claims.
 pub(crate) const REPLACED: &str = "`properties()` that claims of the same name replace";
@@ -53,13 +53,18 @@ fn line_of_replaced(names: &[&str]) -> Option<String> {
     (!names.is_empty()).then(line)
 }
 
-/// The lines of a result of random runs that name the properties of `model` that they do not evaluate.
+/// The lines of a result of random runs that name the properties of `model` that they do not evaluate, or only in part.
 pub(crate) fn unsampled<M: Spec>(model: &M) -> Vec<String> {
+    replaced(model).into_iter().chain(unjudged_loops(model)).collect()
+}
+
+/// The line of a result of random runs that names the liveness claims of `model`.
+pub(crate) fn unjudged_loops<M: Spec>(model: &M) -> Option<String> {
     let mut ids = Vec::new();
     for claim in claims(model).as_slice().iter().filter(|claim| claim.liveness().is_some()) {
         ids.push(claim.id());
     }
-    replaced(model).into_iter().chain(not_evaluated(&ids, NEEDS_SEARCH)).collect()
+    not_evaluated(&ids, NEEDS_SEARCH)
 }
 
 /// Whether `model` has a liveness claim.

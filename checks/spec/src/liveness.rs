@@ -5,7 +5,8 @@ use crate::predicate::{Answer, StateFn};
 use stateright::Model;
 
 /// Liveness claims. They are about the runs that satisfy [`Spec::fairness`](crate::Spec::fairness), and only an
-/// exhaustive search evaluates them. A counterexample is a *lasso*: a prefix, and a loop that repeats forever.
+/// exhaustive search decides them. A counterexample is a *lasso*: a prefix, and a loop that repeats forever. Random runs
+/// find only the counterexamples that stop.
 impl<M: Model> Claims<M> {
     /// Adds the claim that every fair run reaches `goal`. The claim is vacuous, and fails, if `goal` holds in every
     /// initial state. With a trigger ([`Claims::when`]) it is the same as [`Claims::leads_to`].

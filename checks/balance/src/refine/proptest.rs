@@ -71,6 +71,7 @@ fn retries_refine_the_model() -> Check {
         .scope("balance-retries", "four requests to four hosts, with any small budget")
         .cases(300)
         .steps(80)
+        .rare(&[])
         .into()
 }
 
@@ -99,6 +100,7 @@ fn recoveries_refine_the_model() -> Check {
         .scope("balance-sick-hosts", says)
         .cases(1_000)
         .steps(MAX_INPUTS.into())
+        .rare(&[])
         .into()
 }
 

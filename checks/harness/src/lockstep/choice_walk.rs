@@ -1,9 +1,10 @@
 //! Turns a list of numbers into a run, and evaluates the claims along it.
 
+use crate::engine::{is_about_ends, truth_at_end};
 use crate::simulate::{Chooser, Next, Random};
 use crate::steps::{self, Attempt, Same};
 use crate::verdict::Run;
-use quorate_spec::{Claim, Shape, Spec, Truth};
+use quorate_spec::{Claim, Spec, Truth};
 
 /// Picks the initial state from the sum of the choices, so that every initial state can be picked.
 pub(super) fn begin<M: Spec>(model: &M, choices: &[u16]) -> Option<Run<M>> {
@@ -33,10 +34,6 @@ impl Halt {
     }
 }
 
-pub(super) fn is_about_ends<M: Spec>(claim: &Claim<M>) -> bool {
-    matches!(claim.shape(), Shape::AtEnd(_))
-}
-
 pub(super) struct Walker<'m, M: Spec> {
     model: &'m M,
     /// Holds the claims, each with how often it was triggered or reached.
@@ -50,9 +47,17 @@ impl<'m, M: Spec<Action: Clone>> Walker<'m, M> {
     /// With `rare`, steps of those kinds are chosen rarely.
     pub(super) fn new(model: &'m M, rare: Option<&'static [&'static str]>, is_same: Same<M::State>) -> Self {
         let claims = crate::stated::claims(model).as_slice().iter().map(|claim| (*claim, 0)).collect();
+        let is_weighted = rare.is_some();
+        let rare = rare.unwrap_or_default();
         let chooser =
-            Chooser { random: Random::new(0), is_same, propose: None, rare: rare.unwrap_or(&[]), claims };
-        Walker { model, chooser, is_weighted: rare.is_some() }
+            Chooser { random: Random::new(0), is_same, propose: None, rare, drawn: Vec::new(), claims };
+        Walker { model, chooser, is_weighted }
+    }
+
+    /// Also makes the `drawn` kinds rare.
+    pub(super) fn with_drawn(mut self, drawn: Vec<&'static str>) -> Self {
+        self.chooser.drawn = drawn;
+        self
     }
 
     pub(super) fn triggers(&self) -> &[(Claim<M>, u64)] {
@@ -67,7 +72,7 @@ impl<'m, M: Spec<Action: Clone>> Walker<'m, M> {
         }
 
         for choice in choices {
-            if let Halt::Broken(claim) = self.judge_end(run.last()) {
+            if let Halt::Broken(claim) = self.judge_end(run) {
                 return Halt::Broken(claim);
             }
             let Some((action, next)) = self.choose(run.last(), *choice) else { return Halt::Over };
@@ -80,7 +85,7 @@ impl<'m, M: Spec<Action: Clone>> Walker<'m, M> {
                 return Halt::Broken(broken);
             }
         }
-        self.judge_end(run.last())
+        self.judge_end(run)
     }
 
     fn choose(&mut self, state: &M::State, choice: u16) -> Option<(M::Action, M::State)> {
@@ -100,14 +105,15 @@ impl<'m, M: Spec<Action: Clone>> Walker<'m, M> {
         possible.into_iter().nth(index)
     }
 
-    /// Evaluates the `at_end` claims, if there are any and `state` is an end.
-    fn judge_end(&mut self, state: &M::State) -> Halt {
+    /// Evaluates the `at_end` and liveness claims, if there are any and `run` is in an end.
+    fn judge_end(&mut self, run: &Run<M>) -> Halt {
         let model = self.model;
+        let is_same = self.chooser.is_same;
         let has_end_claims = self.triggers().iter().any(|(claim, _)| is_about_ends(claim));
-        if !has_end_claims || !steps::is_end_by(model, state, self.chooser.is_same) {
+        if !has_end_claims || !steps::is_end_by(model, run.last(), is_same) {
             return Halt::Cut;
         }
-        self.judge(&|claim| claim.at_end(model, state)).map_or(Halt::Over, Halt::Broken)
+        self.judge(&|claim| truth_at_end(model, claim, run, is_same)).map_or(Halt::Over, Halt::Broken)
     }
 
     /// Counts the triggers, and returns the first claim that is violated.

@@ -1,20 +1,21 @@
 //! Lockstep driven by proptest: a list of numbers selects the events, and a failing list is shrunk.
 
 use super::cases::{Family, MergedRemarks, Value, nothing};
-use super::choice_walk::{Halt, Walker, begin, is_about_ends};
+use super::choice_walk::{Halt, Walker, begin};
 use super::kind_counts::KindCounts;
 use crate::caveats;
 use crate::escape::printable;
 use crate::faults::faults_among;
 use crate::guard::{culprit, quietly};
 use crate::plural::plural;
+use crate::simulate::{Random, rare_kinds};
 use crate::stated;
 use crate::steps::{self, Same};
 use crate::trace::{NO_PANIC, steps_of_run};
 use crate::verdict::{INTERRUPTED, Run};
 use proptest::strategy::{SBoxedStrategy, Strategy};
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
-use quorate_spec::{Claim, Remarks, Spec};
+use quorate_spec::{Claim, Remarks, Shape, Spec};
 use std::cell::{Cell, RefCell};
 use std::fmt;
 
@@ -71,7 +72,8 @@ where
         family: None,
         choices,
         rare: None,
-        exercised: None,
+        draws_rare: false,
+        exercised: Some(&[]),
         expected: None,
         is_same: steps::incomparable,
         on_failure: &|_| (),
@@ -132,7 +134,9 @@ pub(crate) struct Trial<'a, M: Spec> {
     /// The kinds of step that are chosen rarely. By default those are the faults of each drawn case, and a fixed model
     /// chooses evenly among all successors.
     pub(crate) rare: Option<&'static [&'static str]>,
-    /// The kinds of step that must occur. By default those are all kinds of drawn cases, and none of a fixed model.
+    /// Whether each case draws further kinds that are rare in its run. Its faults are then rare too.
+    pub(crate) draws_rare: bool,
+    /// The kinds of step that must occur. By default those are all kinds.
     pub(crate) exercised: Option<&'static [&'static str]>,
     /// The claim that some run must violate, if any.
     pub(crate) expected: Option<&'a str>,
@@ -175,7 +179,7 @@ impl Totals {
             None => self.claims.push(Counted {
                 id: claim.id(),
                 is_liveness: claim.liveness().is_some(),
-                is_about_ends: is_about_ends(claim),
+                is_about_ends: matches!(claim.shape(), Shape::AtEnd(_)),
                 triggers,
             }),
         }
@@ -195,7 +199,7 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
         }
 
         self.model.before_runs();
-        self.try_cases(1, &mut totals)?;
+        self.try_cases(1, self.draws_rare, &mut totals)?;
         // Drawn models may differ in their claims, so only now are all of them known.
         totals.must_know(demanded)?;
 
@@ -204,13 +208,14 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
         let ends = totals.claims.iter().filter(is_demanded).filter(|claim| claim.is_about_ends);
         let ends: Vec<&str> = ends.map(|claim| claim.id).collect();
         // A short list cuts its run even if the model always ends, so only lists of the greatest length count.
+        // They draw no rare kinds, which might put off the steps that end a run.
         totals.cut = 0;
         if !ends.is_empty() {
-            self.try_cases(self.choices.longest, &mut totals)?;
+            self.try_cases(self.choices.longest, false, &mut totals)?;
         }
 
         let idle = totals.claims.iter().filter(is_demanded).filter(|claim| claim.triggers == 0);
-        let mut missing = untested(&Vec::from_iter(idle.map(|claim| (claim.id, claim.is_liveness))));
+        let mut missing = Vec::from_iter(untested(&Vec::from_iter(idle.map(|claim| claim.id))));
         if let Some(failure) = unfinished(&ends, totals.cut, self.choices) {
             missing.push(failure);
             let sees_loops =
@@ -222,8 +227,7 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
 
         let mut remarks =
             if self.family.is_some() { totals.remarks.finish() } else { remarks_of(self.model) };
-        let required = self.exercised.or(self.family.is_none().then_some(&[]));
-        missing.extend(totals.kinds.failures(required, self.rare.unwrap_or_default()));
+        missing.extend(totals.kinds.failures(self.exercised, self.rare.unwrap_or_default()));
         remarks.lines.extend(totals.kinds.caveat());
         missing.extend(remarks.failures);
         if !missing.is_empty() {
@@ -235,18 +239,24 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             faults: totals.faults,
             triggers: totals.claims.iter().map(|claim| (claim.id, claim.triggers)).collect(),
             claims: totals.claims.iter().map(|claim| (claim.id, is_demanded(&claim))).collect(),
-            actions: totals.kinds.obligations(required),
+            actions: totals.kinds.obligations(self.exercised),
             lines: remarks.lines,
         })
     }
 
     /// Tries cases of at least `shortest` choices, and shrinks one that fails.
-    fn try_cases(&self, shortest: usize, totals: &mut Totals) -> Result<(), Failure<M>> {
+    fn try_cases(&self, shortest: usize, draws_rare: bool, totals: &mut Totals) -> Result<(), Failure<M>> {
         let seed = self.choices.seed;
         let values = self.family.map_or_else(nothing, |family| family.strategy.clone());
         let mut cause = None;
+        let mut mix_seeds = Random::new(seed);
+        let mut mix_seed = None;
         let mut walk = |value: &Value, list: &[u16]| {
-            let (run, walked) = self.case(value, list, totals);
+            // A failing case keeps its rare kinds while it shrinks, or its numbers would choose other steps.
+            if draws_rare && cause.is_none() {
+                mix_seed = Some(mix_seeds.bits());
+            }
+            let (run, walked) = self.case(value, list, mix_seed, totals);
             let steps = run.map_or(0, |run| run.len());
             let Some(claim) = violated(&walked) else { return (steps, None) };
 
@@ -270,7 +280,7 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             Err(TestError::Fail(found, case)) => (found, case),
         };
 
-        let (run, walked) = self.case(&value, &list, totals);
+        let (run, walked) = self.case(&value, &list, mix_seed, totals);
         let drawn = self.family.map(|_| value);
         let found = printable(found.message());
         let text = match &drawn {
@@ -282,8 +292,14 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
         Err(Failure { text, broken: violated(&walked).zip(run), panic: walked.err(), drawn })
     }
 
-    /// Runs one case. There is no run if the model cannot be built or started.
-    fn case(&self, value: &Value, list: &[u16], totals: &mut Totals) -> (Option<Run<M>>, Walked) {
+    /// Runs one case. There is no run if the model cannot be built or started. `mix_seed` draws its rare kinds.
+    fn case(
+        &self,
+        value: &Value,
+        list: &[u16],
+        mix_seed: Option<u64>,
+        totals: &mut Totals,
+    ) -> (Option<Run<M>>, Walked) {
         let mut started = None;
         let halt = quietly(|| {
             let built = self.family.map(|family| family.build(value)).inspect(Spec::before_runs);
@@ -291,8 +307,10 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             let run = started.insert(begin(model, list).expect(NO_START));
 
             let mut kinds = Vec::from_iter(model.kinds().iter().map(|kind| kind.0));
-            let rare = self.rare.or_else(|| built.is_some().then(|| faults_among(&kinds)));
-            let mut walker = Walker::new(model, rare, self.is_same);
+            let drawn = mix_seed.map_or_else(Vec::new, |seed| rare_kinds(&model.kinds(), seed));
+            let has_rare_faults = built.is_some() || !drawn.is_empty();
+            let rare = self.rare.or_else(|| has_rare_faults.then(|| faults_among(&kinds)));
+            let mut walker = Walker::new(model, rare, self.is_same).with_drawn(drawn);
             let halt = walker.walk(list, run);
             for (claim, triggers) in walker.triggers() {
                 totals.count(claim, *triggers);
@@ -330,14 +348,9 @@ pub(crate) fn example<M>(family: &Family<M>) -> M {
     family.build(&tree.current())
 }
 
-/// The failures for the claims that no run triggered. Each claim is given by its id, and by whether it is a liveness
-/// claim.
-fn untested(claims: &[(&str, bool)]) -> Vec<String> {
-    let ids =
-        |liveness: bool| claims.iter().filter(|claim| claim.1 == liveness).map(|claim| claim.0).collect();
-    let (idle, liveness): (Vec<&str>, Vec<&str>) = (ids(false), ids(true));
-    let idle = (!idle.is_empty()).then(|| format!("never triggered: {}", idle.join(", ")));
-    idle.into_iter().chain(stated::not_evaluated(&liveness, stated::NEEDS_SEARCH)).collect()
+/// The failure for the claims that no run triggered.
+fn untested(ids: &[&str]) -> Option<String> {
+    (!ids.is_empty()).then(|| format!("never triggered: {}", ids.join(", ")))
 }
 
 /// The failure for the `at_end` claims `ends`, if `cut` runs of the greatest length did not end.

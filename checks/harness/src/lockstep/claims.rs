@@ -1,5 +1,6 @@
 //! Evaluates the claims of a model along the walks of a lockstep test.
 
+use crate::engine::{is_about_ends, truth_at_end};
 use crate::stated;
 use crate::steps;
 use crate::verdict::Run;
@@ -8,7 +9,7 @@ use quorate_spec::{Claim, Shape, Spec, Truth};
 /// The claims of a model, each with whether a walk has triggered or reached it.
 pub(super) struct Watched<M: Spec>(Vec<(Claim<M>, bool)>);
 
-impl<M: Spec<State: Eq>> Watched<M> {
+impl<M: Spec<State: Eq, Action: Clone>> Watched<M> {
     pub(super) fn new(model: &M) -> Self {
         Watched(stated::claims(model).as_slice().iter().map(|claim| (*claim, false)).collect())
     }
@@ -22,10 +23,10 @@ impl<M: Spec<State: Eq>> Watched<M> {
                 (Shape::AlwaysStep(_), Some((action, after))) => {
                     claim.over_step(model, before, action, after)
                 }
-                (Shape::AtEnd(_), _)
-                    if *is_end.get_or_insert_with(|| steps::is_end_by(model, run.last(), PartialEq::eq)) =>
+                _ if is_about_ends(claim)
+                    && *is_end.get_or_insert_with(|| steps::is_end_by(model, run.last(), PartialEq::eq)) =>
                 {
-                    claim.at_end(model, run.last())
+                    truth_at_end(model, claim, run, PartialEq::eq)
                 }
                 _ => claim.at_state(model, run.last()),
             };
@@ -37,8 +38,9 @@ impl<M: Spec<State: Eq>> Watched<M> {
         None
     }
 
-    /// The ids of the claims that no walk has triggered or reached.
+    /// The ids of the claims that no walk has triggered or reached, apart from liveness claims.
     pub(super) fn untested(&self) -> Vec<&'static str> {
-        self.0.iter().filter(|(_, is_triggered)| !is_triggered).map(|(claim, _)| claim.id()).collect()
+        let idle = self.0.iter().filter(|(claim, is_triggered)| !is_triggered && claim.liveness().is_none());
+        idle.map(|(claim, _)| claim.id()).collect()
     }
 }

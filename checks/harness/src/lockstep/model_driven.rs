@@ -41,6 +41,8 @@ pub(crate) struct Lockstep {
     pub(crate) actions: Map<String, (u64, u64)>,
     /// The number of concrete events taken.
     pub(crate) events: u64,
+    /// The kinds of those events.
+    pub(crate) taken: Set<Kind>,
     /// The first disagreement between code and specification, or the first violated claim: the seed, and the reason.
     pub(crate) broken: Option<(u64, String)>,
     /// The events that lead to the disagreement in `broken`, each with the specification actions that it
@@ -260,6 +262,9 @@ where
         if realise(refinement, (state, events), &action, (reach, order), &mut lockstep.behind)? {
             (counts.0, own.0) = (counts.0 + 1, own.0 + 1);
             lockstep.events += events.len() as u64;
+            for event in events.iter() {
+                lockstep.taken.insert(refinement.kind(event));
+            }
             return Ok(true);
         }
         (counts.1, own.1) = (counts.1 + 1, own.1 + 1);

@@ -68,9 +68,17 @@ impl fmt::Display for Adequacy {
 /// The start of the failure for a kind of action that was neither performed nor waived.
 pub(super) const NEVER_PERFORMS: &str = "the code never performs ";
 
-/// The end of that failure.
+/// The end of that failure after a search.
 pub(super) const HOW_TO_WAIVE: &str =
     ": if this scope cannot have it, return a `Waiver` from the mapping's `waived`";
+
+/// Its end after random runs, which may just have missed the action.
+pub(super) const HOW_TO_REACH: &str = ": try more cases, seeds or steps, or make timers and requests rare with `.rare` \
+    (in `Sampling`, with `.faults`). Only if this scope cannot have it, return a `Waiver` from the mapping's `waived`";
+
+/// Its end after timed runs.
+pub(super) const HOW_TO_PLAN: &str = ": try more seeds, or add what it needs to the plans. Only if no plan can have it, \
+    return a `Waiver` from the mapping's `waived`";
 
 const PERFORMED: &str = "the code performed: ";
 
@@ -120,7 +128,7 @@ impl Performed {
 
     /// Whether `failure` misses a kind of action that these runs have performed.
     pub(crate) fn refutes(&self, failure: &str) -> bool {
-        let missed = failure.strip_prefix(NEVER_PERFORMS).and_then(|rest| rest.strip_suffix(HOW_TO_WAIVE));
+        let missed = failure.strip_prefix(NEVER_PERFORMS).and_then(|rest| rest.strip_suffix(HOW_TO_REACH));
         self.0.iter().any(|kind| kind.count > 0 && missed == Some(&kind.name))
     }
 

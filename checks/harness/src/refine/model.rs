@@ -8,7 +8,7 @@
 
 use super::{
     Adequacy, Mapping, Mismatch, Walk,
-    adequacy::{HOW_TO_WAIVE, NEVER_PERFORMS, Tally},
+    adequacy::{NEVER_PERFORMS, Tally},
     allowed::{Allowed, Counters},
     index_set::IndexSet,
 };
@@ -202,8 +202,8 @@ impl<R: Mapping> Refinement<R> {
     }
 
     /// One sentence for each action of the specification that was neither performed nor waived, or that the mapping names
-    /// without effect.
-    pub(super) fn missed(&self) -> Vec<String> {
+    /// without effect. `advice` says what to do about the former.
+    pub(super) fn missed(&self, advice: &str) -> Vec<String> {
         // A violation ends its run, so the counts are incomplete.
         if self.refuted.load(Relaxed) {
             return Vec::new();
@@ -221,7 +221,7 @@ impl<R: Mapping> Refinement<R> {
         if adequacy.hits.is_empty() && adequacy.stutters == adequacy.steps && has_actions() {
             return vec![format!("{NEVER_PERFORMS}any action")];
         }
-        adequacy.missed().into_iter().map(|kind| format!("{NEVER_PERFORMS}{kind}{HOW_TO_WAIVE}")).collect()
+        adequacy.missed().into_iter().map(|kind| format!("{NEVER_PERFORMS}{kind}{advice}")).collect()
     }
 
     /// The coverage of the specification's actions in the most recent search or random runs.

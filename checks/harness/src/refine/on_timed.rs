@@ -1,5 +1,6 @@
 //! Refinement along timed runs.
 
+use super::adequacy::HOW_TO_PLAN;
 use super::spec::REFINES;
 use super::{OnWorld, Refinement, Refines};
 use crate::world::timed::Timed;
@@ -16,7 +17,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
         self.wrapped(
             |world| Refinement::new(world, OnWorld(mapping)),
             Refinement::concrete,
-            Refinement::missed,
+            |refinement| refinement.missed(HOW_TO_PLAN),
             check_tick,
         )
     }

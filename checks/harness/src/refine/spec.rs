@@ -6,6 +6,7 @@
 //! *Adequacy* is how often each action was performed; *gaps* are the properties that are not evaluated. A *lane* is an
 //! actor's line in a diagram.
 
+use super::adequacy::{HOW_TO_REACH, HOW_TO_WAIVE};
 use super::model::Refinement;
 use super::{Mapping, Mismatch, Performed, explain::disabling_changes, lifted};
 use crate::guard::quietly;
@@ -182,7 +183,7 @@ impl<R: Mapping> Spec for Refinement<R> {
 
         // Report unperformed actions only after a complete search: a longer search might still perform them.
         if complete {
-            remarks.failures.extend(self.missed());
+            remarks.failures.extend(self.missed(HOW_TO_WAIVE));
         }
 
         // Free the cache: replaying this search's traces needs only a small part of it.
@@ -201,7 +202,7 @@ impl<R: Mapping> Spec for Refinement<R> {
         let mut remarks = self.concrete.after_runs();
         remarks.lines.push(Performed::of(&self.adequacy()).to_string());
         remarks.lines.extend(self.gaps());
-        remarks.failures.extend(self.missed());
+        remarks.failures.extend(self.missed(HOW_TO_REACH));
 
         Spec::forget(self);
         remarks

@@ -4,17 +4,19 @@ use super::check::{Check, Outcome, Property};
 use super::context::Context;
 use super::identity::Identity;
 use super::live::Live;
-use super::naming::naming_methods;
+use super::naming::{must_declare, naming_methods};
 use super::result::{Conclusion, Expect, PropertyResult};
+use crate::caveats::NOT_TRIED;
+use crate::faults::FAULTS;
 use crate::lockstep::{Lockstep, Reach, Walks, walks};
 use crate::plural::plural;
 use crate::refine::{Mapping, REFINES, Refinement};
 use crate::simulate::Plan;
 use crate::sorting::SharedSort;
-use crate::stated::not_evaluated;
+use crate::stated::{not_evaluated, unjudged_loops};
 use crate::trace::{CheckInfo, Form};
 use crate::verdict::Run;
-use quorate_spec::{Spec, Tier};
+use quorate_spec::{Kind, Spec, Tier};
 use stateright::Model;
 use std::cmp::Reverse;
 use std::fmt::Debug;
@@ -40,6 +42,7 @@ pub struct LockstepTest<R: Mapping> {
     form: Form<Refinement<R>>,
     walks: Plan,
     reach: Reach,
+    exercised: Option<&'static [&'static str]>,
 }
 
 impl<R> LockstepTest<R>
@@ -56,7 +59,8 @@ where
     pub fn new(protocol: &str, name: &str, refinement: Refinement<R>) -> Self {
         let identity = Identity::of(protocol, "lockstep", name, &refinement);
         let (walks, reach) = (Plan { seeds: 0..30, steps: 14 }, Reach { events: 6, states: 10_000 });
-        LockstepTest { identity, tier: Tier::Quick, refinement, form: Form::of_abstraction(), walks, reach }
+        let form = Form::of_abstraction();
+        LockstepTest { identity, tier: Tier::Quick, refinement, form, walks, reach, exercised: None }
     }
 
     naming_methods!();
@@ -86,6 +90,19 @@ where
         self.reach = reach;
         self
     }
+
+    /// Requires the code to take only these kinds of event. By default it must take every fault of its scope. A walk
+    /// has a fault only if an action of the specification needs one.
+    ///
+    /// # Panics
+    /// If the code has no such kind of event.
+    pub fn exercised(mut self, kinds: &'static [&'static str]) -> Self {
+        for kind in kinds {
+            must_declare(&self.refinement, kind);
+        }
+        self.exercised = Some(kinds);
+        self
+    }
 }
 
 impl<R> From<LockstepTest<R>> for Check
@@ -98,7 +115,7 @@ where
     <R::Abstract as Model>::State: Debug,
 {
     fn from(test: LockstepTest<R>) -> Check {
-        let LockstepTest { identity, tier, refinement, form, walks: plan, reach } = test;
+        let LockstepTest { identity, tier, refinement, form, walks: plan, reach, exercised } = test;
         let expect = Expect::of(&identity);
         let listed = Property { id: ID.to_owned(), text: TEXT.to_owned(), expect };
         let live = Live::new(Arc::new(refinement), form, identity.clone());
@@ -117,7 +134,11 @@ where
 
             let wall_seconds = start.elapsed().as_secs_f64();
             let mut outcome = outcome(&lockstep, PropertyResult { wall_seconds, ..result });
+            if lockstep.broken.is_none() {
+                judge_events(&live.model().kinds(), exercised, &lockstep, &mut outcome);
+            }
             outcome.lines.extend(not_evaluated(&untested, "no walk triggered or reached them"));
+            outcome.lines.extend(unjudged_loops(live.model()));
             outcome.lines.extend(live.model().gaps());
             if expect == Expect::Holds && !lockstep.failures().is_empty() {
                 outcome.lines.push(format!("reproduce: QUORATE_SEED={}", plan.seeds.start));
@@ -194,6 +215,35 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
     );
     let lines = [line].into_iter().chain(unfollowed(lockstep)).collect();
     Outcome { results: vec![result.judge(false)], lines, ..Outcome::default() }
+}
+
+/// Names the faults among `kinds` that no walk has taken. A pass becomes a failure if a required kind is missing.
+fn judge_events(
+    kinds: &[Kind],
+    exercised: Option<&[&'static str]>,
+    lockstep: &Lockstep,
+    outcome: &mut Outcome,
+) {
+    let untaken = |kinds: &[&'static str]| {
+        Vec::from_iter(kinds.iter().copied().filter(|kind| !lockstep.taken.contains(&Kind(kind)))).join(", ")
+    };
+    let faults = Vec::from_iter(kinds.iter().map(|kind| kind.0).filter(|kind| FAULTS.contains(kind)));
+    let untried = untaken(&faults);
+    if !untried.is_empty() {
+        outcome
+            .lines
+            .push(format!("{NOT_TRIED}{untried} (no action of the specification needed such a step)"));
+    }
+
+    let missing = untaken(exercised.unwrap_or(&faults));
+    let result = &mut outcome.results[0];
+    if !missing.is_empty() && matches!(result.conclusion, Conclusion::Sampled { .. }) {
+        let why = format!(
+            "never exercised: {missing}: a walk takes only the events that an action of the specification needs, so \
+             raise `.seeds(…)`, remove these from the scope, or list the others in `.exercised(…)`"
+        );
+        *result = PropertyResult { conclusion: Conclusion::Unsound { why }, ..result.clone() }.judge(false);
+    }
 }
 
 /// Advice for failures that may be caused by too few or too short walks.

@@ -41,7 +41,9 @@ use std::time::Instant;
 /// ```
 ///
 /// Every claim is evaluated, and the result is listed under one of them
-/// ([`ProptestCheck::property`]). With a planted defect, some run must break the listed claim.
+/// ([`ProptestCheck::property`]). With a planted defect, some run must break the listed claim. As in
+/// [`Sampling`](super::Sampling), the runs must trigger every claim and take every kind of action, and a liveness claim is
+/// judged where a run ends.
 ///
 /// A failure is printed at once, with its seed. Shrinking then takes about 50,000 steps at most to simplify the case, and
 /// 200,000 to remove steps from its run. The shrunk run violates the same claim.
@@ -84,9 +86,8 @@ impl<M: Spec> ProptestCheck<M> {
     /// Like [`ProptestCheck::new`], with a model for each case, which `build` makes from a value of `strategy`. The value
     /// can hold the requests and the configuration, and shrinks with the run.
     ///
-    /// As in [`Sampling`](super::Sampling), the runs must trigger every claim and take every kind of action, but they count
-    /// over all cases together. The faults of each case are [rare](ProptestCheck::rare). The trace of a failure opens in
-    /// the explorer, but cannot be continued there, because its model is not registered.
+    /// Claims and kinds of action count over all cases together. The faults of each case are [rare](ProptestCheck::rare).
+    /// The trace of a failure opens in the explorer, but cannot be continued there, because its model is not registered.
     ///
     /// # Panics
     /// If the strategy cannot draw a value.
@@ -108,7 +109,7 @@ impl<M: Spec> ProptestCheck<M> {
     naming_methods!();
 
     /// Chooses steps of these kinds rarely, so that their budgets last for the whole run. List the faults, and also `timer`
-    /// or `request` if those would crowd out the messages.
+    /// or `request` if those would crowd out the messages. Without this setting, each case draws which kinds are rare in its run.
     ///
     /// # Panics
     /// If a name is neither one of the model's kinds nor one of a world's faults. With drawn models, the check fails
@@ -124,7 +125,7 @@ impl<M: Spec> ProptestCheck<M> {
     }
 
     /// Requires the runs to take only these kinds of action. The result names the others that they did not take. By
-    /// default, drawn cases must take every kind, and the runs of a fixed model none.
+    /// default they must take every kind.
     pub fn exercised(mut self, kinds: &'static [&'static str]) -> Self {
         self.exercised = Some(kinds);
         self
@@ -211,6 +212,7 @@ where
                 family,
                 choices,
                 rare,
+                draws_rare: rare.is_none(),
                 exercised,
                 expected: (listed.expect != Expect::Holds).then_some(&listed.id),
                 is_same: same_hash,

@@ -54,7 +54,8 @@ use std::sync::Arc;
 ///
 /// Every claim is evaluated, and the result is listed under one of them ([`Sampling::property`]). An unexpected
 /// violation is listed under the violated claim instead. By default, the runs must trigger every claim and take
-/// every kind of action. If there is an `at_end` claim, they must also end within the step limit.
+/// every kind of action. If there is an `at_end` claim, they must also end within the step limit. A liveness claim is
+/// judged where a run ends, unless a bound has disabled a fair step there.
 /// With a planted defect, some run must violate the listed claim, and the check stops there.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Sampling<M: Spec> {
@@ -129,11 +130,11 @@ impl<M: Spec> Sampling<M> {
     }
 
     /// Sets the kinds of action that count as faults. Faults are counted in the result, and are chosen rarely
-    /// so that their budgets last for the whole run. The default is every kind of fault that a world can have a
-    /// budget for.
+    /// so that their budgets last for the whole run. Add `timer` if timers use up their budgets before messages
+    /// arrive. Add `request` if the requests are used up before the service is ready.
     ///
-    /// Add `timer` if timers use up their budgets before messages arrive. Add `request` if the requests are used
-    /// up before the service is ready.
+    /// The default is every kind of fault that a world can have a budget for. Without this setting and
+    /// [`Sampling::pick`], each seed also draws further kinds that are rare in its run.
     ///
     /// # Panics
     /// If a name is neither one of the model's kinds nor one of a world's faults.
@@ -169,7 +170,7 @@ impl<M: Spec> Sampling<M> {
 
     /// Allows runs to reach the step limit although the model has `at_end` claims. Otherwise one such run leaves the
     /// result undecided, because it may be a livelock. The result prints `reason`, and counts these runs. The other
-    /// runs must still trigger every claim.
+    /// runs must still trigger every claim. A run whose seed has [drawn rare kinds](Sampling::faults) need never end.
     pub fn unfinished(mut self, reason: &'static str) -> Self {
         self.unfinished = Some(reason);
         self
@@ -212,6 +213,7 @@ where
         let expect = sampling.expect.unwrap_or(Expect::of(&identity));
         let listed = Property::representative(&claims, sampling.property, expect);
         steering.rare = sampling.faults.unwrap_or_else(|| faults_among(&kinds));
+        steering.draws_rare = sampling.faults.is_none() && steering.pick.is_none();
         let optional = crate::atomic_writes::optional_kinds(live.model());
         let required = kinds.into_iter().filter(|kind| optional.iter().all(|other| other.0 != *kind));
         let exercised = sampling.exercised.map_or_else(|| required.collect(), <[_]>::to_vec);

@@ -137,7 +137,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
     fn without_violation(&self, conclusion: &Conclusion, report: &Report, context: &Context) -> Outcome {
         let mut gaps = (self.timed.gaps)(&self.timed.model);
-        gaps.extend(report.missing_requests().map(str::to_owned));
+        gaps.extend(report.omissions());
         let is_cut = matches!(conclusion, Conclusion::Bounded { .. });
 
         let mut outcome = Outcome { lines: report.caveats(), ..Outcome::default() };

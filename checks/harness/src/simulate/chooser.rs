@@ -16,6 +16,10 @@ const TRIES: usize = 200;
 /// On average, one step in this many takes an action of a rare kind, such as a fault, if one is enabled.
 pub const ONE_IN: usize = 8;
 
+/// The same for the kinds that a run has drawn as rare. An election among five nodes then usually ends before the next
+/// timeout.
+const DRAWN_ONE_IN: usize = 16;
+
 /// The next step of a run.
 pub(crate) enum Next<M: Model> {
     /// The action to take, and the state after it.
@@ -33,6 +37,9 @@ pub(crate) struct Chooser<M: Model> {
     pub(crate) propose: Option<Pick<M>>,
     /// The kinds of action that are chosen only rarely.
     pub(crate) rare: &'static [&'static str],
+    /// The further kinds that are rare in this run. Unlike those in `rare`, they come next once nothing else is enabled, so
+    /// that a quiet system gets new work and keeps its budget of faults.
+    pub(crate) drawn: Vec<&'static str>,
     /// The claims, each with the number of skipped stuttering steps on which it was triggered and held.
     pub(crate) claims: Vec<(Claim<M>, u64)>,
 }
@@ -63,12 +70,15 @@ where
     /// stutter.
     fn pick(&mut self, model: &M, state: &M::State, mut actions: Vec<M::Action>) -> Next<M> {
         let mut preferred = self.preferred(model, &mut actions);
+        // If the rare kind that is due is not enabled, the drawn kinds must not become as likely as all others.
+        if preferred.is_empty() && !self.drawn.is_empty() {
+            preferred.extend(actions.extract_if(.., |action| !self.rare.contains(&model.kind(action).0)));
+        }
+        let mut postponed = self.postponed(model, &mut preferred);
         let mut nothing = Next::End;
         loop {
-            let pool = if preferred.is_empty() { &mut actions } else { &mut preferred };
-            if pool.is_empty() {
-                return nothing;
-            }
+            let pools = [&mut preferred, &mut postponed, &mut actions];
+            let Some(pool) = pools.into_iter().find(|pool| !pool.is_empty()) else { return nothing };
             let action = pool.swap_remove(self.random.below(pool.len()));
             match steps::attempt(model, state, action.clone()) {
                 Attempt::To(next) if self.is_useless(model, state, (&action, &next)) => {}
@@ -100,7 +110,7 @@ where
     /// one rare kind; usually they are all actions that are not rare.
     fn preferred(&mut self, model: &M, actions: &mut Vec<M::Action>) -> Vec<M::Action> {
         if self.rare.is_empty() {
-            return Vec::new();
+            return std::mem::take(actions);
         }
         let wants_rare = self.random.below(ONE_IN) == 0;
         let kind = self.rare[self.random.below(self.rare.len())];
@@ -109,5 +119,15 @@ where
             of => !self.rare.contains(&of),
         };
         actions.extract_if(.., is_wanted).collect()
+    }
+
+    /// Removes the actions to try second from `preferred`, and returns them. Usually these are the actions of the drawn
+    /// kinds; occasionally they are all others.
+    fn postponed(&mut self, model: &M, preferred: &mut Vec<M::Action>) -> Vec<M::Action> {
+        if self.drawn.is_empty() {
+            return Vec::new();
+        }
+        let wants_drawn = self.random.below(DRAWN_ONE_IN) == 0;
+        preferred.extract_if(.., |action| self.drawn.contains(&model.kind(action).0) != wants_drawn).collect()
     }
 }

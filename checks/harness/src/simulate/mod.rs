@@ -19,6 +19,7 @@
 //! ```
 
 mod chooser;
+mod mix;
 mod sample;
 mod split;
 mod spread;
@@ -27,6 +28,7 @@ pub mod steer;
 pub use crate::random::Random;
 pub(crate) use chooser::{Chooser, Next};
 pub use chooser::{ONE_IN, Pick};
+pub(crate) use mix::rare_kinds;
 pub(crate) use sample::Panicked;
 pub use sample::{Plan, Sample, Sampled, Steering, Tally, random_runs, steered_runs};
 pub(crate) use split::runs_together;

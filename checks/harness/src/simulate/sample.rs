@@ -3,8 +3,10 @@
 use super::{
     Random,
     chooser::{Chooser, Next, Pick},
+    rare_kinds,
 };
 use crate::caveats;
+use crate::engine::{is_about_ends, truth_at_end};
 use crate::guard::caught;
 use crate::plural::plural;
 use crate::stated;
@@ -37,6 +39,8 @@ pub struct Steering<M: Model> {
     /// [`ONE_IN`](super::ONE_IN) is of a rare kind, and each rare kind is equally likely. Listing faults here
     /// spreads them over the run; otherwise their small budgets would be used up at its start.
     pub rare: &'static [&'static str],
+    /// Whether each seed draws further kinds that are rare in its run.
+    pub draws_rare: bool,
     /// Counts events at the end of each run.
     pub tally: Option<Tally<M>>,
     /// Stops after the first run that violates this claim.
@@ -48,7 +52,7 @@ pub struct Steering<M: Model> {
 
 impl<M: Model> Default for Steering<M> {
     fn default() -> Self {
-        Steering { pick: None, rare: &[], tally: None, until: None, untested: &[] }
+        Steering { pick: None, rare: &[], draws_rare: false, tally: None, until: None, untested: &[] }
     }
 }
 
@@ -85,6 +89,8 @@ pub struct Sample<M: Model> {
     pub ended: u64,
     /// Runs that ended because every step would have left the boundary.
     pub cornered: u64,
+    /// The unfinished runs whose seeds drew rare kinds. Such a run may only have put off the steps that end it.
+    pub slowed: u64,
     /// The sum, over all runs, of the number of steps up to the run's last `request` action.
     pub until_last_request: u64,
     /// The limit or interrupt that ended the runs before the last seed, if any.
@@ -103,6 +109,7 @@ impl<M: Model> Sample<M> {
             steps: 0,
             ended: 0,
             cornered: 0,
+            slowed: 0,
             until_last_request: 0,
             cut: None,
             coverage: Map::new(),
@@ -244,9 +251,10 @@ where
         let claims = stated::claims(model);
         let init = steps::initial(model);
         assert!(!init.is_empty(), "the model has no initial state within its boundary, so it has no runs");
-        (claims, init)
+        let varied_kinds = if steering.draws_rare { model.kinds() } else { Vec::new() };
+        (claims, init, varied_kinds)
     };
-    let (claims, init) = match caught(begin) {
+    let (claims, init, varied_kinds) = match caught(begin) {
         Ok(begun) => begun,
         Err(message) => return (sample, Some(Panicked { seed: None, run: None, message })),
     };
@@ -260,12 +268,14 @@ where
         }
         let mut random = Random::new(seed);
         let start = init[random.below(init.len())].1.clone();
-        let mut chooser =
-            Chooser { random, is_same, propose: steering.pick, rare: steering.rare, claims: Vec::new() };
+        let Steering { pick: propose, rare, .. } = *steering;
+        let drawn = rare_kinds(&varied_kinds, seed);
+        let mut chooser = Chooser { random, is_same, propose, rare, drawn, claims: Vec::new() };
         for claim in claims.as_slice() {
             chooser.claims.push((*claim, 0));
         }
         let mut run = Run { init: start, steps: Vec::new() };
+        let unfinished = sample.unfinished();
         let whole = caught(|| {
             walk(model, &mut run, (seed, &mut chooser), (plan.steps, stop), &mut sample);
             let last = run.steps.iter().rposition(|(action, _)| model.kind(action) == Kind("request"));
@@ -275,6 +285,7 @@ where
             }
         });
         sample.runs += 1;
+        sample.slowed += u64::from(sample.unfinished() > unfinished && !chooser.drawn.is_empty());
         for (sampled, (_, triggers)) in sample.claims.iter_mut().zip(&chooser.claims) {
             sampled.triggers += triggers;
             sampled.runs += u64::from(std::mem::take(&mut sampled.is_triggered) || *triggers > 0);
@@ -312,24 +323,24 @@ fn walk<M>(
     if judge(&|claim| claim.at_state(model, run.last()), (seed, run), sample) {
         return;
     }
-    let about_ends = sample.claims.iter().any(|own| matches!(own.claim.shape(), Shape::AtEnd(_)));
+    let is_same = chooser.is_same;
+    let about_ends = sample.claims.iter().any(|own| is_about_ends(&own.claim));
     for step in 1..=steps {
         let (action, next) = match chooser.next(model, run.last()) {
             Next::Step(action, next) => {
-                // If only faults are enabled here, the state is terminal. Check the `at_end` claims before
+                // If only faults are enabled here, the state is terminal. Check the claims about ends before
                 // taking the fault.
-                let is_end = about_ends
-                    && model.is_fault(&action)
-                    && steps::is_end_by(model, run.last(), chooser.is_same);
-                if is_end && judge(&|claim| claim.at_end(model, run.last()), (seed, run), sample) {
+                let is_end =
+                    about_ends && model.is_fault(&action) && steps::is_end_by(model, run.last(), is_same);
+                if is_end && judge(&|claim| truth_at_end(model, claim, run, is_same), (seed, run), sample) {
                     return;
                 }
                 (action, next)
             }
-            Next::End => return end(model, (seed, run), sample),
+            Next::End => return end(model, (seed, run), is_same, sample),
             // The steps that leave the boundary may all be faults.
-            Next::Cornered if steps::is_end_by(model, run.last(), chooser.is_same) => {
-                return end(model, (seed, run), sample);
+            Next::Cornered if steps::is_end_by(model, run.last(), is_same) => {
+                return end(model, (seed, run), is_same, sample);
             }
             Next::Cornered => {
                 sample.cornered += 1;
@@ -354,19 +365,23 @@ fn walk<M>(
         }
     }
     // The last step that the limit allows may have led to an end.
-    if about_ends && steps::is_end_by(model, run.last(), chooser.is_same) {
-        end(model, (seed, run), sample);
+    if about_ends && steps::is_end_by(model, run.last(), is_same) {
+        end(model, (seed, run), is_same, sample);
     }
 }
 
-/// Counts a run that stops in an end, and evaluates the `at_end` claims there.
-fn end<M: Model>(model: &M, (seed, run): (u64, &Run<M>), sample: &mut Sample<M>)
-where
+/// Counts a run that stops in an end, and evaluates the `at_end` and liveness claims there.
+fn end<M: Spec>(
+    model: &M,
+    (seed, run): (u64, &Run<M>),
+    is_same: steps::Same<M::State>,
+    sample: &mut Sample<M>,
+) where
     M::State: Clone,
     M::Action: Clone,
 {
     sample.ended += 1;
-    judge(&|claim| claim.at_end(model, run.last()), (seed, run), sample);
+    judge(&|claim| truth_at_end(model, claim, run, is_same), (seed, run), sample);
 }
 
 /// Evaluates the claims on the current state or step, and records the results. Returns whether any claim is

@@ -18,8 +18,8 @@ use std::ops::Range;
 struct Counts {
     /// For each claim: its triggers, the runs that triggered it, and the first seed that decided it.
     claims: Vec<(u64, u64, Option<u64>)>,
-    /// The fields `runs`, `steps`, `ended`, `cornered` and `until_last_request`.
-    totals: [u64; 5],
+    /// The fields `runs`, `steps`, `ended`, `cornered`, `slowed` and `until_last_request`.
+    totals: [u64; 6],
     coverage: Vec<(String, u64)>,
     tally: Vec<(String, u64)>,
     cut: Option<String>,
@@ -159,12 +159,12 @@ pub(crate) fn runs_together<M: Spec<State: Clone + Hash, Action: Clone>>(
     let runs = |seeds, stop| runs_until(model, &Plan { seeds, ..*plan }, steering, stop, announce);
     let run = |seed| {
         let (sample, panicked) = runs(seed..seed + 1, stop);
-        let Sample { runs, steps, ended, cornered, until_last_request, .. } = sample;
+        let Sample { runs, steps, ended, cornered, slowed, until_last_request, .. } = sample;
         let mut counts = Counts::named(&sample.coverage, &sample.tally);
         for claim in &sample.claims {
             counts.claims.push((claim.triggers, claim.runs, claim.found.is_some().then_some(seed)));
         }
-        counts.totals = [runs, steps, ended, cornered, until_last_request];
+        counts.totals = [runs, steps, ended, cornered, slowed, until_last_request];
         (counts.is_over, counts.panicked) = (sample.is_over(steering), panicked.is_some().then_some(seed));
         counts.cut.clone_from(&sample.cut);
         counts
@@ -186,7 +186,8 @@ pub(crate) fn runs_together<M: Spec<State: Clone + Hash, Action: Clone>>(
     if !is_repeated {
         failures.push(UNREPEATABLE.to_owned());
     }
-    [sample.runs, sample.steps, sample.ended, sample.cornered, sample.until_last_request] = counts.totals;
+    [sample.runs, sample.steps, sample.ended, sample.cornered, sample.slowed, sample.until_last_request] =
+        counts.totals;
     (sample.coverage, sample.tally) = counts.names();
     sample.cut = counts.cut;
     (Spread { sample, panicked, cpu_seconds }, failures)

@@ -134,6 +134,7 @@ impl<M: Model> Sample<M> {
         self.steps += later.steps;
         self.ended += later.ended;
         self.cornered += later.cornered;
+        self.slowed += later.slowed;
         self.until_last_request += later.until_last_request;
         self.cut = later.cut;
         for (kind, count) in later.coverage {

@@ -22,7 +22,7 @@ const LISTED: usize = 40;
 ///
 /// # Panics
 /// At the first violation; or if no run triggers a claim, or performs an action of the specification; or if
-/// the scope has requests, and no run has one.
+/// the scope has requests or a kind of fault, and no plan does; or if no wait of a deadline is over when its run ends.
 #[track_caller]
 pub fn timed_runs<M, G, S>(timed: &Timed<M, G, S>, plans: impl IntoIterator<Item = Plan<M>>) -> Report
 where
@@ -53,9 +53,8 @@ where
         first.get_or_insert(plan);
     }
 
-    if let Some(reason) = report.missing_requests() {
-        panic!("{reason}");
-    }
+    let omissions = report.omissions();
+    assert!(omissions.is_empty(), "{}", omissions.join("; "));
     assert!(report.is_green(), "expected at least one claim, and each to be triggered: {report}");
     let gaps = (timed.gaps)(&timed.model);
     assert!(gaps.is_empty(), "{}", gaps.join("; "));

@@ -4,7 +4,7 @@ use super::{failure, run};
 use quorate::prelude::*;
 use quorate::registry::{Check, Context, TimedRuns};
 use quorate::test::{check, redraw_in, replay_in, timed_runs};
-use quorate::world::timed::{Plan, Timed};
+use quorate::world::timed::{Incident, Plan, Timed};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -32,6 +32,7 @@ fn plan(seed: u64) -> Plan<Tickets> {
     for micros in 0..20 {
         plan.request(Duration::from_micros(100 * micros * micros), NodeId(0), Take);
     }
+    plan.add(Duration::from_millis(20), Duration::from_millis(1), Incident::Crash(NodeId(0)));
     plan
 }
 

@@ -146,7 +146,8 @@ fn a_refinement_sees_ticks_and_choices() {
         scope(1, handler).requests([()]).crashes(1).clock(Clock::new(2, SECOND)).refining(Timestamps)
     };
     quorate::test::complete(refinement(tell_time));
-    quorate::test::check(LockstepTest::new("inputs", "timestamps", refinement(tell_time)).steps(2));
+    let lockstep = LockstepTest::new("inputs", "timestamps", refinement(tell_time));
+    quorate::test::check(lockstep.steps(2).exercised(&["request", "tick"]));
 
     let on_request: HandlerFn = |_, input, effects| {
         if matches!(input, Input::Request { .. }) && effects.choose(2) == 1 {

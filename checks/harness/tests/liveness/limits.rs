@@ -5,7 +5,7 @@ use crate::liveness::philosophers::{Table, weakly_fair};
 use crate::liveness::{panic_of, searched, words};
 use quorate::engine::{Checkpoint, Limits, Options, Symmetry, search, search_resumable, search_symmetric};
 use quorate::prelude::*;
-use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome};
+use quorate::registry::{Check, Context, Judgement, Outcome};
 use quorate::verdict::Verdict;
 
 fn run(check: impl Into<Check>) -> Outcome {
@@ -119,11 +119,11 @@ fn fairness_of_an_unknown_kind_or_of_a_missing_owner_is_an_error() {
 }
 
 #[test]
-fn random_runs_do_not_pass_a_liveness_claim() {
+fn random_runs_that_never_end_do_not_pass_a_liveness_claim() {
     let outcome = run(Sampling::new("p", "m", weakly_fair(3), Form::debug()).seeds(0..3));
     let [result] = outcome.results.as_slice() else { panic!("{:?}", outcome.results) };
-    let why = "not evaluated: somebody (liveness needs an exhaustive search)".to_owned();
-    assert_eq!((&result.conclusion, &result.judgement), (&Conclusion::Vacuous, &Judgement::Unmet(why)));
+    assert_eq!(result.sentence.as_deref(), Some("never triggered: somebody"));
+    assert!(matches!(result.judgement, Judgement::Unmet(_)), "{result:?}");
 }
 
 #[test]

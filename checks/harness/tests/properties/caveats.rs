@@ -19,16 +19,16 @@ fn shown_by(test: &str) -> String {
 }
 
 #[test]
-fn random_runs_pass_with_a_false_eventually() {
-    let never = Graph { probe: Some(Stated::Eventually), number: 9, ..LINE };
+fn random_runs_that_loop_pass_with_a_false_eventually() {
+    let never = Graph { edges: &[(0, 1), (1, 0)], probe: Some(Stated::Eventually), number: 9 };
     quorate::test::check(Sampling::new("p", "m", never, Form::debug()).seeds(0..2));
 }
 
 #[test]
 fn a_liveness_claim_that_random_runs_skip_is_shown() {
-    let shown = shown_by("random_runs_pass_with_a_false_eventually");
-    assert!(shown.contains("not evaluated: probe (liveness needs an exhaustive search)"), "{shown}");
-    assert!(shown.contains("random_runs_pass_with_a_false_eventually"), "{shown}");
+    let shown = shown_by("random_runs_that_loop_pass_with_a_false_eventually");
+    assert!(shown.contains("not evaluated: probe (except where a run ends: a loop needs an"), "{shown}");
+    assert!(shown.contains("random_runs_that_loop_pass_with_a_false_eventually"), "{shown}");
 }
 
 /// A search reaches the broken claim only after another one.

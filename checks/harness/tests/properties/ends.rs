@@ -70,6 +70,51 @@ fn runs_that_never_end_are_counted_and_leave_the_result_undecided() {
     assert!(is_green(&allowed) && allowed.lines.iter().any(|line| line.contains(&counted)), "{allowed:?}");
 }
 
+/// Spins until it stops.
+struct Spinner;
+
+impl Model for Spinner {
+    /// `None` once it has stopped.
+    type State = Option<bool>;
+    type Action = &'static str;
+
+    fn init_states(&self) -> Vec<Option<bool>> {
+        vec![Some(false)]
+    }
+
+    fn actions(&self, state: &Option<bool>, actions: &mut Vec<&'static str>) {
+        if state.is_some() {
+            actions.extend(["spin", "stop"]);
+        }
+    }
+
+    fn next_state(&self, state: &Option<bool>, action: &'static str) -> Option<Option<bool>> {
+        Some(state.filter(|_| action == "spin").map(|side| !side))
+    }
+}
+
+impl Spec for Spinner {
+    fn kinds(&self) -> Vec<Kind> {
+        vec![Kind("spin"), Kind("stop")]
+    }
+
+    fn kind(&self, action: &&'static str) -> Kind {
+        Kind(action)
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims.at_end("stopped", "it has stopped", |_, state| state.is_none());
+    }
+}
+
+#[test]
+fn a_run_need_not_end_if_its_seed_has_drawn_rare_kinds() {
+    let sampled = run(Sampling::new("p", "m", Spinner, Form::debug()).steps(30));
+    let is_cut = sampled.caveats().any(|line| line.contains("which the step limit cut"));
+    assert!(is_green(&sampled) && is_cut, "{sampled:?}");
+    assert!(is_green(&run(ProptestCheck::new("p", "m", Spinner, Form::debug()).steps(30))));
+}
+
 #[test]
 fn runs_that_need_not_end_must_still_trigger_the_claim() {
     let outcome = run(runs(&[(0, 1), (1, 0)]).steps(10).unfinished("it may spin"));

@@ -6,6 +6,7 @@ mod closures;
 mod ends;
 mod graph;
 mod growth;
+mod liveness;
 mod pairs;
 mod received;
 mod reports;

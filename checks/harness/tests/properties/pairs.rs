@@ -34,9 +34,8 @@ type Row = (&'static str, fn(Graph) -> Said, &'static str, &'static str);
 const HOLDS: &str = "+++++++";
 const FAILS: &str = "xxxxxxx";
 
-/// The same for random runs, which say nothing about liveness.
+/// The same for random runs, which refute liveness only where they end.
 const HOLDS_IN_RUNS: &str = "++++++?";
-const FAILS_IN_RUNS: &str = "xxxxxx?";
 
 const TABLE: &[Row] = &[
     ("search", |graph| reported(&search(&graph, &Options::single())), HOLDS, FAILS),
@@ -45,22 +44,17 @@ const TABLE: &[Row] = &[
     ("registered search", searched, HOLDS, FAILS),
     ("refinement, of the specification", |graph| searched(refinement(LINE, graph)), HOLDS, FAILS),
     ("refinement, of the code", |graph| searched(refinement(graph, LINE)), HOLDS, FAILS),
-    ("lockstep, of the specification", |graph| lockstep(LINE, graph), "++++++?", "xxx?x??"),
-    ("lockstep, of the code", |graph| lockstep(graph, LINE), "++++++?", "xxx?x??"),
-    ("random runs", sampled, HOLDS_IN_RUNS, FAILS_IN_RUNS),
-    (
-        "random runs, of the specification",
-        |graph| sampled(refinement(LINE, graph)),
-        HOLDS_IN_RUNS,
-        FAILS_IN_RUNS,
-    ),
+    ("lockstep, of the specification", |graph| lockstep(LINE, graph), "++++++?", "xxx?x?x"),
+    ("lockstep, of the code", |graph| lockstep(graph, LINE), "++++++?", "xxx?x?x"),
+    ("random runs", sampled, HOLDS_IN_RUNS, FAILS),
+    ("random runs, of the specification", |graph| sampled(refinement(LINE, graph)), HOLDS_IN_RUNS, FAILS),
     (
         "proptest",
         |graph| checked(ProptestCheck::new("p", "m", graph, Form::debug()).cases(9).steps(2)),
         HOLDS_IN_RUNS,
-        FAILS_IN_RUNS,
+        FAILS,
     ),
-    ("choices", chosen, "++++++!", "xxxxxx!"),
+    ("choices", chosen, HOLDS, FAILS),
     ("foreign search", |graph| searched(Replayed::new(Opaque(graph))), "++++---", "xxxx---"),
     ("foreign runs", |graph| sampled(Replayed::new(Opaque(graph))), "++++---", "xxxx---"),
     ("induction", induction, "???????", "???????"),

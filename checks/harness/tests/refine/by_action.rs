@@ -155,7 +155,8 @@ fn actions_count_over_all_drawn_cases() {
 
     assert!(failed(&check(1..3_u32)).is_empty());
     let Judgement::Unmet(reason) = &check(1..2).results[0].judgement else { panic!("expected a failure") };
-    assert!(reason.starts_with("seed 0: the code never performs Even: "), "{reason}");
+    assert!(reason.starts_with("seed 0: the code never performs Even: try more cases"), "{reason}");
+    assert!(reason.split_once("`.rare`").is_some_and(|(_, later)| later.contains("`Waiver`")), "{reason}");
 }
 
 #[test]

@@ -266,7 +266,7 @@ fn proptest_runs_fail_if_the_code_never_performs_an_action() {
         |model| unmet(ProptestCheck::new("toy", "lock", model, Form::debug()).cases(20).steps(8).seed(1));
     assert_eq!(run(whole()), "");
     let failure = run(idle());
-    assert!(failure.contains(&format!("seed 1: {MISSED}")), "{failure}");
+    assert!(failure.contains("seed 1: the code never performs Release: try more cases"), "{failure}");
     assert_eq!(run(server(false, false, true)), "");
 }
 

@@ -86,6 +86,10 @@ fn random_runs_must_take_every_kind_of_action() {
     let steady = || sampling(Counter { can_crash: false, ..SOUND });
     assert_eq!(result(steady()).sentence.as_deref(), Some("never exercised: crash"));
     assert!(is_met(steady().exercised(&["up"])));
+
+    let steady = || proptest_check(Counter { can_crash: false, ..SOUND });
+    assert_eq!(result(steady()).judgement, Judgement::Unmet("seed 0: never exercised: crash".to_owned()));
+    assert!(is_met(steady().exercised(&["up"])));
 }
 
 #[test]

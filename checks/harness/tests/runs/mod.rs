@@ -6,6 +6,7 @@ mod alternatives;
 mod boundary;
 mod builders;
 mod cut;
+mod elections;
 mod first_checks;
 mod invariants;
 mod memory;

@@ -34,6 +34,19 @@ fn a_panic_in_a_walk_does_not_count_as_catching_a_defect() {
 }
 
 #[test]
+#[should_panic(expected = "never exercised: crash")]
+fn lockstep_fails_if_no_walk_takes_a_fault_of_the_scope() {
+    quorate::test::check(lockstep(scope().config(Config::Careful).crashes(1)));
+}
+
+#[test]
+fn lockstep_names_the_faults_that_it_need_not_take() {
+    let outcome =
+        quorate::test::check(lockstep(scope().config(Config::Careful).crashes(1)).exercised(&["request"]));
+    assert!(outcome.caveats().any(|line| line.starts_with("not tried: crash (")), "{outcome:?}");
+}
+
+#[test]
 fn lockstep_reports_the_model_actions_that_the_code_could_not_perform() {
     let lines = quorate::test::check(lockstep(scope()).seeds(0..1)).lines;
     assert!(lines[1].starts_with("never followed: ") && lines[1].contains(" 0 of 1,"), "{lines:?}");

@@ -5,8 +5,8 @@ use quorate::prelude::*;
 use quorate::refine::ByAction;
 use quorate::registry::TimedRuns;
 use quorate::trace::Trace;
-use quorate::world::Clock;
-use quorate::world::timed::{Deadline, Incident, Plan, Timed};
+use quorate::world::timed::{Deadline, Incident, Plan, Route, Timed};
+use quorate::world::{Clock, CrashLoss};
 use std::time::Duration;
 
 const NODE: NodeId = NodeId(0);
@@ -106,15 +106,78 @@ fn requests_that_only_the_scope_has_fail_the_check() {
 
 #[test]
 fn an_open_wait_and_a_deadline_that_never_waited_are_notes() {
-    let caveats = |delay_ms, at_ms| {
-        quorate::test::timed_runs(&answered_within(5_000, server(delay_ms)), [request_at(at_ms)]).caveats()
+    let caveats = |times_ms: &[u64]| {
+        let plans = times_ms.iter().copied().map(request_at);
+        quorate::test::timed_runs(&answered_within(5_000, server(2_000)), plans).caveats()
     };
     assert_eq!(
-        caveats(NEVER, 1_000),
-        ["note: answered had 1 wait still open at the end of a run, for up to 4.000 s"]
+        caveats(&[1_000, 4_000]),
+        ["note: answered had 1 wait still open at the end of a run, for up to 1.000 s"]
     );
-    assert_eq!(caveats(1, NEVER), ["note: answered never waited, so its time limit was not tested"]);
-    assert!(caveats(1, 1_000).is_empty());
+    assert_eq!(caveats(&[NEVER]), ["note: answered never waited, so its time limit was not tested"]);
+    assert!(caveats(&[1_000]).is_empty());
+}
+
+#[test]
+#[should_panic(expected = "every wait of answered was still open at the end of its run")]
+fn a_deadline_that_outlasts_every_run_fails_the_check() {
+    quorate::test::timed_runs(&answered_within(5_000, server(NEVER)), [request_at(1_000)]);
+}
+
+#[test]
+fn a_crash_that_only_the_scope_has_fails_the_check() {
+    let timed = || answered_within(1_000, server(1).crashes(1));
+    let crashing_at = |at_ms| {
+        let mut plan = request_at(10);
+        plan.add(ms(at_ms), ms(10), Incident::Crash(NODE));
+        plan
+    };
+    assert!(!timed().run(&crashing_at(NEVER)).is_green());
+
+    let direct = caught(|| drop(quorate::test::timed_runs(&timed(), [request_at(10)])));
+    let runs = TimedRuns::new("toy", "calm", timed(), |_| request_at(10));
+    for message in [direct.unwrap_err(), caught(|| drop(quorate::test::check(runs))).unwrap_err()] {
+        assert!(message.contains("the scope has crashes, but no plan does"), "{message}");
+    }
+
+    let report = quorate::test::timed_runs(&timed(), [request_at(10), crashing_at(100)]);
+    assert!(report.caveats().is_empty(), "{report}");
+}
+
+#[test]
+fn each_fault_of_a_scope_needs_its_own_kind_of_incident() {
+    let one_way = || Route::one_way([NODE], [NodeId(1)]);
+    let both_ways = || Route::between([NODE], [NodeId(1)]);
+    let incidents = [
+        Incident::Crash(NODE),
+        Incident::Wipe(NODE),
+        Incident::Loss(one_way()),
+        Incident::Stall(one_way()),
+        Incident::Stall(both_ways()),
+        Incident::Loss(Route::between([NODE], [NODE])),
+        Incident::Pause(NODE),
+    ];
+    // One letter for each incident: whether a plan with only that one passes.
+    let passes = |scope| {
+        let timed = answered_within(1_000, Scope { replicas: 2, ..scope });
+        let letter = |incident: &Incident<Server>| {
+            let mut plan = request_at(10);
+            plan.length = ms(200);
+            plan.add(ms(100), ms(10), incident.clone());
+            if timed.run(&plan).is_green() { '+' } else { '-' }
+        };
+        String::from_iter(incidents.iter().map(letter))
+    };
+
+    assert_eq!(passes(server(1).timer((), 3)), "+++++++");
+    assert_eq!(passes(server(1).crashes(1)), "+------");
+    assert_eq!(passes(Scope { crash_takes: CrashLoss::Disk, ..server(1).crashes(1) }), "-+-----");
+    assert_eq!(passes(server(1).lossy(1, 0)), "--+----");
+    assert_eq!(passes(server(1).fifo(1)), "--+----");
+    assert_eq!(passes(Scope { links: 1, ..server(1) }), "--+++--");
+    assert_eq!(passes(server(1).partitions(1)), "----+--");
+    assert_eq!(passes(server(1).lossy(0, 1)), "-------");
+    assert_eq!(passes(Scope { crash_within: true, ..server(1).crashes(1) }), "-------");
 }
 
 #[test]
@@ -298,9 +361,9 @@ fn the_result_names_the_bounds_that_it_ignored() {
     assert_eq!(
         run(server(1).fifo(0).requests([()]).timer((), 1).crashes(1).partitions(1).bound("any", |_| true))
             .ignored,
-        ["requests", "timer budgets", "crashes", "partitions", "custom bound"]
+        ["requests", "timer budgets", "custom bound"]
     );
-    assert!(run(server(1).lossy(0, 1)).to_string().contains("not tried: the scope's duplicates ("));
+    assert!(run(server(1)).to_string().contains("not tried: the scope's lost messages, duplicates ("));
 }
 
 /// A pause of as many milliseconds as the seed delays the reply, so seeds above 50 fail.
@@ -309,7 +372,7 @@ pub(crate) fn paused(protocol: &str, seeds: std::ops::Range<u64>) -> quorate::re
 }
 
 fn paused_runs(protocol: &str) -> TimedRuns<Server, Stopwatch> {
-    TimedRuns::new(protocol, "paused", answered_within(51, server(5).crashes(1)), |seed| {
+    TimedRuns::new(protocol, "paused", answered_within(51, server(5).timer((), 1)), |seed| {
         let mut plan = request_at(10);
         plan.add(ms(11), ms(seed), Incident::Pause(NODE));
         plan
@@ -331,7 +394,7 @@ fn registered_timed_runs_take_their_seeds_from_the_command_line() {
         println!("{text}");
     };
 
-    run(&["check"], 0, "not tried: the scope's crashes");
+    run(&["check"], 0, "not tried: the scope's timer budgets");
     run(&["check", "--seeds", "40..60"], 1, "reproduce: toys check toy --seeds 51..52");
 
     let file = traces.join("toy-paused-timed-answered.itf.json");

@@ -12,7 +12,7 @@
 //! | `components.rs` | finds the fair components |
 //! | `lasso.rs` | builds a short run into one of them, and a fair loop inside it |
 //! | `verdict.rs` | decides each claim, and replays its lasso in the model |
-//! | `run.rs` | judges a single run without the graph; traces and exported tests use this too |
+//! | `run.rs` | judges a single run without the graph; traces, exported tests and random runs use this too |
 
 mod components;
 mod constraints;
@@ -21,5 +21,5 @@ mod run;
 mod verdict;
 
 pub(crate) use constraints::assumptions;
-pub(crate) use run::{Steps, loop_of};
+pub(crate) use run::{Steps, is_about_ends, loop_of, truth_at_end};
 pub(super) use verdict::{Cycles, Replayer, UNRECORDED};

@@ -14,9 +14,10 @@
 use super::constraints::Constraints;
 use crate::engine::subject::step_label::Label;
 use crate::engine::subject::{BySpec, Subject};
-use crate::steps::{self, Attempt};
+use crate::steps::{self, Attempt, Same};
+use crate::verdict::Run;
 use hashbrown::HashSet;
-use quorate_spec::{Claim, Liveness, Shape, Spec};
+use quorate_spec::{Claim, Liveness, Shape, Spec, Truth};
 use stateright::Model;
 
 /// A run: its initial state, and each action with the state after it.
@@ -83,6 +84,64 @@ pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
 
     // The empty list skips the test that the assumptions name only declared kinds.
     last_fair_loop(form, &visits, Constraints::new(subject.fairness(model), &[]))
+}
+
+/// Whether [`truth_at_end`] can say anything about `claim`.
+pub(crate) fn is_about_ends<M: Model>(claim: &Claim<M>) -> bool {
+    claim.liveness().is_some() || matches!(claim.shape(), Shape::AtEnd(_))
+}
+
+/// Evaluates an `at_end` or a liveness claim on a run whose last state is an end.
+///
+/// A liveness claim is judged on the run that stays there forever. It is silent if that run is unfair, because only a
+/// bound disables a fair step, and also if the run has never waited for the goal.
+pub(crate) fn truth_at_end<M: Spec<Action: Clone>>(
+    model: &M,
+    claim: &Claim<M>,
+    run: &Run<M>,
+    is_same: Same<M::State>,
+) -> Truth {
+    let end = run.last();
+    let (Some(form), Shape::Always(goal)) = (claim.liveness(), claim.shape()) else {
+        return claim.at_end(model, end);
+    };
+
+    let mut enabled = BySpec.withheld(model, end);
+    for action in steps::offers(model, end) {
+        let label = BySpec.label(model, end, &action);
+        if model.next_state(end, action).is_some_and(|next| !steps::is_self_loop(model, end, &next, is_same))
+        {
+            enabled.push(label);
+        }
+    }
+
+    let mut visits = Vec::new();
+    for state in run.states() {
+        let is_goal = goal.holds(model, state);
+        let is_premise = claim.premise_at(model, state);
+        // A run that stays in one state needs no fingerprints.
+        visits.push(Visit { fingerprint: 0, is_goal, is_premise, enabled: Vec::new(), taken: None });
+    }
+    visits[run.len()].enabled = enabled;
+    truth_of_stopping(form, &visits, Constraints::new(model.fairness(), &[]))
+}
+
+/// The truth of a claim of this form for the run that stays in the last of `visits`.
+fn truth_of_stopping(form: Liveness, visits: &[Visit], mut constraints: Constraints) -> Truth {
+    let last = visits.len() - 1;
+    if !is_fair(&visits[last..], &mut constraints) {
+        return Truth::Silent;
+    }
+    if violates(form, visits, last) {
+        return Truth::Broken;
+    }
+
+    let has_waited = match form {
+        Liveness::Eventually => !visits[0].is_goal,
+        Liveness::LeadsTo => visits.iter().any(|visit| visit.is_premise && !visit.is_goal),
+        _ => visits.iter().skip_while(|visit| !visit.is_premise).any(|visit| !visit.is_goal),
+    };
+    if has_waited { Truth::Holds } else { Truth::Silent }
 }
 
 /// One state of a run. Its steps are listed only if it can be part of the loop.

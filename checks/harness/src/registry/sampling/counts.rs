@@ -19,6 +19,8 @@ pub(super) struct Counts<'a> {
     pub(super) steps: u64,
     /// The number of runs that stopped at the step limit, before an end.
     pub(super) unfinished: u64,
+    /// Those of them whose seeds drew rare kinds.
+    pub(super) slowed: u64,
     /// The number of runs that stopped at the model's boundary.
     pub(super) cornered: u64,
     pub(super) until_last_request: u64,
@@ -70,9 +72,10 @@ impl Counts<'_> {
         Obligations { claims: claims.collect(), actions: kinds.chain(tallied).collect() }
     }
 
-    /// Whether the step limit cut a run, and so kept it from testing an `at_end` claim that is not exempt.
+    /// Whether the step limit cut a run, and so kept it from testing an `at_end` claim that is not exempt. A run
+    /// with drawn rare kinds does not count, since correct code may never end if its messages are held back.
     pub(super) fn misses_ends(&self) -> bool {
-        self.unfinished > 0
+        self.unfinished > self.slowed
             && self.claims.iter().any(|claim| claim.is_about_ends && !self.is_waived(claim.id))
     }
 

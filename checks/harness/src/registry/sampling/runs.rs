@@ -58,14 +58,10 @@ where
     pub(super) fn run(&self) -> Outcome {
         let start = Instant::now();
         let id = self.listed.id.as_str();
-        let (liveness, known): (Vec<_>, Vec<_>) =
-            self.live.claims().into_iter().partition(ClaimInfo::is_liveness);
+        let mut known = self.live.claims();
+        known.retain(|claim| !claim.is_liveness() || claim.id == id);
         let mut result = self.result(id, &self.listed.text, self.listed.expect);
-        let own = liveness.iter().filter(|claim| claim.id == id).map(|_| id);
-        let problem = stated::not_evaluated(&own.collect::<Vec<_>>(), stated::NEEDS_SEARCH);
-        if let Some(problem) =
-            problem.or_else(|| unknown(&known, id, self.demands.triggered, self.steering.untested))
-        {
+        if let Some(problem) = unknown(&known, id, self.demands.triggered, self.steering.untested) {
             (result.judgement, result.sentence) = (Judgement::Unmet(problem), None);
             return Outcome { results: vec![result], ..Outcome::default() };
         }
@@ -74,7 +70,7 @@ where
         let counts = self.counts(&sample);
         (result.transitions, result.conclusion) = (sample.steps, counts.conclusion());
         self.broken(&mut result, &sample);
-        result.triggers = counts.tested(&result.property);
+        result.triggers = counts.tested(&result.property).max(u64::from(result.trace_steps.is_some()));
         let is_found = result.conclusion == Conclusion::Violated || result.sentence.is_some();
         let Remarks { mut lines, failures, .. } = match panicked {
             None => self.after(),
@@ -232,15 +228,18 @@ where
 
     fn counts<'s>(&self, sample: &'s Sample<M>) -> Counts<'s> {
         let mut claims = Vec::new();
-        for Sampled { claim, triggers, runs, found, .. } in
-            sample.claims.iter().filter(|own| own.claim.liveness().is_none())
-        {
+        for Sampled { claim, triggers, runs, found, .. } in &sample.claims {
+            // Runs need not end, so they must trigger a liveness claim only if the result is listed under it.
+            if claim.liveness().is_some() && claim.id() != self.listed.id {
+                continue;
+            }
             let is_sometimes = matches!(claim.shape(), Shape::Sometimes(_));
             let tested = if is_sometimes { u64::from(found.is_some()) } else { *triggers };
             let is_about_ends = matches!(claim.shape(), Shape::AtEnd(_));
             claims.push(Exercised { id: claim.id(), is_about_ends, tested, runs: *runs });
         }
-        let Sample { runs, steps, cornered, until_last_request, ref coverage, ref tally, .. } = *sample;
+        let Sample { runs, steps, slowed, cornered, until_last_request, ref coverage, ref tally, .. } =
+            *sample;
         let Steering { rare, untested, .. } = self.steering;
         let unfinished = sample.unfinished();
         Counts {
@@ -248,6 +247,7 @@ where
             runs,
             steps,
             unfinished,
+            slowed,
             cornered,
             until_last_request,
             coverage,

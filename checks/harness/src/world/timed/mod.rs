@@ -2,6 +2,7 @@
 //!
 //! Time only decides which event of the world comes next, so the world's claims and mappings apply as they are. A
 //! [`Deadline`] adds a claim about time. The plan takes the place of the scope's requests, budgets and bound.
+//! Each kind of fault that the scope has must be in some plan.
 //! The manual's page `docs/check/time.md` has the exact rules.
 //!
 //! ```
@@ -27,6 +28,7 @@
 
 mod clock;
 mod deadline;
+mod faults;
 mod ignored;
 mod in_place;
 mod judge;
@@ -48,11 +50,13 @@ use crate::logs::{self, Logs};
 use crate::random::Random;
 use crate::trace::panic::Panic;
 use crate::trace::{CheckInfo, INCIDENTS, PANIC, Trace, excerpts};
+use faults::Fault;
 use judge::{Judge, Violated};
 use quorate_machine::NodeId;
 use quorate_spec::Spec;
 use recording::{Frame, Recording, Tape};
 use scheduler::Durations;
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::ops::Range;
 use std::time::Duration;
@@ -74,6 +78,7 @@ pub struct Timed<M: Checkable, G: Ghost<M> = (), S = WorldModel<M, G>> {
     pub(crate) gaps: fn(&S) -> Vec<String>,
     check_tick: Option<CheckTick<M, G, S>>,
     ignored: Vec<&'static str>,
+    requested_faults: BTreeSet<Fault>,
     durations: Durations<M>,
     deadlines: Vec<Deadline<M, G>>,
     polling: Option<Duration>,
@@ -92,6 +97,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
         };
         Timed {
             ignored: ignored::bounds(&world),
+            requested_faults: faults::requested(world.scope()),
             model: world.for_timed_runs(),
             world: |world| world,
             gaps: |_| Vec::new(),
@@ -112,7 +118,9 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
         gaps: fn(&S) -> Vec<String>,
         check_tick: CheckTick<M, G, S>,
     ) -> Timed<M, G, S> {
-        let Timed { model, ignored, durations, deadlines, polling, tick_period, view, .. } = self;
+        let Timed {
+            model, ignored, requested_faults, durations, deadlines, polling, tick_period, view, ..
+        } = self;
         let check_tick = Some(check_tick);
         Timed {
             model: wrap(model),
@@ -120,6 +128,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
             gaps,
             check_tick,
             ignored,
+            requested_faults,
             durations,
             deadlines,
             polling,

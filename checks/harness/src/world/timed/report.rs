@@ -1,5 +1,6 @@
 //! The results of timed runs.
 
+use super::faults::Fault;
 use super::plan::Seconds;
 use crate::caveats::{NOT_TRIED, NOTE};
 use crate::plural::plural;
@@ -23,11 +24,13 @@ pub struct Report {
     pub unevaluated: Vec<&'static str>,
     /// The violations. A run stops at its first.
     pub failures: Vec<Failure>,
-    /// The bounds of the scope that the runs ignored, such as its duplicates.
+    /// The bounds of the scope that the runs ignored, such as its timer budgets.
     pub ignored: Vec<&'static str>,
     /// The number of requests that nodes got.
     pub requests: u64,
     pub(super) scope_has_requests: bool,
+    pub(super) requested_faults: BTreeSet<Fault>,
+    pub(super) planned_faults: BTreeSet<Fault>,
     pub(super) machine_caveats: BTreeSet<&'static str>,
 }
 
@@ -105,6 +108,8 @@ impl Report {
         self.failures.extend(other.failures);
         self.requests += other.requests;
         self.scope_has_requests |= other.scope_has_requests;
+        self.requested_faults.extend(other.requested_faults);
+        self.planned_faults.extend(other.planned_faults);
 
         unite(&mut self.unevaluated, other.unevaluated);
         unite(&mut self.ignored, other.ignored);
@@ -125,11 +130,12 @@ impl Report {
     }
 
     /// Whether there are claims, and each was triggered and has held. If the scope has requests, a run must have had one.
+    /// Each kind of fault that it has must have been in a plan. If a deadline had waits, one of them must have ended.
     pub fn is_green(&self) -> bool {
         self.failures.is_empty()
             && !self.claims.is_empty()
             && self.claims.iter().all(|tally| tally.triggers > 0)
-            && self.missing_requests().is_none()
+            && self.omissions().is_empty()
     }
 
     /// What a pass leaves open, one line each.
@@ -153,10 +159,28 @@ impl Report {
         format!("{runs}, {} simulated, {}", Seconds(self.simulated), plural(self.steps, "step"))
     }
 
-    pub(crate) fn missing_requests(&self) -> Option<&'static str> {
-        (self.scope_has_requests && self.requests == 0 && self.failures.is_empty()).then_some(
-            "no node got a request: a timed run does not send those of the scope, so add `plan.request(…)`",
-        )
+    /// One failure for each thing that the runs were given and have not tried.
+    pub(crate) fn omissions(&self) -> Vec<String> {
+        // A violation ends the runs early.
+        if !self.failures.is_empty() {
+            return Vec::new();
+        }
+
+        let mut omissions = Vec::new();
+        if self.scope_has_requests && self.requests == 0 {
+            let advice = "a timed run does not send those of the scope, so add `plan.request(…)`";
+            omissions.push(format!("no node got a request: {advice}"));
+        }
+        omissions.extend(self.requested_faults.difference(&self.planned_faults).map(|fault| fault.failure()));
+
+        for Tally { id, waits, open_waits, .. } in &self.claims {
+            if *waits > 0 && open_waits == waits {
+                omissions.push(format!(
+                    "every wait of {id} was still open at the end of its run: lengthen the plans"
+                ));
+            }
+        }
+        omissions
     }
 }
 
@@ -184,7 +208,7 @@ impl fmt::Display for Report {
         for line in self.caveats() {
             write!(f, "\n  {line}")?;
         }
-        if let Some(reason) = self.missing_requests() {
+        for reason in self.omissions() {
             write!(f, "\n  FAILED: {reason}")?;
         }
         self.failures.iter().try_for_each(|failure| write!(f, "\n  {failure}"))

@@ -5,7 +5,7 @@ use super::judge::{Judge, Occasion, Violated};
 use super::recording::{Frame, GAP, Tape};
 use super::scheduler::{Happening, Scheduler};
 use super::selection::Weight;
-use super::{Failure, Plan, Report, Timed};
+use super::{Failure, Plan, Report, Timed, faults};
 use crate::fingerprint::fingerprint;
 use crate::guard::{hush, quietly};
 use crate::trace::{NO_PANIC, from_debug, without_name};
@@ -57,6 +57,8 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             unevaluated: run.judge.unevaluated,
             failures: failure.into_iter().collect(),
             ignored: self.ignored.clone(),
+            requested_faults: self.requested_faults.clone(),
+            planned_faults: faults::planned(plan),
             machine_caveats: run.machine_caveats,
             requests: run.scheduler.requests,
             scope_has_requests: !scope.requests.is_empty() || scope.clients.is_some(),
