@@ -85,6 +85,7 @@
 pub use {proptest, quorate_machine as machine, quorate_spec as spec, stateright};
 
 pub mod adapter;
+mod after_cut;
 mod atomic_writes;
 mod caveats;
 pub mod cli;

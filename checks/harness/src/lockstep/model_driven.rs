@@ -3,10 +3,10 @@
 use super::claims::Watched;
 use crate::{
     guard::{caught, culprit, quietly},
-    refine::{Mapping, REFINES, Refinement},
+    refine::{Mapping, Refinement},
     simulate::{Plan, Random},
     steps,
-    trace::NO_PANIC,
+    trace::{NO_PANIC, REFINES},
     verdict::Run,
 };
 use quorate_flat::{Map, Set};

@@ -7,12 +7,12 @@ use super::receipt::Receipt;
 use crate::caveats::NOTE;
 use crate::escape::{file_name, printable};
 use crate::plural::plural;
-use crate::refine::{Consulted, REFINES};
+use crate::refine::Consulted;
 use crate::registry::{
     Check, Conclusion, Expect, Identity, Judgement, LastRun, Outcome, Property, PropertyResult,
 };
 use crate::test::{Written, folder, look, steps_of, test_name};
-use crate::trace::{Lane, PLACE, Step, Trace, excerpts, show};
+use crate::trace::{Lane, PLACE, REFINES, Step, Trace, excerpts, show};
 use crate::validate::{Rejection, Taken, TraceBuilder};
 use crate::{caveats, stated};
 use quorate_spec::Kind;

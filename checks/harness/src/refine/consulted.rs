@@ -4,44 +4,10 @@
 //! result with the actions that `map_observation` has taken. That method may skip an action in some states, and may take
 //! others beside it. It must not always skip a kind of action, or take another action of that kind instead.
 
-use super::{Describes, Walk};
-use crate::guard::quietly;
-use crate::world::Observation;
-use quorate_machine::{Machine, NodeId};
+use super::walk::Treatment;
 use quorate_spec::Kind;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
-
-/// What `map_observation` has done with an action that `action` names. The greatest value decides for a kind.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Treatment {
-    Skipped,
-    Taken,
-    Replaced,
-}
-
-/// Adds to `walk` how `map_observation` has treated the action of `seen`. It has taken the actions from the index `first` on.
-pub(super) fn compare<M: Machine, S: Describes<M>>(
-    at: NodeId,
-    seen: &Observation<M>,
-    first: usize,
-    walk: &mut Walk<'_, S>,
-) {
-    let model = walk.model();
-    // `action` may rely on its caller to pass only some observations.
-    let Ok(Some(named)) = quietly(|| model.action(at, seen)) else { return };
-
-    let kind = model.kind(&named);
-    let taken = &walk.taken()[first..];
-    let treatment = if taken.iter().any(|action| model.is_same_action(action, &named)) {
-        Treatment::Taken
-    } else if taken.iter().any(|action| model.kind(action) == kind) {
-        Treatment::Replaced
-    } else {
-        Treatment::Skipped
-    };
-    walk.treatments.push((kind, treatment));
-}
 
 /// The treatment of each kind of action, over all steps of a check.
 #[derive(Default)]

@@ -1,7 +1,7 @@
 //! [`Describes`], the short form of a mapping, and the order in which its methods see a step.
 
-use super::walk::Method;
-use super::{Waiver, Walk, consulted};
+use super::walk::{Method, Treatment};
+use super::{Waiver, Walk};
 use crate::guard::quietly;
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId};
@@ -219,8 +219,31 @@ pub(crate) fn observe<M: Machine, S: Describes<M>>(
     let first = walk.taken().len();
     model.map_observation(at, seen, walk);
     if walk.met_default != Some(Method::Observation.of::<M>()) && walk.refused().is_none() {
-        consulted::compare(at, seen, first, walk);
+        compare_with_action(at, seen, first, walk);
     }
+}
+
+/// Adds to `walk` how `map_observation` has treated the action of `seen`. It has taken the actions from the index `first` on.
+fn compare_with_action<M: Machine, S: Describes<M>>(
+    at: NodeId,
+    seen: &Observation<M>,
+    first: usize,
+    walk: &mut Walk<'_, S>,
+) {
+    let model = walk.model();
+    // `action` may rely on its caller to pass only some observations.
+    let Ok(Some(named)) = quietly(|| model.action(at, seen)) else { return };
+
+    let kind = model.kind(&named);
+    let taken = &walk.taken()[first..];
+    let treatment = if taken.iter().any(|action| model.is_same_action(action, &named)) {
+        Treatment::Taken
+    } else if taken.iter().any(|action| model.kind(action) == kind) {
+        Treatment::Replaced
+    } else {
+        Treatment::Skipped
+    };
+    walk.treatments.push((kind, treatment));
 }
 
 /// Takes the actions of the first start of node `at`. A mapping may take every [`Observation::Restarted`] for a restart,

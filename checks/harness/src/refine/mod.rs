@@ -59,7 +59,6 @@ pub use model::Refinement;
 pub use on_extended::OnExtendedWorld;
 pub use on_world::{OnWorld, Refines};
 pub use shadow::Shadow;
-pub(crate) use spec::REFINES;
 pub(crate) use unanswered::Unanswered;
 pub(crate) use walk::NOT_OFFERED;
 pub use walk::Walk;

@@ -1,8 +1,8 @@
 //! Refinement along timed runs.
 
 use super::adequacy::HOW_TO_PLAN;
-use super::spec::REFINES;
 use super::{OnWorld, Refinement, Refines};
+use crate::trace::REFINES;
 use crate::world::timed::Timed;
 use crate::world::{Checkable, Ghost, World};
 use quorate_machine::NodeId;

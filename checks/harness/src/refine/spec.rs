@@ -11,7 +11,7 @@ use super::model::Refinement;
 use super::{Mapping, Mismatch, Performed, explain::disabling_changes, lifted};
 use crate::guard::quietly;
 use crate::source;
-use crate::trace::from_debug;
+use crate::trace::{REFINES, from_debug};
 use quorate_spec::{
     Actor, Claims, Counterpart, Diagram, DiagramMessage, Fairness, Kind, OfStep, Reason, Remarks, Shape, Spec,
 };
@@ -21,9 +21,6 @@ use std::fmt;
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
 type Action<R> = <<R as Mapping>::Concrete as Model>::Action;
 type MismatchOf<M> = Mismatch<<M as Model>::Action, <M as Model>::State>;
-
-/// The id of the claim that every step of the code is a step of the specification.
-pub(crate) const REFINES: &str = "refines";
 
 fn refines<R: Mapping>(
     refinement: &Refinement<R>,

@@ -4,7 +4,6 @@
 //! that it does not allow; the list is then not consulted.
 //! An action's *actor* is the participant that performs it in a diagram.
 
-use super::consulted::Treatment;
 use crate::guard::quietly;
 use crate::steps;
 use crate::trace::{changes, from_debug};
@@ -35,6 +34,14 @@ impl Method {
     pub(super) fn of<M>(self) -> (Method, &'static str) {
         (self, std::any::type_name::<M>())
     }
+}
+
+/// What `map_observation` has done with an action that `action` names. The greatest value decides for a kind.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Treatment {
+    Skipped,
+    Taken,
+    Replaced,
 }
 
 /// Tracks the specification's state while a mapping takes the actions that correspond to one concrete step.

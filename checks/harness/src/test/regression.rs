@@ -1,7 +1,8 @@
 //! Regression tests that replay a run on a model that they build.
 
 use super::{LIMITS, Written, about, folder, save, short_name, steps_of, test_name};
-use crate::atomic_writes::{self, SYNC};
+use crate::after_cut::search_after_cut;
+use crate::atomic_writes::SYNC;
 use crate::engine::{Ended, Options, Stop, search};
 use crate::escape::{file_name, printable};
 use crate::steps;
@@ -61,9 +62,7 @@ where
     let until = |stop| {
         let options = Options { limits: LIMITS, stop, ..Options::single() };
         let mut report = search(model, &options);
-        atomic_writes::search_after_cut((model, form), &mut report, &options, &|options| {
-            search(model, options)
-        });
+        search_after_cut((model, form), &mut report, &options, &|options| search(model, options));
         report
     };
     let mut report = until(Stop::FirstViolation);

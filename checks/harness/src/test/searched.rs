@@ -2,7 +2,7 @@
 
 use super::explore::Turn;
 use super::{LIMITS, cores, folder, rerun, save, short_name, steps_of, test_name};
-use crate::atomic_writes;
+use crate::after_cut::search_after_cut;
 use crate::caveats;
 use crate::engine::{Deviations, Ended, Limits, Options, Recast, Report, Stop, search_as};
 use crate::escape::{file_name, printable};
@@ -102,7 +102,7 @@ impl Searched<'_> {
         if self.deviations.is_none() {
             let options = Options { limits: beginning.remaining(self.limits), ..self.options() };
             let search = |options: &Options| (self.search)(options, None, claims.as_slice());
-            atomic_writes::search_after_cut((lent.model(), lent.form()), &mut report, &options, &search);
+            search_after_cut((lent.model(), lent.form()), &mut report, &options, &search);
         }
 
         if let Some(first) = failures(&report).into_iter().next() {

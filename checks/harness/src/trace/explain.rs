@@ -9,8 +9,8 @@ use super::format::{DOTTED, Evidence, PANIC, PLACE, SOURCES, STEP_FILES, Trace};
 use super::lasso;
 use super::minimise::minimise;
 use super::record::Recorder;
+use super::slow_disk;
 use super::tokens::init_index;
-use crate::atomic_writes;
 use crate::guard::quietly;
 use crate::plural::plural;
 use crate::sorting::SharedSort;
@@ -133,7 +133,7 @@ where
         };
         let Some(init) = harness.steps.first().and_then(|step| init_index(&step.token)) else { return };
 
-        let advice = || atomic_writes::advice(self.model, self, (init, &run.steps[..at]), &check.property);
+        let advice = || slow_disk::advice(self.model, self, init, &run.steps[..at], &check.property);
         if let Ok(Some(advice)) = quietly(advice) {
             harness.extra.insert(ADVICE.to_owned(), advice.into());
         }

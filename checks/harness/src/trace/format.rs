@@ -50,6 +50,9 @@ pub(crate) const PANIC: &str = "panic";
 /// The id of the property that a panic violates.
 pub(crate) const NO_PANIC: &str = "no-panic";
 
+/// The id of the claim that every step of the code is a step of the specification.
+pub(crate) const REFINES: &str = "refines";
+
 /// The key in [`Harness::extra`] of the source around each place of a step, an effect, a log line or a panic.
 pub(crate) const EXCERPTS: &str = "excerpts";
 

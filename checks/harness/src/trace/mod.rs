@@ -73,6 +73,7 @@ mod plain;
 mod read;
 mod record;
 mod signature;
+mod slow_disk;
 pub mod states;
 #[cfg(test)]
 mod tests;
@@ -94,7 +95,7 @@ pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
-pub(crate) use format::{EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, SOURCES, STEP_FILES};
+pub(crate) use format::{EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, REFINES, SOURCES, STEP_FILES};
 pub(crate) use growth::explain_growth;
 pub(crate) use lasso::loop_heading;
 pub(crate) use listing::{Listing, Row, indented};

@@ -59,7 +59,7 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
         let mut unevaluated = Vec::new();
         for claim in stated::claims(&model).as_slice() {
             if matches!(claim.shape(), Shape::AtEnd(_)) {
-                ends.push(Claim::clone(claim));
+                ends.push(*claim);
             }
             match (claim.shape(), claim.liveness()) {
                 (Shape::Always(_) | Shape::AlwaysStep(_), None) => claims.push(*claim),

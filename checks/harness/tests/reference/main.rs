@@ -234,7 +234,13 @@ fn random_runs_find_nothing_new(case: &Case, expected: &Expected) -> TestCaseRes
 
     for (id, run) in &found.runs {
         prop_assert!(is_simulated(case, expected, run), "a random run is no run of the simulator");
-        prop_assert!(expected.depth.is_some() || expected.shortest.contains_key(id), "{}", id);
+        // A run that ends short of a liveness claim stays in its last state, and so is a lasso.
+        let is_violated = match *id {
+            "live" => fairness::has_lasso(case, expected, |notice| notice.is_some()),
+            "again" => fairness::has_lasso(case, expected, |notice| notice == Some(0)),
+            _ => expected.shortest.contains_key(id),
+        };
+        prop_assert!(expected.depth.is_some() || is_violated, "{}", id);
     }
     prop_assert!(found.visited.is_subset(&expected.views));
     Ok(())

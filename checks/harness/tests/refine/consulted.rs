@@ -72,7 +72,7 @@ impl Describes<Adder> for Tickets {
     fn waived(&self) -> Vec<Waiver> {
         Vec::from_iter(
             (self.0 == Style::Ignores)
-                .then(|| Waiver { kind: Kind("Issue"), reason: "the mapping never takes it" }),
+                .then_some(Waiver { kind: Kind("Issue"), reason: "the mapping never takes it" }),
         )
     }
 }

@@ -143,6 +143,16 @@ fn random_runs_warn_if_all_scripted_requests_are_sent_early_in_the_run() {
 }
 
 #[test]
+fn default_random_runs_do_not_advise_a_setting_that_ends_their_draw_of_rare_kinds() {
+    let world = WorldModel::new(world(30).scope().clone().requests([(), ()]));
+    let world = world.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
+    let check = Check::from(Sampling::new("greetings", "host", world, Form::serde()));
+
+    let lines = check.run(&untraced(), "drawn").lines;
+    assert!(!lines.iter().any(|line| line.contains("to `.faults`")), "{lines:?}");
+}
+
+#[test]
 fn failed_random_runs_are_listed_under_the_violated_claim() {
     let world = world(3).claim(|claims| {
         claims.always("any", "anything", |_, _| true);

@@ -14,7 +14,7 @@ use super::result::{Conclusion, Expect, Judgement, PropertyResult};
 use super::search::{Remarks, Search, Terms};
 use super::searched::{Searched, Typed};
 use super::untyped::{State, Untyped};
-use crate::atomic_writes;
+use crate::after_cut::search_after_cut;
 use crate::caveats::{ALSO_ASSUMES, NOT_EVALUATED};
 use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, assumptions};
 use crate::guard::{caught, quietly};
@@ -75,7 +75,7 @@ fn check(typed: Arc<dyn Searched>, live: Arc<AnyLive>, terms: Terms, settings: S
         let after = has_after.then(|| caught(|| typed.after()));
         if !is_bounded {
             let options = Options { limits: beginning.remaining(options.limits), ..options.clone() };
-            atomic_writes::search_after_cut((&live.model, live.form), &mut report, &options, &search);
+            search_after_cut((&live.model, live.form), &mut report, &options, &search);
         }
 
         let mut outcome = running.outcome(&report, after);

@@ -106,7 +106,8 @@ where
             lines
                 .push(format!("the result of {id} covers all {} claims that the runs evaluate", known.len()));
         }
-        if self.steering.pick.is_none() {
+        // Following the advice would end the draw of rare kinds, which covers what it advises.
+        if self.steering.pick.is_none() && !self.steering.draws_rare {
             lines.extend(counts.advice());
         }
         lines.extend(counts.triggers(self.demands.triggered));
