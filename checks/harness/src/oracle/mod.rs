@@ -111,7 +111,7 @@ impl<S: Specification> Oracle<S> {
     /// | `"writes"` | the mapping names an action for a write that [`Run::outputs`] has skipped, and no run reports a write |
     ///
     /// # Panics
-    /// If `name` is none of these.
+    /// If `name` is not one of these.
     #[must_use]
     #[track_caller]
     pub fn waive(self, name: &'static str, reason: &'static str) -> Self {

@@ -71,7 +71,7 @@ impl World {
         }
     }
 
-    /// The world after `step`, with the server's outputs under way.
+    /// The world after `step`, with the server's outputs in flight.
     fn after(&self, step: impl FnOnce(&mut World)) -> World {
         let mut next = self.clone();
         step(&mut next);
