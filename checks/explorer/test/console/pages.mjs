@@ -1,12 +1,10 @@
 // Tests the pages of quorated and its proxy. `cargo test --workspace --test server ui::browser` starts the processes,
-// and runs this file. If QUORATE_SCREENSHOTS names a folder, every view is saved there in both themes.
+// and runs this file.
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
-import { chromium } from "playwright-core";
-import { illegibleText } from "../browser/legibility.mjs";
+import { test } from "node:test";
+import { addresses, assertLegible, content, follow, page, show, waitForText } from "./driver.mjs";
 
-const [executablePath = "", server, proxyAdmin, proxy, prefixed] = process.argv.slice(2);
-const screenshots = process.env.QUORATE_SCREENSHOTS;
+const [server, proxyAdmin, proxy, prefixed] = addresses;
 
 const VIEWS = [
   "overview",
@@ -27,47 +25,8 @@ const VIEWS = [
   "sessions",
 ];
 
-const browser = await chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
-const page = await browser.newPage({ viewport: { width: 1366, height: 768 } });
-const content = page.locator("#content");
-page.setDefaultTimeout(60_000);
-after(() => browser.close());
-
 /** @param {string} view */
-async function open(view) {
-  await page.goto(`http://${server}/ui#${view}`);
-  // The event `hashchange` comes after the navigation.
-  await page.evaluate(() => new Promise((done) => setTimeout(done)));
-  await page.waitForSelector("#content:not([aria-busy]) h1");
-}
-
-/** @param {string | RegExp} text */
-const waitForText = (text) => content.getByText(text).first().waitFor();
-
-/** @param {string} name */
-const follow = (name) => content.getByRole("link", { name, exact: true }).first().click();
-
-/** @param {string} name */
-async function assertLegible(name) {
-  for (const width of [800, 1366]) {
-    await page.setViewportSize({ width, height: 768 });
-    if (screenshots) await saveScreenshots(`${name.replace(/\W+/g, "-")}-${width}`);
-
-    const cards = page.locator(".card");
-    const scrolls = await cards.evaluateAll((all) => all.some((card) => card.scrollWidth > card.clientWidth));
-    assert.equal(scrolls, false, `${name} scrolls sideways at ${width} px`);
-    assert.deepEqual(await page.evaluate(illegibleText), [], `${name} at ${width} px`);
-    assert.ok((await page.evaluate(() => document.body.scrollHeight)) < 4000, `${name} is too long`);
-  }
-}
-
-/** @param {string} name */
-async function saveScreenshots(name) {
-  for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
-    await page.emulateMedia({ colorScheme });
-    await page.screenshot({ path: `${screenshots}/${name}-${colorScheme}.png` });
-  }
-}
+const open = (view) => show(`http://${server}/ui#${view}`);
 
 test("the first screen says which service is down and why, and which member is unhealthy", async () => {
   await page.goto(`http://${server}/`);
@@ -98,9 +57,8 @@ test("the page works below a prefix", async () => {
 });
 
 test("the overview is not green while the server is not ready or the quota is reached", async () => {
-  const none = { total: 0, rows: [] };
+  const none = { total: 0, rows: [], visibility: "full" };
   const healthy = {
-    operator: false,
     members: none,
     hosts: { ...none, failing: 0 },
     services: { ...none, down: 0, degraded: 0 },
@@ -229,6 +187,6 @@ test("a page that cannot update says so", async () => {
   await page.goto(`http://${proxyAdmin}/ui`);
   await page.context().setOffline(true);
 
-  await page.getByText("This page is out of date").waitFor();
+  await page.getByText(/The server does not answer.*Its data is from/).waitFor();
   await assertLegible("offline");
 });

@@ -170,7 +170,7 @@ impl Scope {
     }
 
     /// The levels that the names with this prefix can have.
-    fn levels_below(&self, resource: Resource, prefix: &str) -> Vec<Level> {
+    pub(crate) fn levels_below(&self, resource: Resource, prefix: &str) -> Vec<Level> {
         if self.is_unrestricted {
             return vec![Level::Write];
         }

@@ -2,6 +2,8 @@
 
 use super::services::{check_rows, instance_row, problems};
 use super::view::View;
+use super::visibility::Visibility;
+use crate::access::Resource;
 use crate::consul::render;
 use quorate_core::catalog::{Check, Instance, Node, Query, Status};
 use serde_json::{Value, json};
@@ -33,7 +35,13 @@ pub(super) fn list(view: &View) -> Value {
 
     let mut list = view.page(&hosts, Host::row);
     list["failing"] = json!(hosts.iter().filter(|host| host.status() > Some(Status::Passing)).count());
+    list["visibility"] = json!(view.visibility(Resource::Node, ""));
     list
+}
+
+/// That of the requested host.
+pub(super) fn visibility(view: &View) -> Visibility {
+    Visibility::full_if(view.call.scope.reads_node(view.path))
 }
 
 /// One host, with its checks and the requested page of its instances.
@@ -52,6 +60,7 @@ pub(super) fn one(view: &View) -> Option<Value> {
     let mut row = host.row();
     row["checks"] = check_rows(&host.checks);
     row["instances"] = view.page(&instances, instance_row);
+    row["instances"]["visibility"] = json!(view.visibility(Resource::Service, ""));
     Some(row)
 }
 

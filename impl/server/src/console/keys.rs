@@ -2,31 +2,45 @@
 
 use super::scan::MAX_EXAMINED;
 use super::view::{PREVIEW_BYTES, VALUE_BYTES, View, excerpt};
+use super::visibility::Visibility;
+use crate::access::Resource;
 use quorate_core::catalog::{Entry, Query};
 use serde_json::{Value, json};
 
 /// The most keys that are examined for the size of one folder.
 const MAX_FOLDER_COUNT: usize = 1_000;
 
-fn is_shown(view: &View, entry: &Entry) -> bool {
-    view.call.scope.reads_key(&entry.key) && view.finds([&entry.key])
-}
-
 /// The keys without folders. Their exact total takes a walk through all keys, so the page does not ask for this list.
 pub(super) fn flat_list(view: &View) -> Value {
-    let entries = view.unfiltered_catalog().entries("").filter(|entry| is_shown(view, entry));
-    view.page(entries, |entry| row(entry, PREVIEW_BYTES))
+    let entries = view.entries("", "").filter(|entry| view.finds([&entry.key]));
+    let mut list = view.page(entries, |entry| row(entry, PREVIEW_BYTES));
+    list["visibility"] = json!(view.visibility(Resource::Key, ""));
+    list
 }
 
 pub(super) fn count(view: &View) -> Value {
     count_below(view, "", MAX_EXAMINED)
 }
 
-/// The readable keys among the first `limit` with a prefix.
+/// Counts up to `limit` readable keys with a prefix.
 fn count_below(view: &View, prefix: &str, limit: usize) -> Value {
-    let mut entries = view.unfiltered_catalog().entries(prefix);
-    let total = entries.by_ref().take(limit).filter(|entry| is_shown(view, entry)).count();
-    json!({ "total": total, "partial": entries.next().is_some() })
+    let mut entries = view.entries(prefix, "");
+    let total = entries.by_ref().take(limit).count();
+    let visibility = view.visibility(Resource::Key, prefix);
+    json!({ "total": total, "partial": entries.next().is_some(), "visibility": visibility })
+}
+
+fn is_folder(path: &str) -> bool {
+    path.is_empty() || path.ends_with('/')
+}
+
+/// That of the requested key, or of the keys in the requested folder.
+pub(super) fn visibility(view: &View) -> Visibility {
+    if is_folder(view.path) {
+        view.visibility(Resource::Key, view.path)
+    } else {
+        Visibility::full_if(view.call.scope.reads_key(view.path))
+    }
 }
 
 pub(super) fn one(view: &View) -> Option<Value> {
@@ -45,17 +59,16 @@ pub(super) fn one(view: &View) -> Option<Value> {
 pub(super) fn browse(view: &View) -> Value {
     let prefix = view.path;
     let mut scan = view.scan();
-    if !prefix.is_empty() && !prefix.ends_with('/') {
+    if !is_folder(prefix) {
         return scan.finish();
     }
 
-    let catalog = view.unfiltered_catalog();
-    let mut entries = catalog.entries_from(prefix.max(&view.from));
+    let mut entries = view.entries(prefix, &view.from);
     while !scan.is_done()
         && let Some(entry) = entries.next()
-        && let Some(rest) = entry.key.strip_prefix(prefix)
     {
-        if rest.is_empty() || !is_shown(view, entry) {
+        let rest = &entry.key[prefix.len()..];
+        if rest.is_empty() || !view.finds([&entry.key]) {
             scan.offer(&entry.key, None);
         } else if !view.is_search()
             && let Some((name, _)) = rest.split_once('/')
@@ -65,7 +78,7 @@ pub(super) fn browse(view: &View) -> Value {
             scan.offer(&entry.key, Some(json!({ "key": folder, "below": size })));
 
             // The digit 0 follows the slash in ASCII, so this skips the rest of the folder.
-            entries = catalog.entries_from(&format!("{prefix}{name}0"));
+            entries = view.entries(prefix, &format!("{prefix}{name}0"));
         } else {
             scan.offer(&entry.key, Some(row(entry, PREVIEW_BYTES)));
         }

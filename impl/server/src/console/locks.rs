@@ -1,19 +1,23 @@
 //! The locks of both APIs: keys that a session holds, and nodes whose ephemeral children follow a lock recipe.
 
-use super::recipes::Position;
+use super::recipes::{Position, is_semaphore_key, is_semaphore_lock};
 use super::scan::MAX_EXAMINED;
-use super::view::{PREVIEW_BYTES, View, excerpt, is_discoverable, is_readable, page};
+use super::view::{PREVIEW_BYTES, View, excerpt, page};
+use super::visibility::{Survey, Visibility, is_listable, is_readable};
+use crate::access::Resource;
 use quorate_core::catalog::{Entry, Query};
 use quorate_core::lock::{SessionId, Tree};
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
 
 /// A node with more children is not examined for its holder.
 const MAX_QUEUE: u32 = 5_000;
 /// The contenders that a row of the list describes.
 const LISTED_CONTENDERS: usize = 3;
+/// The most restricted nodes that the list names.
+const LISTED_RESTRICTED: usize = 10;
 
 #[derive(Serialize, Default)]
 struct Contender {
@@ -23,24 +27,26 @@ struct Contender {
     host: String,
     holds: bool,
     shared: bool,
+    /// Whether the access list of its node hides its name, host, age and token.
+    restricted: bool,
     /// For ZooKeeper, the age of the node. For Consul, a lower bound on the time since the key was written.
     age_ms: Option<u64>,
     /// The fencing token. It is text, because JavaScript's numbers have 53 bits.
     token: Option<String>,
 }
 
-/// The locks whose name, holder or waiters match the search. `partial` says that there may be more.
+/// The locks whose name, holder or waiters match the search. `partial` says that there may be more, and `restricted`
+/// names nodes whose access lists hide whether they are locks.
 pub(super) fn list(view: &View) -> Value {
-    let mut held = view.unfiltered_catalog().held_entries();
+    let mut held = view.held_entries().filter(|entry| !is_semaphore_key(entry));
     let mut keys = BTreeSet::new();
     for entry in held.by_ref().take(MAX_EXAMINED) {
-        let is_match = view.finds([&entry.key, &entry.session]) || view.finds(name_and_node(view, entry));
-        if is_match && view.call.scope.reads_key(&entry.key) {
+        if view.finds([&entry.key, &entry.session]) || view.finds(name_and_node(view, entry)) {
             keys.insert(entry.key.as_str());
         }
     }
 
-    let paths = view.tree().map(|tree| find_queues(view, tree)).unwrap_or_default();
+    let (paths, has_more_nodes) = view.tree().map(|tree| find_queues(view, tree)).unwrap_or_default();
     let consul = keys.into_iter().map(|key| (key, None));
     let zookeeper = paths.iter().map(|path| (path.as_str(), view.tree()));
     let mut list = view.page(consul.chain(zookeeper), |(name, tree)| match tree {
@@ -48,15 +54,24 @@ pub(super) fn list(view: &View) -> Value {
         None => json!(of_key(view, name)),
     });
 
-    let has_more_nodes = view.tree().is_some_and(|tree| tree.ephemeral_count() > MAX_EXAMINED);
+    let of_nodes = view.survey().map_or(Visibility::Hidden, Survey::visibility);
+    let restricted =
+        view.browsable_tree().and(view.survey()).into_iter().flat_map(|survey| &survey.restricted);
+
     list["partial"] = json!(has_more_nodes || held.next().is_some());
+    list["visibility"] = json!(view.visibility(Resource::Key, "").joined(of_nodes));
+    list["restricted"] =
+        page(restricted.filter(|path| view.finds([path])), 0, LISTED_RESTRICTED, |path| json!(path));
     list
 }
 
 /// The lock on a key, if a session holds it. Consul's contenders do not queue.
 pub(super) fn of_key(view: &View, key: &str) -> Option<Value> {
-    let entry =
-        view.query(&Query::Entry(key.into())).entries.pop().filter(|entry| !entry.session.is_empty())?;
+    let entry = view.query(&Query::Entry(key.into())).entries.pop()?;
+    if entry.session.is_empty() || is_semaphore_key(&entry) {
+        return None;
+    }
+
     let index = entry.indexes.modified;
     let [name, host] = name_and_node(view, &entry);
     let holder = Contender {
@@ -65,6 +80,7 @@ pub(super) fn of_key(view: &View, key: &str) -> Option<Value> {
         host,
         holds: true,
         shared: false,
+        restricted: false,
         age_ms: Some(view.shared.timeline.age_of(index).as_millis() as u64),
         token: Some(index.to_string()),
     };
@@ -88,27 +104,34 @@ fn name_and_node(view: &View, entry: &Entry) -> [String; 2] {
 
 /// The lock at a node, if it is one, with the requested page of its queue.
 pub(super) fn of_znode(view: &View, path: &str) -> Option<Value> {
-    let tree = view.tree().filter(|tree| is_readable(tree, path))?;
+    let tree = view.tree().filter(|tree| is_readable(tree, path) && !is_semaphore_lock(tree, path))?;
     queue_row(view, tree, path, view.offset, view.limit).filter(|lock| lock["queue"]["total"] != 0)
 }
 
-/// The parents of the contenders that match the search, and that anybody can find.
-fn find_queues(view: &View, tree: &Tree) -> BTreeSet<String> {
+/// The parents of the contenders that match the search and that anybody can find, and whether there may be more.
+fn find_queues(view: &View, tree: &Tree) -> (BTreeSet<String>, bool) {
     let owners = tree.sessions().filter(|(_, session)| session.ephemerals > 0);
     let ephemerals = owners.flat_map(|(owner, _)| tree.ephemerals(owner).map(move |path| (owner, path)));
 
+    let mut is_lock = BTreeMap::new();
+    let mut contenders = ephemerals.filter(|(_, path)| {
+        let parent = path.parent();
+        let judge = || is_listable(tree, parent) && !is_semaphore_lock(tree, parent);
+        Position::parse(path.name()).is_some() && *is_lock.entry(parent).or_insert_with(judge)
+    });
+
     let mut parents = BTreeSet::new();
-    for (owner, path) in ephemerals.take(MAX_EXAMINED) {
-        if Position::parse(path.name()).is_none() || parents.contains(path.parent()) {
+    for (owner, path) in contenders.by_ref().take(MAX_EXAMINED) {
+        if parents.contains(path.parent()) {
             continue;
         }
 
         let Contender { session, name, host, .. } = describe_node(view, path.as_str(), owner);
-        if view.finds([path.parent(), &session, &name, &host]) && is_discoverable(tree, path.as_str()) {
+        if view.finds([path.parent(), &session, &name, &host]) {
             parents.insert(path.parent().to_owned());
         }
     }
-    parents
+    (parents, contenders.next().is_some())
 }
 
 /// The lock is held by the readers at the front of the queue, or else by the first writer.
@@ -150,6 +173,8 @@ fn describe_node(view: &View, path: &str, owner: SessionId) -> Contender {
         contender.host = view.client_address(owner).unwrap_or_default();
         contender.age_ms = Some(now_ms.saturating_sub(node.created_ms));
         contender.token = Some(node.created.0.to_string());
+    } else {
+        contender.restricted = true;
     }
     contender
 }

@@ -1,6 +1,7 @@
 //! The servers, with the judgement of health.
 
 use super::view::{View, page};
+use super::visibility::Visibility;
 use crate::consul::{Api, SERVER_SERVICE};
 use crate::engine::{Health, Status};
 use quorate_core::catalog::{Instance, Query};
@@ -31,12 +32,13 @@ impl Members {
 
     pub(super) fn list(&self, view: &View) -> Value {
         if !view.is_operator() {
-            return json!({ "total": 0, "rows": [] });
+            return json!({ "total": 0, "rows": [], "visibility": Visibility::Hidden });
         }
 
         let instances = view.query(&Query::Service(SERVER_SERVICE.into())).instances;
         let mut list = page(&self.servers, 0, usize::MAX, |server| self.row(server, &instances));
         list["tolerance"] = json!(self.health.tolerance().describe());
+        list["visibility"] = json!(Visibility::Full);
         list
     }
 

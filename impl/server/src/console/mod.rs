@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `files.rs`, `page/` | the static files |
 //! | `view.rs`, `scan.rs` | one request; paging by offset, and by key with bounded work |
+//! | `visibility.rs` | whether an empty answer means "none" or "hidden" |
 //! | `members.rs`, `hosts.rs`, `services.rs`, `sessions.rs`, `keys.rs`, `znodes.rs` | the rows of each topic |
 //! | `locks.rs`, `recipes.rs`, `timeline.rs` | locks; recognising those of ZooKeeper's clients; dating those of Consul's |
 
@@ -19,6 +20,7 @@ mod services;
 mod sessions;
 mod timeline;
 mod view;
+mod visibility;
 mod znodes;
 
 pub(crate) use files::static_routes;
@@ -75,26 +77,30 @@ fn select(view: &View, members: &Members) -> Result<Value, Reply> {
             "locks": locks::list(view),
             "counts": {
                 "keys": keys::count(view),
-                "znodes": view.tree().map(|tree| tree.node_count()),
+                "znodes": znodes::count(view),
                 "sessions": sessions::count(view),
             },
         }),
         Some("members") => json!({ "members": members.list(view) }),
         Some("hosts") => json!({ "hosts": hosts::list(view) }),
-        Some("host") => json!({ "host": hosts::one(view) }),
+        Some("host") => json!({ "host": hosts::one(view), "visibility": hosts::visibility(view) }),
         Some("services") => json!({ "services": services::list(view) }),
-        Some("service") => json!({ "service": services::one(view) }),
+        Some("service") => {
+            json!({ "service": services::one(view), "visibility": services::visibility(view) })
+        }
         Some("locks") => json!({ "locks": locks::list(view) }),
         Some("sessions") => json!({ "sessions": sessions::list(view) }),
         Some("keys") => json!({
             "item": keys::one(view),
             "lock": locks::of_key(view, view.path),
             "children": keys::browse(view),
+            "visibility": keys::visibility(view),
         }),
         Some("znodes") => json!({
             "item": znodes::one(view),
             "lock": locks::of_znode(view, view.path),
             "children": znodes::browse(view),
+            "visibility": znodes::visibility(view),
             "refusal": view.znode_refusal,
         }),
         Some(other) => {

@@ -1,6 +1,8 @@
 //! The services, the least healthy first.
 
 use super::view::{PREVIEW_BYTES, View, excerpt, page};
+use super::visibility::Visibility;
+use crate::access::Resource;
 use crate::consul::render;
 use quorate_core::catalog::{Check, Instance, Query, Status};
 use serde::Serialize;
@@ -42,7 +44,14 @@ pub(super) fn list(view: &View) -> Value {
         view.page(&services, |service| service.row(page(&service.instances, 0, view.limit, instance_row)));
     list["down"] = json!(count(Condition::Down));
     list["degraded"] = json!(count(Condition::Degraded));
+    list["visibility"] =
+        json!(view.visibility(Resource::Service, "").min(view.visibility(Resource::Node, "")));
     list
+}
+
+/// That of the requested service's instances. An instance is readable only if its host is too.
+pub(super) fn visibility(view: &View) -> Visibility {
+    Visibility::full_if(view.call.scope.reads_service(view.path)).min(view.visibility(Resource::Node, ""))
 }
 
 /// One service, with every check of the requested instances.

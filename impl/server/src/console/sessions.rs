@@ -1,12 +1,20 @@
 //! The sessions of both APIs.
 
 use super::view::View;
+use super::visibility::Visibility;
+use crate::access::Resource;
 use crate::consul::duration;
 use quorate_core::catalog::Query;
 use serde_json::{Value, json};
 
-pub(super) fn count(view: &View) -> usize {
-    view.query(&Query::Sessions).sessions.len() + view.tree().map_or(0, |tree| tree.session_count())
+pub(super) fn count(view: &View) -> Value {
+    let consul = view.query(&Query::Sessions).sessions.len();
+    let zookeeper = view.tree().map_or(0, |tree| tree.session_count());
+    json!({ "total": consul + zookeeper, "visibility": visibility(view) })
+}
+
+fn visibility(view: &View) -> Visibility {
+    view.visibility(Resource::Session, "").joined(Visibility::full_if(view.tree().is_some()))
 }
 
 /// The cells of a row are the id, the API, the name, the node or the client's address, and the timeout.
@@ -24,5 +32,7 @@ pub(super) fn list(view: &View) -> Value {
     });
 
     let found = consul.chain(zookeeper).filter(|cells| view.finds(cells));
-    view.page(found, |cells| json!(cells))
+    let mut list = view.page(found, |cells| json!(cells));
+    list["visibility"] = json!(visibility(view));
+    list
 }

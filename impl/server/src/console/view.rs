@@ -2,10 +2,11 @@
 
 use super::scan::{Cursors, Scan};
 use super::timeline::Timeline;
-use crate::access::is_public;
+use super::visibility::{Survey, Visibility};
+use crate::access::{Level, Resource};
 use crate::consul::{Call, Reply, ensure};
 use crate::zookeeper::Table;
-use quorate_core::catalog::{Catalog, Found, Query};
+use quorate_core::catalog::{Entry, Found, Query};
 use quorate_core::lock::{SessionId, Tree};
 use quorate_core::node::State;
 use quorate_machine::Replicated;
@@ -13,6 +14,7 @@ use serde_json::{Value, json};
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 const MAX_ROWS: u64 = 200;
 /// The most bytes of a value in a list, and on its own page.
@@ -37,6 +39,7 @@ pub(super) struct View<'r> {
     pub(super) shared: &'r Shared,
     state: &'r State,
     clients: OnceCell<BTreeMap<u64, SocketAddr>>,
+    survey: OnceCell<Survey<'r>>,
     /// Why the caller sees neither ZooKeeper's nodes nor their data.
     pub(super) znode_refusal: Option<String>,
     /// The service, key, prefix or ZooKeeper node that is shown.
@@ -65,6 +68,7 @@ impl<'r> View<'r> {
             shared,
             state,
             clients: OnceCell::new(),
+            survey: OnceCell::new(),
             znode_refusal: call.settings.znodes.refusal(&call.scope, call.token.is_some()),
             path: call.get("path").unwrap_or_default(),
             from,
@@ -90,6 +94,19 @@ impl<'r> View<'r> {
         self.tree().filter(|_| self.znode_refusal.is_none())
     }
 
+    /// What anybody can find in [the tree](View::tree).
+    pub(super) fn survey(&self) -> Option<&Survey<'r>> {
+        let tree = self.tree()?;
+        Some(self.survey.get_or_init(|| Survey::of(tree)))
+    }
+
+    /// How many of the possible names with this prefix the token may read.
+    pub(super) fn visibility(&self, resource: Resource, prefix: &str) -> Visibility {
+        let levels = self.call.scope.levels_below(resource, prefix).into_iter();
+        let each = levels.map(|level| Visibility::full_if(level >= Level::Read));
+        each.reduce(Visibility::joined).unwrap_or(Visibility::Hidden)
+    }
+
     /// The address of a session's client. Only the server to which it is connected knows that.
     pub(super) fn client_address(&self, session: SessionId) -> Option<String> {
         self.browsable_tree()?;
@@ -97,9 +114,24 @@ impl<'r> View<'r> {
         clients.get(&session.0).map(SocketAddr::to_string)
     }
 
-    /// The whole catalog, including what the token may not read.
-    pub(super) fn unfiltered_catalog(&self) -> &'r Catalog {
-        self.state.catalog()
+    /// The readable keys with a prefix, from `first` on. Hidden keys count against no bound, or an answer would show
+    /// how many there are.
+    pub(super) fn entries(
+        &self,
+        prefix: &str,
+        first: &str,
+    ) -> impl Iterator<Item = &'r Arc<Entry>> + use<'r> {
+        let scope = &self.call.scope;
+        let entries = self.state.catalog().entries_from(prefix.max(first));
+        let prefix = prefix.to_owned();
+        entries
+            .take_while(move |entry| entry.key.starts_with(&prefix))
+            .filter(|entry| scope.reads_key(&entry.key))
+    }
+
+    /// The readable keys that a session holds.
+    pub(super) fn held_entries(&self) -> impl Iterator<Item = &'r Arc<Entry>> {
+        self.state.catalog().held_entries().filter(|entry| self.call.scope.reads_key(&entry.key))
     }
 
     /// The rows of a query that the token may read.
@@ -155,14 +187,4 @@ pub(super) fn excerpt(value: &[u8], max_bytes: usize) -> String {
     // The cut may split a character.
     let start = String::from_utf8_lossy(&value[..max_bytes]);
     format!("{}…", start.strip_suffix(char::REPLACEMENT_CHARACTER).unwrap_or(&start))
-}
-
-/// Whether anybody may read a node's data and list its children. The HTTP port knows no ZooKeeper identities.
-pub(super) fn is_readable(tree: &Tree, path: &str) -> bool {
-    tree.node(path).is_some_and(is_public)
-}
-
-/// Whether anybody can learn a node's path, by listing each of its ancestors.
-pub(super) fn is_discoverable(tree: &Tree, path: &str) -> bool {
-    path.match_indices('/').all(|(slash, _)| is_readable(tree, &path[..slash.max(1)]))
 }

@@ -1,11 +1,28 @@
 //! ZooKeeper's nodes, as a client without credentials sees them.
 
-use super::view::{PREVIEW_BYTES, VALUE_BYTES, View, excerpt, is_discoverable, is_readable};
+use super::view::{PREVIEW_BYTES, VALUE_BYTES, View, excerpt};
+use super::visibility::{Survey, Visibility, is_existence_known, is_listable, is_readable};
 use quorate_core::lock::{Kind, Tree};
 use serde_json::{Value, json};
 
+/// The nodes that anybody can find.
+pub(super) fn count(view: &View) -> Value {
+    let Some(survey) = view.browsable_tree().and(view.survey()) else {
+        return json!({ "total": 0, "visibility": Visibility::Hidden });
+    };
+    json!({ "total": survey.nodes, "partial": survey.is_cut, "visibility": survey.visibility() })
+}
+
+/// That of the nodes that a search covers, or else of the requested node's existence.
+pub(super) fn visibility(view: &View) -> Visibility {
+    match view.browsable_tree() {
+        Some(tree) if !view.is_search() => Visibility::full_if(is_existence_known(tree, view.path)),
+        tree => tree.and(view.survey()).map_or(Visibility::Hidden, Survey::visibility),
+    }
+}
+
 pub(super) fn one(view: &View) -> Option<Value> {
-    let tree = view.browsable_tree()?;
+    let tree = view.browsable_tree().filter(|tree| is_existence_known(tree, view.path))?;
     let stat = tree.node(view.path)?.stat();
     let mut item = row(tree, view.path, VALUE_BYTES)?;
     if !is_readable(tree, view.path) {
@@ -43,14 +60,23 @@ pub(super) fn browse(view: &View) -> Value {
         view.from.clone()
     };
 
+    let mut parent = "";
+    let mut is_listed = true;
     for (path, _) in tree.nodes_from(&first) {
         if scan.is_done() || (!view.is_search() && path.parent() != view.path) {
             break;
         }
 
-        let path = path.as_str();
-        let is_shown = !view.is_search() || (view.finds([path]) && is_discoverable(tree, path));
-        scan.offer(path, if is_shown { row(tree, path, PREVIEW_BYTES) } else { None });
+        if view.is_search() && path.parent() != parent {
+            parent = path.parent();
+            is_listed = is_listable(tree, parent);
+        }
+
+        // Hidden nodes do not count against the scan's bound, or its answer would show how many there are.
+        if is_listed {
+            let path = path.as_str();
+            scan.offer(path, if view.finds([path]) { row(tree, path, PREVIEW_BYTES) } else { None });
+        }
     }
     scan.finish()
 }

@@ -1,6 +1,8 @@
 // Keeps the element `content` up to date, and reports failures in the element `problem`.
 
 const POLL_MS = 2000;
+/** A hidden page goes on polling, because its tab still shows its title. */
+const HIDDEN_POLL_MS = 30000;
 const TIMEOUT_MS = 10000;
 
 /** @param {string} id */
@@ -24,11 +26,16 @@ export class HttpError extends Error {
  */
 export async function fetchText(url, signal, headers = {}) {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
-  const response = await fetch(url, { headers, signal: deadline, cache: "no-store" });
-  const body = await response.text();
+  const response = await fetch(url, { headers, signal: deadline, cache: "no-store" }).catch(failForSilence);
+  const body = await response.text().catch(failForSilence);
 
   if (!response.ok) throw new HttpError(response.status, body);
   return body;
+}
+
+/** @returns {never} */
+function failForSilence() {
+  throw new Error("The server does not answer");
 }
 
 /** @param {string | null} text */
@@ -42,9 +49,27 @@ export function showProblem(text) {
 export function showContent(fresh) {
   fresh.id = "content";
   patch(byId("content"), fresh);
+  showTitle(document.querySelector(".heading h1")?.textContent);
+}
 
-  const parts = [".heading h1", ".brand"].map((selector) => document.querySelector(selector)?.textContent);
-  document.title = parts.filter(Boolean).join(" · ");
+/** @param {string | null | undefined} subject */
+function showTitle(subject) {
+  document.title = [subject, document.querySelector(".brand")?.textContent].filter(Boolean).join(" · ");
+}
+
+/**
+ * Marks the content as old, or removes it if it belongs to a view that the user has left.
+ * @param {string} cause
+ * @param {Date} updated
+ */
+function showFailure(cause, updated) {
+  const content = byId("content");
+  if (content.ariaBusy) showContent(document.createElement("div"));
+  content.className = "stale";
+
+  const age = content.hasChildNodes() ? ` Its data is from ${updated.toLocaleString()}.` : "";
+  showProblem(`${cause.trim().replace(/\.$/, "")}. This page keeps trying.${age}`);
+  showTitle(cause);
 }
 
 /**
@@ -79,13 +104,13 @@ function patch(shown, fresh) {
 }
 
 /**
- * Returns a function that runs `update` at once, and then periodically while the page is visible.
- * @param {(signal: AbortSignal) => Promise<boolean>} update Returns whether it should be repeated.
+ * Returns a function that runs `update` at once, and then periodically.
+ * @param {(signal: AbortSignal) => Promise<void>} update
  */
 export function keepFresh(update) {
   let controller = new AbortController();
   let timer = 0;
-  let repeats = true;
+  let updated = new Date();
 
   async function refresh() {
     clearTimeout(timer);
@@ -94,21 +119,18 @@ export function keepFresh(update) {
     const { signal } = controller;
 
     try {
-      repeats = await update(signal);
+      await update(signal);
+      updated = new Date();
     } catch (error) {
       if (signal.aborted) return;
-
-      const cause = error instanceof Error ? error.message : error;
-      showProblem(`This page is out of date, and keeps trying to update: ${cause}`);
-      byId("content").className = "stale";
-      repeats = true;
+      showFailure(error instanceof Error ? error.message : String(error), updated);
     }
 
-    if (repeats && !document.hidden) timer = window.setTimeout(refresh, POLL_MS);
+    timer = window.setTimeout(refresh, document.hidden ? HIDDEN_POLL_MS : POLL_MS);
   }
 
   document.addEventListener("visibilitychange", () => {
-    if (repeats && !document.hidden) refresh();
+    if (!document.hidden) refresh();
   });
   return refresh;
 }

@@ -1,6 +1,6 @@
 // The page's URL, and the requests that fill it.
 
-/** @import { Query, Server, Views } from "./state.js" */
+/** @import { Branch, Query, Server, Views } from "./state.js" */
 import { fetchText } from "./live.js";
 
 export const PAGE_ROWS = 50;
@@ -36,13 +36,16 @@ export function currentRoute() {
   };
 }
 
+/** @type {Map<string, {children: Branch["children"], time: Date}>} The scans that are too long to repeat unasked. */
+export const longScans = new Map();
+
 /** Makes the requests of one refresh. */
 export class Loader {
   query = currentRoute().query;
   /** @type {Server | undefined} */
   server;
-  /** Whether a scan took several requests, so that it should not be repeated unasked. */
-  isCostly = false;
+  /** @type {Date | undefined} The time of a scan whose rows are not updated. */
+  scanned;
 
   /** @param {AbortSignal} signal */
   constructor(signal) {
@@ -65,22 +68,38 @@ export class Loader {
   }
 
   /**
-   * Resumes a scan until it has a page of rows, or has reached the end.
+   * Resumes a scan until it has a page of rows, or has reached the end. A scan that takes several requests is made once.
    * @param {"keys" | "znodes"} view
    * @param {Query} query
    */
   async scan(view, query, limit = PAGE_ROWS) {
-    const branch = await this.get(view, { ...query, limit });
+    const page = { ...query, limit };
+    const branch = await this.get(view, page);
+    if (!branch.children.resume) return branch;
 
-    while (branch.children.resume) {
-      const { rows, resume } = branch.children;
-      const { children } = await this.get(view, { ...query, limit, resume });
-      const all = [...rows, ...children.rows];
-      const next = all[limit]?.key ?? children.next;
+    const key = href(view, page);
+    const scan = longScans.get(key) ?? { time: new Date(), children: await this.resume(view, page, branch.children) };
+    this.signal.throwIfAborted();
+    longScans.set(key, scan);
 
-      branch.children = { rows: all.slice(0, limit), next, resume: next ? null : children.resume };
-      this.isCostly = true;
+    this.scanned = scan.time;
+    return { ...branch, children: scan.children };
+  }
+
+  /**
+   * @param {"keys" | "znodes"} view
+   * @param {Query & {limit: number}} page
+   * @param {Branch["children"]} first
+   */
+  async resume(view, page, first) {
+    let found = first;
+    while (found.resume) {
+      const { children } = await this.get(view, { ...page, resume: found.resume });
+      const rows = [...found.rows, ...children.rows];
+      const next = rows[page.limit]?.key ?? children.next;
+
+      found = { rows: rows.slice(0, page.limit), next, resume: next ? null : children.resume };
     }
-    return branch;
+    return found;
   }
 }

@@ -3,7 +3,7 @@
 /** @import { Loader } from "./api.js" */
 /** @import { Host, Instance } from "./state.js" */
 import { href } from "./api.js";
-import { amount, badge, card, element, fact, heading, link, note, pager, quiet, table, wrappable } from "./parts.js";
+import { badge, caption, card, element, fact, heading, link, note, pager, quiet, size, table, wrappable } from "./parts.js";
 import { checkLines, endpoint, hostLink, metaLines, outputLines } from "./services.js";
 
 /** @param {Host} host */
@@ -12,7 +12,7 @@ export const hostBadge = ({ status }) => (status ? badge(status) : badge("neutra
 /** @param {Host[]} hosts */
 export function hostTable(hosts) {
   const rows = hosts.map((host) => [hostLink(host.name), hostBadge(host), wrappable(host.address), outputLines(host.problems)]);
-  return table(["Host.name", "Health", "Address", "Failing checks.wide"], rows, "No hosts found.");
+  return table(["Host.name", "Health", "Address", "Failing checks.wide"], rows);
 }
 
 /** @param {Loader} loader */
@@ -20,14 +20,18 @@ export async function hostsView(loader) {
   if (loader.query.path) return hostView(loader);
 
   const { hosts } = await loader.get("hosts");
-  return [heading("h1", "Hosts", quiet(`${amount(hosts)}, the least healthy first`)), card(hostTable(hosts.rows), pager(hosts))];
+  return [
+    heading("h1", "Hosts", size(hosts, ", the least healthy first")),
+    card(hostTable(hosts.rows), pager(hosts), caption(hosts, "hosts")),
+  ];
 }
 
 /** @param {Loader} loader */
 async function hostView(loader) {
-  const { host } = await loader.get("host");
+  const { host, visibility } = await loader.get("host");
   const title = [link(href("hosts"), "Hosts"), quiet(" / "), ...wrappable(loader.query.path)];
-  if (!host) return [heading("h1", title), card(note("There is no such host that you may read."))];
+  const absence = visibility === "full" ? "This host does not exist." : "You may not read a host of this name.";
+  if (!host) return [heading("h1", title), card(note(absence))];
 
   const { address, meta, checks, instances } = host;
   const columns = ["Service.name", "Health", "Instance and address", "Failing checks.wide"];
@@ -38,7 +42,7 @@ async function hostView(loader) {
       element("dl", fact("Checks of the host", checks.length > 0 ? checks.map(checkLines) : "none")),
     ),
     heading("h2", "Instances"),
-    card(table(columns, instances.rows.map(instanceCells), "No instances found."), pager(instances)),
+    card(table(columns, instances.rows.map(instanceCells)), pager(instances), caption(instances, "instances")),
   ];
 }
 

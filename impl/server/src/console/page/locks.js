@@ -1,9 +1,9 @@
 // Locks, and the sessions that hold them.
 
 /** @import { Loader } from "./api.js" */
-/** @import { Contender, Lock, Session } from "./state.js" */
+/** @import { Contender, Lock, Locks, Session } from "./state.js" */
 import { href } from "./api.js";
-import { amount, badge, card, duration, element, heading, link, note, number, pager, quiet, table, wrappable } from "./parts.js";
+import { badge, caption, card, duration, element, heading, link, note, number, pager, plural, quiet, size, table, wrappable } from "./parts.js";
 
 const LEGENDS = {
   ZooKeeper: "The age counts from the request for the lock. The token is the zxid that created the contender's node. " +
@@ -12,7 +12,7 @@ const LEGENDS = {
 };
 
 /** @param {Contender} contender */
-const nameOf = ({ name, host, session }) => name || host || `session ${session}`;
+const nameOf = ({ name, host, session, restricted }) => name || host || `session ${session}${restricted ? " (restricted)" : ""}`;
 
 /**
  * @param {Lock} lock
@@ -51,10 +51,28 @@ function lockCells(lock) {
   ];
 }
 
-/** @param {Lock[]} locks */
-export function lockTable(locks) {
+/** @param {string} path */
+function restrictedCells(path) {
+  const title = [link(href("znodes", { path }), wrappable(path)), element("div.quiet", "ZooKeeper")];
+  return [title, [badge("neutral", "restricted"), quiet(" may be a lock, or have locks below it")], "–", "–", "–"];
+}
+
+/**
+ * @param {Lock[]} locks
+ * @param {string[]} restricted
+ */
+export function lockTable(locks, restricted = []) {
   const columns = ["Lock.name", "Held by", "Age.number", "Fencing token.number", "Waiters"];
-  return table(columns, locks.map(lockCells), "No held locks found.");
+  return table(columns, [...locks.map(lockCells), ...restricted.map(restrictedCells)]);
+}
+
+/**
+ * Says what a list of locks may lack.
+ * @param {Locks} locks
+ */
+export function lockCaptions(locks) {
+  const warning = "There are too many locks to list them all. Open a lock's key or node to see it.";
+  return [caption(locks, "locks", "No lock is held."), locks.partial && note(warning)];
 }
 
 /**
@@ -64,34 +82,38 @@ export function lockTable(locks) {
 export function queueSection(lock) {
   const rows = lock.queue.rows.map((contender) => [
     [contender.holds ? badge("accent", "holds") : badge("neutral", "waits"), contender.shared && quiet(" shared")],
-    [...(contender.name ? wrappable(contender.name) : [quiet("no name")]), contender.host && element("div.quiet", wrappable(contender.host))],
+    [...(contender.name ? wrappable(contender.name) : [quiet(contender.restricted ? "restricted" : "no name")]), contender.host && element("div.quiet", wrappable(contender.host))],
     ageOf(lock, contender),
     contender.token ?? "–",
     link(href("sessions", { search: contender.session }), contender.session),
   ]);
 
   const columns = ["State.short", "Name and host.name", "Age.number", "Fencing token.number", "Session"];
-  return [heading("h2", "Lock"), card(table(columns, rows, "Nobody."), pager(lock.queue), note(LEGENDS[lock.api]))];
+  return [heading("h2", "Lock"), card(table(columns, rows), pager(lock.queue), note(LEGENDS[lock.api]))];
 }
 
 /** @param {Loader} loader */
 export async function locksView(loader) {
   const { locks } = await loader.get("locks");
-  const warning = "There are too many ephemeral nodes or held keys to list every lock. Open a lock's key or node to see it.";
+  const { rows, total } = locks.restricted;
+  const unlisted = total > rows.length && note(`${plural(total - rows.length, "more node is", "more nodes are")} restricted.`);
   return [
-    heading("h1", "Locks", quiet(`${amount(locks)} held`)),
-    card(lockTable(locks.rows), pager(locks), locks.partial && note(warning)),
+    heading("h1", "Locks", size(locks)),
+    card(lockTable(locks.rows, rows), pager(locks), unlisted, lockCaptions(locks)),
   ];
 }
 
 /** @param {Session[]} sessions */
 export function sessionTable(sessions) {
   const rows = sessions.map((cells) => cells.map((cell) => (cell ? wrappable(cell) : quiet("–"))));
-  return table(["Session", "API", "Name", "Host", "Timeout.number"], rows, "No sessions found.");
+  return table(["Session", "API", "Name", "Host", "Timeout.number"], rows);
 }
 
 /** @param {Loader} loader */
 export async function sessionsView(loader) {
   const { sessions } = await loader.get("sessions");
-  return [heading("h1", "Sessions", quiet(amount(sessions))), card(sessionTable(sessions.rows), pager(sessions))];
+  return [
+    heading("h1", "Sessions", size(sessions)),
+    card(sessionTable(sessions.rows), pager(sessions), caption(sessions, "sessions", "No session is open.")),
+  ];
 }

@@ -2,11 +2,11 @@
 
 /** @import { Loader } from "./api.js" */
 /** @import { Child } from "./parts.js" */
-/** @import { Host, Member, Members, Overview, Server, Service } from "./state.js" */
+/** @import { Count, Host, Member, Members, Overview, Server, Service, Visible } from "./state.js" */
 import { href } from "./api.js";
 import { hostBadge, hostTable } from "./hosts.js";
-import { lockTable, sessionTable } from "./locks.js";
-import { amount, badge, card, element, heading, link, note, number, plural, quiet, table, wrappable } from "./parts.js";
+import { lockCaptions, lockTable, sessionTable } from "./locks.js";
+import { amount, badge, caption, card, element, heading, link, note, number, plural, quiet, table, wrappable } from "./parts.js";
 import { conditionBadge, failures, hostLink, instanceCounts, outputLines, serviceLink, serviceTable } from "./services.js";
 import { matchTable } from "./trees.js";
 
@@ -24,7 +24,7 @@ export async function overviewView(loader) {
     tiles(overview),
     ...(operator ? memberSection("h2", members) : []),
     heading("h2", "Locks", locks.total > ROWS && link(href("locks"), `Show all ${amount(locks)}`)),
-    card(lockTable(locks.rows)),
+    card(lockTable(locks.rows), lockCaptions(locks)),
   ];
 }
 
@@ -41,10 +41,9 @@ function problemSection({ members, hosts, services, quota_problem: quota, obstac
     services.degraded > 0 && `${plural(services.degraded, "service is", "services are")} degraded`,
   ].filter(Boolean).join(", ");
 
-  if (summary === "") {
-    const subject = members.total > 0 ? "every member is healthy, and no check fails" : "no check fails that this token may read";
-    return [heading("h1", "No problems", badge("passing", subject))];
-  }
+  const unseen = unseenHealth(members, hosts, services);
+  if (summary === "" && unseen) return [heading("h1", "Health is unknown"), card(note(`${unseen} What you may read has no problem.`))];
+  if (summary === "") return [heading("h1", "No problems", badge("passing", "every member is healthy, and no check fails"))];
 
   const unlistedServices = services.down + services.degraded - ROWS;
   const problems = card(
@@ -55,8 +54,23 @@ function problemSection({ members, hosts, services, quota_problem: quota, obstac
     services.rows.filter((service) => service.condition === "degraded").map(serviceProblem),
     hosts.failing > ROWS && note(link(href("hosts"), plural(hosts.failing - ROWS, "more failing host"))),
     unlistedServices > 0 && note(link(href("services"), plural(unlistedServices, "more failing service"))),
+    unseen && note(`${unseen} There may be more problems.`),
   );
   return [heading("h1", summary.charAt(0).toUpperCase() + summary.slice(1)), problems.hasChildNodes() && problems];
+}
+
+/**
+ * Says which problems the caller could not see. A service is only as visible as its hosts.
+ * @param {Visible} members
+ * @param {Visible} hosts
+ * @param {Visible} services
+ */
+function unseenHealth(members, hosts, services) {
+  const unseen = [
+    services.visibility !== "full" && (hosts.visibility === "hidden" ? "the checks" : "all checks"),
+    members.visibility !== "full" && "the members",
+  ].filter(Boolean);
+  return unseen.length > 0 && `You may not read ${unseen.join(", or ")}.`;
 }
 
 /**
@@ -96,10 +110,15 @@ function memberBadge({ cause, healthy }) {
 
 /**
  * @param {string} view
- * @param {string} value
  * @param {string} label
+ * @param {Count & Visible} count
+ * @param {number} [part]
  */
-const tile = (view, value, label) => link(href(view), [element("strong", value), quiet(label)], "a.card");
+function tile(view, label, count, part) {
+  const value = part === undefined ? amount(count) : `${number(part)} of ${amount(count)}`;
+  const scope = count.visibility === "partial" ? " (visible)" : "";
+  return link(href(view), [element("strong", count.visibility === "hidden" ? "hidden" : value), quiet(label + scope)], "a.card");
+}
 
 /** @param {Overview} overview */
 function tiles({ members, hosts, services, locks, counts }) {
@@ -107,13 +126,13 @@ function tiles({ members, hosts, services, locks, counts }) {
   const healthyServices = services.total - services.down - services.degraded;
   return element(
     "div.tiles",
-    members.total > 0 && tile("members", `${healthyMembers} of ${members.total}`, "Healthy members"),
-    tile("hosts", `${number(hosts.failing)} of ${amount(hosts)}`, "Failing hosts"),
-    tile("services", `${number(healthyServices)} of ${amount(services)}`, "Healthy services"),
-    tile("locks", amount(locks), "Held locks"),
-    tile("keys", amount(counts.keys), "Keys"),
-    counts.znodes !== null && tile("znodes", number(counts.znodes), "ZooKeeper nodes"),
-    tile("sessions", number(counts.sessions), "Sessions"),
+    tile("members", "Healthy members", members, healthyMembers),
+    tile("hosts", "Failing hosts", hosts, hosts.failing),
+    tile("services", "Healthy services", services, healthyServices),
+    tile("locks", "Held locks", locks),
+    tile("keys", "Keys", counts.keys),
+    tile("znodes", "ZooKeeper nodes", counts.znodes),
+    tile("sessions", "Sessions", counts.sessions),
   );
 }
 
@@ -135,7 +154,7 @@ function memberSection(tag, members) {
   const columns = ["Server.short", "Host", "Peer address", "Role", "Zxid", "Health.medium"];
   return [
     heading(tag, "Members", quiet(members.tolerance ?? "")),
-    card(table(columns, rows, "This token may not read the members.")),
+    card(table(columns, rows), caption(members, "members")),
   ];
 }
 
@@ -148,7 +167,7 @@ export async function membersView(loader) {
 /** @param {Loader} loader */
 async function searchView(loader) {
   const { search } = loader.query;
-  const [{ hosts }, { services }, { locks }, { sessions }, { children: keys }, { children: znodes }] = await Promise.all([
+  const [{ hosts }, { services }, { locks }, { sessions }, keys, znodes] = await Promise.all([
     loader.get("hosts", { search, limit: ROWS }),
     loader.get("services", { search, limit: ROWS }),
     loader.get("locks", { search, limit: ROWS }),
@@ -167,9 +186,11 @@ async function searchView(loader) {
     ...section("Services", "services", services.rows, serviceTable),
     ...section("Hosts", "hosts", hosts.rows, hostTable),
     ...section("Locks", "locks", locks.rows, lockTable),
-    ...section("Keys", "keys", keys.rows, (rows) => matchTable("keys", rows)),
-    ...section("ZooKeeper nodes", "znodes", znodes.rows, (rows) => matchTable("znodes", rows)),
+    ...section("Keys", "keys", keys.children.rows, (rows) => matchTable("keys", rows)),
+    ...section("ZooKeeper nodes", "znodes", znodes.children.rows, (rows) => matchTable("znodes", rows)),
     ...section("Sessions", "sessions", sessions.rows, sessionTable),
   ];
-  return [heading("h1", `Results for “${search}”`), ...sections, sections.length === 0 && card(note("Nothing matches."))];
+  const seesAll = [hosts, services, locks, sessions, keys, znodes].every(({ visibility }) => visibility === "full");
+  const remark = caption({ total: sections.length, visibility: seesAll ? "full" : "partial" }, "results");
+  return [heading("h1", `Results for “${search}”`), ...sections, remark && card(remark)];
 }

@@ -1,7 +1,7 @@
 // Shows the view that the URL names, and handles the search box and the token.
 
 /** @import { Child } from "./parts.js" */
-import { Loader, currentRoute, href } from "./api.js";
+import { Loader, currentRoute, href, longScans } from "./api.js";
 import { hostsView } from "./hosts.js";
 import { HttpError, byId, keepFresh, showContent, showProblem } from "./live.js";
 import { locksView, sessionsView } from "./locks.js";
@@ -40,7 +40,8 @@ const refresh = keepFresh(async (signal) => {
   const children = await currentView().draw(loader).catch(askForToken);
   signal.throwIfAborted();
 
-  const remark = loader.isCostly && note("This result took a long scan, so it is updated only when you reload the page.");
+  const scanned = loader.scanned?.toLocaleString();
+  const remark = scanned && note(`The keys and nodes are from a long scan at ${scanned}. Reload the page to repeat it.`);
   showContent(element("div", children, remark));
 
   if (loader.server) {
@@ -48,7 +49,6 @@ const refresh = keepFresh(async (signal) => {
     byId("where").textContent = `${node} in ${datacenter}`;
     showProblem(obstacle && `This server's data may be out of date: ${obstacle}`);
   }
-  return !loader.isCostly;
 });
 
 /**
@@ -59,36 +59,47 @@ const refresh = keepFresh(async (signal) => {
 function askForToken(error) {
   if (!(error instanceof HttpError) || error.status !== 403) throw error;
 
+  longScans.clear();
   login.hidden = false;
   showProblem(error.message);
   return [];
 }
 
+/** Follows a link or the browser's history. */
 function navigate() {
-  const { view, query } = currentRoute();
+  clearTimeout(typingTimer);
+  searchBox.value = currentRoute().query.search;
+  showRoute();
+}
+
+function showRoute() {
+  const { view } = currentRoute();
   for (const tab of document.querySelectorAll("nav a")) {
     tab.ariaCurrent = tab.getAttribute("href") === href(view) ? "page" : null;
   }
 
-  clearTimeout(typingTimer);
   searchBox.placeholder = currentView().hint;
-  if (searchBox.value.trim() !== query.search) searchBox.value = query.search;
 
+  longScans.clear();
   byId("content").ariaBusy = "true";
   scrollTo(0, 0);
   refresh();
 }
 
-/** One search makes one entry in the browser's history, however it is refined. */
+/**
+ * One search makes one entry in the browser's history, however it is refined. It fires no `hashchange`, whose handler
+ * would overwrite what has been typed since.
+ */
 function search() {
   const { view, query } = currentRoute();
   const target = href(view === "members" ? "overview" : view, { search: searchBox.value.trim() });
 
   if (query.search) {
-    location.replace(target);
+    history.replaceState(null, "", target);
   } else {
-    location.assign(target);
+    history.pushState(null, "", target);
   }
+  showRoute();
 }
 
 searchBox.addEventListener("input", () => {

@@ -1,6 +1,6 @@
 // The building blocks of the views. Every string becomes a text node, so no name or value is ever read as markup.
 
-/** @import { Count, List, Query } from "./state.js" */
+/** @import { Count, List, Query, Visible } from "./state.js" */
 import { PAGE_ROWS, currentRoute, href } from "./api.js";
 
 /** @typedef {Node | string | false | null | undefined} Child */
@@ -91,15 +91,35 @@ export const fact = (name, content) => element("div", element("dt", name), eleme
 /**
  * @param {string[]} columns Titles with optional classes, such as `Size.number`.
  * @param {(Child | Child[])[][]} rows
- * @param {string} emptyText
  */
-export function table(columns, rows, emptyText) {
-  if (rows.length === 0) return note(emptyText);
+export function table(columns, rows) {
+  if (rows.length === 0) return null;
 
   const classes = columns.map((column) => column.replace(/^[^.]*/, ""));
   const titles = columns.map((column, index) => element(`th${classes[index]}`, column.split(".")[0]));
   const body = rows.map((cells) => element("tr", cells.map((cell, index) => element(`td${classes[index]}`, cell))));
   return element("table", element("thead", element("tr", titles)), element("tbody", body));
+}
+
+/**
+ * Says why a list is empty, or that it may lack rows.
+ * @param {Count & Visible} list
+ * @param {string} things
+ */
+export function caption({ total, partial, visibility }, things, emptyText = `No ${things} yet.`) {
+  if (visibility === "hidden") return note(`The ${things} are hidden: you may not read them.`);
+  if (visibility === "partial") return note(`${total > 0 ? "Only the" : "There are no"} ${things} that you may read. Others may be hidden.`);
+  if (total > 0 || partial) return null;
+  return note(currentRoute().query.search ? "Nothing matches." : emptyText);
+}
+
+/**
+ * The size of a list, for its heading.
+ * @param {Count & Visible} list
+ */
+export function size(list, remark = "") {
+  if (list.visibility === "hidden") return null;
+  return quiet(amount(list) + (list.visibility === "partial" ? " visible" : "") + remark);
 }
 
 /**

@@ -3,7 +3,7 @@
 /** @import { Loader } from "./api.js" */
 /** @import { Check, Instance, Meta, Service } from "./state.js" */
 import { href } from "./api.js";
-import { amount, badge, card, element, heading, link, note, number, pager, quiet, table, wrappable } from "./parts.js";
+import { badge, caption, card, element, heading, link, number, pager, quiet, size, table, wrappable } from "./parts.js";
 
 const TONES = { down: "critical", degraded: "warning", healthy: "passing" };
 
@@ -48,7 +48,7 @@ export function serviceTable(services) {
     instanceCounts(service),
     failures(service),
   ]);
-  return table(["Service.name", "Health", "Instances.short", "Failing checks.wide"], rows, "No services found.");
+  return table(["Service.name", "Health", "Instances.short", "Failing checks.wide"], rows);
 }
 
 /** @param {Loader} loader */
@@ -57,21 +57,22 @@ export async function servicesView(loader) {
 
   const { services } = await loader.get("services");
   return [
-    heading("h1", "Services", quiet(`${amount(services)}, the least healthy first`)),
-    card(serviceTable(services.rows), pager(services)),
+    heading("h1", "Services", size(services, ", the least healthy first")),
+    card(serviceTable(services.rows), pager(services), caption(services, "services")),
   ];
 }
 
 /** @param {Loader} loader */
 async function serviceView(loader) {
-  const { service } = await loader.get("service");
+  const { service, visibility } = await loader.get("service");
   const title = [link(href("services"), "Services"), quiet(" / "), ...wrappable(loader.query.path)];
-  if (!service) return [heading("h1", title), card(note("This service has no instances that you may read."))];
+  const remark = caption({ total: service?.instances.total ?? 0, visibility }, "instances", "This service does not exist.");
+  if (!service) return [heading("h1", title), card(remark)];
 
   const columns = ["Instance.name", "Health", "Host and address", "Weight.number", "Checks.wide"];
   return [
     heading("h1", title, conditionBadge(service), quiet(instanceCounts(service))),
-    card(table(columns, service.instances.rows.map(instanceCells), "No instances found."), pager(service.instances)),
+    card(table(columns, service.instances.rows.map(instanceCells)), pager(service.instances), remark),
   ];
 }
 

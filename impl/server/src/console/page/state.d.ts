@@ -1,5 +1,12 @@
 // The replies of /ui/state.
 
+/** How much the caller may read. Only with "full" does an empty answer mean that there is nothing. */
+export type Visibility = "hidden" | "partial" | "full";
+
+export interface Visible {
+  visibility: Visibility;
+}
+
 export interface Count {
   total: number;
   /** Whether counting stopped at its limit. */
@@ -68,6 +75,7 @@ export interface Contender {
   host: string;
   holds: boolean;
   shared: boolean;
+  restricted: boolean;
   age_ms: number | null;
   token: string | null;
 }
@@ -91,7 +99,7 @@ export interface Item {
   modified_ms?: number;
 }
 
-export interface Branch {
+export interface Branch extends Visible {
   item: Item | null;
   lock: Lock | null;
   /** Why ZooKeeper's nodes are hidden. */
@@ -99,9 +107,11 @@ export interface Branch {
   children: { rows: Item[]; next: string | null; resume: string | null };
 }
 
-export type Members = List<Member> & { tolerance?: string };
-export type Hosts = List<Host> & { failing: number };
-export type Services = List<Service> & { down: number; degraded: number };
+export type Members = List<Member> & Visible & { tolerance?: string };
+export type Hosts = List<Host> & Visible & { failing: number };
+export type Services = List<Service> & Visible & { down: number; degraded: number };
+/** `restricted` has the nodes whose access lists hide whether they are locks. */
+export type Locks = List<Lock> & Visible & { restricted: List<string> };
 export type Session = [id: string, api: string, name: string, node: string, timeout: string];
 
 export interface Overview {
@@ -109,8 +119,8 @@ export interface Overview {
   quota_problem: string | null;
   hosts: Hosts;
   services: Services;
-  locks: List<Lock>;
-  counts: { keys: Count; znodes: number | null; sessions: number };
+  locks: Locks;
+  counts: Record<"keys" | "znodes" | "sessions", Count & Visible>;
 }
 
 /** What every reply has. */
@@ -125,11 +135,11 @@ export interface Views {
   overview: Overview;
   members: { members: Members };
   hosts: { hosts: Hosts };
-  host: { host: (Host & { checks: Check[]; instances: List<Instance> }) | null };
+  host: Visible & { host: (Host & { checks: Check[]; instances: List<Instance> & Visible }) | null };
   services: { services: Services };
-  service: { service: Service | null };
-  locks: { locks: List<Lock> };
-  sessions: { sessions: List<Session> };
+  service: Visible & { service: Service | null };
+  locks: { locks: Locks };
+  sessions: { sessions: List<Session> & Visible };
   keys: Branch;
   znodes: Branch;
 }

@@ -5,7 +5,7 @@
 /** @import { Branch, Item } from "./state.js" */
 import { href } from "./api.js";
 import { queueSection } from "./locks.js";
-import { amount, badge, card, element, fact, heading, link, note, number, pageLink, quiet, table, wrappable } from "./parts.js";
+import { amount, badge, caption, card, element, fact, heading, link, note, number, pageLink, quiet, table, wrappable } from "./parts.js";
 
 /** @typedef {"keys" | "znodes"} Tree */
 
@@ -35,25 +35,46 @@ export function toggleBranch(branch) {
 export async function treeView(tree, loader) {
   const { search } = loader.query;
   const { title, root } = TREES[tree];
-  const path = loader.query.path || root;
-  const { item, lock, children, refusal } = await loader.scan(tree, { ...loader.query, path });
+  const path = tree === "keys" ? loader.query.path : `/${loader.query.path.split("/").filter(Boolean).join("/")}`;
+  const branch = await loader.scan(tree, { ...loader.query, path });
+  const { item, lock, children, refusal, visibility } = branch;
 
   const pages = treePager(tree, loader, children.next);
   const top = heading("h1", breadcrumbs(tree, path), item?.label && badge("neutral", item.label));
   if (refusal) return [top, card(note(refusal)), ...(lock ? queueSection(lock) : [])];
-  if (search) return [heading("h1", title, quiet(`that contain “${search}”`)), card(matchTable(tree, children.rows), pages)];
+  if (search) {
+    const remark = caption({ total: children.rows.length, visibility }, "matches");
+    return [heading("h1", title, quiet(`that contain “${search}”`)), card(matchTable(tree, children.rows), pages, remark)];
+  }
   if (item?.label === "restricted") return [top, card(note("This node's access list does not let everybody read it."))];
 
   const rows = await branchRows(tree, loader, path, children, 0);
   const hasDetails = item !== null && (path !== root || Boolean(item.bytes));
-  const hasList = !hasDetails || rows.length > 0 || pages !== null;
+  const remark = branchCaption(tree, path, branch);
   return [
     top,
     ...(lock ? queueSection(lock) : []),
     lock && heading("h2", tree === "keys" ? "Key" : "Node"),
     hasDetails && details(item),
-    hasList && card(itemTable(tree, rows, "There is nothing here that you may read."), pages),
+    (rows.length > 0 || pages || remark) && card(itemTable(tree, rows), pages, remark),
   ];
+}
+
+/**
+ * Says why a branch is empty, or that it may lack rows.
+ * @param {Tree} tree
+ * @param {string} path
+ * @param {Branch} branch
+ */
+function branchCaption(tree, path, { item, children, visibility }) {
+  if (tree === "keys" && (path === "" || path.endsWith("/"))) {
+    const total = children.rows.length + (item ? 1 : 0);
+    return caption({ total, visibility }, "keys", path ? "This folder does not exist." : "No keys yet.");
+  }
+
+  if (item) return null;
+  if (visibility === "full") return note(`This ${tree === "keys" ? "key" : "node"} does not exist.`);
+  return note(tree === "keys" ? "You may not read a key of this name." : "An ancestor's access list hides whether this node exists.");
 }
 
 /**
@@ -62,16 +83,15 @@ export async function treeView(tree, loader) {
  */
 export function matchTable(tree, items) {
   const rows = items.map((item) => [itemLink(tree, item, item.key), ...valueCells(item)]);
-  return itemTable(tree, rows, "Nothing matches.");
+  return itemTable(tree, rows);
 }
 
 /**
  * @param {Tree} tree
  * @param {Child[][]} rows
- * @param {string} emptyText
  */
-function itemTable(tree, rows, emptyText) {
-  return table(["Name.wide", "Value.medium", "Bytes.number", `${TREES[tree].below}.number`], rows, emptyText);
+function itemTable(tree, rows) {
+  return table(["Name.wide", "Value.medium", "Bytes.number", `${TREES[tree].below}.number`], rows);
 }
 
 /**

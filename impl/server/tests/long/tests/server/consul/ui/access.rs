@@ -94,7 +94,11 @@ fn every_view_shows_only_what_the_token_may_read() {
     }
 
     let overview = state(server, &format!("view=overview&token={WEB}"));
-    let counts = json!({"keys": {"total": 1, "partial": false}, "znodes": null, "sessions": 0});
+    let counts = json!({
+        "keys": {"total": 1, "partial": false, "visibility": "partial"},
+        "znodes": {"total": 0, "visibility": "hidden"},
+        "sessions": {"total": 0, "visibility": "hidden"},
+    });
     assert_eq!(overview["counts"], counts);
     assert_eq!(["members", "services", "locks"].map(|list| &overview[list]["total"]), [0, 1, 1]);
     assert_eq!(state(server, &format!("view=locks&search=hidden&token={WEB}"))["locks"]["total"], 0);

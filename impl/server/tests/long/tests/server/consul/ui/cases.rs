@@ -182,7 +182,8 @@ fn keys_form_a_tree_whose_pages_reach_every_key() {
 
     assert_eq!(browse(server, "view=keys&search=49/KEY-9&limit=3"), keys[4990..]);
     assert_eq!(state(server, "view=keys&path=config/app-49/key-99")["item"]["value"], "value");
-    assert_eq!(state(server, "view=overview")["counts"]["keys"], json!({"total": 5003, "partial": false}));
+    let count = json!({"total": 5003, "partial": false, "visibility": "full"});
+    assert_eq!(state(server, "view=overview")["counts"]["keys"], count);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 mod access;
 mod browser;
 mod cases;
+mod hidden;
 mod scene;
 
 use quorate_server_fixtures::cluster::Server;

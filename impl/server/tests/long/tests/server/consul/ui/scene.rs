@@ -57,12 +57,20 @@ pub(super) fn add_services(client: &mut Rest) {
 pub(super) fn add_keys(client: &mut Rest) -> Vec<String> {
     let key = |number| format!("config/app-{:02}/key-{:02}", number / 100, number % 100);
     let keys: Vec<String> = (0..5000).map(key).collect();
+    put_keys(client, &keys);
+    keys
+}
 
+/// More keys than one scan examines.
+pub(super) fn add_bulk(client: &mut Rest, prefix: &str) {
+    put_keys(client, &Vec::from_iter((0..21_000).map(|number| format!("{prefix}{number}"))));
+}
+
+fn put_keys(client: &mut Rest, keys: &[String]) {
     for batch in keys.chunks(64) {
         let set = |key| json!({"KV": {"Verb": "set", "Key": key, "Value": "dmFsdWU="}});
         client.put("txn", batch.iter().map(set).collect::<Value>());
     }
-    keys
 }
 
 /// Queues `billing-0` and then `billing-1` at `/locks/billing`, with the nodes that kazoo's `Lock` creates.

@@ -1,4 +1,4 @@
-// Curator's recipes across the death of a server. Usage: java Recipes.java HOST:PORT,... recipes|shared
+// Curator's recipes across the death of a server. Usage: java Recipes.java HOST:PORT,... recipes|shared|held
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -203,9 +203,33 @@ public class Recipes {
         }
     }
 
+    /** Holds a mutex, a read lock and a semaphore, each with a waiter, until the input ends. */
+    static void held(String hosts) throws Exception {
+        for (String name : List.of("first", "second")) {
+            CuratorFramework client = connect(hosts, 0);
+            CLIENTS.add(client);
+            InterProcessReadWriteLock shared = new InterProcessReadWriteLock(client, "/curator/shared", name.getBytes());
+            Map<String, InterProcessLock> locks = Map.of(
+                "/curator/mutex", new InterProcessMutex(client, "/curator/mutex"),
+                "/curator/shared", name.equals("first") ? shared.readLock() : shared.writeLock(),
+                "/curator/pool/leases", new InterProcessSemaphoreMutex(client, "/curator/pool"));
+
+            for (var lock : locks.entrySet()) {
+                THREADS.submit(() -> lock.getValue().acquire(DEADLINE_S * 10, TimeUnit.SECONDS));
+                waitUntil(() -> {
+                    var stat = client.checkExists().forPath(lock.getKey());
+                    return stat != null && stat.getNumChildren() == CLIENTS.size();
+                });
+            }
+        }
+        System.out.println("held");
+        INPUT.readLine();
+    }
+
     public static void main(String[] args) {
         try {
             if (args[1].equals("shared")) shared(args[0]);
+            else if (args[1].equals("held")) held(args[0]);
             else recipes(args[0]);
         } catch (Throwable error) {
             error.printStackTrace();

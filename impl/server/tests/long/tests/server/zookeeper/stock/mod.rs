@@ -45,13 +45,13 @@ pub(crate) fn python() -> Option<Command> {
     python.map(Command::new)
 }
 
-fn kazoo() -> Option<Command> {
+pub(crate) fn kazoo() -> Option<Command> {
     let mut command = python()?;
     command.arg(format!("{SOURCES}/recipes.py"));
     Some(command)
 }
 
-fn curator() -> Option<Command> {
+pub(crate) fn curator() -> Option<Command> {
     let jars = ["curator-client", "curator-framework", "curator-recipes", "guava", "slf4j-api", "slf4j-nop"];
     let jars: Vec<String> = jars.iter().map(|jar| format!("/usr/share/java/{jar}.jar")).collect();
     require(jars.iter().all(|jar| Path::new(jar).exists()), "libcurator-recipes-java").then_some(())?;

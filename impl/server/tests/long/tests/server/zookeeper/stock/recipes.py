@@ -1,4 +1,4 @@
-"""Kazoo's recipes across the death of a server. Usage: recipes.py HOST:PORT,... recipes|shared
+"""Kazoo's recipes across the death of a server. Usage: recipes.py HOST:PORT,... recipes|shared|held
 
 Each recipe is a generator. It runs up to its `yield`, then the test kills a server, and then it runs to its end.
 """
@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from kazoo.client import KazooClient
 from kazoo.recipe.cache import TreeCache
+from kazoo.security import make_digest_acl
 
 DEADLINE = 60  # seconds
 HOSTS = sys.argv[1].split(",")
@@ -270,8 +271,26 @@ def shared():
             print("busy", flush=True)
 
 
+def held():
+    """Holds a lock behind a digest access list, and fills a semaphore of two leases, until the input ends."""
+    clients = [connect(0) for _ in range(4)]
+    owner = clients.pop()
+    owner.ensure_path("/kazoo")
+    owner.add_auth("digest", "owner:secret")
+    owner.default_acl = [make_digest_acl("owner", "secret", all=True)]
+    owner.Lock("/kazoo/private", "private-holder").acquire()
+
+    first, second, waiter = [client.Semaphore("/kazoo/pool", "pool-client", max_leases=2) for client in clients]
+    first.acquire()
+    second.acquire()
+    background(waiter.acquire)
+    wait_until(lambda: owner.get_children(waiter.lock_path))
+    print("held", flush=True)
+    sys.stdin.read()
+
+
 try:
-    {"recipes": recipes, "shared": shared}[sys.argv[2]]()
+    {"recipes": recipes, "shared": shared, "held": held}[sys.argv[2]]()
 except Exception:
     traceback.print_exc()
     os._exit(1)  # Threads that wait for a lock would keep the process alive.
