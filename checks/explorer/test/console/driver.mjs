@@ -30,8 +30,8 @@ export const waitForText = (text) => content.getByText(text).first().waitFor();
 export const follow = (name) => content.getByRole("link", { name, exact: true }).first().click();
 
 /** @param {string} name */
-export async function assertLegible(name) {
-  for (const width of [683, 1366]) {
+export async function assertLegible(name, narrowest = 683) {
+  for (const width of [narrowest, 1366]) {
     await page.setViewportSize({ width, height: 768 });
     if (screenshots) await saveScreenshots(`${name.replace(/\W+/g, "-")}-${width}`);
 

@@ -6,6 +6,9 @@ import { addresses, assertLegible, content, follow, page, show, waitForText } fr
 
 const [server, proxyAdmin, proxy, prefixed] = addresses;
 
+/** In a narrower window, the proxy's table of instances scrolls within its card. */
+const PROXY_WIDTH = 800;
+
 const VIEWS = [
   "overview",
   "overview?search=billing",
@@ -180,7 +183,7 @@ test("the proxy's page puts a failing route first, and updates without reloading
 
   await fetch(`http://${proxy}/broken`);
   await waitForText("status 500 are all for /broken");
-  await assertLegible("proxy");
+  await assertLegible("proxy", PROXY_WIDTH);
 });
 
 test("a page that cannot update says so", async () => {
@@ -188,5 +191,5 @@ test("a page that cannot update says so", async () => {
   await page.context().setOffline(true);
 
   await page.getByText(/The server does not answer.*Its data is from/).waitFor();
-  await assertLegible("offline");
+  await assertLegible("offline", PROXY_WIDTH);
 });

@@ -19,11 +19,11 @@ fn access_lists_hide_data_children_and_locks() {
     let (cluster, _) = start(1, "");
     let server = &cluster[0];
     let mut client = Client::connect(server.zk_addr());
-    client.ok(create("/vault", b"hidden", PERSISTENT));
-    client.ok(create("/vault/hidden", b"", PERSISTENT));
-    client.ok(create("/vault/hidden/lock-", b"", EPHEMERAL_SEQUENTIAL));
+    client.ok(create("/vault", b"secret", PERSISTENT));
+    client.ok(create("/vault/secret", b"", PERSISTENT));
+    client.ok(create("/vault/secret/lock-", b"", EPHEMERAL_SEQUENTIAL));
     client.ok(create("/open", b"", PERSISTENT));
-    client.ok(create("/open/lock-", b"hidden", EPHEMERAL_SEQUENTIAL));
+    client.ok(create("/open/lock-", b"secret", EPHEMERAL_SEQUENTIAL));
 
     let queries = [
         "",
@@ -33,9 +33,9 @@ fn access_lists_hide_data_children_and_locks() {
         "view=znodes&path=/vault",
         "view=znodes&path=/open",
         "view=znodes&search=l",
-        "view=znodes&search=hid&from=/vault/a",
+        "view=znodes&search=sec&from=/vault/a",
     ];
-    let reveals = |query| state(server, query).to_string().contains("hidden");
+    let reveals = |query| state(server, query).to_string().contains("secret");
     assert_eq!(queries.map(reveals), queries.map(|_| true));
 
     for path in ["/vault", "/open/lock-0000000000"] {
@@ -44,13 +44,13 @@ fn access_lists_hide_data_children_and_locks() {
 
     assert_eq!(queries.map(reveals), queries.map(|_| false));
     assert!(!reveals("view=znodes&path=/&from=/vault/a"));
-    assert_eq!(state(server, "view=locks&search=hidden")["locks"]["total"], 0);
+    assert_eq!(state(server, "view=locks&search=secret")["locks"]["total"], 0);
     assert_eq!(browse(server, "view=znodes&path=/"), ["/open", "/vault", "/zookeeper"]);
 }
 
 #[test]
 fn every_view_shows_only_what_the_token_may_read() {
-    let rules = "key_prefix = { 'web/' = 'read', 'web/hidden' = 'deny' }\nservice = { web = 'read' }\nnode = { host = 'read' }";
+    let rules = "key_prefix = { 'web/' = 'read', 'web/secret' = 'deny' }\nservice = { web = 'read' }\nnode = { host = 'read' }";
     let mut cluster = Cluster::configure(1, 0, "acl_file = 'acl.toml'\nhttp_token_file = 'root'");
     cluster[0].write("acl.toml", format!("[tokens.web]\nsecret = '{WEB}'\n{rules}"));
     cluster[0].write("root", ROOT);
@@ -60,35 +60,35 @@ fn every_view_shows_only_what_the_token_may_read() {
     let mut client = Rest::new(server.http_addr());
     client.headers = format!("X-Consul-Token: {ROOT}\r\n");
     scene::register(&mut client, "web", "web", "passing");
-    scene::register(&mut client, "hidden", "hidden", "critical");
-    client.put("catalog/register", json!({"Node": "hidden", "Address": "192.0.2.2"}));
-    let id = session(&mut client, json!({"Name": "hidden"}));
-    for key in ["web/a", "web/hidden", "hidden/a"] {
+    scene::register(&mut client, "secret", "secret", "critical");
+    client.put("catalog/register", json!({"Node": "secret", "Address": "192.0.2.2"}));
+    let id = session(&mut client, json!({"Name": "secret"}));
+    for key in ["web/a", "web/secret", "secret/a"] {
         client.put(&format!("kv/{key}?acquire={id}"), "");
     }
 
     let mut zookeeper = Client::connect(server.zk_addr());
-    zookeeper.ok(create("/hidden-lock-", b"hidden", EPHEMERAL_SEQUENTIAL));
+    zookeeper.ok(create("/secret-lock-", b"secret", EPHEMERAL_SEQUENTIAL));
 
     for query in [
         "",
         "view=overview",
         "view=hosts",
-        "view=host&path=hidden",
+        "view=host&path=secret",
         "view=host&path=host",
         "view=services",
-        "view=service&path=hidden",
+        "view=service&path=secret",
         "view=locks",
         "view=sessions",
         "view=keys",
         "view=keys&path=web/&limit=1",
         "view=keys&path=web/a",
-        "view=keys&path=web/hidden",
-        "view=keys&search=hid",
+        "view=keys&path=web/secret",
+        "view=keys&search=sec",
         "view=znodes&path=/",
-        "view=znodes&search=hid",
+        "view=znodes&search=sec",
     ] {
-        let reveals = |token| state(server, &format!("{query}&token={token}")).to_string().contains("hidden");
+        let reveals = |token| state(server, &format!("{query}&token={token}")).to_string().contains("secret");
         assert_eq!([ROOT, WEB].map(reveals), [true, false], "{query}");
         assert_eq!(server.get(&format!("/ui/state?{query}")).unwrap().0, 403);
     }
@@ -101,7 +101,7 @@ fn every_view_shows_only_what_the_token_may_read() {
     });
     assert_eq!(overview["counts"], counts);
     assert_eq!(["members", "services", "locks"].map(|list| &overview[list]["total"]), [0, 1, 1]);
-    assert_eq!(state(server, &format!("view=locks&search=hidden&token={WEB}"))["locks"]["total"], 0);
+    assert_eq!(state(server, &format!("view=locks&search=secret&token={WEB}"))["locks"]["total"], 0);
 }
 
 /// Whether the views show the nodes and data that contain `private`. All must agree. An old cluster shows the lock's queue in any case.
