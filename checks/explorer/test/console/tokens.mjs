@@ -52,7 +52,7 @@ test("a service's token is told that it sees only a part", () =>
       /^Health is unknown\s+You may not read all checks, or the members\..*1 of 1\s+Healthy services \(visible\)/s,
     members: /The members are hidden/,
     services: /1 visible.*web.*Others may be hidden/s,
-    "hosts?path=host": /web.*Only the instances that you may read/s,
+    "hosts?path=host": /web.*These are the instances that you may read/s,
     "keys?path=web/": /This folder does not exist/,
     "keys?path=web/a": /This key does not exist/,
     "keys?path=other/": /The keys are hidden/,

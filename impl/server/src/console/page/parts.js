@@ -108,7 +108,7 @@ export function table(columns, rows) {
  */
 export function caption({ total, partial, visibility }, things, emptyText = `No ${things} yet.`) {
   if (visibility === "hidden") return note(`The ${things} are hidden: you may not read them.`);
-  if (visibility === "partial") return note(`${total > 0 ? "Only the" : "There are no"} ${things} that you may read. Others may be hidden.`);
+  if (visibility === "partial") return note(`${total > 0 ? "These are the" : "There are no"} ${things} that you may read. Others may be hidden.`);
   if (total > 0 || partial) return null;
   return note(currentRoute().query.search ? "Nothing matches." : emptyText);
 }
