@@ -74,6 +74,7 @@ where
         rare: None,
         draws_rare: false,
         exercised: Some(&[]),
+        exempt: &[],
         expected: None,
         is_same: steps::incomparable,
         on_failure: &|_| (),
@@ -138,6 +139,8 @@ pub(crate) struct Trial<'a, M: Spec> {
     pub(crate) draws_rare: bool,
     /// The kinds of step that must occur. By default those are all kinds.
     pub(crate) exercised: Option<&'static [&'static str]>,
+    /// The claims that the user has exempted by name. The model must have them.
+    pub(crate) exempt: &'a [&'a str],
     /// The claim that some run must violate, if any.
     pub(crate) expected: Option<&'a str>,
     pub(crate) is_same: Same<M::State>,
@@ -189,19 +192,20 @@ impl Totals {
 impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
     /// Runs the cases. They must trigger the `demanded` claims, and each safety claim for which `also` holds.
     pub(crate) fn run(&self, demanded: &[&str], also: &dyn Fn(&str) -> bool) -> Result<Passed, Failure<M>> {
+        let named = [demanded, self.exempt].concat();
         let mut totals = Totals::default();
         if self.family.is_none() {
             for claim in stated::claims(self.model).as_slice() {
                 totals.count(claim, 0);
             }
-            totals.must_know(demanded)?;
+            totals.must_know(&named)?;
             begin(self.model, &[]).ok_or_else(|| NO_START.to_owned())?;
         }
 
         self.model.before_runs();
         self.try_cases(1, self.draws_rare, &mut totals)?;
         // Drawn models may differ in their claims, so only now are all of them known.
-        totals.must_know(demanded)?;
+        totals.must_know(&named)?;
 
         let is_demanded =
             |claim: &&Counted| demanded.contains(&claim.id) || (!claim.is_liveness && also(claim.id));

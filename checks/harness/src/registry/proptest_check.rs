@@ -164,7 +164,7 @@ impl<M: Spec> ProptestCheck<M> {
     }
 
     /// Exempts these claims from the rule that the runs must trigger every claim. Each entry is a claim id and
-    /// a reason. Runs need not end if every `at_end` claim is exempt.
+    /// a reason. Runs need not end if every `at_end` claim is exempt. The check fails if no case has a listed claim.
     pub fn untested(mut self, claims: &'static [(&'static str, &'static str)]) -> Self {
         self.untested = claims;
         self
@@ -214,6 +214,7 @@ where
                 rare,
                 draws_rare: rare.is_none(),
                 exercised,
+                exempt: &Vec::from_iter(untested.iter().map(|(id, _)| *id)),
                 expected: (listed.expect != Expect::Holds).then_some(&listed.id),
                 is_same: same_hash,
                 on_failure,

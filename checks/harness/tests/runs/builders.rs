@@ -112,3 +112,12 @@ fn proptest_runs_must_trigger_every_claim() {
     assert!(is_met(proptest_check(SOUND)) && !is_met(proptest_check(SOUND).steps(2)));
     assert!(is_met(proptest_check(SOUND).steps(2).untested(&[("three", "the runs are too short")])));
 }
+
+#[test]
+fn a_proptest_check_refuses_to_exempt_an_unknown_claim() {
+    let drawn = ProptestCheck::drawn("toy", "counter", 0..1, |_| SOUND, Form::serde());
+    for check in [proptest_check(SOUND), drawn] {
+        let judgement = result(check.untested(&[("tree", "it is misspelt")])).judgement;
+        assert_eq!(judgement, Judgement::Unmet("the model has no property tree".to_owned()));
+    }
+}

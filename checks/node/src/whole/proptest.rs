@@ -24,6 +24,10 @@ const PROPOSALS: usize = 32;
 /// A case is shorter than a random run, and has fewer kinds of fault, so each fault is this much more frequent.
 const FAULT_FACTOR: usize = 6;
 
+/// The claims of agents that short runs may miss. The cases of small disks have no claims of agents.
+const AGENT_CLAIMS: [&str; 8] =
+    ["ND-S51", "ND-S52", "ND-S53", "ND-S54", "ND-S55", "ND-S57", "ND-L10", "ND-L11"];
+
 /// What all cases of one check have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Subject {
@@ -169,6 +173,10 @@ impl Subject {
         let mut reasons = BTreeMap::from_iter(coverage::RARE_CLAIMS.iter().copied());
         reasons.extend(subjects.into_iter().flat_map(Subject::claims).map(|id| (*id, elsewhere)));
         reasons.retain(|id, _| !self.claims().contains(id));
+
+        if self == Subject::SmallDisks {
+            reasons.retain(|id, _| !AGENT_CLAIMS.contains(id));
+        }
 
         // A timer of the catalog elapses only under a leader that stays, and these runs depose theirs.
         if self == Subject::StalledDisk {
