@@ -267,7 +267,7 @@ fn factor(world: &State, event: &Event<Party>) -> usize {
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
     let checks = [
-        (Subject::Sessions, "lock-sessions", "locks, sessions and watches", 24),
+        (Subject::Sessions, "lock-sessions", "locks, sessions and watches", 36),
         (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 16),
         (
             Subject::Members,
