@@ -24,6 +24,10 @@ const PROPOSALS: usize = 32;
 /// A case is shorter than a random run, and has fewer kinds of fault, so each fault is this much more frequent.
 const FAULT_FACTOR: usize = 6;
 
+/// The claims of agents that short runs may miss. The cases of small disks have no claims of agents.
+const AGENT_CLAIMS: [&str; 8] =
+    ["ND-S51", "ND-S52", "ND-S53", "ND-S54", "ND-S55", "ND-S57", "ND-L10", "ND-L11"];
+
 /// What all cases of one check have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Subject {
@@ -170,6 +174,10 @@ impl Subject {
         reasons.extend(subjects.into_iter().flat_map(Subject::claims).map(|id| (*id, elsewhere)));
         reasons.retain(|id, _| !self.claims().contains(id));
 
+        if self == Subject::SmallDisks {
+            reasons.retain(|id, _| !AGENT_CLAIMS.contains(id));
+        }
+
         // A timer of the catalog elapses only under a leader that stays, and these runs depose theirs.
         if self == Subject::StalledDisk {
             reasons.insert("LK-S10-catalog-clock", elsewhere);
@@ -259,7 +267,7 @@ fn factor(world: &State, event: &Event<Party>) -> usize {
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
     let checks = [
-        (Subject::Sessions, "lock-sessions", "locks, sessions and watches", 24),
+        (Subject::Sessions, "lock-sessions", "locks, sessions and watches", 36),
         (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 16),
         (
             Subject::Members,
