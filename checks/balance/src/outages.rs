@@ -1,4 +1,5 @@
-//! The dispatcher and the retry state machine together, with the default configuration, while hosts die and return.
+//! The dispatcher and the retry state machine together, while hosts die and return. The configuration is the
+//! default one, with a panic threshold of 50 %.
 //!
 //! The defaults need many requests to have an effect: five failures eject a host, and the budget has ten retries.
 //! So a step is a whole round. One [`Event`] happens, the requests in flight end, and a burst of concurrent
@@ -255,7 +256,8 @@ impl Run {
 
 impl Outages {
     fn after(self, events: Vec<Event>) -> State {
-        let mut dispatcher = Dispatcher::new(Config::default()).expect("the defaults are valid");
+        let config = Config { panic_threshold: 50, ..Config::default() };
+        let mut dispatcher = Dispatcher::new(config).expect("the settings are valid");
         dispatcher
             .publisher()
             .publish(&[Change::Hosts((0..self.hosts).map(|id| Host::new(id.into(), 1)).collect())]);

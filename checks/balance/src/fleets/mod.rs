@@ -50,7 +50,7 @@ fn search(name: &str, says: &str) -> Search<Fleets> {
 /// # Panics
 /// If no scope has that name.
 pub fn scope(name: &str) -> Fleets {
-    let (up, base) = (Profile::IDLE, Config { panic_threshold: 0, ..Config::default() });
+    let (up, base) = (Profile::IDLE, Config::default());
     let down = Profile { is_healthy: false, ..up };
     let (weighing, busy) = (|weight| Profile { weight, ..up }, |requests| Profile { requests, ..up });
     let (all, ewma) = (POLICIES.map(|(_, policy)| policy), Policy::PeakEwma { decay_ms: 1_000 });
@@ -95,7 +95,13 @@ pub fn scope(name: &str) -> Fleets {
         "maintenance" => {
             let profiles =
                 [up, down, Profile { is_maintained: true, ..up }, Profile { is_new: true, ..down }];
-            fleets(3, &profiles, &[base.policy], Config::default(), property::maintenance)
+            fleets(
+                3,
+                &profiles,
+                &[base.policy],
+                Config { panic_threshold: 50, ..base },
+                property::maintenance,
+            )
         }
         _ => panic!("`fleets` has no scope {name:?}"),
     }

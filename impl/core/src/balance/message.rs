@@ -301,13 +301,13 @@ pub struct Config {
 }
 
 impl Default for Config {
-    /// The policy is power of two choices. Below 50 % healthy hosts, panic mode spreads requests over all
-    /// hosts. Five failures eject a host for 30 ticks, and up to 50 % of the hosts may be ejected. The retry
+    /// The policy is power of two choices. Panic mode is off, so a host whose check fails gets no
+    /// requests. Five failures eject a host for 30 ticks, and up to 50 % of the hosts may be ejected. The retry
     /// budget is ten retries, plus one for every five requests.
     fn default() -> Self {
         Config {
             policy: Policy::TwoChoices,
-            panic_threshold: 50,
+            panic_threshold: 0,
             panic: Panic::Spread,
             slow_start: 0,
             ejection: Some(Ejection { failures: Ejection::FAILURES, ticks: Ejection::TICKS, percent: 50 }),
@@ -323,13 +323,13 @@ impl Config {
     /// sum of the products must fit into 64 bits.
     pub const MAX_SLOW_START: u32 = 3_600;
 
-    /// The defaults of the tower layer and the proxy: [`Policy::ADAPTIVE`], [`Ejection::OUTLIERS`],
-    /// [`Ejection::AUTOMATIC`], and no panic mode, so that a host whose check fails gets no requests.
+    /// The defaults of the tower layer and the proxy. They differ from [`Config::default`] in
+    /// [`Policy::ADAPTIVE`], [`Ejection::OUTLIERS`] and [`Ejection::AUTOMATIC`], which need a
+    /// [`Dispatcher`](super::Dispatcher).
     pub fn without_panic() -> Config {
-        let plain = Config { panic_threshold: 0, ..Config::default() };
         let ejection =
             Some(Ejection { failures: Ejection::OUTLIERS, ticks: Ejection::AUTOMATIC, percent: 50 });
-        Config { policy: Policy::ADAPTIVE, ejection, ..plain }
+        Config { policy: Policy::ADAPTIVE, ejection, ..Config::default() }
     }
 
     /// Checks the configuration.

@@ -8,7 +8,7 @@
 //! use quorate_core::balance::{self, Change, Config, Host, HostId, Outcome, Policy, Refused};
 //!
 //! fn main() -> Result<(), Box<dyn std::error::Error>> {
-//!     let config = Config { policy: Policy::LeastRequests, panic_threshold: 0, ..Config::default() };
+//!     let config = Config { policy: Policy::LeastRequests, ..Config::default() };
 //!     let (mut publisher, mut picker) = balance::open(config)?;
 //!     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
 //!

@@ -73,6 +73,8 @@ fn race(run: &Run<Choose>, config: Config) -> Host {
 
 fn check(scope: &str, config: Config, policy: Policy) {
     let says = "two threads pick among two hosts, while one of them publishes a failed health check";
+    // With one of two hosts down, the balancer is exactly at this threshold, and must stay out of panic mode.
+    let config = Config { panic_threshold: 50, ..config };
     let model =
         Choose { changes: 1, threshold: config.panic_threshold as u8, ..Choose::new(policy, &[1, 1], 3) };
 

@@ -69,9 +69,9 @@ fn missed_probes_lengthen_the_interval_up_to_a_limit() {
 
 /// Lifeguard, motivation: A detector that finds many members failed may itself be at fault.
 #[test]
-fn requests_continue_when_every_host_is_marked_unhealthy() {
-    let (mut publisher, mut picker) =
-        balance::open(balance::Config::default()).expect("expected valid default settings");
+fn with_a_panic_threshold_requests_continue_when_every_host_is_marked_unhealthy() {
+    let config = balance::Config { panic_threshold: 50, ..balance::Config::default() };
+    let (mut publisher, mut picker) = balance::open(config).expect("expected valid settings");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
     publisher.publish(&[1, 2].map(|id| Change::Health { host: HostId(id), is_healthy: false }));
     assert!(picker.peek(0).is_ok());

@@ -94,6 +94,18 @@ fn a_pick_dropped_during_a_panic_is_not_counted_as_a_host_failure() {
 }
 
 #[test]
+fn by_default_no_pick_goes_to_a_host_that_is_down() {
+    let (mut publisher, mut picker) = balancer(Config::default(), 3);
+    publisher.publish(&[0, 2].map(|id| Change::Health { host: HostId(id), is_healthy: false }));
+    for step in 0..300 {
+        assert_eq!(picker.peek(u64::MAX / 300 * step), Ok(HostId(1)));
+    }
+
+    publisher.publish(&[Change::Health { host: HostId(1), is_healthy: false }]);
+    assert_eq!(picker.peek(0), Err(Refused::AllDown));
+}
+
+#[test]
 fn a_new_configuration_keeps_health_and_counters() {
     let (mut publisher, mut picker) = balancer(Config { panic_threshold: 0, ..Config::default() }, 3);
     publisher.publish(&[
