@@ -10,6 +10,7 @@ use super::access::Caller;
 use super::client::{Body, ClientRequest, ConnectRequest, ConnectResponse, Error};
 use super::deadlines::Deadlines;
 use super::entry::Command;
+use super::expansion::Waitlist;
 use super::message::Message;
 use super::state::Applied;
 use crate::lock::{self, SessionId, watches::Watches};
@@ -27,6 +28,8 @@ pub(super) struct Frontend {
     /// handshake's deadline.
     pub(super) leases: Deadlines<Connection>,
     pub(super) watches: Watches,
+    #[serde(default)]
+    pub(super) waitlist: Waitlist,
 }
 
 /// The state of one client connection.

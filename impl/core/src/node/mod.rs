@@ -59,7 +59,7 @@
 //! | `callers.rs` | distinguishes a member from processes that run on a copy of its disk |
 //! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
 //! | `proposer.rs` | gets this node's commands into the log in order |
-//! | `frontend.rs`, `serve.rs`, `watch.rs` | connections, their request queues, and their watches |
+//! | `frontend.rs`, `serve.rs`, `expansion.rs`, `watch.rs` | connections, their request queues, and their watches |
 //! | `heartbeat.rs` | reports active sessions to the leader, which renews their leases and confirms clients' `sync` requests |
 //! | `leader.rs` | the leader's duties: session expiry, containers and TTL nodes |
 //! | `timing.rs`, `pacing.rs`, `transit.rs` | slow disks and links: timeouts adapt, commands share disk syncs, and data in transit is not retransmitted |
@@ -89,6 +89,7 @@ mod disk_space;
 mod disk_trial;
 mod durable;
 mod entry;
+mod expansion;
 mod fault;
 mod fit;
 mod frontend;
@@ -359,6 +360,7 @@ impl Machine for Node {
         self.propose_policy(effects);
         self.advance_requests(effects);
         self.advance_agent(effects);
+        self.serve_waitlist(effects);
         self.send_heartbeat_if_wanted(effects);
         self.proposer.forward(self.state.leader(), &self.config, effects);
 

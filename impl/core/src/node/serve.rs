@@ -99,6 +99,9 @@ impl Node {
                 self.serve_locally(connection, xid, request, effects);
                 continue;
             }
+            if !self.frontend.waitlist.admits(connection, client.held.front(), &self.proposer, &self.config) {
+                return;
+            }
 
             match client.admission(&self.state, &self.proposer, required, servers) {
                 Admission::Begin => {}

@@ -110,7 +110,8 @@ impl Outbox {
                 read: Read::Children | Read::Acl | Read::Ephemerals | Read::Descendants,
                 ..
             }
-            | ClientRequest::MultiRead(_) => LIST_BYTES,
+            | ClientRequest::MultiRead(_)
+            | ClientRequest::WhoAmI => LIST_BYTES,
             _ => 0,
         };
 

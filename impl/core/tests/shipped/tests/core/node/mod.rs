@@ -6,6 +6,7 @@ mod audit;
 mod cluster;
 mod compaction;
 mod disk;
+mod expansion;
 mod fleet;
 mod garbage;
 mod host_agent;

@@ -1,5 +1,6 @@
 //! Clients and surroundings that must not stall or end a server.
 
+mod identities;
 mod logging;
 mod process;
 mod replies;
