@@ -18,7 +18,7 @@ pub(crate) struct MetricsPort {
 }
 
 impl MetricsPort {
-    pub(crate) const ADMIN_REFUSAL: &str = "the port of metricsProvider refuses backups of protected data, and membership \
+    pub(crate) const ADMIN_REFUSAL: &str = "the port of metricsProvider refuses backups and membership \
         changes if clients have credentials. Give the server a token with --admin-token-file";
     pub(crate) const API_REFUSAL: &str = "Permission denied: clients must authenticate, so the port of metricsProvider \
         limits Consul's API. Give the server a token with --http-token-file, or open the port with --http-addr";
@@ -35,13 +35,10 @@ impl MetricsPort {
         (!is_public && self.api < needed).then_some(Self::API_REFUSAL)
     }
 
-    pub(crate) async fn guard(State(port): State<MetricsPort>, mut request: Request, next: Next) -> Response {
+    pub(crate) async fn guard(State(port): State<MetricsPort>, request: Request, next: Next) -> Response {
         if let Some(refusal) = port.refusal(request.uri().path(), request.method().is_safe()) {
             return (StatusCode::FORBIDDEN, refusal).into_response();
         }
-
-        // The schemes `digest` and `ip` need no setting, so only a backup's own state shows whether it is protected.
-        request.extensions_mut().insert(port);
         next.run(request).await
     }
 }

@@ -19,7 +19,7 @@ use std::net::SocketAddr;
 /// The routes for the port that listens on `address`. All are behind the guard.
 pub(crate) fn routes(access: Access, address: SocketAddr, engine: Handle) -> Router {
     let api = Router::new()
-        .merge(snapshot::routes())
+        .merge(snapshot::routes(access))
         .merge(members::routes())
         .merge(status::routes())
         .fallback(async || (StatusCode::NOT_FOUND, "this release of the server has no such admin endpoint"))

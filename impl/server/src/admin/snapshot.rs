@@ -1,14 +1,15 @@
 //! `quorated snapshot save`: streams a copy of the state, which shares its pages, while the server goes on.
 
+use super::Access;
 use super::reply::{ApiError, Reply};
-use crate::access::{MetricsPort, is_public};
+use crate::access::is_public;
 use crate::engine::Handle;
 use crate::http::Remote;
 use crate::storage::backup::{Backup, Output};
 use anyhow::Result;
 use axum::http::{Method, StatusCode, Uri, header};
 use axum::response::IntoResponse;
-use axum::{Extension, Router, extract::State, routing::get};
+use axum::{Router, extract::State, routing::get};
 use bytes::Bytes;
 use hyper::body::{Body, Frame};
 use quorate_core::node::{ClientRequest, ConnectRequest, ConnectResponse, Message};
@@ -21,17 +22,18 @@ use std::time::{Duration, SystemTime};
 
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(30);
 
-pub(super) fn routes() -> Router<Handle> {
-    Router::new().route("/snapshot", get(stream_backup))
+const PROTECTED: &str = "some znodes are not readable by everybody, so a backup needs the admin token. Put a token into a file, \
+    start the server with --admin-token-file FILE, and pass --token-file FILE to this command";
+
+pub(super) fn routes(access: Access) -> Router<Handle> {
+    // The guard has admitted the caller, so it has shown the token if there is one.
+    let has_token = matches!(access, Access::Token(_));
+    Router::new().route("/snapshot", get(move |State(engine), uri| stream_backup(engine, uri, has_token)))
 }
 
 /// `GET /snapshot`: streams a backup. Without `?stale`, a quorum must first confirm that this
 /// server is up to date.
-async fn stream_backup(
-    State(engine): State<Handle>,
-    port: Option<Extension<MetricsPort>>,
-    uri: Uri,
-) -> Reply {
+async fn stream_backup(engine: Handle, uri: Uri, has_token: bool) -> Reply {
     let is_stale = uri.query() == Some("stale");
     if !is_stale {
         confirm_up_to_date(&engine).await?;
@@ -42,9 +44,9 @@ async fn stream_backup(
         _ => return Err(ApiError::unavailable("this server has no data")),
     };
 
-    let is_anonymous = port.is_some_and(|port| port.is_admin_open);
-    if is_anonymous && !state.skips_acl() && !state.tree().nodes().all(|(_, node)| is_public(node)) {
-        return Ok((StatusCode::FORBIDDEN, MetricsPort::ADMIN_REFUSAL).into_response());
+    // The schemes `digest` and `ip` need no setting, so only a backup's own state shows whether it is protected.
+    if !has_token && !state.skips_acl() && !state.tree().nodes().all(|(_, node)| is_public(node)) {
+        return Err(ApiError::new(StatusCode::FORBIDDEN, PROTECTED));
     }
 
     let unix_time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();

@@ -2,11 +2,12 @@
 
 use crate::environment::is_full_tier;
 use crate::members::add;
-use quorate_server_fixtures::client::{Client, EPHEMERAL, PERSISTENT, create, exists, get};
+use quorate_server_fixtures::client::{Client, EPHEMERAL, PERSISTENT, acl, create, exists, get};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_server_fixtures::ledger::{Ledger, audit};
 use quorate_server_fixtures::operator::{assert_fails, files, member, quorated, seed};
 use quorate_server_fixtures::rest::Rest;
+use quorate_wire::zookeeper::Operation;
 use serde_json::json;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -65,6 +66,38 @@ fn a_backup_under_load_restores_with_greater_tokens_and_without_sessions() {
     new.servers.iter_mut().for_each(Server::kill);
     new.start_all();
     assert_eq!(Client::connect(new[1].zk_addr()).ok(exists("/lock")).stat().czxid, token);
+}
+
+#[test]
+fn a_backup_of_protected_znodes_needs_the_admin_token() {
+    let mut cluster = Cluster::start(1);
+    let server = &mut cluster[0];
+    let mut owner = Client::connect(server.zk_addr());
+    owner.ok(Operation::Auth { scheme: "digest", credentials: Some(b"owner:password") });
+    owner.ok(create("/secret", b"classified", PERSISTENT));
+
+    let readable = [acl(31, "auth", ""), acl(1, "world", "anyone")].concat();
+    let writable = [acl(31, "auth", ""), acl(30, "world", "anyone")].concat();
+    for (acl, is_public) in [(readable, true), (writable, false), (acl(31, "auth", ""), false)] {
+        owner.ok(Operation::SetAcl { path: "/secret", acl, version: -1 });
+        assert_eq!(Client::connect(server.zk_addr()).call(get("/secret")).error() == 0, is_public);
+        if is_public {
+            save(server, "public").unwrap();
+            continue;
+        }
+
+        for args in ["file", "file --stale"] {
+            assert_fails(save(server, args), "start the server with --admin-token-file FILE");
+        }
+        assert!(!server.dir().join("file").exists());
+    }
+
+    server.kill();
+    server.write("token", "0123456789abcdef");
+    server.add_args(&["--admin-token-file", "token"]);
+    server.start();
+    assert_fails(save(server, "file"), "the admin token is required");
+    save(server, "file --token-file token").unwrap();
 }
 
 #[test]
