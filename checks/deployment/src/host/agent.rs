@@ -164,7 +164,8 @@ impl Agent {
     }
 
     fn call(&mut self, number: u64, server: NodeId, request: CatalogRequest, io: &mut Io) {
-        let call = &mut self.calls[usize::from(matches!(request, CatalogRequest::Execute(..)))];
+        let has_records = matches!(request, CatalogRequest::Execute(..) | CatalogRequest::HostUpdate { .. });
+        let call = &mut self.calls[usize::from(has_records)];
         if let Some((_, server, socket)) = call.take() {
             io.send(server, Packet::Reset(socket));
         }

@@ -134,6 +134,10 @@ impl Ports {
 }
 
 fn is_inventory(request: &CatalogRequest) -> bool {
-    let CatalogRequest::Execute(transaction, _) = request else { return false };
-    matches!(transaction.operations[..], [Operation::SyncHost(..), ..])
+    match request {
+        CatalogRequest::Execute(transaction, _) => {
+            matches!(transaction.operations[..], [Operation::SyncHost(..), ..])
+        }
+        _ => matches!(request, CatalogRequest::HostUpdate { .. }),
+    }
 }

@@ -41,7 +41,7 @@ pub(super) enum Event {
     Kill,
     /// The agent starts from its disk.
     Restart,
-    /// A copy of the last inventory in which the instance passed arrives, under the stamp of that time.
+    /// A copy of the last inventory or update in which the instance passed arrives, under the stamp of that time.
     Replay,
     /// The definition file is written or deleted. A running agent reloads it.
     File(bool),
@@ -352,7 +352,7 @@ impl Site {
                 self.disk = registrations;
             }
             HostEffect::Call { number, server, request } => {
-                if let CatalogRequest::Execute(..) = request {
+                if let CatalogRequest::Execute(..) | CatalogRequest::HostUpdate { .. } = request {
                     self.shadow.pass_time();
                     if self.is_healthy {
                         self.last_passing = Some(request.clone());

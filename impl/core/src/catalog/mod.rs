@@ -29,11 +29,12 @@
 //! | `query.rs`, `browse.rs` | reads, and their indexes; paging through keys |
 //! | `writer.rs` | storing and erasing one record, with its secondary indexes |
 //! | `execute.rs`, `services.rs`, `sessions.rs` | transactions; nodes, services and checks; keys and sessions |
-//! | `hosts.rs` | the nodes whose agents are not servers |
+//! | `hosts.rs`, `host_changes.rs` | the nodes whose agents are not servers; updates of some of their records |
 //! | `restored.rs` | what a restore from a backup changes |
 
 mod browse;
 mod execute;
+mod host_changes;
 mod hosts;
 mod operation;
 mod query;
@@ -45,6 +46,7 @@ mod sessions;
 mod writer;
 
 pub use crate::balance::health::Status;
+pub use host_changes::HostChanges;
 pub use hosts::HostStatus;
 pub use operation::{
     Condition, Inventory, Member, Operation, Outcome, Refusal, Requirement, Timer, Transaction,

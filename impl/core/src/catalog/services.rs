@@ -32,6 +32,11 @@ fn server_check(node: &str, status: Status, output: &str) -> Check {
     }
 }
 
+/// The [`SERVER_CHECK`] of a node that is alive.
+pub(super) fn alive_check(node: &str) -> Check {
+    server_check(node, Status::Passing, "Agent alive and reachable")
+}
+
 impl Writer<'_> {
     /// Creates or replaces a node. Refused if it has no name, or would displace a live server.
     pub(super) fn put_node(&mut self, node: &Arc<Node>) -> Result<Record, Refusal> {
@@ -246,7 +251,7 @@ impl Writer<'_> {
     }
 
     pub(super) fn revive_node(&mut self, node: &str) {
-        self.store_server_check(server_check(node, Status::Passing, "Agent alive and reachable"));
+        self.store_server_check(alive_check(node));
     }
 
     fn store_server_check(&mut self, check: Check) {

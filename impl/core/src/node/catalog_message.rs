@@ -2,7 +2,9 @@
 //! [`Connection`](quorate_machine::Connection), and closing the connection cancels the request.
 
 use crate::balance::health;
-use crate::catalog::{Check, Found, HostStatus, Member, Name, Outcome, Query, Refusal, Status, Transaction};
+use crate::catalog::{
+    Check, Found, HostChanges, HostStatus, Member, Name, Outcome, Query, Refusal, Status, Transaction,
+};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -16,7 +18,8 @@ pub enum CatalogRequest {
     /// request, and has no reply.
     Start(Arc<Member>),
     /// Executes a transaction. A transaction that writes goes through the log, and a read-only transaction is
-    /// served with the given consistency.
+    /// served with the given consistency. With `Consistent`, a host's inventory also keeps every earlier
+    /// [`CatalogRequest::HostUpdate`] of that host from taking effect after it.
     Execute(Transaction, Consistency),
     /// Answers a query.
     Read {
@@ -56,6 +59,28 @@ pub enum CatalogRequest {
         /// The id of the host's catalog node.
         id: Name,
     },
+    /// Like `HostHeartbeat`, from a host that has sent updates since its last inventory. Its records count as intact if
+    /// nothing has changed them since `version`.
+    HostHeartbeatAt {
+        /// The name of the host's catalog node.
+        node: Name,
+        /// The id of the host's catalog node.
+        id: Name,
+        /// The [version](crate::catalog::Catalog::host_version) of the host's records after its last update.
+        version: u64,
+    },
+    /// Changes some of the records of an application host, and counts as its heartbeat. The reply is
+    /// [`CatalogReply::HostVersion`], or a refusal for lack of room.
+    HostUpdate {
+        /// The name of the host's catalog node.
+        node: Name,
+        /// The id of the host's catalog node.
+        id: Name,
+        /// The [version](crate::catalog::Catalog::host_version) that the host's records must have.
+        version: u64,
+        /// The changes.
+        changes: HostChanges,
+    },
 }
 
 /// How fresh a read must be. No mode writes to the log.
@@ -92,6 +117,9 @@ pub enum CatalogReply {
     /// The reply to [`CatalogRequest::HostHeartbeat`]: the status of that application host, according to this
     /// node's copy of the catalog.
     Host(Result<HostStatus, Refusal>),
+    /// The reply to [`CatalogRequest::HostUpdate`]: the new version of the host's records. `None` if they may
+    /// differ from what the host expects, which must then send its inventory.
+    HostVersion(Option<u64>),
 }
 
 /// A health probe that the calling program must run. When the probe ends or times out, the calling program

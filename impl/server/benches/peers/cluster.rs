@@ -79,6 +79,10 @@ impl Server {
         bail!("a server has ended ({status}):\n{}", lines[lines.len().saturating_sub(20)..].join("\n"))
     }
 
+    pub(crate) fn cpu_time(&self) -> Result<Duration> {
+        cpu_time(self.process.id())
+    }
+
     /// The resident memory, in units of 10^6 bytes.
     pub(crate) fn resident_mb(&self) -> Result<f64> {
         self.memory_mb("VmRSS:")

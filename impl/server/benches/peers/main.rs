@@ -11,6 +11,7 @@
 //! | `restart` | the table of growing trees, with a single snapshot cycle for each size |
 //! | `consul` | Consul's API beside three servers of Consul, for `docs/reference/performance-http.md`, in two minutes |
 //! | `agents` | a host's agent beside Consul's, and 100 to 1,000 simulated agents, for `docs/server/agent.md`, in two minutes |
+//! | `changes` | the CPU time of a change at an agent with 100 or 1,000 services, beside Consul's, for `docs/server/agent.md` |
 //! | `stress` | slow syncs beside ZooKeeper, and four kinds of failover, for `docs/reference/limits.md`, in five minutes |
 //! | none | `quorated` alone with a smaller tree, in half a minute |
 //! | `--test` | every step with every system, too briefly to measure anything |
@@ -44,7 +45,8 @@ use system::System;
 const PARTS: [&str; 3] = ["load", "failover", "scale"];
 
 /// These words select a full measurement, also without `--summary`.
-const SELECTIONS: [&str; 7] = ["writes", "lock", "memory", "restart", "consul", "agents", "stress"];
+const SELECTIONS: [&str; 8] =
+    ["writes", "lock", "memory", "restart", "consul", "agents", "changes", "stress"];
 
 const MEASUREMENT: (compare::Plan, scale::Plan) = (
     compare::Plan {
@@ -160,6 +162,10 @@ async fn run(arguments: &[String]) -> Result<()> {
         let (counts, idle_ms) = if is_smoke_test { ([2, 20], 100) } else { ([100, 1_000], 12_000) };
         let run = consul::agents::run(counts, Duration::from_millis(idle_ms));
         println!("{}", cluster::bounded("measuring agents", run).await?);
+    }
+    if has("changes") {
+        let run = consul::agents::changes(if is_smoke_test { [2, 20] } else { [100, 1_000] });
+        println!("{}", cluster::bounded("measuring an agent's changes", run).await?);
     }
     #[cfg(unix)]
     if has("stress") || (is_smoke_test && !has_filter) {

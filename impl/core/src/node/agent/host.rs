@@ -32,9 +32,6 @@ pub(in crate::node) struct Host<'h> {
     pub(super) leads: bool,
     /// The configuration number and the ballot, which identify the leader's term while this node leads.
     pub(super) leadership: Leadership,
-    /// Whether the cluster has ever changed its membership. If so, all members support the catalog, because
-    /// every release that can change the membership also has the catalog.
-    pub(super) is_reconfigured: bool,
     pub(super) proposer: &'h mut Proposer,
     pub(super) heartbeats: &'h mut Heartbeats,
     pub(super) effects: &'h mut Effects<Node>,

@@ -3,8 +3,8 @@
 
 use super::Agent;
 use super::host::Host;
-use crate::catalog::{Name, Operation, Refusal, Timer};
-use crate::node::catalog_message::{CatalogReply, CatalogRequest};
+use crate::catalog::{Name, Operation, Refusal, SERVER_CHECK, Target, Timer, Transaction};
+use crate::node::catalog_message::{CatalogReply, CatalogRequest, Consistency};
 use crate::node::entry::Command;
 use crate::node::message::Peer;
 use crate::node::state::Applied;
@@ -19,7 +19,9 @@ use smol_str::StrExt;
 /// tried another server.
 pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
     let is_from_host = match request {
-        CatalogRequest::HostHeartbeat { .. } => true,
+        CatalogRequest::HostHeartbeat { .. }
+        | CatalogRequest::HostHeartbeatAt { .. }
+        | CatalogRequest::HostUpdate { .. } => true,
         CatalogRequest::Execute(transaction, _) => {
             transaction.operations.iter().any(|operation| matches!(operation, Operation::SyncHost(..)))
         }
@@ -29,8 +31,8 @@ pub(super) fn must_turn_away(request: &CatalogRequest, host: &Host) -> bool {
 }
 
 /// Relays a host's heartbeat to the leader if the catalog lists the host as alive. Returns the host's status
-/// according to this server.
-pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogReply {
+/// according to this server. `version` is that of the host's last update, if it has sent any since its inventory.
+pub(super) fn relay_heartbeat(node: &str, id: &str, version: Option<u64>, host: &mut Host) -> CatalogReply {
     // Refuse the heartbeat if a live host with another name has the same id. Registering the sender would
     // remove that live host. Without a successful heartbeat the sender cannot register, because a
     // registration must include a version number (`stamp`) from the heartbeat's reply.
@@ -38,13 +40,38 @@ pub(super) fn relay_heartbeat(node: &str, id: &str, host: &mut Host) -> CatalogR
         return CatalogReply::Host(Err(Refusal::Reserved(twin.clone())));
     }
 
-    let status = host.catalog.host_status(node, id);
-    if status.as_ref().is_ok_and(|status| status.is_alive)
-        && let Some(leader) = host.state.leader()
+    let mut status = host.catalog.host_status(node, id);
+    if let Ok(status) = &mut status
+        && status.is_alive
     {
-        host.effects.send(leader, Peer::HostHeartbeat(node.to_ascii_lowercase_smolstr()).into());
+        report_alive(node, host);
+        if version.is_some() {
+            // A lower version only means that this server has yet to execute the update.
+            status.is_intact = host.catalog.host_version(node) <= version;
+        }
     }
     CatalogReply::Host(status)
+}
+
+/// Asks the leader to restart a host's failure timer.
+pub(super) fn report_alive(node: &str, host: &mut Host) {
+    if let Some(leader) = host.state.leader() {
+        host.effects.send(leader, Peer::HostHeartbeat(node.to_ascii_lowercase_smolstr()).into());
+    }
+}
+
+/// Appends a fence to an inventory that asks for one, so that no earlier update of its host takes effect after it.
+///
+/// Every inventory also gets a read. The second record in its reply tells the host that this server takes updates.
+pub(super) fn with_fence(mut transaction: Transaction, consistency: Consistency, host: &Host) -> Transaction {
+    let [Operation::SyncHost(inventory, _)] = &transaction.operations[..] else { return transaction };
+    let node = inventory.node.name.clone();
+
+    if consistency == Consistency::Consistent {
+        transaction.operations.extend(host.catalog.fence(&node));
+    }
+    transaction.operations.push(Operation::Get(Target::Check(node, SERVER_CHECK.into())));
+    transaction
 }
 
 impl Agent {
@@ -61,7 +88,7 @@ impl Agent {
     ) -> bool {
         let Command::Catalog(transaction) = command else { return false };
         let disk_refusal = host.proposer.disk_refusal(host.state, command);
-        let [Operation::SyncHost(inventory, stamp)] = &transaction.operations[..] else {
+        let [Operation::SyncHost(inventory, stamp), rest @ ..] = &transaction.operations[..] else {
             let Some(Applied::Catalog(refused, _)) = disk_refusal else { return false };
             host.reply(connection, CatalogReply::Executed(refused));
             return true;
@@ -77,7 +104,8 @@ impl Agent {
             host.reply(connection, CatalogReply::Interrupted);
         } else if let Some(fitted) = host.state.fit_inventory(inventory) {
             self.trimmed.insert(connection, refused);
-            let sync = vec![Operation::SyncHost(fitted.into(), *stamp)];
+            let mut sync = vec![Operation::SyncHost(fitted.into(), *stamp)];
+            sync.extend_from_slice(rest);
             host.proposer.propose(connection, Command::Catalog(sync.into()));
         } else {
             host.reply(connection, CatalogReply::Executed(refused));

@@ -20,12 +20,13 @@
 //! | `requests.rs`, `watches.rs`, `blocking.rs` | reads and writes; watches; the loop of a blocking query |
 //! | `timers.rs`, `probes.rs` | runs the catalog's timers; runs this node's checks |
 //! | `results.rs` | renews and invalidates the results of checks |
-//! | `standalone/`, `hosts.rs` | the agent on an application host; the server's side of its protocol |
+//! | `standalone/`; `hosts.rs`, `host_updates.rs` | the agent on an application host; the server's side of its protocol |
 //! | `term.rs` | keeps the timer expiries that a deposed leader proposed from taking effect |
 //! | `inspect.rs` | read-only views for the model checks |
 
 pub(super) mod blocking;
 mod host;
+mod host_updates;
 mod hosts;
 pub(super) mod inspect;
 mod probes;
@@ -43,6 +44,7 @@ use crate::batch::Batch;
 use crate::catalog::{Catalog, Change, Member, Operation, Outcome, SERVER_CHECK, Status, Timer};
 use crate::lock::SessionId;
 use host::{Host, JOIN};
+use host_updates::Updates;
 use probes::Monitors;
 use quorate_machine::{Connection, Effects, NodeId};
 use serde::{Deserialize, Serialize};
@@ -72,6 +74,8 @@ pub(super) struct Agent {
     /// changes are executed.
     #[serde(default)]
     trimmed: BTreeMap<Connection, Outcome>,
+    #[serde(default)]
+    updates: Updates,
     /// A copy of the catalog, built at startup, that includes the log entries on disk that are not known to
     /// be chosen. The node may have served reads from those entries before it restarted. So until the node is
     /// ready, a read waits if this copy has a newer result than the node's actual catalog.
@@ -157,7 +161,6 @@ impl Node {
             first_index: state.zxid().0 - state.applied().0 + 1,
             leads,
             leadership,
-            is_reconfigured: state.configuration() > 0,
             proposer,
             heartbeats,
             effects,
@@ -178,6 +181,7 @@ impl Agent {
             confirming: BTreeMap::new(),
             proposed: BTreeSet::new(),
             trimmed: BTreeMap::new(),
+            updates: Updates::default(),
             unconfirmed,
             watches: Watches::default(),
             clock: 0,
@@ -201,6 +205,7 @@ impl Agent {
 
         self.reload_monitors(host);
         self.watches.wake_changed(host);
+        self.updates.note_unknown_changes();
     }
 
     /// Applies the catalog changes of one executed entry: wakes the affected watches, and updates the
@@ -208,7 +213,10 @@ impl Agent {
     pub(super) fn follow(&mut self, changes: &[Change], host: &mut Host) {
         for change in changes {
             match change {
-                Change::Topic(topic) => self.watches.wake(topic, host),
+                Change::Topic(topic) => {
+                    self.watches.wake(topic, host);
+                    self.updates.note_change(topic, host.index);
+                }
                 Change::Timer(timer) => self.schedule(timer, host),
                 Change::Check(node, id) if self.is_own_node(node) => {
                     // The changed check may be this server's liveness check, which the leader sets to
@@ -232,6 +240,9 @@ impl Agent {
     ) {
         if self.proposed.remove(&connection) {
             host.reply(connection, outcome.map_or(CatalogReply::Interrupted, CatalogReply::Executed));
+        } else if let Some((node, first_change)) = self.updates.remove(connection) {
+            let reply = host_updates::finish(&node, first_change, outcome, host);
+            host.reply(connection, reply);
         } else if let Some(refused) = self.trimmed.remove(&connection) {
             let outcome = outcome.map(|outcome| outcome.and(refused));
             host.reply(connection, outcome.map_or(CatalogReply::Interrupted, CatalogReply::Executed));
@@ -310,9 +321,9 @@ impl Agent {
     /// Returns a member that may be unable to read the catalog's entries. An observer that has never
     /// connected is ignored, because no quorum depends on it.
     fn unsupported_member(&self, host: &Host) -> Option<NodeId> {
-        // After a membership change, all members are known to support the catalog, because every release that
-        // supports membership changes also supports the catalog.
-        if host.is_reconfigured {
+        // The catalog is older than membership changes and than format 1. So all members of a cluster that has
+        // used either support it, and so do those of a cluster that a later release has founded.
+        if host.state.configuration() > 0 || host.state.format() >= 1 || host.config.is_new_cluster {
             return None;
         }
 

@@ -6,7 +6,7 @@
 
 use super::Agent;
 use super::host::Host;
-use super::hosts::{must_turn_away, relay_heartbeat};
+use super::hosts::{must_turn_away, relay_heartbeat, with_fence};
 use crate::catalog::Query;
 use crate::node::catalog_message::{CatalogReply, CatalogRequest, Consistency};
 use crate::node::entry::Command;
@@ -68,7 +68,11 @@ impl Agent {
         match request {
             _ if must_turn_away(&request, host) => host.reply(connection, CatalogReply::Interrupted),
             CatalogRequest::HostHeartbeat { node, id } => {
-                let reply = relay_heartbeat(&node, &id, host);
+                let reply = relay_heartbeat(&node, &id, None, host);
+                host.reply(connection, reply);
+            }
+            CatalogRequest::HostHeartbeatAt { node, id, version } => {
+                let reply = relay_heartbeat(&node, &id, Some(version), host);
                 host.reply(connection, reply);
             }
             CatalogRequest::Report { check, status, output } => {
@@ -114,12 +118,15 @@ impl Agent {
     /// that this node is up to date.
     pub(super) fn begin(&mut self, connection: Connection, request: CatalogRequest, host: &mut Host) {
         match request {
-            CatalogRequest::Execute(transaction, _) if !transaction.is_read_only() => {
-                let command = Command::Catalog(transaction);
+            CatalogRequest::Execute(transaction, consistency) if !transaction.is_read_only() => {
+                let command = Command::Catalog(with_fence(transaction, consistency, host));
                 if !self.refuse_growth(connection, &command, host) {
                     self.proposed.insert(connection);
                     host.proposer.propose(connection, command);
                 }
+            }
+            CatalogRequest::HostUpdate { node, id, version, changes } => {
+                self.begin_update(connection, node, &id, version, &changes, host);
             }
             _ => {
                 self.confirming.insert(connection, request);
@@ -141,6 +148,7 @@ impl Agent {
         self.confirming.remove(&connection);
         self.proposed.remove(&connection);
         self.trimmed.remove(&connection);
+        self.updates.remove(connection);
         self.watches.remove(connection);
     }
 }

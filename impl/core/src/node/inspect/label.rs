@@ -234,7 +234,12 @@ pub fn catalog_request(request: &CatalogRequest) -> String {
             format!("probe of check {}: {status:?}", probe.check().id)
         }
         CatalogRequest::Report { check, status, .. } => format!("report check {check} as {status:?}"),
-        CatalogRequest::HostHeartbeat { node, .. } => format!("heartbeat of host {node}"),
+        CatalogRequest::HostHeartbeat { node, .. } | CatalogRequest::HostHeartbeatAt { node, .. } => {
+            format!("heartbeat of host {node}")
+        }
+        CatalogRequest::HostUpdate { node, version, .. } => {
+            format!("update host {node} from version {version}")
+        }
     }
 }
 

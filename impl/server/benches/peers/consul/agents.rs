@@ -1,8 +1,8 @@
-//! The memory of a host's agent beside Consul's, and the servers' cost of many agents.
+//! The memory of a host's agent and the cost of its changes beside Consul's, and the servers' cost of many agents.
 
 use super::load::Client;
 use super::{REGISTER, row};
-use crate::cluster::{Cluster, poller};
+use crate::cluster::{Cluster, Server, poller};
 use crate::system::System;
 use crate::table::{self, number};
 use anyhow::{Result, anyhow, ensure};
@@ -26,16 +26,65 @@ pub(crate) async fn run(counts: [usize; 2], idle: Duration) -> Result<String> {
     Ok(comparison + "\n" + &scale(counts, idle).await?)
 }
 
+/// Returns the table of what a change costs at an agent with each of these numbers of services.
+pub(crate) async fn changes(counts: [usize; 2]) -> Result<String> {
+    let title = match System::Consul.title() {
+        Ok(title) => title,
+        Err(reason) => return Ok(format!("Skipped Consul: {reason}.\n")),
+    };
+
+    let head = ["CPU of an agent and three servers, ms for each change", "quorated", &title, "ratio"];
+    let mut rows = vec![head.map(str::to_owned).to_vec()];
+    for count in counts {
+        let ours = change_costs(System::Quorated, count).await?;
+        let theirs = change_costs(System::Consul, count).await?;
+        for (index, change) in ["registering", "a new status for each of"].into_iter().enumerate() {
+            let name = format!("{change} {} services", number(count as f64));
+            rows.push(row(&name, [ours[index], theirs[index]], ours[index] / theirs[index]));
+        }
+    }
+    Ok(table::render(&rows))
+}
+
+async fn connect_when_up(agent: &Server) -> Client {
+    let mut poller = poller();
+    loop {
+        poller.tick().await;
+        if let Ok(client) = Client::connect_to(agent.addresses.extra).await {
+            return client;
+        }
+    }
+}
+
+/// The CPU milliseconds for registering one of `count` services, and for changing its status. One client makes the changes
+/// in turn, so none shares a write with another.
+async fn change_costs(system: System, count: usize) -> Result<[f64; 2]> {
+    let mut cluster = Cluster::start(system).await?;
+    let agent = cluster.start_agent()?;
+    let mut client = connect_when_up(&agent).await;
+    client.call("PUT", REGISTER, r#"{"Name": "web"}"#).await?;
+    wait_for_instances(&cluster, 1).await?;
+    let cpu_time = || anyhow::Ok(cluster.cpu_time()? + agent.cpu_time()?);
+
+    let start = cpu_time()?;
+    for id in 0..count {
+        let service = json!({"Name": "web", "ID": id.to_string(), "Check": {"TTL": "1h"}});
+        client.call("PUT", REGISTER, &service.to_string()).await?;
+    }
+    let registered = cpu_time()?;
+    for id in 0..count {
+        client.call("PUT", &format!("agent/check/pass/service:{id}"), "").await?;
+    }
+    let changed = cpu_time()?;
+
+    wait_for_instances(&cluster, 1 + count).await?;
+    Ok([registered - start, changed - registered].map(|time| time.as_secs_f64() * 1e3 / count as f64))
+}
+
 async fn memory(system: System, idle: Duration) -> Result<f64> {
     let mut cluster = Cluster::start(system).await?;
     let agent = cluster.start_agent()?;
-    let mut poller = poller();
-    let mut client = loop {
-        poller.tick().await;
-        if let Ok(client) = Client::connect_to(agent.addresses.extra).await {
-            break client;
-        }
-    };
+    let mut client = connect_when_up(&agent).await;
 
     let check = json!({"HTTP": format!("http://{}/v1/status/leader", cluster.servers[0].addresses.extra), "Interval": "1s"});
     for id in 0..10 {

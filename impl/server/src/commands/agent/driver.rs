@@ -30,6 +30,7 @@ pub(super) struct Driver {
     arriving: Vec<(u64, Connection, CatalogRequest)>,
     /// Whether a part of the snapshot has changed that the agent does not hold.
     must_save: bool,
+    is_closing: bool,
     service_tokens: Tokens,
     pub(super) discards_check_output: bool,
     uplink: Arc<Uplink>,
@@ -72,6 +73,7 @@ impl Driver {
             disk: Disk::start(store),
             arriving: Vec::new(),
             must_save: false,
+            is_closing: false,
             discards_check_output: false,
             service_tokens: Tokens::new(stored.tokens),
             uplink,
@@ -156,6 +158,12 @@ impl Driver {
                 self.must_save = true;
             }
             Control::Leave => self.agent.leave(),
+            Control::Close(reply) => {
+                self.is_closing = true;
+                self.agent.close();
+                self.save().await;
+                let _ = reply.send(());
+            }
         }
         Ok(())
     }
@@ -170,7 +178,14 @@ impl Driver {
         let registrations = future.registrations();
         let tokens = self.service_tokens.retain(&registrations);
         self.must_save = false;
-        self.disk.save(Snapshot { registrations, tokens, is_unscoped: self.token.was_unscoped }).await;
+        self.disk
+            .save(Snapshot {
+                registrations,
+                tokens,
+                is_unscoped: self.token.was_unscoped,
+                is_final: self.is_closing,
+            })
+            .await;
         self.publish_standing();
     }
 
@@ -241,6 +256,7 @@ impl Driver {
             }
             // Other rules may admit another part of the inventory, so it must be sent again.
             CatalogReply::Host(Ok(status)) if scope_digest != self.synced_scope => status.is_intact = false,
+            CatalogReply::HostVersion(version) if scope_digest != self.synced_scope => *version = None,
             _ => {}
         }
         Ok(reply)
@@ -295,7 +311,8 @@ impl Driver {
     fn begin_call(&mut self, number: u64, server: usize, request: CatalogRequest) {
         let uplink = Arc::clone(&self.uplink);
         let tokens = self.service_tokens.all();
-        let is_heartbeat = matches!(request, CatalogRequest::HostHeartbeat { .. });
+        let is_heartbeat =
+            matches!(request, CatalogRequest::HostHeartbeat { .. } | CatalogRequest::HostHeartbeatAt { .. });
         let call = if is_heartbeat { &mut self.heartbeat } else { &mut self.inventory };
         *call = JoinSet::new();
         call.spawn(async move { (number, uplink.call(&uplink.pool(server), &request, &tokens).await) });

@@ -16,7 +16,7 @@ mod tokens;
 use crate::access::Access;
 use crate::config::HostFlags;
 use crate::consul::Settings;
-use crate::consul::hosts::{self, Directory, HostApi};
+use crate::consul::hosts::{self, Control, Directory, HostApi};
 use crate::consul::uplink::Uplink;
 use crate::engine::probes;
 use crate::engine::replies::Budget;
@@ -37,7 +37,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use store::Store;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tracing::{error, info, warn};
 
@@ -102,6 +102,7 @@ pub(crate) async fn run(given: HostFlags) -> Result<()> {
         services.spawn(tls::reloader(vec![credentials])?);
     }
 
+    let control = channels.control.clone();
     let load = Arc::new(move || Ok(given.load()?.1));
     let api = Arc::new(HostApi::new(settings, member, channels, Arc::clone(&uplink), load, records));
     tokio::select! {
@@ -152,6 +153,10 @@ pub(crate) async fn run(given: HostFlags) -> Result<()> {
         }
         _ = interrupt.recv() => {}
     }
+
+    let (reply, closed) = oneshot::channel();
+    control.send(Control::Close(reply)).await?;
+    closed.await?;
     info!("stopped");
     Ok(())
 }

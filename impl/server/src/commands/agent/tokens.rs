@@ -3,7 +3,7 @@
 use crate::consul::uplink::ServiceTokens;
 use quorate_core::catalog::{Name, Record};
 use quorate_core::node::Registrations;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 /// A token arrives before its registration, and waits this long for it.
@@ -28,12 +28,18 @@ impl Tokens {
 
     /// Returns the tokens to store with these registrations, and forgets those of other services.
     pub(super) fn retain(&mut self, registrations: &Registrations) -> ServiceTokens {
+        let mut needed = BTreeSet::new();
+        for record in registrations.records() {
+            if let Record::Service(service) = record
+                && self.registered.contains_key(&service.name)
+            {
+                needed.insert(&service.name);
+            }
+        }
+
         let mut used = ServiceTokens::new();
         self.registered.retain(|name, (token, offered)| {
-            let is_used = registrations
-                .records()
-                .iter()
-                .any(|record| matches!(record, Record::Service(service) if service.name == *name));
+            let is_used = needed.contains(name);
             if is_used {
                 used.push((name.clone(), token.clone()));
             }

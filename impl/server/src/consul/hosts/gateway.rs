@@ -1,4 +1,4 @@
-//! The routes by which a server takes the heartbeats, inventories and DNS reads of hosts' agents, and resolves the
+//! The routes by which a server takes the heartbeats, inventories, updates and DNS reads of hosts' agents, and resolves the
 //! tokens of their callers.
 
 use crate::access::{Access, Level, Rejection, Resource, Scope};
@@ -9,7 +9,7 @@ use crate::consul::uplink::{BLOCKED, DNS_TOKEN, SCOPE_DIGEST, ServiceTokens};
 use axum::body::HttpBody;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
-use quorate_core::catalog::{Operation, Target, Transaction};
+use quorate_core::catalog::{HostChanges, Operation, Record, Target, Transaction};
 use quorate_core::node::timed::INVENTORY_TIMEOUT_MS;
 use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
 use std::sync::Arc;
@@ -46,19 +46,30 @@ pub(in crate::consul) async fn serve(State(api): State<Arc<Api>>, request: Reque
 
     // The node trusts its other requests to come from its own program.
     let reply = match request {
-        CatalogRequest::HostHeartbeat { node, id } => {
-            call.scope.require(Resource::Node, &node, Level::Write)?;
-            encode(&api, api.request(CatalogRequest::HostHeartbeat { node, id }).await)?
+        CatalogRequest::HostHeartbeat { ref node, .. } | CatalogRequest::HostHeartbeatAt { ref node, .. } => {
+            call.scope.require(Resource::Node, node, Level::Write)?;
+            encode(&api, api.request(request).await)?
+        }
+        CatalogRequest::HostUpdate { ref node, ref changes, .. } => {
+            call.scope.require(Resource::Node, node, Level::Write)?;
+            if may_write(&host_scope, changes) {
+                commit(&api, request).await?
+            } else {
+                // The agent then sends its inventory, of which it may write a part.
+                encode(&api, Some(CatalogReply::HostVersion(None)))?
+            }
         }
         CatalogRequest::Read { query, cached, .. } => {
             let deadline = Instant::now() + QUORUM_TIMEOUT;
-            let limit = api.settings.access.explicit_dns_scope().filter(|_| api.settings.limits_agent_dns);
+            let limit = api.settings.access.explicit_dns_scope();
             let token = head.headers.get(DNS_TOKEN).and_then(|token| token.to_str().ok());
             let scope = api.settings.access.agent_dns_scope(&call.scope, token);
             let scope = limit.unwrap_or_else(Scope::all).intersection(scope);
             encode(&api, scope.read_for_dns(&api.engine, query, cached, deadline).await)?
         }
-        CatalogRequest::Execute(transaction, _) => sync_host(&api, &host_scope, transaction).await?,
+        CatalogRequest::Execute(transaction, consistency) => {
+            sync_host(&api, &host_scope, transaction, consistency).await?
+        }
         _ => return Err(unknown_request()),
     };
     Ok(if has_scopes(&api) { reply.with(SCOPE_DIGEST, host_scope.digest()) } else { reply })
@@ -77,7 +88,12 @@ fn with_service_tokens(api: &Api, own: &Arc<Scope>, mut tokens: ServiceTokens) -
 }
 
 /// Stores the part of an inventory that the agent's token may write. A host that leaves then deletes its node.
-async fn sync_host(api: &Api, scope: &Scope, mut transaction: Transaction) -> Answer {
+async fn sync_host(
+    api: &Api,
+    scope: &Scope,
+    mut transaction: Transaction,
+    consistency: Consistency,
+) -> Answer {
     let ([Operation::SyncHost(inventory, _)]
     | [Operation::SyncHost(inventory, _), Operation::Delete(Target::Node(_), None)]) =
         &mut transaction.operations[..]
@@ -95,14 +111,27 @@ async fn sync_host(api: &Api, scope: &Scope, mut transaction: Transaction) -> An
         });
     }
 
-    let request = CatalogRequest::Execute(transaction, Consistency::Default);
-    let deadline = Instant::now() + Duration::from_millis(INVENTORY_TIMEOUT_MS);
-    let reply = encode(api, api.engine.call(request, deadline).await)?;
+    let reply = commit(api, CatalogRequest::Execute(transaction, consistency)).await?;
     if blocked.is_empty() {
         return Ok(reply);
     }
     let names: Vec<String> = blocked.iter().map(|name| format!("{name:?}")).collect();
     Ok(reply.with(BLOCKED, format!("{:.300}", names.join(", "))))
+}
+
+/// Whether the scope covers the services of an update. The node verifies the service that a check claims to have.
+fn may_write(scope: &Scope, changes: &HostChanges) -> bool {
+    let allows = |service| scope.require(Resource::Service, service, Level::Write).is_ok();
+    changes.written.iter().all(|record| match record {
+        Record::Service(service) => allows(&service.name),
+        Record::Check(check) => check.service.is_empty() || allows(&check.service_name),
+        _ => false,
+    })
+}
+
+async fn commit(api: &Api, request: CatalogRequest) -> Answer {
+    let deadline = Instant::now() + Duration::from_millis(INVENTORY_TIMEOUT_MS);
+    encode(api, api.engine.call(request, deadline).await)
 }
 
 fn encode(api: &Api, reply: Option<CatalogReply>) -> Answer {

@@ -19,6 +19,7 @@ mod scopes;
 
 pub(crate) use directory::{Directory, Item};
 pub(crate) use files::check_definitions;
+pub(crate) use scopes::MAX_AGE as SCOPE_MAX_AGE;
 
 use super::api::Api;
 use super::call::Call;
@@ -80,6 +81,8 @@ pub(crate) enum Control {
         token: Name,
     },
     Leave,
+    /// The process is about to end. The reply comes once the data directory is in its plainest form, or takes no writes.
+    Close(oneshot::Sender<()>),
 }
 
 /// The part of the configuration that a reload replaces.

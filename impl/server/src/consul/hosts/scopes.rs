@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout};
 
 /// How long a server's answer is used without asking again.
-pub(super) const MAX_AGE: Duration = Duration::from_secs(2);
+pub(crate) const MAX_AGE: Duration = Duration::from_secs(2);
 /// How long a caller waits for the servers, if it could also be admitted without them.
 const SHORT_TIMEOUT: Duration = Duration::from_secs(1);
 const LONG_TIMEOUT: Duration = Duration::from_secs(7);

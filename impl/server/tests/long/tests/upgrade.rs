@@ -27,6 +27,9 @@ fn main() {
     a_quarantine_of_the_release_lasts(old);
     println!("Directories, backups and a quarantine have crossed between the releases");
 
+    agents_and_servers_of_both_releases_work_together(old, new);
+    println!("Agents and servers of both releases have worked together");
+
     for setup in [
         Setup::Authority(""),
         Setup::Authority("peer_secret_file = 'secret'"),
@@ -120,6 +123,44 @@ fn directories_and_backups_of_the_release_open(old: &Path, new: &Path) {
     server.start();
     server.wait_until_ready();
     assert_eq!(Rest::new(server.http_addr()).get("kv/kept?raw"), 1);
+}
+
+/// Each of the two changes its release while the other runs on. The agent has enough services to append to its file.
+fn agents_and_servers_of_both_releases_work_together(old: &Path, new: &Path) {
+    let server = &mut Cluster::configure(1, 0, "")[0];
+    let agent = &mut Server::new(1);
+    let flags = format!(
+        "agent --servers {} --node-name host --http-addr {} --dns-addr 127.0.0.1:0",
+        server.http_addr(),
+        agent.http_addr()
+    );
+    agent.args = flags.split(' ').map(String::from).collect();
+    for process in [&mut *server, &mut *agent] {
+        process.spawn_with(Command::new(old));
+        process.wait_until_ready();
+    }
+
+    let mut registered = 0;
+    let steps = [(true, new), (false, new), (false, old), (false, new), (true, old), (true, new)];
+    for (is_agent, program) in steps {
+        let process = if is_agent { &mut *agent } else { &mut *server };
+        process.stop();
+        process.spawn_with(Command::new(program));
+        server.wait_until_ready();
+        agent.wait_until_ready();
+
+        let mut client = Rest::new(agent.http_addr());
+        for _ in 0..30 {
+            registered += 1;
+            let service = format!(r#"{{"Name": "web", "ID": "{registered}", "Check": {{"TTL": "1h"}}}}"#);
+            client.put("agent/service/register", service);
+            client.put(&format!("agent/check/pass/service:{registered}"), "");
+        }
+
+        let mut catalog = Rest::new(server.http_addr());
+        let mut passing = || catalog.get("health/service/web?passing").as_array().unwrap().len();
+        wait_until("all instances to pass", || passing() == registered);
+    }
 }
 
 /// Such a log ends in a mark although it is sealed, which the release must not take for a torn batch.

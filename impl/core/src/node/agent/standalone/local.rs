@@ -133,7 +133,6 @@ impl Local {
             first_index: 1,
             leads: false,
             leadership: (0, Ballot::ZERO),
-            is_reconfigured: false,
             proposer: &mut self.proposer,
             heartbeats: &mut self.heartbeats,
             effects: &mut self.effects,

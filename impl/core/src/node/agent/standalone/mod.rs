@@ -1,7 +1,9 @@
 //! The agent of an application host. It runs the same agent code as a server, on a local catalog
-//! (`local.rs`), and copies that catalog to the cluster through any server (`uplink.rs`). So health checks
-//! and registrations keep working on the host even while servers are down.
+//! (`local.rs`), and copies that catalog to the cluster through any server (`uplink.rs`), whole or as a
+//! difference (`basis.rs`). So health checks and registrations keep working on the host even while servers are
+//! down.
 
+mod basis;
 mod expiries;
 mod local;
 mod uplink;
@@ -11,10 +13,12 @@ pub use uplink::{INVENTORY_TIMEOUT_MS, Route};
 use super::Agent;
 use super::probes::OUTPUT_INTERVAL_MS;
 use crate::catalog::{
-    Check, HostStatus, Inventory, Name, Node, Operation, Query, Record, Refusal, Service, Status, Target,
+    Check, HostChanges, HostStatus, Inventory, Name, Node, Operation, Query, Record, Refusal, Service,
+    Status, Target,
 };
 use crate::node::catalog_message::{CatalogReply, CatalogRequest, Consistency, Probe};
 use crate::node::{Message, Notice};
+use basis::Basis;
 use local::{Local, overridable, targets};
 use quorate_machine::{Connection, Effect};
 use serde::{Deserialize, Serialize};
@@ -58,12 +62,30 @@ pub struct Registrations {
     /// The service instances whose locally registered tags must still overwrite the tags in the cluster.
     #[serde(default)]
     retagged: BTreeSet<Name>,
+    /// Whether an update that the agent has sent may still be in flight.
+    #[serde(default)]
+    needs_fence: bool,
 }
 
 impl Registrations {
     /// The registered service instances, followed by the registered checks.
     pub fn records(&self) -> &[Record] {
         &self.records
+    }
+
+    /// The difference from `old`; `None` if they differ in more than their records.
+    #[doc(hidden)]
+    pub fn changes_since(&self, old: &Registrations) -> Option<HostChanges> {
+        let is_comparable = self.declared == old.declared
+            && self.retagged == old.retagged
+            && self.needs_fence == old.needs_fence;
+        is_comparable.then(|| HostChanges::between(&old.records, &self.records))
+    }
+
+    /// Applies successive results of [`Registrations::changes_since`].
+    #[doc(hidden)]
+    pub fn apply(&mut self, series: Vec<HostChanges>) {
+        self.records = HostChanges::apply_all(std::mem::take(&mut self.records), series);
     }
 
     /// Reassigns all registrations to the catalog node with the name `node`.
@@ -161,6 +183,7 @@ pub struct HostAgent {
     /// number is the local catalog's version that was sent. The second is the version that the cluster
     /// assigned (`stamp`).
     synced: Option<(u64, u64)>,
+    basis: Basis,
     refusal: Option<Refusal>,
     is_leaving: bool,
     /// The milliseconds left until the agent sends its services and checks again, after the cluster has
@@ -209,6 +232,7 @@ impl HostAgent {
             stored: None,
             sent: 0,
             synced: None,
+            basis: Basis::new(stored.needs_fence),
             refusal: None,
             is_leaving: false,
             backoff_ms: 0,
@@ -276,7 +300,16 @@ impl HostAgent {
             records: self.records(),
             declared: self.local.declared.clone(),
             retagged: self.local.retagged.keys().cloned().collect(),
+            needs_fence: self.basis.is_fence_due_at_start,
         }
+    }
+
+    /// Prepares for the end of the process. Unless an update is in flight, the next start then changes nothing in the
+    /// cluster.
+    #[doc(hidden)]
+    pub fn close(&mut self) {
+        self.basis.is_fence_due_at_start = self.basis.needs_fence();
+        self.stored = None;
     }
 
     /// Sets to critical every check that has had no new result since the agent started, or since the process
@@ -379,12 +412,19 @@ impl HostAgent {
             Some(CatalogReply::Executed(Ok(records))) => {
                 self.stamp = records.first().map(|(_, node)| node.indexes().modified);
                 self.synced = self.stamp.map(|stamp| (self.sent, stamp));
+                // Only a server that takes updates returns more than the host's node.
+                if let Some(stamp) = self.stamp.filter(|_| records.len() > 1) {
+                    self.basis.confirm_inventory(stamp);
+                }
                 if self.local.retagged.extract_if(.., |_, index| *index <= self.sent).count() > 0 {
                     self.stored = None;
                 }
                 self.refusal = None;
                 self.backoff_ms = 0;
             }
+            Some(CatalogReply::HostVersion(version)) => self.finish_update(version),
+            // An inventory gets further at the quota, because the server trims it.
+            Some(CatalogReply::Executed(Err(_))) if self.basis.is_updating() => self.finish_update(None),
             // Back off instead of trying another server, because the quota is the same on every server.
             Some(CatalogReply::Executed(Err(refusals)))
                 if matches!(refusals[..], [(_, Refusal::Quota(_))]) =>
@@ -412,15 +452,22 @@ impl HostAgent {
         if self.uplink.inventory() == Some(number) {
             self.backoff_ms = self.uplink.route.period_ms;
         }
+        // The server may run a release that takes no updates.
+        self.basis.invalidate();
         self.uplink.note_contact();
         self.receive(number, Some(CatalogReply::Interrupted));
     }
 
     /// Returns the effects that the calling program must now carry out, in order.
     pub fn effects(&mut self) -> Vec<HostEffect> {
+        // The first update changes what is stored, so the call is prepared first. It is still made last.
+        let was_fence_due = self.basis.is_fence_due_at_start;
+        let call = if self.has_left() { None } else { self.next_call() };
+
         let mut effects = Vec::new();
         let version = self.version();
-        if self.stored.replace(version) != Some(version) {
+        if self.stored.replace(version) != Some(version) || self.basis.is_fence_due_at_start != was_fence_due
+        {
             effects.push(HostEffect::Store(self.registrations()));
         }
 
@@ -434,9 +481,7 @@ impl HostAgent {
             }
         }
 
-        if !self.has_left()
-            && let Some((number, request)) = self.next_call()
-        {
+        if let Some((number, request)) = call {
             effects.push(HostEffect::Call { number, server: self.uplink.target, request });
         }
         effects
@@ -487,14 +532,36 @@ impl HostAgent {
 
         // To test the connection, send the heartbeat without the host's id. A server of any release answers
         // such a heartbeat, but does not take it as a sign that the host is alive.
-        let id = if self.uplink.must_test_connection() { Name::default() } else { node.id.clone() };
-        Some((number, CatalogRequest::HostHeartbeat { node: node.name.clone(), id }))
+        if self.uplink.must_test_connection() {
+            return Some((
+                number,
+                CatalogRequest::HostHeartbeat { node: node.name.clone(), id: Name::default() },
+            ));
+        }
+
+        let id = node.id.clone();
+        let node = node.name.clone();
+        let request = match (self.basis.version(), self.synced) {
+            (Some(version), Some((_, stamp))) if version != stamp => {
+                CatalogRequest::HostHeartbeatAt { node, id, version }
+            }
+            _ => CatalogRequest::HostHeartbeat { node, id },
+        };
+        Some((number, request))
+    }
+
+    fn finish_update(&mut self, version: Option<u64>) {
+        self.basis.finish_update(version);
+        self.synced = self.synced.filter(|_| version.is_some()).map(|(_, stamp)| (self.sent, stamp));
     }
 
     fn learn(&mut self, status: HostStatus) {
         self.refusal.take_if(|refusal| !matches!(refusal, Refusal::Quota(_)));
         self.stamp = Some(status.stamp);
         self.synced = self.synced.filter(|(_, stamp)| status.is_intact && *stamp == status.stamp);
+        if self.synced.is_none() {
+            self.basis.invalidate();
+        }
 
         // If the cluster has marked the host as failed, invalidate the check results from before the restart
         // or pause, so that they cannot make an instance look healthy again. If the host was not marked as
@@ -515,7 +582,11 @@ impl HostAgent {
 
     fn sync_request(&mut self, stamp: u64) -> CatalogRequest {
         self.sent = self.due_version();
+        if let Some(update) = self.update_request() {
+            return update;
+        }
 
+        self.basis.begin_inventory(self.records());
         let node = self.local.node();
         let sync = |records, timeout_ms| {
             Operation::SyncHost(Inventory::new(Arc::clone(node), records, timeout_ms).into(), stamp)
@@ -529,26 +600,36 @@ impl HostAgent {
         } else {
             vec![sync(self.published_records(), self.timeout_ms)]
         };
-        CatalogRequest::Execute(operations.into(), Consistency::Default)
+        let consistency =
+            if self.basis.needs_fence() { Consistency::Consistent } else { Consistency::Default };
+        CatalogRequest::Execute(operations.into(), consistency)
+    }
+
+    /// The request that sends only the changes; `None` if they need an inventory.
+    fn update_request(&mut self) -> Option<CatalogRequest> {
+        if self.is_leaving || !self.local.retagged.is_empty() {
+            return None;
+        }
+
+        let (version, mut changes) = self.basis.begin_update(self.records())?;
+        changes.written.iter_mut().for_each(strip_definition);
+        let node = self.local.node();
+        Some(CatalogRequest::HostUpdate { node: node.name.clone(), id: node.id.clone(), version, changes })
     }
 
     fn published_records(&self) -> Vec<Record> {
         let mut records = Vec::new();
         for mut record in self.records() {
-            match &mut record {
-                // Strip the check's definition. Only this agent runs the check, and its HTTP headers may
-                // contain secrets.
-                Record::Check(check) => Arc::make_mut(check).definition = Arc::default(),
-                // Send an instance twice if its tags must overwrite those in the cluster, because the cluster
-                // ignores the tags of an instance that is sent with `tag_override` on. The first copy has
-                // `tag_override` off, so the cluster takes its tags. The second copy turns the flag back on,
-                // and keeps those tags.
-                Record::Service(service)
-                    if self.local.retagged.contains_key(&service.id.to_ascii_lowercase_smolstr()) =>
-                {
-                    records.push(Service { tag_override: false, ..Service::clone(service) }.into());
-                }
-                _ => {}
+            strip_definition(&mut record);
+
+            // Send an instance twice if its tags must overwrite those in the cluster, because the cluster
+            // ignores the tags of an instance that is sent with `tag_override` on. The first copy has
+            // `tag_override` off, so the cluster takes its tags. The second copy turns the flag back on,
+            // and keeps those tags.
+            if let Record::Service(service) = &record
+                && self.local.retagged.contains_key(&service.id.to_ascii_lowercase_smolstr())
+            {
+                records.push(Service { tag_override: false, ..Service::clone(service) }.into());
             }
             records.push(record);
         }
@@ -596,6 +677,13 @@ impl HostAgent {
 
     fn records(&self) -> Vec<Record> {
         self.local.catalog().records_of(&self.local.node().name)
+    }
+}
+
+/// Only this agent runs a check, and its HTTP headers may contain secrets.
+fn strip_definition(record: &mut Record) {
+    if let Record::Check(check) = record {
+        Arc::make_mut(check).definition = Arc::default();
     }
 }
 

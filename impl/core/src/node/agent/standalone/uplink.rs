@@ -3,7 +3,7 @@
 //! The agent judges whether a server is alive by its replies to heartbeats, which never wait for a disk. A
 //! call with an *inventory* (the host's services and checks) goes through the log, and may take much longer.
 //! While the server answers heartbeats, the agent waits up to `INVENTORY_TIMEOUT_MS` for the reply to the
-//! inventory.
+//! inventory. An update, which carries only changes, counts as an inventory here.
 
 use std::collections::BTreeSet;
 

@@ -96,6 +96,30 @@ impl Servers {
         servers
     }
 
+    /// Servers of format 2 that have joined the catalog. None was told whether its peers support the catalog, because that
+    /// format implies it.
+    pub(crate) fn audited(mut config: Config) -> Servers {
+        config.audit_nonce = Some(1);
+        let mut servers = Servers::new(config, 60_000);
+        for server in 0..3 {
+            for peer in (0..3).map(NodeId) {
+                servers.cluster.ask(server, Request::PeerFormat(peer, Some(2)));
+            }
+        }
+
+        // The servers audit each other before they vote.
+        servers.tick(3);
+        // An election timeout repeats the introduction of a new disk.
+        for server in 0..3 {
+            servers.cluster.timer(server, Timer::Log(TimerKind::Election));
+        }
+        servers.settle();
+        servers.elect(0);
+        servers.tick(3);
+        servers.write(0, Vec::new());
+        servers
+    }
+
     pub(crate) fn start_agent(&mut self, server: u16) {
         let node = catalog::Node::new(NAMES[usize::from(server)], "10.0.0.1");
         let member = Member::new(node, Service::new("", "consul", "consul"), self.timeout_ms);

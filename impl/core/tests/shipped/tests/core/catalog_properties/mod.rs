@@ -7,6 +7,7 @@
 //! | `probes` | thresholds, damping, back-off and late results | the history of results |
 //! | `members` | joining, server failure, and clusters with an older release | the disks, and the servers' checks |
 //! | `hosts` | a host's failure and removal, while others take its name | the owner of the name |
+//! | `host_updates` | an agent's changes, with lost replies and foreign writes | the agent's own records |
 //! | `quota` | writes and deletes of keys near the quota | the lengths of their values |
 //! | `restarts` | stale reads at a restarted server without a quorum | what it showed before |
 //!
@@ -14,6 +15,7 @@
 
 mod cluster;
 mod generate;
+mod host_updates;
 mod hosts;
 mod members;
 mod model;

@@ -2,10 +2,9 @@
 
 use super::cluster::{Servers, settings};
 use quorate_core::catalog::{Condition, Entry, Inventory, Node, Operation, Query, Record, Refusal, Service};
-use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, Request, Timer};
-use quorate_core::paxos::TimerKind;
+use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
 use quorate_core_tests::runner::{Draw, check, ensure, same};
-use quorate_machine::{NodeId, Replicated};
+use quorate_machine::Replicated;
 use std::collections::BTreeMap;
 
 const QUOTA: u64 = 16_000;
@@ -16,27 +15,7 @@ const OVERHEAD: u64 = 1_000;
 fn servers_with_quota() -> Servers {
     let mut config = settings(3);
     config.quota_bytes = Some(QUOTA);
-    config.audit_nonce = Some(1);
-
-    let mut servers = Servers::new(config, 60_000);
-    for server in 0..3 {
-        for peer in (0..3).map(NodeId) {
-            servers.cluster.ask(server, Request::CatalogSupport(peer, true));
-            servers.cluster.ask(server, Request::PeerFormat(peer, Some(2)));
-        }
-    }
-
-    // The servers audit each other before they vote.
-    servers.tick(3);
-    // An election timeout repeats the introduction of a new disk.
-    for server in 0..3 {
-        servers.cluster.timer(server, Timer::Log(TimerKind::Election));
-    }
-    servers.settle();
-    servers.elect(0);
-    servers.tick(3);
-    servers.write(0, Vec::new());
-
+    let servers = Servers::audited(config);
     assert_eq!(servers.cluster.machine(0).state().quota(), Some(QUOTA));
     servers
 }

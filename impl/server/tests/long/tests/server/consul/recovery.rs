@@ -1,7 +1,8 @@
-//! Reads after a restore, and after a restart without a quorum.
+//! Requests after a restore, and after a restart with members missing.
 
 use super::dns::{dig, has_dig};
 use super::{REGISTER, block, column, start};
+use quorate_server_fixtures::client::{Client, set};
 use quorate_server_fixtures::cluster::{Cluster, wait_until};
 use quorate_server_fixtures::operator::{quorated, seed};
 use quorate_server_fixtures::rest::Rest;
@@ -32,6 +33,24 @@ fn a_blocking_query_with_an_index_that_a_restore_has_undone_returns_at_once() {
     let mut waiting = block(&new[0], "kv/k?raw", restored.index());
     client.put("kv/k", 3);
     assert_eq!(waiting.receive().unwrap().body, "3");
+}
+
+#[test]
+fn the_first_use_of_the_api_needs_only_a_quorum() {
+    let mut cluster = Cluster::start(3);
+    Client::connect(cluster[0].zk_addr()).ok(set("/", b"only ZooKeeper's clients so far"));
+    for server in &mut cluster.servers {
+        server.stop();
+    }
+
+    for server in &mut cluster.servers[..2] {
+        server.start();
+    }
+    cluster[0].wait_until_ready();
+    assert_eq!(Rest::new(cluster[0].http_addr()).put("kv/first", 1), true);
+
+    cluster.start_all();
+    assert_eq!(Rest::new(cluster[2].http_addr()).get("kv/first?raw"), 1);
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod differential;
 mod discovery;
 mod disk;
 mod files;
+mod large;
 mod moves;
 mod outages;
 mod settings;
