@@ -9,7 +9,7 @@ mod seeding;
 mod serve;
 mod usage;
 
-use crate::config::{CommandLine, Config};
+use crate::config::{CommandLine, Config, Refused};
 use anyhow::Result;
 use arguments::{Arguments, Command};
 use clap::FromArgMatches;
@@ -81,18 +81,16 @@ fn run(command: Option<Command>, check: bool, command_line: CommandLine) -> Exit
 
     if let Err(error) = result {
         print_error(&error);
-        return ExitCode::FAILURE;
+        return if error.is::<Refused>() { ExitCode::from(BAD_CONFIG) } else { ExitCode::FAILURE };
     }
     ExitCode::SUCCESS
 }
 
 fn load(command_line: CommandLine, check: bool) -> Result<Config> {
-    if !check {
-        return block_on(serve::load(command_line));
-    }
-
     let config = Config::load(command_line)?;
-    serve::check(&config)?;
+    if check {
+        serve::check(&config)?;
+    }
     Ok(config)
 }
 

@@ -1,6 +1,6 @@
 //! The settings for the identities of ZooKeeper's clients.
 
-use super::opt_in::{Feature, OptIn};
+use super::opt_in::{Feature, OptIns};
 use super::options::Options;
 use crate::access::ZnodePolicy;
 use crate::system::text::{self, Secret};
@@ -14,7 +14,7 @@ use tracing::{info, warn};
 pub(super) const NO_KERBEROS: &str =
     "quorated has no Kerberos. Use DigestLoginModule with users in the JAAS file, or client certificates";
 
-pub(super) fn authentication(options: &Options, opt_in: &mut OptIn) -> Result<Authentication> {
+pub(super) fn authentication(options: &Options, opt_ins: &mut OptIns) -> Result<Authentication> {
     let users = sasl_users(options.jaas_file.as_deref(), options)?;
     let has_certificates = options.zk_client_ca_file.is_some();
 
@@ -32,7 +32,6 @@ pub(super) fn authentication(options: &Options, opt_in: &mut OptIn) -> Result<Au
         options.jaas_file.as_ref().map(|_| "jaas_file").or(options.java.sign_of_sasl.as_deref());
     if let Some(sign) = sign_of_sasl
         && users.is_empty()
-        && opt_in.allows(Feature::SaslUsers, &format!("that SASL has no users ({sign})"))
     {
         bail!(
             "{sign} asks for SASL, but there are no users. Were ZooKeeper's JVM flags left behind? Put them into \
@@ -56,13 +55,18 @@ pub(super) fn authentication(options: &Options, opt_in: &mut OptIn) -> Result<Au
     }
 
     // With this identity, the scheme `auth` also admits all other clients that have the same subject.
-    let has_x509 = options.java.has_x509_provider
-        || required.contains("x509")
-        || (has_certificates && opt_in.allows(Feature::X509, "the subjects of client certificates"));
+    let names_x509 = options.java.has_x509_provider || required.contains("x509");
+    if has_certificates && !names_x509 {
+        opt_ins.require(
+            Feature::X509,
+            "zk_client_ca_file (ssl.trustStore.location), for the identities of clients",
+        );
+    }
 
     Ok(Authentication {
         has_sasl: options.java.has_sasl_provider || !users.is_empty(),
-        has_x509,
+        has_x509: names_x509 || has_certificates,
+        ensemble_names: options.java.ensemble_names.clone(),
         users,
         super_users,
         required,
@@ -71,13 +75,13 @@ pub(super) fn authentication(options: &Options, opt_in: &mut OptIn) -> Result<Au
 }
 
 /// `has_plain_port` says whether ZooKeeper clients can connect without TLS.
-pub(super) fn znode_policy(options: &Options, has_plain_port: bool, opt_in: &OptIn) -> ZnodePolicy {
+pub(super) fn znode_policy(options: &Options, has_plain_port: bool, granted: &[Feature]) -> ZnodePolicy {
     let needs_certificate =
         options.zk_client_ca_file.is_some() && !options.java.client_tls.is_certificate_optional;
     let has_open_port = has_plain_port || (options.zk_tls_addr.is_some() && !needs_certificate);
 
     ZnodePolicy {
-        has_opted_in: opt_in.is_granted(Feature::UiZnodes),
+        has_opted_in: granted.contains(&Feature::UiZnodes),
         serves_anonymous_clients: has_open_port && options.require_auth.as_ref().is_none_or(Vec::is_empty),
         is_new_cluster: false,
         hides_locks: false,

@@ -1,6 +1,5 @@
 //! The settings for Consul's clients.
 
-use super::opt_in::{Feature, OptIn};
 use super::options::Options;
 use crate::access::{Access, AclFile, Browsers, ZnodePolicy};
 use crate::cluster::peers;
@@ -45,7 +44,6 @@ pub(super) fn settings(
         access,
         browsers: browsers(options, http),
         znodes: ZnodePolicy::default(),
-        limits_agent_dns: false,
         max_connections,
         server_timeout_ms,
         min_session_ttl_ms: options.min_session_ttl_ms.unwrap_or(10_000).into(),
@@ -101,14 +99,6 @@ fn access(options: &Options, http: Option<&Address>) -> Result<Access> {
         Ok(Access::Open)
     } else {
         Ok(Access::Closed)
-    }
-}
-
-/// Whether the section `[dns]` also applies at agents. A reload may add that section later.
-pub(super) fn limits_agent_dns(access: &Access, opt_in: &mut OptIn) -> bool {
-    match access.explicit_dns_scope() {
-        Some(_) => opt_in.allows(Feature::AgentDns, "the section [dns] for the DNS of agents"),
-        None => matches!(access, Access::Scoped(_)) && opt_in.applies(Feature::AgentDns),
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod access;
 mod agent;
+mod autocreate;
 mod host;
 mod java;
 mod members;
@@ -14,7 +15,6 @@ mod timing;
 mod zoo_cfg;
 
 pub(crate) use host::HostFlags;
-pub(crate) use opt_in::Feature;
 pub(crate) use options::CommandLine;
 
 use crate::access::{Access, Level, MetricsPort};
@@ -23,7 +23,8 @@ use crate::storage::origin::Generation;
 use crate::system::text;
 use crate::{admin, consul, storage, zookeeper};
 use anyhow::{Result, anyhow, bail};
-use opt_in::OptIn;
+use autocreate::Autocreate;
+use opt_in::{Feature, OptIns};
 use options::{MemberOptions, Options};
 use quorate_core::node;
 use quorate_net::address::Address;
@@ -37,6 +38,11 @@ const MIN_TICK_MS: u32 = 10;
 /// A request must fit into one frame between servers, with room to spare.
 const FRAME_BYTES: std::ops::RangeInclusive<u32> = 1024..=peers::MAX_FRAME_BYTES / 4;
 
+/// The context of an error that only the operator can correct, although it shows after the configuration was loaded.
+#[derive(Debug, thiserror::Error)]
+#[error("the configuration does not suit the data directory")]
+pub(crate) struct Refused;
+
 /// A valid configuration.
 #[derive(Clone, Debug)]
 pub(crate) struct Config {
@@ -45,12 +51,13 @@ pub(crate) struct Config {
     pub(crate) identity: storage::Identity,
     /// The setting `cluster_id`. Without it, an existing data directory keeps its cluster id.
     pub(crate) cluster_name: Option<String>,
-    /// The setting `join`.
+    /// The setting `join`, or what `db.autocreate=false` implies.
     pub(crate) joins: bool,
     /// An empty server only presumes it.
     pub(crate) generation: Generation,
-    /// The features that apply only because of that generation.
-    pub(crate) implied_features: Vec<Feature>,
+    /// The opt-ins that an older cluster needs for these settings, and that were not given.
+    pub(crate) opt_ins: OptIns,
+    pub(crate) autocreate: Autocreate,
     pub(crate) trace_events: Option<PathBuf>,
     pub(crate) zk_addr: Option<Address>,
     /// Whether `0.0.0.0` also stands for IPv6 in the addresses for ZooKeeper's clients.
@@ -70,16 +77,11 @@ pub(crate) struct Config {
 impl Config {
     /// Reads the files that the command line names. An error is a message for the user.
     pub(crate) fn load(command_line: CommandLine) -> Result<Config> {
-        Config::load_for(command_line, None)
-    }
-
-    /// Like [`Config::load`]. A `generation` takes the place of that of the data directory.
-    pub(crate) fn load_for(command_line: CommandLine, generation: Option<Generation>) -> Result<Config> {
         let CommandLine { config, zoo_cfg, options: flags, .. } = command_line;
         let is_http_optional = config.is_none() && zoo_cfg.is_none() && flags.http_addr.is_none();
         let file = match (config, zoo_cfg) {
             (Some(path), _) => read_toml(&path)?,
-            (None, Some(path)) => zoo_cfg::read(&path, &flags, generation)?,
+            (None, Some(path)) => zoo_cfg::read(&path, &flags)?,
             // Without a file, the server takes ZooKeeper's and Consul's usual ports, on loopback.
             (None, None) => Options {
                 zk_addr: Some(Address::loopback(2181)),
@@ -87,11 +89,17 @@ impl Config {
                 ..Options::default()
             },
         };
-        Config::resolve(&flags.or(file), is_http_optional, generation)
+        Config::resolve(&flags.or(file), is_http_optional)
+    }
+
+    /// Fails if a server must not start with these settings on its data directory. The other commands need not ask.
+    pub(crate) fn check_start(&self) -> Result<()> {
+        self.autocreate.check(&self.data_dir, self.peers.members.len() > 1)?;
+        self.opt_ins.check(self.generation)
     }
 
     /// Fills in the defaults, and validates the result.
-    fn resolve(options: &Options, is_http_optional: bool, generation: Option<Generation>) -> Result<Config> {
+    fn resolve(options: &Options, is_http_optional: bool) -> Result<Config> {
         let data_dir = options.data_dir.clone().unwrap_or_else(|| "./quorated-data".into());
         if data_dir.as_os_str().is_empty() {
             bail!("the data directory is an empty path");
@@ -104,11 +112,13 @@ impl Config {
         let mut node = node_config(options, &peers)?;
         let mut zookeeper = zookeeper_settings(options, &peers, shown_by_conf(&data_dir, &node, &members))?;
 
-        let mut opt_in = OptIn::new(&data_dir, options.opt_in.as_deref(), generation);
-        zookeeper.authentication = access::authentication(options, &mut opt_in)?;
+        let generation = Generation::of(&data_dir);
+        let granted = options.opt_in.as_deref().unwrap_or_default();
+        let mut opt_ins = options.java.opt_ins.clone();
+        zookeeper.authentication = access::authentication(options, &mut opt_ins)?;
         node.required_schemes = zookeeper.authentication.required;
         node.skip_acl = options.skip_acl;
-        node.is_new_cluster = opt_in.generation.is_new_cluster();
+        node.is_new_cluster = generation.is_new_cluster();
 
         // An address that is not set is taken from this server's entry among the members.
         let this_server = members.iter().find(|member| member.id == id);
@@ -117,20 +127,24 @@ impl Config {
         let dns_addr = options.dns_addr.clone().or_else(|| this_server?.dns_addr.clone());
 
         let mut consul = agent::settings(options, &peers, http_addr.as_ref())?;
-        consul.znodes = access::znode_policy(options, zk_addr.is_some(), &opt_in);
-        consul.limits_agent_dns = agent::limits_agent_dns(&consul.access, &mut opt_in);
+        consul.znodes = access::znode_policy(options, zk_addr.is_some(), granted);
+        if consul.access.explicit_dns_scope().is_some() {
+            opt_ins.require(Feature::AgentDns, "the section [dns] of acl_file, for the DNS of agents");
+        }
 
         let has_clients = zk_addr.is_some() || options.zk_tls_addr.is_some();
-        let mut security = Security::new(options, &peers.tls)?;
+        let mut security = Security::new(options, &peers.tls, &mut opt_ins)?;
         let must_authenticate = has_clients && !consul.znodes.serves_anonymous_clients;
         if must_authenticate {
-            security.require_admin_token(http_addr.as_ref(), &mut opt_in);
+            security.require_admin_token(http_addr.as_ref(), &mut opt_ins);
 
             let has_page = http_addr.is_some() || options.https_addr.is_some();
-            consul.znodes.hides_locks = has_page
-                && !consul.znodes.has_opted_in
-                && opt_in
-                    .allows(Feature::HideLocks, "that /ui shows the locks of clients that must authenticate");
+            consul.znodes.hides_locks = has_page && !consul.znodes.has_opted_in;
+            if consul.znodes.hides_locks {
+                let setting =
+                    "that clients must authenticate, for /ui, which would hide their locks and sessions";
+                opt_ins.require(Feature::HideLocks, setting);
+            }
         }
 
         if options.java.is_http_for_metrics {
@@ -150,7 +164,12 @@ impl Config {
             consul.znodes.hides_locks |= api == Level::Read;
         }
 
+        opt_ins.grant(granted);
+        // No setting asks for IPv6, so an upgrade must not open the ports to it.
+        let allows_ipv6 = generation >= Feature::Ipv6.default_since() || granted.contains(&Feature::Ipv6);
+
         Ok(Config {
+            joins: options.join || options.java.autocreate.must_join(&data_dir),
             data_dir,
             identity: storage::Identity {
                 cluster: members::cluster_id(options.cluster_id.as_deref(), &members),
@@ -160,12 +179,12 @@ impl Config {
                 joined: None,
             },
             cluster_name: options.cluster_id.clone(),
-            joins: options.join,
-            generation: opt_in.generation,
-            implied_features: [opt_in.implied, options.java.implied_features.clone()].concat(),
+            generation,
+            opt_ins,
+            autocreate: options.java.autocreate,
             trace_events: options.trace_events.clone(),
             zk_addr,
-            is_dual_stack: options.java.is_dual_stack,
+            is_dual_stack: options.java.is_dual_stack && allows_ipv6,
             zk_admin_addr: options.zk_admin_addr.clone(),
             consul,
             http_addr,

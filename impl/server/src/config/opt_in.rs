@@ -1,15 +1,16 @@
-//! Settings that earlier releases ignore. A cluster that such a release has founded must opt in to each, so that an upgrade
-//! weakens no access, opens no port and locks nobody out.
+//! Settings that earlier releases ignore. Applying one at an upgrade could open a port, weaken access or lock clients out, and
+//! ignoring it would leave the server other than its files say. So a server of a cluster that such a release has founded refuses
+//! to start until the operator has removed the setting, or opted in.
 
 use crate::storage::origin::Generation;
+use anyhow::{Result, bail};
 use clap::ValueEnum;
 use serde::Deserialize;
-use std::path::Path;
-use tracing::warn;
+use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Feature {
+pub(super) enum Feature {
     JvmFlags,
     SkipAcl,
     SuperUsers,
@@ -19,6 +20,8 @@ pub(crate) enum Feature {
     PeerPort,
     UiZnodes,
     StartScripts,
+    // It has no effect, since SASL without users is refused in every cluster.
+    #[value(hide = true)]
     SaslUsers,
     AdminToken,
     AgentDns,
@@ -29,7 +32,7 @@ pub(crate) enum Feature {
 
 impl Feature {
     /// The first generation of clusters that need not opt in.
-    pub(crate) fn default_since(self) -> Generation {
+    pub(super) fn default_since(self) -> Generation {
         match self {
             Feature::StartScripts
             | Feature::SaslUsers
@@ -43,52 +46,37 @@ impl Feature {
     }
 }
 
-#[derive(Default)]
-pub(super) struct OptIn {
-    pub(super) generation: Generation,
-    granted: Vec<Feature>,
-    /// The features that apply only because the cluster is new.
-    pub(super) implied: Vec<Feature>,
-}
+/// The settings of a configuration that older clusters must opt in to.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub(crate) struct OptIns(Vec<(Feature, String)>);
 
-impl OptIn {
-    /// `reported` is the generation that the members have told an empty server.
-    pub(super) fn new(data_dir: &Path, granted: Option<&[Feature]>, reported: Option<Generation>) -> OptIn {
-        OptIn {
-            generation: reported.unwrap_or_else(|| Generation::of(data_dir)),
-            granted: granted.unwrap_or_default().to_vec(),
-            implied: Vec::new(),
-        }
+impl OptIns {
+    /// `setting` names it for the operator.
+    pub(super) fn require(&mut self, feature: Feature, setting: &str) {
+        self.0.push((feature, setting.to_owned()));
     }
 
-    pub(super) fn is_granted(&self, feature: Feature) -> bool {
-        self.granted.contains(&feature)
+    pub(super) fn grant(&mut self, granted: &[Feature]) {
+        self.0.retain(|(feature, _)| !granted.contains(feature));
     }
 
-    /// Whether the feature takes effect.
-    pub(super) fn applies(&mut self, feature: Feature) -> bool {
-        if self.is_granted(feature) {
-            return true;
+    /// Fails if a cluster of this generation has ignored any of the settings, and names them all.
+    pub(crate) fn check(&self, generation: Generation) -> Result<()> {
+        let mut names = BTreeSet::new();
+        let mut lines = String::new();
+        for (feature, setting) in self.0.iter().filter(|(feature, _)| generation < feature.default_since()) {
+            let value = feature.to_possible_value().expect("every feature has a name");
+            lines += &format!("\n  {}: {setting}", value.get_name());
+            names.insert(value.get_name().to_owned());
         }
 
-        let is_default = self.generation >= feature.default_since();
-        if is_default {
-            self.implied.push(feature);
+        if !names.is_empty() {
+            bail!(
+                "the release that founded this cluster ignored these settings. Remove each, or apply them with \
+                 --opt-in {}{lines}",
+                Vec::from_iter(names).join(",")
+            );
         }
-        is_default
-    }
-
-    /// Whether `setting`, which the configuration has, takes effect. Warns if it does not.
-    pub(super) fn allows(&mut self, feature: Feature, setting: &str) -> bool {
-        if self.applies(feature) {
-            return true;
-        }
-
-        let value = feature.to_possible_value().expect("every feature has a name");
-        let name = value.get_name();
-        warn!(
-            "ignoring {setting}, like the release that founded this cluster; to change that, pass --opt-in {name}"
-        );
-        false
+        Ok(())
     }
 }

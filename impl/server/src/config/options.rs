@@ -256,7 +256,7 @@ pub(super) struct Options {
     #[arg(long, help_heading = "Security")]
     #[serde(default)]
     pub(super) skip_acl: bool,
-    /// Apply settings that the cluster's first release ignored
+    /// Apply settings that the cluster's first release ignored; otherwise the server refuses them
     #[arg(long, value_name = "NAME,...", value_delimiter = ',', help_heading = "Security")]
     pub(super) opt_in: Option<Vec<Feature>>,
     #[arg(skip)]

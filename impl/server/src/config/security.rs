@@ -1,6 +1,6 @@
 //! The settings for TLS and for the admin API.
 
-use super::opt_in::{Feature, OptIn};
+use super::opt_in::{Feature, OptIns};
 use super::options::Options;
 use crate::access::MetricsPort;
 use crate::admin;
@@ -30,7 +30,7 @@ pub(crate) struct Security {
 
 impl Security {
     /// Loads the certificates of the client ports, and chooses the access control of the admin API.
-    pub(super) fn new(options: &Options, peers: &Peers) -> Result<Security> {
+    pub(super) fn new(options: &Options, peers: &Peers, opt_ins: &mut OptIns) -> Result<Security> {
         let has_zk = options.zk_tls_addr.is_some() || options.zk_port_unification;
         let has_https = options.https_addr.is_some();
 
@@ -64,6 +64,11 @@ impl Security {
         };
         let zk = if has_zk { Some(load(Purpose::ZooKeeper, &options.zk_client_ca_file)?) } else { None };
         let https = if has_https { Some(load(Purpose::Https, &options.https_client_ca_file)?) } else { None };
+        if options.java.client_tls.trusts_listed_clients
+            && zk.as_ref().is_some_and(Credentials::lists_clients)
+        {
+            opt_ins.require(Feature::ListedClients, "the certificates of clients in ssl.trustStore.location");
+        }
         let checks =
             probes::credentials(&options.check_cert_file, &options.check_key_file, &options.check_ca_file)?;
 
@@ -91,15 +96,12 @@ impl Security {
     }
 
     /// Closes an admin API that is open to local programs, since a backup holds what clients must authenticate for.
-    pub(super) fn require_admin_token(&mut self, http_addr: Option<&Address>, opt_in: &mut OptIn) {
+    pub(super) fn require_admin_token(&mut self, http_addr: Option<&Address>, opt_ins: &mut OptIns) {
         let has_port = http_addr.is_some() || self.https_addr.is_some();
-        if has_port
-            && matches!(self.admin, admin::Access::Loopback)
-            && opt_in.allows(
-                Feature::AdminToken,
-                "that a backup on loopback bypasses the authentication of clients",
-            )
-        {
+        if has_port && matches!(self.admin, admin::Access::Loopback) {
+            let setting =
+                "that clients must authenticate, for the admin commands, which would need admin_token_file";
+            opt_ins.require(Feature::AdminToken, setting);
             self.admin = admin::Access::Closed("ZooKeeper's clients must authenticate");
         }
     }

@@ -10,11 +10,11 @@ mod tls;
 mod unused;
 
 use super::access::NO_KERBEROS;
+use super::autocreate::Autocreate;
 use super::members;
-use super::opt_in::{Feature, OptIn};
+use super::opt_in::{Feature, OptIns};
 use super::options::{MemberOptions, Options};
 use super::properties::{self, Property};
-use crate::storage::origin::Generation;
 use crate::system::text;
 use crate::zookeeper::server_line::{ServerLine, is_observer};
 use anyhow::{Context, Result, anyhow, bail};
@@ -38,12 +38,11 @@ const SECURITY_KEYS: &str = "secureClientPort ssl. authProvider. requireClientAu
                              metricsProvider.ssl. metricsProvider.httpsPort";
 
 /// The settings of the file. `flags` may name the data directory, the id and the client address in its place.
-pub(super) fn read(path: &Path, flags: &Options, generation: Option<Generation>) -> Result<Options> {
+pub(super) fn read(path: &Path, flags: &Options) -> Result<Options> {
     let mut file = File::read(path)?;
     let data_dir = flags.data_dir.clone().or(file.take("dataDir")?);
     let data_dir = data_dir.with_context(|| format!("{}: dataDir is not set", path.display()))?;
 
-    file.opt_in = OptIn::new(&data_dir, flags.opt_in.as_deref(), generation);
     let jvm_flags = file.collect_jvm_flags(flags)?;
     file.add_jvm_flags(&jvm_flags);
 
@@ -78,8 +77,13 @@ pub(super) fn read(path: &Path, flags: &Options, generation: Option<Generation>)
     options.reconfig = file.take_with("reconfigEnabled", parse_bool)? == Some(true);
     options.no_read_only = file.take_with("readonlymode.enabled", parse_bool)? == Some(false);
 
+    options.java.autocreate = Autocreate {
+        needs_directory: file.take_with("datadir.autocreate", parse_java_bool)? == Some(false),
+        needs_data: file.take_with("db.autocreate", parse_java_bool)? == Some(false),
+    };
+
     file.log_unused_keys();
-    options.java.implied_features = file.opt_in.implied;
+    options.java.opt_ins = file.opt_ins;
     Ok(options)
 }
 
@@ -100,7 +104,7 @@ fn read_dynamic_members(path: &Path) -> Result<Vec<MemberOptions>> {
 struct File {
     path: PathBuf,
     properties: BTreeMap<String, Property>,
-    opt_in: OptIn,
+    opt_ins: OptIns,
 }
 
 impl File {
@@ -109,7 +113,8 @@ impl File {
         let properties = properties::parse(&text::read_bytes(path)?)
             .map_err(|error| anyhow!("{}:{}: {error}", path.display(), error.line))?;
 
-        let mut file = File { path: path.to_owned(), properties: BTreeMap::new(), opt_in: OptIn::default() };
+        let mut file =
+            File { path: path.to_owned(), properties: BTreeMap::new(), opt_ins: OptIns::default() };
         for property in properties {
             if let Some(earlier) = file.properties.get(&property.key)
                 && earlier.value != property.value
@@ -211,11 +216,10 @@ impl File {
             .any(|address| *address == Address::wildcard(address.port));
         let prefers_ipv4 = jvm::system_properties(jvm_flags).get("java.net.preferIPv4Stack") == Some(&"true");
         let has_flag = flags.zk_addr.is_some() || flags.zk_tls_addr.is_some();
-        options.java.is_dual_stack =
-            has_wildcard && !prefers_ipv4 && !has_flag && self.opt_in.applies(Feature::Ipv6);
+        options.java.is_dual_stack = has_wildcard && !prefers_ipv4 && !has_flag;
 
         options.http_addr = self.take_address("metricsProvider.httpHost", "metricsProvider.httpPort")?;
-        if options.http_addr.is_none() {
+        if options.http_addr.is_none() && flags.http_addr.is_none() {
             options.http_addr =
                 or_default(self.take_default_metrics_address(), "the metrics port stays closed");
         }
@@ -233,8 +237,8 @@ impl File {
             && let [only] = &options.members[..]
             && options.peer_addr.is_none()
             && flags.peer_addr.is_none()
-            && self.opt_in.allows(Feature::PeerPort, "standaloneEnabled=false")
         {
+            self.opt_ins.require(Feature::PeerPort, "standaloneEnabled=false");
             options.peer_addr = Some(only.peer_addr.clone());
         }
 
@@ -332,7 +336,7 @@ fn refusal(Property { key, value, .. }: &Property) -> Option<&'static str> {
     } else if begins_with_any(key, "oraclePath") {
         Some("quorated has only majority quorums, without an oracle")
     } else {
-        None
+        unused::missing_protection(key, value)
     }
 }
 
@@ -350,6 +354,11 @@ fn parse_bytes(text: &str) -> Result<u32> {
 
 fn parse_bool(text: &str) -> Result<bool> {
     text.to_ascii_lowercase().parse().map_err(|_| anyhow!("expected true or false, got {text:?}"))
+}
+
+/// Like Java, takes any text but `true` for false.
+fn parse_java_bool(text: &str) -> Result<bool> {
+    Ok(text.eq_ignore_ascii_case("true"))
 }
 
 fn parse_member(id: u64, value: &str) -> Result<MemberOptions> {

@@ -5,7 +5,7 @@ pub(super) const MS: u64 = 1_000_000;
 
 /// Why a text is not a duration, in Go's words.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum DurationError {
+pub(crate) enum DurationError {
     #[error("time: invalid duration {0}")]
     Invalid(String),
     #[error("time: missing unit in duration {0}")]
@@ -15,7 +15,7 @@ pub(super) enum DurationError {
 }
 
 /// Parses a duration into nanoseconds.
-pub(super) fn parse(text: &str) -> Result<i64, DurationError> {
+pub(crate) fn parse(text: &str) -> Result<i64, DurationError> {
     let invalid = || DurationError::Invalid(text.to_owned());
     let mut rest = text.strip_prefix(['-', '+']).unwrap_or(text);
     // Zero is the only number that needs no unit.

@@ -19,8 +19,6 @@ pub(crate) struct Settings {
     pub(crate) access: Access,
     pub(crate) browsers: Browsers,
     pub(crate) znodes: ZnodePolicy,
-    /// Whether the section `[dns]` of the token file also applies to the DNS of agents.
-    pub(crate) limits_agent_dns: bool,
     pub(crate) max_connections: u32,
     pub(crate) server_timeout_ms: u32,
     pub(crate) min_session_ttl_ms: u64,

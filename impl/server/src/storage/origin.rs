@@ -1,8 +1,10 @@
-//! Which releases founded a cluster. A cluster keeps the defaults that it was founded with.
+//! Which releases founded a cluster. A cluster keeps the defaults that it was founded with, and its operator must confirm
+//! the settings that those releases ignored.
 //!
 //! The configuration depends on the answer before the log is read, so files in the data directory hold it. An empty server
 //! presumes the latest generation, until it has asked the members.
 
+use super::format::ASIDE_PREFIX;
 use super::{Identity, Storage};
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
@@ -55,6 +57,13 @@ impl Generation {
 pub(crate) struct Origin {
     pub(crate) identity: Identity,
     pub(crate) generation: Generation,
+}
+
+/// Whether a server has data in this directory, or has put its data aside there.
+pub(crate) fn was_used(data_dir: &Path) -> bool {
+    let mut entries = data_dir.read_dir().into_iter().flatten().flatten();
+    Storage::exists(data_dir)
+        || entries.any(|entry| entry.file_name().to_string_lossy().starts_with(ASIDE_PREFIX))
 }
 
 /// Records the answer in a directory that is about to be used for the first time. Does nothing to any other.

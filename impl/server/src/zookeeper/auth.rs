@@ -12,12 +12,14 @@ use std::collections::BTreeMap;
 /// The passwords of SASL users, by name.
 pub(crate) type Users = BTreeMap<String, Secret>;
 
-/// The settings for the schemes `sasl` and `x509`.
+/// The settings for the schemes `sasl`, `x509` and `ensemble`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Authentication {
     /// Whether each scheme is configured. As in ZooKeeper, a new access list may not name it otherwise.
     pub(crate) has_sasl: bool,
     pub(crate) has_x509: bool,
+    /// With the scheme `ensemble`: the names by which a client may ask for this cluster. If there are none, any name fits.
+    pub(crate) ensemble_names: Option<Vec<String>>,
     pub(crate) users: Users,
     /// Each is `sasl:NAME` or `x509:SUBJECT`.
     pub(crate) super_users: Vec<String>,

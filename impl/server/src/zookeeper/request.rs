@@ -63,6 +63,8 @@ pub(super) struct Call {
     pub(super) echo: Echo,
     /// What the operator should know of the request, with the client's texts escaped.
     pub(super) fault: Option<(Fault, String)>,
+    /// Whether the client has asked for another cluster. It gets no reply, so that it tries its next server.
+    pub(super) is_misdirected: bool,
 }
 
 /// What the reply needs of its request, beyond the header.
@@ -79,7 +81,8 @@ pub(super) enum Echo {
 /// Translates a frame after the first. Only a frame without a header is an error: any other is answered.
 pub(super) fn translate(frame: &[u8], settings: &Settings, login: &mut Login) -> Result<Call, Malformed> {
     let (header, body) = open::<Header>(frame)?;
-    let mut call = Call { header, request: MALFORMED, echo: Echo::Nothing, fault: None };
+    let mut call =
+        Call { header, request: MALFORMED, echo: Echo::Nothing, fault: None, is_misdirected: false };
     match Operation::decode(header.code, body) {
         Ok(mut operation) => {
             invalidate_absent_schemes(&mut operation, &settings.authentication);
@@ -161,6 +164,15 @@ impl Call {
                 set_watches(seen, lists)
             }
             Operation::Auth { scheme: "x509", .. } if login.has_certificate => ClientRequest::Negotiate,
+            Operation::Auth { scheme: "ensemble", credentials }
+                if let Some(names) = &settings.authentication.ensemble_names =>
+            {
+                let wanted = credentials.unwrap_or_default();
+                self.is_misdirected = !wanted.is_empty()
+                    && !names.is_empty()
+                    && !names.iter().any(|name| name.as_bytes() == wanted);
+                ClientRequest::Negotiate
+            }
             Operation::Auth { scheme, credentials } => {
                 self.authenticate(scheme, credentials, settings.super_digest.as_deref())
             }

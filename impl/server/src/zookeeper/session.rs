@@ -183,6 +183,11 @@ impl Session<'_> {
                 return;
             };
 
+            if call.is_misdirected {
+                self.close_for_fault(Fault::Authentication, format_args!("the name of another ensemble"));
+                return;
+            }
+
             self.inbox.consume(length);
             if let Some((fault, message)) = &call.fault {
                 self.row.report(*fault, format_args!("{message}"));

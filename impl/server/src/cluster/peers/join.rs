@@ -3,7 +3,7 @@
 use super::dial;
 use super::hello::{Flag, Hello, Place, Terms};
 use super::settings::{Member, Settings};
-use crate::storage::origin::{Generation, Origin};
+use crate::storage::origin::Origin;
 use anyhow::{Result, bail};
 use quorate_core::node::Membership;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -33,11 +33,6 @@ pub(crate) async fn is_served_by_others(settings: &Settings, cluster: [u8; 16]) 
 
     let newest = answers.iter().max_by_key(|answer| answer.membership.number());
     newest.is_some_and(|newest| answers.len() * 2 > newest.membership.voters().count())
-}
-
-/// The generation of the other members' cluster; `None` if none of them has one, or answers.
-pub(crate) async fn ask_generation(settings: &Settings) -> Option<Generation> {
-    ask_all(settings).await.into_iter().flatten().map(|answer| answer.terms.generation()).min()
 }
 
 pub(crate) fn require_others(settings: &Settings) -> Result<()> {

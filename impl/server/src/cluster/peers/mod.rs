@@ -35,7 +35,7 @@ mod throttle;
 pub(crate) use frame::MAX_FRAME_BYTES;
 pub(crate) use handshake::VERSION as PROTOCOL_VERSION;
 pub(crate) use hello::Terms;
-pub(crate) use join::{ask_generation, is_served_by_others, join, require_others};
+pub(crate) use join::{is_served_by_others, join, require_others};
 pub(crate) use links::{DiskStatus, Event, Links, PeerStatus};
 pub(crate) use operator::{Operators, connect_as_operator};
 pub(crate) use settings::{Member, Secret, Settings};

@@ -11,6 +11,7 @@ use quorate_net::address::Address;
 use tracing::{info, warn};
 
 pub(crate) fn check(config: &Config) -> Result<()> {
+    config.check_start()?;
     log_refusals(config);
     check_ports(config)?;
     check_data_dir(config)?;
@@ -31,7 +32,7 @@ fn log_refusals(config: &Config) {
         );
     }
     let Some(port) = config.security.metrics_port else { return };
-    if port.is_admin_open {
+    if port.is_admin_open && port.has_credentials {
         info!("{}", MetricsPort::ADMIN_REFUSAL);
     }
     if port.api < Level::Write {

@@ -1,8 +1,7 @@
 //! The ports of the server.
 
-use crate::config::{Config, Feature};
+use crate::config::Config;
 use crate::dns;
-use crate::storage::Storage;
 use anyhow::{Context, Result};
 use quorate_net::address::Address;
 use std::io::{self, Write};
@@ -27,8 +26,6 @@ pub(crate) struct Listeners {
     pub(crate) peers: Option<TcpListener>,
     pub(crate) dns: Option<dns::Sockets>,
     is_announced: bool,
-    /// The failure to bind a port that only a new cluster opens.
-    deferred_error: Option<anyhow::Error>,
 }
 
 impl Listeners {
@@ -47,25 +44,12 @@ impl Listeners {
                 .await?;
         let https = listen(security.https_addr.as_ref(), "HTTPS (--https-addr)").await?;
 
-        // An empty server only presumes that its cluster is new.
-        let mut deferred_error = None;
-        let mut defer = |feature, result: Result<Option<TcpListener>>| match result {
-            Err(error)
-                if config.implied_features.contains(&feature) && !Storage::exists(&config.data_dir) =>
-            {
-                warn!("{error:#}; the server will stop, unless its cluster ignores this port");
-                deferred_error = Some(error);
-                Ok(None)
-            }
-            result => result,
-        };
-
         let http = match listen(config.http_addr.as_ref(), "HTTP (--http-addr)").await {
             Err(error) if config.is_http_optional => {
                 warn!("{error:#}; running without HTTP");
                 None
             }
-            result => defer(Feature::MetricsPort, result)?,
+            result => result?,
         };
 
         if zookeeper.is_none() && zookeeper_tls.is_none() {
@@ -80,9 +64,8 @@ impl Listeners {
             None => None,
         };
 
-        // This port comes last, so that it cannot take the place of one that every cluster needs.
-        let admin = listen(config.zk_admin_addr.as_ref(), "ZooKeeper's commands (--zk-admin-addr)").await;
-        let zookeeper_admin = defer(Feature::AdminPort, admin)?;
+        let zookeeper_admin =
+            listen(config.zk_admin_addr.as_ref(), "ZooKeeper's commands (--zk-admin-addr)").await?;
 
         Ok(Listeners {
             zookeeper,
@@ -93,7 +76,6 @@ impl Listeners {
             peers,
             dns,
             is_announced: false,
-            deferred_error,
         })
     }
 
@@ -102,14 +84,6 @@ impl Listeners {
         let http = listen(config.http_addr.as_ref(), "HTTP").await.unwrap_or_default();
         let https = listen(config.security.https_addr.as_ref(), "HTTPS").await.unwrap_or_default();
         Listeners { http, https, ..Listeners::default() }
-    }
-
-    /// Fails if a port is missing. It is called once the cluster is known to need all configured ports.
-    pub(crate) fn require_deferred_ports(&mut self) -> Result<()> {
-        match self.deferred_error.take() {
-            Some(error) => Err(error),
-            None => Ok(()),
-        }
     }
 
     /// Prints the one line of standard output, such as `listening zookeeper=127.0.0.1:2181 http=127.0.0.1:8500`.

@@ -10,19 +10,18 @@ mod startup;
 mod waiting;
 
 pub(super) use check::check;
-pub(super) use startup::load;
 
 use super::recover::Responder;
 use crate::access::{Access, MetricsPort};
 use crate::cluster::peers;
-use crate::config::Config;
+use crate::config::{Config, Refused};
 use crate::engine::recorder::Recorder;
 use crate::engine::replies::Budget;
 use crate::engine::{self, Engine, EngineError, Handle, probes};
 use crate::storage::replace;
 use crate::system::{files::Files, process, tls};
 use crate::{admin, console, consul, dns, http, zookeeper};
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use listeners::Listeners;
 use quorate_core::catalog::Member;
 use signals::Signals;
@@ -49,6 +48,7 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
     if replace::finish(&config.data_dir)? {
         return Err(process::restart());
     }
+    config.check_start().context(Refused)?;
 
     let waiting = Waiting::start("starting")?;
     let signals = Signals::register()?;
@@ -73,7 +73,6 @@ pub(super) async fn run(mut config: Config) -> Result<()> {
 
     let Opened { storage, durable, node, links } =
         startup::open_when_room(&config, &origin, &waiting).await?;
-    listeners.require_deferred_ports()?;
     config.consul.znodes.is_new_cluster = origin.generation.is_new_cluster();
 
     let recorder = match &config.trace_events {

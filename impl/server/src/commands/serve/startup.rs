@@ -3,40 +3,18 @@
 use super::listeners::{self, Listeners};
 use super::waiting::{Waiting, duplicate};
 use crate::cluster::peers::{self, Links, Operators, Terms};
-use crate::config::{CommandLine, Config};
-use crate::storage::origin::{self, Generation, Origin};
+use crate::config::{Config, Refused};
+use crate::storage::origin::{self, Origin};
 use crate::storage::{CONFIGURED_ID_BYTES, Identity, Storage, StorageError};
 use crate::system::process;
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use quorate_core::node::{self, Durable, Membership};
 use quorate_core::paxos::{self, quorum::Quorums};
 use quorate_machine::NodeId;
 use std::time::Duration;
 use tracing::info;
-use tracing::subscriber::{NoSubscriber, with_default};
 
 const FULL_DISK_RETRY: Duration = Duration::from_secs(2);
-
-/// Reads the configuration. An empty server that would refuse it first asks the members whether their cluster is exempt.
-pub(crate) async fn load(command_line: CommandLine) -> Result<Config> {
-    let refusal = match Config::load(command_line.clone()) {
-        Ok(config) => return Ok(config),
-        Err(refusal) => refusal,
-    };
-
-    for generation in [Generation::Format2, Generation::First] {
-        let trial =
-            with_default(NoSubscriber::new(), || Config::load_for(command_line.clone(), Some(generation)));
-        if let Ok(trial) = trial
-            && !Storage::exists(&trial.data_dir)
-            && peers::ask_generation(&trial.peers).await == Some(generation)
-        {
-            tracing::callsite::rebuild_interest_cache();
-            return Config::load_for(command_line, Some(generation));
-        }
-    }
-    Err(refusal)
-}
 
 /// Opens the ports. While a name does not lead to this machine yet, those for HTTP answer if they can.
 pub(super) async fn listen(config: &Config) -> Result<Listeners> {
@@ -131,6 +109,8 @@ fn open(config: &Config, origin: &Origin) -> Result<Opened> {
     if origin.generation > config.generation {
         bail!("the members have founded a new cluster meanwhile. Start this server again");
     }
+    // An empty server has only now learned how old its cluster is.
+    config.opt_ins.check(origin.generation).context(Refused)?;
     origin::record(&config.data_dir, origin).map_err(|error| match error.downcast() {
         Ok(known) => advise(known),
         Err(other) => other,
@@ -139,11 +119,10 @@ fn open(config: &Config, origin: &Origin) -> Result<Opened> {
     // The cluster id must match only if the user has named the cluster.
     let open = if config.cluster_name.is_some() { Storage::open_exact } else { Storage::open };
     let (storage, durable) = open(&config.data_dir, &origin.identity).map_err(advise)?;
-    if config.implied_features.iter().any(|feature| feature.default_since() > origin.generation) {
+    config.autocreate.remove_mark(&config.data_dir)?;
+    if config.is_dual_stack && origin.generation < config.generation {
         drop(storage);
-        info!(
-            "an earlier release has founded this cluster; starting again without the settings that need --opt-in"
-        );
+        info!("an earlier release has founded this cluster; starting again, since IPv6 needs --opt-in there");
         return Err(process::restart());
     }
 

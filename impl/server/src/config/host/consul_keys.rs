@@ -2,7 +2,8 @@
 
 use super::HostFlags;
 use crate::config::agent::DEFAULT_DATACENTER;
-use crate::consul::hosts::Item;
+use crate::consul::duration;
+use crate::consul::hosts::{Item, SCOPE_MAX_AGE};
 use crate::system::text;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use quorate_core::catalog::Name;
@@ -21,19 +22,21 @@ const APPLIED: &str = "datacenter node_name node_meta data_dir advertise_addr bi
 const TLS: &str = "verify_outgoing verify_server_hostname ca_file cert_file key_file";
 
 /// Gossip, logging, tuning, the settings of servers, and permissions for features whose definitions are refused.
-const HARMLESS: &str = "acl.enable_token_ acl.policy_ttl acl.role_ttl acl.token_ttl acl_datacenter acl_ttl addresses \
+const HARMLESS: &str = "acl.enable_token_ acl_datacenter addresses \
     advertise_addr_ advertise_reconnect_timeout auto_encrypt autopilot bootstrap bootstrap_expect cache config_entries connect \
     default_query_time disable_ discovery_max_stale enable_ encrypt encrypt_ gossip_ license_path log_ max_query_time node_id \
     peering performance pid_file ports primary_ protocol raft_ reconnect_ rejoin_after_leave reporting retry_ rpc serf_ \
     server_rejoin_age_max skip_leave_on_interrupt start_join_wan syslog_facility telemetry translate_wan_addrs ui ui_ \
     unix_sockets use_streaming_backend verify_incoming verify_incoming_";
 
-/// The other keys of these families may limit access or change answers, so each gets a warning.
+/// The other keys of these families may change answers, but protect nothing that the agent has. Each gets a warning.
 const LACKING: &str =
     "acl acl_ auto_reload_config check_ dns_config http_config limits server_name session_ttl_min tls tls_";
 
+const CACHE_TIMES: &str = "acl.token_ttl acl.policy_ttl acl.role_ttl acl_ttl";
+
 /// Keys that are refused unless they are off, each with the reason.
-const UNSUPPORTED: [(&str, &str); 10] = [
+const UNSUPPORTED: [(&str, &str); 16] = [
     ("server", "an agent is no server: run `quorated` without `agent`"),
     ("watches", "the agent runs no handlers: use `consul watch`"),
     (
@@ -53,6 +56,21 @@ const UNSUPPORTED: [(&str, &str); 10] = [
     ),
     ("auto_config cloud", "the agent gets no settings from elsewhere"),
     ("segment partition", "there are no segments or partitions"),
+    ("dns_config.allow_stale dns_config.max_stale", "any server answers DNS queries, however far it lags"),
+    ("http_config.response_headers", "the agent adds no headers to its responses"),
+    (
+        "limits.rpc_rate limits.http_max_conns_per_client limits.kv_max_value_size limits.txn_max_req_len",
+        "the agent's limits are fixed, and the same for all clients",
+    ),
+    (
+        "tls_min_version tls.defaults.tls_min_version tls.internal_rpc.tls_min_version",
+        "the agent prefers TLS 1.3, but accepts TLS 1.2",
+    ),
+    (
+        "tls_cipher_suites tls.defaults.tls_cipher_suites tls.internal_rpc.tls_cipher_suites",
+        "the agent's cipher suites are fixed",
+    ),
+    (CACHE_TIMES, "the agent caches the rules of a token for 2 s"),
 ];
 
 fn is_listed(key: &str, names: &str) -> bool {
@@ -62,11 +80,17 @@ fn is_listed(key: &str, names: &str) -> bool {
     })
 }
 
+/// Whether a setting asks for nothing beyond what the agent does anyway.
 fn is_off(Item { key, value, .. }: &Item) -> bool {
     match (key.as_str(), value) {
         ("domain", Value::String(domain)) => domain.trim_end_matches('.').eq_ignore_ascii_case("consul"),
         ("partition", _) if value == "default" => true,
-        _ => *value == false || value.as_i64().is_some_and(|port| port <= 0),
+        ("dns_config.allow_stale", _) => *value == true,
+        (key, Value::String(version)) if key.ends_with("tls_min_version") => !version.ends_with('3'),
+        (key, Value::String(time)) if is_listed(key, CACHE_TIMES) => {
+            duration::parse(time).is_ok_and(|ns| i128::from(ns) >= SCOPE_MAX_AGE.as_nanos() as i128)
+        }
+        _ => *value == false || value.as_f64().is_some_and(|number| number <= 0.0),
     }
 }
 

@@ -1,11 +1,11 @@
 //! Translates ZooKeeper's settings for authentication and access lists.
 
-use super::File;
+use super::{File, parse_java_bool};
 use crate::config::access::sasl_users;
 use crate::config::opt_in::Feature;
 use crate::config::options::Options;
 use crate::system::text::Secret;
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use tracing::warn;
 
 pub(super) const JAAS_FILE: &str = "java.security.auth.login.config";
@@ -23,12 +23,14 @@ impl File {
         self.take_principal_rules(options, flags)?;
         options.require_auth = self.take_required_schemes()?;
         options.super_users = self.take_super_users()?;
-        options.java.tolerates_failed_sasl = self
-            .take_with("allowSaslFailedClients", |text| Ok(text.eq_ignore_ascii_case("true")))?
-            == Some(true);
+        options.java.tolerates_failed_sasl =
+            self.take_with("allowSaslFailedClients", parse_java_bool)? == Some(true);
 
         options.skip_acl = match self.take::<String>("skipACL")?.as_deref() {
-            Some("yes") => self.opt_in.allows(Feature::SkipAcl, "skipACL"),
+            Some("yes") => {
+                self.opt_ins.require(Feature::SkipAcl, "skipACL");
+                true
+            }
             None | Some("no" | "false") => false,
             Some(_) => {
                 warn!("skipACL is ignored: as in ZooKeeper, only the value `yes` turns access lists off");
@@ -63,11 +65,16 @@ impl File {
             match class.rsplit('.').next() {
                 Some("SASLAuthenticationProvider") => options.java.has_sasl_provider = true,
                 Some("X509AuthenticationProvider") => options.java.has_x509_provider = true,
+                Some("EnsembleAuthenticationProvider") => options.java.ensemble_names = Some(Vec::new()),
                 Some("DigestAuthenticationProvider" | "IPAuthenticationProvider") => {}
                 _ => bail!(
                     "{location}: quorated cannot load Java classes. Use the scheme sasl, x509, digest or ip"
                 ),
             }
+        }
+
+        if let Some(names) = self.take::<String>("ensembleAuthName")? {
+            options.java.ensemble_names = Some(names.split(',').map(|name| name.trim().to_owned()).collect());
         }
         Ok(())
     }
@@ -100,6 +107,15 @@ impl File {
             if !users.is_empty() && !users.keys().any(|name| name.contains(['/', '@'])) {
                 self.properties.remove(key);
             }
+        }
+
+        if let Some(rules) = self.properties.get("security.auth_to_local") {
+            let users = sasl_users(flags.jaas_file.as_deref(), options)?;
+            ensure!(
+                !users.keys().any(|name| name.contains(['/', '@'])),
+                "{}: quorated neither rewrites nor rejects the names of users. Put the short names into the JAAS file",
+                self.location(rules)
+            );
         }
         Ok(())
     }
@@ -140,7 +156,10 @@ impl File {
             users.push(format!("x509:{subject}"));
         }
 
-        let applies = !users.is_empty() && self.opt_in.allows(Feature::SuperUsers, "superUser");
-        Ok(applies.then_some(users))
+        if users.is_empty() {
+            return Ok(None);
+        }
+        self.opt_ins.require(Feature::SuperUsers, "superUser");
+        Ok(Some(users))
     }
 }

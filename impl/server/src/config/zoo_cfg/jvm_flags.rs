@@ -19,8 +19,7 @@ const FILE_ONLY: &str = "dataDir dataLogDir clientPort secureClientPort tickTime
                          reconfigEnabled standaloneEnabled metricsProvider.";
 
 /// The prefixes of keys for Java's logging and management, and for clients, which share `$JVMFLAGS`.
-const UNRELATED: &str =
-    "log. root.logger console. jmx. datadir.autocreate client.secure clientCnxnSocket sasl.client";
+const UNRELATED: &str = "log. root.logger console. jmx. client.secure clientCnxnSocket sasl.client";
 
 /// The variables with the flags, in the order in which ZooKeeper's script passes them.
 pub(super) const VARIABLES: [&str; 2] = ["SERVER_JVMFLAGS", "JVMFLAGS"];
@@ -38,14 +37,12 @@ pub(super) fn for_server(flags: &str) -> Vec<(&str, &str)> {
 }
 
 impl File {
-    /// The flags apply together or not at all. Even one that only restricts could keep an upgraded server from its peers or clients.
+    /// Even a flag that only restricts needs an opt-in, because it could keep an upgraded server from its peers or clients.
     pub(super) fn add_jvm_flags(&mut self, flags: &str) {
         let properties = server_properties(flags);
         let keys: Vec<&str> = properties.iter().map(|property| property.key.as_str()).collect();
-        if keys.is_empty()
-            || !self.opt_in.allows(Feature::JvmFlags, &format!("the JVM flags for {}", keys.join(", ")))
-        {
-            return;
+        if !keys.is_empty() {
+            self.opt_ins.require(Feature::JvmFlags, &format!("the JVM flags for {}", keys.join(", ")));
         }
 
         for property in properties {
@@ -62,7 +59,7 @@ fn server_properties(flags: &str) -> Vec<Property> {
     let mut properties = Vec::new();
     for (name, value) in for_server(flags) {
         match name.strip_prefix("zookeeper.") {
-            Some(key) if begins_with_any(key, FILE_ONLY) => {
+            Some(key) if begins_with_any(key, FILE_ONLY) && key != "datadir.autocreate" => {
                 warn!("the JVM flags: {name} is ignored; as in ZooKeeper, it belongs in zoo.cfg");
             }
             Some(key) => properties.push(Property::jvm_flag(key, value)),

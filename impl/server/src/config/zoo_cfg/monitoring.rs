@@ -16,7 +16,7 @@ impl File {
         let switch: String = self.take("admin.enableServer")?.unwrap_or_default();
         let is_enabled = !switch.eq_ignore_ascii_case("false");
         let has_port = self.properties.contains_key("admin.serverPort");
-        if !is_enabled || !has_port || !self.opt_in.allows(Feature::AdminPort, "admin.serverPort") {
+        if !is_enabled || !has_port {
             return Ok(());
         }
 
@@ -29,6 +29,9 @@ impl File {
 
         options.commands_path = self.take_with("admin.commandURL", parse_path)?;
         options.zk_admin_addr = self.take_address("admin.serverAddress", "admin.serverPort")?;
+        if options.zk_admin_addr.is_some() {
+            self.opt_ins.require(Feature::AdminPort, "admin.serverPort");
+        }
         Ok(())
     }
 
@@ -36,12 +39,13 @@ impl File {
     pub(super) fn take_default_metrics_address(&mut self) -> Result<Option<Address>> {
         let key = "metricsProvider.className";
         let class: String = self.take(key)?.unwrap_or_default();
-        if !class.ends_with(".PrometheusMetricsProvider") || !self.opt_in.allows(Feature::MetricsPort, key) {
+        if !class.ends_with(".PrometheusMetricsProvider") {
             return Ok(None);
         }
 
         let address =
             self.take_with("metricsProvider.httpHost", |host| Ok(Address::new(host, METRICS_PORT)?))?;
+        self.opt_ins.require(Feature::MetricsPort, key);
         Ok(Some(address.unwrap_or_else(|| Address::wildcard(METRICS_PORT))))
     }
 }

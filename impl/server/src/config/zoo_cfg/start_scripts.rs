@@ -1,7 +1,7 @@
 //! Collects the JVM flags that the start scripts of ZooKeeper, Kafka and their images would pass to the server.
 //!
 //! It follows plain assignments. A security setting that is mentioned anywhere else must also be in effect, or the start fails.
-//! Any other setting that is mentioned there is applied if it can only close a port, and is otherwise named in a warning.
+//! Any other setting that is mentioned there is applied if it can only narrow what the server does, and is otherwise named in a warning.
 
 use super::access::JAAS_FILE;
 use super::shell::{Command, Script, UNKNOWN, Variables};
@@ -61,32 +61,56 @@ const CONFLUENT_VARIABLES: [(&str, &str); 12] = [
 ];
 
 /// The parts of a key, in lower case, that mark it as a security setting.
-const SECURITY_WORDS: [&str; 8] =
-    ["auth", "sasl", "ssl", "secure", "acl", "super", "kerberos", "unification"];
+const SECURITY_WORDS: [&str; 10] = [
+    "auth",
+    "sasl",
+    "ssl",
+    "secure",
+    "acl",
+    "super",
+    "kerberos",
+    "unification",
+    "audit.enable",
+    "enforcequota",
+];
 
 /// The defaults of these properties are their most open values, so applying one by mistake admits nobody.
-const NARROWING: [&str; 3] =
-    ["zookeeper.admin.enableServer", "zookeeper.admin.serverAddress", "zookeeper.admin.forceHttps"];
+const NARROWING: [&str; 5] = [
+    "zookeeper.admin.enableServer",
+    "zookeeper.admin.serverAddress",
+    "zookeeper.admin.forceHttps",
+    AUTOCREATE,
+    "zookeeper.db.autocreate",
+];
+
+/// ZooKeeper's own script turns this property off if the variable is set.
+const AUTOCREATE: &str = "zookeeper.datadir.autocreate";
+const AUTOCREATE_VARIABLE: &str = "ZOO_DATADIR_AUTOCREATE_DISABLE";
 
 const REMEDY: &str =
     "quorated does not run scripts. Put the flags into a plain assignment to SERVER_JVMFLAGS in java.env";
 
 impl File {
-    /// The JVM flags that apply to this cluster.
+    /// The JVM flags that ZooKeeper would get.
     pub(super) fn collect_jvm_flags(&mut self, options: &Options) -> Result<String> {
         let environment = environment();
         let direct = join(&environment, &jvm_flags::VARIABLES);
-        let scripted = self.follow_scripts(environment, options);
+        let scripted = self.follow_scripts(environment, options)?;
 
-        let difference = match &scripted {
-            Ok(flags) if jvm_flags::for_server(flags) == jvm_flags::for_server(&direct) => {
-                // A JAAS file may refer to the other properties.
-                return Ok(format!("{flags} {direct}"));
-            }
-            Ok(_) => "the JVM flags in start scripts and their variables".to_owned(),
-            Err(error) => format!("the start scripts ({error:#})"),
-        };
-        if self.opt_in.allows(Feature::StartScripts, &difference) { scripted } else { Ok(direct) }
+        let known = jvm_flags::for_server(&direct);
+        let found = jvm_flags::for_server(&scripted);
+        if found == known {
+            // A JAAS file may refer to the other properties.
+            return Ok(format!("{scripted} {direct}"));
+        }
+
+        let added = found.iter().filter(|flag| !known.contains(flag));
+        let replaced = known.iter().filter(|flag| !found.contains(flag));
+        let names: BTreeSet<&str> = added.chain(replaced).map(|(name, _)| *name).collect();
+        let setting =
+            format!("what start scripts and their variables set for {}", Vec::from_iter(names).join(", "));
+        self.opt_ins.require(Feature::StartScripts, &setting);
+        Ok(scripted)
     }
 
     fn follow_scripts(&self, environment: Variables, options: &Options) -> Result<String> {
@@ -111,7 +135,10 @@ impl File {
             );
         }
 
-        let flags = reader.flags()?;
+        let mut flags = reader.flags()?;
+        if !join(&reader.variables, &[AUTOCREATE_VARIABLE]).is_empty() {
+            flags = format!("-D{AUTOCREATE}=false {flags}");
+        }
         let in_effect = jvm::system_properties(&flags);
         let mut narrowing = String::new();
         for (name, (value, location)) in &reader.mentions {
@@ -220,7 +247,9 @@ impl Reader {
             let location = format!("{}:{}", path.display(), command.line);
             let is_for_clients =
                 matches!(&command.assignments(&self.variables)[..], [(name, _)] if name == "CLIENT_JVMFLAGS");
-            if !is_for_clients && command.program() != "echo" {
+            let depends_on_variable =
+                command.source.contains(AUTOCREATE) && text.contains(AUTOCREATE_VARIABLE);
+            if !is_for_clients && !depends_on_variable && command.program() != "echo" {
                 self.note_mentions(command.source, &location);
             }
             visit(self, &command).context(location)?;

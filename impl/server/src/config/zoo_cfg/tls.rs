@@ -60,17 +60,13 @@ impl File {
         if client_auth == ClientAuth::Need {
             let key = "ssl.trustStore.location, or ssl.clientAuth=none";
             options.zk_client_ca_file = self.require(key, trusted, &flags.zk_client_ca_file)?;
-        } else if client_auth == ClientAuth::Want
-            && trusted.is_some()
-            && flags.zk_client_ca_file.is_none()
-            && self.opt_in.allows(Feature::X509, "ssl.clientAuth=want")
-        {
+        } else if client_auth == ClientAuth::Want && trusted.is_some() && flags.zk_client_ca_file.is_none() {
+            self.opt_ins.require(Feature::X509, "ssl.clientAuth=want");
             options.zk_client_ca_file = trusted;
             options.java.client_tls.is_certificate_optional = true;
         }
 
-        options.java.client_tls.trusts_listed_clients =
-            options.zk_client_ca_file.is_some() && self.opt_in.applies(Feature::ListedClients);
+        options.java.client_tls.trusts_listed_clients = options.zk_client_ca_file.is_some();
         Ok(())
     }
 

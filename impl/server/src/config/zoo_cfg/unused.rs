@@ -14,8 +14,8 @@ const NEEDLESS: [&str; 6] = [
     // Threads, sockets and caches.
     "serverCnxn nio. netty. commitProcessor. tcpKeepAlive clientTcpKeepAlive clientPortListenBacklog intBufferStartingSizeBytes \
      maxResponseCacheSize maxGetChildrenResponseCacheSize bitHashCacheSize watchManagerName watcherClean maxInProcessingDeadWatchers",
-    // Features that are always on, or that clients cannot tell from their absence.
-    "extendedTypesEnabled enableEagerACLCheck localSessions \
+    // Features that are always on, that clients cannot tell from their absence, or that are refused where they are turned on.
+    "enforceQuota audit. extendedTypesEnabled enableEagerACLCheck localSessions \
      DigestAuthenticationProvider.enabled DigestAuthenticationProvider.digestAlg",
     // Monitoring.
     "admin. metricsProvider. pathStats. messageTracker. traceFile jmx.",
@@ -25,17 +25,37 @@ const NEEDLESS: [&str; 6] = [
 ];
 
 /// The prefixes of keys on which an operator may rely, each with what happens instead.
-const LACKING: [(&str, &str); 9] = [
-    ("enforceQuota", "the quotas of paths limit nothing; see --quota-bytes"),
-    ("audit.", "there is no audit log"),
-    ("ensembleAuthName", "a client cannot verify the ensemble's name"),
+const LACKING: [(&str, &str); 5] = [
     ("letAnySaslUserDoX", "a user has only the rights that access lists name"),
     ("security.auth_to_local", "the names of users are not rewritten"),
     ("connection_throttle_ request_ throttled_op largeRequest", "quorated has its own limits for overload"),
     ("znode.container.", "see --container-ms"),
     ("emulate353TTLNodes", "TTL nodes have the encoding of later releases"),
-    ("db.autocreate datadir.autocreate", "an empty data directory is initialised"),
 ];
+
+/// The keys that turn on a protection which quorated lacks, each with the remedy.
+const PROTECTIONS: [(&str, &str); 4] = [
+    (
+        "enforceQuota",
+        "quorated enforces no quotas on paths. Remove the key, and limit all data with --quota-bytes",
+    ),
+    ("audit.enable", "quorated has no audit log. Remove the key to run without one"),
+    (
+        "connection_throttle_tokens",
+        "quorated limits the number of connections, but not their rate. Remove the key, and set maxCnxns or maxClientCnxns",
+    ),
+    (
+        "request_throttle_max_requests throttled_op_wait_time largeRequestThreshold",
+        "quorated drops no requests under load. Remove the key, and set globalOutstandingLimit or --max-total-buffered-bytes",
+    ),
+];
+
+/// The reason for refusing a key without which the server would protect less than its configuration asks.
+pub(super) fn missing_protection(key: &str, value: &str) -> Option<&'static str> {
+    let is_on = value.eq_ignore_ascii_case("true") || value.parse::<i64>().is_ok_and(|limit| limit > 0);
+    let (_, remedy) = PROTECTIONS.iter().find(|(keys, _)| is_on && begins_with_any(key, keys))?;
+    Some(remedy)
+}
 
 impl File {
     /// Warns of each remaining key, except for harmless ones, which share one line.

@@ -199,6 +199,12 @@ impl Credentials {
         trusted.is_some_and(|trusted| tls::can_serve(chain, &trusted))
     }
 
+    /// Whether the file of authorities has certificates that admit only themselves.
+    pub(crate) fn lists_clients(&self) -> bool {
+        let trusted = self.loaded().files.ca.as_ref().and_then(|ca| ca.authorities().ok());
+        trusted.is_some_and(|ca| ca.authorities().is_ok_and(|store| !store.leaves().is_empty()))
+    }
+
     fn loaded(&self) -> MutexGuard<'_, Loaded> {
         self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -81,6 +81,17 @@ fn settings_that_cannot_be_honoured_are_refused() {
         (r#"http_config { block_endpoints = ["/v1/kv"] }"#, "--acl-file"),
         ("ports { https = 8501 }", "without TLS"),
         ("ports { http = 70000 }", "ports.http"),
+        ("dns_config { allow_stale = false }", "however far it lags"),
+        (r#"dns_config { max_stale = "5s" }"#, "however far it lags"),
+        (r#"http_config { response_headers { X-Frame-Options = "DENY" } }"#, "adds no headers"),
+        ("limits { rpc_rate = 0.5 }", "limits are fixed"),
+        ("limits { http_max_conns_per_client = 10 }", "limits are fixed"),
+        (r#"tls_min_version = "tls13""#, "accepts TLS 1.2"),
+        (r#"tls { defaults { tls_min_version = "TLSv1_3" } }"#, "accepts TLS 1.2"),
+        (r#"tls_cipher_suites = "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384""#, "suites are fixed"),
+        (r#"acl { token_ttl = "1s" }"#, "for 2 s"),
+        (r#"acl { token_ttl = "30s" }, tls_min_version = "tls12""#, "the configuration is valid"),
+        ("dns_config { allow_stale = true }, limits { rpc_rate = -1 }", "the configuration is valid"),
     ] {
         let mut agent = agent(
             &format!("retry_join = [\"127.0.0.1:8301\"], bind_addr = \"127.0.0.1\"\n{line}"),

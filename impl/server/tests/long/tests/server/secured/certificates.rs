@@ -1,6 +1,9 @@
 //! Stores as `keytool` and OpenSSL write them, protocol versions, and unusable certificates.
 
-use super::deployment::{SECRET, append, assert_refused, assert_shows_no_secret, configure, start};
+use super::deployment::{
+    SECRET, append, assert_needs_opt_in, assert_refused, assert_shows_no_secret, configure, make_oldest,
+    start,
+};
 use crate::tls::authority::{Authority, LOOPBACK};
 use crate::zookeeper::installed::succeeds;
 use quorate_server_fixtures::client::{Client, acl};
@@ -134,16 +137,14 @@ fn a_version_1_certificate_is_served_and_is_refused_with_the_remedy_where_it_mus
 fn an_old_cluster_has_the_scheme_x509_only_after_opting_in() {
     let Some(mut cluster) = with_tls("") else { return };
     start(&mut cluster, "");
-    std::fs::remove_file(cluster[0].data_dir().join("origin.toml")).unwrap();
+    cluster[0].kill();
+    make_oldest(&cluster[0]);
+    assert_needs_opt_in(&mut cluster[0], "", "x509");
 
-    for (feature, error) in [("skip-acl", -114), ("x509", 0)] {
-        cluster[0].kill();
-        cluster[0].add_args(&["--opt-in", feature]);
-        start(&mut cluster, "");
-
-        let request = Operation::SetAcl { path: "/", acl: acl(31, "x509", "CN=leaf"), version: -1 };
-        assert_eq!(Client::connect(cluster[0].zk_addr()).call(request).error(), error);
-    }
+    cluster[0].add_args(&["--opt-in", "x509"]);
+    start(&mut cluster, "");
+    let request = Operation::SetAcl { path: "/", acl: acl(31, "x509", "CN=leaf"), version: -1 };
+    Client::connect(cluster[0].zk_addr()).ok(request);
 }
 
 #[test]
@@ -187,7 +188,7 @@ fn a_pem_key_may_have_a_password() {
 }
 
 #[test]
-fn a_trust_store_admits_the_clients_that_it_lists_unless_the_cluster_is_older() {
+fn a_trust_store_admits_the_clients_that_it_lists_and_an_older_cluster_must_opt_in() {
     let Some((mut cluster, other)) = with_tls("").zip(Authority::new("other")) else { return };
     let [listed, misused, sibling] =
         ["", "-addext extendedKeyUsage=serverAuth", ""].map(|options| other.issue(options).concat());
@@ -202,6 +203,9 @@ fn a_trust_store_admits_the_clients_that_it_lists_unless_the_cluster_is_older() 
 
     cluster[0].kill();
     std::fs::remove_file(cluster[0].data_dir().join("strict.toml")).unwrap();
+    assert_needs_opt_in(&mut cluster[0], "", "listed-clients");
+
+    cluster[0].add_args(&["--opt-in", "listed-clients"]);
     start(&mut cluster, "");
-    assert!(!admits(&cluster[0], &listed));
+    assert!(admits(&cluster[0], &listed));
 }

@@ -70,6 +70,25 @@ pub(super) fn assert_refused(server: &mut Server, jvm_flags: &str, reason: &str)
     assert!(!server.log().contains(SECRET));
 }
 
+/// Makes the directory of a stopped server look like one of the first release.
+pub(crate) fn make_oldest(server: &Server) {
+    for marker in ["origin.toml", "strict.toml"] {
+        std::fs::remove_file(server.data_dir().join(marker)).unwrap();
+    }
+}
+
+/// Asserts that the start and `--check` both refuse the settings, and ask for exactly these names.
+#[track_caller]
+pub(crate) fn assert_needs_opt_in(server: &mut Server, jvm_flags: &str, names: &str) {
+    let args = server.args.clone();
+    for flags in [&[][..], &["--check"]] {
+        server.write("stderr", "");
+        server.add_args(flags);
+        assert_refused(server, jvm_flags, &format!("--opt-in {names}\n"));
+    }
+    server.args = args;
+}
+
 /// Whether a client without credentials may read another user's node.
 pub(super) fn skips_acl(server: &Server) -> bool {
     let mut client = Client::connect(server.zk_addr());

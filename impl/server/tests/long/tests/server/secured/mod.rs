@@ -3,6 +3,7 @@
 mod certificates;
 mod check;
 pub(crate) mod deployment;
+mod guards;
 mod ipv6;
 mod keys;
 mod scripts;

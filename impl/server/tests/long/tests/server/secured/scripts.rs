@@ -1,8 +1,10 @@
 //! A server is never more open than ZooKeeper was with the same files and variables.
 
-use super::deployment::{JAAS_FLAG, SASL_PROVIDER, append, assert_refused, configure, log_in, start};
+use super::deployment::{
+    JAAS_FLAG, SASL_PROVIDER, append, assert_needs_opt_in, assert_refused, configure, log_in, start,
+};
 use quorate_server_fixtures::client::{Client, get};
-use quorate_server_fixtures::cluster::{Cluster, Server, program, wait_until};
+use quorate_server_fixtures::cluster::{Cluster, Server, program};
 use quorate_server_fixtures::operator::{assert_fails, quorated, run};
 use quorate_skip::require;
 use std::fs;
@@ -163,38 +165,24 @@ fn a_backup_of_authenticated_data_needs_the_token_and_its_restore_stays_closed()
 }
 
 #[test]
-fn a_cluster_of_0_1_3_locks_nobody_out_until_it_opts_in() {
-    let mut cluster = configure(3, "");
+fn a_cluster_of_0_1_3_ignores_no_start_script() {
+    let mut cluster = configure(1, "");
     start(&mut cluster, "");
-    for server in &mut cluster.servers {
-        server.kill();
-        fs::remove_file(server.data_dir().join("strict.toml")).unwrap();
-        server.write("java.env", expand("JVMFLAGS=\"BOTH\""));
-        append(server, SASL_PROVIDER);
-    }
-    cluster[2].write("java.env", ". ./other.sh");
+    let server = &mut cluster[0];
+    server.kill();
+    fs::remove_file(server.data_dir().join("strict.toml")).unwrap();
+
+    append(server, SASL_PROVIDER);
+    assert_refused(server, "", "there are no users");
+    server.write("java.env", ". ./other.sh");
+    assert_refused(server, "", "may set security flags");
+    server.write("java.env", expand("JVMFLAGS=\"BOTH\""));
+    assert_needs_opt_in(server, "", "admin-token,hide-locks,start-scripts");
+
+    // The name `sasl-users` is no longer needed, but may still be on a command line.
+    server.add_args(&["--opt-in", "admin-token,hide-locks,start-scripts,sasl-users"]);
     start(&mut cluster, "");
-
-    // An emptied server learns the generation from the members, even if it would refuse its files in a new cluster.
-    for index in [0, 2] {
-        cluster[index].wipe();
-        start(&mut cluster, "");
-        wait_until("its vote", || cluster[index].metric("quorate_voting") == Some(1));
-    }
-    for server in &cluster.servers {
-        server.wait_for_log("--opt-in start-scripts");
-        server.wait_for_log("--opt-in sasl-users");
-        assert!(admits_strangers(server));
-    }
-
-    for (feature, allows_backup) in [("start-scripts", true), ("admin-token", false)] {
-        cluster[0].kill();
-        cluster[0].add_args(&["--opt-in", feature]);
-        start(&mut cluster, "");
-        assert!(!admits_strangers(&cluster[0]));
-        assert_eq!(back_up(&cluster[0], feature).is_ok(), allows_backup);
-    }
-    cluster[0].wait_for_log("--opt-in admin-token");
+    assert!(!admits_strangers(&cluster[0]));
 }
 
 #[test]

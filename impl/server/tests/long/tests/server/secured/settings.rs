@@ -3,6 +3,7 @@
 use super::deployment::{JAAS_FLAG, assert_refused, assert_shows_no_secret, configure, skips_acl, start};
 use quorate_server_fixtures::client::{Client, PERSISTENT, create, get};
 use quorate_server_fixtures::cluster::{Cluster, program};
+use quorate_server_fixtures::operator::{assert_fails, quorated};
 use quorate_wire::zookeeper::Operation;
 use std::process::Command;
 
@@ -78,6 +79,12 @@ fn what_quorated_lacks_is_refused_with_its_replacement() {
         ("sessionRequireClientSASLAuth=true", "name a JAAS file"),
         ("enforce.auth.enabled=true", "needs enforce.auth.schemes"),
         ("ssl.protocol=TLSv1.1", "expected TLSv1.2 or TLSv1.3"),
+        ("enforceQuota=true", "--quota-bytes"),
+        ("audit.enable=true", "no audit log"),
+        ("connection_throttle_tokens=100", "maxClientCnxns"),
+        ("request_throttle_max_requests=100", "globalOutstandingLimit"),
+        ("throttled_op_wait_time=100", "drops no requests"),
+        ("largeRequestThreshold=100", "--max-total-buffered-bytes"),
     ];
     for (line, reason) in cases {
         assert_refused(&mut configure(1, line)[0], "", reason);
@@ -93,6 +100,19 @@ fn what_quorated_lacks_is_refused_with_its_replacement() {
     for (lines, reason) in quorums {
         assert_refused(&mut configure(3, lines)[0], "", reason);
     }
+}
+
+#[test]
+fn a_protection_that_quorated_lacks_is_accepted_where_it_would_do_nothing() {
+    let lines = "enforceQuota=false\naudit.enable=false\nconnection_throttle_tokens=0\nlargeRequestThreshold=-1\n\
+                 datadir.autocreate=true\nsecurity.auth_to_local=RULE:[1:$1]";
+    let server = &configure(1, lines)[0];
+    let check = || quorated(server.dir(), "--check --zoo-cfg zoo.cfg --jaas-file jaas.conf");
+
+    server.write("jaas.conf", r#"Server { M required user_alice="a"; };"#);
+    check().unwrap();
+    server.write("jaas.conf", r#"Server { M required "user_alice@REALM"="a"; };"#);
+    assert_fails(check(), "neither rewrites nor rejects");
 }
 
 #[test]

@@ -1,45 +1,111 @@
-//! A cluster that an earlier release has founded takes a formerly ignored setting only after `--opt-in`.
+//! A cluster that an earlier release has founded refuses a formerly ignored setting until it is removed, or opted in to.
 
-use super::deployment::{append, configure, skips_acl, spawn, start};
-use quorate_server_fixtures::client::{Client, PERSISTENT, create, new_session};
-use quorate_server_fixtures::cluster::wait_until;
-use quorate_server_fixtures::operator::quorated;
+use super::deployment::{
+    JAAS_FLAG, append, assert_needs_opt_in, configure, make_oldest, skips_acl, spawn, start,
+};
+use quorate_server_fixtures::client::{Client, PERSISTENT, create, get};
+use quorate_server_fixtures::cluster::http_get;
+use quorate_server_fixtures::operator::{assert_fails, files, quorated};
 use quorate_server_fixtures::rest::Rest;
-use std::net::TcpListener;
 
 const SKIP_ACL: &str = "-Dzookeeper.skipACL=yes";
 
 #[test]
-fn an_old_cluster_keeps_its_access_control_until_it_opts_in() {
-    let mut cluster = configure(3, "");
-    start(&mut cluster, "");
+fn each_setting_that_an_old_cluster_ignored_is_refused_until_it_is_removed_or_opted_in_to() {
+    let admin = "admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=0";
+    let metrics = "metricsProvider.className=a.PrometheusMetricsProvider\nmetricsProvider.httpHost=127.0.0.1";
 
-    // Each of these flags would stop a server of a new cluster.
-    for index in 0..3 {
-        cluster[index].stop();
-        std::fs::remove_file(cluster[index].data_dir().join("origin.toml")).unwrap();
-        append(&cluster[index], "skipACL=yes");
-        start(
-            &mut cluster,
-            "-Dzookeeper.quorum.auth.enableSasl=true -Djava.security.auth.login.config=absent",
-        );
+    let server = &mut configure(1, "")[0];
+    server.args = ["--zoo-cfg", "zoo.cfg", "--jaas-file", "jaas.conf"].map(String::from).into();
+    server.start();
+    server.stop();
+    make_oldest(server);
+    let plain = std::fs::read_to_string(server.dir().join("zoo.cfg")).unwrap();
+    let data = files(&server.data_dir());
 
-        cluster[index].wait_for_log("--opt-in jvm-flags");
-        cluster[index].wait_for_log("--opt-in skip-acl");
-        assert!(!skips_acl(&cluster[index]));
+    let dir = server.dir().to_owned();
+    let check =
+        |flags: &str| quorated(&dir, &format!("--check --zoo-cfg zoo.cfg --jaas-file jaas.conf {flags}"));
+    for (lines, script, names, setting) in [
+        ("skipACL=yes", "", "skip-acl", "skipACL"),
+        ("superUser=alice", "", "super-users", "superUser"),
+        (admin, "", "admin-port", "admin.serverPort"),
+        (metrics, "", "metrics-port", "metricsProvider.className"),
+        ("standaloneEnabled=false\nserver.1=127.0.0.1:1:2", "", "peer-port", "standaloneEnabled"),
+        ("", "JVMFLAGS=-Djute.maxbuffer=4096", "jvm-flags,start-scripts", "jute.maxbuffer"),
+    ] {
+        server.write("zoo.cfg", format!("{plain}{lines}\n"));
+        server.write("java.env", script);
+
+        assert_needs_opt_in(server, "", names);
+        assert_fails(check(""), setting);
+        assert_eq!(files(&server.data_dir()), data, "the refusal of {names} has changed the data");
+        check(&format!("--opt-in {names}")).unwrap();
     }
 
-    // An empty directory does not make the cluster new.
+    server.write("java.env", "");
+    check("").unwrap();
+}
+
+#[test]
+fn an_old_cluster_that_requires_sasl_admits_no_stranger() {
+    let mut cluster = configure(1, "");
+    start(&mut cluster, "");
+    let server = &mut cluster[0];
+    server.stop();
+    make_oldest(server);
+
+    server.write("java.env", format!("JVMFLAGS='{JAAS_FLAG} -Dzookeeper.sessionRequireClientSASLAuth=true'"));
+    let names = "admin-token,hide-locks,jvm-flags,start-scripts";
+    assert_needs_opt_in(server, "", names);
+
+    server.add_args(&["--opt-in", names]);
+    start(&mut cluster, "");
+    assert_eq!(Client::connect(cluster[0].zk_addr()).call(create("/a", b"", PERSISTENT)).error(), -124);
+}
+
+#[test]
+fn an_old_cluster_that_requires_sasl_serves_no_backup_without_the_token() {
+    let mut cluster = configure(1, "");
+    start(&mut cluster, "");
+    let server = &mut cluster[0];
+    server.stop();
+    make_oldest(server);
+
+    server.add_args(&["--jaas-file", "jaas.conf", "--require-auth", "sasl"]);
+    assert_needs_opt_in(server, "", "admin-token,hide-locks");
+
+    server.add_args(&["--opt-in", "admin-token,hide-locks"]);
+    start(&mut cluster, "");
+    let backup = quorated(cluster[0].dir(), &format!("snapshot save file --addr {}", cluster[0].http_addr()));
+    assert_fails(backup, "--admin-token-file");
+}
+
+#[test]
+fn an_emptied_server_of_an_old_cluster_needs_the_same_opt_ins_and_shows_no_more() {
+    let mut cluster = configure(3, "");
+    start(&mut cluster, "");
+    for server in &mut cluster.servers {
+        server.kill();
+        make_oldest(server);
+    }
+    start(&mut cluster, "");
+
     cluster[0].wipe();
-    start(&mut cluster, "-Dzookeeper.enforce.auth.enabled=true -Dzookeeper.enforce.auth.schemes=digest");
+    spawn(&mut cluster[0], SKIP_ACL);
+    assert_eq!(cluster[0].wait_for_exit().code(), Some(2));
+    cluster[0].wait_for_log("--opt-in jvm-flags,skip-acl");
+
+    start(&mut cluster, "");
     assert!(!skips_acl(&cluster[0]));
     assert!(cluster[0].get("/ui/state?view=znodes").unwrap().1.contains("--opt-in ui-znodes"));
+    assert!(!cluster[0].data_dir().join("origin.toml").exists());
 
     for server in &mut cluster.servers {
         server.kill();
         server.add_args(&["--opt-in", "skip-acl,jvm-flags"]);
     }
-    start(&mut cluster, "-Djute.maxbuffer=0x7fffffff");
+    start(&mut cluster, &format!("{SKIP_ACL} -Djute.maxbuffer=0x7fffffff"));
     assert!(cluster.servers.iter().all(skips_acl));
     Client::connect(cluster[0].zk_addr()).ok(create("/large", &vec![0; 2 << 20], PERSISTENT));
 }
@@ -59,54 +125,19 @@ fn an_emptied_server_of_a_new_cluster_needs_no_opt_in() {
 fn a_restored_cluster_is_as_new_as_that_of_its_backup() {
     let mut cluster = configure(1, "");
     start(&mut cluster, "");
-    assert!(!skips_acl(&cluster[0]));
     quorated(cluster[0].dir(), &format!("snapshot save new --addr {}", cluster[0].http_addr())).unwrap();
     cluster[0].write("old", include_bytes!("../../../../../src/storage/backup/v1.backup"));
 
-    for backup in ["new", "old"] {
-        cluster[0].wipe();
-        quorated(cluster[0].dir(), &format!("snapshot restore {backup} --zoo-cfg zoo.cfg")).unwrap();
-        start(&mut cluster, SKIP_ACL);
-        assert_eq!(skips_acl(&cluster[0]), backup == "new");
-    }
-}
-
-#[test]
-fn taken_monitoring_ports_stop_an_emptied_server_only_in_a_new_cluster() {
-    let mut cluster = configure(3, "");
-    start(&mut cluster, "");
-
-    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = taken.local_addr().unwrap().port();
-    append(
-        &cluster[0],
-        &format!("admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={port}"),
-    );
     cluster[0].wipe();
-    spawn(&mut cluster[0], "");
-    assert_eq!(cluster[0].wait_for_exit().code(), Some(1));
-    cluster[0].wait_for_log("error: cannot listen");
+    quorated(cluster[0].dir(), "snapshot restore new --zoo-cfg zoo.cfg").unwrap();
+    start(&mut cluster, SKIP_ACL);
+    assert!(skips_acl(&cluster[0]));
 
-    for server in &mut cluster.servers[1..] {
-        server.kill();
-        std::fs::remove_file(server.data_dir().join("origin.toml")).unwrap();
-        spawn(server, "");
-    }
-
-    // If this fails, another program has taken the default port for metrics.
-    let _metrics = TcpListener::bind("127.0.0.1:7000");
-    let server = &mut cluster[0];
-    append(
-        server,
-        "metricsProvider.className=a.PrometheusMetricsProvider\nmetricsProvider.httpHost=127.0.0.1",
-    );
-    server.args = ["--zoo-cfg", "zoo.cfg", "--id", "1"].map(String::from).into();
-    server.wipe();
-    spawn(server, "");
-
-    server.wait_for_log("--opt-in admin-port");
-    server.wait_for_log("--opt-in metrics-port");
-    wait_until("the server to serve", || Client::try_connect(server.zk_addr(), &new_session()).is_ok());
+    cluster[0].wipe();
+    quorated(cluster[0].dir(), "snapshot restore old --zoo-cfg zoo.cfg").unwrap();
+    assert_needs_opt_in(&mut cluster[0], SKIP_ACL, "jvm-flags,skip-acl");
+    start(&mut cluster, "");
+    Client::connect(cluster[0].zk_addr()).ok(get("/"));
 }
 
 #[test]
@@ -120,8 +151,8 @@ fn the_metrics_port_of_an_old_cluster_is_limited_only_if_it_is_secured_and_no_fl
     server.start();
     std::fs::remove_file(server.data_dir().join("strict.toml")).unwrap();
 
-    let secured = "--jaas-file jaas.conf --require-auth sasl";
-    for (flags, is_open) in
+    let secured = "--jaas-file jaas.conf --require-auth sasl --opt-in admin-token,hide-locks";
+    for (flags, takes_writes) in
         [("", true), (secured, false), (&format!("{secured} --http-addr {address}"), true)]
     {
         server.kill();
@@ -130,17 +161,16 @@ fn the_metrics_port_of_an_old_cluster_is_limited_only_if_it_is_secured_and_no_fl
         server.wait_until_ready();
         let _session = Client::connect(server.zk_addr());
 
-        quorated(server.dir(), &format!("status --addr {address}")).unwrap();
         let backup = quorated(server.dir(), &format!("snapshot save {} --addr {address}", flags.len()));
-        let write = Rest::new(address).call("PUT", "kv/key", "");
-        let shows_sessions = server.get("/ui/state?view=sessions").unwrap().1.contains("ZooKeeper");
-        assert_eq!([backup.is_ok(), write.status == 200, shows_sessions], [is_open; 3], "{flags}");
+        let shows_sessions = http_get(address, "/ui/state?view=sessions").unwrap().1.contains("ZooKeeper");
+        assert_eq!([backup.is_ok(), shows_sessions], [flags.is_empty(); 2], "{flags}");
+        assert_eq!(Rest::new(address).call("PUT", "kv/key", "").status == 200, takes_writes, "{flags}");
 
         server.kill();
         server.write("stderr", "");
         server.add_args(&["--check"]);
         server.spawn();
         assert!(server.wait_for_exit().success());
-        assert_eq!(server.log().contains("anonymous writes"), !is_open);
+        assert_eq!(server.log().contains("anonymous writes"), !takes_writes);
     }
 }

@@ -3,6 +3,7 @@
 use super::{REGISTER, WEB, assert_denied, begin_get, client, reload, secret, start, start_agent, token};
 use crate::consul::dns::{dig, has_dig};
 use crate::hosts;
+use crate::secured::deployment::assert_needs_opt_in;
 use quorate_server_fixtures::cluster::{Cluster, wait_until};
 use quorate_server_fixtures::rest::Rest;
 use serde_json::json;
@@ -122,9 +123,11 @@ fn an_agent_resolves_only_what_both_its_token_and_the_section_dns_allow() {
 
     cluster[0].kill();
     std::fs::remove_file(cluster[0].data_dir().join("strict.toml")).unwrap();
+    assert_needs_opt_in(&mut cluster[0], "", "agent-dns");
+
+    cluster[0].add_args(&["--opt-in", "agent-dns"]);
     cluster.start_all();
-    cluster[0].wait_for_log("--opt-in agent-dns");
-    expect([true, true, false]);
+    expect([true, false, false]);
 }
 
 #[test]

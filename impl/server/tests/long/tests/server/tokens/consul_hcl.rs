@@ -98,9 +98,11 @@ fn discarded_output_reaches_no_server_and_a_lacking_limit_is_named() {
     let probed =
         format!(r#"check {{ name = "probed", tcp = "{}", interval = "1s" }}"#, cluster[0].http_addr());
     let reported = r#"check { name = "reported", ttl = "1h" }"#;
-    let agent =
-        agent_with(&cluster, &["discard_check_output = true", "limits { rpc_rate = 1 }", &probed, reported]);
-    agent.wait_for_log("limits.rpc_rate: the agent lacks this setting");
+    let agent = agent_with(
+        &cluster,
+        &["discard_check_output = true", "limits { rpc_max_burst = 1 }", &probed, reported],
+    );
+    agent.wait_for_log("limits.rpc_max_burst: the agent lacks this setting");
 
     let mut client = Rest::new(agent.http_addr());
     client.put("agent/check/pass/reported?note=private", "");

@@ -216,10 +216,9 @@ fn a_zoo_cfg_opens_the_admin_port_but_an_existing_cluster_must_opt_in() {
 
     // The directory of an earlier release lacks this file.
     std::fs::remove_file(server.data_dir().join("origin.toml")).unwrap();
-    server.start();
+    server.spawn();
+    assert_eq!(server.wait_for_exit().code(), Some(2));
     server.wait_for_log("--opt-in admin-port");
-    assert_eq!(http_get(admin.addr(), "/commands/ruok"), None);
-    server.stop();
 
     server.write("zoo.cfg", file + "admin.commandURL=/zk/");
     server.add_args(&["--opt-in", "admin-port"]);

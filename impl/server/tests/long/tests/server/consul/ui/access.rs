@@ -100,8 +100,9 @@ fn every_view_shows_only_what_the_token_may_read() {
     assert_eq!(state(server, &format!("view=locks&search=hidden&token={WEB}"))["locks"]["total"], 0);
 }
 
-/// Whether the views show the nodes and data that contain `private`. All must agree. An old cluster shows the lock's queue in any case.
-fn shows_znodes(server: &Server, token: &str, is_old: bool) -> bool {
+/// Whether the views show the nodes and data that contain `private`. All must agree. With `shows_locks`, the lock's queue is
+/// shown in any case.
+fn shows_znodes(server: &Server, token: &str, shows_locks: bool) -> bool {
     let view = |query| state(server, &format!("{query}&token={token}"));
     let is_shown = view("view=znodes&path=/")["refusal"].is_null();
 
@@ -116,9 +117,9 @@ fn shows_znodes(server: &Server, token: &str, is_old: bool) -> bool {
         assert_eq!(view(query).to_string().contains("private"), is_shown, "{query}");
     }
     assert_eq!(view("view=locks&search=private")["locks"]["total"], u64::from(is_shown));
-    assert_eq!(view("view=locks")["locks"]["rows"][0]["queue"]["total"] == 1, is_shown || is_old);
+    assert_eq!(view("view=locks")["locks"]["rows"][0]["queue"]["total"] == 1, is_shown || shows_locks);
     for query in ["", "view=overview", "view=sessions"] {
-        assert_eq!(view(query).to_string().contains("ZooKeeper"), is_shown || is_old, "{query}");
+        assert_eq!(view(query).to_string().contains("ZooKeeper"), is_shown || shows_locks, "{query}");
     }
     is_shown
 }
@@ -152,21 +153,23 @@ fn an_old_or_authenticating_cluster_shows_znodes_only_to_operators_until_it_opts
         let mut client = Client::connect(server.zk_addr());
         client.ok(create("/private", b"private", PERSISTENT));
         client.ok(create("/lock-", b"private", EPHEMERAL_SEQUENTIAL));
-        let shown = |server: &Server| ["", ROOT, OPERATOR].map(|token| shows_znodes(server, token, is_old));
-        assert_eq!(shown(server), [true; 3]);
+        let shown = |server: &Server, shows_locks| {
+            ["", ROOT, OPERATOR].map(|token| shows_znodes(server, token, shows_locks))
+        };
+        assert_eq!(shown(server, true), [true; 3]);
 
         if is_old {
             std::fs::remove_file(server.data_dir().join("origin.toml")).unwrap();
             restart(server, &[]);
             assert_hidden_because(server, "founded");
-            assert_eq!(shown(server), [false, false, true]);
+            assert_eq!(shown(server, true), [false, false, true]);
         }
-        restart(server, &["--require-auth", "digest"]);
+        restart(server, &["--require-auth", "digest", "--opt-in", "hide-locks"]);
         assert_hidden_because(server, "authentication");
-        assert_eq!(shown(server), [false, false, true]);
+        assert_eq!(shown(server, false), [false, false, true]);
 
         restart(server, &["--opt-in", "ui-znodes"]);
-        assert_eq!(shown(server), [true; 3]);
+        assert_eq!(shown(server, true), [true; 3]);
     }
 }
 
