@@ -12,10 +12,12 @@
 mod callers;
 mod collector;
 mod fields;
+mod interception;
 mod line;
 mod spans;
 
 pub use callers::caller;
+pub(crate) use interception::Interception;
 pub use line::{Line, Origin};
 
 use crate::guard::quietly;
@@ -36,6 +38,8 @@ use tracing::dispatcher::{self, DefaultGuard};
 static SILENT: LazyLock<Logs> = LazyLock::new(|| Logs(Dispatch::new(Collector::default())));
 
 thread_local! {
+    /// Whether this thread's effects are reported. A search asks in every step, and this is cheaper than the dispatcher.
+    static IS_WATCHED: Cell<bool> = const { Cell::new(false) };
     static IS_REQUESTED: Cell<bool> = const { Cell::new(false) };
     static SUPPLIED: RefCell<Option<Vec<Line>>> = const { RefCell::new(None) };
 }
@@ -116,7 +120,9 @@ fn collect(act: &mut dyn FnMut(), finds_callers: bool) -> Vec<Line> {
     let logs = Logs(Dispatch::new(Collector::new(Arc::clone(&is_capturing), finds_callers)));
     {
         let _entered = logs.enter();
+        let was_watched = IS_WATCHED.replace(true);
         let _ = quietly(|| watch_effects(note_effect, act));
+        IS_WATCHED.set(was_watched);
     }
 
     // Otherwise every level would stay enabled, which slows later searches down.

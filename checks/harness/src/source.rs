@@ -19,6 +19,14 @@ pub(crate) fn read(file: &str) -> Option<String> {
     std::fs::read_to_string(path).ok()
 }
 
+/// The place of the last line that contains `text`, in a file of the current workspace. Unlike a line number, the text
+/// stays right when the file is edited.
+pub(crate) fn locate(file: &str, text: &str) -> Option<String> {
+    let source = read(file)?;
+    let (number, _) = (1..).zip(source.lines()).filter(|(_, line)| line.contains(text)).last()?;
+    Some(place(file, number))
+}
+
 /// The path of a file from the root of the current workspace, if it is inside.
 pub(crate) fn in_workspace(file: &str) -> Option<String> {
     let path = Path::new(file).canonicalize().ok()?;

@@ -65,6 +65,7 @@ mod receiving;
 
 pub use receiving::{Receiving, Seen};
 
+use crate::logs::Interception;
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Labelled, Machine, NodeId};
 use serde::{Serialize, Serializer, ser::SerializeStruct};
 use std::{fmt::Debug, hash::Hash};
@@ -149,11 +150,7 @@ impl<M: Machine, L: Layer<M>> Machine for Wrapper<M, L> {
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
-        let mut inside = Effects::default();
-        self.layer.handle(&mut self.inner, inward(input), &mut inside);
-        for effect in inside.drain() {
-            outward(effect, effects, |notice| notice);
-        }
+        intercept(effects, |inside| self.layer.handle(&mut self.inner, inward(input), inside));
     }
 
     fn persist(durable: &mut M::Durable, write: &M::Write) {
@@ -196,6 +193,34 @@ impl<M: Connected, L: Layer<M>> Connected for Wrapper<M, L> {
 
     fn closed(connection: Connection) -> M::Message {
         M::closed(connection)
+    }
+}
+
+/// Calls `layer`, which may drop or change the effects of a machine, and appends those that it leaves to `effects`. A
+/// trace lists only these, each at the line at which the machine has requested it.
+#[doc(hidden)]
+pub fn intercept<M: Machine, W>(effects: &mut Effects<W>, layer: impl FnOnce(&mut Effects<M>))
+where
+    W: Machine<
+            Message = M::Message,
+            Write = M::Write,
+            Response = M::Response,
+            Notice = M::Notice,
+            TimerKind = M::TimerKind,
+        >,
+{
+    let interception = Interception::begin();
+    let mut inside = Effects::default();
+    layer(&mut inside);
+
+    let mut forward = || {
+        for effect in inside.drain() {
+            outward(effect, effects, |notice| notice);
+        }
+    };
+    match interception {
+        Some(interception) => interception.end(&mut forward),
+        None => forward(),
     }
 }
 

@@ -57,11 +57,12 @@ pub fn register(registry: &mut Registry) {
     registry.add(random(RANDOM).in_tier(Tier::Full));
     for (defect, name, says, (property, steps)) in planted::ALL {
         let (scope, expect) = (scopes::planted(name, defect), Expect::Violated { steps: Some(steps) });
+        let text = format!("Defect::{defect:?}");
         if property == "refines" {
-            let search = search(scope, says).planted(name).only(&[property]);
+            let search = search(scope, says).planted(name).planted_at(planted::FILE, &text).only(&[property]);
             registry.add(search.stop(Stop::FirstViolation).expect(property, expect));
         } else {
-            let search = timers(scope, says).planted(name).only(&[property]);
+            let search = timers(scope, says).planted(name).planted_at(planted::FILE, &text).only(&[property]);
             registry.add(search.stop(Stop::FirstViolation).expect(property, expect));
         }
     }

@@ -8,6 +8,9 @@ use quorate_core::balance::{
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
 use serde::Serialize;
 
+/// The file that the traces of a defect link to.
+pub(super) const FILE: &str = file!();
+
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Defect {

@@ -3,7 +3,7 @@
 use crate::registry::Registry;
 use crate::sorting::inserted;
 use crate::trace::export::to_rust;
-use crate::trace::{Delivery, EXCERPTS, Harness, INCIDENTS, PANIC, Trace, excerpts};
+use crate::trace::{DEFECT, Delivery, EXCERPTS, Harness, INCIDENTS, PANIC, Trace, excerpts};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -144,7 +144,7 @@ fn tail(trace: &Trace, from: usize) -> Trace {
     }
     evidence.iter_mut().for_each(|one| one.since = one.since.saturating_sub(from));
     // Remove unknown JSON fields: they may contain step numbers, which cannot be renumbered here.
-    extra.retain(|key, _| [EXCERPTS, INCIDENTS, PANIC].contains(&key.as_str()));
+    extra.retain(|key, _| [DEFECT, EXCERPTS, INCIDENTS, PANIC].contains(&key.as_str()));
     short
 }
 

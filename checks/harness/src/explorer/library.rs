@@ -3,7 +3,7 @@
 
 use super::listed::{ListedRun, listed, unreadable};
 use crate::registry::{LastRun, Untraced};
-use crate::trace::Trace;
+use crate::trace::{Trace, digest};
 use std::collections::{BTreeMap, HashSet};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -134,7 +134,14 @@ impl Library {
         self.files.get(&file.path).is_some_and(|known| known.file_version == file.file_version)
     }
 
-    pub(super) fn insert(&mut self, file: Unread, known: Known) {
+    pub(super) fn insert(&mut self, file: Unread, mut known: Known) {
+        // The id of a trace ignores its logs and its source, so another file may have the same one.
+        if let Content::Run(run) = &mut known.content
+            && self.file_of(&run.id).is_some_and(|other| other != file.path)
+        {
+            run.id = id_of(&file.path.to_string_lossy());
+        }
+
         self.files.insert(file.path, known);
         self.has_changed = true;
     }
@@ -179,8 +186,7 @@ impl Library {
         if let Some(text) = self.made.get(id) {
             return Some(text.clone());
         }
-        let is_it = |known: &Known| matches!(&known.content, Content::Run(run) if run.id == id);
-        if let Some((path, _)) = self.files.iter().find(|(_, known)| is_it(known)) {
+        if let Some(path) = self.file_of(id) {
             return Trace::text(path).ok();
         }
 
@@ -188,6 +194,11 @@ impl Library {
             |path: &Path| id.ends_with(".itf.json") && path.file_name().is_some_and(|name| name == id);
         let (path, _) = found(self.folder()).into_iter().find(|(path, _)| is_named(path))?;
         Trace::text(&path).ok()
+    }
+
+    fn file_of(&self, id: &str) -> Option<&Path> {
+        let is_it = |known: &Known| matches!(&known.content, Content::Run(run) if run.id == id);
+        self.files.iter().find(|(_, known)| is_it(known)).map(|(path, _)| path.as_path())
     }
 
     /// An error message if the folder exists but cannot be read.
@@ -202,11 +213,19 @@ impl Library {
         self.keep_text(trace.id(), trace.to_json())
     }
 
-    /// Stores the text of the trace `id` in memory, and returns the id.
+    /// Stores the text of the trace `id` in memory. Returns that id if its file has the same text, and otherwise a new
+    /// one, so that a copy without its source or its logs never hides the original.
     pub(super) fn keep_text(&mut self, id: String, text: String) -> String {
+        let is_stored = self.text(&id).is_some_and(|stored| stored == text);
+        let id = if is_stored { id } else { id_of(&text) };
         self.made.insert(id.clone(), text);
         id
     }
+}
+
+/// An id of the same form as a trace's own.
+fn id_of(text: &str) -> String {
+    digest(text)[..12].to_owned()
 }
 
 fn has_ending(path: &Path, ending: &str) -> bool {
@@ -253,10 +272,7 @@ fn read(path: &Path) -> Content {
     let run = match Trace::load(path) {
         Ok(trace) => listed(trace.id(), file, &trace),
         Err(error) if !has_ending(path, ".itf.json") => return Content::Skipped(format!("{file}: {error}")),
-        Err(error) => {
-            let id = blake3::hash(path.to_string_lossy().as_bytes()).to_hex()[..12].to_owned();
-            unreadable(id, file, error.to_string())
-        }
+        Err(error) => unreadable(id_of(&path.to_string_lossy()), file, error.to_string()),
     };
     Content::Run(Box::new(run))
 }

@@ -1,7 +1,7 @@
 //! One entry of the explorer's list of runs: the check that produced it, its failing step, and a sparkline.
 
 use crate::registry::Registry;
-use crate::trace::{Trace, changes};
+use crate::trace::{PropertyRow, Trace, changes};
 use serde::Serialize;
 
 /// The maximum number of bars in a sparkline. In longer runs, several steps share a bar.
@@ -24,6 +24,8 @@ pub(super) struct ListedRun {
     description: String,
     /// The property's own explanation of the violation.
     reason: String,
+    /// The ids of the other properties that the run violates.
+    also_violates: Vec<String>,
     /// `model` or `code`; empty if this program does not have the check.
     subject: &'static str,
     at: usize,
@@ -80,7 +82,16 @@ pub(super) fn listed(id: String, file: String, trace: &Trace) -> ListedRun {
     let check = &harness.check;
     let at = check.at.unwrap_or(steps);
     let own = harness.properties.iter().find(|row| row.name == check.property);
+    let is_other_violation = |row: &&PropertyRow| {
+        row.name != check.property && row.kind != "sometimes" && row.values.contains('F')
+    };
     ListedRun {
+        also_violates: harness
+            .properties
+            .iter()
+            .filter(is_other_violation)
+            .map(|row| row.name.clone())
+            .collect(),
         reason: own.and_then(|row| row.why.get(&at)).cloned().unwrap_or_default(),
         protocol: check.protocol.clone(),
         kind: check.kind.clone(),

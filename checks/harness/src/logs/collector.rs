@@ -70,15 +70,24 @@ impl Collector {
             return;
         }
 
-        // A user's `Debug` may log, so it runs before the lock is taken.
-        let mut beginning = Beginning(String::new());
-        let _ = beginning.write_fmt(arguments);
-        let text = shortened(&beginning.0, MAX_EFFECT_CHARS).into_owned();
         let place = Some(source::place(at.file(), at.line()));
         let callers = if self.finds_callers { callers::capture() } else { Vec::new() };
+        self.push_effect(Line { place, callers, ..effect_line(method, arguments) });
+    }
+
+    pub(super) fn effect_without_place(&self, method: &'static str, arguments: Arguments<'_>) {
+        self.push_effect(effect_line(method, arguments));
+    }
+
+    fn push_effect(&self, effect: Line) {
         if let Some(mut lines) = self.lines() {
-            lines.effects.push(Line { place, is_effect: true, callers, ..Line::new(method, text) });
+            lines.effects.push(effect);
         }
+    }
+
+    /// Returns the effects so far; `None` if none are collected.
+    pub(super) fn replace_effects(&self, effects: Buffer) -> Option<Buffer> {
+        Some(std::mem::replace(&mut self.lines()?.effects, effects))
     }
 
     pub(super) fn call(
@@ -88,14 +97,19 @@ impl Collector {
         stack: Arc<Backtrace>,
         origin: Option<Origin>,
     ) {
-        if let Some(mut lines) = self.lines() {
-            lines.effects.push(Line { is_effect: true, stack: Some(stack), origin, ..Line::new(verb, text) });
-        }
+        self.push_effect(Line { is_effect: true, stack: Some(stack), origin, ..Line::new(verb, text) });
     }
 
     fn lines(&self) -> Option<MutexGuard<'_, Lines>> {
         Some(self.lines.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
     }
+}
+
+/// A user's `Debug` may log, so this must not be called under the lock of the lines.
+fn effect_line(method: &'static str, arguments: Arguments<'_>) -> Line {
+    let mut beginning = Beginning(String::new());
+    let _ = beginning.write_fmt(arguments);
+    Line { is_effect: true, ..Line::new(method, shortened(&beginning.0, MAX_EFFECT_CHARS).into_owned()) }
 }
 
 /// Stops formatting once it has more than an effect shows. A timed run formats every message of the whole run.

@@ -100,6 +100,17 @@ impl Buffer {
         }
     }
 
+    pub(super) fn append(&mut self, later: Buffer) {
+        self.omitted += later.omitted;
+        for line in later.lines {
+            self.push(line);
+        }
+    }
+
+    pub(super) fn lines(&mut self) -> &mut [Line] {
+        self.lines.make_contiguous()
+    }
+
     pub(super) fn take(&mut self) -> Vec<Line> {
         let Buffer { mut lines, omitted } = std::mem::take(self);
         if omitted > 0 {

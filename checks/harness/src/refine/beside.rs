@@ -1,7 +1,7 @@
 //! For refinement checks: records the specification's state next to each state of the code in a trace.
 
 use super::{Mapping, Mismatch, Refinement};
-use crate::trace::{Arrival, Expected, Form, changes, from_debug, names, to_itf_with, without_name};
+use crate::trace::{Arrival, Expected, Form, changes, from_debug, itf_map, names, to_itf_with, without_name};
 use serde::Serialize;
 use serde_json::Value;
 use stateright::Model;
@@ -15,9 +15,19 @@ where
     /// specification does not allow a step, the trace records the state that the step's mapped actions lead to.
     pub fn beside_specification(mut self) -> Self {
         self.beside = Some(|model, step, state| {
-            let rename =
-                |name: &str, number| translated(name, number, &|text| model.mapping().translate(text));
-            beside(model, step, state, &|state| to_itf_with(state, &rename).ok())
+            let mapping = model.mapping();
+            let name_in_code = |noun: &str, number| mapping.name_in_code(noun, number);
+            let rename = |name: &str, number| {
+                let noun = name.to_lowercase();
+                name_in_code(&noun, number)
+                    .or_else(|| translated(&noun, number, &|text| mapping.translate(text)))
+            };
+
+            beside(model, step, state, &|state| {
+                let mut tree = to_itf_with(state, &rename).ok()?;
+                name_elements(&mut tree, &name_in_code);
+                Some(tree)
+            })
         });
         self
     }
@@ -33,12 +43,28 @@ impl<R: Mapping> Form<Refinement<R>> {
     }
 }
 
-/// The code's spelling of a number of the type `name`, if the mapping translates the phrase `ballot 5` to `ballot 2.1`.
-fn translated(name: &str, number: u128, translate: &dyn Fn(String) -> String) -> Option<String> {
-    let noun = name.to_lowercase() + " ";
-    let phrase = format!("{noun}{number}");
+/// The code's spelling of a number, if the mapping translates the phrase `ballot 5` to `ballot 2.1`.
+fn translated(noun: &str, number: u128, translate: &dyn Fn(String) -> String) -> Option<String> {
+    let phrase = format!("{noun} {number}");
     let translation = Some(translate(phrase.clone())).filter(|translation| *translation != phrase)?;
-    translation.strip_prefix(&noun).map(str::to_owned)
+    translation.strip_prefix(noun)?.strip_prefix(' ').map(str::to_owned)
+}
+
+/// Turns each list among the variables, such as `clients`, into a map if the code has a name for any of its elements.
+/// A reader would otherwise take an index for the number of one of the code's actors.
+fn name_elements(state: &mut Value, name_in_code: &dyn Fn(&str, u128) -> Option<String>) {
+    for (variable, value) in state.as_object_mut().into_iter().flatten() {
+        let (Some(noun), Value::Array(elements)) = (variable.strip_suffix('s'), &mut *value) else {
+            continue;
+        };
+        if (0..elements.len()).all(|index| name_in_code(noun, index as u128).is_none()) {
+            continue;
+        }
+
+        let name = |index| name_in_code(noun, index).unwrap_or_else(|| format!("{noun} {index}"));
+        let pairs = (0..).zip(elements.drain(..)).map(|(index, element)| (name(index).into(), element));
+        *value = itf_map(pairs.collect());
+    }
 }
 
 impl<R: Mapping> Form<Refinement<R>>

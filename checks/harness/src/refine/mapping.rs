@@ -89,6 +89,24 @@ pub trait Mapping: Sync {
         reason
     }
 
+    /// What the code calls the specification's `noun` with this number, if the two number it differently. A trace then
+    /// has that name in the specification's state: for values of the type `Noun`, and for the elements of a list `nouns`.
+    #[doc(hidden)]
+    fn name_in_code(&self, _noun: &str, _number: u128) -> Option<String> {
+        None
+    }
+
+    /// The function of the code that `action` calls, as a file of the workspace and a text of its signature. Traces link
+    /// to it. A machine needs none, because its effects have their places.
+    #[doc(hidden)]
+    fn function(
+        &self,
+        _concrete: &Self::Concrete,
+        _action: &<Self::Concrete as Model>::Action,
+    ) -> Option<(&'static str, &'static str)> {
+        None
+    }
+
     /// Actions of the specification that this scope need not perform, each with its reason.
     fn waived(&self) -> Vec<Waiver> {
         Vec::new()

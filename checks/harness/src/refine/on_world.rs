@@ -128,6 +128,12 @@ pub trait Refines: Sync {
         reason
     }
 
+    /// See [`Mapping::name_in_code`].
+    #[doc(hidden)]
+    fn name_in_code(&self, _noun: &str, _number: u128) -> Option<String> {
+        None
+    }
+
     /// Actions of the specification that this scope need not perform, each with its reason.
     fn waived(&self) -> Vec<Waiver> {
         Vec::new()
@@ -271,6 +277,10 @@ impl<R: Refines> Mapping for OnWorld<R> {
 
     fn translate(&self, reason: String) -> String {
         self.0.translate(reason)
+    }
+
+    fn name_in_code(&self, noun: &str, number: u128) -> Option<String> {
+        self.0.name_in_code(noun, number)
     }
 
     fn unevaluated(&self) -> Vec<(&'static str, &'static str)> {

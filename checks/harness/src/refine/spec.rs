@@ -289,8 +289,13 @@ impl<R: Mapping> Spec for Refinement<R> {
         Some(disabling_changes(step, images.map(|image| from_debug(&image))))
     }
 
-    /// The line of the specification for the action that it has refused, or else for the first one of the step.
+    /// The function of the code, if the mapping names it. Otherwise the line of the specification for the action that
+    /// it has refused, or else for the first one of the step.
     fn place(&self, before: &Self::State, action: &Self::Action) -> Option<String> {
+        if let Some((file, signature)) = self.mapping().function(&self.concrete, action) {
+            return source::locate(file, signature);
+        }
+
         let specification = Some(self.mapping().specification()).filter(|model| model.has_places())?;
         let walk = self.walk(before, action, &self.next_state(before, action.clone())?);
         match walk.refused() {

@@ -9,10 +9,11 @@ use super::small_search::{self, Goal, Graph};
 use super::stateright;
 use super::untyped::Untyped;
 use crate::guard::quietly;
+use crate::source;
 use crate::steps;
 use crate::trace::export::RustModel;
 use crate::trace::{
-    Alternative, CheckInfo, Divergence, Form, Origin, Recorder, Trace, Verified, replay, verify,
+    Alternative, CheckInfo, Divergence, Form, Origin, Recorder, Trace, Verified, excerpts, replay, verify,
 };
 use crate::validate::Validator;
 use crate::verdict::Run;
@@ -94,7 +95,13 @@ impl AnyLive {
 
     pub(super) fn record(&self, run: &Run<Untyped>, about: CheckInfo) -> Trace {
         let recorder = Recorder::new(&self.model, self.form);
-        let trace = recorder.trace(&run.init, &run.steps, about);
+        let mut trace = recorder.trace(&run.init, &run.steps, about);
+        if let Some(place) =
+            self.identity.defect_source.as_ref().and_then(|(file, text)| source::locate(file, text))
+        {
+            excerpts::add_defect(&mut trace, place);
+        }
+
         let mut panics = self.panics.lock().unwrap_or_else(PoisonError::into_inner);
         panics.extend(recorder.problems());
         trace
@@ -131,7 +138,9 @@ impl LiveModel for AnyLive {
 
     fn walk(&self, tokens: &[String]) -> Walk {
         let (run, followed) = small_search::follow(&self.model, tokens);
-        let about = CheckInfo { exhaustive: false, ..self.about() };
+        // A saved exploration is a counterexample like any other.
+        let violated = Recorder::new(&self.model, self.form).first_violated(&run.init, &run.steps);
+        let about = CheckInfo { property: violated.unwrap_or_default().to_owned(), ..self.about() };
         Walk { trace: self.record(&run, about), followed }
     }
 

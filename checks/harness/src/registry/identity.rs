@@ -21,6 +21,8 @@ pub struct Identity {
     pub bounds: Map<String, Value>,
     /// The id of the planted defect, if the check is about one. The same defect has the same id in every model.
     pub defect: Option<String>,
+    /// Where that defect is planted: a file of the workspace, and a text of its line.
+    pub defect_source: Option<(&'static str, String)>,
     /// Whether the check runs production code, and not a model alone.
     pub runs_code: bool,
 }

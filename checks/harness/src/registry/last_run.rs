@@ -148,7 +148,7 @@ impl LastRun {
             result: None,
         });
 
-        let Identity { protocol, kind, model, scope, says, bounds, defect, runs_code } =
+        let Identity { protocol, kind, model, scope, says, bounds, defect, runs_code, .. } =
             check.identity.clone();
         LastRun {
             name: check.identity.full_name(),

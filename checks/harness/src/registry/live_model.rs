@@ -66,7 +66,8 @@ pub trait LiveModel: Send + Sync {
     fn init_count(&self) -> usize;
 
     /// Follows `tokens` through the model: an optional `init`, then the token of one enabled action per step. The
-    /// path ends at a token that matches no action, or at a step that leaves the boundary.
+    /// path ends at a token that matches no action, or at a step that leaves the boundary. If it violates a safety
+    /// property, its trace is a counterexample of the one that fails first.
     fn walk(&self, tokens: &[String]) -> Walk;
 
     /// Replays a trace and compares all of its contents.

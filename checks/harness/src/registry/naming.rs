@@ -38,6 +38,13 @@ macro_rules! naming_methods {
             self
         }
 
+        /// Says where the defect is planted, so that its traces link there: at the last line of `file` that contains
+        /// `text`. `file` is a path from the root of the workspace, as `file!()` gives it.
+        pub fn planted_at(mut self, file: &'static str, text: &str) -> Self {
+            self$(.$within)?.identity.defect_source = Some((file, text.to_owned()));
+            self
+        }
+
         /// Sets the tier, which decides whether `check --quick`, `check` or only `check --deep` runs the check.
         /// The default is the quick tier.
         pub fn in_tier(mut self, tier: quorate_spec::Tier) -> Self {

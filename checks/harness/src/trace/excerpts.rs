@@ -1,6 +1,7 @@
-//! Copies the source around each step, effect, log line and panic into a trace, so that an exported page can show it.
+//! Copies the source around each step, effect, log line, panic and planted defect into a trace, so that an exported page
+//! can show it.
 
-use super::format::{EFFECTS, EXCERPTS, LOGS, PANIC, PLACE, Trace};
+use super::format::{DEFECT, EFFECTS, EXCERPTS, LOGS, PANIC, PLACE, Trace};
 use crate::source;
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
@@ -10,6 +11,9 @@ const CONTEXT: usize = 5;
 
 /// An excerpt begins with the signature of its function, unless that is more than this many lines above the place.
 const MAX_LINES_ABOVE: usize = 40;
+
+/// The excerpt of a function or an `impl` ends with that item, unless it has more lines than this.
+const MAX_LINES_BELOW: usize = 40;
 
 /// The environment variable that leaves source out of traces and pages.
 const NO_SOURCE: &str = "QUORATE_NO_SOURCE";
@@ -39,6 +43,17 @@ pub(crate) fn add(trace: &mut Trace) {
     }
 }
 
+/// Records the place of the defect that is planted in the checked code.
+pub(crate) fn add_defect(trace: &mut Trace, place: String) {
+    let Some(harness) = &mut trace.harness else { return };
+    if !is_left_out()
+        && let Some(excerpt) = excerpt(&place)
+    {
+        harness.extra.entry(EXCERPTS).or_insert_with(|| json!({}))[&place] = excerpt;
+    }
+    harness.extra.insert(DEFECT.to_owned(), place.into());
+}
+
 /// `trace` as it may be written to a file. It may have been recorded before source was to be left out.
 pub(crate) fn for_writing(trace: &Trace) -> Cow<'_, Trace> {
     let mut trace = Cow::Borrowed(trace);
@@ -64,10 +79,24 @@ fn has_source(trace: &Trace) -> bool {
 fn excerpt(place: &str) -> Option<Value> {
     let (file, line) = source::split(place)?;
     let text = source::read(file)?;
-    let lines: Vec<&str> = text.lines().take(line.saturating_add(CONTEXT)).collect();
+    let lines: Vec<&str> = text.lines().collect();
 
-    let skipped = lines_before_excerpt(lines.get(..line)?);
-    Some(json!({ "first": skipped + 1, "lines": lines[skipped..] }))
+    let (before, after) = lines.split_at_checked(line)?;
+    let skipped = lines_before_excerpt(before);
+    let end = line + lines_after(before.last()?, after);
+    Some(json!({ "first": skipped + 1, "lines": lines[skipped..end] }))
+}
+
+/// How many of the lines `after` the `marked` one belong to its excerpt.
+fn lines_after(marked: &str, after: &[&str]) -> usize {
+    let code = marked.trim_start();
+    if !is_signature(code) && !code.starts_with("impl ") || code.ends_with('}') {
+        return after.len().min(CONTEXT);
+    }
+
+    let closing = format!("{}}}", &marked[..marked.len() - code.len()]);
+    let rest = after.iter().position(|line| *line == closing).map_or(after.len(), |index| index + 1);
+    rest.min(MAX_LINES_BELOW)
 }
 
 /// The number of `lines` that precede the excerpt of the last one.

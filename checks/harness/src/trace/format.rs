@@ -31,6 +31,9 @@ pub(crate) const SOURCES: &str = "sources";
 /// The key in [`Harness::extra`] of the files that define the steps.
 pub(crate) const STEP_FILES: &str = "step_files";
 
+/// The key in [`Harness::extra`] of the place of a planted defect.
+pub(crate) const DEFECT: &str = "defect";
+
 /// The key in [`Harness::extra`] of the names of the parts of a dotted value, such as the ballot `2.1`.
 pub(super) const DOTTED: &str = "dotted";
 
@@ -41,7 +44,7 @@ pub(crate) const LOGS: &str = "logs";
 /// `callers`. A caller has a `function`, and may have a `place`.
 pub(crate) const EFFECTS: &str = "effects";
 
-/// The key in [`Step::extra`] of the file and line at which the code reports the step, or fails in it.
+/// The key in [`Step::extra`] of the file and line at which the code takes or reports the step, or fails in it.
 pub(crate) const PLACE: &str = "src";
 
 /// The key in [`Harness::extra`] of the step that panics. It leads to no state, so it is not among the steps.
@@ -119,8 +122,8 @@ pub struct Harness {
     pub evidence: Vec<Evidence>,
     /// Fields that are not verified: unknown fields (preserved as read), a lasso's
     /// `fairness` and `faults`, a deadlock's `waits`, a violation's `sources`, a test's `live_command` and
-    /// `test`, a timed run's `incidents`, the place of a `panic`, `step_files`, `excerpts` of the source, and the
-    /// fields that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
+    /// `test`, a timed run's `incidents`, the places of a `panic` and a `defect`, `step_files`, `excerpts` of the source,
+    /// and the fields that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
     #[serde(flatten)]
     pub extra: Map<String, Value>,
 }

@@ -95,7 +95,7 @@ pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
-pub(crate) use format::{EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, REFINES, SOURCES, STEP_FILES};
+pub(crate) use format::{DEFECT, EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, REFINES, SOURCES, STEP_FILES};
 pub(crate) use growth::explain_growth;
 pub(crate) use lasso::loop_heading;
 pub(crate) use listing::{Listing, Row, indented};
@@ -109,8 +109,8 @@ pub(crate) use read::parse_as_itf;
 pub use record::Recorder;
 pub use signature::{cone, signature};
 pub(crate) use tokens::{init_index, init_token, named, ordinal, tokens};
-pub(crate) use tree::to_itf_with;
 pub use tree::{canonical, to_itf};
+pub(crate) use tree::{map as itf_map, to_itf_with};
 pub(crate) use unrecorded::steps_of_run;
 pub use verify::{Divergence, Verified, replay, verify};
 pub(crate) use verify::{Named, offered};

@@ -228,6 +228,21 @@ where
         found.map(|index| index + 1)
     }
 
+    /// The id of the safety claim that a run violates first.
+    pub(crate) fn first_violated(
+        &self,
+        init: &M::State,
+        steps: &[(M::Action, M::State)],
+    ) -> Option<&'static str> {
+        let mut violations = Vec::new();
+        for claim in self.claims.as_slice() {
+            if claim.liveness().is_none() && !matches!(claim.shape(), Shape::Sometimes(_)) {
+                violations.extend(self.found_at(claim.id(), init, steps).map(|at| (at, claim.id())));
+            }
+        }
+        violations.into_iter().min_by_key(|(at, _)| *at).map(|(_, id)| id)
+    }
+
     /// Describes every enabled action in `state`. Also returns the token (short hash) of the action `taken`.
     pub(crate) fn offers(
         &self,

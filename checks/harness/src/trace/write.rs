@@ -1,7 +1,9 @@
 //! Writes a trace with one state, step or message per line, so that two traces can be compared by eye.
 
 use super::TraceError;
-use super::format::{ACTION_TAKEN, EFFECTS, EXCERPTS, Harness, LOGS, PANIC, PICKS, SOURCE_LINE, Trace};
+use super::format::{
+    ACTION_TAKEN, DEFECT, EFFECTS, EXCERPTS, Harness, LOGS, PANIC, PICKS, SOURCE_LINE, Trace,
+};
 use super::states::Frame;
 use super::tree::{fields_of, write_canonical_record};
 use super::{excerpts, origin};
@@ -81,7 +83,7 @@ impl Trace {
         let mut named = self.clone();
         if let Some(harness) = &mut named.harness {
             harness.check.replay.clear();
-            for key in [origin::COMMAND, origin::TEST, EXCERPTS, PANIC] {
+            for key in [origin::COMMAND, origin::TEST, DEFECT, EXCERPTS, PANIC] {
                 harness.extra.remove(key);
             }
             for step in &mut harness.steps {

@@ -6,7 +6,7 @@ use quorate::machine::Effect;
 use quorate::prelude::*;
 use quorate::refine::Walk;
 use quorate::trace::{Harness, Trace, verify};
-use quorate::wrapper::Receiving;
+use quorate::wrapper::{Layer, Receiving, Wrapper};
 use serde_json::{Value, json};
 use std::process::Command;
 
@@ -140,6 +140,38 @@ fn a_wrapper_passes_the_line_through() {
 
     let embedded = failure(|| quorate::test::complete(idle::<Office>())).1;
     assert_eq!(effects(&embedded.harness.unwrap()), EFFECTS);
+}
+
+/// Drops the write of a ticket, and replies with the next one.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Meddling;
+
+impl Layer<Tickets> for Meddling {
+    type Config = ();
+
+    fn recover((): &(), _: NodeId, _: &u8) -> (Tickets, Meddling) {
+        (Tickets(0), Meddling)
+    }
+
+    fn handle(&mut self, tickets: &mut Tickets, input: Input<Tickets>, effects: &mut Effects<Tickets>) {
+        let mut inner = Effects::default();
+        tickets.handle(input, &mut inner);
+        for effect in inner.drain() {
+            match effect {
+                Effect::Persist(_) => {}
+                Effect::Reply { id, response } => effects.push(Effect::Reply { id, response: response + 1 }),
+                other => effects.push(other),
+            }
+        }
+    }
+}
+
+#[test]
+fn a_step_lists_the_effects_that_a_layer_leaves() {
+    let trace = failure(|| quorate::test::complete(idle::<Wrapper<Tickets, Meddling>>())).1;
+    let mut expected = EFFECTS[1..].to_vec();
+    expected[5][1] = "2";
+    assert_eq!(effects(&trace.harness.unwrap()), expected);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::lock::{PORT, check_all, post, registry, request, site};
 use quorate::registry::{Context, Untraced};
+use quorate::trace::Trace;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -150,6 +151,30 @@ fn a_file_opened_in_the_page_is_replayed() {
     let kept: Value = serde_json::from_str(&site.answer(&post("/api/open", &text), PORT).body).unwrap();
     assert_eq!(get(&site, &format!("/api/verify/{}", kept["id"].as_str().unwrap()))["verified"], true);
     assert_eq!(site.answer(&post("/api/open", "{}"), PORT).status, 400);
+}
+
+#[test]
+fn a_copy_with_the_same_id_does_not_hide_the_original() {
+    let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
+    check_all(&registry, folder.path());
+    let original = Trace::load(&files(folder.path())[0]).unwrap();
+    let mut copy = original.clone();
+    copy.harness.as_mut().unwrap().check.replay = vec!["the copy".to_owned()];
+    assert_eq!(copy.id(), original.id());
+
+    let site = site(&registry, folder.path());
+    let is_copy = |id: &Value| {
+        let text = site.answer(&request(&format!("/api/t/{}", id.as_str().unwrap())), PORT).body;
+        text.contains("the copy")
+    };
+    let opened: Value =
+        serde_json::from_str(&site.answer(&post("/api/open", &copy.to_json()), PORT).body).unwrap();
+    assert!(is_copy(&opened["id"]) && !is_copy(&original.id().into()));
+
+    copy.save(&folder.path().join("a-copy.itf.json")).unwrap();
+    for run in get(&site, "/api/runs")["runs"].as_array().unwrap() {
+        assert_eq!(is_copy(&run["id"]), run["file"] == "a-copy.itf.json", "{run}");
+    }
 }
 
 #[test]

@@ -43,6 +43,7 @@ pub fn register(registry: &mut Registry) {
     for planted in planted::all() {
         let scope = Sequences { apply: Some(planted.apply), ..scopes::requests(planted.steps.into()) };
         let search = search(scope, planted.id, planted.says).planted(planted.id).only(&["refines"]);
+        let search = search.planted_at(planted::FILE, &format!("fn {}(", planted.function));
         let expect = Expect::Violated { steps: Some(planted.steps) };
         registry.add(search.stop(Stop::FirstViolation).expect("refines", expect));
     }

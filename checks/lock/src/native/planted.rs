@@ -4,6 +4,9 @@ use quorate::replicated::ApplyFn;
 use quorate_core::lock::{Command, Entry, LockRequest, Service, ServiceOutput};
 use quorate_machine::Replicated;
 
+/// The file that the traces of a defect link to.
+pub(super) const FILE: &str = file!();
+
 /// A planted defect, and the length of the counterexample that the refinement check must find.
 pub struct Planted {
     /// The defect's id, the same as in the models.
@@ -14,14 +17,21 @@ pub struct Planted {
     pub steps: u32,
     /// The defective function that applies an entry.
     pub apply: ApplyFn<Service>,
+    /// The name of that function.
+    pub(super) function: &'static str,
 }
 
 /// Every planted defect.
 pub fn all() -> Vec<Planted> {
-    let plant = |id, says, steps, apply| Planted { id, says, steps, apply };
+    macro_rules! plant {
+        ($id:expr, $says:expr, $steps:expr, $apply:ident) => {
+            Planted { id: $id, says: $says, steps: $steps, apply: $apply, function: stringify!($apply) }
+        };
+    }
+
     vec![
-        plant("L08", "a client that does not hold the lock releases it", 2, release_in_any_case),
-        plant("L13-locks", "a lock outlives the session of its holder", 2, keep_locks),
+        plant!("L08", "a client that does not hold the lock releases it", 2, release_in_any_case),
+        plant!("L13-locks", "a lock outlives the session of its holder", 2, keep_locks),
     ]
 }
 

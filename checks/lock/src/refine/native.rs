@@ -80,6 +80,11 @@ impl Mapping for RefinesNative {
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         wanted == named
     }
+
+    fn function(&self, sequences: &Sequences<Service>, _: &Entry) -> Option<(&'static str, &'static str)> {
+        // A planted defect may bypass it.
+        sequences.apply.is_none().then_some(("impl/core/src/lock/service.rs", "fn perform("))
+    }
 }
 
 /// The model's client for a session. Sessions count from 1, and clients from 0.

@@ -68,6 +68,10 @@ impl Mapping for RefinesTree {
         wanted == named
     }
 
+    fn function(&self, _: &Sequences<Tree>, _: &Command) -> Option<(&'static str, &'static str)> {
+        Some(("impl/core/src/lock/step.rs", "fn perform_entry("))
+    }
+
     fn waived(&self) -> Vec<Waiver> {
         self.waived.to_vec()
     }

@@ -4,6 +4,9 @@ use quorate::replicated::ApplyFn;
 use quorate_core::lock::{Command, Operations, Output, Tree};
 use quorate_machine::Replicated;
 
+/// The file that the traces of a defect link to.
+pub(super) const FILE: &str = file!();
+
 /// A planted defect, and the length of the counterexample that the refinement check must find.
 pub struct Planted {
     /// The defect's id, the same as in the models.
@@ -14,15 +17,22 @@ pub struct Planted {
     pub steps: u32,
     /// The defective function that applies a command.
     pub apply: ApplyFn<Tree>,
+    /// The name of that function.
+    pub(super) function: &'static str,
 }
 
 /// Every planted defect.
 pub fn all() -> Vec<Planted> {
-    let plant = |id, says, steps, apply| Planted { id, says, steps, apply };
+    macro_rules! plant {
+        ($id:expr, $says:expr, $steps:expr, $apply:ident) => {
+            Planted { id: $id, says: $says, steps: $steps, apply: $apply, function: stringify!($apply) }
+        };
+    }
+
     vec![
-        plant("L15-touch", "a session expires although it has just written", 2, expire_in_any_case),
-        plant("container-delete", "removing a container ends its children's sessions", 3, reap_in_any_case),
-        plant("multi-partial", "a multi is applied operation by operation, not atomically", 2, one_by_one),
+        plant!("L15-touch", "a session expires although it has just written", 2, expire_in_any_case),
+        plant!("container-delete", "removing a container ends its children's sessions", 3, reap_in_any_case),
+        plant!("multi-partial", "a multi is applied operation by operation, not atomically", 2, one_by_one),
     ]
 }
 

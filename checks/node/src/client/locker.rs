@@ -2,6 +2,7 @@
 
 use super::planted::{Defect, Wrapper};
 use super::tree_action::Target;
+use quorate::wrapper::intercept;
 use quorate_core::lock::client::{Config, Lock, Notice, Request, Timer};
 use quorate_core::lock::{Operation, Operations, Password, Query, Zxid};
 use quorate_core::node::{ClientRequest, LockClient, Message, Read};
@@ -188,16 +189,17 @@ impl Locker {
         }
     }
 
-    /// Makes the pending announcements, and sends the pending messages.
+    /// Makes the pending announcements, and sends the pending messages. `push` records no place, so a trace lists
+    /// only the effects of the production client.
     pub(crate) fn flush<M: Machine<Message = Message, Notice = LockEvent>>(
         &mut self,
         effects: &mut Effects<M>,
     ) {
         for event in self.events.drain(..) {
-            effects.publish(event);
+            effects.push(Effect::Publish(event));
         }
         for (server, message) in self.outbox.drain(..) {
-            effects.send(server, message);
+            effects.push(Effect::Send { to: server, message });
         }
     }
 
@@ -219,9 +221,11 @@ impl Locker {
     }
 
     fn drive(&mut self, input: Input<LockClient>) {
-        let mut effects = Effects::default();
+        let mut effects = Effects::<LockClient>::default();
         match &mut self.planted {
-            Some(wrapper) => wrapper.handle(&mut self.client, input, &mut effects),
+            Some(wrapper) => {
+                intercept(&mut effects, |inside| wrapper.handle(&mut self.client, input, inside))
+            }
             None => self.client.handle(input, &mut effects),
         }
 

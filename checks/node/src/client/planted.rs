@@ -14,6 +14,16 @@ pub(crate) enum Defect {
     RepeatsCreate,
 }
 
+impl Defect {
+    /// The file and a text of the line at which it acts.
+    pub(crate) fn source(self) -> (&'static str, &'static str) {
+        match self {
+            Defect::SkipsListing => (file!(), "if is_woken && is_listing(request)"),
+            Defect::RepeatsCreate => (file!(), "fn repeat_create("),
+        }
+    }
+}
+
 /// A defect, with what it remembers of the client's traffic.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Wrapper {

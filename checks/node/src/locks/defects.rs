@@ -13,6 +13,7 @@ use quorate::registry::Registry;
 struct Case {
     id: &'static str,
     says: &'static str,
+    defect: Defect,
     scope: Bounds,
     /// The model's claim that the code violates.
     property: &'static str,
@@ -24,12 +25,14 @@ struct Case {
 
 #[inline]
 pub(super) fn register(registry: &mut Registry) {
-    for Case { id, says, scope, property, steps, steps_to_mismatch } in [skipped_listing(), repeated_create()]
+    for Case { id, says, defect, scope, property, steps, steps_to_mismatch } in
+        [skipped_listing(), repeated_create()]
     {
         let layer = refine::layer().only(&[property]).waive_all_but(&[], "a defect is planted");
         let search = crate::refine::search("locks", Checked { says, model: scope.world() }, vec![layer]);
 
-        let search = search.planted(id).only(&[property, "refines"]);
+        let (file, text) = defect.source();
+        let search = search.planted(id).planted_at(file, text).only(&[property, "refines"]);
         registry.add(search.violated(property, steps).violated("refines", steps_to_mismatch));
     }
 }
@@ -40,14 +43,17 @@ fn one_server(defect: Defect) -> Prelude {
 
 /// The first client keeps the lock, and the second gives up. That wakes the third.
 fn skipped_listing() -> Case {
-    let prelude = one_server(Defect::SkipsListing)
-        .locker(&[LEADER], Manual, List)
-        .locker(&[LEADER], Try, List)
-        .locker(&[LEADER], Manual, List);
+    let defect = Defect::SkipsListing;
+    let prelude = one_server(defect).locker(&[LEADER], Manual, List).locker(&[LEADER], Try, List).locker(
+        &[LEADER],
+        Manual,
+        List,
+    );
 
     Case {
         id: "L01",
         says: "a client whose predecessor is deleted takes the lock without listing the queue again",
+        defect,
         scope: prelude.scope("lock-skipped-listing"),
         property: "LK-S1",
         steps: 11,
@@ -57,11 +63,13 @@ fn skipped_listing() -> Case {
 
 /// A cut connection loses the reply to the only client's create.
 fn repeated_create() -> Case {
-    let prelude = one_server(Defect::RepeatsCreate).locker(&[LEADER], Keep, Create);
+    let defect = Defect::RepeatsCreate;
+    let prelude = one_server(defect).locker(&[LEADER], Keep, Create);
 
     Case {
         id: "L03",
         says: "a client repeats a create whose reply was lost, which leaves an orphan node",
+        defect,
         scope: prelude.scope("lock-repeated-create").connections(1),
         property: "LK-S7",
         steps: 6,

@@ -30,8 +30,13 @@ pub(crate) type Refining = Refinement<OnWorld<Mapped>>;
 /// Builds a model, and its initial state, from the initial world.
 type Build = Box<dyn FnOnce(&State) -> (Box<dyn Factor>, Erased)>;
 
-/// Rewrites a sentence of a model in the terms of the node.
-pub(crate) type Translation = Box<dyn Fn(&str) -> String + Send + Sync>;
+/// Puts a model in the terms of the node.
+pub(crate) trait Translation: Send + Sync {
+    fn sentence(&self, sentence: &str) -> String;
+
+    /// The name of the model's `noun` with this number, if the diagram has that number for another actor.
+    fn name(&self, noun: &str, number: usize) -> Option<String>;
+}
 
 /// One model that a check follows.
 pub(crate) struct Layer {
@@ -41,7 +46,7 @@ pub(crate) struct Layer {
     /// The only kinds of action that the node must take, with the reason.
     required: Option<(&'static [&'static str], &'static str)>,
     only: Option<Vec<&'static str>>,
-    translation: Option<fn(&State) -> Translation>,
+    translation: Option<fn(&State) -> Box<dyn Translation>>,
 }
 
 impl Layer {
@@ -68,7 +73,7 @@ impl Layer {
     }
 
     /// The model's sentences need a translation, which `build` makes from the initial world.
-    pub(crate) fn translated(self, build: fn(&State) -> Translation) -> Layer {
+    pub(crate) fn translated(self, build: fn(&State) -> Box<dyn Translation>) -> Layer {
         Layer { translation: Some(build), ..self }
     }
 
@@ -82,7 +87,7 @@ impl Layer {
 pub(crate) struct Mapped {
     product: Product,
     waived: Vec<Waiver>,
-    translations: Vec<Translation>,
+    translations: Vec<Box<dyn Translation>>,
 }
 
 impl Mapped {
@@ -160,7 +165,13 @@ impl Refines for Mapped {
     }
 
     fn translate(&self, reason: String) -> String {
-        self.translations.iter().fold(reason, |text, translate| translate(&text))
+        self.translations.iter().fold(reason, |text, translation| translation.sentence(&text))
+    }
+
+    fn name_in_code(&self, noun: &str, number: u128) -> Option<String> {
+        // A translation is about the actors of one model, and another model may have the same nouns.
+        let translation = self.translations.first().filter(|_| self.product.names().count() == 1)?;
+        translation.name(noun, number.try_into().ok()?)
     }
 
     fn waived(&self) -> Vec<Waiver> {

@@ -149,19 +149,19 @@ impl Machine for Server {
                     self.handle(Input::Request { id: RequestId(0), request: connected(from) }, effects);
                 }
                 if message.connection().is_some() {
-                    effects.publish(Notice::Received(message.clone()));
+                    announce(effects, Notice::Received(message.clone()));
                 }
                 Input::Message { from, message }
             }
             Input::Timer(kind) => {
                 if kind == Timer::Tick {
-                    effects.publish(Notice::Tick);
+                    announce(effects, Notice::Tick);
                 }
                 Input::Timer(kind)
             }
             Input::Request { id, request } => {
                 if let Request::CatalogSupport(peer, true) = request {
-                    effects.publish(Notice::Supports(peer));
+                    announce(effects, Notice::Supports(peer));
                 }
                 Input::Request { id, request }
             }
@@ -172,7 +172,7 @@ impl Machine for Server {
         if let Some(request) = self.founders.take() {
             let from = NodeId(u16::MAX);
             let message = Message::MembershipCall(Connection { client: from, number: 0 }, request.into());
-            effects.publish(Notice::Received(message.clone()));
+            announce(effects, Notice::Received(message.clone()));
             self.node.handle(Input::Message { from, message }, &mut own);
         }
         for peer in std::mem::take(&mut self.peers) {
@@ -184,21 +184,21 @@ impl Machine for Server {
                 // One notice for each slot, so that observers see the state before each entry.
                 Notice::Chosen(first, values) => {
                     for (slot, value) in (first.0..).zip(&values) {
-                        effects.publish(Notice::Chosen(Slot(slot), vec![value.clone()].into()));
+                        announce(effects, Notice::Chosen(Slot(slot), vec![value.clone()].into()));
                     }
                 }
-                other => effects.publish(other),
+                other => announce(effects, other),
             }
         }
         let state = self.node.state();
         if before != Some(state.applied()) {
-            effects.publish(Notice::Executed(state.applied(), digest(state)));
+            announce(effects, Notice::Executed(state.applied(), digest(state)));
         }
         for event in sessions.events(&self.node, own.as_slice()) {
-            effects.publish(Notice::Session(event));
+            announce(effects, Notice::Session(event));
         }
         for step in steps {
-            effects.publish(Notice::Agent(step.into()));
+            announce(effects, Notice::Agent(step.into()));
         }
         own.drain().for_each(|effect| self.pass_on(effect, effects));
     }
@@ -259,7 +259,7 @@ impl Server {
         match effect {
             Effect::Send { to, mut message } if message.connection().is_some() => {
                 unpack_listing(&mut message);
-                effects.push(Effect::Publish(Notice::Answered(message.clone())));
+                announce(effects, Notice::Answered(message.clone()));
                 if self.wiring.reaches_clients {
                     effects.push(Effect::Send { to, message });
                 }
@@ -277,6 +277,11 @@ impl Server {
             Effect::Reply { .. } | Effect::Publish(_) => {}
         }
     }
+}
+
+/// Unlike `Effects::publish`, this records no place, so a trace lists only the effects of the production node.
+fn announce(effects: &mut Effects<Server>, notice: Notice) {
+    effects.push(Effect::Publish(notice));
 }
 
 /// On the wire, a packed list of children is the same reply as a plain one.

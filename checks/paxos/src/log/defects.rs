@@ -110,7 +110,9 @@ fn case(defect: &'static dyn Defect, scope: Scope, property: &str, steps: Option
     let number = id.split('-').next().unwrap_or(id);
     let label = format!("{}-{name}", number.to_lowercase());
     let search = check(scopes::planted(defect, scope), "planted", what, refining_with_a_defect);
-    let search = search.planted(id).scope(&label, what).only(&[property]).rust(USES, model);
+    let (file, text) = defect.source();
+    let search =
+        search.planted(id).planted_at(file, &text).scope(&label, what).only(&[property]).rust(USES, model);
     let check = match steps {
         Some(_) if property == "refines" => {
             search.stop(Stop::FirstViolation).expect(property, Expect::Violated { steps }).into()

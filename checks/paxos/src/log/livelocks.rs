@@ -144,7 +144,9 @@ fn add(registry: &mut Registry, tier: Tier, scope: Scope, says: &str, livelocks:
         let (id, name) = (defect.id(), format!("{}-{}", defect.id().to_lowercase(), scope.name));
         let properties: Vec<&str> = violated.iter().map(|(property, _)| *property).collect();
         let check = search(planted(*defect, scope.clone()), &format!("scopes::planted(&{id}, {function})"));
-        let check = check.planted(id).scope(&name, defect.what()).only(&properties).in_tier(tier);
+        let (file, text) = defect.source();
+        let check = check.planted(id).planted_at(file, &text);
+        let check = check.scope(&name, defect.what()).only(&properties).in_tier(tier);
         registry
             .add(violated.iter().fold(check, |check, (property, steps)| check.violated(property, *steps)));
     }

@@ -11,7 +11,7 @@ use super::history::{History, Model, Scope, World};
 use super::labels::{message_label, request_label};
 use super::livelocks;
 use super::machine::Setup;
-use super::planted::P45;
+use super::planted::{Defect, P45};
 use super::property::{bare_quorum, execution, fair, replica};
 use super::scopes::{admitted_at_first, planted};
 use quorate::registry::{Registry, Search};
@@ -299,6 +299,8 @@ pub(super) fn register(registry: &mut Registry) {
 
     let pair = [LOSS, SNAPSHOTS];
     let stalling = livelocks::search_of(model(planted(&P45, scope(name(pair), pair)), pair));
-    let stalling = stalling.planted("P45").scope("p45-bare-loss-snapshots", P45::WHAT).only(&["PX-L1-fair"]);
+    let (file, text) = P45.source();
+    let stalling = stalling.planted("P45").planted_at(file, &text);
+    let stalling = stalling.scope("p45-bare-loss-snapshots", P45::WHAT).only(&["PX-L1-fair"]);
     registry.add(stalling.violated("PX-L1-fair", 23));
 }

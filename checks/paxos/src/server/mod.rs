@@ -151,7 +151,8 @@ fn planted_checks(registry: &mut Registry) {
 fn searched(defect: Defect, scope: Scope, label: &str, property: &str, steps: Option<u32>) -> Check {
     let model = format!("scopes::model(scopes::planted(Defect::{defect:?}, scopes::{}().0))", scope.name);
     let search = complete(scopes::planted(defect, scope), "planted", defect.what()).rust(USES, &model);
-    let search = search.planted(defect.id()).scope(label, defect.what()).only(&[property]);
+    let search = search.planted(defect.id()).planted_at(planted::FILE, &format!("Defect::{defect:?}"));
+    let search = search.scope(label, defect.what()).only(&[property]);
     search.stop(Stop::FirstViolation).expect(property, Expect::Violated { steps }).into()
 }
 
@@ -162,7 +163,10 @@ pub fn caught(defect: Defect, label: &str, property: &'static str) -> Check {
     // smaller, because each state of a trace lists all enabled events.
     let scope = Scope { crash_within: false, ..scopes::planted(defect, scopes::wild()) };
     let runs = sampling(scope, PLANTED).exercised(&[]).scope(label, defect.what());
-    runs.planted(defect.id()).violated(property).into()
+    runs.planted(defect.id())
+        .planted_at(planted::FILE, &format!("Defect::{defect:?}"))
+        .violated(property)
+        .into()
 }
 
 #[inline]

@@ -14,6 +14,9 @@ use quorate_flat::Set;
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated};
 use serde::Serialize;
 
+/// The file that the traces of a defect link to.
+pub(super) const FILE: &str = file!();
+
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Defect {

@@ -14,6 +14,9 @@ use serde::{Deserialize, Serialize};
 pub(super) const CHECK: NodeId = NodeId(0);
 pub(super) const CATALOG: NodeId = NodeId(2);
 
+/// The file that the traces of a defect link to.
+pub(super) const FILE: &str = file!();
+
 /// A planted livelock.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub(super) enum Defect {

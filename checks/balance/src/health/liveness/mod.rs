@@ -63,6 +63,7 @@ pub(crate) fn register(registry: &mut Registry) {
     }
     for (defect, id, says, (claim, steps)) in LIVELOCKS {
         let search = search(scope(id, claim, Some(defect)), says).planted(id).only(&[claim]);
+        let search = search.planted_at(machine::FILE, &format!("Defect::{defect:?}"));
         registry.add(search.stop(Stop::FirstViolation).violated(claim, steps));
     }
 }

@@ -100,6 +100,27 @@ impl Mapping for RefinesChoose {
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         wanted == named
     }
+
+    fn function(&self, system: &System, event: &Event) -> Option<(&'static str, &'static str)> {
+        const LOAD: &str = "impl/core/src/balance/choose/load.rs";
+
+        match (*event, system.planted) {
+            // These defects leave the call out.
+            (Event::Count(_) | Event::End(..), Some(planted::Defect::B13)) => None,
+            (Event::End(_, Outcome::Cancelled), Some(planted::Defect::B11)) => None,
+
+            (Event::Look { .. }, _) => Some(("impl/core/src/balance/snapshot.rs", "pub fn of(")),
+            (Event::Read(_) | Event::Decide(_), _) => {
+                Some(("impl/core/src/balance/policy.rs", "pub fn decide<"))
+            }
+            (Event::Count(_), _) => Some((LOAD, "pub fn begin(")),
+            (Event::End(..), _) => Some((LOAD, "pub fn end(")),
+            (Event::Health(_) | Event::Drain(_) | Event::Tick, _) => {
+                Some(("impl/core/src/balance/step.rs", "pub fn apply("))
+            }
+            (Event::Announce, _) => None,
+        }
+    }
 }
 
 /// The claim that the production code refines this model.

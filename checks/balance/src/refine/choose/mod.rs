@@ -38,7 +38,9 @@ pub fn register_picks(registry: &mut Registry) {
     for planted in planted::all() {
         let search = search(planted.scope, Some(planted.defect), planted.id, planted.says);
         let expect = Expect::Violated { steps: Some(planted.steps) };
-        let search = search.planted(planted.id).only(&["refines"]).expect("refines", expect);
+        let search =
+            search.planted(planted.id).planted_at(system::FILE, &format!("Defect::{:?}", planted.defect));
+        let search = search.only(&["refines"]).expect("refines", expect);
         registry.add(search.stop(Stop::FirstViolation));
     }
 }

@@ -15,6 +15,9 @@ use quorate_spec::{Claims, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::{Model, Property};
 
+/// The file that the traces of a defect link to.
+pub(super) const FILE: &str = file!();
+
 /// The configuration of a production balancer, and the bounds of its search.
 #[derive(Clone, Debug)]
 pub struct System {
@@ -336,7 +339,7 @@ impl Spec for System {
     }
 
     fn step_files(&self) -> Vec<[&'static str; 2]> {
-        vec![["the code's steps", file!()]]
+        vec![["the code's steps", FILE]]
     }
 }
 

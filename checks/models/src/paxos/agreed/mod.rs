@@ -48,7 +48,8 @@ pub struct Named<R: LogReader> {
 pub fn register(registry: &mut Registry) {
     registry.add(complete(sequencer::scope(), "sequencer").in_tier(Tier::Full));
     let stale = "a lagging server answers a read from its stale state";
-    registry.add(planted("P23", sequencer::stale_reads(), "sequencer", stale, 2));
+    let search = planted("P23", sequencer::stale_reads(), "sequencer", stale, 2);
+    registry.add(search.planted_at(sequencer::FILE, "fn stale_reads("));
 }
 
 /// The claim that the log implementation `R::Log` refines the agreed log within `scope`.

@@ -117,6 +117,9 @@ fn client_requests(world: &In, requests: &mut Vec<Request<u32>>) {
     }
 }
 
+/// The file that the traces of a defect link to.
+pub(super) const FILE: &str = file!();
+
 /// The sequencer's scope with a planted defect: servers answer reads from stale state.
 pub(super) fn stale_reads() -> Scope<Log, History<Snapshots>> {
     let mut scope = scope().scope;

@@ -9,6 +9,8 @@ use quorate_core::{
 use quorate_flat::Set;
 use quorate_machine::{Input, Machine, NodeId};
 
+pub(super) const FILE: (&str, &str) = (module_path!(), file!());
+
 macro_rules! defect {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*

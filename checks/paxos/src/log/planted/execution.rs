@@ -6,6 +6,8 @@ use quorate_core::paxos::quorum::Quorums;
 use quorate_core::paxos::{Config, Message, ReplicaRole, Request, Response, Slot, Value};
 use quorate_machine::{Input, NodeId};
 
+pub(super) const FILE: (&str, &str) = (module_path!(), file!());
+
 /// The observer counts as a voter, and the size of a quorum stays the same.
 #[derive(Debug)]
 pub struct P09Observer;

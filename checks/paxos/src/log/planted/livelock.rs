@@ -5,6 +5,8 @@ use crate::log::core::{Core, Part};
 use quorate_core::paxos::{Message, Slot};
 use quorate_machine::{Input, NodeId};
 
+pub(super) const FILE: (&str, &str) = (module_path!(), file!());
+
 /// A replica acknowledges a proposal only when it votes for it, and not when it receives the proposal again.
 #[derive(Debug)]
 pub struct P31;

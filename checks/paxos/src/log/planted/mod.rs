@@ -24,6 +24,9 @@ use std::{
     hash::{Hash, Hasher},
 };
 
+/// The path and the file of each module that has defects.
+const FILES: [(&str, &str); 3] = [agreement::FILE, execution::FILE, livelock::FILE];
+
 /// A defect that a wrapper injects into a replica. The default methods change nothing; a defect overrides
 /// some of them.
 ///
@@ -35,6 +38,13 @@ pub trait Defect: Send + Sync + 'static {
 
     /// A short description of the defect.
     fn what(&self) -> &'static str;
+
+    /// The file that implements it, and a text of the line at which that begins.
+    fn source(&self) -> (&'static str, String) {
+        let (module, name) = std::any::type_name::<Self>().rsplit_once("::").unwrap_or_default();
+        let file = FILES.into_iter().find(|(own, _)| *own == module).map_or("", |(_, file)| file);
+        (file, format!("impl Defect for {name} "))
+    }
 
     /// The initial value of the state that the defect keeps at replica `id`.
     fn at(&self, _id: NodeId) -> Notes {

@@ -22,6 +22,7 @@ pub fn register(registry: &mut Registry) {
         registry.add(agreed::complete(named, "server").in_tier(tier));
     }
     let split = "quorums of one replica need not intersect, so a read misses an acknowledged command";
-    registry.add(agreed::planted("P09", scopes::split_brain(), "server", split, 4));
+    let search = agreed::planted("P09", scopes::split_brain(), "server", split, 4);
+    registry.add(search.planted_at(scopes::FILE, "fn split_brain("));
     agreed::register(registry);
 }

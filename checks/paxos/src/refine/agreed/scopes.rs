@@ -139,6 +139,9 @@ fn ask_in_sessions(world: &World, asks: &mut Vec<Asked>) {
     asks.extend(world.ghost().reader.first_session().map(|session| execute(session.0)));
 }
 
+/// The file that the traces of a defect link to.
+pub(super) const FILE: &str = file!();
+
 /// Quorums of one replica, which need not intersect: one server can choose a value that the others never see.
 pub fn split_brain() -> Bounds {
     let mut scope = retry().scope;
