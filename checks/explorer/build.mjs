@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 const here = dirname(fileURLToPath(import.meta.url));
 const target = join(here, "../harness/assets/board.html");
 /** The size limit of the page, in bytes. */
-const BUDGET = 255_000;
+const BUDGET = 262_000;
 
 const common = {
   absWorkingDir: here,

@@ -1,38 +1,22 @@
-// Runs the tests under Node's own runner: `core` (the pure part), `terminal` (which compares it with the program
-// that `QUORATE` names) or `browser`. The first two are bundled from TypeScript first.
+// Runs one folder of tests under Node's own runner. A second argument selects files by a part of their name.
+//
+//   core       the pure part of the page
+//   browser    the page, with fixtures and a mock server
+//   terminal   compares the page with the program that `QUORATE` names
+//   served     the page as that program serves it, with the traces in `QUORATE_TRACES`
+//   deep       Firefox, and the commands that fill the matrix
+//
 // An uncaught failure in any file makes the exit code non-zero, and so does an empty set of tests.
-import { build } from "esbuild";
 import { spawnSync } from "node:child_process";
-import { readdirSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 
-const here = dirname(fileURLToPath(import.meta.url));
-const what = process.argv[2] ?? "core";
-const only = process.argv[3] ?? "";
-let files;
-if (what !== "browser") {
-  const out = join(here, `../node_modules/.cache/${what}-tests`);
-  rmSync(out, { recursive: true, force: true });
-  const names = readdirSync(join(here, what)).filter((f) => f.endsWith(".test.ts") && f.includes(only));
-  await build({
-    entryPoints: names.map((f) => join(here, what, f)),
-    bundle: true,
-    platform: "node",
-    target: "node26",
-    format: "esm",
-    packages: "external",
-    outdir: out,
-    outExtension: { ".js": ".mjs" },
-    logLevel: "warning",
-  });
-  files = names.map((f) => join(out, f.replace(/\.ts$/, ".mjs")));
-} else {
-  files = readdirSync(join(here, "browser"))
-    .filter((f) => f.endsWith(".test.mjs") && f.includes(only))
-    .map((f) => join(here, "browser", f));
-}
-if (files.length === 0) throw new Error(`no ${what} tests found`);
+const [suite = "core", only = ""] = process.argv.slice(2);
+const folder = join(import.meta.dirname, suite);
+const names = readdirSync(folder).filter((name) => /\.test\.(ts|mjs)$/.test(name) && name.includes(only));
+if (names.length === 0) throw new Error(`no ${suite} tests found`);
+
+const files = names.map((name) => join(folder, name));
 const run = spawnSync(process.execPath, ["--test", "--test-reporter=spec", "--test-concurrency=1", ...files], {
   stdio: "inherit",
 });

@@ -54,9 +54,9 @@ fn remove_callers(harness: &mut Harness) {
         effect.as_object_mut().unwrap().remove("callers");
     }
 
-    let steps = serde_json::to_string(&harness.steps).unwrap();
+    let shown = serde_json::to_string(&(&harness.steps, harness.extra.get("defect"))).unwrap();
     if let Some(excerpts) = harness.extra.get_mut("excerpts") {
-        excerpts.as_object_mut().unwrap().retain(|place, _| steps.contains(&format!("{place:?}")));
+        excerpts.as_object_mut().unwrap().retain(|place, _| shown.contains(&format!("{place:?}")));
     }
 }
 

@@ -1,8 +1,7 @@
 // Decodes the lassos of Apalache, as `apalache.rs` does. Both are tested on `fixtures/readings.json`.
 
+import type { Json } from "./json.ts";
 import { same } from "./value.ts";
-
-type Json = Record<string, unknown>;
 
 const SAVED = "__saved_";
 const isOwn = (name: unknown): boolean => !String(name).startsWith("__");

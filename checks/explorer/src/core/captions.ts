@@ -8,6 +8,7 @@ import type { Column } from "./fold.ts";
 import { show } from "./value.ts";
 import { unexplained, type Message, type Trace } from "./itf.ts";
 import { isLiveness, postponed } from "./lasso.ts";
+import { groupBy } from "./overview.ts";
 import { changeLines } from "./variables.ts";
 import {
   actionKinds,
@@ -66,6 +67,15 @@ const few = (texts: string[]): string[] =>
   texts.length > 3 ? [...texts.slice(0, 2), `${texts.length - 2} more`] : texts;
 const labels = (messages: Message[]): string => few([...new Set(messages.map((m) => cut(m.label, 70)))]).join(", ");
 
+// A search needs the caption of every step, so no caption may go through all messages.
+const bySendingStep = new WeakMap<Trace, Map<number, Message[]>>();
+
+function sentAt(trace: Trace, i: number): Message[] {
+  const known = bySendingStep.get(trace) ?? groupBy(trace.messages, (m) => m.sent);
+  bySendingStep.set(trace, known);
+  return known.get(i) ?? [];
+}
+
 function duplicate(trace: Trace, i: number): Phrase[] {
   const first = message(trace, trace.steps[i]?.recv)?.recv[0] ?? i;
   return phrases("note", first < i ? [`a duplicate of the message of step ${first}`] : []);
@@ -74,7 +84,7 @@ function duplicate(trace: Trace, i: number): Phrase[] {
 // Names the messages that no later step names, and those that the step's actor does not send.
 function sends(trace: Trace, i: number, words: string): Phrase[] {
   if (trace.steps[i]?.kind === "omitted") return [];
-  const sent = trace.messages.filter((m) => m.sent === i);
+  const sent = sentAt(trace, i);
   const implicit = sent.filter((m) => isImplicit(trace, m));
   const unnamed = sent.filter(
     (m) =>
@@ -94,7 +104,7 @@ function bars(trace: Trace, i: number, words: string): Phrase[] {
   const whose = (actor: string): string => (actor === trace.steps[i]?.actor ? "" : `${actorName(trace, actor)}: `);
   const spans = trace.spans.filter((span) => span.from === i).map((span) => whose(span.actor) + span.label);
   // The arrows already show a call that is a message, and that it is answered.
-  const isSent = (label: string): boolean => trace.messages.some((m) => m.sent === i && m.label === label);
+  const isSent = (label: string): boolean => sentAt(trace, i).some((m) => m.label === label);
   const calls = trace.ops
     .filter((op) => op.call === i && op.ret !== i && !words.includes(op.label) && !isSent(op.label))
     .map((op) => whose(op.actor) + op.label);
@@ -180,8 +190,8 @@ function verdicts(trace: Trace, i: number): Phrase[] {
         (p.kind === "always step" || p.values[i - 1] !== "F"),
     )
     .map((p) => p.name)
-    // The model's column already says that no step matches.
-    .filter((name) => name !== "refines" || !unexplained(trace, i));
+    // The model's column already says that no step matches, but the step must name the property of the header.
+    .filter((name) => name === property || name !== "refines" || !unexplained(trace, i));
   const named = failing.includes(property) ? [property] : failing;
   return [
     ...phrases("note", isEnd(trace) && named.includes(property) ? ["nothing more can happen"] : []),

@@ -3,7 +3,7 @@
 import { diff, type Change } from "./diff.ts";
 import type { Trace } from "./itf.ts";
 import { ownerOf } from "./places.ts";
-import { modelPart } from "./search.ts";
+import { modelPart } from "./variables.ts";
 import { canonical, shape, show, type Value } from "./value.ts";
 
 /** A message that has entered or left the network. */

@@ -1,6 +1,7 @@
 // A recorded history, as `linear/recorded/timeline.rs` writes it into a trace.
 
-import { arr, num, obj, str, type Trace } from "./itf.ts";
+import { arr, num, obj, str } from "./json.ts";
+import type { Trace } from "./trace.ts";
 
 export interface Interval {
   start: number;

@@ -2,7 +2,8 @@
 // property values.
 
 import { decodeLasso } from "./apalache.ts";
-import { parseJson } from "./json.ts";
+import { arr, type Json, num, obj, parseJson, str } from "./json.ts";
+import { checkReferences, NotATrace } from "./references.ts";
 import { buildStates } from "./states.ts";
 import { consoleOutputError, fromTlc, isTrace, TLC } from "./tlc.ts";
 import type {
@@ -25,15 +26,6 @@ import { asRecord, same, setNotation, show, type Notation, type Value } from "./
 
 export type * from "./trace.ts";
 
-type Json = Record<string, unknown>;
-export const obj = (v: unknown): Json => (typeof v === "object" && v !== null && !Array.isArray(v) ? (v as Json) : {});
-export const arr = (v: unknown): unknown[] => (Array.isArray(v) ? v : []);
-export const str = (v: unknown, otherwise = ""): string =>
-  typeof v === "string" ? v : typeof v === "number" || typeof v === "boolean" ? String(v) : otherwise;
-export const num = (v: unknown): number | undefined => {
-  const n = typeof v === "number" ? v : typeof v === "string" && v !== "" ? Number(v) : NaN;
-  return Number.isFinite(n) ? n : undefined;
-};
 const opt = <K extends string, T>(key: K, v: T | undefined | null): Partial<Record<K, T>> =>
   v === undefined || v === null ? {} : ({ [key]: v } as Record<K, T>);
 const optStr = <K extends string>(key: K, v: unknown): Partial<Record<K, string>> =>
@@ -41,9 +33,6 @@ const optStr = <K extends string>(key: K, v: unknown): Partial<Record<K, string>
 
 /** The newest schema version of a trace's `harness` key that the explorer can read. */
 export const SCHEMA = "protocol-trace/1";
-
-/** The error for a file that cannot be shown at all. */
-export class NotATrace extends Error {}
 
 /** Reads the text of a trace file. Throws `NotATrace` with a message for the user if it is not a trace. */
 export function readTrace(text: string, id = ""): Trace {
@@ -58,7 +47,9 @@ export function readTrace(text: string, id = ""): Trace {
       throw new NotATrace(`This file is a list of ${json.length} traces; save each in its own file.`);
     json = json[0];
   }
-  return fromJson(decodeLasso(fromTlc(json)), id);
+  const trace = fromJson(decodeLasso(fromTlc(json)), id);
+  checkReferences(trace.raw, trace.foreign ? {} : obj(trace.raw["harness"]));
+  return trace;
 }
 
 /** Reads a trace from its parsed JSON. */
@@ -119,6 +110,7 @@ export function fromJson(json: unknown, id = ""): Trace {
     ...opt("faults", Array.isArray(harness["faults"]) ? harness["faults"].map(String) : undefined),
     sources: titledPlaces(harness["sources"]),
     stepFiles: titledPlaces(harness["step_files"]),
+    ...optStr("defectPlace", harness["defect"]),
     ...optStr("liveCommand", harness["live_command"]),
     excerpts: new Map(
       Object.entries(obj(harness["excerpts"])).map(([place, e]) => [

@@ -1,6 +1,17 @@
 // Parses JSON from other tools. Integers of any size keep their digits, and excessive nesting is rejected
 // with a clear error.
 
+// These read a part of a parsed file, whatever it turns out to be.
+export type Json = Record<string, unknown>;
+export const obj = (v: unknown): Json => (typeof v === "object" && v !== null && !Array.isArray(v) ? (v as Json) : {});
+export const arr = (v: unknown): unknown[] => (Array.isArray(v) ? v : []);
+export const str = (v: unknown, otherwise = ""): string =>
+  typeof v === "string" ? v : typeof v === "number" || typeof v === "boolean" ? String(v) : otherwise;
+export const num = (v: unknown): number | undefined => {
+  const n = typeof v === "number" ? v : typeof v === "string" && v !== "" ? Number(v) : NaN;
+  return Number.isFinite(n) ? n : undefined;
+};
+
 /** The maximum nesting depth of a JSON text. The `quorate` command line has the same limit. */
 export const LEVELS = 1000;
 

@@ -22,7 +22,7 @@ export function fileOf(cell: Cell): string | undefined {
 }
 
 /** The name of a check, which its runs have too. */
-type CheckName = Pick<CheckRecord, "protocol" | "model" | "kind" | "scope">;
+export type CheckName = Pick<CheckRecord, "protocol" | "model" | "kind" | "scope">;
 
 const hasCheck = (cell: Cell, { protocol, model, kind, scope }: CheckName): boolean =>
   isSelected(cell, [protocol, model, kind, scope].join("::"));

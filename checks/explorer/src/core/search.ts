@@ -7,10 +7,12 @@
 //   A before B                 steps that match B after some step matched A
 //   A without B after          steps that match A with no later step matching B
 
+import { caption, modelCaption } from "./captions.ts";
 import { diff, flat } from "./diff.ts";
 import type { Trace } from "./itf.ts";
-import { asRecord, at, joinPath, show } from "./value.ts";
-import { stepWords } from "./words.ts";
+import { at, joinPath, show } from "./value.ts";
+import { modelPart } from "./variables.ts";
+import { flipsAt, stepWords } from "./words.ts";
 
 export type Query =
   | { is: "word"; text: string }
@@ -52,9 +54,11 @@ export function parse(text: string): Query | null {
 
 class Reader {
   #i = 0;
+  readonly #query: string;
   readonly #all: Token[];
 
-  constructor(private readonly query: string) {
+  constructor(query: string) {
+    this.#query = query;
     this.#all = tokens(query);
   }
 
@@ -125,7 +129,7 @@ class Reader {
         path: word.text,
         op: op.text,
         value: value.text,
-        typed: this.query.slice(word.from, value.to),
+        typed: this.#query.slice(word.from, value.to),
       };
     }
     const field = /^(actor|kind|changed|fault|fails|label):(.+)$/.exec(word.text);
@@ -143,13 +147,15 @@ export function search(trace: Trace, query: Query | null): number[] {
 }
 
 class Finder {
+  readonly #trace: Trace;
   readonly #texts: (string | undefined)[] = [];
   readonly #names: Map<string, string>;
   readonly #messages;
   /** The texts of the notes, spans and calls that begin or end at each step. */
   readonly #labels = new Map<number, string[]>();
 
-  constructor(private readonly trace: Trace) {
+  constructor(trace: Trace) {
+    this.#trace = trace;
     this.#names = new Map(trace.actors.map((a) => [a.id, `${a.id} ${a.name} ${a.role}`.toLowerCase()]));
     this.#messages = new Map(trace.messages.map((m) => [m.id, m]));
 
@@ -191,14 +197,14 @@ class Finder {
         return this.#where((i) => this.#field(i, q.field, q.text.toLowerCase()) || this.#shows(i, q.typed));
       case "compare":
         return this.#where(
-          (i) => compare(at(this.trace.states.get(i), q.path), q.op, q.value) || this.#shows(i, q.typed),
+          (i) => compare(at(this.#trace.states.get(i), q.path), q.op, q.value) || this.#shows(i, q.typed),
         );
     }
   }
 
   #where(test: (i: number) => boolean): Set<number> {
     const out = new Set<number>();
-    for (let i = 0; i < this.trace.length; i++) if (test(i)) out.add(i);
+    for (let i = 0; i < this.#trace.length; i++) if (test(i)) out.add(i);
     return out;
   }
 
@@ -213,11 +219,14 @@ class Finder {
   }
 
   #textOf(i: number): string {
-    const step = this.trace.steps[i];
+    const step = this.#trace.steps[i];
     if (!step) return "";
     const parts = [
       step.label,
-      stepWords(this.trace, i),
+      stepWords(this.#trace, i),
+      // The changes of variables follow below, in full.
+      ...[caption(this.#trace, i, []), modelCaption(this.#trace, i)].map((all) => all.map(({ text }) => text).join("")),
+      ...flipsAt(this.#trace, i).map(({ id, name, to }) => `${name}: ${to} ${id}`),
       ...step.logs.map((line) => `${line.level} ${line.text} ${line.place ?? ""}`),
       ...step.effects.map((effect) => `${effect.method} ${effect.text} ${effect.place ?? ""}`),
       ...step.effects.flatMap((effect) => effect.callers.map((caller) => caller.name)),
@@ -233,18 +242,24 @@ class Finder {
       const m = this.#messages.get(id);
       if (m) parts.push(m.label, m.kind, this.#names.get(m.src) ?? m.src, this.#names.get(m.dst) ?? m.dst);
     }
-    for (const property of this.trace.properties) parts.push(property.why[i] ?? "");
-    for (const { path, change } of this.#changes(i))
+    for (const property of this.#trace.properties) parts.push(property.why[i] ?? "");
+    for (const { path, change } of [...this.#changes(i), ...this.#changesOfModel(i)])
       parts.push(`${path} = ${show(change.after, MAX_VALUE_LENGTH)}`, show(change.before, MAX_VALUE_LENGTH));
-    return parts.join(" ").toLowerCase();
+    return parts.join(" ").replaceAll("\u00a0", " ").toLowerCase();
   }
 
   #changes(i: number): ReturnType<typeof flat> {
-    return i === 0 ? [] : changed(this.trace, i);
+    return i === 0 ? [] : changed(this.#trace, i);
+  }
+
+  #changesOfModel(i: number): ReturnType<typeof flat> {
+    const before = this.#trace.expected[i - 1]?.state;
+    const after = this.#trace.expected[i]?.state;
+    return before === undefined || after === undefined ? [] : flat(diff(before, after));
   }
 
   #field(i: number, field: string, text: string): boolean {
-    const step = this.trace.steps[i];
+    const step = this.#trace.steps[i];
     if (!step) return false;
     if (field === "actor") return step.actor === text || (this.#names.get(step.actor ?? "") ?? "").includes(text);
     if (field === "kind") {
@@ -254,7 +269,7 @@ class Finder {
     if (field === "changed") return this.#changes(i).some((c) => c.path.toLowerCase().includes(text));
     if (field === "fault") return (step.fault ?? "").toLowerCase().includes(text);
     if (field === "fails")
-      return this.trace.properties.some(
+      return this.#trace.properties.some(
         (p) => p.values[i] === "F" && `${p.name} ${p.text}`.toLowerCase().includes(text),
       );
     return step.label.toLowerCase().includes(text);
@@ -264,12 +279,6 @@ class Finder {
 /** The individual values that step `i` changed, with their paths. */
 export function changed(trace: Trace, i: number): ReturnType<typeof flat> {
   return flat(diff(modelPart(trace, i - 1), modelPart(trace, i)));
-}
-
-/** The variables `vars` of a state, without ITF metadata. */
-export function modelPart(trace: Trace, i: number, vars: readonly string[] = trace.vars): Record<string, unknown> {
-  const state = trace.states.get(i);
-  return asRecord(Object.fromEntries(vars.filter((v) => v in state).map((v) => [v, state[v]])));
 }
 
 function compare(value: unknown, op: string, wanted: string): boolean {

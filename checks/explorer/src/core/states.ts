@@ -1,5 +1,6 @@
 // Storage of a trace's states: either all of them in full, or keyframes with deltas between them.
 
+import type { Json } from "./json.ts";
 import type { Value } from "./value.ts";
 
 export type State = Record<string, Value>;
@@ -9,8 +10,6 @@ export interface StateStore {
   readonly length: number;
   get(i: number): State;
 }
-
-type Json = Record<string, unknown>;
 
 /**
  * One edit at a JSON `path`. `value` is the new value; without it, the key is deleted. For an array whose
@@ -35,13 +34,12 @@ export function buildStates(states: Json[], harness: Json): StateStore {
 
 class Deltas implements StateStore {
   readonly length: number;
+  private readonly deltas: (Edit[] | null)[];
   private readonly keys: Map<number, State>;
   private readonly recent = new Map<number, State>();
 
-  constructor(
-    states: Json[],
-    private readonly deltas: (Edit[] | null)[],
-  ) {
+  constructor(states: Json[], deltas: (Edit[] | null)[]) {
+    this.deltas = deltas;
     this.length = deltas.length;
     this.keys = new Map();
     let whole = 0;

@@ -1,7 +1,8 @@
 // Converts TLC counterexamples, as written by `-dumpTrace json`, to ITF, for a page without a server. The server
 // and `trace export` convert them with `tlc.rs`; both are tested on `fixtures/readings.json`.
 
-type Json = Record<string, unknown>;
+import type { Json } from "./json.ts";
+
 const isRecord = (v: unknown): v is Json => typeof v === "object" && v !== null && !Array.isArray(v);
 /** A state with its 1-based number. TLC writes the states in any order. */
 type Numbered = [number, Json];

@@ -222,6 +222,8 @@ export interface Trace {
   /** By place, as in `src/lib.rs:12`. */
   excerpts: Map<string, Excerpt>;
   panicPlace?: string;
+  /** Where the defect is planted in the code. */
+  defectPlace?: string;
   incidents: Incident[];
   /** The shell command that opens this run in an explorer that has its model. */
   liveCommand?: string;

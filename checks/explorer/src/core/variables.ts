@@ -3,8 +3,13 @@
 import { diff, size, type Change } from "./diff.ts";
 import type { Trace } from "./itf.ts";
 import { pathText } from "./places.ts";
-import { modelPart } from "./search.ts";
-import { same, shape, show, type Value } from "./value.ts";
+import { asRecord, same, shape, show, type Value } from "./value.ts";
+
+/** The variables `vars` of a state, without ITF metadata. */
+export function modelPart(trace: Trace, i: number, vars: readonly string[] = trace.vars): Record<string, unknown> {
+  const state = trace.states.get(i);
+  return asRecord(Object.fromEntries(vars.filter((v) => v in state).map((v) => [v, state[v]])));
+}
 
 /** The variables that have the same value in every state; none if that is true of all. */
 export function constants(trace: Trace): string[] {

@@ -214,11 +214,11 @@ export const propertyText = (trace: Trace, id: string): string | undefined =>
   trace.properties.find((p) => p.name === id)?.text;
 
 /** The properties whose value changes at state `i`, each with a word for its new value. */
-export function flipsAt(trace: Trace, i: number): { name: string; to: string }[] {
+export function flipsAt(trace: Trace, i: number): { id: string; name: string; to: string }[] {
   if (i === 0)
     return trace.properties
       .filter((p) => p.values[0] === "F" && p.kind !== "sometimes")
-      .map((p) => ({ name: propertyName(p), to: "fails" }));
+      .map((p) => ({ id: p.name, name: propertyName(p), to: "fails" }));
   return trace.properties
     .filter(
       (p) =>
@@ -228,7 +228,7 @@ export function flipsAt(trace: Trace, i: number): { name: string; to: string }[]
         p.values[i - 1] !== "?" &&
         p.values[i] !== ".",
     )
-    .map((p) => ({ name: propertyName(p), to: flipWord(p.kind, p.values[i]) }));
+    .map((p) => ({ id: p.name, name: propertyName(p), to: flipWord(p.kind, p.values[i]) }));
 }
 
 function flipWord(kind: string, value: string | undefined): string {

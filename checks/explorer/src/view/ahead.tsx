@@ -1,12 +1,15 @@
 // An iterative-deepening search from the selected state, in interactive exploration. It ends when it finds
-// the goal, exhausts the state space, times out or is stopped. The result stays visible until the next
-// search.
+// the goal, exhausts the state space, times out or is stopped. The result stays visible on every path
+// through that state, until the next search.
 
 import { signal } from "@preact/signals";
+import { type Path, pathTo, startsWith, tokensOf } from "../core/exploration.ts";
 import type { Trace } from "../core/itf.ts";
 import { isLiveness } from "../core/lasso.ts";
+import { count } from "../core/words.ts";
 import * as api from "./api.ts";
-import { go, step, view } from "./store.ts";
+import { openPath } from "./exploring.tsx";
+import { step, view } from "./store.ts";
 
 /**
  * The depth limits, tried in order. Cost grows so fast with depth that repeating the shallower searches is
@@ -22,7 +25,7 @@ const request = signal({ goal: "", depth: 12, seconds: 30 });
 
 interface Search {
   model: string;
-  from: number;
+  from: Path;
   sentence: string;
   /** Aborts the search. Set only while a search runs. */
   stop?: AbortController;
@@ -33,33 +36,40 @@ const search = signal<Search | null>(null);
 
 async function start(t: Trace): Promise<void> {
   const { goal, depth, seconds } = request.value;
-  const path = view.value.path ?? [];
-  const cut = path.slice(0, Math.max(1, path.length - (t.length - 1 - step.value)));
   const stop = new AbortController();
-  const one: Search = { model: view.value.id, from: step.value, sentence: "searching …" };
-  const say = (more: Partial<Search>): void => void (search.value = { ...one, ...more });
-  say({ stop });
+  search.value?.stop?.abort();
+  const one: Search = { model: view.value.id, from: pathTo(t, step.value), sentence: "searching …" };
+  const say = (more: Partial<Search>): void => {
+    // A search that another has replaced reports nothing more.
+    if (search.value?.from === one.from) search.value = { ...one, ...more };
+  };
+  search.value = { ...one, stop };
   const timer = setTimeout(() => stop.abort("Timed out."), seconds * 1000);
-  let so_far = "nothing was searched yet.";
+  let soFar = "nothing was searched yet.";
   try {
     for (const next of [...DEPTHS.filter((d) => d < depth), depth]) {
-      const answer = await api.searchFrom(one.model, cut, next, goal, stop.signal);
-      if (answer.found) return say({ sentence: answer.sentence, tokens: answer.tokens });
-      so_far = answer.sentence;
+      const answer = await api.searchFrom(one.model, tokensOf(one.from), next, goal, stop.signal);
+      if (answer.found) {
+        const further = count(answer.tokens.length - tokensOf(one.from).length, "step");
+        const rest = one.from.actions.length > 0 ? ` That is ${further} further.` : "";
+        return say({ sentence: answer.sentence + rest, tokens: answer.tokens });
+      }
+      soFar = answer.sentence;
       if (!answer.complete || answer.ended) break;
-      say({ stop, sentence: `${so_far} Searching deeper …` });
+      say({ stop, sentence: `${soFar} Searching deeper …` });
     }
-    say({ sentence: so_far });
+    say({ sentence: soFar });
   } catch (e) {
-    say({ sentence: stop.signal.aborted ? `${so_far} ${stop.signal.reason}` : (e as Error).message });
+    say({ sentence: stop.signal.aborted ? `${soFar} ${stop.signal.reason}` : (e as Error).message });
   } finally {
     clearTimeout(timer);
   }
 }
 
-/** The search panel. `leave` is called before the view jumps to the search result. */
-export function Ahead({ t, leave }: { t: Trace; leave: () => void }) {
-  const now = search.value?.model === view.value.id ? search.value : null;
+/** The search panel. */
+export function Ahead({ t }: { t: Trace }) {
+  const last = search.value;
+  const now = last?.model === view.value.id && startsWith(pathTo(t), last.from) ? last : null;
   const { goal, depth, seconds } = request.value;
   const set = (more: Partial<typeof request.value>): void => void (request.value = { ...request.value, ...more });
   return (
@@ -114,16 +124,9 @@ export function Ahead({ t, leave }: { t: Trace; leave: () => void }) {
       </p>
       {now !== null && (
         <p class="answer" role="status">
-          From state {now.from}: {now.sentence}{" "}
+          From state {now.from.actions.length}: {now.sentence}{" "}
           {now.tokens && (
-            <button
-              type="button"
-              class="steplink"
-              onClick={() => {
-                leave();
-                go({ path: now.tokens as string[], step: undefined as never });
-              }}
-            >
+            <button type="button" class="steplink" onClick={() => openPath(now.tokens as string[])}>
               go there
             </button>
           )}

@@ -7,6 +7,8 @@ import type { Check } from "../core/trace.ts";
 export interface ListedRun {
   /** The property's own explanation of the violation. */
   reason?: string;
+  /** The ids of the other properties that the run violates. */
+  also_violates?: string[];
   /** `model` or `code`; empty if the server does not have the check. */
   subject?: string;
   id: string;
@@ -104,7 +106,7 @@ export interface Found {
 /** True when the page was loaded from a server, rather than from a file. */
 export const served = location.protocol === "http:" || location.protocol === "https:";
 
-async function answer<T>(response: Promise<Response>): Promise<T> {
+async function answer<T>(response: Response | Promise<Response>): Promise<T> {
   const r = await response;
   const text = await r.text();
   if (!r.ok) throw new Error(text === "" ? `${r.status} ${r.statusText}` : text);
@@ -164,9 +166,11 @@ export const traceText = async (id: string): Promise<string> => {
 };
 /** The server's limit on the size of a request, in bytes. */
 export const MAX_BODY = 1 << 20;
-/** Hands the text of a file to the server, which can then replay it. */
-export const keep = (body: string): Promise<{ id: string }> =>
-  answer(fetch("/api/open", { method: "POST", headers: { "x-board": "1" }, body }));
+/** Hands the text of a file to the server, which can then replay it. Throws if the server refuses the trace. */
+export async function keep(body: string): Promise<{ id: string } | null> {
+  const response = await fetch("/api/open", { method: "POST", headers: { "x-board": "1" }, body }).catch(() => null);
+  return response?.ok || response?.status === 400 ? answer(response) : null;
+}
 export const verify = (id: string): Promise<Verified> => get(`/api/verify/${part(id)}`);
 export const livePath = (model: string, tokens: readonly string[]): Promise<unknown> =>
   post(`/api/m/${part(model)}/path`, { tokens });

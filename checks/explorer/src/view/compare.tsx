@@ -5,7 +5,7 @@ import { useEffect } from "preact/hooks";
 import { align, type Pair } from "../core/align.ts";
 import { diff } from "../core/diff.ts";
 import type { Trace } from "../core/itf.ts";
-import { modelPart } from "../core/search.ts";
+import { modelPart } from "../core/variables.ts";
 import { claimWords, count, stepWords, verdict, type Verdict } from "../core/words.ts";
 import * as api from "./api.ts";
 import { hasModel, needsModel } from "./model.tsx";

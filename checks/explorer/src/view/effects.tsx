@@ -27,7 +27,9 @@ export function Effects({ t, i }: { t: Trace; i: number }) {
 
 function Callers({ t, effect }: { t: Trace; effect: Effect }) {
   // The effect's own excerpt already shows the function that has its line.
-  const callers = effect.callers.filter(({ place }) => place === undefined || place !== effect.place);
+  const others = effect.callers.filter(({ place }) => place === undefined || place !== effect.place);
+  // Without debug information, the `handle` of each wrapper would read the same.
+  const callers = [...new Map(others.map((caller) => [`${caller.name} ${caller.place}`, caller])).values()];
 
   return (
     <ul class="callers">

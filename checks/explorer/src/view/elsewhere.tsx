@@ -1,15 +1,17 @@
 // The alternatives panel: the other enabled actions, and the properties that each would violate. With a live
 // model, the user can take one.
 
-import { effect, signal } from "@preact/signals";
+import { signal } from "@preact/signals";
+import { deadEnd, pathTo } from "../core/exploration.ts";
 import type { Alternative, Trace } from "../core/itf.ts";
-import { brief, count, offerWords, propertyText, violates } from "../core/words.ts";
+import { brief, offerWords, propertyText, violates } from "../core/words.ts";
 import { Ahead } from "./ahead.tsx";
 import * as api from "./api.ts";
 import { embedded } from "./embedded.ts";
+import { explore, take } from "./exploring.tsx";
 import { hasModel, LiveCommand, needsCommand } from "./model.tsx";
 import { Aside, Muted } from "./muted.tsx";
-import { go, live, say, select, step, view } from "./store.ts";
+import { live, step } from "./store.ts";
 
 /**
  * The enabled actions to show at step `i`. For a live model or the initial state they are those of state `i`.
@@ -59,7 +61,7 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
           <LiveCommand t={t} />
         </p>
       )}
-      {live.value && <Ahead t={t} leave={() => rememberBranch(view.value.path ?? [])} />}
+      {live.value && <Ahead t={t} />}
     </section>
   );
 }
@@ -175,7 +177,7 @@ function Offer({ a, n, at, t }: { a: Alternative; n: number; at: number; t: Trac
   );
   return (
     <li class={a.taken ? "taken" : a.breaks.length > 0 ? "breaks" : a.effect ? "" : "idle"}>
-      {hasModel.value && !panics(a) ? (
+      {hasModel.value && deadEnd(a) === undefined ? (
         <button class="offer" title={a.label} onClick={() => take(t, at, a)}>
           {words}
         </button>
@@ -188,10 +190,8 @@ function Offer({ a, n, at, t }: { a: Alternative; n: number; at: number; t: Trac
   );
 }
 
-const panics = (a: Alternative): boolean => a.breaks.includes("no-panic");
-
 function Effect({ t, a }: { t: Trace; a: Alternative }) {
-  if (panics(a)) return <span class="tone-violated">✗ panics</span>;
+  if (a.breaks.includes("no-panic")) return <span class="tone-violated">✗ panics</span>;
   if (a.breaks.length > 0)
     return (
       <span class="tone-violated">
@@ -204,109 +204,17 @@ function Effect({ t, a }: { t: Trace; a: Alternative }) {
   return a.effect ? null : <Muted>no effect</Muted>;
 }
 
-/** Takes an alternative action: keeps the run up to state `at`, and continues it interactively with action `a`. */
-export function take(t: Trace, at: number, a: Alternative): void {
-  if (panics(a)) return say("This step panics, so it leads to no state.");
-  if (a.taken) {
-    select(at + 1, "jump");
-    return;
-  }
-  const tokens = live.value ? (view.value.path ?? []) : tokensOf(t);
-  const before = live.value ? tokens.slice(0, tokens.length - (t.length - 1 - at)) : tokens.slice(0, at + 1);
-  if (!live.value) branchFrom(t);
-  else if (before.length < tokens.length) rememberBranch(tokens);
-  go({
-    page: "model",
-    id: live.value ? view.value.id : api.checkName(t.check),
-    path: [...before, a.token],
-    step: undefined as never,
-  });
-}
-
-/** The paths that the user branched away from, newest last. `[` and `]` switch between them. */
-const branches = signal<string[][]>([]);
-
-/** The model that `branches` belong to. */
-let branched = "";
-
-effect(() => {
-  const { page, id } = view.value;
-  if (page === "trace" || (page === "model" && id === branched)) return;
-  branched = id;
-  branches.value = [];
-});
-
-const tokensOf = (t: Trace): string[] => t.steps.filter((s) => !s.panics).map((s) => s.token);
-
-/** Makes a stored run the main branch. The branches of another run are forgotten. */
-function branchFrom(t: Trace): void {
-  const model = api.checkName(t.check);
-  if (model !== branched || branches.value[0]?.join(".") !== tokensOf(t).join(".")) branches.value = [tokensOf(t)];
-  branched = model;
-}
-
-function rememberBranch(tokens: string[]): void {
-  if (!branches.value.some((b) => b.join(".") === tokens.join(".")))
-    branches.value = [...branches.value.slice(0, 1), ...branches.value.slice(1).slice(-10), tokens];
-}
-
-/** Goes to the previous or next branch. */
-export function switchBranch(by: number): void {
-  if (!live.value || branches.value.length === 0) {
-    say("No other branch yet: take an alternative first.");
-    return;
-  }
-  const now = (view.value.path ?? []).join(".");
-  rememberBranch(view.value.path ?? []);
-  const all = branches.value;
-  const k = all.findIndex((b) => b.join(".") === now);
-  const to = all[(k + by + all.length) % all.length];
-  if (to) go({ path: to, step: undefined as never });
-}
-
-/** The branch tabs of this session, above the axis. */
-export function BranchStrip() {
-  const known = branches.value;
-  if (!live.value || known.length === 0) return null;
-  const now = (view.value.path ?? []).join(".");
-  const all = known.some((b) => b.join(".") === now) ? known : [...known, view.value.path ?? []];
-  return (
-    <div class="branches" role="group" aria-label="branches">
-      {all.map((b, k) => (
-        <button
-          key={b.join(".")}
-          class="tab"
-          aria-pressed={b.join(".") === now}
-          onClick={() => go({ path: b, step: undefined as never })}
-        >
-          {k === 0 ? "main" : `branch ${k}`} <Muted>{count(Math.max(0, b.length - 1), "step")}</Muted>
-        </button>
-      ))}
-    </div>
-  );
-}
-
 function Continue({ t }: { t: Trace }) {
-  if (!hasModel.value || t.steps[step.value]?.panics || (live.value && step.value === 0)) return null;
+  if (!hasModel.value || t.steps[step.value]?.panics || (live.value && t.length === 1)) return null;
 
-  const goLive = (): void => {
-    branchFrom(t);
-    go({
-      page: "model",
-      id: api.checkName(t.check),
-      path: tokensOf(t).slice(0, step.value + 1),
-      step: undefined as never,
-    });
-  };
-  return (
-    <button class="tab" onClick={live.value ? takeBack : goLive}>
-      {live.value ? "undo a step" : `continue live from step ${step.value}`}
+  // Distinct keys make these two elements. Otherwise the second would inherit the focus, and Enter would undo a step.
+  return live.value ? (
+    <button key="undo" class="tab" onClick={() => explore(t, pathTo(t, t.length - 2))}>
+      undo a step
+    </button>
+  ) : (
+    <button key="continue" class="tab" onClick={() => explore(t, pathTo(t, step.value))}>
+      continue live from step {step.value}
     </button>
   );
-}
-
-// Undoes the last step. The abandoned path is kept as a branch, so that the user can return to it.
-function takeBack(): void {
-  rememberBranch(view.value.path ?? []);
-  go({ path: (view.value.path ?? []).slice(0, -1), step: undefined as never });
 }

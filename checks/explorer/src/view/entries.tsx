@@ -1,25 +1,32 @@
 // The rows of the list of runs: a run, a failure without a trace, or a model to step through.
 
-import { count, outcome, sentence } from "../core/words.ts";
+import { count, outcome, sentence, type Verdict } from "../core/words.ts";
 import type * as api from "./api.ts";
 import { VerdictMark } from "./glyph.tsx";
 import { Muted } from "./muted.tsx";
 import { visit } from "./store.ts";
 
+export const markOf = (r: api.ListedRun): Verdict =>
+  r.problem === undefined ? outcome(r.verdict, r.group) : { word: "UNREADABLE", glyph: "ring", tone: "violated" };
+
+/** The line below a run's property. */
+export function remarkOf(r: api.ListedRun): string {
+  const about =
+    r.group === "planted" && r.says ? `Defect: ${r.says}` : r.reason || r.says || (r.model === "" ? r.description : "");
+  const others = r.also_violates?.length ? `also violates ${r.also_violates.join(", ")}` : "";
+  return [r.problem ?? about, others]
+    .filter((text) => text !== "")
+    .map(sentence)
+    .join(" ");
+}
+
 /** One run. `named` adds its protocol and model, for a list whose heading does not have them. */
 export function RunItem({ r, named }: { r: api.ListedRun; named: boolean }) {
   const readable = r.problem === undefined;
-  const below =
-    r.problem ??
-    (r.group === "planted" && r.says
-      ? `Defect: ${r.says}`
-      : r.reason || r.says || (r.model === "" ? r.description : ""));
+  const remark = remarkOf(r);
   return (
     <li class={`run ${r.verdict}`}>
-      <VerdictMark
-        verdict={readable ? outcome(r.verdict, r.group) : { word: "UNREADABLE", glyph: "ring", tone: "violated" }}
-        small
-      />
+      <VerdictMark verdict={markOf(r)} small />
       <a class="what" href={`#/t/${encodeURIComponent(r.id)}`} title={r.file} onClick={(e) => open(e, r.id)}>
         {named && r.model !== "" && (
           <b>
@@ -28,7 +35,7 @@ export function RunItem({ r, named }: { r: api.ListedRun; named: boolean }) {
         )}
         {r.text || r.property || r.file}
         {r.property !== "" && r.text !== "" && <span class="id">{r.property}</span>}
-        {below && <span class="muted says">{sentence(below)}</span>}
+        {remark && <span class="muted says">{remark}</span>}
       </a>
       <span class="where muted">
         {[r.kind === "planted" ? "" : r.kind, r.scope].filter((x) => x !== "").join(" · ")}

@@ -13,6 +13,7 @@ import {
   verdict,
   verdictStep,
 } from "../core/words.ts";
+import { failingCode } from "../core/code.ts";
 import { isEnd } from "../core/culprits.ts";
 import { isGuessed, suspects } from "../core/places.ts";
 import { Crumbs } from "./crumbs.tsx";
@@ -276,7 +277,7 @@ function Origin({ t }: { t: Trace }) {
   const place = t.sources.length === 0 && placeOf(check, t.check.property);
   const isExplorable = overview.value?.explorable.includes(check);
   const bounds = boundsText(t.check.config ?? {});
-  if (!place && !isExplorable && !bounds && t.sources.length + t.stepFiles.length === 0) return null;
+  if (!place && !isExplorable && !bounds && [...failingCode(t), ...t.sources, ...t.stepFiles].length === 0) return null;
 
   return (
     <span class="links">
@@ -285,7 +286,8 @@ function Origin({ t }: { t: Trace }) {
           {place}
         </Link>
       )}
-      <SourceLinks t={t} />
+      {/* These would be plain text, and would move the actions under the pointer from step to step. */}
+      {!live.value && <SourceLinks t={t} />}
       {isExplorable && (
         <Link page="space" id={check}>
           state space
@@ -348,7 +350,7 @@ function Badge({ loud }: { loud: boolean }) {
   const v = verified.value;
   const diverges = served && !embedded && v !== null && !v.verified && v.unknown !== true && v.reworded !== true;
   if (live.value || embedded || loud !== diverges) return null;
-  if (!served || view.value.id === "" || trace.value?.foreign === true)
+  if (!served || trace.value?.id === "" || trace.value?.foreign === true)
     return (
       <span
         class="badge unknown"

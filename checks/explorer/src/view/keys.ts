@@ -1,7 +1,8 @@
 // The keyboard shortcuts. The help dialog that `?` opens is generated from this table.
 
 import { message, shell } from "../core/words.ts";
-import { offers, ordered, switchBranch, take } from "./elsewhere.tsx";
+import { offers, ordered } from "./elsewhere.tsx";
+import { switchBranch, take } from "./exploring.tsx";
 import { hasModel, needsModel } from "./model.tsx";
 import { necessary } from "./panels.tsx";
 import { nextHit } from "./searchbox.tsx";
@@ -200,14 +201,23 @@ export const keys: Key[] = [
 
 const table = new Map(keys.flatMap((k) => k.keys.map((name) => [name, k] as const)));
 
-/** Installs the key handler. It ignores typing in form fields and the browser's own shortcuts. */
+const SCROLLING = ["ArrowUp", "ArrowDown", "Home", "End", " "];
+
+/** Whether the element with the focus has a use of its own for a key. */
+function isOwnKey(target: HTMLElement, key: string): boolean {
+  if (target.matches("input")) return true;
+  if (target.matches("textarea, select")) return key !== "Escape";
+  if (target.matches("button, a, summary")) return key === "Enter" || key === " ";
+  // An excerpt belongs to its step, so any move to another step would take it away.
+  if (target.matches(".excerpt")) return SCROLLING.includes(key) || key.startsWith("Arrow");
+  return target.matches(".panels *") && target.scrollHeight > target.clientHeight && SCROLLING.includes(key);
+}
+
+/** Installs the key handler. It leaves alone the browser's shortcuts, and the keys of the element with the focus. */
 export function listen(): void {
   addEventListener("keydown", (e) => {
-    if (e.ctrlKey || e.metaKey || e.altKey) return;
-    const target = e.target as HTMLElement;
-    if (target.matches("input, textarea, select") && e.key !== "Escape") return;
-    if (target.matches("button, a, summary, [role=menuitem]") && (e.key === "Enter" || e.key === " ")) return;
-    if (target.matches("input") && e.key === "Escape") return;
+    if (e.ctrlKey || e.metaKey || e.altKey || isOwnKey(e.target as HTMLElement, e.key)) return;
+    if (sheet.value && !(e.key === "?" || e.key === "Escape")) return;
     const key = table.get(e.key);
     const page = view.value.page;
     if (!key || (trace.value === null && !["?", "Escape", "/"].includes(e.key))) return;

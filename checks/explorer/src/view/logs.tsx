@@ -1,8 +1,9 @@
-// What the code logs in a step and where it panics, each with its source.
+// What the code logs in a step, where it panics and where a defect is planted, each with its source.
 
 import type { ComponentChildren } from "preact";
 import type { Trace } from "../core/itf.ts";
 import { groupRepeats, repeats } from "../core/logs.ts";
+import { verdictStep } from "../core/words.ts";
 import { Muted } from "./muted.tsx";
 import { FileLink } from "./source.tsx";
 
@@ -16,7 +17,8 @@ export function Logs({ t, i }: { t: Trace; i: number }) {
   const lines = t.steps[i]?.logs ?? [];
   const panic = i === t.length - 1 ? t.panicPlace : undefined;
   const own = t.steps[i]?.src ?? "";
-  if (lines.length === 0 && panic === undefined && !t.excerpts.has(own)) return null;
+  const defect = i === verdictStep(t) ? t.defectPlace : undefined;
+  if (lines.length === 0 && (panic ?? defect) === undefined && !t.excerpts.has(own)) return null;
 
   return (
     <ul class="logs" aria-label="logs" key={i}>
@@ -27,13 +29,18 @@ export function Logs({ t, i }: { t: Trace; i: number }) {
         </Entry>
       ))}
       {t.excerpts.has(own) && (
-        <Entry t={t} place={own} isOpen={i === t.length - 1}>
+        <Entry t={t} place={own} isOpen={i === t.length - 1 && defect === undefined}>
           at
         </Entry>
       )}
       {panic !== undefined && (
         <Entry t={t} place={panic} isOpen>
           <b class="tone-violated">panics at</b>
+        </Entry>
+      )}
+      {defect !== undefined && (
+        <Entry t={t} place={defect}>
+          planted defect at
         </Entry>
       )}
     </ul>
@@ -46,7 +53,8 @@ function showLine(entry: HTMLDetailsElement, isByUser: boolean): void {
   const excerpt = line?.parentElement;
   if (!entry.open || !excerpt) return;
 
-  excerpt.scrollTop = line.offsetTop - excerpt.clientHeight * 0.7;
+  // An excerpt leads up to an effect's line, but begins near the line of a definition.
+  excerpt.scrollTop = line.offsetTop - excerpt.clientHeight * (line.offsetTop / excerpt.scrollHeight) * 0.8;
   if (isByUser) line.scrollIntoView({ block: "nearest" });
 }
 

@@ -41,31 +41,45 @@ function looks(t: Trace): Items {
   };
 }
 
+/** The index of the item to which a key moves the focus, where -1 is the last. `now` is -1 outside the items. */
+const itemForKey = (key: string, now: number): number | undefined =>
+  ({ ArrowDown: now + 1, ArrowUp: Math.max(now, 0) - 1, Home: 0, End: -1 })[key];
+
 export function Menu({ t }: { t: Trace }) {
   const [isOpen, setOpen] = useState(false);
   const root = useRef<HTMLDivElement>(null);
 
+  const close = (): void => {
+    setOpen(false);
+    root.current?.querySelector("button")?.focus();
+  };
+
   useLayoutEffect(() => {
     if (!isOpen) return;
-    const onPointer = (event: Event): void => {
+    const onLeave = (event: Event): void => {
       if (!root.current?.contains(event.target as Node)) setOpen(false);
     };
     const onKey = (event: KeyboardEvent): void => {
-      if (event.key !== "Escape") return;
-      // The page's own handler would leave the run.
+      const items = [...(root.current?.querySelectorAll<HTMLElement>("[role=menuitem]") ?? [])];
+      const next = itemForKey(event.key, items.indexOf(event.target as HTMLElement));
+      if (event.key === "Escape") close();
+      else if (next !== undefined) items.at(next % items.length)?.focus();
+      else return;
+
+      // The page's own handler would change the step, or leave the run.
       event.stopPropagation();
-      setOpen(false);
-      root.current?.querySelector("button")?.focus();
+      event.preventDefault();
     };
 
     const listening = new AbortController();
-    addEventListener("pointerdown", onPointer, listening);
+    addEventListener("pointerdown", onLeave, listening);
+    addEventListener("focusin", onLeave, listening);
     addEventListener("keydown", onKey, { signal: listening.signal, capture: true });
     return () => listening.abort();
   }, [isOpen]);
 
   const choose = (act: () => unknown): void => {
-    setOpen(false);
+    close();
     act();
   };
   const group = (items: Items) => (

@@ -108,6 +108,7 @@ function Flips({ t, i }: { t: Trace; i: number }) {
       class={f.to === "violated" ? "flip tone-violated" : f.to === "reached" ? "flip tone-example" : "flip"}
     >
       {f.name}: <b>{f.to}</b>
+      {f.id !== f.name && <span class="id">{f.id}</span>}
     </p>
   ));
   return <>{flips}</>;

@@ -2,11 +2,11 @@
 
 import { diff, flat } from "../core/diff.ts";
 import { unexplained, type Trace } from "../core/itf.ts";
-import { modelPart } from "../core/search.ts";
+import { modelPart } from "../core/variables.ts";
 import { at, show, type Value } from "../core/value.ts";
 import { modelAction, sentence, splitActions } from "../core/words.ts";
 import { Aside } from "./muted.tsx";
-import { Difference, Whole } from "./tree.tsx";
+import { Difference, IsOfModel, Whole } from "./tree.tsx";
 
 /** Whether a trace has the states of both the code and its model. */
 export const hasBothSides = (t: Trace): boolean => t.expected.some((expected) => expected !== null);
@@ -22,22 +22,24 @@ export function ModelSide({ t, i }: { t: Trace; i: number }) {
   return (
     <div class={isWrong ? "expected wrong" : "expected"}>
       <h3>The model</h3>
-      {isWrong ? (
-        <Mismatch t={t} i={i} />
-      ) : action !== undefined ? (
-        splitActions(action).map((text, k) => <Action key={k} text={text} />)
-      ) : (
-        i > 0 && <p>It takes no step.</p>
-      )}
-      {!isWrong && change !== null && <Difference change={change} />}
-      {state !== undefined && (
-        <details open={isWrong ? t.expected[i]?.found === undefined : change === null}>
-          <summary>its whole state</summary>
-          <ul class="tree whole" key={i}>
-            <Whole value={state} changed={new Set(flat(change).map(({ path }) => path))} />
-          </ul>
-        </details>
-      )}
+      <IsOfModel value>
+        {isWrong ? (
+          <Mismatch t={t} i={i} />
+        ) : action !== undefined ? (
+          splitActions(action).map((text, k) => <Action key={k} text={text} />)
+        ) : (
+          i > 0 && <p>It takes no step.</p>
+        )}
+        {!isWrong && change !== null && <Difference change={change} />}
+        {state !== undefined && (
+          <details open={isWrong ? t.expected[i]?.found === undefined : change === null}>
+            <summary>its whole state</summary>
+            <ul class="tree whole" key={i}>
+              <Whole value={state} changed={new Set(flat(change).map(({ path }) => path))} />
+            </ul>
+          </details>
+        )}
+      </IsOfModel>
     </div>
   );
 }

@@ -3,12 +3,13 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
+import { cellOf, type CheckName } from "../core/matrix.ts";
 import { ranked } from "../core/ranking.ts";
 import { byResult, RESULTS } from "../core/results.ts";
 import { count } from "../core/words.ts";
 import * as api from "./api.ts";
 import { Counterexamples } from "./counterexamples.tsx";
-import { ModelList, RunItem, UntracedItem } from "./entries.tsx";
+import { markOf, ModelList, remarkOf, RunItem, UntracedItem } from "./entries.tsx";
 import { failed, overview, runs } from "./library.ts";
 import { checkCommand } from "../core/overview.ts";
 import { Aside, Muted } from "./muted.tsx";
@@ -16,19 +17,29 @@ import { Renewed } from "./renewed.tsx";
 import { go, openFile, view } from "./store.ts";
 
 /** What the filters read of a run, a failure or a model. */
-type Entry = { protocol: string; model: string; subject?: string; group?: string };
+type Entry = CheckName & { subject?: string; group?: string };
 
 /** A way to filter and group the list. `key` is its name in the URL. */
 interface Facet {
   key: "protocol" | "subject" | "result";
   title: string;
   of: (entry: Entry) => string;
+  /** A second value that selects the entry too. */
+  also?: (entry: Entry) => string | undefined;
   name: (value: string) => string;
   order: string[];
 }
 
 const FACETS: [Facet, Facet, Facet] = [
-  { key: "protocol", title: "protocol", of: (e) => e.protocol, name: (value) => value || "other tools", order: [] },
+  {
+    key: "protocol",
+    title: "protocol",
+    of: (e) => e.protocol,
+    // The matrix may count a check as evidence for another protocol than its own.
+    also: (e) => (overview.value ? cellOf(overview.value, e)?.protocol : undefined),
+    name: (value) => value || "other tools",
+    order: [],
+  },
   {
     key: "subject",
     title: "subject",
@@ -45,13 +56,15 @@ const FACETS: [Facet, Facet, Facet] = [
   },
 ];
 
+const has = (facet: Facet, value: string | undefined, entry: Entry): boolean =>
+  value === undefined || facet.of(entry) === value || facet.also?.(entry) === value;
 const valuesOf = (facet: Facet, entries: Entry[]): string[] =>
   [...new Set([...facet.order, ...entries.map(facet.of)])].filter((value) =>
     entries.some((e) => facet.of(e) === value),
   );
 const passes = (entry: Entry, except?: Facet): boolean =>
   [undefined, entry.model].includes(view.value.model) &&
-  FACETS.every((facet) => facet === except || [undefined, facet.of(entry)].includes(view.value[facet.key]));
+  FACETS.every((facet) => facet === except || has(facet, view.value[facet.key], entry));
 
 /** A list of up to this many runs is shown unfolded. */
 const FEW = 25;
@@ -84,8 +97,8 @@ export function RunsPage() {
       </main>
     );
   const found = ranked(list.runs, q, (r) => ({
-    names: [r.id, r.file, r.property, r.protocol, r.model, r.scope],
-    texts: [r.kind, r.says, r.text, r.description, r.verdict],
+    names: [r.id, r.file, r.property, r.protocol, r.model, r.scope, ...(r.also_violates ?? [])],
+    texts: [r.kind, r.says, r.text, r.description, r.verdict, markOf(r).word, remarkOf(r)],
   }));
   const failures = ranked(list.untraced, q, (f) => ({
     names: [f.property, f.protocol, f.model, f.scope],
@@ -97,7 +110,7 @@ export function RunsPage() {
   }));
   const models = ranked(list.models, q, (m) => ({
     names: [m.name, m.protocol, m.model, m.scope],
-    texts: [m.says],
+    texts: [m.kind, m.says],
   })).filter((m) => passes(m));
   const [chosen, untraced] = [found.filter((r) => passes(r)), failures.filter((f) => passes(f))];
   const [odd, rest] = [chosen.filter((r) => r.group === "failure"), chosen.filter((r) => r.group !== "failure")];
@@ -197,7 +210,7 @@ function Filters({ all, found }: { all: Entry[]; found: Entry[] }) {
               facet.key,
               value,
               facet.name(value),
-              found.filter((e) => facet.of(e) === value && passes(e, facet)).length,
+              found.filter((e) => has(facet, value, e) && passes(e, facet)).length,
             ),
           ),
         ]),

@@ -26,8 +26,9 @@ export function Sheet() {
         ))}
       </dl>
       <Aside>
-        Click selects a step; Shift-click a second one to ask whether one is a cause of the other. Search accepts words,
-        actor:, kind:, changed:, fails:, values (servers.s1.epoch &gt; 2), “A before B”, “A without B after”.
+        In the menu, or in a panel or source that has the focus, ↑ and ↓ move there. Click selects a step; Shift-click a
+        second one to ask whether one is a cause of the other. Search accepts words, actor:, kind:, changed:, fails:,
+        values (servers.s1.epoch &gt; 2), “A before B”, “A without B after”.
       </Aside>
       <button onClick={() => (sheet.value = false)}>close</button>
     </dialog>

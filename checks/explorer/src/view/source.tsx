@@ -2,8 +2,8 @@
 
 import { computed } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import { failingCode } from "../core/code.ts";
 import type { Trace } from "../core/itf.ts";
-import { cellOf, fileOf } from "../core/matrix.ts";
 import * as api from "./api.ts";
 import { embedded } from "./embedded.ts";
 import { overview } from "./library.ts";
@@ -46,8 +46,8 @@ export function FileLink({ t, place }: { t: Trace; place: string }) {
 
 /** The code that a trace names, as links if a server can show it. */
 export function SourceLinks({ t }: { t: Trace }) {
-  const link = ({ title, place }: Trace["sources"][number], name: string | number) =>
-    isStored(t) ? (
+  const link = ({ title, place }: Trace["sources"][number], name: string | number, isServed = true) =>
+    isStored(t) && isServed ? (
       <Link key={name} page="source" id={t.id} settings={{ other: OF_TRACE + name }} title={place}>
         {title}
       </Link>
@@ -57,26 +57,10 @@ export function SourceLinks({ t }: { t: Trace }) {
 
   return (
     <>
-      {t.sources.map(link)}
+      {failingCode(t).map((code) => link(code, code.place, t.excerpts.has(code.place)))}
+      {t.sources.map((source, index) => link(source, index))}
       {t.stepFiles.map((file) => link(file, file.place))}
-      <ProductionLink t={t} />
     </>
-  );
-}
-
-/** For a run of code in the matrix: the file that its column names. */
-function ProductionLink({ t }: { t: Trace }) {
-  const all = overview.value;
-  if (all === null || !checksByName.value.get(api.checkName(t.check))?.runs_code) return null;
-
-  const protocol = cellOf(all, t.check)?.protocol;
-  const cell = all.matrix?.find((own) => own.protocol === protocol && fileOf(own) !== undefined);
-  if (cell === undefined) return null;
-
-  return (
-    <Link page="source" id={cell.protocol} settings={{ other: cell.stage }} title={fileOf(cell) ?? ""}>
-      the production code
-    </Link>
   );
 }
 

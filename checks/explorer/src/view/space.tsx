@@ -3,7 +3,7 @@
 import { useEffect, useMemo } from "preact/hooks";
 import { diff, flat } from "../core/diff.ts";
 import { fromJson, type Trace } from "../core/itf.ts";
-import { modelPart } from "../core/search.ts";
+import { modelPart } from "../core/variables.ts";
 import { buildSpace, runTo, stateForKey, type Graph, type SpaceState, type Transition } from "../core/space.ts";
 import { count, offerWords, sentence, violates } from "../core/words.ts";
 import * as api from "./api.ts";

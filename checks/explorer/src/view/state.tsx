@@ -3,7 +3,7 @@
 import { diff, flat, type Change } from "../core/diff.ts";
 import { effects, type MessageChange } from "../core/effects.ts";
 import type { Trace } from "../core/itf.ts";
-import { modelPart } from "../core/search.ts";
+import { modelPart } from "../core/variables.ts";
 import { splitPath } from "../core/value.ts";
 import { Aside, Muted } from "./muted.tsx";
 import { hasBothSides, ModelSide } from "./refinement.tsx";

@@ -1,6 +1,6 @@
 // The state of the page, as signals. `view` mirrors the URL; the rest is derived from it and from the trace.
 
-import { batch, computed, effect, signal } from "@preact/signals";
+import { batch, computed, effect, signal, untracked } from "@preact/signals";
 import { adopt, laneVars, processVar } from "../core/adopt.ts";
 import { cone, directCauses } from "../core/causal.ts";
 import { columnOf, fold, unfolded } from "../core/fold.ts";
@@ -241,7 +241,7 @@ export function select(i: number, how: "jump" | "scrub" = "scrub"): void {
 export function move(by: number): void {
   const c = Math.max(0, Math.min(columnOf(columns.value, step.value) + by, columns.value.length - 1));
   const column = columns.value[c];
-  if (column) select(by < 0 ? column.from : column.from);
+  if (column) select(column.from);
 }
 
 /** Shows a transient message. */
@@ -282,6 +282,10 @@ window.addEventListener("hashchange", () => {
   if (formatView(next) !== formatView(view.value)) view.value = next;
 });
 
+/** The files that only this page has read. In a URL, `OPENED` and a number from 1 name one of them. */
+const opened: Trace[] = [];
+const OPENED = "opened:";
+
 // The fields of the view that determine which trace to load.
 const wanted = computed(() => {
   const v = view.value;
@@ -293,13 +297,17 @@ effect(() => {
   const want = wanted.value;
   if (want === requested) return;
   requested = want;
-  void load(view.peek(), want);
+  untracked(() => void load(view.value, want));
 });
 
 async function load(v: View, want: string): Promise<void> {
   const fresh = (): boolean => requested === want;
   try {
-    if (v.page === "trace") {
+    if (v.page === "trace" && v.id.startsWith(OPENED)) {
+      const t = opened[Number(v.id.slice(OPENED.length)) - 1];
+      if (t === undefined) throw new Error("A page cannot read a file by itself. Open the file again.");
+      show(t);
+    } else if (v.page === "trace") {
       const text = v.id === "" && embedded ? await embeddedText() : await textOf(v);
       if (fresh()) show(readTrace(text, v.id));
       if (fresh() && v.id !== "" && api.served) await check(v.id, fresh);
@@ -410,20 +418,13 @@ function remembered(source: string): string | null {
   }
 }
 
-/** Opens a file that was dropped or chosen. The server replays it, if there is one and it accepts the file. */
+/** Opens a file that was dropped or chosen. The server replays it, if there is one and the file is not too large. */
 export async function openFile(file: File): Promise<void> {
   try {
     const text = decode(await file.arrayBuffer());
-    const t = readTrace(text, "");
-    const kept = api.served && !embedded && file.size <= api.MAX_BODY ? await api.keep(text).catch(() => null) : null;
-    if (kept !== null) return visit("trace", kept.id);
-    requested = "file";
-    history.replaceState(null, "", "#");
-    batch(() => {
-      view.value = { ...parseView("#s=", true) };
-      requested = wanted.peek();
-      show(t);
-    });
+    const t = readTrace(text);
+    const kept = api.served && !embedded && file.size <= api.MAX_BODY ? await api.keep(text) : null;
+    visit("trace", kept?.id ?? `${OPENED}${opened.push(t)}`);
   } catch (e) {
     notices.value = [`${file.name}: ${(e as Error).message}`];
   }

@@ -1,7 +1,8 @@
 // Values and diffs as trees. Removed values are struck through and new ones are bold; additions and removals
 // are also labelled in words.
 
-import { useState } from "preact/hooks";
+import { createContext } from "preact";
+import { useContext, useState } from "preact/hooks";
 import { signal } from "@preact/signals";
 import { isElement, type Change } from "../core/diff.ts";
 import { children, joinPath, show, type Value } from "../core/value.ts";
@@ -12,6 +13,9 @@ import { Glyph } from "./glyph.tsx";
 /** The path of the focused or hovered value, which the `p` key pins. */
 export const focused = signal<string>("");
 
+/** Whether a tree shows the state of a refinement's model. Actors and pins belong to the state of the code. */
+export const IsOfModel = createContext(false);
+
 /** Pins or unpins a path. */
 export function togglePin(path: string): void {
   const pins = view.value.pins;
@@ -20,6 +24,7 @@ export function togglePin(path: string): void {
 
 function PinButton({ path }: { path: string }) {
   const on = view.value.pins.includes(path);
+  if (useContext(IsOfModel)) return null;
   return (
     <button
       class={on ? "tiny pin on" : "tiny pin"}
@@ -36,11 +41,22 @@ function PinButton({ path }: { path: string }) {
 // A path, written with actor names. The prefix `under` is omitted, because the parent node shows it.
 function Label({ names, under }: { names: readonly string[]; under: readonly string[] }) {
   const path = joinPath(names);
+  const point = usePointing(path);
+  const isOfModel = useContext(IsOfModel);
+  const t = trace.value;
   return (
-    <span class="place" title={path} onPointerEnter={() => (focused.value = path)}>
-      {trace.value === null ? names.slice(under.length).join(" › ") : placeWords(trace.value, names, under)}
+    <span class="place" title={path} onPointerEnter={point}>
+      {t === null
+        ? names.slice(under.length).join(" › ")
+        : placeWords(isOfModel ? { ...t, actors: [] } : t, names, under)}
     </span>
   );
+}
+
+/** The handler that makes `path` the value that the `p` key pins. */
+function usePointing(path: string): () => void {
+  const isOfModel = useContext(IsOfModel);
+  return () => (focused.value = isOfModel ? "" : path);
 }
 
 /** A truncated value. Clicking the ellipsis shows the rest. */
@@ -74,6 +90,7 @@ export function Difference({ change }: { change: Change }) {
 function Part({ change, names, under = names }: { change: Change; names: string[]; under?: string[] }) {
   const here = change.name === "" ? names : [...names, change.name];
   const path = joinPath(here);
+  const point = usePointing(path);
   if (change.kind === "inside") {
     // A chain of single children is collapsed into one label: servers › s1.
     let inner = change;
@@ -94,11 +111,7 @@ function Part({ change, names, under = names }: { change: Change; names: string[
     );
   }
   return (
-    <li
-      class={`leaf ${change.kind}`}
-      onPointerEnter={() => (focused.value = path)}
-      onFocusIn={() => (focused.value = path)}
-    >
+    <li class={`leaf ${change.kind}`} onPointerEnter={point} onFocusIn={point}>
       {!isElement(change) && <Label names={here} under={under} />}{" "}
       <span class="values">
         {change.kind === "removed" ? (
@@ -141,6 +154,7 @@ export function Whole({
 }) {
   const here = name === "" ? names : [...names, name];
   const path = joinPath(here);
+  const point = usePointing(path);
   const inside = children(value);
   const text = show(value, 48);
   const short = inside.length === 0 || (depth > 0 && show(value, 60).length <= 44);
@@ -148,11 +162,7 @@ export function Whole({
   const [open, setOpen] = useState(depth < 2 || touched);
   if (short) {
     return (
-      <li
-        class={touched ? "leaf touched" : "leaf"}
-        onPointerEnter={() => (focused.value = path)}
-        onFocusIn={() => (focused.value = path)}
-      >
+      <li class={touched ? "leaf touched" : "leaf"} onPointerEnter={point} onFocusIn={point}>
         <Label names={here} under={names} />{" "}
         <span class="values">
           {touched ? (

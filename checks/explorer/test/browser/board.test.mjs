@@ -660,18 +660,19 @@ test("a live model supports digit keys, undo and branches, and its URL encodes t
       assert.match(await text(page, "h1"), /EXPLORING\s+single-decree/);
       assert.ok((await page.locator(".picture .ghost").count()) >= 1, "the enabled actions are drawn on the lanes");
       await page.keyboard.press("1");
-      await at(page, /#\/m\/single-decree\/[0-9a-f]{4}$/);
+      await page.waitForSelector("[aria-valuemax='1']");
+      await at(page, /#\/m\/single-decree\/init\.[0-9a-f]{4}$/);
       await page.keyboard.press("1");
-      await at(page, /#\/m\/single-decree\/[0-9a-f]{4}\.[0-9a-f]{4}$/);
-      await page.waitForFunction(() => document.querySelector("[role=slider]").getAttribute("aria-valuemax") === "1");
+      await at(page, /#\/m\/single-decree\/init\.[0-9a-f]{4}\.[0-9a-f]{4}$/);
+      await page.waitForSelector("[aria-valuemax='2']");
       await page.getByRole("button", { name: "undo a step" }).click();
-      await at(page, /#\/m\/single-decree\/[0-9a-f]{4}$/);
+      await at(page, /#\/m\/single-decree\/init\.[0-9a-f]{4}$/);
       await page.waitForSelector(".branches button");
       assert.equal(await page.locator(".branches button").count(), 2, "the abandoned path is kept as a branch");
       await page.keyboard.press("[");
-      await at(page, /#\/m\/single-decree\/[0-9a-f]{4}\.[0-9a-f]{4}$/);
+      await at(page, /#\/m\/single-decree\/init\.[0-9a-f]{4}\.[0-9a-f]{4}$/);
       await page.goBack();
-      await at(page, /#\/m\/single-decree\/[0-9a-f]{4}$/);
+      await at(page, /#\/m\/single-decree\/init\.[0-9a-f]{4}$/);
       await serious(page);
     });
   } finally {

@@ -120,20 +120,18 @@ test("a long group is unfolded when a run links to it", { skip }, async () => {
   });
 });
 
-test("a run links to the file of its steps, and a run of code also to the production code", { skip }, async () => {
+test("a run links to the file of its steps, and to no code that it is not known to run", { skip }, async () => {
   await on("#/t/first", async (page, seen) => {
     await page.getByText("run 1 of 2").waitFor();
-    assert.equal(await link(page, "the production code").count(), 0);
 
     await link(page, "the model's steps").click();
     await page.waitForSelector(".source mark");
     assert.ok(seen.requests.some((url) => decodeURIComponent(url).endsWith(`/api/t/first/source/${STEPS}`)));
   });
 
-  await on("#/t/code", async (page, seen) => {
-    await link(page, "the production code").click();
-    await page.waitForSelector(".source mark");
-    assert.ok(seen.requests.some((url) => url.endsWith("/api/source/lock/code")));
+  await on("#/t/code", async (page) => {
+    await link(page, "the model's steps").waitFor();
+    assert.doesNotMatch(await page.locator(".links").innerText(), /code|defect/);
   });
 });
 

@@ -284,7 +284,7 @@ test("the main branch is the trace that was open last", { skip }, async () => {
       await page.goto(`${server.url}#/t/${name}?s=2`);
       await page.waitForSelector(".badge.good");
       await page.getByRole("button", { name: /continue live/ }).click();
-      await page.getByRole("button", { name: `main ${fixture(name).states.length - 1} steps` }).waitFor();
+      await page.getByRole("button", { name: `main · ${fixture(name).states.length - 1} steps` }).waitFor();
     }
   };
   await on(`${server.url}#/t/paxos-agreement`, branch).finally(server.close);

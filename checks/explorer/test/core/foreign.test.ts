@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NotATrace, readTrace } from "../../src/core/itf.ts";
+import { readTrace } from "../../src/core/itf.ts";
+import { NotATrace } from "../../src/core/references.ts";
 import { decode, parseJson } from "../../src/core/json.ts";
 import { lasso } from "../../src/core/lasso.ts";
-import { modelPart } from "../../src/core/search.ts";
+import { modelPart } from "../../src/core/variables.ts";
 import { at, same, show } from "../../src/core/value.ts";
 import { changeLines } from "../../src/core/variables.ts";
 import { caption } from "../../src/core/captions.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ofItf } from "@informalsystems/quint/dist/src/itf.js";
-import { fromJson, NotATrace, readTrace, type Step } from "../../src/core/itf.ts";
+import { fromJson, readTrace, type Step } from "../../src/core/itf.ts";
+import { NotATrace } from "../../src/core/references.ts";
 import { markdown, mermaid, rustTest } from "../../src/core/export.ts";
 import { canonical } from "../../src/core/value.ts";
 import { stepShort } from "../../src/core/labels.ts";

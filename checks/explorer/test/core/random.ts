@@ -1,7 +1,11 @@
 // Seeded random values for property tests; a failure names the seed.
 
 export class Random {
-  constructor(private seed: number) {}
+  private seed: number;
+
+  constructor(seed: number) {
+    this.seed = seed;
+  }
 
   below(n: number): number {
     this.seed = (Math.imul(this.seed ^ (this.seed >>> 15), 0x2c1b3c6d) + 0x9e3779b9) >>> 0;

@@ -104,6 +104,8 @@ const PROGRAMS: &[Step] = &[
     Step::new("patroni", server::patroni),
     Step::new("prometheus", server::prometheus),
     Step::new("traefik", server::traefik),
+    Step::new("firefox", |job| explorer::npm(job, "firefox")),
+    Step::new("explorer-results", |job| explorer::npm(job, "results")).needs("build"),
     Step::shell("async-crates", "cd checks/tokio/crates && cargo test --locked --no-fail-fast"),
 ];
 
