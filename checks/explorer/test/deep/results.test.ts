@@ -50,7 +50,7 @@ test("QUORATE_EXPLORE=1 opens the counterexample of a test, with its model", asy
     assert.match(await words(page, "h1"), /^VIOLATED .*previous snapshot/);
 
     await page.getByRole("button", { name: "Instead of step 3" }).click();
-    await page.locator("button.offer").first().click();
+    await page.getByRole("button", { name: /in the newest snapshot/ }).click();
     await page.getByText("EXPLORING").waitFor();
     await page.waitForSelector(".branches button:nth-child(2)");
     await showsStep(page, 3, 3);

@@ -38,6 +38,9 @@ pub(crate) trait Translation: Send + Sync {
     fn name(&self, noun: &str, number: usize) -> Option<String>;
 }
 
+/// Builds a translation from the initial world.
+type BuildTranslation = fn(&State) -> Box<dyn Translation>;
+
 /// One model that a check follows.
 pub(crate) struct Layer {
     name: &'static str,
@@ -46,7 +49,7 @@ pub(crate) struct Layer {
     /// The only kinds of action that the node must take, with the reason.
     required: Option<(&'static [&'static str], &'static str)>,
     only: Option<Vec<&'static str>>,
-    translation: Option<fn(&State) -> Box<dyn Translation>>,
+    translation: Option<BuildTranslation>,
 }
 
 impl Layer {
@@ -73,7 +76,7 @@ impl Layer {
     }
 
     /// The model's sentences need a translation, which `build` makes from the initial world.
-    pub(crate) fn translated(self, build: fn(&State) -> Box<dyn Translation>) -> Layer {
+    pub(crate) fn translated(self, build: BuildTranslation) -> Layer {
         Layer { translation: Some(build), ..self }
     }
 
