@@ -19,12 +19,12 @@ const counterexamples = runs.filter((run) => run.verdict === "violated");
  * step makes no effect, or if the defect leaves out the call.
  */
 const LINES: Record<string, [defect: RegExp, step: RegExp | null]> = {
-  "core p01-duel": [/impl Defect for P01 /, /^impl\/core\/src\/paxos\/.*effects\./],
-  "core p05-crash": [/impl Defect for P05 /, /^impl\/core\/src\/paxos\/.*effects\./],
-  "core p05-crash-at-any-time": [/impl Defect for P05 /, /^impl\/core\/src\/paxos\/.*effects\./],
-  "core p09-duel": [/impl Defect for P09 /, /^impl\/core\/src\/paxos\/.*effects\./],
-  "core p09-observer": [/impl Defect for P09Observer /, /^impl\/core\/src\/paxos\/.*effects\./],
-  "core p13-five": [/impl Defect for P13 /, /^impl\/core\/src\/paxos\/.*effects\./],
+  "core p01-duel": [/impl Defect for P01 /, /^impl\/core\/src\/paxos\/.*\beffects\b/],
+  "core p05-crash": [/impl Defect for P05 /, /^impl\/core\/src\/paxos\/.*\beffects\b/],
+  "core p05-crash-of-2-ballots": [/impl Defect for P05 /, null],
+  "core p09-duel": [/impl Defect for P09 /, /^impl\/core\/src\/paxos\/.*\beffects\b/],
+  "core p09-observer": [/impl Defect for P09Observer /, /^impl\/core\/src\/paxos\/.*\beffects\b/],
+  "core p13-five": [/impl Defect for P13 /, /^impl\/core\/src\/paxos\/.*\beffects\b/],
   "data tree L15-touch": [/fn expire_in_any_case\(/, /^impl\/core\/.*fn perform_entry\(/],
   "data tree container-delete": [/fn reap_in_any_case\(/, /^impl\/core\/.*fn perform_entry\(/],
   "data tree multi-partial": [/fn one_by_one\(/, /^impl\/core\/.*fn perform_entry\(/],
@@ -33,7 +33,7 @@ const LINES: Record<string, [defect: RegExp, step: RegExp | null]> = {
   "picks B13": [/Defect::B13\)\) \|/, null],
   "picks C05": [/Defect::C05/, /^impl\/core\/src\/balance\/choose\/load.rs.*fn end\(/],
   "locks lock-skipped-listing": [/Defect::SkipsListing if/, /^impl\/core\/src\/lock\/client\/.*Holds/],
-  "locks lock-repeated-create": [/fn repeat_create\(/, /^impl\/core\/src\/node\/.*effects\./],
+  "locks lock-repeated-create": [/fn repeat_create\(/, /^impl\/core\/src\/node\/.*\beffects\b/],
 };
 
 const nameOf = (run: ListedRun): string => `${run.model} ${run.scope}`;
