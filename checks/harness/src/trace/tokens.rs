@@ -4,6 +4,8 @@
 //! of the enabled actions changes; a link made of indices would silently show another run.
 
 use super::write::digest;
+use std::collections::BTreeMap;
+use std::ops::Bound::{Excluded, Unbounded};
 
 /// The minimum length of a token, in hex digits (16 bits).
 const SHORTEST: usize = 4;
@@ -23,27 +25,34 @@ pub(crate) fn init_index(token: &str) -> Option<usize> {
 
 /// One token per formatted action: the shortest unique hash prefix, with `~1`, `~2` … for repeated texts.
 pub(crate) fn tokens(texts: &[String]) -> Vec<String> {
+    // For each hash, how many actions have had it so far.
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let hashes: Vec<String> = texts.iter().map(|text| digest(text)).collect();
-    (0..hashes.len()).map(|index| token(&hashes, index)).collect()
+    let mut ordinals = Vec::with_capacity(hashes.len());
+    for hash in &hashes {
+        let count = counts.entry(hash).or_default();
+        ordinals.push(*count);
+        *count += 1;
+    }
+
+    let token = |(hash, ordinal): (&String, usize)| {
+        // No hash shares a longer prefix with this one than its neighbours in sorted order do.
+        let before = counts.range::<str, _>((Unbounded, Excluded(hash.as_str()))).next_back();
+        let after = counts.range::<str, _>((Excluded(hash.as_str()), Unbounded)).next();
+        let lengths = before.into_iter().chain(after).map(|(other, _)| common_prefix(hash, other) + 1);
+        let prefix = &hash[..lengths.fold(SHORTEST, usize::max)];
+        if ordinal == 0 { prefix.to_owned() } else { format!("{prefix}~{ordinal}") }
+    };
+    hashes.iter().zip(ordinals).map(token).collect()
 }
 
 /// The token of the formatted action at `index`.
 pub(crate) fn token_at(texts: &[String], index: usize) -> String {
-    let hashes: Vec<String> = texts.iter().map(|text| digest(text)).collect();
-    token(&hashes, index)
+    tokens(texts).swap_remove(index)
 }
 
-fn token(hashes: &[String], index: usize) -> String {
-    let hash = &hashes[index];
-    let clashes = |length: &usize| {
-        let begins = |other: &&String| *other != hash && other.starts_with(&hash[..*length]);
-        hashes.iter().any(|other| begins(&other))
-    };
-    let length = (SHORTEST..hash.len()).find(|length| !clashes(length)).unwrap_or(hash.len());
-    match hashes[..index].iter().filter(|other| *other == hash).count() {
-        0 => hash[..length].to_owned(),
-        equal => format!("{}~{equal}", &hash[..length]),
-    }
+fn common_prefix(one: &str, other: &str) -> usize {
+    one.bytes().zip(other.bytes()).take_while(|(one, other)| one == other).count()
 }
 
 /// The number after `~` in a token: how many enabled actions with the same text come before this one.
@@ -79,6 +88,17 @@ mod tests {
         let backward: Vec<String> = texts.iter().rev().cloned().collect();
         let backward: Vec<String> = tokens(&backward).into_iter().rev().collect();
         assert_eq!(forward, backward);
+    }
+
+    #[test]
+    fn a_token_is_the_shortest_prefix_that_no_other_hash_has() {
+        let texts: Vec<String> = (0..2000).map(|number| format!("Deliver {number}")).collect();
+        let hashes: Vec<String> = texts.iter().map(|text| digest(text)).collect();
+        let count = |prefix: &str| hashes.iter().filter(|hash| hash.starts_with(prefix)).count();
+        for (token, hash) in tokens(&texts).iter().zip(&hashes) {
+            assert!(hash.starts_with(token) && count(token) == 1, "{token}");
+            assert!(token.len() == SHORTEST || count(&token[..token.len() - 1]) > 1, "{token}");
+        }
     }
 
     #[test]
