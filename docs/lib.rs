@@ -14,15 +14,15 @@ use {
 #[doc = include_str!("../README.md")]
 struct Readme;
 
-#[cfg(doctest)]
+#[cfg(all(doctest, target_os = "linux"))]
 #[doc = include_str!("check/async.md")]
 struct Async;
 
-#[cfg(doctest)]
+#[cfg(all(doctest, target_os = "linux"))]
 #[doc = include_str!("check/async-threads.md")]
 struct AsyncThreads;
 
-#[cfg(doctest)]
+#[cfg(all(doctest, target_os = "linux"))]
 #[doc = include_str!("check/async-processes.md")]
 struct AsyncProcesses;
 

@@ -193,7 +193,8 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     let _pinned = seed.map(|seed| Pinned::to(Some(seed)));
     // Only this seed draws the model again, even if the check expects a violation.
     let seeds = seed.filter(|_| check.draws_models()).map(|seed| seed..seed.saturating_add(1));
-    let context = Context { progress: stderr().is_terminal(), seeds, ..context() };
+    let context =
+        Context { progress: stderr().is_terminal(), seeds, is_replay: rerun.is_some(), ..context() };
     let file = test_name().map_or_else(|| stem.clone(), |test| file_name(&[&test, &stem]));
     let has_runs = check.live().is_some() || check.is_sampled();
     let mut origin = turn.origin();

@@ -3,6 +3,8 @@
 //!
 //! A client is a task in the process of its node, as in a real program. After a crash, it repeats its unanswered call.
 
+#![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
+
 mod scenarios;
 
 use quorate::linear::{History, Linearizability, Sequential, check};
@@ -14,7 +16,8 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
-quorate_tokio::intercept_io!();
+// SAFETY: no reference into a static leaves its host.
+quorate_tokio::intercept_io!(unsafe fresh_statics);
 
 // The counter derives `serde::Serialize`.
 include!("../../../impl/runtime/snippets/counter.rs");

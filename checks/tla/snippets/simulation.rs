@@ -4,7 +4,8 @@ use quorate_tokio::Simulation;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-quorate_tokio::intercept_io!();
+// SAFETY: no reference into a static leaves its host.
+quorate_tokio::intercept_io!(unsafe fresh_statics);
 
 /// Sends a value to store, or 0 to read. A killed server gives no answer.
 async fn call(request: u8) -> std::io::Result<u8> {

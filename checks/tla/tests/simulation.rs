@@ -1,5 +1,7 @@
 //! A simulation of tokio code against a specification. It intercepts system calls, and so is a program of its own.
 
+#![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
+
 include!("../snippets/simulation.rs");
 
 /// A model in Rust that allows its one action.
@@ -35,7 +37,6 @@ impl Spec for Anything {
 }
 
 /// The server holds a run, writes a file and is killed. Returns whether the test fails for having checked nothing.
-#[cfg(target_os = "linux")]
 fn is_vacuous<S: quorate::refine::Specification + Send>(model: S, action: fn() -> Option<S::Action>) -> bool {
     let oracle = Oracle::new(model);
     let simulation = Simulation::new(move |sim| {
@@ -61,7 +62,6 @@ fn is_vacuous<S: quorate::refine::Specification + Send>(model: S, action: fn() -
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn a_killed_host_does_not_silence_the_oracle() {
     let register = || Tla::open("tests/specs/Register.tla").unwrap().mapped();
     assert!(is_vacuous(register(), || None));

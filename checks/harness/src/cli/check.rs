@@ -265,6 +265,7 @@ fn context(registry: &Registry, args: &CheckArgs, stopper: &Stopper) -> Context 
         interrupt: Some(stopper.flag.clone()),
         limits: Limits { process: Some(cut_at(args.memory)), ..plain.limits },
         crew: None,
+        is_replay: false,
     }
 }
 

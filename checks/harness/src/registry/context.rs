@@ -35,6 +35,8 @@ pub struct Context {
     pub interrupt: Option<Arc<AtomicBool>>,
     /// The idle threads that concurrent checks share. `None` if the check runs alone.
     pub crew: Option<Arc<ThreadBudget>>,
+    /// Whether the check runs for an exported test, whose own run has not decided the property.
+    pub is_replay: bool,
 }
 
 impl Default for Context {
@@ -50,6 +52,7 @@ impl Default for Context {
             limits: Limits::default(),
             interrupt: None,
             crew: None,
+            is_replay: false,
         }
     }
 }

@@ -69,7 +69,7 @@ impl Checker {
         let mut search = Search::new(&self.subject, context);
         let seeds = self.seeds(context);
         let mut foreign = foreign_threads();
-        let ending = search.run(seeds.clone());
+        let ending = search.run(seeds.clone()).and_then(|()| self.require_effects(&search.counts, context));
         foreign.extend(foreign_threads());
         let counts = search.counts;
 
@@ -81,6 +81,9 @@ impl Checker {
         }
         if counts.reseeded_runs > 0 {
             lines.push(format!("{} more with other seeds of the program", counts.reseeded_runs));
+        }
+        if counts.aimed_runs > 0 {
+            lines.push(format!("{} more for faults that those have missed", counts.aimed_runs));
         }
         lines.push(settings.bounds());
 
@@ -97,7 +100,9 @@ impl Checker {
             Ok(()) => {
                 let most = if counts.random_runs > 0 { "most " } else { "" };
                 lines.push(format!("not evaluated: {most}runs with more than {bound}"));
-                let untried = [settings.untried(has_fresh_statics()), counts.features.untried()].concat();
+                let mut untried = settings.untried(has_fresh_statics());
+                untried.extend(counts.effects.untried(settings));
+                untried.extend(counts.features.untried());
                 lines.extend(untried.iter().map(|untried| format!("not evaluated: {untried}")));
                 let sentence =
                     self.expectations.failure.as_ref().map(|_| format!("no run fails within {bound}"));
@@ -136,6 +141,15 @@ impl Checker {
             lines.push(format!("QUORATE_SEED={} repeats these random runs", seeds.start));
         }
         Outcome { results, lines, ..Outcome::default() }
+    }
+
+    /// This follows the search, so that it hides no counterexample. A replay asks only whether one defect remains.
+    fn require_effects(&self, counts: &Counts, context: &Context) -> Result<(), Stop> {
+        let objections = counts.effects.objections(&self.subject.settings);
+        if objections.is_empty() || self.expectations.is_replay || context.is_replay {
+            return Ok(());
+        }
+        Err(Stop::Unsupported(objections.join(". Also, ")))
     }
 
     fn looks_for_known_failure(&self) -> bool {

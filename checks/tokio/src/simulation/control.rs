@@ -14,9 +14,11 @@ fn send(command: Command<&str>) {
 /// use quorate_tokio::{Simulation, kill};
 /// use tokio::net::{TcpListener, TcpStream};
 ///
-/// quorate_tokio::intercept_io!();
+/// // SAFETY: no reference into a static leaves its host.
+/// quorate_tokio::intercept_io!(unsafe fresh_statics);
 ///
 /// fn main() {
+/// #   if cfg!(not(target_os = "linux")) { return }
 ///     let simulation = Simulation::new(|sim| {
 ///         sim.host("db", || async {
 ///             let _listener = TcpListener::bind("0.0.0.0:80").await.unwrap();
@@ -40,7 +42,8 @@ pub fn kill(host: &str) {
 }
 
 /// Cuts the power of a running server, which stays down until [`restart`]. It loses all that it has not synced.
-/// Each other state in which its disk could be left is a deviation.
+/// Each other state in which its disk could be left is a deviation. Other servers that have written to its
+/// [`folder`](crate::folder) stop and restart with it.
 ///
 /// # Panics
 /// Outside a [`Simulation`](crate::Simulation).

@@ -21,6 +21,9 @@ const DELIBERATE_STOP: &str = "a server's assertions after a disk error (`fail_s
 const OWN_PANIC_HOOK: &str = "a panic just after a host has set its own panic hook, before its next poll or system call \
                               (it is seen only if that hook calls the earlier one)";
 
+const HURRIED_CLOCK: &str = "the hosts were busy for so long that they were taken for a loop that polls, and each further \
+                             step took a millisecond. If that has caused a timeout, let them sleep now and then";
+
 /// Whether the test program has invoked `intercept_io!(unsafe fresh_statics)`. It is set before `main`.
 pub(super) static HAS_FRESH_STATICS: AtomicBool = AtomicBool::new(false);
 
@@ -89,6 +92,8 @@ pub(super) struct Features {
     pub(super) has_waited_in_vain: bool,
     /// Whether a host has woken a thread that the simulation has not started.
     pub(super) has_woken_outsider: bool,
+    /// Whether the hosts were busy for so long that the clock ran faster than on a real machine.
+    pub(super) has_hurried_clock: bool,
     /// Whether a host's own panic hook was in place until its next call.
     pub(super) has_own_panic_hook: bool,
 }
@@ -107,6 +112,7 @@ impl Features {
         self.has_deliberate_stop |= other.has_deliberate_stop;
         self.has_waited_in_vain |= other.has_waited_in_vain;
         self.has_woken_outsider |= other.has_woken_outsider;
+        self.has_hurried_clock |= other.has_hurried_clock;
         self.has_own_panic_hook |= other.has_own_panic_hook;
     }
 
@@ -128,7 +134,7 @@ impl Features {
         }
         if !self.mapped_files.is_empty() {
             untried.push(format!(
-                "writes through the memory map of {} (they were not seen, so no crash interrupts or loses them)",
+                "a crash between two writes through the memory map of {} (only a call can be interrupted)",
                 list(&self.mapped_files)
             ));
         }
@@ -156,6 +162,9 @@ impl Features {
     /// The features that may have caused a failure, although the program is correct.
     pub(super) fn doubts(&self) -> Vec<String> {
         let mut doubts = Vec::new();
+        if self.has_hurried_clock {
+            doubts.push(HURRIED_CLOCK.to_owned());
+        }
         if self.has_waited_in_vain {
             doubts.push(
                 "no thread outside the simulation has ended a host's wait within the `stall_limit`; raise that if one \

@@ -67,19 +67,14 @@ impl Guide {
         Guide::new(Source::Random(sampler))
     }
 
-    /// Lets a random guide deviate at reads, wakes and listings too.
-    pub(super) fn with_calls(mut self, tries_calls: bool) -> Guide {
-        if let Source::Random(sampler) = &mut self.source {
-            sampler.tries_calls = tries_calls;
-        }
-        self
-    }
-
-    pub(super) fn tries_calls(&self) -> bool {
-        match &self.source {
-            Source::Random(sampler) => sampler.tries_calls,
-            Source::Cues(_) => true,
-        }
+    /// Takes only this `fault`, `eagerness` times as often as would spread its budget over the run.
+    pub(super) fn aimed(seed: u64, settings: &Settings, sites: Sites, fault: Fault, eagerness: f64) -> Guide {
+        let kind = Kind::Fault(fault);
+        let rate = eagerness * f64::from(settings.budget(fault)) / sites.count(kind.site());
+        Guide::new(Source::Random(Sampler {
+            rates: vec![(kind, rate)],
+            ..Sampler::new(seed, settings, sites)
+        }))
     }
 
     /// Takes each deviation that is possible at its anchor.
@@ -128,7 +123,6 @@ struct Sampler {
     /// The probability of each kind at a place where it is possible.
     rates: Vec<(Kind, f64)>,
     poll_rate: f64,
-    tries_calls: bool,
     /// Whether only threads are delayed, and no packets.
     spares_packets: bool,
     /// Longer delays are avoided, since they let little else happen.
@@ -169,7 +163,6 @@ impl Sampler {
             random,
             rates,
             poll_rate: 0.0,
-            tries_calls: false,
             spares_packets,
             longest,
             left: 2 * (rate * places).max(fewest).ceil() as u64,
@@ -177,10 +170,6 @@ impl Sampler {
     }
 
     fn draw_kind(&mut self, site: Site) -> Option<Kind> {
-        if site.is_call() && !self.tries_calls {
-            return None;
-        }
-
         let mut draw = fraction(&mut self.random);
         for (kind, rate) in &self.rates {
             let is_limited = matches!(kind, Kind::Order | Kind::Delay | Kind::Split);

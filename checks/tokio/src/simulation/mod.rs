@@ -3,7 +3,7 @@
 //! A run is a function of its plan, which is a list of deviations (`run`). `linux` executes one plan, and reports
 //! the choices that could extend it. `search` enumerates plans, a `guide` draws one while it is executed, and
 //! `shrink` shortens that. `check` makes a verdict, to which `features` and `pools` add what the program has kept from
-//! it. `model` presents runs to traces and the explorer.
+//! it, and `requests` the faults that have not taken effect. `model` presents runs to traces and the explorer.
 
 #![cfg_attr(
     not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
@@ -17,6 +17,7 @@ mod guide;
 mod model;
 mod pools;
 mod replay;
+mod requests;
 mod run;
 mod search;
 mod settings;
@@ -73,8 +74,9 @@ use std::time::{Duration, SystemTime};
 ///
 /// # Fresh statics
 ///
-/// In that form, all hosts share the program's statics, which also survive a crash. This form gives each
-/// start of each host the Rust statics as they were before `main`:
+/// In that form, all hosts share the program's statics, which also survive a crash. So a check with a crash stops,
+/// unless it has [`Simulation::allow_shared_statics`]. This form gives each start of each host the Rust statics as
+/// they were before `main`:
 ///
 /// ```standalone_crate
 /// use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
@@ -85,6 +87,7 @@ use std::time::{Duration, SystemTime};
 /// static STARTS: AtomicU8 = AtomicU8::new(0);
 ///
 /// fn main() {
+/// #   if cfg!(not(target_os = "linux")) { return }
 ///     let simulation = quorate_tokio::Simulation::new(|sim| {
 ///         sim.host("db", || async { assert_eq!(STARTS.fetch_add(1, SeqCst), 0) });
 ///         sim.client("app", async { assert_eq!(STARTS.load(SeqCst), 0) });
@@ -124,6 +127,7 @@ macro_rules! intercept_io {
 /// quorate_tokio::intercept_io!();
 ///
 /// fn main() {
+/// #   if cfg!(not(target_os = "linux")) { return }
 ///     let simulation = Simulation::new(|sim| {
 ///         sim.host("db", || async {
 ///             let listener = TcpListener::bind("0.0.0.0:80").await.unwrap();
@@ -142,7 +146,10 @@ macro_rules! intercept_io {
 /// In the default run, every packet arrives at once and nothing fails. A *deviation* reorders, delays or splits
 /// something, or is a fault. A run fails if a task or thread panics, or a client never finishes.
 ///
-/// It needs Linux with glibc, on x86-64 or AArch64. Raw system calls escape, so it is no sandbox.
+/// A fault that is allowed must strike in some run. Otherwise the check stops, and says why.
+///
+/// It needs Linux with glibc, on x86-64 or AArch64, and fails elsewhere. Raw system calls escape, so it is no
+/// sandbox.
 #[derive(Clone)]
 #[must_use = "a simulation runs only in `check`, or in a registry"]
 pub struct Simulation {
@@ -172,7 +179,8 @@ impl Simulation {
     /// and how often: from a few in a run to one for nearly every packet. A run that fails is shrunk.
     ///
     /// Unless [`Simulation::seed`] is set, each seed then gets a second run, in which the program's own random
-    /// numbers differ too. Those runs do not count towards [`Simulation::max_runs`].
+    /// numbers differ too. A fault whose budget no run has used gets up to three runs of its own. Neither kind of
+    /// run counts towards [`Simulation::max_runs`].
     ///
     /// The environment variable `QUORATE_SEED` replaces the start of `seeds`, except with
     /// [`Simulation::fails_with`], in a [replay](Simulation::replay) and in an exported test.
@@ -182,10 +190,10 @@ impl Simulation {
     }
 
     /// Allows this many resets, losses, duplicates, partitions, kills and power cuts in a run, of each kind.
-    /// The default is 0. Every fault also counts as a deviation.
+    /// The default is 0. Every fault also counts as a deviation. It is enough that one of these kinds strikes.
     pub fn faults(mut self, max: u8) -> Self {
         for fault in Fault::COMMON {
-            self = self.budget(fault, max);
+            self.subject.settings.budgets[fault as usize] = max;
         }
         self
     }
@@ -210,12 +218,14 @@ impl Simulation {
         self.budget(Fault::Partition, max)
     }
 
-    /// Allows this many kills of a server's process. Its connections close, and its files stay as they are.
+    /// Allows this many kills of a server's process. Its connections close, and its files stay as they are. A
+    /// write in progress may end at a page boundary.
     pub fn kills(self, max: u8) -> Self {
         self.budget(Fault::Kill, max)
     }
 
     /// Allows this many power cuts of a server. Its peers are not told, and it may lose what it has not synced.
+    /// Other servers that have written to its [`folder`] stop with it.
     pub fn power_cuts(self, max: u8) -> Self {
         self.budget(Fault::PowerCut, max)
     }
@@ -252,6 +262,7 @@ impl Simulation {
 
     fn budget(mut self, fault: Fault, max: u8) -> Self {
         self.subject.settings.budgets[fault as usize] = max;
+        self.subject.settings.named_faults.push(fault);
         self
     }
 
@@ -356,6 +367,20 @@ impl Simulation {
         self
     }
 
+    /// Lets the check pass although servers crash under the plain [`intercept_io!`], where their statics survive.
+    /// The check then cannot notice data that is kept only in a static, so prefer fresh statics.
+    pub fn allow_shared_statics(mut self) -> Self {
+        self.subject.settings.allows_shared_statics = true;
+        self
+    }
+
+    /// Declares that the files of `host` need not survive a power cut. By default, a check with power cuts stops
+    /// if the program writes files and no cut can reach any: those of a client, say, or in a temporary folder.
+    pub fn scratch_files(mut self, host: &str) -> Self {
+        self.subject.settings.scratch_writers.push(host.to_owned());
+        self
+    }
+
     /// Expects a violation whose message contains `text`, as for a planted defect.
     pub fn fails_with(mut self, text: &str) -> Self {
         self.expectations.failure = Some(text.to_owned());
@@ -368,14 +393,14 @@ impl Simulation {
         self
     }
 
-    /// Runs the check, as [`quorate::test::check`] does. On an unsupported platform it prints `SKIPPED`, and
-    /// returns no results.
+    /// Runs the check, as [`quorate::test::check`] does.
     ///
     /// # Panics
-    /// If a run fails, a goal is not reached, the search is cut, or the program cannot be simulated.
+    /// If a run fails, a goal is not reached, a fault never strikes, the search is cut, or the program or the
+    /// platform cannot be simulated.
     #[track_caller]
     pub fn check(self) -> Outcome {
-        if platform::skips() { Outcome::default() } else { quorate::test::check(self) }
+        quorate::test::check(self)
     }
 
     /// Repeats the deviations of a saved trace, without a search. If that run passes, but its steps are not
@@ -386,7 +411,7 @@ impl Simulation {
     #[track_caller]
     pub fn replay(self, trace: impl AsRef<Path>) {
         let file = trace.as_ref();
-        if platform::skips() || check::replay(&self.subject, file) {
+        if check::replay(&self.subject, file) {
             return;
         }
 

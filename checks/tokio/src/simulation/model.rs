@@ -153,7 +153,10 @@ impl State {
 
     fn offer(&self, action: &Action) -> Option<&Offer> {
         let (at, label) = action.deviation()?;
-        self.offers().iter().find(|offer| offer.choice.at == at && offer.label == label)
+        // A step with many writes has thousands of offers, and a trace asks for each of them.
+        let offers = self.offers();
+        let from_here = &offers[offers.partition_point(|offer| offer.choice.at < at)..];
+        from_here.iter().take_while(|offer| offer.choice.at == at).find(|offer| offer.label == label)
     }
 
     fn advance(&self) -> State {

@@ -74,6 +74,22 @@ impl Fault {
         }
     }
 
+    /// The method of `Simulation` that allows the fault, and what a run needs for it to strike.
+    pub(super) fn method_and_need(self) -> (&'static str, &'static str) {
+        match self {
+            Fault::Reset => ("resets", "a TCP connection"),
+            Fault::Loss => ("losses", "a UDP datagram"),
+            Fault::Duplicate => ("duplicates", "a UDP datagram"),
+            Fault::Partition => ("partitions", "a TCP or UDP packet between two hosts"),
+            Fault::Kill => ("kills", "a server, since a client never crashes"),
+            Fault::PowerCut => ("power_cuts", "a server, since a client never crashes"),
+            Fault::Pause => ("pauses", "a host that waits for something"),
+            Fault::DiskError => ("disk_errors", "a server that writes or syncs a file"),
+            Fault::FullDisk => ("full_disks", "a server that writes a file"),
+            Fault::ReadError => ("read_errors", "a server that reads or opens a file in a host's folder"),
+        }
+    }
+
     /// The name of the fault in a trace.
     pub(super) fn word(self) -> &'static str {
         match self {
@@ -173,6 +189,8 @@ pub(super) enum Deviation {
     Duplicate,
     Partition(Cut, Millis),
     Kill(HostId),
+    /// The host is killed once this many bytes of its write are in the file.
+    KillInWrite(HostId, usize),
     PowerCut(HostId, Names, Bytes),
     /// A power cut that a client has caused leaves this, and not only what was synced.
     Survive(Names, Bytes),
@@ -208,7 +226,7 @@ impl Deviation {
             Deviation::Lose => Some(Fault::Loss),
             Deviation::Duplicate => Some(Fault::Duplicate),
             Deviation::Partition(..) => Some(Fault::Partition),
-            Deviation::Kill(_) => Some(Fault::Kill),
+            Deviation::Kill(_) | Deviation::KillInWrite(..) => Some(Fault::Kill),
             Deviation::PowerCut(..) => Some(Fault::PowerCut),
             Deviation::Pause(..) => Some(Fault::Pause),
             Deviation::FailCall | Deviation::FailHalf => Some(Fault::DiskError),
@@ -280,20 +298,14 @@ pub(super) enum Site {
     Listing,
 }
 
-impl Site {
-    /// The first random run of a seed neither counts these places nor deviates there.
-    pub(super) fn is_call(self) -> bool {
-        matches!(self, Site::Call | Site::Listing)
-    }
-}
-
 /// How often a run passes each sort of place.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Sites([u64; 5]);
 
 impl Sites {
     pub(super) fn add(&mut self, site: Site) {
-        if !site.is_call() {
+        // No fault can strike at these places, so they must not thin out the rates of faults.
+        if !matches!(site, Site::Call | Site::Listing) {
             self.0[site as usize] += 1;
         }
     }
@@ -392,6 +404,16 @@ impl Failure {
     }
 }
 
+/// A file or a directory that a host has created or changed.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct WrittenFile {
+    pub(super) writer: String,
+    /// Its name, and the folder that it is in.
+    pub(super) place: String,
+    /// The server whose power cut could undo the change.
+    pub(super) exposed_to: Option<String>,
+}
+
 /// How much a run gets done.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Work {
@@ -411,6 +433,13 @@ pub(super) struct Run {
     /// The servers that have refused one at a port of theirs, each with the reason. Only a default run has
     /// them.
     pub(super) refusals: BTreeMap<String, String>,
+    /// How often each [`Fault`] has struck.
+    pub(super) strikes: [u8; Fault::ALL.len()],
+    /// Whether a server has lost its memory by a kill, a power cut or a disk error.
+    pub(super) has_crash: bool,
+    /// The servers whose power a client has cut.
+    pub(super) outages: BTreeSet<String>,
+    pub(super) written_files: BTreeSet<WrittenFile>,
     pub(super) length: u64,
     pub(super) digest: u64,
     pub(super) cpu_seconds: f64,

@@ -8,7 +8,8 @@ use super::guide::Guide;
 use super::platform::{execute, execute_guided, has_leaked_too_much};
 use super::pools;
 use super::replay::describe;
-use super::run::{Choice, Detail, Failure, REPLAY_DIFFERS, Run, Sites, plural};
+use super::requests::Effects;
+use super::run::{Choice, Detail, Failure, Fault, REPLAY_DIFFERS, Run, Sites, plural};
 use super::settings::OTHER_SEEDS;
 use super::setup::Subject;
 use super::shrink::shrink;
@@ -21,6 +22,9 @@ use std::time::{Duration, Instant};
 
 /// A random run has at most this many deviations of tasks. Each takes another pass.
 const TASK_DEVIATIONS: usize = 3;
+
+/// The eagerness of each run that aims at a fault. The last one takes the fault wherever it is possible.
+const EAGERNESS: [f64; 3] = [2.0, 16.0, f64::INFINITY];
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -47,17 +51,20 @@ pub(super) struct Counts {
     pub(super) random_runs: u64,
     /// The further random runs, in which the program has another seed.
     pub(super) reseeded_runs: u64,
+    /// The further random runs for a fault whose budget no other run has used.
+    pub(super) aimed_runs: u64,
     pub(super) steps: u64,
     pub(super) cpu_seconds: f64,
     pub(super) reached: BTreeMap<String, u64>,
     pub(super) features: Features,
+    pub(super) effects: Effects,
     /// Whether a client has never finished in some run.
     pub(super) has_unfinished_run: bool,
 }
 
 impl Counts {
     pub(super) fn all_runs(&self) -> u64 {
-        self.runs + self.random_runs + self.reseeded_runs
+        self.runs + self.random_runs + self.reseeded_runs + self.aimed_runs
     }
 }
 
@@ -102,12 +109,43 @@ impl<'a> Search<'a> {
             self.counts.random_runs += 1;
             self.random_run(seed, None, sites)?;
         }
-        for seed in seeds.filter(|_| settings.tries_other_seeds()) {
+        for seed in seeds.clone().filter(|_| settings.tries_other_seeds()) {
             self.check_limits(beyond)?;
             self.counts.reseeded_runs += 1;
             self.random_run(seed, Some(1 + seed % OTHER_SEEDS), sites)?;
         }
+        if !seeds.is_empty() {
+            for fault in Fault::ALL {
+                self.aim_at(fault, seeds.start, sites)?;
+            }
+        }
         self.require_reached_servers(&first)
+    }
+
+    /// Each seed leaves out some faults, so a few seeds can miss one. Luck must not decide whether it is tried.
+    fn aim_at(&mut self, fault: Fault, seed: u64, sites: Sites) -> Result<(), Stop> {
+        let settings = &self.subject.settings;
+        for eagerness in EAGERNESS {
+            if self.counts.effects.has_spent(settings, fault) {
+                break;
+            }
+            self.check_limits(settings.budget(fault).into())?;
+            self.counts.aimed_runs += 1;
+            let run =
+                execute_guided(self.subject, &[], &Guide::aimed(seed, settings, sites, fault, eagerness));
+            self.count(&run)?;
+            if run.failure.is_some() {
+                return self.blame_random_run(Vec::new(), run, seed);
+            }
+        }
+        Ok(())
+    }
+
+    /// Always fails. `run` has failed with the deviations of `prefix`, and those of its guide.
+    fn blame_random_run<T>(&self, prefix: Vec<Choice>, run: Run, seed: u64) -> Result<T, Stop> {
+        self.rule_out_lost_threads()?;
+        self.rule_out_earlier_runs(&run)?;
+        Err(Stop::Violated { plan: shrink(self.subject, prefix, run), seed: Some(seed) })
     }
 
     /// A pass says nothing about a server that has refused the default run, and that no other run has
@@ -189,9 +227,6 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the pass that differs from the previous one, if there is one and the program has not failed in it.
-    ///
-    /// Users' tests rely on the run that a `seed` gives without a `program_seed`, so that run must never change. Only
-    /// the other one deviates at reads, wakes and listings.
     fn run_passes(
         &mut self,
         seed: u64,
@@ -204,15 +239,13 @@ impl<'a> Search<'a> {
         let mut plan = Vec::from_iter(program_seed.map(Choice::seed));
         for pass in 1..=passes {
             let guide = Guide::random(random.bits(), settings, sites, pass < passes);
-            let run = execute_guided(self.subject, &plan, &guide.with_calls(program_seed.is_some()));
+            let run = execute_guided(self.subject, &plan, &guide);
             match self.count(&run) {
                 Err(Stop::Nondeterministic(_)) if !run.has_failed_early => return Ok(Some(pass)),
                 counted => counted?,
             }
             if run.failure.is_some() {
-                self.rule_out_lost_threads()?;
-                self.rule_out_earlier_runs(&run)?;
-                return Err(Stop::Violated { plan: shrink(self.subject, plan, run), seed: Some(seed) });
+                return self.blame_random_run(plan, run, seed);
             }
 
             // What else a poll could have done is known only afterwards. So the next pass repeats this one up to
@@ -260,6 +293,7 @@ impl<'a> Search<'a> {
         self.counts.steps += run.length + u64::from(run.failure.is_some());
         self.counts.cpu_seconds += run.cpu_seconds;
         self.counts.features.add(&run.features);
+        self.counts.effects.add(run);
         self.counts.has_unfinished_run |= matches!(run.failure, Some(Failure::Unfinished(_)));
         self.reached_servers.extend(run.reached_servers.iter().cloned());
         for goal in &run.reached {

@@ -1,6 +1,6 @@
 //! The bounds of a simulation, and how a verdict states them.
 
-use super::run::{Fault, Millis, plural, seconds};
+use super::run::{Fault, Millis, seconds};
 use crate::system::FIRST_START;
 use std::ops::Range;
 use std::time::Duration;
@@ -20,6 +20,8 @@ pub(super) struct Settings {
     pub(super) random_runs: Range<u64>,
     /// How often each [`Fault`] may occur in one run.
     pub(super) budgets: [u8; Fault::ALL.len()],
+    /// The faults whose own method was called, and not only `faults`.
+    pub(super) named_faults: Vec<Fault>,
     pub(super) max_delay: Option<Millis>,
     pub(super) downtime: Millis,
     pub(super) time_limit: Millis,
@@ -34,6 +36,9 @@ pub(super) struct Settings {
     pub(super) is_fail_stop: bool,
     /// The servers that may refuse every client.
     pub(super) unreached_servers: Vec<String>,
+    /// The hosts whose files need not be within the reach of a power cut.
+    pub(super) scratch_writers: Vec<String>,
+    pub(super) allows_shared_statics: bool,
     pub(super) sector_size: usize,
     /// The reading of the clocks at the start of a run.
     pub(super) start: Duration,
@@ -45,6 +50,7 @@ impl Default for Settings {
             deviations: 2,
             random_runs: 0..0,
             budgets: Default::default(),
+            named_faults: Vec::new(),
             max_delay: None,
             downtime: 1_000,
             time_limit: 600_000,
@@ -57,6 +63,8 @@ impl Default for Settings {
             is_seed_fixed: false,
             is_fail_stop: false,
             unreached_servers: Vec::new(),
+            scratch_writers: Vec::new(),
+            allows_shared_statics: false,
             sector_size: 512,
             start: FIRST_START,
         }
@@ -66,6 +74,16 @@ impl Default for Settings {
 impl Settings {
     pub(super) fn budget(&self, fault: Fault) -> u8 {
         self.budgets[fault as usize]
+    }
+
+    /// Whether the user has asked for this very fault.
+    pub(super) fn names(&self, fault: Fault) -> bool {
+        self.budget(fault) > 0 && self.named_faults.contains(&fault)
+    }
+
+    /// The faults that only `faults` allows.
+    pub(super) fn unnamed_faults(&self) -> impl Iterator<Item = Fault> {
+        Fault::COMMON.into_iter().filter(|fault| self.budget(*fault) > 0 && !self.names(*fault))
     }
 
     pub(super) fn longest_delay(&self) -> Millis {
@@ -97,7 +115,7 @@ impl Settings {
     pub(super) fn untried(&self, has_fresh_statics: bool) -> Vec<String> {
         let absent = Fault::ALL.into_iter().filter(|fault| self.budget(*fault) == 0);
         let mut faults: Vec<&str> = absent.map(Fault::plural).collect();
-        faults.push("clock drift");
+        faults.extend(["one-way cuts of a link", "spurious wake-ups", "clock drift"]);
 
         let tasks = if self.steers_tasks {
             format!(
@@ -127,12 +145,6 @@ impl Settings {
         if !self.tries_other_seeds() {
             let reason = if self.is_seed_fixed { "`seed` fixes them" } else { "they need `random_runs`" };
             untried.push(format!("other random numbers of the program ({reason})"));
-        }
-        if self.budget(Fault::PowerCut) > 0 {
-            untried.push(format!(
-                "a tear inside a sector of {}; most combinations of over 4 unsynced sectors, or of torn files",
-                plural(self.sector_size, "byte")
-            ));
         }
         untried
     }

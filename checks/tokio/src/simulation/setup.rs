@@ -81,6 +81,7 @@ impl Setup {
     /// quorate_tokio::intercept_io!();
     ///
     /// fn main() {
+    /// #   if cfg!(not(target_os = "linux")) { return }
     ///     let simulation = quorate_tokio::Simulation::new(|sim| {
     ///         sim.blocking_host("db", || {
     ///             for stream in TcpListener::bind("0.0.0.0:80").unwrap().incoming() {

@@ -1,14 +1,15 @@
-//! Stands in for `linux` on other platforms, where a simulation compiles and skips.
+//! Stands in for `linux` on other platforms, where a simulation compiles and fails.
 
 use super::guide::Guide;
 use super::run::{Choice, Command, Detail, Failure, Run};
 use super::setup::Subject;
 use std::collections::BTreeSet;
-use std::io::{self, Write};
+use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
-const REASON: &str = "a simulation needs Linux with glibc, on x86-64 or AArch64";
+const REASON: &str = "a simulation needs Linux with glibc, on x86-64 or AArch64. To leave the test out elsewhere, begin its \
+                      file with `#![cfg(all(target_os = \"linux\", target_env = \"gnu\"))]`";
 
 /// No function is replaced.
 pub mod calls {}
@@ -23,14 +24,6 @@ macro_rules! define_c_functions {
 #[macro_export]
 macro_rules! define_fresh_statics {
     () => {};
-}
-
-pub(super) fn skips() -> bool {
-    assert!(std::env::var_os("QUORATE_REQUIRE_ALL").is_none(), "{REASON}, and QUORATE_REQUIRE_ALL is set");
-    let line = format!("SKIPPED {}: {REASON}\n", std::thread::current().name().unwrap_or("a test"));
-    // libtest captures `eprintln!`, but not a write to the stream itself.
-    let _ = io::stderr().write_all(line.as_bytes());
-    true
 }
 
 pub(super) fn execute(_: &Subject, _: &[Choice], _: Detail) -> Run {

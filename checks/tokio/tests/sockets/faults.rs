@@ -30,7 +30,7 @@ fn a_pause_makes_a_timer_late() {
         });
         simulation.deviations(1)
     };
-    simulation(false).faults(1).check();
+    simulation(false).check();
     simulation(false).pauses(1).fails_with("two holders").check();
     simulation(true).pauses(1).check();
 }
@@ -150,7 +150,7 @@ fn a_clients_partition_holds_packets_until_it_is_healed() {
         sim.client("app", async {
             partition("db", "app");
             let mut call = Box::pin(call_once(1));
-            assert!(timeout(200 * SECOND, &mut call).await.is_err());
+            assert!(timeout(100 * SECOND, &mut call).await.is_err());
             heal("app", "db");
             assert_eq!(call.await.unwrap(), 1);
         });

@@ -157,6 +157,64 @@ fn a_sync_or_a_mere_kill_loses_nothing() {
 }
 
 #[test]
+fn a_synchronous_write_saves_only_its_own_pages() {
+    let disks = after_power_cut(|disk| {
+        let open = |flags| File::options().write(true).custom_flags(flags).open(disk.join("log"));
+        open(0)?.write_all_at(b"xy", 0)?;
+        open(libc::O_SYNC)?.write_all_at(b"z", 4_096)
+    });
+    assert_eq!(disks, ["ab", "xy"].map(|start| format!("log={start}{}z", "0".repeat(4_094))));
+}
+
+#[test]
+fn a_sync_of_a_file_saves_neither_its_name_nor_another_file() {
+    let disks = after_power_cut(|disk| {
+        File::options().write(true).open(disk.join("log"))?.write_all(b"xy")?;
+        File::create(disk.join("new"))?.sync_all()
+    });
+    assert_eq!(disks, ["log=ab", "log=ab new=", "log=xy", "log=xy new="]);
+}
+
+#[test]
+fn a_sync_of_a_directory_saves_no_contents() {
+    let disks = after_power_cut(|disk| fs::write(disk.join("new"), "x").and(sync_dir(disk)));
+    assert_eq!(disks, ["log=ab new=", "log=ab new=0", "log=ab new=x"]);
+}
+
+/// A log of records of this length, each appended by one write. The corrected one removes a last record that is short.
+fn log_of_records(length: usize, is_fixed: bool) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        sim.blocking_host("db", move || {
+            let mut log = File::options().create(true).append(true).open(folder("db").join("log")).unwrap();
+            let excess = log.metadata().unwrap().len() % length as u64;
+            if is_fixed {
+                log.set_len(log.metadata().unwrap().len() - excess).unwrap();
+            }
+            assert!(is_fixed || excess == 0, "a torn record of {excess} bytes");
+            log.write_all(&vec![7; length]).unwrap();
+        });
+        sim.client("app", pause(2 * SECOND));
+        sim.at_end(move || assert_eq!(fs::read(folder("db").join("log")).unwrap().len() % length, 0));
+    });
+    simulation.deviations(1).kills(1)
+}
+
+#[test]
+fn a_kill_tears_a_write_at_a_page_boundary_and_nowhere_else() {
+    log_of_records(6_000, false).fails_with("a torn record of 4096 bytes").check();
+    log_of_records(6_000, false).deviations(0).random_runs(0..200).fails_with("a torn record").check();
+    log_of_records(6_000, true).check();
+    log_of_records(4_096, false).check();
+
+    // The boundaries are those of the file, which already has two bytes.
+    let appends =
+        |disk: &Path| File::options().append(true).open(disk.join("log"))?.write_all(&[b'x'; 5 * 4_096]);
+    let lengths =
+        Vec::from_iter(disks(|it| it.kills(1), false, appends).iter().map(|disk| disk.len() - "log=".len()));
+    assert_eq!(lengths, [2, 4_096, 3 * 4_096, 5 * 4_096]);
+}
+
+#[test]
 fn truncations_and_overwrites_need_a_sync() {
     fn open(disk: &Path) -> io::Result<File> {
         File::options().write(true).open(disk.join("log"))
@@ -271,7 +329,7 @@ fn ordinary_file_operations_work_and_the_folder_is_removed() {
 
 #[test]
 #[allow(unsafe_code, reason = "calls the C library's `mmap`")]
-fn the_verdict_names_a_file_whose_writes_were_not_seen() {
+fn the_verdict_names_a_file_whose_writes_are_never_interrupted() {
     fn map(file: &File, protection: i32, sharing: i32) -> *mut libc::c_void {
         // SAFETY: the call creates a new mapping.
         unsafe { libc::mmap(std::ptr::null_mut(), 1, protection, sharing, file.as_raw_fd(), 0) }
@@ -285,7 +343,7 @@ fn the_verdict_names_a_file_whose_writes_were_not_seen() {
     };
 
     let named = caveats(mapping(true, libc::MAP_SHARED));
-    assert!(named.contains("writes through the memory map of table on app (they were not seen"), "{named}");
+    assert!(named.contains("a crash between two writes through the memory map of table on app"), "{named}");
     assert!(!caveats(mapping(false, libc::MAP_SHARED)).contains("memory map"));
     assert!(!caveats(mapping(true, libc::MAP_PRIVATE)).contains("memory map"));
 

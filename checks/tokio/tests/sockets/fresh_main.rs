@@ -2,7 +2,18 @@
 
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
+mod cases;
+mod faults;
+mod files;
 mod fresh;
+mod maps;
+mod network;
+mod oracle;
+mod recovery;
+mod requests;
+mod sharers;
+mod signals;
+mod timeouts;
 
 // The tests with shared statics have these modules too.
 mod checking;
@@ -10,9 +21,8 @@ mod drawn;
 mod installed;
 mod locks;
 mod machine;
-#[allow(dead_code, reason = "only the building blocks are used here")]
 mod programs;
-#[allow(unused_imports, reason = "likewise")]
+#[allow(unused_imports, reason = "only the election needs datagrams")]
 mod system;
 mod unreached;
 

@@ -47,7 +47,7 @@ fn server(install: fn(), work: fn()) -> Simulation {
         });
         sim.client("app", pause(SECOND));
     });
-    simulation.deviations(1).kills(1)
+    simulation.deviations(1).kills(1).allow_shared_statics()
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn a_variable_that_a_host_sets_belongs_to_its_process() {
         unsafe { env::set_var("OF_TEST", "kept") };
         let expected =
             [r#"app has ["", "kept"]"#, r#"db has ["leader", ""]"#, r#"db starts with ["", "kept"]"#];
-        assert_eq!(results(|it| it.kills(1), program), expected);
+        assert_eq!(results(|it| it.kills(1).allow_shared_statics(), program), expected);
         assert!(env::var_os("ROLE").is_none() && env::var_os("OF_TEST").is_some());
     });
 }

@@ -123,7 +123,7 @@ fn a_lock_that_waits_excludes_other_hosts_even_across_crashes() {
                 }
             });
         });
-        simulation.deviations(1).kills(1).max_delay(SECOND / 4).downtime(SECOND / 4)
+        simulation.deviations(1).kills(1).allow_shared_statics().max_delay(SECOND / 4).downtime(SECOND / 4)
     };
 
     simulation(|_| ()).fails_with("two holders").check();
@@ -153,7 +153,10 @@ fn a_wait_for_a_lock_ends_when_its_holder_is_killed_and_not_before() {
                 }
             });
         };
-        assert_eq!(results(|it| it.deviations(0), move |sim, seen| program(sim, seen, true)), ["5s"]);
+        assert_eq!(
+            results(|it| it.deviations(0).allow_shared_statics(), move |sim, seen| program(sim, seen, true)),
+            ["5s"]
+        );
         let stuck = Simulation::new(move |sim| program(sim, Seen::default(), false));
         stuck.fails_with("app never finishes").check();
     }

@@ -179,7 +179,7 @@ fn every_call_reports_the_times_of_a_file_that_a_power_cut_has_restored() {
             assert_eq!(seconds.map(i64::cast_unsigned), [START + 1; 6]);
         });
     });
-    simulation.deviations(0).check();
+    simulation.deviations(0).allow_shared_statics().check();
 }
 
 #[test]
@@ -202,7 +202,7 @@ fn a_lock_file_with_a_process_id_is_stale_only_after_a_crash() {
             });
             sim.client("app", pause(SECOND));
         });
-        simulation.deviations(1).kills(1).check();
+        simulation.deviations(1).kills(1).allow_shared_statics().check();
     }
 }
 
@@ -227,7 +227,7 @@ fn each_start_has_its_own_process_id_which_exec_keeps() {
         });
     };
     let expected = ["app: 5000003 of 5000000", "db 1: 5000001", "db 2: 5000001", "db 3: 5000004"];
-    assert_eq!(results(|it| it.deviations(0), program), expected);
+    assert_eq!(results(|it| it.deviations(0).allow_shared_statics(), program), expected);
 }
 
 #[test]

@@ -1,16 +1,14 @@
-//! Simulations of programs with their own sockets and files.
+//! Simulations of programs with their own sockets and files, whose hosts share their statics. Most of those with
+//! crashes are in `fresh_main.rs`.
 //!
 //! `checks/tokio/crates` runs these tests again with `--cfg tokio_unstable`, which adds those of tasks and `select!`.
 
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
-mod cases;
 mod checking;
 mod drawn;
 mod election;
 mod explanations;
-mod faults;
-mod files;
 mod guards;
 mod installed;
 #[cfg(tokio_unstable)]
@@ -19,14 +17,12 @@ mod locks;
 mod long_runs;
 mod loopback;
 mod machine;
-mod network;
-mod oracle;
 mod outsiders;
 mod parallel;
 mod pools;
 mod processes;
+#[allow(dead_code, reason = "the common defects are checked with fresh statics")]
 mod programs;
-mod recovery;
 mod released;
 mod runtimes;
 mod seeds;

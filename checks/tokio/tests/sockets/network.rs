@@ -1,7 +1,7 @@
 //! Names, addresses, time, and what each fault does to the network.
 
 use crate::programs::{SECOND, call, call_once, connect, echo, listen, pause};
-use crate::{Seen, results};
+use crate::{Seen, assert_stops, results};
 use quorate_tokio::{Setup, Simulation, address, cut_power, folder, restart};
 use std::io::ErrorKind;
 use std::time::{Instant, SystemTime};
@@ -199,7 +199,9 @@ fn unix_sockets_connect_by_their_path() {
             assert_eq!(text, "hello");
         });
     });
-    simulation.deviations(1).resets(1).partitions(1).check();
+    simulation.clone().deviations(1).check();
+    assert_stops(simulation.clone().deviations(1).resets(1), "strikes in no run");
+    assert_stops(simulation.deviations(1).partitions(1), "strikes in no run");
 }
 
 #[test]

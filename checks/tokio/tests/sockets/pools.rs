@@ -57,7 +57,7 @@ fn service(write: fn()) -> Simulation {
             }
         });
     });
-    simulation.deviations(1).power_cuts(1)
+    simulation.deviations(1).power_cuts(1).allow_shared_statics()
 }
 
 #[test]

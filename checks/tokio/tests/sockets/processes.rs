@@ -32,7 +32,10 @@ fn a_call_that_a_crash_interrupts_never_returns() {
             sim.blocking_host("thread", move || work(&other, "thread"));
             sim.client("app", pause(SECOND));
         };
-        assert_eq!(results(|it| it.kills(1).max_delay(SECOND / 1000), program), ["false 0ns", "true 0ns"]);
+        assert_eq!(
+            results(|it| it.kills(1).allow_shared_statics().max_delay(SECOND / 1000), program),
+            ["false 0ns", "true 0ns"]
+        );
     }
 }
 
@@ -137,7 +140,7 @@ fn many_stopped_threads_leave_only_the_files_of_the_first_and_the_last_run_open(
         });
         sim.client("app", async {});
     });
-    simulation.deviations(1).kills(1).random_runs(0..16).check();
+    simulation.deviations(1).kills(1).allow_shared_statics().random_runs(0..16).check();
 
     let roots = roots.0.lock().unwrap();
     let files =

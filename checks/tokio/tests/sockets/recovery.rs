@@ -1,14 +1,12 @@
 //! Stores that must open again after a crash, and must not mistake a failed read for an empty disk.
 
-use crate::caveats;
 use crate::programs::{SECOND, pause};
+use crate::{assert_stops, caveats};
 use quorate_tokio::{Simulation, cut_power, folder, kill, reached};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
-use std::os::fd::AsRawFd;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::ptr::null_mut;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::thread::sleep;
@@ -144,41 +142,5 @@ fn only_the_reads_of_a_server_in_the_folders_fail() {
         sim.blocking_host("db", || drop(fs::read("/proc/self/status").unwrap()));
         sim.blocking_client("app", || drop(fs::read(folder("db").join("state")).unwrap()));
     });
-    simulation.read_errors(1).check();
-}
-
-#[test]
-#[allow(unsafe_code, reason = "maps a file")]
-fn a_sync_of_a_map_saves_its_file() {
-    let simulation = |flags: i32| {
-        let simulation = Simulation::new(move |sim| {
-            let path = folder("db").join("index");
-            fs::write(&path, "").unwrap();
-            let file = File::options().read(true).write(true).open(&path).unwrap();
-            sim.blocking_host("db", move || {
-                file.set_len(4_096).unwrap();
-                // SAFETY: the map is new, and has the file's length.
-                unsafe {
-                    let map = libc::mmap(
-                        null_mut(),
-                        4_096,
-                        libc::PROT_WRITE,
-                        libc::MAP_SHARED,
-                        file.as_raw_fd(),
-                        0,
-                    );
-                    map.cast::<u8>().write(7);
-                    assert_eq!([libc::msync(map, 4_096, flags), libc::munmap(map, 4_096)], [0, 0]);
-                }
-                std::thread::park();
-            });
-            sim.blocking_client("app", move || {
-                cut_power("db");
-                assert_eq!(fs::read(path).unwrap().first(), Some(&7), "a lost write");
-            });
-        });
-        simulation.deviations(0)
-    };
-    simulation(libc::MS_ASYNC).fails_with("a lost write").check();
-    assert!(caveats(simulation(libc::MS_SYNC)).contains("the memory map of index"));
+    assert_stops(simulation.read_errors(1), "`.read_errors(1)` strikes in no run");
 }

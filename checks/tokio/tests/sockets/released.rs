@@ -1,7 +1,7 @@
 //! The traces and exported tests of an earlier release fail for as long as their defects remain.
 //!
 //! Each folder in `data` has the files that its commit wrote for the programs below. They are never written
-//! again.
+//! again. The programs have no waivers, which a replay does not need.
 
 use crate::programs::{SECOND, call_once, echo, pause, stale_answer_after};
 use crate::switches::two_kinds_of_waiter;
@@ -10,7 +10,8 @@ use quorate::trace::Trace;
 use quorate_tokio::{Simulation, folder};
 use std::cell::Cell;
 use std::fs::{self, File};
-use std::io::{Read, Seek, SeekFrom};
+use std::io::{Read, Seek, SeekFrom, Write};
+use std::os::fd::AsRawFd;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
@@ -25,7 +26,7 @@ struct Defect {
     is_unchanged: bool,
 }
 
-const DEFECTS: [Defect; 8] = [
+const DEFECTS: [Defect; 11] = [
     Defect { name: "stale-answer", symptom: "an old answer", simulation: stale_answer, is_unchanged: true },
     Defect { name: "missing-sync", symptom: "a lost write", simulation: missing_sync, is_unchanged: true },
     Defect { name: "lost-update", symptom: "a lost update", simulation: racing_counter, is_unchanged: true },
@@ -44,6 +45,14 @@ const DEFECTS: [Defect; 8] = [
         simulation: shared_position,
         is_unchanged: true,
     },
+    Defect {
+        name: "split-record",
+        symptom: "half of a record",
+        simulation: split_record,
+        is_unchanged: true,
+    },
+    Defect { name: "mapped-file", symptom: "a lost byte", simulation: mapped_file, is_unchanged: true },
+    Defect { name: "shared-folder", symptom: "a lost byte", simulation: shared_folder, is_unchanged: false },
 ];
 
 fn stale_answer(is_fixed: bool) -> Simulation {
@@ -124,6 +133,65 @@ fn shared_position(is_fixed: bool) -> Simulation {
         });
     };
     Simulation::new(move |sim| sim.blocking_client("app", main)).deviations(1)
+}
+
+/// A record takes two writes of several pages each, and recovery trusts the log.
+fn split_record(is_fixed: bool) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        sim.blocking_host("db", move || {
+            let mut log = File::options().create(true).append(true).open(folder("db").join("log")).unwrap();
+            assert!(is_fixed || log.metadata().unwrap().len().is_multiple_of(12_000), "half of a record");
+            log.write_all(&[1; 6_000]).and(log.write_all(&[2; 6_000])).unwrap();
+        });
+        sim.blocking_client("app", || std::thread::sleep(2 * SECOND));
+    });
+    simulation.deviations(1).kills(2)
+}
+
+/// The server `writer` stores a byte in the folder of `db`, after it has called `prepare` with the file.
+fn stored_byte(writer: &'static str, prepare: fn(&File), is_fixed: bool) -> Simulation {
+    let simulation = Simulation::new(move |sim| {
+        let path = folder("db").join("data");
+        fs::write(&path, [0]).unwrap();
+        let (confirm, confirmed) = mpsc::channel();
+        let mut is_stored = false;
+        for name in ["db", "guest"] {
+            let path = path.clone();
+            let confirm = confirm.clone();
+            sim.blocking_host(name, move || {
+                if name == writer && !is_stored {
+                    let mut file = File::options().read(true).write(true).open(&path).unwrap();
+                    prepare(&file);
+                    file.write_all(&[7]).unwrap();
+                    if is_fixed {
+                        file.sync_data().unwrap();
+                    }
+                    is_stored = confirm.send(()).is_ok();
+                }
+                std::thread::park();
+            });
+        }
+        sim.blocking_client("app", move || {
+            std::thread::sleep(2 * SECOND);
+            assert!(confirmed.try_recv().is_err() || fs::read(path).unwrap() == [7], "a lost byte");
+        });
+    });
+    simulation.deviations(1).power_cuts(1)
+}
+
+#[allow(unsafe_code, reason = "maps a file")]
+fn mapped_file(is_fixed: bool) -> Simulation {
+    let map = |file: &File| {
+        // SAFETY: the call creates a new mapping.
+        unsafe {
+            libc::mmap(std::ptr::null_mut(), 1, libc::PROT_WRITE, libc::MAP_SHARED, file.as_raw_fd(), 0)
+        };
+    };
+    stored_byte("db", map, is_fixed)
+}
+
+fn shared_folder(is_fixed: bool) -> Simulation {
+    stored_byte("guest", |_| (), is_fixed)
 }
 
 impl Defect {

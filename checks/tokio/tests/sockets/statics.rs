@@ -15,7 +15,7 @@ use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 use std::thread;
 
 #[test]
-fn the_verdict_says_that_statics_survive_a_crash() {
+fn a_crash_stops_the_check_unless_shared_statics_are_waived() {
     static VALUE: AtomicU8 = AtomicU8::new(0);
     let simulation = |is_static: bool| {
         let simulation = Simulation::new(move |sim| {
@@ -34,7 +34,39 @@ fn the_verdict_says_that_statics_survive_a_crash() {
         simulation.deviations(1).kills(1)
     };
     simulation(false).fails_with("a lost value").check();
-    assert!(simulation(true).check().caveats().any(|caveat| caveat.contains("survive a simulated crash")));
+    let why = assert_stops(simulation(true), "its statics survive");
+    let remedies =
+        ["`intercept_io!(unsafe fresh_statics)`", "`.allow_shared_statics()`"].map(|text| why.find(text));
+    assert!(remedies[0].is_some() && remedies[0] < remedies[1], "{why}");
+
+    assert_stops(simulation(true).kills(0).power_cuts(1), "its statics survive");
+    assert!(caveats(simulation(true).allow_shared_statics()).contains("survive a simulated crash"));
+    simulation(true).kills(0).check();
+}
+
+#[test]
+fn so_does_a_crash_that_a_client_or_a_disk_error_causes_but_no_mere_exit() {
+    let simulation = |on_error: fn(), deed: fn()| {
+        let simulation = Simulation::new(move |sim| {
+            sim.blocking_host("db", move || {
+                fs::write(folder("db").join("log"), "x").unwrap_or_else(|_| on_error());
+                thread::sleep(SECOND);
+                std::process::exit(1);
+            });
+            sim.blocking_client("app", move || {
+                deed();
+                thread::sleep(3 * SECOND);
+            });
+        });
+        simulation.deviations(1)
+    };
+    assert_stops(simulation(|| (), || kill("db")), "its statics survive");
+    assert_stops(simulation(|| (), || cut_power("db")), "its statics survive");
+    assert_stops(
+        simulation(|| panic!("cannot write"), || ()).disk_errors(1).fail_stop(),
+        "its statics survive",
+    );
+    simulation(|| (), || ()).check();
 }
 
 #[test]
@@ -62,7 +94,7 @@ fn logging_server(install: fn(File)) -> Simulation {
         });
         sim.client("app", pause(SECOND));
     });
-    simulation.deviations(1).kills(1).random_runs(0..100)
+    simulation.deviations(1).kills(1).allow_shared_statics().random_runs(0..100)
 }
 
 #[test]
@@ -140,8 +172,8 @@ fn a_crash_frees_a_file_that_a_static_lists_as_locked() {
             seen.add(format!("after: {}", fs::read_to_string(&link).unwrap()));
         });
     };
-    assert_eq!(results(|it| it.deviations(0), program), ["after: ", "before: rowrow"]);
-    results(|it| it.kills(1).power_cuts(1), program);
+    assert_eq!(results(|it| it.deviations(0).allow_shared_statics(), program), ["after: ", "before: rowrow"]);
+    results(|it| it.kills(1).power_cuts(1).allow_shared_statics(), program);
 }
 
 #[test]
@@ -169,7 +201,7 @@ fn no_crash_stops_a_thread_that_holds_a_static_lock_of_c_code() {
         sim.client("app", pause(SECOND));
     };
 
-    assert_eq!(results(|it| it.kills(1), program), ["0", "2"]);
+    assert_eq!(results(|it| it.kills(1).allow_shared_statics(), program), ["0", "2"]);
     let simulation = Simulation::new(move |sim| program(sim, Seen::default())).deviations(0);
     assert!(caveats(simulation).contains("while C code holds a static lock"));
 }
@@ -217,7 +249,7 @@ fn a_lock_that_a_crashed_thread_holds_is_not_blamed_on_the_program() {
         simulation.deviations(1).kills(1)
     };
     assert_stops(simulation(true), "create the lock inside the host");
-    simulation(false).check();
+    simulation(false).allow_shared_statics().check();
 }
 
 #[test]

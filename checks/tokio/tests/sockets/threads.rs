@@ -71,7 +71,7 @@ pub(crate) fn logging_service(sim: &mut Setup, syncs: bool) {
 fn a_whole_tokio_main_shows_the_missing_sync_of_its_writer_thread() {
     let simulation = |syncs| Simulation::new(move |sim| logging_service(sim, syncs)).deviations(1);
     simulation(false).power_cuts(1).fails_with("a lost write").check();
-    simulation(true).power_cuts(1).random_runs(0..20).check();
+    simulation(true).power_cuts(1).allow_shared_statics().random_runs(0..20).check();
 }
 
 #[test]
@@ -97,11 +97,11 @@ fn a_seed_gives_the_same_run_a_hundred_times() {
     let seed = fastrand::u32(..).into();
     println!("random run {seed}");
     for _ in 0..100 {
-        simulation.clone().deviations(0).faults(1).random_runs(seed..seed + 1).check();
+        simulation.clone().deviations(0).faults(1).allow_shared_statics().random_runs(seed..seed + 1).check();
     }
-    // Each check makes the default run too, and a random run with another seed of the program.
+    // Each check makes the default run too, a random run with another seed of the program, and perhaps runs for a fault.
     let transcripts = transcripts.0.lock().unwrap();
-    assert!(transcripts.len() <= if cfg!(tokio_unstable) { 9 } else { 3 }, "{transcripts:#?}");
+    assert!(transcripts.len() <= if cfg!(tokio_unstable) { 12 } else { 6 }, "{transcripts:#?}");
 }
 
 /// A thread for each connection increments a count in a file.
@@ -136,7 +136,7 @@ pub(crate) fn racing_counter(is_fixed: bool) -> Simulation {
 #[test]
 fn threads_for_each_connection_race() {
     racing_counter(false).fails_with("a lost update").check();
-    racing_counter(true).check();
+    racing_counter(true).allow_shared_statics().check();
 }
 
 #[test]

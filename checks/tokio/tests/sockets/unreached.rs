@@ -25,7 +25,7 @@ async fn never_accept(address: &str) {
 
 #[test]
 fn a_server_on_its_own_loopback_stops_the_check() {
-    let simulation = with_server(|| never_accept("127.0.0.1:80")).power_cuts(1);
+    let simulation = with_server(|| never_accept("127.0.0.1:80")).power_cuts(1).allow_shared_statics();
     let why = "no client reaches db in any run: app dials 192.0.2.1:80, but db listens only on 127.0.0.1:80";
     assert_stops(simulation.clone(), why);
     assert_stops(simulation.clone().allow_unreached("another"), why);
@@ -72,5 +72,5 @@ fn an_absent_a_silent_and_a_killed_server_pass() {
             assert!(connect().await.is_err());
         });
     });
-    killed.deviations(1).check();
+    killed.deviations(1).allow_shared_statics().check();
 }

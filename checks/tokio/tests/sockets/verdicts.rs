@@ -28,6 +28,9 @@ fn a_pass_is_bounded_and_names_what_was_not_tried() {
     for part in ["no signal is sent", "`accept` never fails", "`intercept_io!(unsafe fresh_statics)`"] {
         assert!(caveats.contains(part), "{caveats}");
     }
+    for part in ["one-way cuts of a link", "spurious wake-ups"] {
+        assert!(caveats.contains(part), "{caveats}");
+    }
     assert!(!caveats.contains("partitions"), "{caveats}");
 }
 

@@ -1,16 +1,19 @@
 //! Common defects under a simulation and under turmoil, and the speed and memory of a simulation.
 //!
-//! Run it with `cargo test --bench cases`. An argument selects one part: `speed`, `election`, `quorate` or `turmoil`.
+//! Run it with `cargo test --bench cases`. An argument selects one part: `speed`, `trace`, `election`,
+//! `quorate` or `turmoil`.
 
 #![allow(dead_code, reason = "each tool uses only a part of the included programs")]
 
 use quorate::registry::{Check, Context, Judgement, PropertyResult};
 use quorate_tokio::Simulation;
 use rustix::time::{ClockId, clock_gettime};
+use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
-quorate_tokio::intercept_io!();
+// SAFETY: no reference into a static leaves its host.
+quorate_tokio::intercept_io!(unsafe fresh_statics);
 
 const SEEDS: u64 = 100;
 const TRIALS: u64 = 9;
@@ -89,6 +92,30 @@ fn speed() {
         let rate = runs as f64 / (cpu_seconds() - start);
         let resident = memory_stats::memory_stats().unwrap().physical_mem / 1024;
         println!("{runs} runs: {rate:.0} per CPU second, {resident} KiB resident");
+    }
+}
+
+/// The time to write a counterexample must follow its length, although each write is a place for deviations.
+fn trace() {
+    let traces = tempfile::tempdir().unwrap();
+    // The first check of a process also tests the simulation.
+    for writes in [1, 100, 1_000] {
+        let simulation = Simulation::new(move |sim| {
+            sim.blocking_host("db", move || {
+                let mut log = std::fs::File::create(quorate_tokio::folder("db").join("log")).unwrap();
+                for _ in 0..writes {
+                    log.write_all(b"record").and(log.sync_data()).unwrap();
+                }
+            });
+            sim.client("app", async { panic!("planted") });
+        });
+        let check = Check::from(simulation.kills(1).power_cuts(1));
+
+        let start = cpu_seconds();
+        let outcome =
+            check.run(&Context { traces: Some(traces.path().to_owned()), ..Context::default() }, "bench");
+        assert!(outcome.results[0].trace.is_some());
+        println!("a counterexample with {writes} writes: {:.2} CPU seconds", cpu_seconds() - start);
     }
 }
 
@@ -199,6 +226,7 @@ fn main() {
     let wanted = std::env::args().skip(1).find(|argument| !argument.starts_with('-'));
     let parts = [
         ("speed", speed as fn()),
+        ("trace", trace),
         ("quorate", under_quorate),
         ("election", election),
         ("turmoil", under_turmoil),

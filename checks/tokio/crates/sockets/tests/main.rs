@@ -11,7 +11,8 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-quorate_tokio::intercept_io!();
+// SAFETY: no reference into a static leaves its host.
+quorate_tokio::intercept_io!(unsafe fresh_statics);
 
 const SECOND: Duration = Duration::from_secs(1);
 

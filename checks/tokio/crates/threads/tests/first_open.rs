@@ -1,15 +1,17 @@
 //! Stores that never open after a crash inside their first `open`, or their first transaction.
 
+use crate::SECOND;
 use crate::growth::simulation;
-use crate::real::{after_a_real_kill, die_before, limit};
+use crate::real::{after_a_real_kill, die_before, die_before_any_sync, limit};
 use commitlog::{CommitLog, LogOptions};
 use nebari::tree::{Root, Unversioned};
 use rustbreak::PathDatabase;
 use rustbreak::deser::Ron;
-use rustix::process::{Resource, Signal};
+use rustix::process::{Resource, Signal, getpid, kill_process};
 use std::fs;
 use std::panic::catch_unwind;
 use std::path::Path;
+use std::time::SystemTime;
 
 /// `open` must fail with `symptom` after a kill, and only in a new store.
 #[track_caller]
@@ -110,4 +112,107 @@ fn nebari_never_opens_after_a_real_kill_that_loses_the_unsynced_bytes() {
     assert_eq!(fs::read(&log).unwrap().len(), WRITE_BYTES - 1);
     fs::write(&log, [0; WRITE_BYTES]).unwrap();
     assert_never_opens(open_nebari, folder.path(), "No entries found");
+}
+
+fn open_agdb(path: &Path) {
+    agdb::DbFile::new(path.to_str().unwrap()).unwrap();
+}
+
+#[test]
+fn agdb_never_opens_after_a_kill() {
+    assert_found(open_agdb, "Invalid version record size");
+}
+
+#[test]
+fn agdb_never_opens_after_a_real_kill() {
+    let folder = after_a_real_kill(Signal::XFSZ, |path| {
+        limit(Resource::Fsize, 40);
+        open_agdb(path);
+    });
+    assert_never_opens(open_agdb, folder.path(), "Invalid version record size");
+}
+
+fn open_parity_db(path: &Path) {
+    parity_db::Db::open_or_create(&parity_db::Options::with_columns(path, 1)).unwrap();
+}
+
+#[test]
+fn parity_db_never_opens_after_a_kill() {
+    assert_found(open_parity_db, "Unsupported database version 0");
+}
+
+#[test]
+fn parity_db_never_opens_after_a_real_kill() {
+    let folder = after_a_real_kill(Signal::XFSZ, |path| {
+        limit(Resource::Fsize, 0);
+        open_parity_db(path);
+    });
+    assert_never_opens(open_parity_db, folder.path(), "Unsupported database version 0");
+}
+
+fn open_sanakirja(path: &Path) {
+    sanakirja::Env::new(path, 1 << 16, 2).unwrap();
+}
+
+#[test]
+fn sanakirja_never_opens_after_a_kill() {
+    assert_found(open_sanakirja, "VersionMismatch");
+}
+
+#[test]
+fn sanakirja_never_opens_after_a_real_kill() {
+    let folder = after_a_real_kill(Signal::SYS, |path| {
+        die_before(libc::SYS_ftruncate);
+        open_sanakirja(path);
+    });
+    assert_never_opens(open_sanakirja, folder.path(), "VersionMismatch");
+}
+
+/// The first append creates the segment.
+fn open_nano_wal(path: &Path) {
+    let options = nano_wal::WalOptions { retention: 3_600 * SECOND, segment_duration: 600 * SECOND };
+    let log = nano_wal::Wal::new(path, "log", options).unwrap();
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
+    log.append(None, b"entry", now, true).unwrap();
+}
+
+#[test]
+fn nano_wal_does_not_open_after_a_kill() {
+    assert_found(open_nano_wal, "failed to read segment header");
+}
+
+#[test]
+fn nano_wal_does_not_open_after_a_real_kill() {
+    let folder = after_a_real_kill(Signal::XFSZ, |path| {
+        limit(Resource::Fsize, 0);
+        open_nano_wal(path);
+    });
+    assert_never_opens(open_nano_wal, folder.path(), "failed to read segment header");
+}
+
+#[allow(unsafe_code, reason = "heed maps its file")]
+fn open_heed(path: &Path) {
+    fs::create_dir_all(path).unwrap();
+    // SAFETY: nothing else changes the file while it is open.
+    unsafe { heed::EnvOpenOptions::new().open(path) }.unwrap();
+}
+
+#[test]
+fn heed_never_opens_after_a_power_cut() {
+    simulation(|_| {}, open_heed).power_cuts(1).fails_with("Invalid").check();
+    simulation(open_heed, open_heed).power_cuts(1).check();
+}
+
+/// The process makes no sync, or it would die of another signal. The test then leaves the file as a disk would that has
+/// saved its length, but not its bytes.
+#[test]
+fn heed_never_opens_after_a_real_kill_that_loses_the_unsynced_bytes() {
+    let folder = after_a_real_kill(Signal::KILL, |path| {
+        die_before_any_sync();
+        open_heed(path);
+        kill_process(getpid(), Signal::KILL).unwrap();
+    });
+    let file = folder.path().join("data/data.mdb");
+    fs::write(&file, vec![0; fs::read(&file).unwrap().len()]).unwrap();
+    assert_never_opens(open_heed, folder.path(), "Invalid");
 }

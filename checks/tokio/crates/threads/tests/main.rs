@@ -2,20 +2,21 @@
 
 mod actix;
 mod first_open;
-mod globals;
 mod growth;
 mod interrupted;
 mod lock_files;
-mod members;
-mod mqtt;
+mod mapped;
 mod power_cuts;
 mod real;
 mod services;
 mod sqlite;
+mod statics;
 mod storage;
+mod unsynced;
 
 use std::time::Duration;
 
-quorate_tokio::intercept_io!();
+// SAFETY: no reference into a static leaves its host.
+quorate_tokio::intercept_io!(unsafe fresh_statics);
 
 const SECOND: Duration = Duration::from_secs(1);

@@ -51,6 +51,14 @@ pub(crate) fn die_before(number: i64) {
     }
 }
 
+/// Lets Linux kill this process instead of executing any call that could sync a file.
+pub(crate) fn die_before_any_sync() {
+    use libc::{SYS_fdatasync, SYS_fsync, SYS_msync, SYS_sync, SYS_sync_file_range, SYS_syncfs};
+    for sync in [SYS_fsync, SYS_fdatasync, SYS_msync, SYS_sync, SYS_sync_file_range, SYS_syncfs] {
+        die_before(sync);
+    }
+}
+
 /// Sets a soft limit, which Linux enforces with a signal.
 pub(crate) fn limit(resource: Resource, value: u64) {
     setrlimit(resource, Rlimit { current: Some(value), ..getrlimit(resource) }).unwrap();

@@ -41,6 +41,8 @@ struct Seat(Arc<Shared>);
 thread_local! {
     /// It has no destructor, so any thread may read it at any time, even inside an allocator.
     static IS_SIMULATED: Cell<bool> = const { Cell::new(false) };
+    /// Whether this thread is simulated, but is doing work of the simulation itself.
+    static IS_IN_KERNEL: Cell<bool> = const { Cell::new(false) };
     static SEAT: RefCell<Option<Seat>> = const { RefCell::new(None) };
     /// The guard of the run's logs, which lasts as long as the thread.
     static LOGGING: Cell<Option<Box<dyn Any>>> = const { Cell::new(None) };
@@ -165,11 +167,16 @@ pub(super) fn is_simulated() -> bool {
     IS_SIMULATED.get()
 }
 
+pub(super) fn is_in_kernel() -> bool {
+    IS_IN_KERNEL.get()
+}
+
 /// Calls `work` if this thread is simulated. The calls that `work` makes reach the real system.
 pub(super) fn unsimulated<T>(work: impl FnOnce(&Arc<Shared>) -> T) -> Option<T> {
     if !IS_SIMULATED.replace(false) {
         return None;
     }
+    IS_IN_KERNEL.set(true);
     libraries::repair();
 
     let result = SEAT.try_with(|seat| {
@@ -178,6 +185,7 @@ pub(super) fn unsimulated<T>(work: impl FnOnce(&Arc<Shared>) -> T) -> Option<T> 
         shared.restore_hook();
         Some(shared.guard(|| work(shared)).unwrap_or_else(|| vanish()))
     });
+    IS_IN_KERNEL.set(false);
     IS_SIMULATED.set(true);
     result.ok()?
 }

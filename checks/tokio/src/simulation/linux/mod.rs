@@ -8,6 +8,7 @@
 //! Runs share their process. `leaks`, `leftovers` and `lost` follow the memory, the files and the threads that they leave
 //! behind, `libraries` resets global state, and `outsiders` deals with the other threads of the test program.
 //! `hooks` keeps a host from replacing the panic hook. `statics` gives each host its own, if the program asks for that.
+//! `signals` turns a host's bad access to memory into a failure of its run.
 
 mod baton;
 pub mod calls;
@@ -23,6 +24,7 @@ mod process;
 mod real;
 mod scheduler;
 mod self_test;
+mod signals;
 mod statics;
 #[cfg(tokio_unstable)]
 mod tasks;
@@ -38,10 +40,6 @@ use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::LazyLock;
-
-pub(super) fn skips() -> bool {
-    false
-}
 
 pub(super) fn execute(subject: &Subject, plan: &[Choice], detail: Detail) -> Run {
     after_self_test(|| scheduler::execute(subject, plan, detail, None))

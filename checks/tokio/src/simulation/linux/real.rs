@@ -83,17 +83,23 @@ pub(super) fn restore_variable(name: &CStr, value: Option<&CStr>) {
     }
 }
 
-/// Opens the file behind the shared map that contains `address`, unless it has no name.
-pub(super) fn file_mapped_at(address: usize) -> Option<fs::File> {
-    let maps = fs::read_to_string("/proc/self/maps").ok()?;
-    maps.lines().find_map(|line| {
-        let (range, rest) = line.split_once(' ')?;
-        let (start, end) = range.split_once('-')?;
-        let range = usize::from_str_radix(start, 16).ok()?..usize::from_str_radix(end, 16).ok()?;
-        let is_shared = rest.get(3..4) == Some("s");
-        let path = &rest[rest.find('/').filter(|_| is_shared && range.contains(&address))?..];
-        fs::File::open(path).ok()
-    })
+/// Opens the named files that are mapped and shared at these `addresses`, each with the offsets that are mapped there.
+pub(super) fn files_mapped_at(addresses: Range<u64>) -> Vec<(fs::File, Range<u64>)> {
+    let hex = |text: &str| u64::from_str_radix(text, 16).ok();
+    let mapped_part = |line: &str| {
+        let mut fields = line.split(' ');
+        let (start, end) = fields.next()?.split_once('-')?;
+        let start = hex(start)?;
+        let part = addresses.start.max(start)..addresses.end.min(hex(end)?);
+        if part.is_empty() || !fields.next()?.ends_with('s') {
+            return None;
+        }
+
+        let offset = hex(fields.next()?)?;
+        let file = fs::File::open(&line[line.find('/')?..]).ok()?;
+        Some((file, offset + (part.start - start)..offset + (part.end - start)))
+    };
+    fs::read_to_string("/proc/self/maps").unwrap_or_default().lines().filter_map(mapped_part).collect()
 }
 
 /// Whether the file `name` in `/proc/self` contains `text`.

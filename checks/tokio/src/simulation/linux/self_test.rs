@@ -1,7 +1,7 @@
 //! Tests each hook before the first run, because a release of tokio could disable one without an error.
 
 use super::current::kernel;
-use super::{calls, libraries, scheduler, statics};
+use super::{calls, libraries, scheduler, signals, statics};
 use crate::simulation::features::has_fresh_statics;
 use crate::simulation::run::Detail;
 use crate::simulation::setup::Subject;
@@ -27,6 +27,7 @@ pub(super) fn run() -> Result<(), String> {
         return Err("cannot build a tokio runtime".to_owned());
     }
 
+    signals::install();
     libraries::find_tokio_generator();
     libraries::reserve_parking_lot(128);
 

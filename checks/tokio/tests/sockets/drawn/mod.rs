@@ -70,6 +70,9 @@ impl Program {
         let random = &mut Rng::with_seed(!self.seed);
         let mut budget = || random.u8(0..3);
         let simulation = simulation.faults(budget()).pauses(budget()).disk_errors(budget()).fail_stop();
+        // A client may cut the power of the one server that writes nothing.
+        let simulation =
+            SERVERS.into_iter().fold(simulation, Simulation::scratch_files).allow_shared_statics();
         // A search takes a hundred runs.
         let deviations = u8::from(self.seed.is_multiple_of(8));
         simulation.deviations(deviations).max_delay(SECOND).random_runs(self.seeds())
@@ -97,7 +100,15 @@ impl Program {
         {
             return None;
         }
-        assert!(result.judgement == Judgement::Met, "QUORATE_SEED={}: {self:?}\n{result:?}", self.seed);
+
+        // Only a check in which no run fails stops for that. Some programs never send a request.
+        let is_unused = |why: &str| why.split(". Also, ").all(|part| part.contains("strikes in no run"));
+        let has_unused_fault = matches!(&result.conclusion, Conclusion::Unsound { why } if is_unused(why));
+        assert!(
+            result.judgement == Judgement::Met || has_unused_fault,
+            "QUORATE_SEED={}: {self:?}\n{result:?}",
+            self.seed
+        );
         Some(transcript.lock().unwrap().clone())
     }
 }

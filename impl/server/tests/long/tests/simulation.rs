@@ -20,7 +20,8 @@ use std::rc::Rc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-quorate_tokio::intercept_io!();
+// SAFETY: no reference into a static leaves its host.
+quorate_tokio::intercept_io!(unsafe fresh_statics);
 
 const SERVERS: [&str; 3] = ["a", "b", "c"];
 const CONTENDERS: [&str; 2] = ["alice", "bob"];

@@ -3,7 +3,7 @@
 use super::{Reply, done, from_c, or_pretend, simulate, unmodelled};
 use crate::simulation::linux::current::{is_simulated, try_kernel};
 use crate::simulation::linux::kernel::{Access, DEAD, Errno, Kernel, path_of};
-use crate::simulation::linux::real::file_mapped_at;
+use crate::simulation::linux::real::files_mapped_at;
 use libc::{AT_FDCWD, c_char, c_int};
 use std::ffi::{CStr, OsStr};
 use std::fs::File;
@@ -183,11 +183,13 @@ pub(super) fn write_with(
 
     or_pretend(kernel, length, |kernel| {
         let Some(admitted) = kernel.write_file(fd, start, length)? else { return Ok(length) };
-        let written = from_c(real(admitted).cast_unsigned())?;
-        if flags & libc::O_DSYNC != 0 {
-            kernel.sync(fd, true)?;
+        let written = from_c(real((admitted.end - admitted.start) as usize).cast_unsigned());
+        kernel.end_write()?;
+        // Such a write saves its own bytes, and no earlier ones.
+        if written.is_ok() && flags & libc::O_DSYNC != 0 {
+            kernel.sync(fd, admitted, true)?;
         }
-        Ok(written)
+        written
     })
 }
 
@@ -244,17 +246,24 @@ pub(super) unsafe fn available(source: c_int, offset: *const i64, count: usize) 
     }
 }
 
+/// `fsync` or `fdatasync`. They differ only in the attributes of a file, which no power cut takes back.
 pub(super) fn sync(kernel: &mut Kernel, fd: c_int) -> Reply {
-    or_pretend(kernel, 0, |kernel| kernel.sync(fd, false).map(done))
+    or_pretend(kernel, 0, |kernel| kernel.sync(fd, 0..u64::MAX, false).map(done))
 }
 
-/// `msync`. It syncs the whole file, since the simulation does not know which bytes the map has changed.
-pub(super) fn sync_map(kernel: &mut Kernel, start: usize, flags: c_int, real: &dyn Fn() -> Reply) -> Reply {
-    real()?;
-    match file_mapped_at(start).filter(|_| flags & libc::MS_SYNC != 0) {
-        Some(file) => sync(kernel, file.as_raw_fd()),
-        None => Ok(0),
+/// `msync`, which saves only the pages in its range, and only with `MS_SYNC`.
+pub(super) fn sync_map(kernel: &mut Kernel, start: usize, length: usize, flags: c_int) -> Reply {
+    // SAFETY: the call changes no memory, and Linux checks the range.
+    from_c(unsafe { libc::msync(std::ptr::without_provenance_mut(start), length, flags) } as usize)?;
+    if flags & libc::MS_SYNC == 0 {
+        return Ok(0);
     }
+    or_pretend(kernel, 0, |kernel| {
+        for (file, range) in files_mapped_at(start as u64..(start + length) as u64) {
+            kernel.sync(file.as_raw_fd(), range, false)?;
+        }
+        Ok(0)
+    })
 }
 
 /// Replaces the sizes that `statvfs` has written to `volume`.

@@ -20,6 +20,7 @@ pub use libc;
 
 use super::current::{self, try_kernel};
 use super::kernel::{DEAD, Errno, Kernel, WAIT};
+use super::signals;
 use std::ffi::c_void;
 use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
 
@@ -65,6 +66,7 @@ fn simulate(handler: &mut dyn FnMut(&mut Kernel) -> Reply) -> usize {
         current::switch();
         reply = try_kernel(&mut *handler);
     }
+    signals::after_call();
 
     match reply.unwrap_or(Err(libc::EIO)) {
         Ok(value) => value,

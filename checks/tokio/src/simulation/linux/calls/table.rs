@@ -342,8 +342,7 @@ functions! { kernel, real, call;
             libc::sendfile(fd, from, offset, count)
         });
     [fsync, fdatasync](fd: i32) -> i32 => files::sync(kernel, fd);
-    [msync](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize =>
-        files::sync_map(kernel, a, c as i32, &|| from_c(libc::msync(a as *mut c_void, b, c as i32) as usize));
+    [msync](start: usize, length: usize, flags: i32) -> i32 => files::sync_map(kernel, start, length, flags);
     // It only starts a write-back, and promises nothing about a power cut.
     [sync_file_range](a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> isize => Ok(0);
     [flock](fd: i32, operation: i32) -> i32, if fd >= 0 => locks::flock(kernel, fd, operation);
@@ -481,7 +480,7 @@ functions! { kernel, real, call;
 }
 
 /// The numbers for which `syscall` is intercepted, besides `futex`. Allocators need many others.
-const RAW_CALLS: [i64; 25] = [
+const RAW_CALLS: [i64; 27] = [
     libc::SYS_statx,
     libc::SYS_getrandom,
     libc::SYS_eventfd2,
@@ -501,6 +500,8 @@ const RAW_CALLS: [i64; 25] = [
     libc::SYS_pwrite64,
     libc::SYS_fsync,
     libc::SYS_fdatasync,
+    libc::SYS_msync,
+    libc::SYS_sync,
     libc::SYS_flock,
     libc::SYS_ftruncate,
     libc::SYS_fallocate,

@@ -4,6 +4,7 @@ use super::Kernel;
 use super::delay::Delay;
 use super::events::{Event, Work};
 use super::net::{Body, Errno};
+use super::sectors::PAGE;
 use super::threads::{DEAD, Job, State, ThreadId};
 use crate::simulation::run::{Bytes, Cut, Deviation, Failure, Fault, HostId, Millis, Names, Site, Wait};
 use std::hash::Hash;
@@ -14,6 +15,7 @@ use std::mem::discriminant;
 pub(super) enum Moment {
     BeforeChange,
     BeforeWrite {
+        start: u64,
         length: usize,
     },
     BeforeSync,
@@ -295,7 +297,8 @@ impl Kernel {
                 fault @ (Deviation::FailCall
                 | Deviation::FailRead
                 | Deviation::FailHalf
-                | Deviation::FillDisk(_)),
+                | Deviation::FillDisk(_)
+                | Deviation::KillInWrite(..)),
             ) => Ok(Some(fault)),
             Some(_) => Err(self.diverge()),
             None => self.alive().map(|()| None),
@@ -319,7 +322,8 @@ impl Kernel {
 
         match moment {
             Moment::BeforeSync => deviations.push(Deviation::FailCall),
-            Moment::BeforeWrite { length } => {
+            Moment::BeforeWrite { start, length } => {
+                deviations.extend(self.kills_in_write(host, start, length));
                 deviations.push(Deviation::FailCall);
                 deviations.extend((length > 1).then_some(Deviation::FailHalf));
                 if self.journal.allows(Fault::FullDisk) && self.hosts[host].full_until <= self.now {
@@ -329,6 +333,21 @@ impl Kernel {
             Moment::BeforeChange | Moment::Within | Moment::BeforeRead => {}
         }
         deviations
+    }
+
+    /// Linux copies a write page by page, and looks for a fatal signal in between. This offers the first, a middle and
+    /// the last of those moments.
+    fn kills_in_write(&self, host: HostId, start: u64, length: usize) -> Vec<Deviation> {
+        let first = start / PAGE + 1;
+        let last = (start + length as u64).saturating_sub(1) / PAGE;
+        let may_fail = self.hosts[host].process.fails_next_write || self.has_full_disk();
+        if first > last || may_fail || self.threads.current().holds_static_lock {
+            return Vec::new();
+        }
+
+        let mut pages = vec![first, first.midpoint(last), last];
+        pages.dedup();
+        pages.into_iter().map(|page| Deviation::KillInWrite(host, (page * PAGE - start) as usize)).collect()
     }
 
     /// Whether anything could overtake the running thread. A poll gives way only to threads.
@@ -345,7 +364,7 @@ impl Kernel {
     fn may_yield_to_host(&self) -> bool {
         let is_of_other_host = |event: &Event| self.host_of(*event) != self.current;
         let has_rival = || self.is_any_host_due() || self.enabled_events().iter().any(is_of_other_host);
-        self.journal.tries_all_switches() && !self.threads.current().holds_static_lock && has_rival()
+        !self.threads.current().holds_static_lock && has_rival()
     }
 
     /// Lets a thread that it has just started or woken overtake the running one.

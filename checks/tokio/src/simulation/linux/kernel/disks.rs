@@ -2,11 +2,12 @@
 //!
 //! The files are real. A sync of a directory saves its entries, `sectors` saves the bytes that a write replaces, and
 //! a power cut mixes those copies with the current state. `damage` describes the result, and `locks` releases those
-//! of a crashed host. `stamps` has the times of the files.
+//! of a crashed host. `stamps` has the times of the files, and `unseen` deals with maps and with the changes of clients.
 
 mod damage;
 mod locks;
 mod stamps;
+mod unseen;
 
 pub(crate) use stamps::{Times, file_id};
 
@@ -52,6 +53,11 @@ pub(crate) struct Disks {
     moves: Vec<Move>,
     /// The results of [`Disks::distinct_losses`] since the last change.
     pub(super) losses: BTreeMap<HostId, Vec<(Names, Bytes)>>,
+    /// What clients have just changed in the folders of other hosts, and the files that they have mapped there.
+    pub(super) spared: BTreeSet<PathBuf>,
+    pub(super) mapped_by_clients: BTreeSet<PathBuf>,
+    /// The mapped files as they were before the destructors of a crashed host ran.
+    copies: Vec<(Inode, Unsynced)>,
     /// The descriptors whose open file each host has locked.
     pub(super) locks: BTreeMap<RawFd, (Option<HostId>, Release)>,
     /// For each file that a process has locked with `F_SETLK`, the open file that holds those locks.
@@ -133,6 +139,9 @@ impl Disks {
             nodes: BTreeMap::new(),
             moves: Vec::new(),
             losses: BTreeMap::new(),
+            spared: BTreeSet::new(),
+            mapped_by_clients: BTreeSet::new(),
+            copies: Vec::new(),
             locks: BTreeMap::new(),
             process_locks: BTreeMap::new(),
             range_locks: BTreeSet::new(),
@@ -187,6 +196,11 @@ impl Disks {
     /// The folder, or the temporary folder, that contains a canonical path.
     pub(super) fn folder_of(&self, path: &Path) -> Option<&PathBuf> {
         self.folders.values().chain(self.temporary.values()).find(|folder| path.starts_with(folder))
+    }
+
+    /// The host whose folder contains a canonical path.
+    pub(super) fn owner_of(&self, path: &Path) -> Option<HostId> {
+        self.folders.iter().find(|(_, folder)| path.starts_with(folder)).map(|(host, _)| *host)
     }
 
     /// The name of a canonical path within its host's folder; `None` if it is outside all of them.
@@ -290,11 +304,11 @@ impl Disks {
         Ok(entries)
     }
 
-    pub(super) fn sync(&mut self, path: &Path) -> io::Result<()> {
+    pub(super) fn sync(&mut self, path: &Path, range: Range<u64>) -> io::Result<()> {
         self.losses.clear();
         let (inode, node) = self.track(path)?;
         if !path.is_dir() {
-            return node.bytes.sync(&node.handle);
+            return node.bytes.sync(&node.handle, range);
         }
         self.sync_moves(inode);
         self.track(path)?.1.synced_entries = self.entries(path)?;
@@ -302,8 +316,8 @@ impl Disks {
         Ok(())
     }
 
-    pub(super) fn fail_sync(&mut self, path: &Path) -> io::Result<()> {
-        self.track(path).map(|(_, node)| node.bytes.fail_sync())
+    pub(super) fn fail_sync(&mut self, path: &Path, range: Range<u64>) -> io::Result<()> {
+        self.track(path).map(|(_, node)| node.bytes.fail_sync(range))
     }
 
     fn sync_tree(&mut self, path: &Path) -> io::Result<()> {
@@ -312,7 +326,7 @@ impl Disks {
                 self.sync_tree(&path.join(name))?;
             }
         }
-        self.sync(path)
+        self.sync(path, 0..u64::MAX)
     }
 
     pub(super) fn sync_everything(&mut self) -> io::Result<()> {
@@ -374,6 +388,7 @@ impl Disks {
 
     /// One power cut for each different state of the disk that is tried. The first loses nothing.
     pub(super) fn distinct_losses(&mut self, host: HostId) -> io::Result<Vec<(Names, Bytes)>> {
+        self.prepare_for_cut()?;
         if let Some(known) = self.losses.get(&host) {
             return Ok(known.clone());
         }
@@ -394,6 +409,7 @@ impl Disks {
 
     /// Returns a sentence for each file that is damaged.
     pub(super) fn cut_power(&mut self, host: HostId, names: Names, bytes: Bytes) -> io::Result<Vec<String>> {
+        self.prepare_for_cut()?;
         let current = self.survivors(host, Names::Kept)?;
         let survivors = self.survivors(host, names)?;
         let Some(folder) = survivors.first() else { return Ok(Vec::new()) };
@@ -410,14 +426,14 @@ impl Disks {
             let node = &self.nodes[inode];
             let loss = node.bytes.loss(&node.handle, changes, kept, length)?;
             damage.extend(self.lost_bytes(&survivors, *inode, &loss));
-            node.tear(changes, kept, length)?;
+            node.tear(&node.bytes, changes, kept, length)?;
         }
         if survivors != current {
             self.rebuild(&survivors)?;
         }
 
         for survivor in &survivors {
-            self.track(&survivor.path)?.1.bytes = Unsynced::default();
+            self.track(&survivor.path)?.1.bytes.forget();
         }
         self.sync_tree(&folder.path)?;
         Ok(damage)
@@ -472,11 +488,11 @@ impl Node {
         Ok(())
     }
 
-    fn tear(&self, changes: &Changes, kept: Sectors, length: Length) -> io::Result<()> {
+    fn tear(&self, bytes: &Unsynced, changes: &Changes, kept: Sectors, length: Length) -> io::Result<()> {
         // The program may have made the file read-only.
         let permissions = self.handle.metadata()?.permissions();
         self.handle.set_permissions(Permissions::from_mode(0o600))?;
-        self.bytes.tear(&File::options().write(true).open(self.path())?, changes, kept, length)?;
+        bytes.tear(&File::options().write(true).open(self.path())?, changes, kept, length)?;
         self.handle.set_permissions(permissions)
     }
 }

@@ -9,9 +9,16 @@ use super::turns::Turns;
 use crate::simulation::features::or_fresh_statics;
 use crate::simulation::run::{Cut, Failure, Fault, HostId, Millis, Wait, seconds};
 
-/// After this many steps without a pause, each takes a millisecond. Otherwise a loop that retries without
-/// sleeping would stop the clock.
+/// After this many steps without a pause, steps take time. Otherwise a loop that retries without sleeping would stop
+/// the clock.
 const BUSY_STEPS: u64 = 1_000;
+
+/// So many of those steps take a millisecond. That is a little faster than Linux, so that no timeout fires here that
+/// would not fire there.
+const STEPS_PER_MILLI: u64 = 250;
+
+/// After this many, the hosts are taken to poll, and each step takes a millisecond. So does a refusal at any time.
+const POLLING_STEPS: u64 = 100_000;
 
 /// A run with more steps and polls than this counts as a livelock.
 const MAX_PROGRESS: u64 = 2_000_000;
@@ -35,6 +42,8 @@ pub(super) enum Event {
     Heal(usize),
     /// Nothing happens, but a server could crash before the clock jumps.
     Idle,
+    /// The socket that waits for this packet to get through times out.
+    GiveUp(usize),
 }
 
 /// The code that runs in a step.
@@ -64,6 +73,8 @@ pub(super) struct Agenda {
     /// Whether the step is the turn of a thread whose wait has timed out.
     has_timed_out: bool,
     steps_without_pause: u64,
+    /// Whether the last step has told a host that nobody listens.
+    was_refused: bool,
     /// The end of the last delay or fault.
     calm_since: Millis,
 }
@@ -78,7 +89,9 @@ impl Kernel {
         self.turns = Turns::default();
         self.progress += 1;
 
-        let forced = self.agenda.forced.take().or_else(|| self.agenda.commander.take().map(Event::Thread));
+        let dying = self.hosts.iter().position(Host::is_dying).map(Event::Die);
+        let forced = self.agenda.forced.take().or(dying);
+        let forced = forced.or_else(|| self.agenda.commander.take().map(Event::Thread));
         let events = match forced {
             Some(event) => vec![event],
             None => self.await_events()?,
@@ -97,12 +110,17 @@ impl Kernel {
     /// Lets time pass until an event is enabled.
     fn await_events(&mut self) -> Option<Vec<Event>> {
         self.agenda.steps_without_pause += 1;
+        let was_refused = std::mem::take(&mut self.agenda.was_refused);
         if self.is_busy() {
             if !self.awaits_clients() && self.agenda.steps_without_pause > 2 * BUSY_STEPS {
                 return None;
             }
             self.resume_one();
-            self.pass_time(self.now + 1)?;
+
+            let steps = self.agenda.steps_without_pause;
+            self.journal.run.features.has_hurried_clock |= steps > POLLING_STEPS;
+            let ends_milli = was_refused || steps > POLLING_STEPS || steps.is_multiple_of(STEPS_PER_MILLI);
+            self.pass_time(self.now + Millis::from(ends_milli))?;
         }
 
         loop {
@@ -117,21 +135,34 @@ impl Kernel {
             if self.resume_one() {
                 continue;
             }
-            let may_crash =
-                self.settings.budget(Fault::Kill) > 0 || self.settings.budget(Fault::PowerCut) > 0;
-            if std::mem::take(&mut self.agenda.has_changed) && may_crash {
+            if std::mem::take(&mut self.agenda.has_changed) && self.most_crashes() > 0 {
                 return Some(vec![Event::Idle]);
             }
 
             self.agenda.steps_without_pause = 0;
             if !self.awaits_clients() {
                 self.hurry()?;
-            } else if let Some(time) = self.next_timer().into_iter().chain(self.next_release()).min() {
+            } else if let Some(time) = self.next_wake() {
                 self.pass_time(time)?;
             } else {
                 return self.give_up("every task waits, and no packet or timer is pending");
             }
         }
+    }
+
+    fn most_crashes(&self) -> u8 {
+        self.settings.budget(Fault::Kill).max(self.settings.budget(Fault::PowerCut))
+    }
+
+    fn next_wake(&mut self) -> Option<Millis> {
+        let timeouts = (0..self.net.flight.len()).filter_map(|index| self.timeout_of(index));
+        timeouts.chain(self.next_timer()).min().into_iter().chain(self.next_release()).min()
+    }
+
+    /// When TCP gives up on the packet with this index. A mere delay stands for retransmissions that succeed.
+    fn timeout_of(&self, index: usize) -> Option<Millis> {
+        let packet = &self.net.flight[index];
+        self.net.timeout_of(packet).filter(|_| self.is_blocked(packet))
     }
 
     fn is_busy(&self) -> bool {
@@ -199,6 +230,8 @@ impl Kernel {
                 events.push(Event::Deliver(index));
             }
         }
+        let expired = (0..self.net.flight.len()).find(|index| self.is_past(self.timeout_of(*index)));
+        events.extend(expired.map(Event::GiveUp));
         events.append(&mut turns);
         events
     }
@@ -386,6 +419,7 @@ impl Kernel {
             Event::Deliver(index) | Event::DeliverPart(index, _) | Event::DeliverCopy(index) => {
                 Some(self.net.flight[index].route.to)
             }
+            Event::GiveUp(index) => self.net.flight[index].waiter().map(|id| self.net.sockets[id].host),
             Event::Heal(_) | Event::Idle => None,
         }
     }
@@ -415,11 +449,14 @@ impl Kernel {
             }
             Event::Deliver(index) => {
                 self.note_dial(index);
+                self.agenda.was_refused =
+                    matches!(self.net.flight[index].body, Body::Rst | Body::Unreachable);
                 self.net.deliver(index);
             }
             Event::DeliverPart(index, length) => self.net.deliver_part(index, length),
             Event::DeliverCopy(index) => self.net.deliver_copy(index),
             Event::Heal(index) => drop(self.agenda.partitions.remove(index)),
+            Event::GiveUp(index) => self.net.give_up(index),
             Event::Idle => {}
         }
         match self.current {
@@ -441,6 +478,8 @@ impl Kernel {
             }
             Some(Event::Die(host)) => self.bury(host),
             Some(Event::Deliver(_)) => self.agenda.has_changed = true,
+            // A second crash needs a chance, even if the server does nothing at its start.
+            Some(Event::Restart(_)) => self.agenda.has_changed |= self.most_crashes() > 1,
             _ => {}
         }
         if std::mem::take(&mut self.agenda.has_timed_out) || self.agenda.is_timer_due && self.turns.polls > 0

@@ -5,7 +5,7 @@ use super::deviations::Moment;
 use super::disks::{Disks, file_id, is_of_a_run, path_of};
 use super::net::Errno;
 use super::sharing::Access;
-use super::threads::Blocker;
+use super::threads::{Blocker, DEAD};
 use crate::simulation::run::{Deviation, Fault};
 use libc::{EIO, ENOSPC};
 use std::fs;
@@ -52,7 +52,11 @@ impl Kernel {
 
     /// Admits a change of located paths, which `verb` describes.
     pub(crate) fn change(&mut self, verb: &'static str, paths: &[PathBuf]) -> Result<(), Errno> {
-        self.admit(Moment::BeforeChange, verb, paths).map(drop)
+        self.admit(Moment::BeforeChange, verb, paths)?;
+        for path in paths {
+            self.record_writer(path);
+        }
+        Ok(())
     }
 
     /// Returns the deviation that makes the change fail, if there is one.
@@ -63,6 +67,7 @@ impl Kernel {
         paths: &[PathBuf],
     ) -> Result<Option<Deviation>, Errno> {
         self.alive()?;
+        self.on_disks(Disks::save_spared);
         let mut names = Vec::new();
         for path in paths {
             let Some(name) = self.disks.name_of(path) else {
@@ -126,17 +131,17 @@ impl Kernel {
         self.current.is_some_and(|host| self.hosts[host].full_until > self.now)
     }
 
-    /// Admits a write of `length` bytes at `offset`, or else at the end. Returns how many may be written, or
-    /// `None` if the write must only seem to succeed.
+    /// Admits a write of `length` bytes at `offset`, or else at the end. Returns the offsets that may be
+    /// written, or `None` if the write must only seem to succeed. [`Kernel::end_write`] must follow the write.
     pub(crate) fn write_file(
         &mut self,
         fd: RawFd,
         offset: Option<u64>,
         length: usize,
-    ) -> Result<Option<usize>, Errno> {
+    ) -> Result<Option<Range<u64>>, Errno> {
         let path = Kernel::path_of_open_file(fd)?;
         if path == Path::new("/dev/null") {
-            return Ok(Some(length));
+            return Ok(Some(0..length as u64));
         }
         // A static, such as a global logger, has kept the file from another run.
         if self.disks.name_of(&path).is_none() && is_of_a_run(&path) {
@@ -145,11 +150,13 @@ impl Kernel {
             return Ok(None);
         }
 
-        let fault = self.admit(Moment::BeforeWrite { length }, "writes", std::slice::from_ref(&path))?;
-        self.use_file(fd, &path, Access::Change);
         let file = fs::metadata(path_of(fd)).map_err(|error| errno(&error))?;
         let size = file.len();
         let start = offset.unwrap_or(size);
+        let fault =
+            self.admit(Moment::BeforeWrite { start, length }, "writes", std::slice::from_ref(&path))?;
+        self.record_writer(&path);
+        self.use_file(fd, &path, Access::Change);
 
         let length = self.length_after_faults(fault, length, start + length as u64 > size);
         let length = length.map_err(|errno| self.disk_error(errno))?;
@@ -157,7 +164,16 @@ impl Kernel {
         if length > 0 {
             self.disks.stamps.write((file.dev(), file.ino()), self.wall_time());
         }
-        Ok(Some(length))
+        Ok(Some(start..start + length as u64))
+    }
+
+    /// Kills the running host if that is why its write was short.
+    pub(crate) fn end_write(&mut self) -> Result<(), Errno> {
+        let Some(host) = self.current.filter(|host| self.hosts[*host].process.dies_after_write) else {
+            return Ok(());
+        };
+        self.agenda.forced = Some(self.crash(Deviation::Kill(host)));
+        Err(DEAD)
     }
 
     fn length_after_faults(
@@ -176,6 +192,10 @@ impl Kernel {
         match fault {
             _ if fails => Err(EIO),
             _ if is_full && grows => Err(ENOSPC),
+            Some(Deviation::KillInWrite(_, written)) => {
+                host.process.dies_after_write = true;
+                Ok(written.min(length))
+            }
             Some(Deviation::FailCall) => Err(EIO),
             Some(Deviation::FailHalf) => Ok(length / 2),
             Some(Deviation::FillDisk(_)) if grows && length < 2 => Err(ENOSPC),
@@ -196,7 +216,11 @@ impl Kernel {
         if path == Path::new("/dev/null") {
             return Ok(());
         }
-        self.change("opens", std::slice::from_ref(&path))?;
+        self.admit(Moment::BeforeChange, "opens", std::slice::from_ref(&path))?;
+        // Many readers open their files for writing too.
+        if truncates || !path.exists() {
+            self.record_writer(&path);
+        }
         if truncates {
             self.discard_bytes(&path, 0..u64::MAX);
         }
@@ -209,6 +233,8 @@ impl Kernel {
 
     pub(crate) fn record_rename(&mut self, from: &Path, to: &Path) {
         self.on_disks(|disks| disks.record_rename(from, to));
+        // A draft counts under its final name.
+        self.written.retain(|(path, _)| path != from);
         // A rename between two names of one file does nothing.
         if file_id(from) != file_id(to) {
             self.disks.stamps.change_entry(from, self.wall_time());
@@ -221,18 +247,18 @@ impl Kernel {
         self.on_disks(|disks| disks.temporary_folder(host))
     }
 
-    /// If the sync `follows_write`, both are one call.
-    pub(crate) fn sync(&mut self, fd: RawFd, follows_write: bool) -> Result<(), Errno> {
+    /// Saves this `range` of a file, or the entries of a directory. If the sync `follows_write`, both are one call.
+    pub(crate) fn sync(&mut self, fd: RawFd, range: Range<u64>, follows_write: bool) -> Result<(), Errno> {
         let path = fs::read_link(path_of(fd)).map_err(|_| libc::EINVAL)?;
         // A careful program also syncs the parents of its folder, which changes nothing.
         let Some(name) = self.disks.name_of(&path) else { return self.alive() };
 
         let moment = if follows_write { Moment::Within } else { Moment::BeforeSync };
         if self.admit(moment, "syncs", &[path])?.is_some() {
-            self.on_disks(|disks| disks.fail_sync(&path_of(fd)));
+            self.on_disks(|disks| disks.fail_sync(&path_of(fd), range));
             return Err(self.disk_error(EIO));
         }
-        self.on_disks(|disks| disks.sync(&path_of(fd)));
+        self.on_disks(|disks| disks.sync(&path_of(fd), range));
         self.file_point(Moment::Within, &format!("after it syncs {name}")).map(drop)
     }
 
@@ -273,6 +299,13 @@ impl Kernel {
         if let Some(name) = self.disks.name_of(&path) {
             let file = format!("{name} on {}", self.caller());
             self.journal.run.features.mapped_files.insert(file);
+            self.on_disks(|disks| disks.map(&path_of(fd)));
+            if is_writable && self.alive().is_ok() {
+                self.record_writer(&path);
+                if self.disks.spared.contains(&path) {
+                    self.disks.mapped_by_clients.insert(path);
+                }
+            }
         } else if is_writable && path.is_file() {
             let deed = format!("maps {}, which is outside the simulation", path.display());
             return Err(self.refuse(&deed, "keep all files in `quorate_tokio::folder(host)`"));

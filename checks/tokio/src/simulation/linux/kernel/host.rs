@@ -3,8 +3,8 @@
 use super::delay::Delay;
 use super::environment::Variables;
 use super::threads::ThreadId;
-use crate::simulation::run::{Bytes, Millis, Names};
-use std::collections::BTreeMap;
+use crate::simulation::run::{Bytes, HostId, Millis, Names};
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::fd::RawFd;
 use std::panic::Location;
 use tokio::runtime::RuntimeMetrics;
@@ -21,7 +21,15 @@ pub(super) enum Role {
 pub(super) enum Death {
     Kill,
     PowerCut(Names, Bytes),
+    /// It has written to the folder of this host, which loses power. Its own folder is not affected.
+    PowerCutOf(HostId),
     Exit,
+}
+
+impl Death {
+    pub(super) fn is_power_cut(self) -> bool {
+        matches!(self, Death::PowerCut(..) | Death::PowerCutOf(_))
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -44,6 +52,8 @@ pub(crate) struct Host {
     pub(super) has_finished: bool,
     pub(super) restart: Option<Delay>,
     pub(super) full_until: Millis,
+    /// The other servers that have written to its folder.
+    pub(super) sharers: BTreeSet<HostId>,
     /// How each of its processes has ended that has asked for a restart without a disk error.
     pub(super) exits: Vec<String>,
     /// The id of its latest process, and whether the next one keeps it, as after `exec`.
@@ -79,6 +89,7 @@ pub(crate) struct ProcessState {
     pub(super) is_stalled: bool,
     pub(super) paused_until: Millis,
     pub(super) fails_next_write: bool,
+    pub(super) dies_after_write: bool,
     /// Whether a fault has made one of its calls fail.
     pub(super) has_disk_error: bool,
     pub(super) threads_started: usize,
@@ -96,6 +107,7 @@ impl Host {
             has_finished: false,
             restart: None,
             full_until: 0,
+            sharers: BTreeSet::new(),
             exits: Vec::new(),
             process_id: 0,
             keeps_process_id: false,
@@ -118,13 +130,17 @@ impl Host {
         matches!(self.status, Status::Up)
     }
 
+    pub(super) fn is_dying(&self) -> bool {
+        matches!(self.status, Status::Dying(..))
+    }
+
     /// Whether its process has ended of its own accord, and no restart is due.
     pub(super) fn has_exited_for_good(&self) -> bool {
         self.status == Status::Down(Death::Exit) && self.restart.is_none()
     }
 
     pub(super) fn is_powered_off(&self) -> bool {
-        matches!(self.status, Status::Down(Death::PowerCut(..)))
+        matches!(self.status, Status::Down(death) if death.is_power_cut())
     }
 
     pub(super) fn can_run(&self, now: Millis) -> bool {
@@ -137,7 +153,7 @@ impl Host {
             Status::Up if self.process.paused_until > now => "paused",
             Status::New | Status::Up | Status::Dying(..) => "up",
             Status::Down(Death::Kill) => "killed",
-            Status::Down(Death::PowerCut(..)) => "powered off",
+            Status::Down(Death::PowerCut(..) | Death::PowerCutOf(_)) => "powered off",
             Status::Down(Death::Exit) => "exited",
         }
     }

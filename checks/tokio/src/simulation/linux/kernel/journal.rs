@@ -32,7 +32,6 @@ pub(crate) struct Journal {
     notes: Vec<String>,
     details: Vec<String>,
     plan: VecDeque<Choice>,
-    /// What the plan leaves of each fault's budget.
     budgets: [u8; Fault::ALL.len()],
     at: Position,
     /// Chooses deviations once the plan is used up.
@@ -44,12 +43,10 @@ pub(crate) struct Journal {
 
 impl Journal {
     pub(super) fn new(settings: &Settings, plan: &[Choice], detail: Detail, guide: Option<Guide>) -> Journal {
-        let mut budgets = settings.budgets;
-        for fault in plan.iter().filter_map(|choice| choice.deviation.fault()) {
-            budgets[fault as usize] -= 1;
-        }
-
         let mut run = Run::default();
+        for fault in plan.iter().filter_map(|choice| choice.deviation.fault()) {
+            run.strikes[fault as usize] += 1;
+        }
         if matches!(detail, Detail::Labels { .. }) && plan.is_empty() && settings.tries_other_seeds() {
             run.offers.extend((1..=OTHER_SEEDS).map(offer_of_seed));
         }
@@ -66,7 +63,7 @@ impl Journal {
             details: Vec::new(),
             // The kernel has applied the seed.
             plan: plan.iter().copied().filter(|choice| choice.at.step > 0).collect(),
-            budgets,
+            budgets: settings.budgets,
             at: Position::default(),
             guide,
             wanted: None,
@@ -166,16 +163,12 @@ impl Journal {
     }
 
     pub(super) fn allows(&self, fault: Fault) -> bool {
-        self.budgets[fault as usize] > 0 && self.wanted.is_none_or(|kind| kind == Kind::Fault(fault))
+        self.run.strikes[fault as usize] < self.budgets[fault as usize]
+            && self.wanted.is_none_or(|kind| kind == Kind::Fault(fault))
     }
 
     pub(super) fn is_guided(&self) -> bool {
         self.guide.is_some()
-    }
-
-    /// The first random run of a seed must never change, so it lacks the switches between hosts inside a step.
-    pub(super) fn tries_all_switches(&self) -> bool {
-        self.guide.as_ref().is_none_or(Guide::tries_calls)
     }
 
     /// Passes a place. Returns whether the guide wants to deviate there; [`Journal::improvise`] must then follow.
@@ -195,7 +188,7 @@ impl Journal {
 
         let (deviation, cue) = self.guide.as_mut()?.pick(possible)?;
         if let Some(fault) = deviation.fault() {
-            self.budgets[fault as usize] -= 1;
+            self.run.strikes[fault as usize] += 1;
         }
         self.run.guided.push((Choice { at: self.at, deviation, digest: self.run.digest }, cue));
         Some(deviation)

@@ -37,6 +37,10 @@ impl Kernel {
             Event::Die(id) if matches!(self.hosts[id].status, Status::Dying(Death::Exit, _)) => {
                 ("exit", format!("{host} exits"))
             }
+            Event::Die(id) if let Status::Dying(Death::PowerCutOf(owner), _) = self.hosts[id].status => (
+                "crash",
+                format!("{host} loses power with {}, whose folder it has written to", self.name(owner)),
+            ),
             Event::Die(_) => ("crash", format!("{host} crashes")),
             Event::Timer(_) => ("timer", format!("{host} wakes for a timer")),
             Event::Resume(_) => ("resume", format!("{host} continues")),
@@ -50,6 +54,10 @@ impl Kernel {
             Event::DeliverPart(index, length) => {
                 ("deliver", format!("{host} receives {} of {}", plural(length, "byte"), self.incoming(index)))
             }
+            Event::GiveUp(index) => (
+                "timer",
+                format!("{host} times out, because {} is not answered", self.net.flight[index].body),
+            ),
             Event::Heal(_) => ("heal", "the partition heals".to_owned()),
             Event::Idle => ("idle", "all hosts wait".to_owned()),
         }
@@ -81,6 +89,9 @@ impl Kernel {
                 format!("{} is cut off from {others} for {}", self.name(host), seconds(duration))
             }
             Deviation::Kill(host) => format!("{} is killed", self.name(host)),
+            Deviation::KillInWrite(host, length) => {
+                format!("{} is killed after {} of that write", self.name(host), plural(length, "byte"))
+            }
             Deviation::PowerCut(host, names, bytes) => {
                 format!("{} loses power{}", self.name(host), losses(names, bytes))
             }

@@ -2,6 +2,7 @@
 
 use super::Kernel;
 use super::delay::Delay;
+use super::disks::Disks;
 use super::events::{Event, Work};
 use super::host::{Death, ProcessState, Status};
 use super::net::{Body, Errno};
@@ -13,6 +14,10 @@ impl Kernel {
     pub(super) fn doom(&mut self, host: HostId, death: Death, downtime: Option<Millis>) {
         self.hosts[host].status = Status::Dying(death, downtime);
         self.stop_threads(|thread| thread.host == Some(host));
+        self.journal.run.has_crash |= death != Death::Exit || self.hosts[host].process.has_disk_error;
+        if let Death::PowerCut(..) = death {
+            self.doom_sharers(host, downtime);
+        }
     }
 
     /// Dooms the host of a kill or a power cut.
@@ -36,7 +41,8 @@ impl Kernel {
 
     pub(super) fn die(&mut self, host: HostId) -> Work {
         // The sockets close first, so that destructors cannot say goodbye.
-        self.net.crash(host, matches!(self.hosts[host].status, Status::Dying(Death::PowerCut(..), _)));
+        self.net
+            .crash(host, matches!(self.hosts[host].status, Status::Dying(death, _) if death.is_power_cut()));
         self.forget_descriptors(host);
         self.disks.release_locks(host);
 
@@ -44,12 +50,14 @@ impl Kernel {
             self.hosts[host].process.runtime.filter(|thread| self.threads.all[*thread].is_resting());
         let Some(runtime) = runtime else { return Work::Nothing };
         self.threads.all[runtime].is_cleaning = true;
+        self.on_disks(Disks::copy_mapped_files);
         Work::Run(runtime)
     }
 
     /// Completes [`Kernel::die`], once the destructors have run.
     pub(super) fn bury(&mut self, id: HostId) {
         let Status::Dying(death, downtime) = self.hosts[id].status else { return };
+        self.on_disks(Disks::restore_mapped_files);
         if let Death::PowerCut(names, bytes) = death {
             let damage = self.on_disks(|disks| disks.cut_power(id, names, bytes));
             self.journal.explain(damage);
@@ -105,6 +113,13 @@ impl Kernel {
             self.fail_or_crash(format!("{} aborts", self.caller()));
         }
         DEAD
+    }
+
+    pub(crate) fn fatal_signal(&mut self, signal: &str) {
+        self.collect_panic();
+        if self.alive().is_ok() {
+            self.journal.fail(Failure::Panic(format!("{} gets {signal}", self.caller())));
+        }
     }
 
     /// The running thread has panicked or aborted. After a disk error, a server may do that on purpose.
@@ -166,9 +181,12 @@ impl Kernel {
                 return self.take_down(host, matches!(command, Command::CutPower(_)));
             }
             Command::Restart(name) => {
-                let host = self.server_named(name)?;
-                if matches!(self.hosts[host].status, Status::Down(_)) {
-                    self.hosts[host].restart = Some(Delay::due_at(self.now));
+                let named = self.server_named(name)?;
+                for (id, host) in self.hosts.iter_mut().enumerate() {
+                    if matches!(host.status, Status::Down(death) if id == named || death == Death::PowerCutOf(named))
+                    {
+                        host.restart = Some(Delay::due_at(self.now));
+                    }
                 }
             }
             Command::Partition(one, other) | Command::Heal(one, other) => {
@@ -199,7 +217,7 @@ impl Kernel {
         match self.hosts[host].status {
             Status::Up => {}
             // The machine still has the unsynced data of its last process.
-            Status::Down(Death::Kill | Death::Exit) if cuts_power => {}
+            Status::Down(Death::Kill | Death::Exit | Death::PowerCutOf(_)) if cuts_power => {}
             Status::Down(Death::Exit) => {
                 // It now stays down until the client restarts it.
                 self.hosts[host].status = Status::Down(Death::Kill);
@@ -213,6 +231,7 @@ impl Kernel {
             let (names, bytes) = self.outage_point(host).unwrap_or((Names::Lost, Bytes::Lost));
             death = Death::PowerCut(names, bytes);
             self.lose_unsent_packets(host);
+            self.journal.run.outages.insert(self.hosts[host].name.clone());
         }
         let name = &self.hosts[host].name;
         self.journal.note(|| format!("{} {name}", if cuts_power { "cuts the power of" } else { "kills" }));

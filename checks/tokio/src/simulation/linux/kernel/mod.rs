@@ -5,7 +5,7 @@
 //! `futexes` say what each thread waits for, `dispatch` which one runs, `sharing` where threads race for a file, and
 //! `lifecycle` how a process ends. `waiters` names those who wait when a run does not finish, and `dials` the
 //! servers that nobody reaches. `clock`, `environment`, `listings` and `process_ids` hide the real machine, and
-//! `origins` finds the program's code behind a call.
+//! `origins` finds the program's code behind a call. `writers` says whose changes a power cut reaches.
 
 mod clock;
 mod delay;
@@ -33,6 +33,7 @@ mod sharing;
 mod threads;
 mod turns;
 mod waiters;
+mod writers;
 
 pub(super) use disks::{Times, file_id, path_of};
 #[cfg(tokio_unstable)]
@@ -61,9 +62,10 @@ use net::{MAX_HOSTS, Network};
 use origins::Origins;
 use quorate::spec::Actor;
 use sharing::Sharing;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::CString;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::path::PathBuf;
 use std::time::Duration;
 use threads::Threads;
 use turns::Turns;
@@ -104,6 +106,8 @@ pub(super) struct Kernel {
     pub(super) variables_of_test: Variables,
     descriptors: Descriptors,
     sharing: Sharing,
+    /// What the hosts have created or changed, and which of them.
+    written: BTreeSet<(PathBuf, HostId)>,
     /// The first refusal at each port of each server.
     refusals: BTreeMap<(HostId, u16), Refusal>,
     agenda: Agenda,
@@ -150,6 +154,7 @@ impl Kernel {
             variables_of_test: Variables::new(),
             descriptors: Descriptors::default(),
             sharing: Sharing::default(),
+            written: BTreeSet::new(),
             refusals: BTreeMap::new(),
             agenda: Agenda::default(),
             dispatch: Dispatch::default(),
@@ -228,6 +233,7 @@ impl Kernel {
         self.journal.run.work.packets = self.net.packets_sent();
         self.journal.run.work.end = self.now;
         self.explain_refusals();
+        self.list_written_files();
         self.stop_all_threads();
         if self.journal.detail != Detail::Verdict {
             let is_unfinished = matches!(self.journal.run.failure, Some(Failure::Unfinished(_)));

@@ -1,18 +1,20 @@
 //! The unsynced changes of one file, and what a power cut leaves of them.
 //!
 //! The file is real. Before a page first changes after a sync, its bytes are saved, so the cost follows the bytes
-//! that are written, and not the size of the file.
+//! that are written, and not the size of the file. Writes through a map are not seen, so all pages of a mapped file
+//! are saved after each sync, except its holes.
 
 use crate::simulation::run::{Length, Sectors};
 use rustix::fs::{SeekFrom, seek};
 use rustix::io::Errno;
-use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
-const PAGE: u64 = 4096;
+pub(super) const PAGE: u64 = 4096;
 
 /// Up to this many changed sectors are lost in every combination.
 const FEW_SECTORS: usize = 4;
@@ -26,13 +28,23 @@ pub(super) struct Unsynced {
     synced_length: u64,
     /// By their offsets.
     pages: BTreeMap<u64, Page>,
+    /// If so, the disk has zeros for each page that is not saved.
+    is_mapped: bool,
 }
 
 struct Page {
     /// What the disk has. Zeros follow it.
     synced: Vec<u8>,
+    state: State,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    /// Only a map may have changed it.
+    Watched,
+    Written,
     /// After a failed sync, Linux regards the page as clean, and does not write it again.
-    is_dropped: bool,
+    Dropped,
 }
 
 /// How a file differs from what the disk has.
@@ -64,45 +76,100 @@ fn read_page(file: &File, start: u64, end: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
+/// The offsets of the pages that overlap `range`.
+fn pages_in(range: Range<u64>) -> impl Iterator<Item = u64> {
+    (range.start / PAGE * PAGE..range.end).step_by(PAGE as usize)
+}
+
+/// The parts of `range` that are no holes, of which a preallocated file has many.
+fn data_in(file: &File, mut range: Range<u64>) -> io::Result<Vec<Range<u64>>> {
+    let mut parts = Vec::new();
+    while !range.is_empty() {
+        let start = match seek(file, SeekFrom::Data(range.start)) {
+            Ok(start) if start < range.end => start,
+            Ok(_) | Err(Errno::NXIO) => break,
+            Err(error) => return Err(error.into()),
+        };
+        range.start = seek(file, SeekFrom::Hole(start))?.min(range.end);
+        parts.push(start..range.start);
+    }
+    Ok(parts)
+}
+
 impl Unsynced {
+    /// The state of a mapped `file` that the disk has as it is now.
+    pub(super) fn copy_of(file: &File) -> io::Result<Unsynced> {
+        let mut copy = Unsynced { is_mapped: true, ..Unsynced::default() };
+        copy.sync(file, 0..u64::MAX).map(|()| copy)
+    }
+
+    pub(super) fn is_mapped(&self) -> bool {
+        self.is_mapped
+    }
+
     /// Must precede each change of these bytes.
     pub(super) fn save(&mut self, file: &File, range: Range<u64>) -> io::Result<()> {
-        for start in (range.start / PAGE * PAGE..range.end).step_by(PAGE as usize) {
+        for start in pages_in(range) {
             if let Some(page) = self.pages.get_mut(&start) {
-                page.is_dropped = false;
+                page.state = State::Written;
                 continue;
             }
-            let is_new = start >= self.synced_length;
+            let is_new = self.is_mapped || start >= self.synced_length;
             let synced = if is_new { Vec::new() } else { read_page(file, start, self.synced_length)? };
-            self.pages.insert(start, Page { synced, is_dropped: false });
+            self.pages.insert(start, Page { synced, state: State::Written });
         }
         Ok(())
     }
 
-    /// Must precede the removal of these bytes. It skips holes, of which a preallocated file has many.
-    pub(super) fn save_data(&mut self, file: &File, mut range: Range<u64>) -> io::Result<()> {
-        while !range.is_empty() {
-            let start = match seek(file, SeekFrom::Data(range.start)) {
-                Ok(start) if start < range.end => start,
-                Ok(_) | Err(Errno::NXIO) => break,
-                Err(error) => return Err(error.into()),
-            };
-            range.start = seek(file, SeekFrom::Hole(start))?.min(range.end);
-            self.save(file, start..range.start)?;
+    /// Must precede the removal of these bytes.
+    pub(super) fn save_data(&mut self, file: &File, range: Range<u64>) -> io::Result<()> {
+        data_in(file, range)?.into_iter().try_for_each(|part| self.save(file, part))
+    }
+
+    /// Must precede each shared map of the file.
+    pub(super) fn map(&mut self, file: &File) -> io::Result<()> {
+        if std::mem::replace(&mut self.is_mapped, true) {
+            Ok(())
+        } else {
+            self.watch(file, 0..self.synced_length)
+        }
+    }
+
+    /// Saves the pages in `range` that are not saved yet, and which the disk must have as they are.
+    fn watch(&mut self, file: &File, range: Range<u64>) -> io::Result<()> {
+        for start in data_in(file, range)?.into_iter().flat_map(pages_in) {
+            if let Entry::Vacant(page) = self.pages.entry(start) {
+                page.insert(Page {
+                    synced: read_page(file, start, self.synced_length)?,
+                    state: State::Watched,
+                });
+            }
         }
         Ok(())
     }
 
-    pub(super) fn sync(&mut self, file: &File) -> io::Result<()> {
+    /// Saves the pages that overlap `range`, and the length, without which they could not be read.
+    pub(super) fn sync(&mut self, file: &File, range: Range<u64>) -> io::Result<()> {
         self.synced_length = file.metadata()?.len();
-        self.pages.retain(|_, page| page.is_dropped);
-        Ok(())
+        let range = range.start / PAGE * PAGE..range.end.min(self.synced_length);
+        self.pages.retain(|start, page| {
+            page.state == State::Dropped || *start < self.synced_length && !range.contains(start)
+        });
+        if self.is_mapped { self.watch(file, range) } else { Ok(()) }
     }
 
-    pub(super) fn fail_sync(&mut self) {
-        for page in self.pages.values_mut() {
-            page.is_dropped = true;
+    /// A page that only a map has changed is not dropped, since a second write to it would not be seen.
+    pub(super) fn fail_sync(&mut self, range: Range<u64>) {
+        for (_, page) in self.pages.range_mut(range.start / PAGE * PAGE..range.end) {
+            if page.state == State::Written {
+                page.state = State::Dropped;
+            }
         }
+    }
+
+    /// After a power cut, the disk has the file as it is. A sync must follow.
+    pub(super) fn forget(&mut self) {
+        self.pages.clear();
     }
 
     /// What the disk has in a range within one page.
@@ -110,14 +177,19 @@ impl Unsynced {
         static ZEROS: [u8; PAGE as usize] = [0; PAGE as usize];
         let start = range.start / PAGE * PAGE;
         let within = (range.start - start) as usize..(range.end - start) as usize;
-        self.pages[&start].synced.get(within.clone()).unwrap_or(&ZEROS[within])
+        self.pages.get(&start).and_then(|page| page.synced.get(within.clone())).unwrap_or(&ZEROS[within])
     }
 
     /// `None` if the disk has the file as it is.
     pub(super) fn changes(&self, file: &File, sector_size: usize) -> io::Result<Option<Changes>> {
         let length = file.metadata()?.len();
+        let mut pages = BTreeSet::from_iter(self.pages.range(..length).map(|(start, _)| *start));
+        if self.is_mapped {
+            pages.extend(data_in(file, 0..length)?.into_iter().flat_map(pages_in));
+        }
+
         let mut sectors = Vec::new();
-        for page in self.pages.range(..length).map(|(start, _)| *start) {
+        for page in pages {
             let current = read_page(file, page, length)?;
             for start in (page..length.min(page + PAGE)).step_by(sector_size) {
                 let sector = start..length.min(start + sector_size as u64);

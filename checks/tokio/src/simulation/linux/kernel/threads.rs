@@ -132,6 +132,11 @@ pub(crate) struct Threads {
     tickets: u64,
 }
 
+/// Without optimisation, `bool::then` would add a frame that passes for one of the program.
+pub(super) fn stack_if(is_wanted: bool) -> Option<Arc<Backtrace>> {
+    if is_wanted { Some(Arc::new(Backtrace::force_capture())) } else { None }
+}
+
 impl Thread {
     fn new(host: Option<HostId>, job: Job, number: usize, seed: u64) -> Thread {
         Thread {
@@ -223,7 +228,7 @@ impl Kernel {
         let seed = hash(&(self.settings.seed, host.map(|host| (host, self.hosts[host].starts)), number));
         let is_dead = self.threads.current().is_dead;
         let has_origin = job == Job::Spawned && (self.journal.is_default || self.journal.logs.is_captured());
-        let origin = has_origin.then(|| Arc::new(Backtrace::force_capture()));
+        let origin = stack_if(has_origin);
         let birth = self.journal.run.length;
         let owner = if is_first {
             host.map(|host| (host, self.hosts[host].starts))

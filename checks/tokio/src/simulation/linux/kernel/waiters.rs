@@ -2,7 +2,7 @@
 
 use super::Kernel;
 use super::host::Host;
-use super::threads::{Blocker, State, ThreadId};
+use super::threads::{Blocker, State, ThreadId, stack_if};
 use crate::simulation::run::{Millis, plural};
 use quorate::logs::caller;
 use std::backtrace::Backtrace;
@@ -81,8 +81,7 @@ impl Kernel {
     pub(super) fn log_wait(&mut self, blocker: &Blocker, until: Option<Millis>) {
         // A run that never ends may have a million sleeps after its last recorded step.
         let is_wanted = (self.journal.has_labels() || until.is_none()) && self.current.is_some();
-        let stack =
-            (is_wanted && self.journal.logs.is_captured()).then(|| Arc::new(Backtrace::force_capture()));
+        let stack = stack_if(is_wanted && self.journal.logs.is_captured());
 
         if let Some(stack) = stack.clone().filter(|_| self.journal.has_labels()) {
             self.journal.logs.call("waits", format!("for {}", self.cause_of_wait(blocker)), stack);

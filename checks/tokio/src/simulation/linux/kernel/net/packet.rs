@@ -53,6 +53,17 @@ pub(crate) struct Packet {
     pub(crate) delay: Delay,
 }
 
+impl Packet {
+    /// The TCP socket that times out unless this packet arrives.
+    pub(crate) fn waiter(&self) -> Option<SocketId> {
+        match self.body {
+            Body::Syn | Body::Data(_) | Body::Fin => self.route.sender,
+            Body::SynAck => self.route.receiver,
+            Body::Rst | Body::Datagram(_) | Body::Unreachable => None,
+        }
+    }
+}
+
 impl Body {
     /// The first bytes of the payload, which usually tell the sort of message.
     pub(crate) fn head(&self) -> u32 {

@@ -9,6 +9,10 @@ use libc::{EAGAIN, EINVAL, ENOTCONN, EPIPE, SOL_SOCKET};
 /// The bytes that Linux sends before it needs an acknowledgement: ten segments.
 const INITIAL_WINDOW: usize = 14_600;
 
+/// How long Linux repeats a SYN, and any other segment, with its default `tcp_syn_retries` and `tcp_retries2`.
+const CONNECT_TIMEOUT: Millis = 127_000;
+const RETRANSMISSION_TIMEOUT: Millis = 924_600;
+
 impl Socket {
     fn end(&mut self) {
         self.phase = Phase::Ended;
@@ -200,6 +204,31 @@ impl Network {
             _ => return,
         };
         self.post_at(self.now + 1_000 * Millis::from(idle_seconds), route, Body::Rst);
+    }
+
+    /// The time at which a socket gives up, if this packet still cannot get through.
+    pub(crate) fn timeout_of(&self, packet: &Packet) -> Option<Millis> {
+        let socket = &self.sockets[packet.waiter()?];
+        let default = match socket.phase {
+            Phase::Connecting => CONNECT_TIMEOUT,
+            Phase::Connected if !socket.is_closed && !packet.route.is_unix() => RETRANSMISSION_TIMEOUT,
+            _ => return None,
+        };
+        let own = socket.options.get(&(libc::IPPROTO_TCP, libc::TCP_USER_TIMEOUT)).map(|value| value[0]);
+        let own = own.and_then(|millis| Millis::try_from(millis).ok()).filter(|millis| *millis > 0);
+        Some(packet.delay.since.max(packet.delay.until) + own.unwrap_or(default))
+    }
+
+    /// Ends the connection that has waited in vain for the packet with this index.
+    pub(crate) fn give_up(&mut self, index: usize) {
+        let Some(id) = self.flight[index].waiter() else { return };
+        self.lose_all(|packet| packet.waiter() == Some(id));
+        // On Linux, the server would not have seen a connection whose handshake is incomplete.
+        if self.sockets[id].phase == Phase::Connecting {
+            self.post_to_peer(id, Body::Rst);
+        }
+        self.sockets[id].error = Some(libc::ETIMEDOUT);
+        self.sockets[id].end();
     }
 
     /// Replaces the packets of a connection by a reset in each direction.

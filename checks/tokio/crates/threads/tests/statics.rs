@@ -10,9 +10,6 @@ use std::sync::{LazyLock, Once, mpsc};
 use std::thread;
 use std::time::Duration;
 
-// SAFETY: no reference into a static leaves its host.
-quorate_tokio::intercept_io!(unsafe fresh_statics);
-
 /// A client asks each of two servers, until it gets an `answer` that contains `expected`.
 fn check(answer: fn() -> String, expected: &'static str) {
     let simulation = Simulation::new(move |sim| {

@@ -1,0 +1,69 @@
+//! Follows who writes to which folder. A folder is the disk of one machine, so a power cut stops all servers that write
+//! there. A client never stops, so it keeps what it has written.
+
+use super::Kernel;
+use super::host::Death;
+use crate::simulation::run::{Fault, HostId, Millis, WrittenFile};
+use std::path::Path;
+
+impl Kernel {
+    /// The running host is about to create, change or remove what is at this located path.
+    pub(super) fn record_writer(&mut self, path: &Path) {
+        let Some(writer) = self.current else { return };
+        self.written.insert((path.to_owned(), writer));
+
+        let Some(owner) = self.disks.owner_of(path).filter(|owner| *owner != writer) else { return };
+        if self.hosts[writer].is_client() {
+            self.disks.spared.insert(path.to_owned());
+        } else {
+            self.hosts[owner].sharers.insert(writer);
+        }
+    }
+
+    /// Dooms the other servers that have written to the folder of `owner`, which loses power.
+    pub(super) fn doom_sharers(&mut self, owner: HostId, downtime: Option<Millis>) {
+        for sharer in self.hosts[owner].sharers.clone() {
+            if self.hosts[sharer].is_up() {
+                self.doom(sharer, Death::PowerCutOf(owner), downtime);
+                self.lose_unsent_packets(sharer);
+                // The owner is buried first, and must not take the files of this host for open.
+                self.disks.release_locks(sharer);
+            }
+        }
+    }
+
+    pub(super) fn list_written_files(&mut self) {
+        if self.settings.budget(Fault::PowerCut) == 0 && self.journal.run.outages.is_empty() {
+            return;
+        }
+        for (path, writer) in std::mem::take(&mut self.written) {
+            let owner = self.disks.owner_of(&path).map(|owner| &self.hosts[owner]);
+            let writer = &self.hosts[writer];
+            let place = match owner {
+                Some(owner) => {
+                    format!(
+                        "{} in the folder of {}",
+                        self.disks.name_of(&path).unwrap_or_default(),
+                        owner.name
+                    )
+                }
+                None => {
+                    // tempfile draws other names in each run.
+                    let name = path.file_name().unwrap_or_default().to_string_lossy();
+                    format!(
+                        "{} in a temporary folder",
+                        if name.starts_with(".tmp") { ".tmp…" } else { &name }
+                    )
+                }
+            };
+
+            let server = owner.filter(|owner| !owner.is_client() && !writer.is_client());
+            let exposed_to = server.map(|server| server.name.clone());
+            self.journal.run.written_files.insert(WrittenFile {
+                writer: writer.name.clone(),
+                place,
+                exposed_to,
+            });
+        }
+    }
+}
