@@ -137,7 +137,7 @@ fn one_node_keeps_what_it_has_acknowledged() {
             }
         });
     });
-    check_with_crashes(simulation.deviations(1).sometimes(RESTARTED));
+    check_with_crashes(simulation.deviations(1).random_runs(0..3).sometimes(RESTARTED));
 }
 
 const HOSTS: [&str; 3] = ["a", "b", "c"];

@@ -367,7 +367,7 @@ impl Simulation {
         self
     }
 
-    /// Lets the check pass although servers crash under the plain [`intercept_io!`], where their statics survive.
+    /// Lets the check pass although servers crash under the plain `intercept_io!()`, where their statics survive.
     /// The check then cannot notice data that is kept only in a static, so prefer fresh statics.
     pub fn allow_shared_statics(mut self) -> Self {
         self.subject.settings.allows_shared_statics = true;

@@ -6,7 +6,7 @@ use object::{Endianness, Object, ObjectSymbol, SymbolKind};
 use std::ops::Range;
 
 /// The statics of these modules stay shared.
-const SHARED: [&str; 17] = [
+const SHARED: [&str; 18] = [
     // The simulation itself uses them, on every thread.
     "std::",
     "std_detect::",
@@ -17,6 +17,8 @@ const SHARED: [&str; 17] = [
     "quorate::",
     "quorate_machine::",
     "quorate_tokio::",
+    // An oracle compares the names that the test and its hosts have interned.
+    "quorate_tla::",
     // Hosts log to the test's subscriber.
     "tracing::",
     "tracing_core::",
