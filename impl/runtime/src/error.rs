@@ -11,6 +11,8 @@ const UNKNOWN: &str = "the outcome is unknown: ";
 pub struct Error {
     kind: ErrorKind,
     message: String,
+    /// Whether a file could not grow. Unlike a failed sync, that loses nothing, and may be tried again.
+    pub(crate) is_out_of_space: bool,
 }
 
 /// The class of an [`Error`].
@@ -29,15 +31,19 @@ pub enum ErrorKind {
     Io,
     /// The machine or a callback has panicked.
     Panicked,
-    /// The call had no effect: the node has stopped or has too many calls in flight, or a query timed out.
+    /// The call had no effect: the node has stopped or has too many calls in flight, the disks are full, or a query
+    /// timed out.
     Unavailable,
     /// The call timed out, or was interrupted. It may have taken effect, and may still do so later.
     OutcomeUnknown,
+    /// The replica's history differs from that of a majority of the voters, as it can after a disk was reverted to an
+    /// older copy. The directory keeps its data, which can be exported, but no replica starts on it again.
+    Diverged,
 }
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, message: impl Display) -> Error {
-        Error { kind, message: message.to_string() }
+        Error { kind, message: message.to_string(), is_out_of_space: false }
     }
 
     pub(crate) fn invalid(message: impl Display) -> Error {
@@ -50,6 +56,10 @@ impl Error {
 
     pub(crate) fn outcome_unknown(reason: impl Display) -> Error {
         Error::new(ErrorKind::OutcomeUnknown, format_args!("{UNKNOWN}{reason}"))
+    }
+
+    pub(crate) fn out_of_space(self) -> Error {
+        Error { is_out_of_space: true, ..self }
     }
 
     pub(crate) fn with_hint(self, hint: &str) -> Error {

@@ -238,6 +238,7 @@ fn restored<A: Workload>(snapshot: &Snapshot<Chunk<A>>) -> Option<State<A>> {
         match chunk {
             ServerChunk::Sessions(some) => sessions.extend(some.iter()),
             ServerChunk::State(chunk) => chunks.push(chunk.clone()),
+            ServerChunk::Hash(_) => {}
         }
     }
     Some(State { machine: Replicated::restore(&chunks)?, clients: Table::restore(LIMITS, sessions) })

@@ -9,8 +9,10 @@
 //! | `mapping.rs` | the mapping to the model |
 //! | `schedule.rs` | the schedule, its faults, and the claims |
 //! | `scripts.rs` | scripted tests of slow disks, restarts and strangers |
+//! | `histories.rs` | random and scripted runs with reverted disks, and a test of full ones |
 //! | `snapshots.rs` | a test of when a member takes snapshots |
 
+mod histories;
 mod mapping;
 mod schedule;
 mod scripts;

@@ -17,7 +17,9 @@ fn ballot(Ballot { round, node, incarnation }: Ballot) -> u64 {
 
 fn entry(value: &LogValue) -> model::Entry {
     match value {
-        Value::Noop => model::Entry::Command(0),
+        Value::Noop | Value::Command(Command::Execute { command: Entry::Term, .. }) => {
+            model::Entry::Command(0)
+        }
         Value::Command(Command::Open) => model::Entry::Command(1),
         Value::Command(Command::Execute { command: Entry::Append(number), .. }) => {
             model::Entry::Command(2 + number)

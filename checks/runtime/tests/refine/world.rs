@@ -19,6 +19,7 @@ pub(crate) const NODES: [NodeId; 3] = [NodeId(0), NodeId(1), NodeId(2)];
 pub(crate) enum Entry {
     Append(u32),
     Stop(Configuration),
+    Term,
 }
 
 impl Weigh for Entry {}
@@ -30,6 +31,14 @@ impl Stop for Entry {
 
     fn next(&self) -> Option<&Configuration> {
         if let Entry::Stop(next) = self { Some(next) } else { None }
+    }
+
+    fn term() -> Entry {
+        Entry::Term
+    }
+
+    fn needed_room(&self) -> u64 {
+        matches!(self, Entry::Append(_)).into()
     }
 }
 
@@ -46,7 +55,7 @@ impl Replicated for List {
     type Change = ();
 
     fn apply(&mut self, _: u64, entry: &Entry) {
-        let Entry::Append(number) = entry else { panic!("a stop entry has reached the state machine") };
+        let Entry::Append(number) = entry else { panic!("{entry:?} has reached the state machine") };
         self.0.push(*number);
     }
 

@@ -1,6 +1,7 @@
 //! Scripted runs of whole clusters in virtual time, in which minutes of waiting cost nothing.
 
 mod founding;
+mod histories;
 mod large;
 mod local;
 mod relay;

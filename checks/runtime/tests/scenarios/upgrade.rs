@@ -150,7 +150,7 @@ fn a_cluster_keeps_format_1_and_can_roll_back_until_its_last_member_is_upgraded(
         new[1] = compacting().start(member(1)).await.unwrap();
         sleep(Duration::from_secs(3)).await;
         assert_eq!(write(&new[1]).await, 32);
-        assert_eq!([format(0, 0), format(1, 0), format(2, 0)], [2, 2, 2]);
+        assert_eq!([format(0, 0), format(1, 0), format(2, 0)], [3, 3, 3]);
 
         new[1].stop().await.unwrap();
         assert_eq!(start_old(member(1), 3, 0, 1).await.unwrap_err().kind(), ErrorKind::Mismatch);
@@ -245,7 +245,7 @@ fn the_upgrade_of_an_old_cluster_takes_its_observer_out_of_the_quorums() {
             new.push(observed().start(config(4, id, 0)).await.unwrap());
         }
         sleep(Duration::from_secs(5)).await;
-        assert_eq!((write(&new[3]).await, format(3, 0)), (11, 2));
+        assert_eq!((write(&new[3]).await, format(3, 0)), (11, 3));
 
         new[0].stop().await.unwrap();
         assert_eq!(write(&new[3]).await, 12);

@@ -18,6 +18,8 @@ pub(super) enum Fault {
     Partitions,
     OneWayLinks,
     Drains,
+    /// The last member keeps no hash until it restarts.
+    Upgrade,
 }
 
 #[derive(Clone, Debug)]
@@ -44,8 +46,9 @@ pub(super) struct Sizes {
 const ROOMY: Sizes = Sizes { spare_sessions: 64, pipeline: 1_024, compact_every: 0, is_cramped: false };
 
 pub(super) fn cases() -> impl Strategy<Value = Case> {
-    use Fault::{Crashes, Drains, Losses, OneWayLinks, Partitions, SlowDisks};
-    let faults = subsequence(vec![Losses, Crashes, SlowDisks, Partitions, OneWayLinks, Drains], 1..=3);
+    use Fault::{Crashes, Drains, Losses, OneWayLinks, Partitions, SlowDisks, Upgrade};
+    let faults =
+        subsequence(vec![Losses, Crashes, SlowDisks, Partitions, OneWayLinks, Drains, Upgrade], 1..=3);
     let incidents = prop_oneof![
         1 => Just(Incident::LostDisk),
         2 => Just(Incident::LateLostDisk),

@@ -70,7 +70,9 @@ pub(super) fn has_moved(config: &Config, world: &World) -> bool {
 /// Whether a message asks a new disk for a vote that it does not have. Such a message is delayed until the disk has a
 /// vote in a later configuration, where it would do harm.
 fn is_straggler(world: &World, sent: &Envelope) -> bool {
-    let Message::Tagged { message, .. } = &sent.message else { return false };
+    let (Message::Tagged { message, .. } | Message::Compared { message, .. }) = &sent.message else {
+        return false;
+    };
     let asks_for_a_vote = matches!(message, paxos::Message::Prepare { .. } | paxos::Message::Accept { .. });
     asks_for_a_vote && awaits_a_vote(world, sent.to)
 }
@@ -158,7 +160,7 @@ impl Incident {
         let receiver = world.machine(sent.to).map(|replica| replica.member().server().replica());
         let is_between = is_between_clusters(config, world);
         match sent.message {
-            Message::Report(_) if self == Incident::HeardSurvivor => {
+            Message::Report(_) | Message::Statement(_) if self == Incident::HeardSurvivor => {
                 is_between && receiver.is_some_and(|replica| replica.is_admitted())
             }
             Message::Open(_) | Message::Forward { .. } if world.ghost().reader.has_lost_majority => {

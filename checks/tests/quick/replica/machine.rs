@@ -28,6 +28,8 @@ pub(super) struct Config {
     pub(super) settings: Settings,
     /// The node of the world that is a second process.
     pub(super) twin: Option<NodeId>,
+    /// The node whose first process stands for a release that keeps no hash.
+    pub(super) old: Option<NodeId>,
 }
 
 /// The commands so far. Outputs, answers and changes are the whole list, so each shows the state that it came from.
@@ -152,6 +154,7 @@ pub(super) struct Replica {
     earlier_starts: u16,
     node: NodeId,
     twin: Option<NodeId>,
+    pub(super) is_old: bool,
     inner: Inner,
 }
 
@@ -188,9 +191,13 @@ impl Machine for Replica {
     type Notice = Notice;
     type TimerKind = <Inner as Machine>::TimerKind;
 
-    fn recover(Config { settings, twin }: &Config, node: NodeId, disk: &Disk) -> Replica {
-        let inner = Service::recover(settings, member_id(node, *twin), &disk.inner);
-        Replica { earlier_starts: disk.starts, node, twin: *twin, inner }
+    fn recover(Config { settings, twin, old }: &Config, node: NodeId, disk: &Disk) -> Replica {
+        let is_old = *old == Some(node) && disk.starts == STARTS_PER_NODE * node.0;
+        let mut settings = *settings;
+        settings.nonce = settings.nonce.filter(|_| !is_old).map(|_| disk.starts.into());
+
+        let inner = Service::recover(&settings, member_id(node, *twin), &disk.inner);
+        Replica { earlier_starts: disk.starts, node, twin: *twin, is_old, inner }
     }
 
     fn handle(&mut self, input: Input<Replica>, effects: &mut Effects<Replica>) {

@@ -103,7 +103,7 @@ impl Reader {
                 self.draining.insert(at);
                 Vec::new()
             }
-            Request::Execute(_) | Request::Status | Request::QueryLocal(()) => Vec::new(),
+            Request::Execute(_) | Request::Status | Request::QueryLocal(()) | Request::Room(_) => Vec::new(),
         }
     }
 }
@@ -124,7 +124,7 @@ fn replied(
         // A reply that has waited for the disk took effect at its notice.
         Response::Answer(list) | Response::View(_, list) if has_seen(id, list, past) => Vec::new(),
         Response::Answer(list) | Response::View(_, list) => read(at, id, list, past),
-        Response::Full | Response::Stopping | Response::Evicted => vec![Fact::Lost(id)],
+        Response::Full | Response::Stopping | Response::Evicted | Response::NoRoom => vec![Fact::Lost(id)],
         // The model has no reads that may be stale. The runtime's scenarios test them.
         Response::LocalAnswer(_) | Response::NotCaughtUp => Vec::new(),
         Response::Status(_) | Response::Drained => Vec::new(),

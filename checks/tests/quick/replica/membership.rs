@@ -166,7 +166,7 @@ fn is_outdated(step: &Step) -> bool {
     let (Event::Deliver(sent) | Event::Duplicate(sent)) = step.event else { return false };
     let configuration = match sent.message {
         Message::Log(_) => 0,
-        Message::Tagged { configuration, .. } => configuration,
+        Message::Tagged { configuration, .. } | Message::Compared { configuration, .. } => configuration,
         _ => return false,
     };
     configuration < history(step.before, sent.to).entered
@@ -174,7 +174,7 @@ fn is_outdated(step: &Step) -> bool {
 
 fn is_foreign(step: &Step) -> bool {
     let (Event::Deliver(sent) | Event::Duplicate(sent)) = step.event else { return false };
-    if let Message::Tagged { cluster: named, .. } = sent.message {
+    if let Message::Tagged { cluster: named, .. } | Message::Compared { cluster: named, .. } = sent.message {
         return cluster(step.before, sent.to).is_some_and(|own| own != named);
     }
 
@@ -196,7 +196,11 @@ fn is_ignored(step: &Step) -> bool {
 fn proposes_a_request(step: &Step) -> bool {
     let (Event::Deliver(sent) | Event::Duplicate(sent)) = step.event else { return false };
     let is_proposal = |seen: &Observation<Replica>| match seen {
-        Observation::Sent { message: Message::Log(message) | Message::Tagged { message, .. }, .. } => {
+        Observation::Sent {
+            message:
+                Message::Log(message) | Message::Tagged { message, .. } | Message::Compared { message, .. },
+            ..
+        } => {
             matches!(message, paxos::Message::Accept { .. })
         }
         _ => false,

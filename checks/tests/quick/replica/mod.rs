@@ -10,11 +10,13 @@
 //! | `property.rs` | when a request may be refused, and that it is answered |
 //! | `bare_quorum.rs` | that a bare quorum makes progress |
 //! | `membership.rs` | what the disks agree on, who votes, and what a stranger can do |
+//! | `audit.rs` | that the comparison of histories stops nobody, and what an earlier release is sent |
 //! | `incidents.rs` | the faults that take several steps: lost disks, and a second process |
 //! | `scopes.rs` | the complete searches |
 //! | `proptest.rs` | the property test |
 //! | `case.rs`, `steering.rs` | what its cases draw; how they choose their steps |
 
+mod audit;
 mod bare_quorum;
 mod case;
 mod incidents;

@@ -43,6 +43,7 @@ fn has_reasons(step: &Step) -> Result<(), String> {
     for response in responses(step) {
         let fault = match response {
             Response::Full => "is full, with only a few requests",
+            Response::NoRoom => "refuses a command, although no disk is full",
             Response::Stopping if !ghost.reader.draining.contains(&node) => "stops without a drain",
             Response::Evicted if !ghost.reader.has_evicted => "reports an eviction that has not happened",
             Response::Drained if ghost.past.waiting_at(node).next().is_some() => {

@@ -7,7 +7,7 @@ use super::mapping::{self, Asked, Reader, World};
 use super::property;
 use super::scopes::{MODEL, refining};
 use super::steering::{allows, propose};
-use super::{bare_quorum, membership};
+use super::{audit, bare_quorum, membership};
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::trace::Form;
 use quorate::world::{CrashLoss, Scope};
@@ -27,8 +27,11 @@ const UNTESTED: &[(&str, &str)] = &[
 
 fn model(case: Case) -> Steered<Refining<Reader>> {
     let budget = |fault, times| if case.has(fault) { times } else { 0 };
-    let config =
-        Config { settings: case.settings(), twin: case.has_twin().then_some(NodeId(case.members())) };
+    let twin = case.has_twin().then_some(NodeId(case.members()));
+    let old = case.has(Fault::Upgrade).then_some(NodeId(case.members() - 1));
+    let mut config = Config { settings: case.settings(), twin, old };
+    // Each start replaces it.
+    config.settings.nonce = Some(0);
     let loses_connections = case.loses_majority() || case.incident == Some(Incident::MovedAddress);
     let mut scope = Scope::new("drawn", case.processes(), config)
         .clients(u16::MAX, requests)
@@ -52,7 +55,7 @@ fn model(case: Case) -> Steered<Refining<Reader>> {
 
     let scope = Scope { crash_takes: CrashLoss::Either, disk: Disk::blank, reduced: false, ..scope };
     let world = scope.world().forgetting().claim(property::answers).claim(bare_quorum::claims);
-    let model = refining(world.claim(membership::claims), &[]);
+    let model = refining(world.claim(membership::claims).claim(audit::claims), &[]);
     let premises = case.clone();
     Steered::new(model, move |model, world, random| propose(&case, model.concrete(), world, random))
         .allowing(move |model, world, event| allows(&premises, model.concrete(), world, event))

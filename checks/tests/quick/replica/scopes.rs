@@ -38,7 +38,10 @@ fn scope(name: &'static str) -> Scope<Replica, Ghost> {
     let clients = Limits { residents: 0, sessions: 4, pipeline: 4 };
     let settings = Settings::new(server::Config { log, clients, compact_every: 0 }, log.quorums, 0);
 
-    let scope = Scope::new(name, 2, Config { settings, twin: None }).no_other_timers().fifo(0).after_start();
+    let scope = Scope::new(name, 2, Config { settings, twin: None, old: None })
+        .no_other_timers()
+        .fifo(0)
+        .after_start();
     // The observer forwards nothing until a heartbeat has named the leader.
     let scope = scope.timer(Timer::Log(TimerKind::Heartbeat), 1);
     Scope { disk: Disk::admitted::<2>, ..scope.timer(Timer::Log(TimerKind::Election), 1) }

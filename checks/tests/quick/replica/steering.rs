@@ -42,7 +42,11 @@ pub(super) fn allows(case: &Case, model: &Model, world: &World, event: &Event) -
     }
 
     match event {
-        Event::Crash { node, .. } => case.has(Fault::Crashes) || world.ghost().reader.draining.contains(node),
+        Event::Crash { node, .. } => {
+            case.has(Fault::Crashes)
+                || case.has(Fault::Upgrade)
+                || world.ghost().reader.draining.contains(node)
+        }
         Event::Wipe { node } => {
             case.incident.is_some_and(|incident| incident.first_victims(config, world).contains(node))
         }
@@ -72,7 +76,7 @@ fn forced(case: &Case, config: &Config, world: &World) -> Option<Event> {
 fn pick(case: &Case, model: &Model, world: &World, random: &mut Random) -> Option<Event> {
     let config = &model.scope().config;
     match random.below(2_000) {
-        0..6 if case.has(Fault::Crashes) => steer::crash(world, None, random),
+        0..6 if case.has(Fault::Crashes) || case.has(Fault::Upgrade) => steer::crash(world, None, random),
         // A drained replica is idle until it restarts.
         6..40 => steer::crash(world, Some(*world.ghost().reader.draining.iter().next()?), random),
         40..46 if !case.has_twin() => steer::links(model, world, random),

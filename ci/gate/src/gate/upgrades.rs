@@ -1,4 +1,4 @@
-//! Moves a loaded cluster of the runtime from the last release to this tree, and rolls it back.
+//! Moves a loaded cluster of the runtime from the last release to this tree, one member at a time.
 
 use super::release;
 use crate::job::{Job, quote};
@@ -11,7 +11,7 @@ const SOURCES: &str = "target/quorate/release/sources";
 
 pub(super) fn run(job: &mut Job<'_>) -> Result<()> {
     let released = quote(build_soak_test(job)?)?;
-    job.run(&format!("cargo test --workspace --locked --test runtime-soak -- rollback {released}"))?;
+    job.run(&format!("cargo test --workspace --locked --test runtime-soak -- upgrade {released}"))?;
     Ok(())
 }
 

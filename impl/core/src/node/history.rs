@@ -6,6 +6,7 @@
 //! name. Never reorder or change a field, or change how the hash is computed.
 
 use super::entry::{Entry, EntryKind};
+use crate::paxos::history::{Position, TermStart, Terms};
 use crate::paxos::{Slot, Value};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
@@ -13,9 +14,6 @@ use serde::{Deserialize, Serialize};
 /// The newest format of entries, records and messages that this release can read. See
 /// [`State::format`](super::State::format).
 pub const FORMAT: u32 = 3;
-
-/// The maximum number of leader terms that a history remembers.
-const MAX_TERMS: usize = 256;
 
 /// The part of the replicated state that describes the log itself: its format and its running hash.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
@@ -27,25 +25,7 @@ pub(super) struct History {
     /// The running hash at the start of each recent leader term. The first hashed entry also counts as the
     /// start of a term. Histories diverge at a leader change, so comparing these hashes reveals a divergence
     /// even after the log is compacted.
-    terms: Vec<TermStart>,
-}
-
-/// The slot of a leader term's first entry, with the running hash before and after that entry.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-struct TermStart {
-    slot: Slot,
-    before: u32,
-    after: u32,
-}
-
-/// A log position with one node's history hash at that position. A peer compares the hash with its own to
-/// detect divergence.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(super) struct Position {
-    /// The hash covers the slots before this one.
-    pub(super) applied: Slot,
-    pub(super) hash: u32,
-    term: Option<TermStart>,
+    terms: Terms,
 }
 
 impl History {
@@ -66,29 +46,19 @@ impl History {
         self.hash = hasher.finalize();
 
         if self.terms.is_empty() || matches!(value, Value::Command(Entry(EntryKind::Lead { .. }))) {
-            if self.terms.len() >= MAX_TERMS {
-                self.terms.remove(0);
-            }
             self.terms.push(TermStart { slot, before, after: self.hash });
         }
     }
 
     /// The current position of this history, given that the node has executed the slots before `applied`.
     pub(super) fn position(&self, applied: Slot) -> Position {
-        Position { applied, hash: self.hash, term: self.terms.last().copied() }
+        self.terms.position(applied, self.hash)
     }
 
     /// Whether this history has diverged from that of another node, which has reached the position `earlier`.
     /// Only the hashes at the starts of leader terms are compared, so `false` does not prove that the
     /// histories agree.
     pub(super) fn contradicts(&self, earlier: &Position) -> bool {
-        match self.terms.iter().rfind(|term| term.slot <= earlier.applied) {
-            Some(term) if term.slot == earlier.applied => term.before != earlier.hash,
-            Some(term) => earlier.term != Some(*term),
-            // This history records no leader term that began at or before the position `earlier`. If the
-            // other node does record such a term (`earlier.term`), the two histories differ. That conclusion
-            // does not hold if `terms` is full, because the term may have been evicted from the list.
-            None => earlier.term.is_some() && self.terms.len() < MAX_TERMS,
-        }
+        self.terms.contradict(earlier)
     }
 }

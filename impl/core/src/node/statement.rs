@@ -2,7 +2,7 @@
 //! each other what they have synced and which entries they have executed.
 
 use super::fault::Fault;
-use super::history::Position;
+use crate::paxos::history::Position;
 use crate::paxos::{Ballot, Slot};
 use serde::{Deserialize, Serialize};
 

@@ -98,11 +98,12 @@
 //! | `reader.rs` | linearizable reads (read index) |
 //! | `transfer.rs` | leadership transfer, and stopping |
 //! | `succession.rs` | ending an instance of Paxos and beginning the next, for membership changes |
+//! | `history.rs` | comparing the histories of two replicas, which a reverted disk can make diverge |
 //! | `transit.rs` | suppressing retransmissions of data that is still in transit |
 //! | `step.rs` | the dispatch of every input to its handler |
 //! | `server.rs` | the replicated state machine: exactly-once commands, reads, and snapshots |
 //! | `forwarder.rs` | a server that forwards proposals to the leader |
-//! | `member/` | a forwarder that replaces lost disks and paces large data; the package quorate-runtime runs it |
+//! | `member/` | a forwarder that replaces lost disks, compares histories and paces large data; the package quorate-runtime runs it |
 //! | `counters.rs` | metrics |
 //! | `status.rs` | the status that other threads can read |
 //! | `log.rs` | a growing sequence of numbered slots with holes |
@@ -117,6 +118,7 @@ pub mod counters;
 mod error;
 mod flow;
 pub mod forwarder;
+pub(crate) mod history;
 mod leader;
 mod learner;
 pub mod log;

@@ -38,8 +38,10 @@ mod snapshots;
 mod succession;
 mod waiters;
 
+pub use super::history::LogHash;
 pub use command::{Command, Config, Notice, Request, Response, ServerChunk};
 
+use super::history::RunningHash;
 use super::message::{self, ReplicaRole, Slot, TimerKind, Value};
 use super::state::Replica;
 use clients::{CommandId, CommandStatus, Opened, Refusal, Table};
@@ -157,6 +159,11 @@ impl<A: Replicated> Server<A> {
     /// The first slot that is not yet executed.
     pub fn applied(&self) -> Slot {
         self.executor.applied
+    }
+
+    /// The hash of the executed log; `None` until an entry has begun a term.
+    pub(super) fn running_hash(&self) -> Option<&RunningHash> {
+        self.executor.hash.as_deref()
     }
 
     /// The snapshot that is being captured: its end slot, the number of chunks done, and the total number.

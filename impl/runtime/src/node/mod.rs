@@ -10,11 +10,11 @@ use crate::network::{Endpoint, Link, Network};
 use crate::storage::{Initial, Layout, Recovered};
 use quorate_core::channel::{self, Outcome};
 use quorate_machine::{Machine, NodeId, Output};
-use shell::{CheckNotice, Durations, NoStatus, OnNotice, SystemShell, no_duration};
+use shell::{CheckNotice, Durations, NoStatus, OnNotice, RoomRequest, SystemShell, no_duration};
 use std::fmt;
 use std::future::poll_fn;
 use std::ops::RangeInclusive;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use task::{EndGuard, Shared, Started, Task};
@@ -24,6 +24,8 @@ use tokio::time::timeout;
 
 /// The most calls in flight at one node. Further ones wait.
 const WINDOW: usize = 1024;
+
+const OUT_OF_SPACE: &str = "this node's volume is full";
 
 /// A handle to a running [`Machine`]. It is cheap to clone, and the node stops when the last clone is dropped.
 ///
@@ -51,9 +53,16 @@ struct Inner<M: Machine> {
     runtime: tokio::runtime::Handle,
 }
 
+impl<M: Machine> Inner<M> {
+    fn close(&self) {
+        self.shared.is_closing.store(true, Ordering::Relaxed);
+        self.channel.close();
+    }
+}
+
 impl<M: Machine> Drop for Inner<M> {
     fn drop(&mut self) {
-        self.channel.close();
+        self.close();
     }
 }
 
@@ -76,6 +85,7 @@ impl<M: Machine> Node<M> {
             settings,
             initial: Initial::IfNew(M::Durable::default()),
             layout: Layout::plain(),
+            room_request: None,
             durations: None,
             on_notice: Box::new(|_| {}),
             check_notice: Box::new(|_| Ok(())),
@@ -90,6 +100,10 @@ impl<M: Machine> Node<M> {
     pub async fn call(&self, request: M::Request) -> Result<M::Response, Error> {
         let Inner { channel, shared, .. } = &*self.inner;
         let unavailable = |reason| Error::new(ErrorKind::Unavailable, reason);
+        // Such a request would wait in the channel, and take effect when space returns.
+        if shared.is_out_of_space.load(Ordering::Relaxed) && shared.is_congested.load(Ordering::Relaxed) {
+            return Err(unavailable(OUT_OF_SPACE.to_owned()));
+        }
         let mut is_submitted = false;
 
         let call = async {
@@ -124,12 +138,13 @@ impl<M: Machine> Node<M> {
         self.inner.runtime.block_on(future)
     }
 
-    /// Rejects new calls, syncs the pending writes, and releases the directory and the port.
+    /// Rejects new calls, syncs the pending writes, and releases the directory and the port. On a full volume it drops
+    /// those writes, none of which was acknowledged.
     ///
     /// # Errors
     /// As for [`Node::stopped`].
     pub async fn stop(&self) -> Result<(), Error> {
-        self.inner.channel.close();
+        self.inner.close();
         self.stopped().await
     }
 
@@ -158,6 +173,9 @@ impl<M: Machine> Node<M> {
 
     fn timeout_reason(&self) -> String {
         let mut reasons = vec![format!("the call timed out after {:?}", self.inner.timeout)];
+        if self.inner.shared.is_out_of_space.load(Ordering::Relaxed) {
+            reasons.push(OUT_OF_SPACE.to_owned());
+        }
         reasons.extend(self.inner.links.iter().filter_map(|link| link.problem()));
         reasons.join("; ")
     }
@@ -169,6 +187,7 @@ pub struct NodeBuilder<M: Machine> {
     settings: M::Config,
     initial: Initial<M::Durable>,
     layout: Layout<M>,
+    room_request: Option<RoomRequest<M::Request>>,
     durations: Option<Durations<M::TimerKind>>,
     on_notice: OnNotice<M::Notice>,
     check_notice: CheckNotice<M::Notice>,
@@ -206,6 +225,11 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
         self
     }
 
+    pub(crate) fn reporting_room(mut self, request: RoomRequest<M::Request>) -> Self {
+        self.room_request = Some(request);
+        self
+    }
+
     pub(crate) fn check_notice(
         mut self,
         check: impl Fn(&M::Notice) -> Result<(), Error> + Send + 'static,
@@ -219,7 +243,8 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
     /// # Errors
     /// If a setting is invalid, the port is taken, or the directory is refused. A refused directory stays as it was.
     pub async fn start(self, config: Config) -> Result<Node<M>, Error> {
-        let NodeBuilder { settings, initial, layout, durations, on_notice, check_notice } = self;
+        let NodeBuilder { settings, initial, layout, room_request, durations, on_notice, check_notice } =
+            self;
         let endpoint = Endpoint::new(&config)?;
         // A port that is taken often means a wrong id, which a new directory must not store.
         let listener = endpoint.bind().await?;
@@ -245,6 +270,7 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
             storage,
             network,
             calls,
+            room_request,
             timers: Timers::new(),
             durations,
             on_notice,
@@ -257,6 +283,9 @@ impl<M: Machine + Send + 'static> NodeBuilder<M> {
             window: Semaphore::new(WINDOW),
             running: Semaphore::new(0),
             result: OnceLock::new(),
+            is_closing: AtomicBool::new(false),
+            is_out_of_space: AtomicBool::new(false),
+            is_congested: AtomicBool::new(false),
         });
         let runtime = tokio::runtime::Handle::current();
         runtime.spawn(task.run(EndGuard(Arc::clone(&shared))));

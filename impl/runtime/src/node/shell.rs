@@ -17,10 +17,14 @@ pub(super) type OnNotice<N> = Box<dyn FnMut(N) + Send>;
 /// An error stops the node, or refuses its start.
 pub(super) type CheckNotice<N> = Box<dyn Fn(&N) -> Result<(), Error> + Send>;
 
+/// Makes the request that tells the machine how many more bytes its directory can take.
+pub(super) type RoomRequest<R> = fn(u64) -> R;
+
 pub(super) struct SystemShell<M: Machine> {
     pub(super) storage: Storage<M>,
     pub(super) network: Network<M::Message>,
     pub(super) calls: Receiver<NoStatus, M::Request, M::Response>,
+    pub(super) room_request: Option<RoomRequest<M::Request>>,
     pub(super) timers: Timers<M::TimerKind>,
     pub(super) durations: Option<Durations<M::TimerKind>>,
     pub(super) on_notice: OnNotice<M::Notice>,

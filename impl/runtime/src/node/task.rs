@@ -4,9 +4,10 @@ use super::shell::SystemShell;
 use crate::error::{Error, ErrorKind};
 use crate::system::System;
 use quorate_machine::environment::{self, Environment};
-use quorate_machine::{Driver, Machine, NodeId, Output};
+use quorate_machine::{Driver, Machine, NodeId, Output, RequestId};
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 use tokio::sync::Semaphore;
@@ -15,6 +16,9 @@ use tokio::task::coop::consume_budget;
 /// The machine gets no more input once this many have arrived during one sync. That bounds the effects behind barriers.
 const MAX_INPUTS_PER_SYNC: usize = 65_536;
 
+/// The channel counts its ids from 0, and never reaches this one.
+const ROOM: RequestId = RequestId(u64::MAX - 1);
+
 /// What the handles share with the task, besides the channel.
 pub(super) struct Shared {
     /// A permit for each place in the channel's window, for which a task can wait. It is closed at the end.
@@ -22,6 +26,11 @@ pub(super) struct Shared {
     /// It has no permits, and is closed at the end.
     pub(super) running: Semaphore,
     pub(super) result: OnceLock<Result<(), Error>>,
+    /// Whether the channel is closed. A congested task does not look at the channel itself.
+    pub(super) is_closing: AtomicBool,
+    pub(super) is_out_of_space: AtomicBool,
+    /// Whether the task takes no input, because too much waits for the disk.
+    pub(super) is_congested: AtomicBool,
 }
 
 /// Tells the handles that the node has ended, even if tokio drops its task.
@@ -55,6 +64,8 @@ pub(super) struct Task<M: Machine> {
     shell: SystemShell<M>,
     environment: Arc<dyn Environment>,
     inputs_since_sync: usize,
+    /// The room of the directory, as the machine knows it.
+    room: u64,
     /// Once the channel is closed: how many of the writes from before are not yet durable.
     writes_until_stop: Option<usize>,
 }
@@ -69,9 +80,14 @@ impl<M: Machine + 'static> Task<M> {
         });
 
         match (performed, shell.failure.take()) {
-            (Ok(()), None) => {
-                Ok(Task { driver, shell, environment, inputs_since_sync: 0, writes_until_stop: None })
-            }
+            (Ok(()), None) => Ok(Task {
+                driver,
+                shell,
+                environment,
+                inputs_since_sync: 0,
+                room: u64::MAX,
+                writes_until_stop: None,
+            }),
             (Err(error), _) | (_, Some(error)) => {
                 shell.network.close().await;
                 Err(error)
@@ -80,7 +96,7 @@ impl<M: Machine + 'static> Task<M> {
     }
 
     pub(super) async fn run(mut self, end: EndGuard) {
-        let served = self.serve().await;
+        let served = self.serve(&end.0).await;
         if let Err(error) = &served {
             tracing::error!("node {} stops: {error}", self.driver.id());
         }
@@ -91,16 +107,17 @@ impl<M: Machine + 'static> Task<M> {
         end.0.result.get_or_init(|| served.and(closed));
     }
 
-    async fn serve(&mut self) -> Result<(), Error> {
+    async fn serve(&mut self, shared: &Shared) -> Result<(), Error> {
         while self.writes_until_stop != Some(0) {
-            poll_fn(|context| guarded(Arc::clone(&self.environment), || self.poll_turn(context))?).await?;
+            poll_fn(|context| guarded(Arc::clone(&self.environment), || self.poll_turn(shared, context))?)
+                .await?;
             consume_budget().await;
         }
         Ok(())
     }
 
     /// Takes what each source has ready, so that none can starve another. The writes of a turn share a commit.
-    fn poll_turn(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Error>> {
+    fn poll_turn(&mut self, shared: &Shared, context: &mut Context<'_>) -> Poll<Result<(), Error>> {
         if self.driver.unsynced() == 0 {
             self.inputs_since_sync = 0;
         }
@@ -108,15 +125,37 @@ impl<M: Machine + 'static> Task<M> {
         let has_input = !is_congested && self.writes_until_stop.is_none() && self.take_inputs(context);
         self.check_failure()?;
 
-        let Poll::Ready(writes) = self.shell.storage.poll_synced(context)? else {
+        let synced = self.shell.storage.poll_synced(context)?;
+        shared.is_congested.store(is_congested, Ordering::Relaxed);
+        let has_input = self.watch_space(shared) || has_input;
+
+        let Poll::Ready(writes) = synced else {
             return if has_input { Poll::Ready(Ok(())) } else { Poll::Pending };
         };
         self.driver.persisted(writes, &mut self.shell);
-        self.inputs_since_sync = 0;
+        if writes > 0 {
+            self.inputs_since_sync = 0;
+        }
         if let Some(left) = &mut self.writes_until_stop {
             *left = left.saturating_sub(writes);
         }
         Poll::Ready(self.check_failure())
+    }
+
+    /// Passes on the state of the volume. Returns whether that has left work for another turn.
+    fn watch_space(&mut self, shared: &Shared) -> bool {
+        let is_out_of_space = self.shell.storage.is_out_of_space();
+        shared.is_out_of_space.store(is_out_of_space, Ordering::Relaxed);
+        if is_out_of_space && shared.is_closing.load(Ordering::Relaxed) {
+            self.writes_until_stop = Some(0);
+            return true;
+        }
+
+        let room = self.shell.storage.room();
+        let Some(request) = self.shell.room_request.filter(|_| room != self.room) else { return false };
+        self.room = room;
+        self.driver.request(ROOM, request(room), &mut self.shell);
+        true
     }
 
     fn check_failure(&mut self) -> Result<(), Error> {

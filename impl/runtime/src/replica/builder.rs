@@ -4,17 +4,18 @@ use super::Replica;
 use super::export::unreadable_snapshot;
 use super::layout::layout;
 use super::origin::{Origin, first_slot};
-use super::service::{Notice, Service, State};
+use super::service::{Notice, Request, Service, State, Status};
 use super::settings::{self, Adjustment};
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::node::Node;
-use crate::storage::blocking;
+use crate::storage::{blocking, volume_bytes};
+use crate::system::random;
 use quorate_core::paxos::forwarder::Forwarder;
 use quorate_core::paxos::{self, member, server};
 use quorate_machine::{Agreed, LogEvent, Replicated};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::Notify;
 
@@ -113,12 +114,14 @@ impl<A: Replicated> ReplicaBuilder<A> {
             )));
         }
 
-        let mut settings = settings::settings(&config, adjustments, replaces_lost_disks)?;
+        let volume_bytes = volume_bytes(&config.directory);
+        let mut settings = settings::settings(&config, adjustments, replaces_lost_disks, volume_bytes)?;
         let config = settings::with_fixed(config, &settings.server);
         let find_origin = move || Origin::<A>::find(config, export.as_deref(), may_found);
         let Origin { mut config, initial, flaw } = blocking(find_origin).await?;
 
         let first_slot = first_slot(&config.identity()?);
+        settings.nonce = Some(random());
         settings.origin = first_slot.unwrap_or_default();
         // A sole member founds its cluster when it creates its directory, even if it never writes an entry.
         let is_alone = config.member_count()? == 1;
@@ -140,11 +143,14 @@ impl<A: Replicated> ReplicaBuilder<A> {
         let directory = config.directory.clone();
         let changes = Arc::new(Notify::new());
         let changed = Arc::clone(&changes);
+        let final_status = Arc::new(OnceLock::new());
+        let diverged = Arc::clone(&final_status);
         let builder = Node::<Service<A>>::builder(settings)
             .layout(layout())
+            .reporting_room(Request::Room)
             .beginning_with(initial)
             .timers(move |timer| settings::duration(timer, election_timeout))
-            .check_notice(move |notice| check::<A>(notice, &directory))
+            .check_notice(move |notice| check::<A>(notice, &directory, &diverged))
             .on_notice(move |notice| match notice {
                 Notice::LeaderOrRole => changed.notify_waiters(),
                 Notice::Member(member::Notice::Server(notice)) => {
@@ -156,21 +162,42 @@ impl<A: Replicated> ReplicaBuilder<A> {
                 Notice::Member(member::Notice::Entered(next)) => {
                     tracing::info!(next.number, ?next.disks, "the replica has entered a configuration");
                 }
-                Notice::Member(_) => {}
+                Notice::Differs(peer) => {
+                    tracing::warn!("ignoring node {peer}, whose history differs from this replica's");
+                }
+                Notice::Member(_) | Notice::Diverged(_) => {}
             });
 
         let node = builder.start(config.clone()).await.map_err(|error| match error.kind() {
             ErrorKind::Damaged => error
                 .with_hint("if a quorum of the others is intact, move the directory away and start again"),
+            ErrorKind::Diverged => {
+                tracing::error!("node {} does not start: {error}", config.id);
+                error
+            }
             _ => error,
         })?;
-        Ok(Replica { node, config: Arc::new(config), changes, election_timeout, founding_ban })
+        Ok(Replica { node, config: Arc::new(config), changes, final_status, election_timeout, founding_ban })
     }
 }
 
 /// Fails if the replica cannot execute its cluster's log.
-fn check<A: Replicated>(notice: &Notice<A>, directory: &Path) -> Result<(), Error> {
+fn check<A: Replicated>(
+    notice: &Notice<A>,
+    directory: &Path,
+    final_status: &OnceLock<Status>,
+) -> Result<(), Error> {
     match notice {
+        Notice::Diverged(status) => {
+            final_status.get_or_init(|| status.clone());
+            Err(Error::in_file(
+                ErrorKind::Diverged,
+                directory,
+                "the history of this replica differs from that of a majority of the voters, so one of their disks \
+                 has lost data, or was reverted to an older copy; this directory may hold commands that they lack: \
+                 export it, and then move it away, or found a new cluster from the export",
+            ))
+        }
         Notice::Member(member::Notice::Server(server::Notice::Unreadable(slot))) => {
             Err(unreadable_snapshot(directory, *slot))
         }

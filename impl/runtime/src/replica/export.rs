@@ -1,15 +1,15 @@
 //! Exports a replica's state.
 
 use super::layout::layout;
-use super::service::State;
+use super::service::{Entry, State};
 use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::identity::Identity;
 use crate::storage::export::{self, Manifest};
 use crate::storage::{inspect, stored_identity};
 use crate::system::random;
-use quorate_core::paxos::Slot;
-use quorate_core::paxos::server::{self, Server, clients::Limits};
+use quorate_core::paxos::server::{self, Command, Server, clients::Limits};
+use quorate_core::paxos::{Slot, Value};
 use quorate_machine::{Driver, NodeId, Replicated};
 use std::fmt;
 use std::path::Path;
@@ -70,8 +70,13 @@ pub(super) fn of_directory<A: Replicated>(config: &Config, file: &Path) -> Resul
 
     // The entries after a hole are left out, because they may depend on the missing one.
     let committed = disk.chosen.0;
-    while disk.vote(disk.chosen).is_some() {
-        disk.chosen = disk.chosen.after(1);
+    let mut slot = committed;
+    while let Some((_, value)) = disk.log.get(slot) {
+        slot += 1;
+        // A hand-over at a shutdown may leave a term's entry open. It has no effect, so it casts no doubt on the export.
+        if !matches!(value, Value::Command(Command::Execute { command: Entry::Term, .. })) {
+            disk.chosen = Slot(slot);
+        }
     }
 
     let settings = server::Config { clients, compact_every: 0, ..server::Config::new(1) };

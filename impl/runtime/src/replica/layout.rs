@@ -4,34 +4,47 @@
 //! checkpoint has the member's `History` as a further record, and a write may be the byte [`SUCCESSION`] followed by a
 //! `Succession`. Such writes precede the first checkpoint of format 2, so a log with the header of format 1
 //! may end in some.
+//!
+//! Format 3 begins with the hash of the log. An entry may be `Entry::Term`, and a snapshot ends in `ServerChunk::Hash`. The
+//! checkpoint has the member's `Audit` as a third record, and a write may be the byte [`AUDIT`] followed by an `Audit`.
+//! Likewise, a log with an earlier header may end in these.
 
 use super::service::Service;
 use crate::storage::Layout;
-use quorate_core::paxos::member::{Durable, History, Write};
-use quorate_log::{ReadError, decode};
-use quorate_machine::Replicated;
+use quorate_core::paxos;
+use quorate_core::paxos::member::{Audit, Durable, Write};
+use quorate_log::{BatchBuffer, ReadError, decode};
+use quorate_machine::{Plain, Replicated};
 
-/// No write of Paxos begins with this byte.
+/// No write of Paxos begins with these bytes.
 const SUCCESSION: u8 = 0x7f;
+const AUDIT: u8 = 0x7e;
 
 pub(super) fn layout<A: Replicated>() -> Layout<Service<A>> {
     Layout {
-        version: |state| if state.history.chosen.is_empty() { 1 } else { 2 },
+        version,
         push_state: |state, batch| {
-            batch.push(&state.log);
-            if !state.history.chosen.is_empty() {
+            push_log(&state.log, batch);
+            if version(state) >= 2 {
                 batch.push(&state.history);
+            }
+            if version(state) >= 3 {
+                batch.push(&state.audit);
             }
         },
         decode_state: |(offset, log), further| {
-            let history = match *further {
-                [] => History::default(),
-                [(offset, history)] => decode(offset, history)?,
-                [_, (offset, _), ..] => return Err(ReadError::UnknownRecord { offset }),
-            };
+            if let Some(&(offset, _)) = further.get(2) {
+                return Err(ReadError::UnknownRecord { offset });
+            }
+
             let mut durable = Durable::default();
             durable.log = decode(offset, log)?;
-            durable.history = history;
+            if let Some(&(offset, history)) = further.first() {
+                durable.history = decode(offset, history)?;
+            }
+            if let Some(&(offset, audit)) = further.get(1) {
+                durable.audit = decode(offset, audit)?;
+            }
             Ok(durable)
         },
         // Commands and the chunks of peers are decoded before they reach the log.
@@ -40,12 +53,31 @@ pub(super) fn layout<A: Replicated>() -> Layout<Service<A>> {
             Write::Log(write) => batch.push(write),
             // Commits would wait behind the chunks, and the next checkpoint would write them all again.
             Write::Compaction(_) => {}
+            Write::Audit(audit) => batch.push(&(AUDIT, audit)),
             Write::Succession(record) => batch.push(&(SUCCESSION, record)),
             _ => unreachable!("the core has a kind of write that the directory has no record for"),
         },
         decode_write: |(offset, bytes)| match bytes {
             [SUCCESSION, record @ ..] => decode(offset, record).map(Write::Succession),
+            [AUDIT, record @ ..] => decode(offset, record).map(Write::Audit),
             _ => decode(offset, bytes).map(Write::Log),
         },
+    }
+}
+
+/// Leaves out an unfinished snapshot of slots that are chosen here. It could double the checkpoint, and a restart can take
+/// it again.
+fn push_log<C: Plain, S: Plain>(state: &paxos::Durable<C, S>, batch: &mut BatchBuffer) {
+    let paxos::Durable { epoch, admitted, known, incarnation, promised, log, chosen, snapshot, partial } =
+        state;
+    let received = partial.as_ref().filter(|partial| partial.upto > *chosen);
+    batch.push(&(epoch, admitted, known, incarnation, promised, log, chosen, snapshot, received));
+}
+
+fn version<C, S>(state: &Durable<C, S>) -> u32 {
+    match state.audit {
+        Audit::Off if state.history.chosen.is_empty() => 1,
+        Audit::Off => 2,
+        _ => 3,
     }
 }

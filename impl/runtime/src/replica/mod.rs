@@ -21,7 +21,7 @@ use quorate_machine::Replicated;
 use service::{Entry, MAX_PENDING, Read, Request, Response, Service};
 use settings::MAX_COMMAND_BYTES;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::timeout;
@@ -49,6 +49,8 @@ pub struct Replica<A: Replicated> {
     config: Arc<Config>,
     /// Signalled when the leader or this replica's role may have changed.
     changes: Arc<Notify>,
+    /// The last status of a replica that has diverged.
+    final_status: Arc<OnceLock<Status>>,
     election_timeout: Duration,
     /// Why this replica may only join a cluster that works, if that is so.
     founding_ban: Option<Arc<str>>,
@@ -166,7 +168,10 @@ impl<A: Replicated> Replica<A> {
             {
                 error.with_hint(&format!("this replica has no data, and {ban}"))
             }
-            Ok(Ok(status)) if status.peers.is_empty() => error,
+            Ok(Ok(status)) if status.peers.is_empty() || status.has_diverged => error,
+            Ok(Ok(ref status)) if let Some(peer) = status.peers.iter().find(|peer| peer.differs) => {
+                error.with_hint(&format!("node {} is ignored, because its history differs", peer.id))
+            }
             Ok(Ok(Status { is_voter: true, .. })) => error
                 .with_hint("a quorum must vote, and a peer that has lost its directory does not at first"),
             Ok(Ok(_)) => error.with_hint(&format!(
@@ -194,12 +199,15 @@ impl<A: Replicated> Replica<A> {
         self.node.block_on(self.query_local(query))
     }
 
-    /// This replica's status. It asks no peer, and fails as [`Node::call`] does.
+    /// This replica's status. It asks no peer, and fails as [`Node::call`] does. A replica that has stopped because it
+    /// [has diverged](Status::has_diverged) still returns its last status.
     pub async fn status(&self) -> Result<Status, Error> {
-        match self.node.call(Request::Status).await? {
-            Response::Status(status) => Ok(Status { log_bytes: self.node.log_bytes(), ..status }),
-            refusal => Err(refused(&refusal)),
-        }
+        let status = match self.node.call(Request::Status).await {
+            Ok(Response::Status(status)) => status,
+            Ok(refusal) => return Err(refused(&refusal)),
+            Err(error) => self.final_status.get().cloned().ok_or(error)?,
+        };
+        Ok(Status { log_bytes: self.node.log_bytes(), ..status })
     }
 
     /// Waits until `leader` or `is_voter` differs from that in `seen`, and returns the new status. It has no timeout.
@@ -211,6 +219,9 @@ impl<A: Replicated> Replica<A> {
         loop {
             let change = self.changes.notified();
             let status = self.status().await.map_err(Error::without_effect)?;
+            if status.has_diverged {
+                self.stopped().await.map_err(Error::without_effect)?;
+            }
             if (status.leader, status.is_voter) != (seen.leader, seen.is_voter) {
                 return Ok(status);
             }
@@ -234,7 +245,7 @@ impl<A: Replicated> Replica<A> {
     /// Waits until the replica has stopped.
     ///
     /// # Errors
-    /// The failure that has stopped it, such as a failed sync or a panic of the state machine.
+    /// The failure that has stopped it, such as a failed sync, a panic of the state machine, or [`ErrorKind::Diverged`].
     pub async fn stopped(&self) -> Result<(), Error> {
         self.node.stopped().await
     }
@@ -250,6 +261,10 @@ fn refused<O, R, V>(response: &Response<O, R, V>) -> Error {
         Response::NotCaughtUp => Error::new(
             ErrorKind::Unavailable,
             "the directory is new, and has neither founded the cluster nor caught up with it",
+        ),
+        Response::NoRoom => Error::new(
+            ErrorKind::Unavailable,
+            "the command is refused, because no quorum of the replicas has disk space for it",
         ),
         Response::Evicted => Error::outcome_unknown("the replica's session was evicted"),
         _ => unreachable!("a response has the kind of its request"),

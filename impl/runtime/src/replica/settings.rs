@@ -11,6 +11,10 @@ use std::time::Duration;
 
 pub(super) const MAX_COMMAND_BYTES: u32 = 1 << 20;
 
+/// Paxos keeps up to twice `log_bytes` of entries, and the volume must hold two checkpoints with those. So by default that
+/// setting is at most the volume's size divided by this.
+const LOG_SHARE: u64 = 32;
+
 pub(super) type Adjustment = Box<dyn FnOnce(&mut server::Config) + Send>;
 
 /// The settings of a cluster that was not founded from an export.
@@ -18,9 +22,14 @@ pub(super) fn settings(
     config: &Config,
     adjustments: Vec<Adjustment>,
     replaces: bool,
+    volume_bytes: Option<u64>,
 ) -> Result<Settings, Error> {
     let members = config.member_count()?;
     let mut server = defaults::server(members);
+    if let Some(bytes) = volume_bytes {
+        let share = u32::try_from(bytes / LOG_SHARE).unwrap_or(u32::MAX);
+        server.log.log_bytes = server.log.log_bytes.min(share.max(1));
+    }
     for adjust in adjustments {
         adjust(&mut server);
     }

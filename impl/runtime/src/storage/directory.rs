@@ -1,6 +1,8 @@
 //! A locked directory. Every function blocks.
 
+use super::format::NEW_LOG;
 use crate::error::{Error, ErrorKind};
+use rustix::fs::{StatVfs, fstatvfs};
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -64,10 +66,43 @@ impl Directory {
         }
     }
 
+    /// Like `failed`, for an action that may be repeated if the volume is full.
+    pub(super) fn failed_to_grow(
+        &self,
+        action: &'static str,
+        name: &'static str,
+    ) -> impl Fn(io::Error) -> Error {
+        move |error| {
+            let is_full = matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded);
+            let error = self.failed(action, name)(error);
+            if is_full { error.out_of_space() } else { error }
+        }
+    }
+
+    pub(super) fn volume(&self) -> Option<StatVfs> {
+        fstatvfs(&self.handle).ok()
+    }
+
+    /// The result of work on a new log; `None` if that does not fit. Its file is then deleted, to return the space.
+    pub(super) fn if_it_fits<T>(&self, result: Result<T, Error>) -> Result<Option<T>, Error> {
+        match result {
+            Err(error) if error.is_out_of_space => {
+                self.remove_new_log();
+                Ok(None)
+            }
+            result => result.map(Some),
+        }
+    }
+
+    pub(super) fn remove_new_log(&self) {
+        // The next checkpoint truncates a file that stays.
+        let _ = fs::remove_file(self.path.join(NEW_LOG));
+    }
+
     pub(super) fn create(&self, name: &'static str) -> Result<File, Error> {
         let file =
             File::options().write(true).create(true).truncate(true).mode(0o600).open(self.path.join(name));
-        file.map_err(self.failed("create", name))
+        file.map_err(self.failed_to_grow("create", name))
     }
 
     /// Renames a file, and makes the new name durable.

@@ -1,8 +1,8 @@
-//! The files of a directory: format versions 1 and 2. Every later release must read them.
+//! The files of a directory: format versions 1 to 3. Every later release must read them.
 //!
 //! `log` is a header followed by [batches](quorate_log), which are numbered from 1. The first batch has two records: the
 //! node's `Identity`, and a `Machine::Durable` as the checkpoint. Each later record is a `Machine::Write`. A mark and zeros may follow.
-//! Only a replica uses version 2, which has further kinds of records: see `replica/layout.rs`.
+//! Only a replica uses versions 2 and 3, which have further kinds of records: see `replica/layout.rs`.
 //!
 //! `seal` is only a header: that of the log, with a later seal. It reveals a log that was truncated or deleted.
 //!
@@ -33,7 +33,7 @@ pub(super) const NEW_SEAL: &str = "seal.tmp";
 pub(super) const HEADER: usize = 52;
 const PREAMBLE: usize = 16;
 const MAGIC: &[u8] = b"qruntime";
-const NEWEST_VERSION: u32 = 2;
+const NEWEST_VERSION: u32 = 3;
 
 #[derive(Clone, Copy)]
 pub(super) struct Header {

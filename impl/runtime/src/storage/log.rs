@@ -34,6 +34,8 @@ pub(super) struct Log {
     allocated: u64,
     /// The number of fixed settings in the identity that the log holds.
     pub(super) setting_count: usize,
+    /// Whether the volume had no space for the last seal.
+    pub(super) lacks_seal: bool,
     next_batch: u64,
     file: File,
     name: &'static str,
@@ -61,6 +63,7 @@ impl Log {
             end,
             allocated: end,
             setting_count: identity.fixed.len(),
+            lacks_seal: false,
             next_batch: 2,
             file,
             name: NEW_LOG,
@@ -78,31 +81,42 @@ impl Log {
         self.seal()
     }
 
-    /// One group commit.
-    pub(super) fn commit(&mut self, mut batch: BatchBuffer) -> Result<(), Error> {
+    /// One group commit. If it runs out of space, the same batch must be the next to be committed.
+    pub(super) fn commit(&mut self, batch: &mut BatchBuffer) -> Result<(), Error> {
         self.write_in_pieces(self.end, batch.finish(self.header.salt, self.next_batch))?;
         self.end += batch.len() as u64;
         self.next_batch += 1;
 
         if self.end + BATCH_HEADER as u64 > self.allocated && batch.len() < LARGE_BATCH {
-            let zeros = self.end.min(PREALLOCATE);
-            for offset in (0..zeros).step_by(ZEROS.len()) {
-                self.write_at(self.end + offset, &ZEROS[..ZEROS.len().min((zeros - offset) as usize)])?;
-            }
-            self.allocated = self.end + zeros;
+            fits(self.preallocate())?;
         }
 
         self.sync()?;
-        self.write_at(self.end, &mark(self.header.salt, self.next_batch))
+        fits(self.write_at(self.end, &mark(self.header.salt, self.next_batch)))?;
+        Ok(())
     }
 
-    /// Records that every batch so far is durable.
+    fn preallocate(&mut self) -> Result<(), Error> {
+        let zeros = self.end.min(PREALLOCATE);
+        for offset in (0..zeros).step_by(ZEROS.len()) {
+            self.write_at(self.end + offset, &ZEROS[..ZEROS.len().min((zeros - offset) as usize)])?;
+        }
+        self.allocated = self.end + zeros;
+        Ok(())
+    }
+
+    /// Records that every batch so far is durable, if there is space for that. An older seal stays valid.
     pub(super) fn seal(&mut self) -> Result<(), Error> {
+        self.lacks_seal = !fits(self.write_seal())?;
+        Ok(())
+    }
+
+    pub(super) fn write_seal(&self) -> Result<(), Error> {
         self.check_named().map_err(self.directory.failed("find", LOG))?;
 
         let mut file = self.directory.create(NEW_SEAL)?;
         let seal = Header { sealed: self.next_batch, ..self.header };
-        file.write_all(&seal.encode()).map_err(self.directory.failed("write", NEW_SEAL))?;
+        file.write_all(&seal.encode()).map_err(self.directory.failed_to_grow("write", NEW_SEAL))?;
         file.sync_data().map_err(self.directory.failed("sync", NEW_SEAL))?;
         self.directory.rename(NEW_SEAL, SEAL)
     }
@@ -131,7 +145,15 @@ impl Log {
     }
 
     fn write_at(&self, offset: u64, bytes: &[u8]) -> Result<(), Error> {
-        self.file.write_all_at(bytes, offset).map_err(self.directory.failed("write", self.name))
+        self.file.write_all_at(bytes, offset).map_err(self.directory.failed_to_grow("write", self.name))
+    }
+}
+
+/// Whether a write had the space that it needs.
+pub(super) fn fits(result: Result<(), Error>) -> Result<bool, Error> {
+    match result {
+        Err(error) if error.is_out_of_space => Ok(false),
+        result => result.map(|()| true),
     }
 }
 

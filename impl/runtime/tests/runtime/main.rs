@@ -3,6 +3,7 @@
 mod cluster;
 mod directory;
 mod export;
+mod histories;
 mod lock;
 mod node;
 mod replica;

@@ -5,6 +5,7 @@ use super::writer::{ALL_VOTE, LISTEN, ROLE};
 use quorate_runtime::{Config, Replica};
 use quorate_server_fixtures::cluster::{DEADLINE, Port};
 use std::collections::BTreeMap;
+use std::fs;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -114,6 +115,11 @@ impl Cluster {
             self.advance(if has_quorum { 20 } else { 0 });
             thread::yield_now();
         }
+    }
+
+    /// The format version of each directory.
+    pub(super) fn formats(&self) -> [u8; 3] {
+        self.directories.each_ref().map(|directory| fs::read(directory.path().join("log")).unwrap()[8])
     }
 
     pub(super) fn has_all_votes(&self) -> bool {

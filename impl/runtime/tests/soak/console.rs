@@ -2,7 +2,7 @@
 
 use super::cluster::Process;
 use super::{ELECTION_TIMEOUT, Put, Store, this_program};
-use quorate_runtime::{Config, Replica};
+use quorate_runtime::{Config, ErrorKind, Replica};
 use quorate_server_fixtures::cluster::{DEADLINE, wait_until};
 use quorate_server_fixtures::slow_disk::SlowDisk;
 use std::fs::{self, File};
@@ -16,16 +16,18 @@ use tempfile::TempDir;
 pub(super) const ROLE: &str = "QUORATE_SOAK_CONSOLE";
 
 pub(super) fn serve(role: &[&str]) {
-    let [id, directory, listen, name, export, may_found, members @ ..] = role else {
+    let [id, directory, listen, name, export, may_found, timeouts, members @ ..] = role else {
         panic!("invalid role {role:?}")
     };
     tracing_subscriber::fmt().with_writer(io::stderr).init();
 
     // A fourth member is an observer.
-    let observers = members.len().saturating_sub(3) as u16;
-    let mut builder =
-        Replica::<Store>::builder().election_timeout(ELECTION_TIMEOUT * 2).paxos(move |paxos| {
-            paxos.log.replicas = 3;
+    let voters = members.len().min(3) as u16;
+    let observers = members.len() as u16 - voters;
+    let mut builder = Replica::<Store>::builder()
+        .election_timeout(ELECTION_TIMEOUT * timeouts.parse().unwrap())
+        .paxos(move |paxos| {
+            paxos.log.replicas = voters;
             paxos.log.observers = observers;
         });
     builder = builder.may_found(may_found.parse().unwrap());
@@ -35,7 +37,10 @@ pub(super) fn serve(role: &[&str]) {
 
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let config = Config::new(*name, directory).members(id.parse().unwrap(), members).listen(listen);
-    let store = runtime.block_on(builder.start(config.timeout(DEADLINE))).unwrap();
+    let store = match runtime.block_on(builder.start(config.timeout(DEADLINE))) {
+        Ok(store) => store,
+        Err(error) => return println!("{:?}: {error}", error.kind()),
+    };
     for line in io::stdin().lines() {
         println!("{}", runtime.block_on(answer(&store, &line.unwrap())));
     }
@@ -63,6 +68,20 @@ async fn answer(store: &Replica<Store>, question: &str) -> String {
             }
             queries.join_all().await.len().to_string()
         }
+        ("set", arguments) => {
+            let [key, bytes] = numbers(arguments);
+            match store.execute(put_of(key, bytes)).await {
+                Ok(version) => version.to_string(),
+                Err(error) => format!("{:?}: {error}", error.kind()),
+            }
+        }
+        ("get", key) => store.query(key.into()).await.unwrap().unwrap_or_default().version.to_string(),
+        ("try-get", key) => match store.query(key.into()).await {
+            Ok(found) => found.unwrap_or_default().version.to_string(),
+            Err(error) => error.to_string(),
+        },
+        ("burst", arguments) => burst(store, numbers(arguments)).await,
+        ("diverged", _) => store.status().await.unwrap().has_diverged.to_string(),
         ("stop", _) => format!("{:?}", store.stop().await),
         ("export", path) => format!("{:?}", store.export(path).await.unwrap()),
         ("leader", _) => format!("{:?}", store.status().await.unwrap().leader),
@@ -74,6 +93,30 @@ async fn answer(store: &Replica<Store>, question: &str) -> String {
         ("stopped", _) => format!("{:?}", tokio::time::timeout(DEADLINE, store.stopped()).await),
         _ => panic!("invalid question {question:?}"),
     }
+}
+
+fn numbers<const N: usize>(text: &str) -> [usize; N] {
+    Vec::from_iter(text.split(' ').map(|number| number.parse().unwrap())).try_into().unwrap()
+}
+
+fn put_of(key: usize, bytes: usize) -> Put {
+    Put { key: key.to_string(), value: "x".repeat(bytes) }
+}
+
+/// Sends all writes at once. Returns `+` for each that is confirmed, `-` for each without effect, and `?` for the others.
+async fn burst(store: &Replica<Store>, [writes, keys, bytes]: [usize; 3]) -> String {
+    let mut calls = tokio::task::JoinSet::new();
+    for number in 0..writes {
+        let store = store.clone();
+        calls.spawn(async move {
+            match store.execute(put_of(number % keys, bytes)).await {
+                Ok(_) => '+',
+                Err(error) if error.kind() == ErrorKind::Unavailable => '-',
+                Err(_) => '?',
+            }
+        });
+    }
+    String::from_iter(calls.join_all().await)
 }
 
 /// The test's side of such a process, which begins with an empty directory.
@@ -93,7 +136,7 @@ impl Console {
     ) -> Console {
         let name = if export.is_some() { "restored" } else { "first" };
         let export = export.unwrap_or(Path::new("")).display();
-        Console::with_origin(id, listen, members, &format!("{name}\n{export}\ntrue"))
+        Console::with_origin(id, listen, members, &format!("{name}\n{export}\ntrue\n2"))
     }
 
     /// Kills the process, and starts another whose syncs this disk can delay.
@@ -104,12 +147,34 @@ impl Console {
 
     /// A member of the named cluster that has no export, and may not found.
     pub(super) fn join(id: usize, members: &[SocketAddr], name: &str) -> Console {
-        Console::with_origin(id, members[id], members, &format!("{name}\n\nfalse"))
+        Console::with_origin(id, members[id], members, &format!("{name}\n\nfalse\n2"))
     }
 
     fn with_origin(id: usize, listen: SocketAddr, members: &[SocketAddr], origin: &str) -> Console {
         let home = TempDir::new().unwrap();
-        let directory = home.path().join("data");
+        Console::in_directory(&home.path().join("data"), home, id, listen, members, origin)
+    }
+
+    /// Its election timeout is long, because an unoptimised program is slow to encode a large state.
+    pub(super) fn on_volume(id: usize, members: &[SocketAddr], volume: &Path) -> Console {
+        Console::in_directory(
+            &volume.join("data"),
+            TempDir::new().unwrap(),
+            id,
+            members[id],
+            members,
+            "first\n\ntrue\n12",
+        )
+    }
+
+    fn in_directory(
+        directory: &Path,
+        home: TempDir,
+        id: usize,
+        listen: SocketAddr,
+        members: &[SocketAddr],
+        origin: &str,
+    ) -> Console {
         let members = Vec::from_iter(members.iter().map(SocketAddr::to_string)).join("\n");
         Console::spawn(home, format!("{id}\n{}\n{listen}\n{origin}\n{members}", directory.display()))
     }

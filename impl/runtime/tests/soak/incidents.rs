@@ -1,8 +1,10 @@
-//! Strangers, lost exports, twins and slow disks, as real processes. The simulated scenarios in `checks/runtime` have more variants.
+//! Strangers, lost exports, twins, and slow or reverted disks, as real processes. The simulated scenarios in `checks/runtime`
+//! have more variants.
 
-use super::ELECTION_TIMEOUT;
 use super::console::Console;
 use super::relay::Relay;
+use super::{ELECTION_TIMEOUT, Store};
+use quorate_runtime::{Config, Replica};
 use quorate_server_fixtures::cluster::{Port, wait_until};
 use quorate_server_fixtures::slow_disk::SlowDisk;
 use std::fs;
@@ -25,11 +27,12 @@ pub(super) fn run() {
     the_vote_follows_an_address_that_has_moved(&runtime);
     a_follower_with_a_slow_disk_serves_its_callers();
     a_replica_that_restarts_alone_has_its_last_state();
+    after_a_reverted_volume_the_outvoted_replica_stops();
     println!("incidents: all passed");
 }
 
 /// Also returns the reservations.
-fn addresses<const N: usize>() -> ([SocketAddr; N], [Port; N]) {
+pub(super) fn addresses<const N: usize>() -> ([SocketAddr; N], [Port; N]) {
     let ports = [(); N].map(|()| Port::reserve());
     (ports.each_ref().map(Port::addr), ports)
 }
@@ -259,4 +262,51 @@ fn a_replica_that_restarts_alone_has_its_last_state() {
     for voter in voters {
         assert_eq!(voter.restart().ask("local-version"), "300");
     }
+}
+
+fn after_a_reverted_volume_the_outvoted_replica_stops() {
+    let (members, _members) = addresses::<3>();
+    let volumes = [(); 3].map(|()| TempDir::new().unwrap());
+    let start = |id: usize| Console::on_volume(id, &members, volumes[id].path());
+    let [mut a, mut b, mut c] = [0, 1, 2].map(start);
+    for replica in [&mut a, &mut b, &mut c] {
+        replica.wait_for("voting-peers", "2");
+        replica.ask("put");
+    }
+    assert_eq!(b.ask("version"), "3");
+    drop((b, c));
+
+    let files = ["log", "seal"].map(|name| volumes[1].path().join("data").join(name));
+    let copy = files.each_ref().map(|file| fs::read(file).unwrap());
+    let b = start(1);
+    for _ in 0..1_000 {
+        a.ask("put");
+    }
+    drop((a, b));
+    for (file, contents) in files.iter().zip(copy) {
+        fs::write(file, contents).unwrap();
+    }
+
+    let [mut b, mut c] = [1, 2].map(start);
+    for _ in 0..20 {
+        b.ask("put");
+    }
+    let mut a = start(0);
+    let answer = a.ask("try-get key");
+    assert!(answer.contains("differs from that of a majority"), "{answer}");
+    assert!(a.ask("stopped").contains("Diverged"));
+    assert_eq!([a.ask("diverged"), b.ask("version"), c.ask("version")], ["true", "23", "23"]);
+    assert!(a.log().contains("node 0 stops") && a.log().contains("differs"), "{}", a.log());
+    wait_until("a warning", || b.log().contains("ignoring node 0"));
+
+    let mut a = a.restart();
+    assert!(a.ask("version").starts_with("Diverged"));
+    assert!(a.log().contains("does not start"), "{}", a.log());
+    drop(a);
+
+    let file = volumes[0].path().join("export");
+    let export =
+        Replica::<Store>::export_directory(Config::new("first", volumes[0].path().join("data")), &file);
+    Runtime::new().unwrap().block_on(export).unwrap();
+    assert_eq!(Console::start(0, members[0], &members[..1], Some(&file)).ask("version"), "1003");
 }

@@ -2,17 +2,19 @@
 //! The program starts copies of itself.
 //!
 //! To test an upgrade, build this test at an earlier commit. The arguments `upgrade PROGRAM` then move a loaded cluster from
-//! that program to this one, and `rollback PROGRAM` also moves it back.
-//! The argument `incidents` or `memory` runs only that part.
+//! that program to this one.
+//! The argument `incidents`, `volumes` or `memory` runs only that part.
 
 mod cluster;
 mod console;
 mod incidents;
 #[expect(dead_code, reason = "the simulated scenarios share it, and use the rest")]
 mod relay;
+mod volumes;
 mod writer;
 
 use cluster::Cluster;
+use quorate_server_fixtures::cluster::wait_until;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -32,12 +34,13 @@ fn main() {
 
     let arguments = Vec::from_iter(env::args().skip(1));
     match Vec::from_iter(arguments.iter().map(String::as_str))[..] {
-        ["upgrade", earlier] => upgrade(Path::new(earlier)).verify(),
-        ["rollback", earlier] => upgrade_and_roll_back(Path::new(earlier)),
+        ["upgrade", earlier] => upgrade(Path::new(earlier)),
+        ["volumes"] => volumes::run(),
         ["incidents"] => incidents::run(),
         ["memory"] => disk_and_memory_level_off(),
         _ => {
             incidents::run();
+            volumes::run();
             faults_lose_and_repeat_no_command();
             disk_and_memory_level_off();
         }
@@ -48,27 +51,26 @@ fn this_program() -> PathBuf {
     env::current_exe().unwrap()
 }
 
-fn upgrade(earlier: &Path) -> Cluster {
+fn upgrade(earlier: &Path) {
     let current = this_program();
     let mut cluster = Cluster::start("faults", earlier);
     cluster.advance(1_000);
 
     // Every release allows a rollback until the last member has been upgraded.
-    for (id, program) in [(0, &*current), (1, &current), (0, earlier), (2, &current), (0, &current)] {
+    for (id, program) in [(0, &*current), (1, &current), (0, earlier), (2, &current)] {
         cluster.switch(id, program);
     }
+    cluster.advance_for(ELECTION_TIMEOUT * 10, true);
+    assert_eq!(cluster.formats(), [2; 3]);
+
+    cluster.switch(0, &current);
+    wait_until("a hash at every replica", || {
+        cluster.advance(20);
+        cluster.formats() == [3; 3]
+    });
     cluster.wipe(1);
     cluster.wipe(2);
     cluster.advance(1_000);
-    cluster
-}
-
-fn upgrade_and_roll_back(earlier: &Path) {
-    let mut cluster = upgrade(earlier);
-    cluster.wait_for_all_votes();
-    for id in 0..3 {
-        cluster.switch(id, earlier);
-    }
     cluster.verify();
 }
 

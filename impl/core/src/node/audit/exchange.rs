@@ -9,9 +9,9 @@ use super::Contact;
 use crate::node::Node;
 use crate::node::entry::{Entry, EntryKind, ProposerId};
 use crate::node::fault::Fault;
-use crate::node::history::Position;
 use crate::node::message::{LogMessage, Peer};
 use crate::node::statement::{Review, Run, Statement, Synced};
+use crate::paxos::history::Position;
 use crate::paxos::{self, Ballot, Slot, Value};
 use quorate_machine::{Effects, NodeId};
 

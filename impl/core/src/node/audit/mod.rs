@@ -30,15 +30,11 @@ mod upkeep;
 use super::Node;
 use super::fault::Fault;
 use super::statement::{PeerHealth, Statement, Synced};
+use crate::paxos::history::RECENT_HASHES;
 use crate::paxos::{Ballot, Slot};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
-
-/// The number of recent slots for which the node keeps the hash of its executed log, to compare histories
-/// with a lagging peer. If a peer lags by more slots than this, the node can compare only the hashes from the
-/// start of each leader's term.
-const RECENT_HASHES: usize = 1 << 16;
 
 /// The state of the audit. It stays empty while the audit is off.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]

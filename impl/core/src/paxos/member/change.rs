@@ -1,7 +1,8 @@
 //! Reports, proposing a stop entry, entering a configuration, and catching up with a later one.
 
 use super::durable::{Configuration, Succession};
-use super::message::{Message, Report};
+use super::message::{Message, Report, Statement};
+use super::room::AMPLE;
 use super::survey::Survey;
 use super::{LogMessage, Member, Notice, Stop, Timer, Write};
 use crate::paxos::forwarder::IGNORED;
@@ -36,7 +37,14 @@ impl<A: Replicated<Command: Stop>> Member<A> {
 
     pub(super) fn report_to_all(&self, effects: &mut Effects<Self>) {
         for peer in self.survey.nodes().filter(|peer| *peer != self.id()) {
-            effects.send(peer, self.report().message());
+            self.send_report(peer, effects);
+        }
+    }
+
+    /// Sends a report to a peer whose message was dropped, at most once in a tick.
+    pub(super) fn alert(&mut self, peer: NodeId, effects: &mut Effects<Self>) {
+        if peer != self.id() && self.alerted.insert(peer) {
+            self.send_report(peer, effects);
         }
     }
 
@@ -44,6 +52,8 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         effects.set_timer(Timer::Tick);
         self.survey.tick(&self.settings, self.server().applied(), self.replica().leading().is_some());
         self.readiness.tick();
+        self.tick_audit();
+        self.tick_room(effects);
         self.alerted.clear();
         self.report_to_all(effects);
         self.send_markers(effects);
@@ -59,14 +69,31 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         self.record_chosen(effects);
     }
 
-    pub(super) fn receive_report(&mut self, from: NodeId, report: Report, effects: &mut Effects<Self>) {
+    pub(super) fn receive_report(
+        &mut self,
+        from: NodeId,
+        report: Report,
+        statement: Option<&Statement>,
+        effects: &mut Effects<Self>,
+    ) {
         self.note_speaker(from, report);
         if self.history.is_foreign(report.cluster) {
             return self.stop_if_outvoted(effects);
         }
+
+        let is_taken = self.compare(from, statement.map(|statement| &statement.evidence), effects);
+        self.audit_report(from, report, effects);
+        if !is_taken {
+            return;
+        }
         self.survey.note_report(from, report, self.history.current());
+        self.rooms[usize::from(from.0)] = statement.map_or(AMPLE, |statement| statement.room);
 
         if report.configuration < self.history.entered {
+            // A peer that has a hash takes configurations only after it has compared.
+            if statement.is_some() {
+                self.alert(from, effects);
+            }
             let missed = &self.history.chosen[report.configuration as usize..self.history.entered as usize];
             effects.send(from, Message::Configurations(missed.to_vec()));
         }
@@ -80,7 +107,7 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         effects: &mut Effects<Self>,
     ) {
         let Some(&(_, Configuration { cluster, number: latest, .. })) = configurations.last() else { return };
-        if self.history.is_foreign(cluster) {
+        if self.history.is_foreign(cluster) || !self.shares_history_with(from) {
             return;
         }
         if self.contradicts(&configurations[0]) {
@@ -186,6 +213,7 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         self.survey = Survey::new(&self.settings, upto);
         self.stopping_ballot = None;
         self.has_slow_source &= number < self.history.chosen.len() as u64;
+        self.term_ballot = None;
 
         // The leader campaigns at once, so that commands need not wait for an election timeout.
         let was_leader = self.replica().leading().is_some();

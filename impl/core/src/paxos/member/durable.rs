@@ -1,5 +1,5 @@
-//! Configurations, and a member's disk. [`Configuration`] and [`Succession`] are stored, and their encoding is
-//! positional: never reorder or change a variant or a field.
+//! Configurations, and a member's disk. [`Configuration`], [`Succession`] and [`Audit`] are stored, and their encoding
+//! is positional: never reorder or change a variant or a field.
 
 use crate::paxos::quorum::Quorums;
 use crate::paxos::{self, Slot};
@@ -31,13 +31,21 @@ impl Configuration {
     }
 }
 
-/// A log entry that can be a stop entry.
+/// A log entry that can be a stop entry, or begin a leader's term.
 pub trait Stop {
     /// The entry that begins this configuration.
     fn stop(next: Configuration) -> Self;
 
     /// The configuration that this entry begins, if any.
     fn next(&self) -> Option<&Configuration>;
+
+    /// The entry that begins a term. A release that keeps no hash of its log must be unable to decode it.
+    fn term() -> Self;
+
+    /// The disk space without which this entry is refused.
+    fn needed_room(&self) -> u64 {
+        0
+    }
 }
 
 /// The configurations that a member knows to be chosen, and the one in which it runs.
@@ -102,6 +110,19 @@ pub enum Succession {
     },
 }
 
+/// Whether a member compares histories, and with what result.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Audit {
+    /// It has executed no entry that begins a term.
+    #[default]
+    Off,
+    /// Its log has a hash.
+    Hashing,
+    /// It has stopped for good, because its history differs from that of a majority.
+    Diverged,
+}
+
 /// One record of a member's write-ahead log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -113,6 +134,8 @@ pub enum Write<C, S> {
     Compaction(paxos::Write<C, S>),
     /// A record about configurations.
     Succession(Succession),
+    /// The new value of [`Durable::audit`].
+    Audit(Audit),
 }
 
 /// The state of a member's disk.
@@ -123,6 +146,8 @@ pub struct Durable<C, S> {
     pub log: paxos::Durable<C, S>,
     /// Empty until the first stop entry is known to be chosen.
     pub history: History,
+    /// The state of the comparison of histories.
+    pub audit: Audit,
 }
 
 impl<C, S> Default for Durable<C, S> {
@@ -133,7 +158,7 @@ impl<C, S> Default for Durable<C, S> {
 
 impl<C, S> From<paxos::Durable<C, S>> for Durable<C, S> {
     fn from(log: paxos::Durable<C, S>) -> Self {
-        Durable { log, history: History::default() }
+        Durable { log, history: History::default(), audit: Audit::Off }
     }
 }
 
@@ -141,6 +166,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
     pub(super) fn apply(&mut self, write: &Write<C, S>) {
         match write {
             Write::Log(write) | Write::Compaction(write) => self.log.apply(write),
+            Write::Audit(audit) => self.audit = *audit,
             Write::Succession(record) => {
                 self.history.apply(record);
                 if let Succession::Entered { upto, admitted, .. } = *record {

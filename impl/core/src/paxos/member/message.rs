@@ -2,12 +2,14 @@
 
 use super::durable::Configuration;
 use crate::paxos::Slot;
+use crate::paxos::history::Evidence;
 use crate::paxos::server::clients::{ClientId, CommandId};
 use serde::{Deserialize, Serialize};
 
 /// A message between members. `M` is a message of the log, and `C` is a command.
 ///
-/// The first four variants encode as those of a `ForwarderMessage`, and configuration 0 uses no others.
+/// The first four variants encode as those of a `ForwarderMessage`, and configuration 0 uses no others. The last two are
+/// sent only once the log has a hash, which shows that every member can decode them.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[allow(missing_docs, reason = "`ForwarderMessage` and `Configuration` describe the fields")]
 #[non_exhaustive]
@@ -16,7 +18,8 @@ pub enum Message<M, C> {
     Log(M),
     /// To the leader: open a session.
     Open(u64),
-    /// From the leader: the session is open. In configuration 0, this also carries each [`Report`].
+    /// From the leader: the session is open. In configuration 0, this also carries each [`Report`]. Until the log has a
+    /// hash, it carries each offer to compare histories.
     Opened { name: u64, session: ClientId },
     /// To the leader: execute this command once.
     Forward { stamp: CommandId, command: C },
@@ -30,6 +33,28 @@ pub enum Message<M, C> {
     Marker(Data, u64),
     /// The data before that marker has arrived, or is lost.
     MarkerReply(Data, u64),
+    /// `Tagged`, from a member whose log has a hash.
+    Compared { cluster: u64, configuration: u64, evidence: Box<Evidence>, message: M },
+    /// `Report`, from a member whose log has a hash.
+    Statement(Box<Statement>),
+}
+
+/// A report, with the sender's history and the free space of its disk.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Statement {
+    pub(super) report: Report,
+    pub(super) evidence: Evidence,
+    pub(super) room: u64,
+}
+
+/// The name of the `Opened` that carries an offer. No incarnation has it, so an earlier release ignores the message.
+pub(super) const OFFER: u64 = NOBODY - 1;
+
+impl<M, C> Message<M, C> {
+    /// Says that the process on this disk can compare histories. It precedes each of its reports.
+    pub(super) fn offer(disk: u64) -> Self {
+        Message::Opened { name: OFFER, session: ClientId(disk) }
+    }
 }
 
 /// A kind of data that can be large.

@@ -1,5 +1,5 @@
-//! A [`Forwarder`] that replaces lost disks, and paces large data. It is the machine of the package quorate-runtime.
-//! Its items are hidden from the documentation, because programs use them only through that package.
+//! A [`Forwarder`] that replaces lost disks, compares histories, and paces large data. It is the machine of the package
+//! quorate-runtime. Its items are hidden from the documentation, because programs use them only through that package.
 //!
 //! The members and their ids never change, but the disks with which they vote do. Each *configuration* is an instance of
 //! Paxos. A *stop entry* in the log ends one, and names the disks of the next, which begins without promises or votes.
@@ -20,20 +20,25 @@
 //! | `survey.rs` | the reports of the members, and when a disk may get a vote |
 //! | `readiness.rs` | whether the member hears a leader, and has caught up |
 //! | `strangers.rs` | keeping out the members of another cluster |
+//! | `audit.rs` | keeping apart the members whose histories have diverged |
+//! | `room.rs` | whether a quorum has disk space for a command |
 //! | `output.rs`, `pacing.rs` | tagging messages; limits on the data in transit; when a snapshot is due |
 //! | `message.rs`, `durable.rs` | what is sent, and what is stored |
 
+mod audit;
 mod change;
 mod durable;
 mod message;
 mod output;
 mod pacing;
 mod readiness;
+mod room;
 mod strangers;
 mod survey;
 
-pub use durable::{Configuration, Durable, History, Stop, Succession, Write};
-pub use message::{Data, Message, Report};
+pub use super::history::Evidence;
+pub use durable::{Audit, Configuration, Durable, History, Stop, Succession, Write};
+pub use message::{Data, Message, Report, Statement};
 
 use super::forwarder::{self, Execution, Forwarder, ForwarderMessage, Propose};
 use super::quorum::Quorums;
@@ -41,9 +46,11 @@ use super::server::{self, Command, LogOf, Server, ServerChunk};
 use super::succession::{CatchUp, Route};
 use super::{Ballot, Slot, TimerKind};
 use crate::paxos;
+use audit::Contact;
+use message::OFFER;
 use pacing::{Transit, Window};
 use quorate_flat::Set;
-use quorate_machine::{Effects, Input, Machine, NodeId, Replicated, Weigh};
+use quorate_machine::{Effects, Input, Machine, NodeId, Replicated, RequestId, Weigh};
 use readiness::Readiness;
 use serde::{Deserialize, Serialize};
 use strangers::Speaker;
@@ -72,10 +79,12 @@ pub struct Settings {
     pub may_found: bool,
     /// No snapshot begins until the log has grown by this percentage of the last one.
     pub snapshot_percent: u32,
+    /// A random number, which must be new at each start; `None` for a member that never offers to compare histories.
+    pub nonce: Option<u64>,
 }
 
 impl Settings {
-    /// Settings for a log that begins at slot 0, without replacement of disks or proportional snapshots.
+    /// Settings for a log that begins at slot 0, without replacement of disks, proportional snapshots or a hash.
     pub fn new(server: server::Config, new_quorums: Quorums, founding_ticks: u32) -> Settings {
         Settings {
             server,
@@ -85,6 +94,7 @@ impl Settings {
             founding_ticks,
             may_found: true,
             snapshot_percent: 0,
+            nonce: None,
         }
     }
 }
@@ -112,6 +122,10 @@ pub enum Notice<N> {
     Entered(Configuration),
     /// The peers belong to another cluster than this disk. The member ignores all further input.
     OtherCluster,
+    /// The history of this disk differs from that of a majority. The member ignores all further input, also after a restart.
+    Diverged,
+    /// No quorum has disk space for this request's command. It never takes effect, and gets no response.
+    NoRoom(RequestId),
 }
 
 /// One member of a cluster.
@@ -126,12 +140,21 @@ pub struct Member<A: Replicated> {
     catch_up: CatchUp,
     /// Whether an answer of the running catch-up has arrived after its source was given up.
     has_slow_source: bool,
-    /// The peers that were sent a report since the last tick, because they are in another configuration.
+    /// The peers that were sent a report since the last tick, because a message of theirs was dropped.
     alerted: Set<NodeId>,
     /// The ballot with which this member has proposed a stop entry in its configuration.
     stopping_ballot: Option<Ballot>,
     /// By node id.
     speakers: Vec<Speaker>,
+    audit: Audit,
+    /// By node id.
+    contacts: Vec<Contact>,
+    /// The ballot with which this member has proposed the entry that begins its term.
+    term_ballot: Option<Ballot>,
+    /// By node id: how many more bytes each disk can take.
+    rooms: Vec<u64>,
+    /// For how many ticks this disk has had little room, since that last caused a snapshot.
+    scarce_ticks: u32,
     has_failed: bool,
     /// By node id.
     transit: Vec<Transit>,
@@ -166,6 +189,11 @@ impl<A: Replicated<Command: Stop>> Machine for Member<A> {
             history: durable.history.clone(),
             transit: survey.nodes().map(|_| Transit::default()).collect(),
             speakers: survey.nodes().map(|_| Speaker::default()).collect(),
+            audit: durable.audit,
+            contacts: survey.nodes().map(|_| Contact::default()).collect(),
+            term_ballot: None,
+            rooms: survey.nodes().map(|_| room::AMPLE).collect(),
+            scarce_ticks: 0,
             survey,
             readiness: Readiness::new(settings, id, &durable.log),
             catch_up: CatchUp::default(),
@@ -187,10 +215,14 @@ impl<A: Replicated<Command: Stop>> Machine for Member<A> {
         let was_leader = self.replica().leading().is_some();
 
         match input {
+            Input::Start if self.has_diverged() => self.stop_as_diverged(effects),
             Input::Start => self.start(effects),
             Input::Message { from, message } => self.receive(from, message, effects),
             Input::Timer(timer) => self.expire(timer, effects),
             Input::Request { id, request } => self.window.push(id, request),
+        }
+        if self.has_failed {
+            return;
         }
 
         // A new leader has the cluster's state once it has chosen again what its predecessors may have.
@@ -198,7 +230,9 @@ impl<A: Replicated<Command: Stop>> Machine for Member<A> {
             self.readiness.note_committed(next);
         }
 
-        // This comes before any command, so that the first leader of a new cluster finds the log empty.
+        // These come before any command, so that a term begins with its entry, and the first leader of a new cluster
+        // finds the log empty.
+        self.advance_audit(effects);
         if !was_leader {
             self.propose_change(effects);
         }
@@ -206,7 +240,7 @@ impl<A: Replicated<Command: Stop>> Machine for Member<A> {
         self.forwarder.forward_all(&mut self.effects);
         self.translate(false, effects);
         while let Some((id, request)) = self.window.pop() {
-            self.drive(Input::Request { id, request }, effects);
+            self.forward_or_refuse(id, request, effects);
         }
 
         // The process may end before the next tick.
@@ -244,6 +278,9 @@ impl<A: Replicated<Command: Stop>> Member<A> {
 
     /// Prepares a shutdown: stores the end of the chosen prefix, and makes a leader hand over.
     pub fn stop(&mut self, effects: &mut Effects<Self>) {
+        if self.has_failed {
+            return;
+        }
         self.record_chosen(effects);
         self.forwarder.stop(&mut self.effects);
         self.translate(false, effects);
@@ -274,6 +311,14 @@ impl<A: Replicated<Command: Stop>> Member<A> {
                 self.drive_replica(|replica, effects| replica.abstain(effects), effects);
             }
             Timer::Log(TimerKind::Resend) => self.resend(effects),
+            // By this record, a shell can tell the member's own unfinished snapshot from one that it receives.
+            Timer::Log(TimerKind::Capture) => {
+                if self.server().capturing().is_some_and(|(upto, ..)| upto > self.replica().durable().chosen)
+                {
+                    self.record_chosen(effects);
+                }
+                self.drive_server(Input::Timer(TimerKind::Capture), effects);
+            }
             Timer::Log(kind) => self.drive_server(Input::Timer(kind), effects),
             Timer::Retry if self.forwarder.is_oldest_proposed() => effects.set_timer(Timer::Retry),
             Timer::Retry => self.drive(Input::Timer(forwarder::Timer::Retry), effects),
@@ -316,26 +361,38 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         self.survey.note_message(from);
 
         let mut forward = |message| {
-            if self.shares_sessions_with(from) {
+            if self.shares_sessions_with(from) && self.shares_history_with(from) {
                 self.drive(Input::Message { from, message }, effects);
             }
         };
         match message {
             Message::Open(name) => forward(ForwarderMessage::Open(name)),
             Message::Forward { stamp, command } => forward(ForwarderMessage::Forward { stamp, command }),
+            Message::Opened { name: OFFER, session } => self.note_offer(from, session.0),
             Message::Opened { name, session } => match Report::in_opened(name, session) {
-                Some(report) => self.receive_report(from, report, effects),
+                Some(report) => self.receive_report(from, report, None, effects),
                 None => forward(ForwarderMessage::Opened { name, session }),
             },
             Message::Log(_) if !self.shares_first_log_with(from) => {}
             Message::Log(message) => self.route(from, 0, message, effects),
-            Message::Tagged { cluster, .. } if self.history.is_foreign(cluster) => {
+            Message::Tagged { cluster, .. } | Message::Compared { cluster, .. }
+                if self.history.is_foreign(cluster) =>
+            {
                 self.note_foreign_tag(from, cluster)
             }
             Message::Tagged { configuration, message, .. } => {
+                self.compare(from, None, effects);
                 self.route(from, configuration, message, effects)
             }
-            Message::Report(report) => self.receive_report(from, report, effects),
+            Message::Compared { configuration, evidence, message, .. } => {
+                if self.compare(from, Some(&evidence), effects) {
+                    self.route(from, configuration, message, effects)
+                }
+            }
+            Message::Report(report) => self.receive_report(from, report, None, effects),
+            Message::Statement(statement) => {
+                self.receive_report(from, statement.report, Some(&statement), effects)
+            }
             Message::Configurations(all) => self.receive_configurations(from, all, effects),
             Message::Marker(data, number) => {
                 // The acknowledgements of the data wait for the disk, and the reply must follow them.
@@ -371,11 +428,7 @@ impl<A: Replicated<Command: Stop>> Member<A> {
                     effects,
                 );
             }
-            Route::Across | Route::Dropped => {
-                if from != self.id() && self.alerted.insert(from) {
-                    effects.send(from, self.report().message());
-                }
-            }
+            Route::Across | Route::Dropped => self.alert(from, effects),
         }
     }
 

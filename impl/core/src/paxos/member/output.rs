@@ -70,14 +70,16 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         if configuration == 0 {
             // A new disk must know this member's report before it counts this member as a witness.
             if let paxos::Message::Known { .. } = message {
-                effects.send(to, self.report().message());
+                self.send_report(to, effects);
             }
             effects.push(Effect::Send { to, message: Message::Log(message) });
         } else if to == self.id() || self.admit(to, &mut message) {
-            effects.push(Effect::Send {
-                to,
-                message: Message::Tagged { cluster: self.history.cluster(), configuration, message },
-            });
+            let cluster = self.history.cluster();
+            let message = match self.evidence_for(to).map(Box::new) {
+                Some(evidence) => Message::Compared { cluster, configuration, evidence, message },
+                None => Message::Tagged { cluster, configuration, message },
+            };
+            effects.push(Effect::Send { to, message });
         }
     }
 

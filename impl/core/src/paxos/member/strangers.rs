@@ -6,7 +6,7 @@
 //!
 //! | message | how a stranger's is kept out |
 //! |---|---|
-//! | `Tagged`, `Report`, `Configurations` | It names its cluster. |
+//! | `Tagged`, `Compared`, `Report`, `Statement`, `Configurations` | It names its cluster. |
 //! | `Open`, `Opened`, `Forward` | The sender's last report must have named this cluster. |
 //! | `Log`, or a report in `Opened` | In configuration 0, an observer takes none, and the first stop entry must name the sender's disk. Later, these only ask for entries. |
 //! | `Marker`, `MarkerReply` | It needs no guard, because it can only make data cross a link again. |

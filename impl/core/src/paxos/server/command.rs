@@ -3,6 +3,7 @@
 use super::clients::{Client, ClientId, CommandId, Limits, Refusal};
 use crate::batch::Batch;
 use crate::paxos::error::ConfigError;
+use crate::paxos::history::LogHash;
 use crate::paxos::message::{self, Slot};
 use crate::paxos::state;
 use quorate_machine::{NodeId, Weigh};
@@ -71,6 +72,8 @@ pub enum ServerChunk<O, K> {
     Sessions(Batch<Client<O>>),
     /// A chunk of the state machine.
     State(K),
+    /// The hash of the log, if it has one. It is the last chunk.
+    Hash(LogHash),
 }
 
 /// A request of a client. `C` is a command, `Q` a query.

@@ -5,6 +5,7 @@
 
 use super::clients::{Client, CommandId, CommandStatus, Limits, Opened, Refusal, Table};
 use super::command::{Command, ServerChunk};
+use crate::paxos::history::{LogHash, RunningHash, begins_term};
 use crate::paxos::message::{Slot, Value};
 use crate::paxos::state::Snapshot;
 use quorate_machine::Replicated;
@@ -21,6 +22,7 @@ pub(super) struct Executor<A: Replicated> {
     pub(super) clients: Table<A::Output>,
     /// Every slot before this one is executed.
     pub(super) applied: Slot,
+    pub(super) hash: Option<Box<RunningHash>>,
 }
 
 /// Receives the result of each executed log entry. `O` is a command's output, and `D` is a change.
@@ -38,24 +40,28 @@ pub(super) trait Listener<O, D> {
 impl<A: Replicated> Executor<A> {
     /// The state before any command.
     pub(super) fn new(limits: Limits) -> Self {
-        Executor { state: A::default(), clients: Table::new(limits), applied: Slot(0) }
+        Executor { state: A::default(), clients: Table::new(limits), applied: Slot(0), hash: None }
     }
 
     /// Restores the state from a snapshot; `None` if the state machine cannot read it.
     pub(super) fn restore(limits: Limits, snapshot: &Snapshot<ChunkOf<A>>) -> Option<Self> {
         let sessions = snapshot.chunks.iter().flat_map(|chunk| match chunk {
             ServerChunk::Sessions(sessions) => &**sessions,
-            ServerChunk::State(_) => &[],
+            ServerChunk::State(_) | ServerChunk::Hash(_) => &[],
         });
         let clients = Table::restore(limits, sessions);
 
         let chunks = snapshot.chunks.iter().filter_map(|chunk| match chunk {
-            ServerChunk::Sessions(_) => None,
+            ServerChunk::Sessions(_) | ServerChunk::Hash(_) => None,
             ServerChunk::State(chunk) => Some(chunk.clone()),
         });
         let state = A::restore(&chunks.collect::<Vec<_>>())?;
 
-        Some(Executor { state, clients, applied: snapshot.upto })
+        let hash = match snapshot.chunks.last() {
+            Some(ServerChunk::Hash(log)) => Some(Box::new(RunningHash::new(log.clone(), snapshot.upto))),
+            _ => None,
+        };
+        Some(Executor { state, clients, applied: snapshot.upto, hash })
     }
 
     /// Executes the values chosen at the next slots, and reports each result to the listener.
@@ -65,12 +71,16 @@ impl<A: Replicated> Executor<A> {
         values: &[Value<Command<A::Command>>],
         listener: &mut impl Listener<A::Output, A::Change>,
     ) {
-        let Executor { state, clients, applied } = self;
+        let Executor { state, clients, applied, hash } = self;
         let mut changes = Vec::new();
 
         for value in values {
             let slot = *applied;
             *applied = slot.after(1);
+            if hash.is_some() || begins_term(value) {
+                hash.get_or_insert_with(|| Box::new(RunningHash::new(LogHash::default(), slot)))
+                    .append(value);
+            }
 
             match value {
                 Value::Command(Command::Execute { stamp, command }) => {
@@ -112,6 +122,7 @@ pub(super) struct Capture<A: Replicated> {
     pub(super) at: u32,
     clients: Table<A::Output>,
     state: A::View,
+    hash: Option<Box<LogHash>>,
 }
 
 impl<A: Replicated> Capture<A> {
@@ -119,12 +130,16 @@ impl<A: Replicated> Capture<A> {
     pub(super) fn new(executor: &mut Executor<A>) -> Self {
         let clients = executor.clients.view();
         let state = executor.state.view();
-        Capture { upto: executor.applied, at: 0, clients, state }
+        let hash = executor.hash.as_ref().map(|hash| Box::new(hash.log.clone()));
+        Capture { upto: executor.applied, at: 0, clients, state, hash }
     }
 
     /// The total number of chunks.
     pub(super) fn chunks(&self) -> u32 {
-        self.clients.chunks().saturating_add(A::chunks(&self.state))
+        self.clients
+            .chunks()
+            .saturating_add(A::chunks(&self.state))
+            .saturating_add(self.hash.is_some().into())
     }
 
     /// The next chunk.
@@ -133,6 +148,10 @@ impl<A: Replicated> Capture<A> {
         if self.at < table_chunks {
             let clients: Vec<Client<_>> = self.clients.chunk(self.at).cloned().collect();
             ServerChunk::Sessions(clients.into())
+        } else if let Some(hash) = &self.hash
+            && self.at + 1 == self.chunks()
+        {
+            ServerChunk::Hash(LogHash::clone(hash))
         } else {
             ServerChunk::State(A::chunk(&self.state, self.at - table_chunks))
         }

@@ -31,6 +31,13 @@ impl<A: Replicated> Server<A> {
         self.config.compact_every = if self.weight < weight.into() { u32::MAX } else { config.compact_every };
     }
 
+    /// Begins a snapshot now, unless snapshots are off, one is being captured, or it would hold nothing new.
+    pub(in crate::paxos) fn snapshot_early(&mut self, effects: &mut Effects<Self>) {
+        if self.boundary().is_some() && self.executor.applied > self.replica.compacted() {
+            self.begin_capture(effects);
+        }
+    }
+
     /// Takes a copy-on-write view of the state, and starts to capture a snapshot from it. The disk may
     /// already hold the first chunks of the same snapshot, from before a restart or from another replica. The
     /// capture then resumes after those chunks.

@@ -39,6 +39,8 @@ pub enum Request<C, Q> {
     Drain,
     /// Is answered at once from this replica's own state, also during a drain.
     QueryLocal(Q),
+    /// The disk can take this many more bytes. This request has no response.
+    Room(u64),
 }
 
 /// A request that is answered from a state with every command that completed before it.
@@ -61,6 +63,7 @@ pub enum Response<O, R, V> {
     Evicted,
     LocalAnswer(R),
     NotCaughtUp,
+    NoRoom,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -69,6 +72,10 @@ pub enum Notice<A: Replicated> {
     Member(<Log<A> as Machine>::Notice),
     /// The leader that is heard has changed, or whether this replica votes.
     LeaderOrRole,
+    /// This peer has begun to show another history.
+    Differs(NodeId),
+    /// The replica has stopped for good, with this status. It stands for the member's notice of that name.
+    Diverged(Status),
 }
 
 /// What was last heard from a peer.
@@ -136,13 +143,24 @@ impl<A: Replicated> Machine for Service<A> {
                 for shift in [16, 40] {
                     self.name |= (effects.choose(1 << 24) as u64) << shift;
                 }
+                // The hash of the log covers only the ids of commands. After a disk is reverted, two incarnations can
+                // have the same session, so their sequence numbers must tell their commands apart.
+                self.next_sequence = self.name >> 40;
                 self.drive(Input::Start, effects);
             }
             Input::Message { from, message } => {
-                let may_report =
-                    matches!(message, member::Message::Report(_) | member::Message::Opened { .. });
+                let may_report = matches!(
+                    message,
+                    member::Message::Statement(_)
+                        | member::Message::Report(_)
+                        | member::Message::Opened { .. }
+                );
+                let differed = self.log.differs_from(from);
                 self.drive(Input::Message { from, message }, effects);
                 self.note_contact(from, may_report, effects.now());
+                if !differed && self.log.differs_from(from) {
+                    effects.publish(Notice::Differs(from));
+                }
             }
             Input::Timer(kind) => {
                 self.awaits_tick &= kind != Timer::Tick;
@@ -188,6 +206,9 @@ impl<A: Replicated> Service<A> {
     ) {
         let pending = self.log.waiting() + self.covered.len() + self.queued.len();
         match request {
+            Request::Execute(_) | Request::Read(_) | Request::QueryLocal(_) if self.log.has_diverged() => {
+                effects.reply(id, Response::Stopping)
+            }
             Request::Execute(_) | Request::Read(_) if self.is_stopping => {
                 effects.reply(id, Response::Stopping)
             }
@@ -201,6 +222,10 @@ impl<A: Replicated> Service<A> {
                 effects.reply(id, Response::LocalAnswer(self.log.server().state().query(&query)))
             }
             Request::QueryLocal(_) => effects.reply(id, Response::NotCaughtUp),
+            Request::Room(bytes) => {
+                self.log.set_room(bytes, &mut self.log_effects);
+                self.translate(effects);
+            }
             Request::Drain => {
                 self.is_stopping = true;
                 self.draining.push(id);
@@ -220,7 +245,7 @@ impl<A: Replicated> Service<A> {
 
     fn is_voter(&self) -> bool {
         let replica = self.log.server().replica();
-        replica.is_admitted() && !replica.is_observer()
+        replica.is_admitted() && !replica.is_observer() && !self.log.has_diverged()
     }
 
     /// The status, except for what only the shell knows.
@@ -239,18 +264,20 @@ impl<A: Replicated> Service<A> {
                 last_contact: contact.time.map(|time| now.saturating_sub(time)),
                 lag: contact.progress.map(lag),
                 is_voter: report.is_some_and(|report| report.votes),
+                differs: self.log.differs_from(*peer),
             }
         });
 
         let log = &replica.durable().log;
         Status {
-            leader: self.log.heard_leader().map(|leader| leader.0),
+            leader: self.log.heard_leader().filter(|_| !self.log.has_diverged()).map(|leader| leader.0),
             applied: server.applied().0,
             is_voter: self.is_voter(),
             committed: replica.chosen().0,
             log_entries: log.end() - log.offset(),
             log_bytes: 0,
             peers: peers.collect(),
+            has_diverged: self.log.has_diverged(),
         }
     }
 
@@ -266,11 +293,16 @@ impl<A: Replicated> Service<A> {
     }
 
     fn translate(&mut self, effects: &mut Effects<Self>) {
-        for effect in self.log_effects.drain() {
+        let mut taken = mem::take(&mut self.log_effects);
+        for effect in taken.drain() {
             match effect {
                 Effect::Send { to, message } => effects.push(Effect::Send { to, message }),
                 Effect::Persist(write) => effects.push(Effect::Persist(write)),
                 Effect::Barrier => effects.push(Effect::Barrier),
+                Effect::Publish(member::Notice::Diverged) => {
+                    effects.publish(Notice::Diverged(self.status(effects.now())))
+                }
+                Effect::Publish(member::Notice::NoRoom(id)) => effects.reply(id, Response::NoRoom),
                 Effect::Publish(notice) => effects.push(Effect::Publish(Notice::Member(notice))),
                 Effect::SetTimer(kind) => effects.push(Effect::SetTimer(kind)),
                 Effect::CancelTimer(kind) => effects.push(Effect::CancelTimer(kind)),
@@ -298,6 +330,7 @@ impl<A: Replicated> Service<A> {
                 },
             }
         }
+        self.log_effects = taken;
     }
 }
 

@@ -13,6 +13,9 @@ pub enum Entry<C> {
     /// Ends a configuration, and is never applied. It belongs to format 2: a release of format 1 must be unable to
     /// decode it, because it would execute the entries that follow.
     Stop(Box<Configuration>),
+    /// Begins a leader's term, and is never applied. It belongs to format 3: an earlier release must be unable to decode
+    /// it, because its snapshots would lack the hash of the log.
+    Term,
 }
 
 impl<C> Stop for Entry<C> {
@@ -23,13 +26,22 @@ impl<C> Stop for Entry<C> {
     fn next(&self) -> Option<&Configuration> {
         if let Entry::Stop(next) = self { Some(next) } else { None }
     }
+
+    fn term() -> Self {
+        Entry::Term
+    }
+
+    /// The log holds a command, and so does the checkpoint that replaces the log. A query is never refused.
+    fn needed_room(&self) -> u64 {
+        if let Entry::Command { bytes, .. } = self { 2 * u64::from(*bytes).max(1) } else { 0 }
+    }
 }
 
 impl<C> Weigh for Entry<C> {
     fn weight(&self) -> u64 {
         match self {
             Entry::Command { bytes, .. } => u64::from(*bytes),
-            Entry::ReadBarrier | Entry::Stop(_) => 1,
+            Entry::ReadBarrier | Entry::Stop(_) | Entry::Term => 1,
         }
     }
 }
@@ -59,7 +71,7 @@ impl<A: Replicated> Replicated for State<A> {
     ) -> Self::Output {
         match entry {
             Entry::Command { command, .. } => Some(self.0.apply_noting(index, command, changes)),
-            Entry::ReadBarrier | Entry::Stop(_) => None,
+            Entry::ReadBarrier | Entry::Stop(_) | Entry::Term => None,
         }
     }
 

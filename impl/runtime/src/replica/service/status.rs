@@ -26,6 +26,9 @@ pub struct Status {
     /// The other members, in the order of their ids.
     #[serde(default)]
     pub peers: Vec<PeerStatus>,
+    /// Whether this replica has stopped for good, because its history differs from that of a majority of the voters.
+    #[serde(default)]
+    pub has_diverged: bool,
 }
 
 /// What one replica knows about another member.
@@ -40,4 +43,7 @@ pub struct PeerStatus {
     pub lag: Option<u64>,
     /// Whether it has lately reported that it votes.
     pub is_voter: bool,
+    /// Whether its last message has shown another history than this replica's. The two then ignore each other.
+    #[serde(default)]
+    pub differs: bool,
 }

@@ -61,7 +61,7 @@ fn a_snapshot_is_captured_chunk_by_chunk_while_commands_continue() {
         .iter()
         .flat_map(|part| match part {
             ServerChunk::State(chunk) => chunk.clone(),
-            ServerChunk::Sessions(_) => Vec::new(),
+            ServerChunk::Sessions(_) | ServerChunk::Hash(_) => Vec::new(),
         })
         .collect();
     assert_eq!(state, [1; 8], "PX-S15: the snapshot must hold exactly 8 slots, despite later commands");

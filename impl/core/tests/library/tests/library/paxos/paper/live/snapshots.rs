@@ -56,7 +56,7 @@ fn state_of(disk: &Disk) -> (Slot, Ledger) {
     let snapshot = disk.snapshot.as_ref().expect("expected a complete snapshot");
     let state = snapshot.chunks.iter().filter_map(|part| match part {
         ServerChunk::State(chunk) => Some(chunk.clone()),
-        ServerChunk::Sessions(_) => None,
+        ServerChunk::Sessions(_) | ServerChunk::Hash(_) => None,
     });
     (
         snapshot.upto,
