@@ -80,6 +80,13 @@ async fn answer(store: &Replica<Store>, question: &str) -> String {
             Ok(found) => found.unwrap_or_default().version.to_string(),
             Err(error) => error.to_string(),
         },
+        ("local-writes", keys) => {
+            let mut writes = 0;
+            for key in 0..keys.parse::<usize>().unwrap() {
+                writes += store.query_local(key.to_string()).await.unwrap().unwrap_or_default().version;
+            }
+            writes.to_string()
+        }
         ("burst", arguments) => burst(store, numbers(arguments)).await,
         ("diverged", _) => store.status().await.unwrap().has_diverged.to_string(),
         ("stop", _) => format!("{:?}", store.stop().await),

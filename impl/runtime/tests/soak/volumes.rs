@@ -108,6 +108,24 @@ fn set_when_possible(replica: &mut Console, key: usize, bytes: usize) {
     });
 }
 
+/// Repeats a write that times out, as long as the replica executes others meanwhile. Returns the number of timeouts.
+fn set_while_progressing(replica: &mut Console, keys: usize) -> usize {
+    let question = format!("local-writes {keys}");
+    let mut timeouts = 0;
+    loop {
+        let before = replica.ask(&question);
+        match set(replica, 0, MEGABYTE) {
+            Ok(_) => return timeouts,
+            Err(error) if error.starts_with(REFUSED) => {
+                set_when_possible(replica, 0, MEGABYTE);
+                return timeouts;
+            }
+            Err(error) => assert_ne!(replica.ask(&question), before, "the replica has stalled: {error}"),
+        }
+        timeouts += 1;
+    }
+}
+
 /// At each replica, `clients` each send eight overwrites of 1 MB at once.
 fn a_burst_of_overwrites_stops_nobody(members: usize, mebibytes: u32, keys: usize, clients: usize) {
     let mut cluster = Cluster::start(members, mebibytes);
@@ -121,14 +139,14 @@ fn a_burst_of_overwrites_stops_nobody(members: usize, mebibytes: u32, keys: usiz
             Vec::from_iter(cluster.replicas.iter_mut().map(|replica| scope.spawn(|| replica.ask(&burst))));
         String::from_iter(bursts.into_iter().map(|burst| burst.join().unwrap()))
     });
-    let [confirmed, refused, unknown] = ['+', '-', '?'].map(|kind| outcomes.matches(kind).count());
+    let [confirmed, refused, mut unknown] = ['+', '-', '?'].map(|kind| outcomes.matches(kind).count());
     println!(
         "{members} on {mebibytes} MiB with {keys} MB: {confirmed} confirmed, {refused} refused, {unknown} unknown"
     );
 
     // On a busy machine a call may time out behind the others. These writes wait for all of those.
     for replica in &mut cluster.replicas {
-        set_when_possible(replica, 0, MEGABYTE);
+        unknown += set_while_progressing(replica, keys);
     }
 
     cluster.restart();
