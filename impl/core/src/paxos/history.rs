@@ -8,9 +8,7 @@
 //! `node` and `member` share [`Terms`] and [`Position`], but hash different things. All types but [`RunningHash`] are stored
 //! or sent, and their encoding is positional: never reorder or change a field, or change how a hash is computed.
 
-use super::message::{Slot, Value};
-use super::server::Command;
-use super::server::clients::{ClientId, CommandId, Sequence};
+use super::message::Slot;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
@@ -81,19 +79,6 @@ impl Terms {
     }
 }
 
-/// The client of the entries that begin a term. It never has a session, so executing one changes no state.
-const LEADER: ClientId = ClientId(u64::MAX - 1);
-
-/// The id of the command with which a leader begins its term. A reverted disk can repeat a ballot, but not a `nonce`.
-pub(super) fn term_stamp(nonce: u64) -> CommandId {
-    CommandId { client: LEADER, sequence: Sequence(nonce), acknowledged: Sequence(0) }
-}
-
-#[inline(always)]
-pub(super) fn begins_term<C>(value: &Value<Command<C>>) -> bool {
-    matches!(value, Value::Command(Command::Execute { stamp, .. }) if stamp.client == LEADER)
-}
-
 /// The hash of a server's executed log, as a snapshot holds it. Only the replicas of quorate-runtime have one.
 ///
 /// It is the CRC-32 of the kind and the command id of each entry, from the first that begins a term. It covers neither
@@ -137,21 +122,14 @@ impl RunningHash {
         RunningHash { log, applied, recent: VecDeque::new() }
     }
 
-    /// Adds the value of the next slot.
-    pub(super) fn append<C>(&mut self, value: &Value<Command<C>>) {
+    /// Adds the next slot, whose entry these bytes identify.
+    pub(super) fn append(&mut self, id: &[u8], begins_term: bool) {
         let before = self.log.hash;
         let mut hasher = crc32fast::Hasher::new_with_initial(before);
-        match value {
-            Value::Noop => hasher.update(&[1]),
-            Value::Command(Command::Open) => hasher.update(&[2]),
-            Value::Command(Command::Execute { stamp, .. }) => {
-                let id = (u128::from(stamp.client.0) << 64) | u128::from(stamp.sequence.0);
-                hasher.update(&id.to_le_bytes());
-            }
-        }
+        hasher.update(id);
         self.log.hash = hasher.finalize();
 
-        if begins_term(value) {
+        if begins_term {
             self.log.terms.push(TermStart { slot: self.applied, before, after: self.log.hash });
         }
         self.recent.truncate(RECENT_HASHES - 1);

@@ -14,6 +14,7 @@
 //! | `executor.rs` | the replicated state, and the capture of a snapshot of it |
 //! | `snapshots.rs` | when a snapshot is taken |
 //! | `succession.rs` | halting at a stop entry, and continuing in the next instance of Paxos |
+//! | `terms.rs` | the entries that begin a term, and what the hash of the log covers |
 //! | `waiters.rs` | which request waits for which slot |
 //!
 //! # What a server guarantees
@@ -36,10 +37,12 @@ mod command;
 mod executor;
 mod snapshots;
 mod succession;
+mod terms;
 mod waiters;
 
 pub use super::history::LogHash;
 pub use command::{Command, Config, Notice, Request, Response, ServerChunk};
+pub(super) use terms::term_stamp;
 
 use super::history::RunningHash;
 use super::message::{self, ReplicaRole, Slot, TimerKind, Value};

@@ -12,8 +12,8 @@
 use super::message::{Message, Report, Statement};
 use super::{Audit, Member, Notice, Stop, Write};
 use crate::paxos::forwarder::IGNORED;
-use crate::paxos::history::{Evidence, Position, Verdict, term_stamp};
-use crate::paxos::server::Request;
+use crate::paxos::history::{Evidence, Position, Verdict};
+use crate::paxos::server::{Request, term_stamp};
 use quorate_machine::{Effects, Input, NodeId, Replicated};
 use serde::Serialize;
 

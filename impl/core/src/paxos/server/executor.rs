@@ -5,7 +5,8 @@
 
 use super::clients::{Client, CommandId, CommandStatus, Limits, Opened, Refusal, Table};
 use super::command::{Command, ServerChunk};
-use crate::paxos::history::{LogHash, RunningHash, begins_term};
+use super::terms;
+use crate::paxos::history::{LogHash, RunningHash};
 use crate::paxos::message::{Slot, Value};
 use crate::paxos::state::Snapshot;
 use quorate_machine::Replicated;
@@ -77,9 +78,9 @@ impl<A: Replicated> Executor<A> {
         for value in values {
             let slot = *applied;
             *applied = slot.after(1);
-            if hash.is_some() || begins_term(value) {
-                hash.get_or_insert_with(|| Box::new(RunningHash::new(LogHash::default(), slot)))
-                    .append(value);
+            if hash.is_some() || terms::begins_term(value) {
+                let hash = hash.get_or_insert_with(|| Box::new(RunningHash::new(LogHash::default(), slot)));
+                terms::append(hash, value);
             }
 
             match value {
