@@ -54,7 +54,7 @@ pub(crate) fn plan(setup: Setup, random: Random, length: Duration) -> Plan<Compu
     draw.operations();
     match setup.disks {
         Disks::Ordinary if draw.one_in(4) => draw.forgetful_disk(),
-        Disks::Ordinary => {}
+        Disks::Ordinary | Disks::Strained => {}
         Disks::Cloned | Disks::CopiedInTurn => draw.clones(),
         Disks::AllSmall | Disks::OneSmall(_) => {
             draw.sometime(Incident::Toggle(setup.client(), Order::Fill, Order::DeleteFill))
@@ -132,6 +132,44 @@ pub(crate) fn one_slowest_disk(setup: Setup, random: Random, length: Duration) -
         spreads = !spreads;
         servers.rotate_left(1);
         at += lasting + SINGLE_FAULT_PERIOD;
+    }
+    draw.plan
+}
+
+/// A plan of bursts of large writes, between which another program fills one volume or all. Every second plan has
+/// other faults too.
+pub(crate) fn strained_disks(setup: Setup, random: Random, length: Duration) -> Plan<Computer> {
+    let mut draw = Draw::new(setup, random, length);
+    if draw.one_in(2) {
+        draw.faults();
+    }
+
+    let mut at = SINGLE_FAULT_PERIOD;
+    let mut fills_all = draw.one_in(2);
+    while at < draw.ending {
+        for _ in 0..3 {
+            let count = draw.pick(&[16, 40, 80]);
+            draw.plan.request(at, setup.client(), Order::Burst(count));
+            at += draw.around(&[300, 3_000]);
+        }
+
+        // The reserve cannot hold a burst that is in flight when the volume fills. Only a fault delays one this long.
+        at += Duration::from_secs(10);
+        let lasting = draw.around(&[15_000]);
+        let servers = setup.shuffled_servers(&mut draw.random);
+        let filled = if fills_all { &servers[..] } else { &servers[..1] };
+
+        let is_troubled = draw.plan.incidents.iter().any(|(span, incident)| {
+            let is_fault =
+                !matches!(incident, Incident::Request(..) | Incident::Toggle(_, Order::FillVolume, _));
+            is_fault && span.start < at + FOUNDING && at < span.end + 2 * FOUNDING
+        });
+        for server in filled.iter().filter(|_| !is_troubled) {
+            draw.plan.add(at, lasting, Incident::Toggle(*server, Order::FillVolume, Order::ClearVolume));
+        }
+
+        fills_all = !fills_all;
+        at += lasting + draw.around(&[10_000]);
     }
     draw.plan
 }

@@ -108,6 +108,11 @@ pub(crate) enum Order {
     DeleteFill,
     /// Whether the values are so large that servers take snapshots, and catch up by them.
     LargeWrites(bool),
+    /// Sends each server this many large overwrites at once.
+    Burst(u8),
+    /// Another program takes all free space on a server's volume, or gives it back.
+    FillVolume,
+    ClearVolume,
     AddServer(NodeId),
     RemoveServer(NodeId),
 }
@@ -201,6 +206,9 @@ impl Order {
             Order::KillInstance(instance) => format!("kill instance {instance}"),
             Order::StartInstance(instance) => format!("start instance {instance}"),
             Order::ToggleFile(instance) => format!("create or delete the file of instance {instance}"),
+            Order::Burst(count) => format!("send each server {count} large writes"),
+            Order::FillVolume => "let another program fill its volume".to_owned(),
+            Order::ClearVolume => "delete the other program's files".to_owned(),
             Order::AddServer(server) => format!("add server {server}"),
             Order::RemoveServer(server) => format!("remove server {server}"),
             other => format!("do {other:?}"),

@@ -7,7 +7,7 @@
 //! | `computer.rs`, `io.rs` | a computer as a node of the world |
 //! | `server/`, `host/`, `locker.rs` | the production cores, each in a model of its shell |
 //! | `client/` | the writers, the stock ZooKeeper clients, and the operator |
-//! | `property.rs`, `premise.rs` | what must hold, and when |
+//! | `property/`, `premise.rs` | what must hold, and when |
 //! | `history.rs`, `view.rs` | what the properties read |
 
 mod client;
@@ -28,7 +28,7 @@ use history::History;
 use quorate::simulate::Random;
 use quorate::world::Scope;
 use quorate::world::timed::{Plan, Report, Timed};
-use setup::Setup;
+use setup::{Disks, Setup};
 use std::time::Duration;
 
 /// The usual length of a run.
@@ -61,6 +61,9 @@ impl Deployment {
         } else if seed % 16 == 3 {
             setup = setup.plain();
             faults::one_slowest_disk(setup, random, length)
+        } else if seed % 16 == 13 {
+            setup = Setup { disks: Disks::Strained, metadata_bytes: 100, ..setup.plain() };
+            faults::strained_disks(setup, random, length)
         } else {
             faults::plan(setup, random, length)
         };

@@ -214,7 +214,7 @@ pub(crate) fn impaired(incident: &Incident<Computer>) -> Nodes {
         | Incident::Crash(node)
         | Incident::Wipe(node)
         | Incident::Restore { node, .. }
-        | Incident::Toggle(node, Order::Kill, _) => bit(*node),
+        | Incident::Toggle(node, Order::Kill | Order::FillVolume, _) => bit(*node),
         _ => 0,
     }
 }
@@ -223,6 +223,20 @@ pub(crate) fn forgetful(at: &At) -> Nodes {
     let forgets =
         |incident: &&Incident<Computer>| matches!(incident, Incident::Wipe(_) | Incident::Restore { .. });
     at.incidents(Duration::MAX).filter(forgets).fold(0, |nodes, incident| nodes | impaired(incident))
+}
+
+/// The servers whose volumes another program has filled within the period.
+pub(crate) fn filled(at: &At, period: Duration) -> Nodes {
+    at.incidents(period).filter(|incident| is_filling(incident)).fold(0, |nodes, fill| nodes | impaired(fill))
+}
+
+/// Whether the servers have had no fault within the period, except for filled volumes.
+pub(crate) fn has_only_full_disks(at: &At, period: Duration) -> bool {
+    at.incidents(period).all(|incident| is_filling(incident) || troubled_servers(at, incident) == 0)
+}
+
+fn is_filling(incident: &Incident<Computer>) -> bool {
+    matches!(incident, Incident::Toggle(_, Order::FillVolume, _))
 }
 
 /// Whether a server runs on an old copy of a disk.

@@ -7,6 +7,11 @@ pub(crate) const QUOTA_BYTES: u64 = 256 << 10;
 pub(crate) const RAISED_QUOTA_BYTES: u64 = 64 << 20;
 pub(crate) const LARGE_METADATA_BYTES: usize = 22_000;
 
+/// A small volume has room for about half of what the filler writes, and cannot hold two snapshots of it all.
+pub(crate) const SMALL_VOLUME_BYTES: u64 = 2 * QUOTA_BYTES;
+/// The reserve takes the same share of it as of the smallest supported volume.
+pub(crate) const SMALL_RESERVE_BYTES: u64 = SMALL_VOLUME_BYTES / 16;
+
 /// The session timeouts of the stock ZooKeeper clients.
 pub(crate) const SHORT_SESSION_MS: u64 = 10_000;
 pub(crate) const LONG_SESSION_MS: u64 = 30_000;
@@ -37,6 +42,8 @@ pub(crate) enum Disks {
     CopiedInTurn,
     AllSmall,
     OneSmall(NodeId),
+    /// All are small, get bursts of large writes, and are filled by another program.
+    Strained,
 }
 
 impl Setup {
@@ -70,12 +77,13 @@ impl Setup {
     }
 
     pub(crate) fn has_small_volume(self) -> bool {
-        matches!(self.disks, Disks::AllSmall | Disks::OneSmall(_))
+        matches!(self.disks, Disks::AllSmall | Disks::OneSmall(_) | Disks::Strained)
     }
 
-    /// The size of a small volume. It has room for about half of what the filler writes, and cannot hold two snapshots of it all.
+    /// The size of the server's volume, if it is small.
     pub(crate) fn volume_bytes(self, server: NodeId) -> Option<u64> {
-        (self.disks == Disks::AllSmall || self.disks == Disks::OneSmall(server)).then_some(2 * QUOTA_BYTES)
+        let is_small = [Disks::AllSmall, Disks::OneSmall(server), Disks::Strained].contains(&self.disks);
+        is_small.then_some(SMALL_VOLUME_BYTES)
     }
 
     pub(crate) fn server_count(self) -> u16 {

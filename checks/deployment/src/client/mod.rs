@@ -2,11 +2,14 @@
 
 mod filler;
 mod operator;
+mod overwriter;
 mod stock;
 mod writer;
 
+pub(crate) use overwriter::Overwriter;
+
 use crate::io::{Io, Note, Order, Packet, Program};
-use crate::setup::{LONG_SESSION_MS, SHORT_SESSION_MS, Setup};
+use crate::setup::{Disks, LONG_SESSION_MS, SHORT_SESSION_MS, Setup};
 use filler::Filler;
 use operator::Operator;
 use quorate_machine::NodeId;
@@ -20,6 +23,8 @@ pub(crate) struct Client {
     pub(crate) setup: Setup,
     /// By server.
     pub(crate) writers: Vec<Writer>,
+    /// By server, if the disks are strained.
+    pub(crate) overwriters: Vec<Overwriter>,
     pub(crate) stock: Vec<StockClient>,
     pub(crate) operator: Operator,
     filler: Filler,
@@ -30,9 +35,11 @@ pub(crate) struct Client {
 
 impl Client {
     pub(crate) fn new(setup: Setup) -> Client {
+        let strained = setup.servers().filter(|_| setup.disks == Disks::Strained);
         Client {
             setup,
             writers: setup.servers().map(Writer::new).collect(),
+            overwriters: strained.map(Overwriter::new).collect(),
             stock: if setup.has_stock_clients { stock_clients(setup) } else { Vec::new() },
             operator: Operator::new(setup.founders),
             filler: Filler::default(),
@@ -62,6 +69,11 @@ impl Client {
             }
         }
 
+        for overwriter in &mut self.overwriters {
+            overwriter.overwrite(io);
+            overwriter.delete(io);
+        }
+
         let server = self.operator.voters[io.random.below(self.operator.voters.len())];
         self.filler.send(server, io);
         self.operator.advance(server, io);
@@ -85,6 +97,9 @@ fn stock_clients(setup: Setup) -> Vec<StockClient> {
 impl Program for Client {
     fn receive(&mut self, from: NodeId, packet: Packet, io: &mut Io) {
         self.writers[usize::from(from.0)].receive(&packet, io);
+        if let Some(overwriter) = self.overwriters.get_mut(usize::from(from.0)) {
+            overwriter.receive(&packet, io);
+        }
         self.filler.receive(from, &packet, io);
         self.operator.receive(&packet, io);
         for client in &mut self.stock {
@@ -92,11 +107,16 @@ impl Program for Client {
         }
     }
 
-    fn obey(&mut self, order: Order, _: &mut Io) {
+    fn obey(&mut self, order: Order, io: &mut Io) {
         match order {
             Order::Fill => self.filler = Filler::filling(),
             Order::DeleteFill => self.filler = Filler::deleting(),
             Order::LargeWrites(are_large) => self.value_bytes = if are_large { LARGE_VALUE_BYTES } else { 0 },
+            Order::Burst(count) => {
+                for overwriter in &mut self.overwriters {
+                    (0..count).for_each(|_| overwriter.overwrite(io));
+                }
+            }
             Order::AddServer(node) | Order::RemoveServer(node) => self.operator.changes.push_back(node),
             other => unreachable!("the client cannot {other:?}"),
         }

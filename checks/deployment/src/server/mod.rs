@@ -6,7 +6,7 @@ mod ports;
 mod volume;
 
 use crate::io::{Io, Note, Order, Packet, Program, Record, Segment};
-use crate::setup::{QUOTA_BYTES, RAISED_QUOTA_BYTES, Setup};
+use crate::setup::{QUOTA_BYTES, RAISED_QUOTA_BYTES, SMALL_RESERVE_BYTES, Setup};
 use engine::Engine;
 use quorate_core::node::timed::server_config;
 use quorate_core::node::{Config, DiskSpace, Durable, Message, Node, Request, Write};
@@ -64,6 +64,11 @@ impl Server {
         self.engine.as_ref()?.handed_over_ms
     }
 
+    /// The space for a snapshot on a small volume.
+    pub(crate) fn free_bytes(&self) -> Option<u64> {
+        self.volume.as_ref().map(Volume::free_bytes)
+    }
+
     fn start(&mut self, io: &mut Io) {
         if self.files.log().epoch == 0 {
             io.records.push(Record::Server(Write::Log(paxos::Write::Epoch(io.random.bits().max(1)))));
@@ -88,11 +93,21 @@ impl Server {
         config.disk_space = Some(self.volume.as_ref().map_or(DiskSpace::new(0, DISK_BYTES), Volume::space));
         config.quota_bytes = self.quota_bytes;
 
-        // A small volume is a scale model, so the log that peers keep for catching up shrinks with it.
+        // A small volume is a scale model, so the reserve and the log that peers keep for catching up shrink with it.
         if self.setup.has_small_volume() {
             config.log.log_bytes = (QUOTA_BYTES / 2) as u32;
+            config.disk_reserve_bytes = SMALL_RESERVE_BYTES;
         }
         config
+    }
+
+    /// Comes before the input of a step, when the volume has seen all records that the node has issued.
+    fn measure(&mut self, io: &mut Io) {
+        if let Some(engine) = &mut self.engine
+            && let Some(space) = self.volume.as_mut().and_then(|volume| volume.measure(io.now))
+        {
+            engine.request(Request::DiskSpace(space), io);
+        }
     }
 
     /// Takes a step of the clone. Its disk syncs at once, and the properties do not observe it.
@@ -114,7 +129,12 @@ impl Server {
 impl Program for Server {
     fn receive(&mut self, from: NodeId, packet: Packet, io: &mut Io) {
         match &packet {
-            Packet::Synced(count) => self.unsynced -= count,
+            Packet::Synced(count) => {
+                self.unsynced -= count;
+                if let Some(volume) = &mut self.volume {
+                    volume.sync(*count);
+                }
+            }
             Packet::Peer(socket, _)
                 if self.clone.as_ref().is_some_and(|clone| clone.peers.has_dialed(*socket)) =>
             {
@@ -128,6 +148,7 @@ impl Program for Server {
             _ => {}
         }
 
+        self.measure(io);
         if let Some(engine) = &mut self.engine {
             engine.receive(from, packet, io);
         } else if let Some(refusal) = refusal(&packet) {
@@ -146,6 +167,8 @@ impl Program for Server {
                 self.in_clone(io, |clone, io| *clone = Some(Engine::start(&config, &files, io)));
             }
             Order::KillClone => self.clone = None,
+            Order::FillVolume => self.volume.as_mut().expect("it is small").fill(SMALL_RESERVE_BYTES),
+            Order::ClearVolume => self.volume.as_mut().expect("it is small").clear(),
             other => unreachable!("a server cannot {other:?}"),
         }
     }
@@ -163,11 +186,6 @@ impl Program for Server {
         if let Some(engine) = self.engine.take_if(|engine| self.is_killed || engine.has_failed) {
             self.has_failed = engine.has_failed;
             engine.exit(io);
-        }
-        if let (Some(engine), Some(volume)) = (&mut self.engine, &self.volume)
-            && engine.node().disk_space(io.id) != Some(volume.space())
-        {
-            engine.request(Request::DiskSpace(volume.space()), io);
         }
 
         let mut due = self.engine.as_mut().map_or(u64::MAX, |engine| engine.advance(io));

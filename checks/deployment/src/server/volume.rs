@@ -1,24 +1,74 @@
 //! A small volume, which counts the encoded bytes of a server's records.
 
+use quorate_core::node::timed::Backlog;
 use quorate_core::node::{DiskSpace, Durable, Write};
 use quorate_core::paxos;
 use quorate_machine::Plain;
+use std::collections::VecDeque;
+
+/// A server measures its volume this often, and whenever a 32nd of the free space has gone.
+const MEASURE_MS: u64 = 500;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Volume {
     size: u64,
+    /// The bytes that another program has taken.
+    foreign: u64,
     used: u64,
     unfinished_snapshot: u64,
+    /// The value of `used` as of the last sync, and after each later record.
+    synced: u64,
+    unsynced: VecDeque<(u64, Backlog)>,
+    backlog: Backlog,
+    /// The time of the last measurement that the node has got, and its free bytes.
+    measured: (u64, u64),
 }
 
 impl Volume {
     pub(super) fn new(size: u64, files: &Durable) -> Volume {
-        let log = paxos::Durable { partial: None, ..files.log().clone() };
-        Volume { size, used: encoded_bytes(&log), unfinished_snapshot: 0 }
+        let used = encoded_bytes(&paxos::Durable { partial: None, ..files.log().clone() });
+        Volume {
+            size,
+            foreign: 0,
+            used,
+            unfinished_snapshot: 0,
+            synced: used,
+            unsynced: VecDeque::new(),
+            backlog: Backlog::default(),
+            measured: (0, 0),
+        }
     }
 
+    /// A measurement. As in the server, it misses the records that still wait for the disk.
     pub(super) fn space(&self) -> DiskSpace {
-        DiskSpace::new(self.used, self.size.saturating_sub(self.used))
+        DiskSpace::new(self.synced, self.size.saturating_sub(self.foreign + self.synced))
+    }
+
+    /// What the server tells its node, if a measurement is due.
+    pub(super) fn measure(&mut self, now: u64) -> Option<DiskSpace> {
+        let space = self.space();
+        let (measured_at, free) = self.measured;
+        if now < measured_at + MEASURE_MS && space.free.abs_diff(free) <= free / 32 {
+            return None;
+        }
+
+        let left = self.backlog.deduct_from(space)?;
+        self.measured = (now, space.free);
+        Some(left)
+    }
+
+    /// The space for a snapshot, once all records are written.
+    pub(super) fn free_bytes(&self) -> u64 {
+        self.size.saturating_sub(self.foreign + self.used)
+    }
+
+    /// Lets another program take all free space except the server's reserve.
+    pub(super) fn fill(&mut self, reserve: u64) {
+        self.foreign += self.free_bytes().saturating_sub(self.unfinished_snapshot + reserve);
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.foreign = 0;
     }
 
     /// Returns whether the record fits.
@@ -32,11 +82,24 @@ impl Volume {
             _ => self.used += bytes,
         }
 
-        let fits = self.used + self.unfinished_snapshot <= self.size;
+        let fits = self.foreign + self.used + self.unfinished_snapshot <= self.size;
         if let Write::Checkpoint(_) = write {
             self.used = std::mem::take(&mut self.unfinished_snapshot);
         }
+
+        let mut record = Backlog::default();
+        record.add(write);
+        self.backlog.add(write);
+        self.unsynced.push_back((self.used, record));
         fits
+    }
+
+    /// Notes that the oldest `count` unsynced records are durable.
+    pub(super) fn sync(&mut self, count: usize) {
+        for (used, record) in self.unsynced.drain(..count) {
+            self.synced = used;
+            self.backlog.remove(record);
+        }
     }
 }
 

@@ -78,7 +78,7 @@ pub(super) fn reaches_limits(claims: &mut Claims<Model>) {
 }
 
 pub(super) fn refuses_growth(claims: &mut Claims<Model>) {
-    let text = "on one continuation: a write is refused for lack of space exactly if it adds data, and no majority of the voters has room";
+    let text = "on one continuation: a new znode is refused exactly if no majority of the voters has room for it, and deletes go on";
     claims.always_step("ND-L90", text, |model, _, _, after| fill_disks(model, after)).when_step(is_due);
 }
 

@@ -135,7 +135,7 @@ const MUTANTS: &[Step] = &[
 
 const FUZZERS: &[Step] = &[Step::in_parts("fuzz", server::fuzzers, server::fuzz)];
 
-/// Fresh seeds, and soak tests.
+/// Fresh seeds, small volumes, and soak tests.
 const SEEDS: &[Step] = &[
     // The memory of a simulated server is never freed, so 200 runs take eight processes.
     Step::shell(
@@ -147,6 +147,7 @@ const SEEDS: &[Step] = &[
         "balancer",
         "QUORATE_SCENARIOS=2000 cargo test --release --locked -p quorate-proxy-tests -- --nocapture",
     ),
+    Step::shell("volumes", "cargo test --workspace --locked --test volumes"),
     Step::shell("soak", "cargo test --workspace --locked --test soak"),
     Step::shell("runtime-soak", "cargo test --workspace --locked --test runtime-soak"),
 ];

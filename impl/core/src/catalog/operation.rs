@@ -156,7 +156,8 @@ pub enum Refusal {
     Unexpected,
     /// The host's agent has reached its limit of instances and checks.
     HostFull,
-    /// The operation adds data, and the cluster has reached its quota of this many bytes.
+    /// The operation adds data, and the cluster has reached its quota of this many bytes. With 0, a majority of the
+    /// servers has no disk space for the operation, whether or not it adds data.
     Quota(u64),
     /// The host's agent cannot write a new registration to its disk.
     HostDisk,

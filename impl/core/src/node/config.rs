@@ -126,14 +126,17 @@ pub struct Config {
     #[serde(default)]
     pub auto_replace: bool,
     /// The used and free space on this node's disk at startup. If it is set, nodes report their disk space to
-    /// each other. They then refuse a write that adds data, unless a majority of the voters has room for it.
+    /// each other. They then refuse a write unless a majority of the voters has room for it.
     /// Requires `audit_nonce`.
     ///
-    /// Send [`Request::DiskSpace`](super::Request::DiskSpace) whenever the space changes. Without new
-    /// measurements, the node goes on writing entries, but postpones snapshots once the entries add up to the
-    /// free space.
+    /// Send [`Request::DiskSpace`](super::Request::DiskSpace) whenever the space changes. Between
+    /// measurements, the node estimates the effect of its own writes.
     #[serde(default)]
     pub disk_space: Option<DiskSpace>,
+    /// The part of each disk's free space that only deletes, sessions, health results and elections may use. Every
+    /// node of a cluster should have the same value.
+    #[serde(default)]
+    pub disk_reserve_bytes: u64,
 }
 
 /// The limits that affect how entries execute. They are stored in the log, so adding a field would break the
@@ -252,6 +255,7 @@ impl Config {
             peer_wait_ticks: 20,
             auto_replace: true,
             disk_space: None,
+            disk_reserve_bytes: 0,
         }
     }
 
@@ -287,6 +291,11 @@ impl Config {
             return Err(ConfigError::SessionTimeouts { least, min, max });
         }
         Ok(())
+    }
+
+    /// The part of the reserve that even deletes leave free, for promises and for the program's own files.
+    pub(super) fn disk_floor_bytes(&self) -> u64 {
+        self.disk_reserve_bytes / 64
     }
 
     /// The number of ticks from a session's last heartbeat until the leader expires the session. This is the

@@ -1,6 +1,7 @@
 //! Computes how much data a disk can hold. A disk needs room for two snapshots, the log between them, and the
 //! entries in flight.
 
+use super::config::Config;
 use serde::{Deserialize, Serialize};
 
 /// The maximum disk space, in bytes, that is reserved for log entries in flight while a snapshot is written.
@@ -24,8 +25,43 @@ impl DiskSpace {
         DiskSpace { used, free }
     }
 
+    pub(super) fn total(self) -> u64 {
+        self.used.saturating_add(self.free)
+    }
+
+    /// The same disk, with files of another size.
+    pub(super) fn with_used(self, bytes: u64) -> DiskSpace {
+        let used = bytes.min(self.total());
+        DiskSpace { used, free: self.total() - used }
+    }
+
+    pub(super) fn after_writing(self, bytes: u64) -> DiskSpace {
+        self.with_used(self.used.saturating_add(bytes))
+    }
+
+    /// The size of the largest snapshot that fits. The rest is a margin for the file system.
+    pub(super) fn room_for_snapshot(self) -> u64 {
+        self.free / 16 * 15
+    }
+
+    /// The bytes that may be written while a snapshot of this size must still fit. The margin is wider than that of
+    /// `room_for_snapshot`, so that the snapshot also fits if the next measurement is a little lower than expected.
+    pub(super) fn spare_beside(self, snapshot: u64) -> u64 {
+        (self.free / 8 * 7).saturating_sub(snapshot)
+    }
+
+    /// The bytes that are spare after each snapshot of a state of this size.
+    pub(super) fn lasting_room(self, state: u64) -> u64 {
+        self.with_used(state).spare_beside(state)
+    }
+
+    /// The weight of the largest command that may use the reserve. It leaves as much for the commands in flight.
+    pub(super) fn room_for_delete(self, config: &Config) -> u64 {
+        self.free.saturating_sub(config.disk_floor_bytes()) / 2
+    }
+
     fn usable(self) -> u64 {
-        let total = self.used.saturating_add(self.free);
+        let total = self.total();
         total - MAX_SLACK.min(total / 8 * 3)
     }
 
@@ -59,4 +95,22 @@ pub(super) struct SpaceReport {
     /// catches up from this node needs room for that much data.
     pub(super) peak: u64,
     pub(super) is_full: bool,
+}
+
+impl SpaceReport {
+    /// The weight of the largest command that this disk can take again and again without its reserve, given the size
+    /// of the state. It does not depend on the length of the log, so a burst of writes does not lower it.
+    pub(super) fn room_for_write(self, state: u64, config: &Config) -> u64 {
+        // The state may have grown since the report, through writes that the disk had room for.
+        if self.peak.min(state) > self.space.room_for_snapshot() {
+            return 0;
+        }
+
+        // The first bound keeps snapshots from following each other without a pause.
+        let lasting = self.space.lasting_room(state).saturating_sub(state / 16);
+        let unreserved = self.space.total().saturating_sub(2 * state + config.disk_reserve_bytes);
+
+        // An entry needs three times its size, and the last quarter is for the log since the last snapshot.
+        lasting.min(unreserved) / 4
+    }
 }

@@ -368,8 +368,14 @@ impl Node {
         }
     }
 
-    /// Removes the state of a connection. Its commands that are already proposed still execute.
+    /// Removes the state of a connection. Its commands that are already proposed still execute, except a handshake or
+    /// a catalog transaction that still waits for disk space.
     fn forget(&mut self, connection: Connection) {
+        // The writes of a session need no such care, because they fail once its client has reconnected.
+        if self.frontend.clients.get(&connection).is_none_or(|client| client.caller().is_none()) {
+            self.proposer.withdraw(connection);
+        }
+
         if let Some(client) = self.frontend.clients.remove(&connection)
             && let Some(caller) = client.caller()
         {

@@ -19,7 +19,7 @@ use super::pacing::Pacing;
 use super::state::Applied;
 use crate::lock::{Kind, Noted, SessionId};
 use crate::paxos::{self, Ballot, ReplicaRole};
-use quorate_machine::{Effects, Input, Machine, NodeId, RequestId, Weigh};
+use quorate_machine::{Effects, Input, Machine, NodeId, RequestId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -127,7 +127,7 @@ impl Node {
 
     /// Proposes a forwarded command if it has the next sequence number expected from its proposer. Duplicates
     /// and out-of-order commands are dropped, so that they take no space in the log. A command is also
-    /// dropped if the replica's queue is full. The proposer retries dropped commands.
+    /// dropped if the replica's queue or the disk is full. The proposer retries dropped commands.
     pub(super) fn admit_forwarded(&mut self, proposal: Proposal) {
         let Proposal { proposer, sequence, .. } = proposal;
         let next_to_execute = self.state.next_sequence(proposer);
@@ -137,7 +137,7 @@ impl Node {
         if expected != Some(sequence) {
             return;
         }
-        if !self.take_space(|| proposal.command.weight()) {
+        if !self.take_space(&*proposal.command) {
             return;
         }
 

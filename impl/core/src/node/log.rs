@@ -35,7 +35,7 @@ const MAX_CAPTURE_SPEEDUP: u32 = 64;
 /// A snapshot that is being written.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Capture {
-    state: State,
+    pub(super) state: State,
     /// The index of the next chunk.
     next: u32,
 }
@@ -61,8 +61,12 @@ impl Node {
         self.replica.handle(Input::Request { id: UNANSWERED, request }, &mut self.from_log);
     }
 
-    /// Proposes an entry. Returns false if the replica is not the leader, or its queue is full.
+    /// Proposes an entry. Returns false if the replica is not the leader, or its queue or the disk is full.
     pub(super) fn submit(&mut self, entry: EntryKind) -> bool {
+        if self.has_reached_floor() && !matches!(entry, EntryKind::Lead { .. }) {
+            return false;
+        }
+
         let entry = Entry(entry);
         let is_admitted = self.replica.admit(entry.weight()).is_ok();
         if is_admitted {
@@ -123,9 +127,10 @@ impl Node {
             Effect::Persist(paxos::Write::Snapshot { .. }) => {
                 let checkpoint = Checkpoint::of(self.replica.durable(), self.proposer.id.start);
                 self.deferred.persist(Write::Checkpoint(Box::new(checkpoint)));
+                self.credit_checkpoint(false);
             }
             Effect::Persist(write) => {
-                self.charge_disk(&write);
+                self.budget.charge(&write);
                 self.deferred.push(Effect::Persist(Write::Log(write)));
             }
             Effect::Barrier => self.deferred.push(Effect::Barrier),
@@ -243,6 +248,8 @@ impl Node {
             }
         }
 
+        self.credit_checkpoint(true);
+
         if !self.proposer.has_proposed(self.state.next_sequence(self.proposer.id)) {
             self.quarantine(Fault::RepeatedStart, effects);
         }
@@ -266,7 +273,10 @@ impl Node {
             self.config.snapshot_bytes,
         );
         let mut threshold = self.capture_threshold(usual);
-        if self.capture.is_none() && self.unsnapshotted >= threshold && !self.has_room_for_snapshot() {
+        if self.capture.is_none()
+            && self.unsnapshotted >= threshold
+            && (self.expects_deletes() || !self.has_room_for_snapshot())
+        {
             threshold = u64::MAX;
         }
 
@@ -282,7 +292,6 @@ impl Node {
         self.unsnapshotted = 0;
         self.compacted_weight = 0;
         self.room.previous_peak = std::mem::take(&mut self.room.peak);
-        self.reserve_for_snapshot();
         self.state.tree.flatten();
         self.capture = Some(Capture { state: self.state.clone(), next: 0 });
         self.deferred.send(self.id(), Peer::Capture(self.state.applied()).into());
@@ -293,6 +302,12 @@ impl Node {
         let Some(mut capture) = self.capture.take_if(|capture| capture.state.applied() == upto) else {
             return;
         };
+
+        // Once the log says that the snapshot's slots are chosen, the disk needs no snapshot to recover them. So the
+        // program may drop this one, with its checkpoint, if the disk fills meanwhile.
+        if capture.next == 0 && self.config.disk_space.is_some() {
+            self.replica.record_chosen(&mut self.from_log);
+        }
 
         let count = capture.state.chunks();
         let step_size = capture.step_size(self.unsnapshotted, self.config.capture_chunks);

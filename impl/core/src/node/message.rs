@@ -227,7 +227,8 @@ pub enum Request {
     /// that the peer has disconnected. Report format 0 for a peer that has not set
     /// [`Config::audit_nonce`](super::Config::audit_nonce).
     PeerFormat(NodeId, Option<u32>),
-    /// Replaces [`Config::disk_space`](super::Config::disk_space) by a new measurement.
+    /// Replaces [`Config::disk_space`](super::Config::disk_space) by a new measurement. It must count all
+    /// records that the node has issued as written, including those that still wait for the disk.
     DiskSpace(DiskSpace),
 }
 

@@ -55,6 +55,7 @@
 //! | `state.rs`, `read.rs`, `access.rs`, `identity.rs` | the replicated state: executing entries, answering reads, access control |
 //! | `policy.rs`, `settings.rs`, `quota.rs`, `fit.rs` | the settings that go through the log; the quota on stored bytes |
 //! | `disk_space.rs`, `room.rs` | how much data the disks can hold, and what a node does before they fill |
+//! | `admission.rs`, `disk_budget.rs` | which commands wait or are refused for lack of space; which entries a node's own disk takes |
 //! | `seed.rs`, `survivor.rs` | the first state of a restored, recovered or imported cluster |
 //! | `callers.rs` | distinguishes a member from processes that run on a copy of its disk |
 //! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
@@ -74,6 +75,7 @@
 //! | `agent/` | the service for Consul's clients: reads, writes and blocking queries of the catalog, its timers, and health checks |
 
 mod access;
+mod admission;
 mod agent;
 mod audit;
 mod callers;
@@ -85,6 +87,7 @@ mod cluster;
 mod compaction;
 mod config;
 mod deadlines;
+mod disk_budget;
 mod disk_space;
 mod disk_trial;
 mod durable;
@@ -163,6 +166,7 @@ use agent::Agent;
 use audit::Audit;
 use challenge::Challenge;
 use cluster::Cluster;
+use disk_budget::DiskBudget;
 use entry::ProposerId;
 use frontend::Frontend;
 use heartbeat::Heartbeats;
@@ -249,6 +253,8 @@ pub struct Node {
     audit: Audit,
     #[serde(default)]
     room: Room,
+    #[serde(default)]
+    budget: DiskBudget,
     /// The reason why the node is quarantined.
     #[serde(default)]
     fault: Option<Fault>,
@@ -306,6 +312,7 @@ impl Machine for Node {
             transit: Transit::default(),
             challenge: Challenge::default(),
             room: Room::default(),
+            budget: DiskBudget::default(),
             term: None,
             capture: None,
             agent: None,
@@ -360,6 +367,7 @@ impl Machine for Node {
         self.advance_requests(effects);
         self.advance_agent(effects);
         self.send_heartbeat_if_wanted(effects);
+        self.admit_waiting(effects);
         self.proposer.forward(self.state.leader(), &self.config, effects);
 
         if is_tick {
@@ -445,6 +453,7 @@ impl Node {
     /// an id after a crash.
     fn start(&mut self, effects: &mut Effects<Node>) {
         self.note_peak();
+        self.start_budget();
         self.start_audit();
         effects.set_timer(Timer::Tick);
         self.replica.handle(Input::Start, &mut self.from_log);
@@ -479,7 +488,7 @@ impl Node {
                 self.transit.reset(peer, format);
                 self.report_space(format.map(|_| peer), effects);
             }
-            Request::DiskSpace(space) => self.receive_measurement(space),
+            Request::DiskSpace(space) => self.receive_measurement(space, effects),
             Request::Stop => {
                 // Persist the commit position before stopping. A node that restarts without a quorum can
                 // serve only the entries that its disk records as chosen.

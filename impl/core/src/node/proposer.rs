@@ -5,9 +5,10 @@
 //! each new leader, and when no command has been executed for a while. The node learns a command's result
 //! when it executes that log entry, so the leader neither stores nor sends a reply.
 //!
-//! `pending` has the commands not yet executed, and `first` is the sequence number of the oldest. The first
-//! `forwarded` of them were sent to the leader; `rewind` marks them as unsent. `stalled` counts the ticks
-//! without progress.
+//! A command is `waiting` until the [admission](super::admission) gives it a sequence number or refuses it.
+//! `pending` has the numbered commands not yet executed, and `first` is the sequence number of the oldest.
+//! The first `forwarded` of them were sent to the leader; `rewind` marks them as unsent. `stalled` counts the
+//! ticks without progress.
 
 use super::entry::{Command, Entry, EntryKind, Proposal, ProposerId};
 use super::{Config, Node, message::Peer};
@@ -27,6 +28,9 @@ pub(super) struct Proposer {
     first: u64,
     /// The commands that are not yet executed, each with the connection that waits for it.
     pending: VecDeque<(Connection, Arc<Command>)>,
+    /// The later commands, which have no sequence number yet.
+    #[serde(default)]
+    waiting: VecDeque<(Connection, Arc<Command>)>,
     /// The number of pending commands that have been sent to the leader. `rewind` resets it to 0, so that all
     /// are sent again. `forwarded_bytes` is the approximate size of the sent commands.
     forwarded: usize,
@@ -49,6 +53,7 @@ impl Proposer {
             id,
             first: 0,
             pending: VecDeque::new(),
+            waiting: VecDeque::new(),
             forwarded: 0,
             forwarded_bytes: 0,
             stalled: 0,
@@ -59,22 +64,21 @@ impl Proposer {
     }
 
     pub(super) fn len(&self) -> usize {
-        self.pending.len()
+        self.pending.len() + self.waiting.len()
     }
 
-    /// The catalog operations in the pending commands.
+    /// The catalog operations in the pending and waiting commands.
     pub(super) fn catalog_operations(&self) -> impl Iterator<Item = &Operation> {
-        self.pending.iter().flat_map(|(_, command)| match &**command {
+        self.pending.iter().chain(&self.waiting).flat_map(|(_, command)| match &**command {
             Command::Catalog(transaction) => &transaction.operations[..],
             _ => &[],
         })
     }
 
-    /// Removes and returns the oldest pending transaction. This is for the Consul-compatible agent on an
+    /// Removes and returns the oldest waiting transaction. This is for the Consul-compatible agent on an
     /// application host. Such an agent has no log, and executes its transactions itself.
     pub(super) fn take_transaction(&mut self) -> Option<(Connection, Transaction)> {
-        let (connection, command) = self.pending.pop_front()?;
-        self.pending_bytes -= command.weight();
+        let (connection, command) = self.waiting.pop_front()?;
         let Command::Catalog(transaction) = Arc::unwrap_or_clone(command) else { return None };
         Some((connection, transaction))
     }
@@ -85,8 +89,33 @@ impl Proposer {
     }
 
     pub(super) fn propose(&mut self, connection: Connection, command: Command) {
-        self.pending_bytes += command.weight();
-        self.pending.push_back((connection, Arc::new(command)));
+        self.waiting.push_back((connection, Arc::new(command)));
+    }
+
+    pub(super) fn next_waiting(&self) -> Option<(Connection, &Command)> {
+        self.waiting.front().map(|(connection, command)| (*connection, &**command))
+    }
+
+    /// Gives the next waiting command its sequence number. From then on, it may execute at any time.
+    pub(super) fn number_next(&mut self) {
+        if let Some((connection, command)) = self.waiting.pop_front() {
+            self.pending_bytes += command.weight();
+            self.pending.push_back((connection, command));
+        }
+    }
+
+    pub(super) fn drop_next(&mut self) {
+        self.waiting.pop_front();
+    }
+
+    /// Drops the waiting commands of a connection.
+    pub(super) fn withdraw(&mut self, connection: Connection) {
+        self.waiting.retain(|(sender, _)| *sender != connection);
+    }
+
+    /// The weight of the command that must execute before any other of this node; 0 if there is none.
+    pub(super) fn oldest_weight(&self) -> u64 {
+        self.pending.front().map_or(0, |(_, command)| command.weight())
     }
 
     /// Sends unsent commands to the leader, as many as the flow-control window allows.

@@ -18,11 +18,11 @@ pub(super) const FREE_OUTPUT_BYTES: usize = 8192;
 
 /// Creating a catalog session or releasing a lock is exempt from the quota, if the operation weighs at most
 /// this many bytes.
-const FREE_RECORD_BYTES: u64 = 2048;
+pub(super) const FREE_RECORD_BYTES: u64 = 2048;
 /// The inventory (the services and checks) of a registered host may grow to this many bytes even when the
 /// cluster is at its quota. A host reports check results by sending its whole inventory, so refusing the
 /// inventory would also block those results.
-const FREE_INVENTORY_BYTES: u64 = 64 << 10;
+pub(super) const FREE_INVENTORY_BYTES: u64 = 64 << 10;
 
 impl State {
     /// The size that the quota counts: paths, keys and data, and a fixed amount for each znode, record and

@@ -14,7 +14,6 @@ use super::entry::Command;
 use super::frontend::{Client, Phase, Step};
 use super::identity::Schemes;
 use super::message::Message;
-use super::room::Admission;
 use crate::lock;
 use quorate_machine::{Connection, Effects};
 
@@ -92,23 +91,11 @@ impl Node {
     pub(super) fn serve(&mut self, connection: Connection, effects: &mut Effects<Node>) {
         let required = self.config.required_schemes;
         let format = self.state.format();
-        let servers = self.replica.config().replicas;
 
         while let Some(client) = self.frontend.clients.get_mut(&connection) {
             if let Some((xid, request)) = client.take_local_request(required) {
                 self.serve_locally(connection, xid, request, effects);
                 continue;
-            }
-
-            match client.admission(&self.state, &self.proposer, required, servers) {
-                Admission::Begin => {}
-                Admission::Hold => return,
-                Admission::Refuse(body) => {
-                    if let Some((xid, _)) = client.held.pop_front() {
-                        self.reply(connection, xid, body, effects);
-                    }
-                    continue;
-                }
             }
 
             let Phase::Open(caller) = &client.phase else { return };

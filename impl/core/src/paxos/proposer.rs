@@ -8,7 +8,7 @@
 use super::message::{Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Slot, TimerKind, Value};
 use super::state::{Candidate, Leader, Reads, Replica, Role, Write};
 use crate::batch::Batch;
-use quorate_machine::{Effects, NodeId};
+use quorate_machine::{Effects, NodeId, Weigh};
 
 /// The contents of a `Message::Promise`.
 pub(super) struct Report<C> {
@@ -96,6 +96,22 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if candidate.promises.reached(self.config.quorums.prepare) {
             self.lead(effects);
         }
+    }
+
+    /// The weight of the entries that this candidate will write if it takes a promise for `ballot`, which reports
+    /// `accepted` from the slot `first` on, and then wins. 0 if the replica would ignore that promise.
+    #[allow(dead_code, reason = "only `node` uses it, and the build for loom omits that module")]
+    pub(crate) fn weight_to_adopt(&self, ballot: Ballot, first: Slot, accepted: &[Option<Entry<C>>]) -> u64 {
+        let Role::Candidate(candidate) = &self.role else { return 0 };
+        if ballot != self.promised() {
+            return 0;
+        }
+
+        let earlier = |slot: &Slot| candidate.best.get(slot).map_or(0, |entry| entry.value.weight());
+        let reported = (first.0..).map(Slot).zip(accepted).filter(|(slot, _)| *slot >= self.chosen());
+        let added = reported
+            .filter_map(|(slot, entry)| Some(entry.as_ref()?.value.weight().saturating_sub(earlier(&slot))));
+        candidate.best.values().map(|entry| entry.value.weight()).chain(added).sum()
     }
 
     /// Learns the entries that the promise reports as chosen. Their values are final, regardless of their ballots.

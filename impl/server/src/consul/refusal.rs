@@ -22,6 +22,10 @@ pub(super) fn text(refusal: &Refusal) -> String {
         Refusal::Unnamed => "Must provide a name or an ID".to_owned(),
         Refusal::HostFull => "An agent takes at most 4,096 services and checks, and 8 MiB".to_owned(),
         Refusal::HostDisk => "The agent cannot write to its data directory: see its log".to_owned(),
+        Refusal::Quota(0) => {
+            "Most servers have no disk space for this write: free space, enlarge the disks, or delete data"
+                .to_owned()
+        }
         Refusal::Quota(bytes) => {
             format!(
                 "The cluster has reached its quota of {bytes} bytes: delete data, or raise --quota-bytes, or enlarge the disks if `quorated status` warns of them"

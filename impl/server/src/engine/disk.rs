@@ -1,10 +1,9 @@
 //! The storage thread. Whatever is queued while it syncs goes into its next commit.
 
 use super::recorder::EventFile;
-use crate::storage::{DiskClock, Stats, Storage, StorageError};
-use quorate_core::node::Write;
-use quorate_core::paxos;
-use quorate_machine::Weigh;
+use crate::storage::{DiskClock, Measurement, Stats, Storage, StorageError};
+use quorate_core::node::timed::Backlog;
+use quorate_core::node::{DiskSpace, Write};
 use std::time::{Duration, Instant};
 use std::{io, mem, sync::mpsc, thread};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -16,21 +15,30 @@ const BACKLOG_BYTES: u64 = 64 << 20;
 /// A finished group commit.
 pub(super) struct Commit {
     pub(super) writes: usize,
-    weight: u64,
+    written: Backlog,
     pub(super) duration: Duration,
     pub(super) stats: Stats,
+    /// The space after these writes, if it was measured.
+    pub(super) measurement: Option<Measurement>,
 }
 
-/// The thread reports its commits here. It ends after an error, or once the [`Disk`] is dropped and the log is sealed.
-pub(super) type Commits = UnboundedReceiver<Result<Commit, StorageError>>;
+/// A report of the storage thread. Measurements keep their place among the commits, so that the engine knows which
+/// writes they miss.
+pub(super) enum Progress {
+    Committed(Commit),
+    Measured(Measurement),
+}
+
+/// The thread reports its progress here. It ends after an error, or once the [`Disk`] is dropped and the log is sealed.
+pub(super) type Commits = UnboundedReceiver<Result<Progress, StorageError>>;
 
 /// The queue of the storage thread.
 pub(super) struct Disk {
     /// The writes of the current batch of inputs.
     batch: Vec<Write>,
     queue: mpsc::Sender<Vec<Write>>,
-    /// The weight of all writes that are not yet durable.
-    backlog: u64,
+    /// The writes that are not yet durable.
+    backlog: Backlog,
     pub(super) clock: DiskClock,
 }
 
@@ -43,11 +51,11 @@ impl Disk {
         thread::Builder::new()
             .name("storage".to_owned())
             .spawn(move || commit_all(storage, &batches, &done, events.as_ref()))?;
-        Ok((Disk { batch: Vec::new(), queue, backlog: 0, clock }, commits))
+        Ok((Disk { batch: Vec::new(), queue, backlog: Backlog::default(), clock }, commits))
     }
 
     pub(super) fn push(&mut self, write: Write) {
-        self.backlog += weight(&write);
+        self.backlog.add(&write);
         self.batch.push(write);
     }
 
@@ -60,11 +68,16 @@ impl Disk {
 
     /// Takes a finished commit off the backlog.
     pub(super) fn settle(&mut self, commit: &Commit) {
-        self.backlog -= commit.weight;
+        self.backlog.remove(commit.written);
+    }
+
+    /// The space that will be left of `measured` after the backlog; `None` if only a later measurement can tell.
+    pub(super) fn space_after_backlog(&self, measured: DiskSpace) -> Option<DiskSpace> {
+        self.backlog.deduct_from(measured)
     }
 
     pub(super) fn has_room(&self) -> bool {
-        self.backlog < BACKLOG_BYTES
+        self.backlog.bytes() < BACKLOG_BYTES
     }
 }
 
@@ -73,11 +86,12 @@ impl Disk {
 fn commit_all(
     mut storage: Storage,
     batches: &mpsc::Receiver<Vec<Write>>,
-    done: &UnboundedSender<Result<Commit, StorageError>>,
+    done: &UnboundedSender<Result<Progress, StorageError>>,
     events: Option<&EventFile>,
 ) {
+    let report = |measurement| _ = done.send(Ok(Progress::Measured(measurement)));
     loop {
-        let mut writes = match storage.wait_for_writes(batches) {
+        let mut writes = match storage.wait_for_writes(batches, report) {
             Ok(Some(writes)) => writes,
             Ok(None) => break,
             Err(error) => {
@@ -87,19 +101,25 @@ fn commit_all(
         };
         writes.extend(batches.try_iter().flatten());
 
+        let mut written = Backlog::default();
+        for write in &writes {
+            written.add(write);
+        }
+
         let start = Instant::now();
         let result = storage.append(&writes).map(|()| Commit {
             writes: writes.len(),
-            weight: writes.iter().map(weight).sum(),
+            written,
             duration: start.elapsed(),
             stats: storage.stats(),
+            measurement: storage.take_measurement(),
         });
 
         let has_failed = result.is_err();
         if !has_failed && let Some(events) = events {
             events.record_sync(&writes);
         }
-        if done.send(result).is_err() || has_failed {
+        if done.send(result.map(Progress::Committed)).is_err() || has_failed {
             return;
         }
     }
@@ -107,16 +127,4 @@ fn commit_all(
     if let Err(error) = storage.close() {
         let _ = done.send(Err(error));
     }
-}
-
-/// The approximate bytes of a record. Snapshot chunks need no weight: the node waits for the disk after every few.
-fn weight(write: &Write) -> u64 {
-    let payload = match write {
-        Write::Log(paxos::Write::Accept { values, .. }) => values.iter().map(Weigh::weight).sum(),
-        Write::Log(paxos::Write::Learned { entries, .. }) => {
-            entries.iter().map(|entry| entry.value.weight()).sum()
-        }
-        _ => 0,
-    };
-    paxos::Config::SLOT + payload
 }

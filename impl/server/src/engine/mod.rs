@@ -30,7 +30,7 @@ pub(crate) use status::{Histogram, Role, Status};
 
 use crate::cluster::peers::{Event, Links};
 use crate::storage::{Measurement, Storage, StorageError};
-use disk::{Commit, Commits, Disk};
+use disk::{Commit, Commits, Disk, Progress};
 use outputs::Outputs;
 use periods::Period;
 use quorate_core::catalog::Member;
@@ -43,7 +43,6 @@ use recorder::Recorder;
 use report::Report;
 use std::time::{Duration, SystemTime};
 use tokio::sync::mpsc::{Receiver, UnboundedReceiver, UnboundedSender};
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 use tracing::{info, warn};
 use work::Work;
@@ -74,7 +73,7 @@ pub(crate) enum EngineError {
 }
 
 enum Input {
-    Commit(Result<Commit, StorageError>),
+    Disk(Result<Progress, StorageError>),
     Peer(Event),
     Command(Command),
 }
@@ -107,7 +106,6 @@ pub(crate) struct Engine {
     election: Period,
     snapshot: Period,
     commits: Commits,
-    space: watch::Receiver<Option<Measurement>>,
     events: Receiver<Event>,
     report: Report,
     /// The time at which a server that is stopping gives up waiting.
@@ -123,8 +121,8 @@ impl Engine {
     pub(crate) fn start(parts: Parts) -> Result<Engine, EngineError> {
         let Parts { mut config, mut storage, durable, links, reads, events, member, probes, recorder } =
             parts;
-        let space = storage.watch_space();
-        config.disk_space = space.borrow().map(|measured| measured.space);
+        let measurement = storage.watch_space();
+        config.disk_space = measurement.map(|measured| measured.space);
         let initial = MembershipRequest::Start(links.settings().initial(storage.identity()).into());
         let (disk, commits) = Disk::spawn(storage, recorder.as_ref().map(Recorder::file))?;
         let (handle, commands) = Handle::new(links.clone());
@@ -132,6 +130,7 @@ impl Engine {
         let now = Instant::now();
         let mut status = Status { id: links.settings().own_id(), ..Status::default() };
         status.observe_members(&links);
+        status.shortage = measurement.and_then(|measured| measured.shortage);
         status.snapshot_slot = durable.log().snapshot_upto().0;
         status.began_with_snapshot = status.snapshot_slot > 0;
 
@@ -162,7 +161,6 @@ impl Engine {
             election: Period::default(),
             snapshot: Period::default(),
             commits,
-            space,
             events,
             report: Report::default(),
             stop_by: None,
@@ -208,7 +206,7 @@ impl Engine {
 
             let first = tokio::select! {
                 biased;
-                commit = self.commits.recv() => Some(Input::Commit(commit.ok_or(EngineError::StorageCrashed)?)),
+                progress = self.commits.recv() => Some(Input::Disk(progress.ok_or(EngineError::StorageCrashed)?)),
                 Some(event) = self.events.recv(), if self.outputs.disk.has_room() => Some(Input::Peer(event)),
                 Some(command) = self.commands.recv() => Some(Input::Command(command)),
                 () = self.reads.ready() => None,
@@ -217,7 +215,7 @@ impl Engine {
 
             // This is tested before a batch, when the other tasks have had their turn to send the outputs of the last one.
             if self.is_finished() {
-                if let Some(Input::Commit(Err(error))) = first {
+                if let Some(Input::Disk(Err(error))) = first {
                     return Err(error.into());
                 }
                 return self.close_storage().await;
@@ -253,18 +251,11 @@ impl Engine {
         self.request(Request::Clock(clock.as_millis() as u64));
         self.check_superseded()?;
 
-        let measured = *self.space.borrow();
-        self.outputs.status.is_volume_crowded = measured.is_some_and(|measured| measured.is_crowded);
-        let space = measured.map(|measured| measured.space);
-        if let Some(space) = space.filter(|space| Some(*space) != self.outputs.status.disk.space) {
-            self.request(Request::DiskSpace(space));
-        }
-
         if let Some(input) = first {
             self.handle_input(input)?;
         }
-        while let Ok(commit) = self.commits.try_recv() {
-            self.handle_input(Input::Commit(commit))?;
+        while let Ok(progress) = self.commits.try_recv() {
+            self.handle_input(Input::Disk(progress))?;
         }
 
         while self.outputs.disk.has_room()
@@ -299,7 +290,10 @@ impl Engine {
 
     fn handle_input(&mut self, input: Input) -> Result<(), EngineError> {
         match input {
-            Input::Commit(commit) => self.handle_commit(&commit?),
+            Input::Disk(progress) => match progress? {
+                Progress::Committed(commit) => self.handle_commit(&commit),
+                Progress::Measured(measurement) => self.handle_measurement(measurement),
+            },
             Input::Peer(event) => self.handle_peer_event(event),
             Input::Command(command) => self.handle_command(command),
         }
@@ -373,7 +367,19 @@ impl Engine {
         status.fsyncs = commit.stats.syncs;
         status.written_bytes = commit.stats.bytes_written;
         self.outputs.disk.settle(commit);
+
+        // This comes first, because the node may answer a sync with its next checkpoint.
+        if let Some(measurement) = commit.measurement {
+            self.handle_measurement(measurement);
+        }
         self.driver.persisted(commit.writes, &mut self.outputs);
+    }
+
+    fn handle_measurement(&mut self, measurement: Measurement) {
+        self.outputs.status.shortage = measurement.shortage;
+        if let Some(space) = self.outputs.disk.space_after_backlog(measurement.space) {
+            self.request(Request::DiskSpace(space));
+        }
     }
 
     /// Delivers a peer's messages.

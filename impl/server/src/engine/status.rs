@@ -1,7 +1,7 @@
 //! What the engine shows to the rest of the process.
 
 use crate::cluster::peers::{DiskStatus, Links};
-use crate::storage::DiskClock;
+use crate::storage::{DiskClock, Shortage};
 use quorate_core::node::{DiskSpace, Fault, Node, Vitals};
 use quorate_core::paxos::ReplicaRole;
 use std::time::{Duration, Instant};
@@ -65,7 +65,7 @@ pub(crate) struct Status {
     pub(crate) quota: Option<u64>,
     pub(crate) stored_bytes: u64,
     pub(super) disk: DiskStatus,
-    pub(super) is_volume_crowded: bool,
+    pub(super) shortage: Option<Shortage>,
     /// The stored bytes for which a majority of the voters has room.
     pub(super) disk_limit: Option<u64>,
     pub(super) began_with_snapshot: bool,

@@ -1,6 +1,8 @@
 //! The operations that storage needs from a file system, and their implementation on the real one. Tests use a simulated disk.
 
 use super::error::Problem;
+use super::space;
+use std::cell::Cell;
 use std::fs::{self, DirBuilder, OpenOptions, TryLockError};
 use std::io::{self, Read, Seek};
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
@@ -22,6 +24,10 @@ pub(super) trait Directory: Send {
     fn remove(&self, name: &str) -> io::Result<()>;
     /// Removes a file without waiting for it. After a failure the file stays.
     fn remove_later(&self, name: String);
+    /// Whether such a removal is unfinished.
+    fn is_removing(&self) -> bool;
+    /// Frees some space on a full disk, and returns whether there was any to free.
+    fn free_space(&self) -> bool;
     fn sync(&self) -> io::Result<()>;
     /// A number that nobody can guess.
     fn random(&self) -> io::Result<u64>;
@@ -46,8 +52,17 @@ pub(super) struct SystemDirectory {
     path: PathBuf,
     /// The lock is on the directory itself, so there is no lock file that could be deleted or left behind.
     handle: fs::File,
-    /// The thread that removes files, which can take long.
-    remover: Option<(mpsc::Sender<PathBuf>, JoinHandle<()>)>,
+    remover: Option<Remover>,
+}
+
+/// The thread that removes files, which can take long.
+struct Remover {
+    paths: mpsc::Sender<PathBuf>,
+    /// Gets a message for each path that the thread has dealt with.
+    done: mpsc::Receiver<()>,
+    /// The number of such messages that are still to be received.
+    pending: Cell<usize>,
+    thread: JoinHandle<()>,
 }
 
 impl SystemDirectory {
@@ -64,10 +79,14 @@ impl SystemDirectory {
             TryLockError::Error(error) => Problem::Io("lock the directory", error),
         })?;
 
-        let (sender, receiver) = mpsc::channel();
-        let thread = thread::Builder::new().name("remover".to_owned()).spawn(|| remove_all(receiver));
+        let (paths, queue) = mpsc::channel();
+        let (report, done) = mpsc::channel();
+        let thread =
+            thread::Builder::new().name("remover".to_owned()).spawn(move || remove_all(queue, &report));
         let thread = thread.map_err(Problem::io("start a thread"))?;
-        Ok(SystemDirectory { path: path.to_owned(), handle, remover: Some((sender, thread)) })
+
+        let remover = Remover { paths, done, pending: Cell::new(0), thread };
+        Ok(SystemDirectory { path: path.to_owned(), handle, remover: Some(remover) })
     }
 
     /// Opens the directory only for reading, without keeping a server from it. Also returns whether a server has it now.
@@ -94,19 +113,20 @@ fn create_durably(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn remove_all(paths: mpsc::Receiver<PathBuf>) {
+fn remove_all(paths: mpsc::Receiver<PathBuf>, done: &mpsc::Sender<()>) {
     for path in paths {
         if let Err(error) = fs::remove_file(&path) {
             tracing::warn!(file = %path.display(), %error, "cannot delete an obsolete file");
         }
+        let _ = done.send(());
     }
 }
 
 impl Drop for SystemDirectory {
     /// Waits for the pending removals, and then unlocks the directory.
     fn drop(&mut self) {
-        if let Some((sender, thread)) = self.remover.take() {
-            drop(sender);
+        if let Some(Remover { paths, thread, .. }) = self.remover.take() {
+            drop(paths);
             let _ = thread.join();
         }
         // Closing the handle would keep the lock while a forked child has a copy of it.
@@ -146,10 +166,28 @@ impl Directory for SystemDirectory {
     }
 
     fn remove_later(&self, name: String) {
-        if let Some((sender, _)) = &self.remover {
-            // The next recovery removes what the thread does not.
-            let _ = sender.send(self.path.join(name));
+        // The next recovery removes what the thread does not.
+        if let Some(remover) = &self.remover
+            && remover.paths.send(self.path.join(name)).is_ok()
+        {
+            remover.pending.update(|count| count + 1);
         }
+    }
+
+    fn is_removing(&self) -> bool {
+        self.remover.as_ref().is_some_and(|Remover { done, pending, .. }| {
+            pending.update(|count| count - done.try_iter().count());
+            pending.get() > 0
+        })
+    }
+
+    /// Obsolete files count as free space, so their removal comes before the reserve.
+    fn free_space(&self) -> bool {
+        let removed = self
+            .remover
+            .as_ref()
+            .map_or(0, |remover| remover.done.iter().take(remover.pending.take()).count());
+        removed > 0 || space::shrink_reserve(&self.path).unwrap_or(false)
     }
 
     fn sync(&self) -> io::Result<()> {

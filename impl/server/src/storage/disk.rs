@@ -3,8 +3,9 @@
 use super::clock::DiskClock;
 use super::directory::{Directory, File, Source, SystemDirectory};
 use super::error::{Problem, StorageError, is_full};
-use super::format::{self, BatchBuffer, CUT_PREFIX, Header, Name, RESERVE};
+use super::format::{self, BatchBuffer, CUT_PREFIX, Header, Kind, Name, RESERVE};
 use super::reader::End;
+use std::cell::Cell;
 use std::fmt::Display;
 use std::io::{self, Read, SeekFrom};
 use std::path::{Path, PathBuf};
@@ -26,6 +27,18 @@ pub(super) struct Disk {
     directory: Box<dyn Directory>,
     stats: Stats,
     pub(super) clock: DiskClock,
+    /// Whether a call has found the disk full since the last measurement.
+    pub(super) was_full: Cell<bool>,
+    pub(super) unfinished_snapshot: Cell<Need>,
+}
+
+/// Whether an unfinished snapshot may give its space to other writes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Need {
+    Needed,
+    /// The log has all that the snapshot has.
+    Expendable,
+    Dropped,
 }
 
 /// A file that takes batches.
@@ -60,7 +73,14 @@ impl Appender {
 
 impl Disk {
     pub(super) fn new(path: &Path, directory: Box<dyn Directory>) -> Disk {
-        Disk { path: path.to_owned(), directory, stats: Stats::default(), clock: DiskClock::default() }
+        Disk {
+            path: path.to_owned(),
+            directory,
+            stats: Stats::default(),
+            clock: DiskClock::default(),
+            was_full: Cell::new(false),
+            unfinished_snapshot: Cell::new(Need::Needed),
+        }
     }
 
     /// Locks a directory of the operating system.
@@ -99,15 +119,39 @@ impl Disk {
         result.map_err(|error| self.error(name, Problem::Io(action, error)))
     }
 
-    /// Repeats a call that finds the disk full, if there is a reserve to give up. A sync must never be repeated.
+    /// Repeats a call that finds the disk full, as long as space can be freed. A sync must never be repeated.
     fn with_reserve<T>(&self, mut call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
-        match call() {
-            Err(error) if is_full(&error) && self.directory.remove(RESERVE).is_ok() => {
-                tracing::warn!(dir = %self.path.display(), "the disk is full; using the reserve");
-                call()
+        loop {
+            match call() {
+                Err(error) if is_full(&error) && self.free_space() => self.was_full.set(true),
+                result => return result,
             }
-            result => result,
         }
+    }
+
+    fn free_space(&self) -> bool {
+        self.directory.free_space()
+            || (self.unfinished_snapshot.get() == Need::Expendable && self.drop_snapshot())
+    }
+
+    /// Creates an empty file, if need be with the reserve's inode.
+    fn create_file(&self, name: impl Display) -> Result<Box<dyn File>, StorageError> {
+        let create = || self.directory.create(&name.to_string());
+        let file = match self.with_reserve(create) {
+            Err(error) if is_full(&error) && self.directory.remove(RESERVE).is_ok() => create(),
+            file => file,
+        };
+        self.with_context(&name, "create the file", file)
+    }
+
+    /// Empties the file of the unfinished snapshot, and returns whether that has worked.
+    pub(super) fn drop_snapshot(&self) -> bool {
+        self.unfinished_snapshot.set(Need::Dropped);
+        self.directory.create(&Name::Temporary(Kind::Snapshot).to_string()).is_ok()
+    }
+
+    pub(super) fn is_removing(&self) -> bool {
+        self.directory.is_removing()
     }
 
     pub(super) fn random(&self) -> Result<u64, StorageError> {
@@ -146,8 +190,7 @@ impl Disk {
         // A repeated recovery chooses the same name, and another torn batch with this number does not.
         let name =
             format!("{CUT_PREFIX}{:010}-{:.8}", end.next_batch, blake3::hash(&bytes).to_hex().as_str());
-        let mut copy =
-            self.with_context(&name, "create the file", self.with_reserve(|| self.directory.create(&name)))?;
+        let mut copy = self.create_file(&name)?;
         self.stats.bytes_written += end.torn;
         let written = self.with_reserve(|| copy.write_at(0, &bytes));
         if written.as_ref().is_err_and(is_full) {
@@ -165,11 +208,7 @@ impl Disk {
     pub(super) fn create(&mut self, header: Header) -> Result<Appender, StorageError> {
         let name = Name::Temporary(header.kind);
         let bytes = header.encode();
-        let file = self.with_context(
-            name,
-            "create the file",
-            self.with_reserve(|| self.directory.create(&name.to_string())),
-        )?;
+        let file = self.create_file(name)?;
 
         let next_batch = header.first_batch;
         let end = bytes.len() as u64;

@@ -9,7 +9,7 @@
 //! | `snapshot-N` | the chunks of one snapshot |
 //! | `*.tmp` | one of those while it is written. Recovery deletes it |
 //! | `cut-batch-N-HASH` | the bytes that a recovery has cut. Nothing reads or deletes it |
-//! | `.reserve` | space that is given up when the disk is full |
+//! | `.reserve` | space that is given up in small steps when the disk is full |
 //! | `aside-TIME/` | the files that `replace.rs` has replaced. Nothing reads or deletes them |
 //!
 //! # Rules for writing
@@ -22,6 +22,8 @@
 //! 4. A checkpoint publishes its snapshot, then a segment that begins with the checkpoint, then the manifest. Only then are older files deleted.
 //! 5. The manifest is a lower bound, rewritten at each start, new segment, pause of the log and clean stop. It is the first file of a new directory,
 //!    and the last of a seeded one.
+//! 6. If the disk is full, a snapshot is dropped with its checkpoint, provided that the log records all of its slots as chosen. The
+//!    log then has everything that those two would restate.
 //!
 //! # Recovery
 //!
@@ -56,9 +58,9 @@ pub(crate) use disk::Stats;
 pub(crate) use error::StorageError;
 pub(crate) use format::CONFIGURED_ID_BYTES;
 pub use recover::replay_untrusted;
-pub(crate) use space::Measurement;
+pub(crate) use space::{Measurement, Shortage};
 
-use disk::{Appender, Disk};
+use disk::{Appender, Disk, Need};
 use error::Problem;
 use format::{BatchBuffer, Header, Kind, Manifest, Name, Owner, Supplement};
 use quorate_core::node::{Checkpoint, Durable, Node, Write};
@@ -121,6 +123,8 @@ pub(crate) struct Storage {
     tuning: Tuning,
     segment: Appender,
     snapshot: Option<PartialSnapshot>,
+    /// The records so far say that the slots before this one are chosen.
+    chosen: Slot,
     /// The records of the next batch. Empty between calls.
     batch: BatchBuffer,
     /// Whether a call has failed. What the disk holds is then unknown, and a repeated sync could report a false success.
@@ -257,6 +261,7 @@ impl Storage {
             tuning,
             segment,
             snapshot: None,
+            chosen: durable.log().chosen,
             batch,
             has_failed: false,
             seal_at: None,
@@ -336,6 +341,7 @@ impl Storage {
             Write::Log(paxos::Write::Snapshot { .. }) => Err(self.misuse("a snapshot without a checkpoint")),
             _ if !write.is_plausible() => Err(self.misuse("a record that recovery would refuse")),
             _ => {
+                self.chosen = self.chosen.max(chosen_by(write));
                 self.batch.push(write);
                 if self.batch.len() >= self.tuning.batch { self.commit() } else { Ok(()) }
             }
@@ -357,7 +363,14 @@ impl Storage {
         if index == 0 {
             let Header { owner, snapshot, .. } = *self.segment.header();
             let header = Header::new(owner, Kind::Snapshot, snapshot + 1, self.disk.random()?);
+            self.disk.unfinished_snapshot.set(Need::Needed);
             let file = self.disk.create(header)?;
+
+            // Without measurements, nobody would learn that the snapshot has freed no space.
+            if upto <= self.chosen && self.gauge.is_some() {
+                self.disk.unfinished_snapshot.set(Need::Expendable);
+            }
+
             let buffer = BatchBuffer::default();
             self.snapshot = Some(PartialSnapshot { file, buffer, upto, next_chunk: 0, chunk_count });
         }
@@ -367,9 +380,20 @@ impl Storage {
             _ => return Err(self.misuse("a snapshot chunk out of order")),
         };
 
-        partial.buffer.push(write);
-        self.disk.append(&mut partial.file, &mut partial.buffer)?;
         partial.next_chunk += 1;
+        if self.disk.unfinished_snapshot.get() == Need::Dropped {
+            return Ok(());
+        }
+
+        partial.buffer.push(write);
+        let result = self.disk.append(&mut partial.file, &mut partial.buffer);
+        if self.disk.unfinished_snapshot.get() != Need::Dropped {
+            return result;
+        }
+
+        // The write was repeated in the emptied file. The reserve must get that space before another program does.
+        self.disk.drop_snapshot();
+        self.measure();
         Ok(())
     }
 
@@ -390,7 +414,14 @@ impl Storage {
             _ => return Err(self.misuse("a checkpoint that does not complete its snapshot")),
         };
 
+        if self.disk.unfinished_snapshot.replace(Need::Needed) == Need::Dropped {
+            tracing::warn!("the disk has filled during a snapshot; keeping the log instead");
+            self.measure();
+            return Ok(());
+        }
+
         self.disk.publish(&mut partial.file)?;
+        self.chosen = self.chosen.max(checkpoint.upto());
         // The checkpoint restates the records that wait for their batch.
         self.batch = BatchBuffer::of(write);
 
@@ -445,6 +476,15 @@ impl Storage {
         self.seal_at = None;
         let Header { owner, number, .. } = *self.segment.header();
         write_manifest(&mut self.disk, &self.identity, owner, number, self.segment.next_batch())
+    }
+}
+
+/// The end of the slots that a record declares chosen.
+fn chosen_by(write: &Write) -> Slot {
+    match write {
+        Write::Log(paxos::Write::Chosen(upto)) | Write::Configured { upto, .. } => *upto,
+        Write::Log(paxos::Write::Learned { first, entries }) => first.after(entries.len()),
+        _ => Slot(0),
     }
 }
 

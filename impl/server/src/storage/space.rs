@@ -4,31 +4,56 @@ use super::format::{Header, Name, RESERVE};
 use super::recover::is_obsolete;
 use nix::sys::statvfs::statvfs;
 use quorate_core::node::DiskSpace;
+use quorate_core::node::timed::DISK_RESERVE_BYTES;
 use rustix::fs::{FallocateFlags, fallocate};
 use rustix::process::{Resource, getrlimit};
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use tokio::sync::watch;
 
-const RESERVE_BYTES: u64 = 4 << 20;
+/// The reserve is given up in steps, because the program that has filled the volume may take whatever is left over.
+const RESERVE_STEP_BYTES: u64 = 64 << 10;
 /// The space is measured again once the free bytes divided by this are written.
 const MEASURE_DIVISOR: u64 = 32;
 /// A volume with this much left is not nearly full, however large it is.
 const AMPLE_BYTES: u64 = 16 << 30;
+const AMPLE_INODES: u64 = 100_000;
+/// A volume with this little left is nearly full, however small it is. A snapshot needs three inodes.
+const SCARCE_BYTES: u64 = DISK_RESERVE_BYTES / 4 * 5;
+const SCARCE_INODES: u64 = 16;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Measurement {
     pub(crate) space: DiskSpace,
-    /// Whether 98 % of the volume are in use, by whatever program.
-    pub(crate) is_crowded: bool,
+    pub(crate) shortage: Option<Shortage>,
+}
+
+/// What a volume is about to run out of, whichever program has used it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Shortage {
+    Bytes,
+    Inodes,
+}
+
+/// How far a measurement that shows a loss of space can be trusted. A deleted file loses its name before its blocks are
+/// free.
+#[derive(Clone, Copy)]
+pub(super) enum Trust {
+    /// Files are being deleted.
+    Never,
+    /// Some file systems free the blocks even later.
+    IfSeenTwice,
+    /// A write has found the disk full.
+    AtOnce,
 }
 
 pub(super) struct Gauge {
     dir: PathBuf,
-    /// `None` on a file system that does not report its size.
-    pub(super) space: watch::Sender<Option<Measurement>>,
+    /// The last measurement, until it is taken. A file system that does not report its size gives none.
+    pub(super) news: Option<Measurement>,
+    /// The free bytes in that measurement.
+    free: u64,
     /// The sum of the used and the free bytes, at the last measurement.
     total: u64,
     /// The snapshot at that time, and the count of written bytes at which the next one is due.
@@ -38,7 +63,7 @@ pub(super) struct Gauge {
 
 impl Gauge {
     pub(super) fn new(dir: PathBuf) -> Gauge {
-        Gauge { dir, space: watch::Sender::new(None), total: 0, snapshot: 0, due_at: 0 }
+        Gauge { dir, news: None, free: u64::MAX, total: 0, snapshot: 0, due_at: 0 }
     }
 
     pub(super) fn is_due(&self, newest: &Header, written: u64) -> bool {
@@ -46,23 +71,36 @@ impl Gauge {
     }
 
     pub(super) fn is_nearly_full(&self) -> bool {
-        self.space.borrow().is_some_and(|last| last.space.free < 2 * RESERVE_BYTES)
+        self.free < 2 * DISK_RESERVE_BYTES
     }
 
-    /// Publishes the space of a log that ends in the segment `newest`. After a failure, the last measurement stands.
-    pub(super) fn measure(&mut self, newest: &Header, written: u64) {
+    /// Measures the space of a log that ends in the segment `newest`. After a failure, the last measurement stands.
+    pub(super) fn measure(&mut self, newest: &Header, written: u64, trust: Trust) {
         self.snapshot = newest.snapshot;
         self.due_at = u64::MAX;
         let Ok(DiskSpace { used, free, .. }) = self.read(newest) else { return };
 
-        // A deleted file loses its name before its blocks are free, so a loss of space counts only when it is seen twice.
-        let earlier_total = std::mem::replace(&mut self.total, used.saturating_add(free));
-        let free = self.total.max(earlier_total) - used;
+        let seen = used.saturating_add(free);
+        let total = if let Trust::AtOnce = trust { seen } else { seen.max(self.total) };
+        self.total = if let Trust::Never = trust { total } else { seen };
 
-        self.due_at = written + free / MEASURE_DIVISOR;
-        let is_crowded = free < AMPLE_BYTES
-            && statvfs(&self.dir).is_ok_and(|volume| volume.blocks_available() <= volume.blocks() / 50);
-        self.space.send_replace(Some(Measurement { space: DiskSpace::new(used, free), is_crowded }));
+        self.free = total - used;
+        self.due_at = written + self.free / MEASURE_DIVISOR;
+        self.news = Some(Measurement { space: DiskSpace::new(used, self.free), shortage: self.shortage() });
+    }
+
+    #[allow(clippy::useless_conversion, reason = "the types differ between systems")]
+    fn shortage(&self) -> Option<Shortage> {
+        let volume = statvfs(&self.dir).ok()?;
+        let is_crowded = self.free < AMPLE_BYTES && volume.blocks_available() <= volume.blocks() / 50;
+        if is_crowded || self.free < SCARCE_BYTES {
+            return Some(Shortage::Bytes);
+        }
+
+        // A file system without a fixed number of inodes reports none.
+        let inodes = u64::from(volume.files());
+        let few = (inodes / 50).clamp(SCARCE_INODES, AMPLE_INODES);
+        (inodes > 0 && u64::from(volume.files_available()) <= few).then_some(Shortage::Inodes)
     }
 
     fn read(&self, newest: &Header) -> io::Result<DiskSpace> {
@@ -79,18 +117,38 @@ impl Gauge {
         Ok(space)
     }
 
-    /// Creates the reserve if it is missing and there is room. The server also works without one.
+    /// Creates the reserve if there is room, or takes back what it can of the part that was given up. The server also
+    /// works without one.
     pub(super) fn refill_reserve(&self) {
         let path = self.dir.join(RESERVE);
+        let spare = || available(&self.dir).unwrap_or(0);
+        let bytes = match path.metadata().map(|file| file.len()) {
+            Ok(DISK_RESERVE_BYTES..) => return,
+            // The next writes would only take a smaller amount again.
+            Ok(held) => DISK_RESERVE_BYTES.min(held + spare().saturating_sub(2 * RESERVE_STEP_BYTES)),
+            Err(_) if spare() >= 2 * DISK_RESERVE_BYTES => DISK_RESERVE_BYTES,
+            Err(_) => return,
+        };
+
         // Exceeding a limit on the size of files would end the process.
-        if !path.exists()
-            && getrlimit(Resource::Fsize).current.is_none_or(|limit| limit >= RESERVE_BYTES)
-            && available(&self.dir).is_ok_and(|bytes| bytes >= 2 * RESERVE_BYTES)
-            && let Ok(file) = File::options().write(true).create_new(true).mode(0o600).open(path)
+        if getrlimit(Resource::Fsize).current.is_none_or(|limit| limit >= bytes)
+            && let Ok(file) = File::options().write(true).create(true).truncate(false).mode(0o600).open(path)
         {
-            let _ = fallocate(&file, FallocateFlags::empty(), 0, RESERVE_BYTES);
+            let _ = fallocate(&file, FallocateFlags::empty(), 0, bytes);
         }
     }
+}
+
+/// Gives up a part of the reserve, and returns whether any was left.
+pub(super) fn shrink_reserve(dir: &Path) -> io::Result<bool> {
+    let path = dir.join(RESERVE);
+    let bytes = path.metadata()?.len();
+    if bytes == DISK_RESERVE_BYTES {
+        tracing::warn!(dir = %dir.display(), "the disk is full; using the reserve");
+    }
+
+    File::options().write(true).open(path)?.set_len(bytes.saturating_sub(RESERVE_STEP_BYTES))?;
+    Ok(bytes > 0)
 }
 
 /// The bytes that this process may still write to the file system of `dir`.

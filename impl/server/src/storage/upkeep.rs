@@ -1,12 +1,11 @@
 //! The work between commits: sealing a log that has paused, noticing deleted files, and measuring the space.
 
 use super::format::{Header, Kind, Name};
-use super::space::{Gauge, Measurement};
+use super::space::{Gauge, Measurement, Trust};
 use super::{Storage, StorageError};
 use quorate_core::node::Write;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
-use tokio::sync::watch;
 
 /// A log is sealed after this long without a batch. Under load, each sync makes the evidence for the previous one durable.
 const SEAL_AFTER: Duration = Duration::from_millis(750);
@@ -20,12 +19,17 @@ pub(super) fn seal_delay(sync: Duration) -> Duration {
 
 impl Storage {
     /// Maintains the directory until the queue has writes. Returns `None` once the queue is closed.
+    /// `report` gets each measurement of the space.
     pub(crate) fn wait_for_writes(
         &mut self,
         queue: &Receiver<Vec<Write>>,
+        mut report: impl FnMut(Measurement),
     ) -> Result<Option<Vec<Write>>, StorageError> {
         loop {
             self.maintain(Instant::now())?;
+            if let Some(measurement) = self.take_measurement() {
+                report(measurement);
+            }
 
             let mut deadline = self.inspected_at + INSPECT_EVERY;
             if let Some(seal_at) = self.seal_at {
@@ -40,23 +44,36 @@ impl Storage {
         }
     }
 
-    /// Begins to measure the space, and to keep a reserve.
-    pub(crate) fn watch_space(&mut self) -> watch::Receiver<Option<Measurement>> {
-        let space = self.gauge.insert(Gauge::new(self.disk.path(""))).space.subscribe();
+    /// Begins to measure the space, and to keep a reserve. Returns the first measurement.
+    pub(crate) fn watch_space(&mut self) -> Option<Measurement> {
+        self.gauge = Some(Gauge::new(self.disk.path("")));
         self.measure();
-        space
+        self.take_measurement()
     }
 
-    fn measure(&mut self) {
-        if let Some(gauge) = &mut self.gauge {
-            gauge.refill_reserve();
-            gauge.measure(self.segment.header(), self.disk.stats().bytes_written);
-        }
+    /// The measurement that followed the last append, if there is a new one.
+    pub(crate) fn take_measurement(&mut self) -> Option<Measurement> {
+        self.gauge.as_mut()?.news.take()
+    }
+
+    pub(super) fn measure(&mut self) {
+        let Some(gauge) = &mut self.gauge else { return };
+        let trust = if self.disk.is_removing() {
+            Trust::Never
+        } else if self.disk.was_full.take() {
+            Trust::AtOnce
+        } else {
+            Trust::IfSeenTwice
+        };
+
+        gauge.refill_reserve();
+        gauge.measure(self.segment.header(), self.disk.stats().bytes_written, trust);
     }
 
     pub(super) fn measure_if_due(&mut self) {
         let written = self.disk.stats().bytes_written;
-        if self.gauge.as_ref().is_some_and(|gauge| gauge.is_due(self.segment.header(), written)) {
+        let is_due = self.gauge.as_ref().is_some_and(|gauge| gauge.is_due(self.segment.header(), written));
+        if is_due || self.disk.was_full.get() {
             self.measure();
         }
     }

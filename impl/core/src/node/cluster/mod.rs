@@ -250,10 +250,7 @@ impl Node {
         if !self.trusts(sender) || self.abstains_from(sender, &message) {
             return;
         }
-        // Reserve disk space for the entries in the message, and drop the message if they do not fit. A
-        // leader's message to itself is exempt, because `admit_forwarded` reserves the space for a command
-        // before the leader proposes it.
-        if sender != self.id() && !self.take_space_for(&mut message) {
+        if !self.take_space_for(sender, &mut message) {
             return;
         }
 

@@ -3,6 +3,7 @@
 use super::cause::{Cause, Problem};
 use crate::cluster::peers::{DiskStatus, PeerStatus};
 use crate::engine::faults::{describe_fault, describe_peer};
+use crate::storage::Shortage;
 use quorate_core::node::{Fault, Progress, Vitals};
 
 /// A disk is slow if a sync takes this long.
@@ -117,10 +118,16 @@ impl MemberHealth {
         }
     }
 
-    /// Adds what its disk means for this much data. Only a server itself knows whether its volume is crowded.
-    pub(super) fn with_disk(mut self, disk: DiskStatus, stored_bytes: u64, is_crowded: bool) -> MemberHealth {
+    /// Adds what its disk means for this much data. Only a server itself knows what its volume is short of.
+    pub(super) fn with_disk(
+        mut self,
+        disk: DiskStatus,
+        stored_bytes: u64,
+        shortage: Option<Shortage>,
+    ) -> MemberHealth {
         if disk.is_full && !self.cause().is_some_and(Cause::is_outage) {
-            let text = "full disk: it takes no writes until the data fits; enlarge the disk, free space on it, or delete data";
+            let text = "full disk: it cannot commit even a delete until its disk, and those of a majority, have room; enlarge the disks, \
+                        free space on them, or delete data at another server";
             self.problem = Some(Problem::new(Cause::FullDisk, text));
             self.votes = false;
         } else if self.problem.is_none()
@@ -129,8 +136,18 @@ impl MemberHealth {
             let text = "low disk space: the data takes 75 % or more of what the disk can hold, and growth is refused once most disks \
                         are full; enlarge the disk, free space on it, or delete data";
             self.problem = Some(Problem::new(Cause::DiskSpace, text));
-        } else if self.problem.is_none() && is_crowded {
-            let text = "low disk space: the volume is at least 98 % full, and the server stops if a write fails; free space on it";
+        } else if self.problem.is_none()
+            && let Some(shortage) = shortage
+        {
+            let text = match shortage {
+                Shortage::Bytes => {
+                    "low disk space: the volume is nearly full, and writes are refused once most disks are; free space on it"
+                }
+                Shortage::Inodes => {
+                    "low disk space: the volume has few inodes left, and the server stops if it cannot create a file; \
+                     delete other files on it"
+                }
+            };
             self.problem = Some(Problem::new(Cause::DiskSpace, text));
         }
         self

@@ -37,12 +37,12 @@ impl Health {
     ) -> Health {
         let configuration = status.configuration;
         let own = MemberHealth::from_vitals(status.id, status.is_voter, &status.vitals(), configuration)
-            .with_disk(status.disk, status.stored_bytes, status.is_volume_crowded);
+            .with_disk(status.disk, status.stored_bytes, status.shortage);
         let peers = links.iter().map(|peer| {
             MemberHealth::of_peer(peer, report_of(peer), configuration).with_disk(
                 peer.disk,
                 status.stored_bytes,
-                false,
+                None,
             )
         });
 

@@ -3,6 +3,7 @@
 mod catalog;
 mod damage;
 mod failures;
+mod full_disk;
 mod identities;
 mod marks;
 mod mutation;

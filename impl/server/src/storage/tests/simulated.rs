@@ -270,6 +270,14 @@ impl Directory for Simulated {
         self.state().doomed.push(name);
     }
 
+    fn is_removing(&self) -> bool {
+        !self.state().doomed.is_empty()
+    }
+
+    fn free_space(&self) -> bool {
+        false
+    }
+
     fn sync(&self) -> io::Result<()> {
         let mut state = self.begin()?;
         if state.skipped != Some(Skipped::DirectorySyncs) {

@@ -4,12 +4,13 @@ use crate::node::cluster::{create_with, data, delete, set};
 use crate::node::fleet::Fleet;
 use crate::node::policy::{login, restart, restrict};
 use quorate_core::lock::{self, Lifetime};
-use quorate_core::node::{ClientRequest, DiskSpace, FORMAT, Request};
+use quorate_core::node::{Body, ClientRequest, DiskSpace, FORMAT, Request};
 use quorate_machine::NodeId;
 
 /// It has room for 15,000 bytes of data.
 const SMALL: u64 = 64_000;
 const LARGE: u64 = 1 << 30;
+const RESERVE: u64 = 16_000;
 
 fn fleet_with(free: &[u64]) -> Fleet {
     let mut fleet = Fleet::new(3);
@@ -202,4 +203,71 @@ fn nodes_that_get_no_new_measurement_go_on_writing() {
         fleet.run(3);
         assert_eq!(fleet.replies(client).len(), 1, "write {write}");
     }
+}
+
+/// Three nodes with a reserve and two large znodes, whose disks then have this many free bytes.
+fn filled_fleet(free: [u64; 3]) -> Fleet {
+    let mut fleet = Fleet::new(3);
+    restart(&mut fleet, 2, |config| config.disk_reserve_bytes = RESERVE);
+    let (client, _) = fleet.connect(0);
+    fleet.write_all(client, [create("/a"), create("/b")]);
+    measure(&mut fleet, free);
+    fleet
+}
+
+fn measure(fleet: &mut Fleet, free: [u64; 3]) {
+    for (node, free) in (0..).zip(free) {
+        fleet.inner.ask(node, Request::DiskSpace(DiskSpace::new(20_000, free)));
+    }
+    fleet.run(6);
+}
+
+#[test]
+fn an_overwrite_that_needs_the_reserve_is_refused_and_holds_up_no_delete() {
+    let mut fleet = filled_fleet([RESERVE; 3]);
+    let (client, _) = fleet.connect(1);
+    fleet.send(client, set("/a", data(&[1; 9000])));
+    fleet.send(client, delete("/b"));
+    fleet.run(1);
+
+    let replies = fleet.replies(client);
+    assert_eq!(replies[0], lock::Error::QuotaExceeded.into());
+    assert!(matches!(replies[1], Body::Written(_)), "{replies:?}");
+    assert!(!fleet.node(1).is_disk_full(NodeId(1)));
+
+    // The refused write has no place in the log that it could take later.
+    let applied = fleet.applied(1);
+    measure(&mut fleet, [LARGE; 3]);
+    assert_eq!((fleet.applied(1), fleet.node(1).pending()), (applied, 0));
+    fleet.write_all(client, [set("/a", data(&[2; 9000]))]);
+}
+
+#[test]
+fn a_node_reports_a_full_disk_once_no_majority_has_room_for_a_delete() {
+    let mut fleet = filled_fleet([LARGE; 3]);
+    let (client, _) = fleet.connect(0);
+    measure(&mut fleet, [LARGE, 500, 500]);
+    assert!(fleet.node(0).is_disk_full(NodeId(0)));
+    assert_eq!(fleet.call(client, delete("/a")), lock::Error::QuotaExceeded.into());
+
+    measure(&mut fleet, [LARGE, RESERVE, 500]);
+    assert!(!fleet.node(0).is_disk_full(NodeId(0)));
+    fleet.write_all(client, [delete("/a")]);
+}
+
+#[test]
+fn a_leader_hands_over_if_only_the_others_have_room_for_a_write() {
+    let mut fleet = fleet_with(&[LARGE; 3]);
+    let NodeId(leader) = fleet.node(0).leader().unwrap();
+    let (client, _) = fleet.connect((leader + 1) % 3);
+
+    // The data still fits on the leader's disk, so only the write can show that it is too small.
+    fleet.inner.ask(leader, Request::DiskSpace(DiskSpace::new(0, 8_000)));
+    fleet.run(6);
+    assert_eq!(fleet.node(0).leader(), Some(NodeId(leader)));
+
+    fleet.send(client, create("/a"));
+    fleet.run(10);
+    assert!(matches!(fleet.replies(client)[..], [Body::Written(_)]));
+    assert!(fleet.node(leader).is_disk_full(NodeId(leader)));
 }

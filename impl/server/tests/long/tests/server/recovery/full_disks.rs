@@ -126,6 +126,7 @@ fn a_server_whose_disk_others_have_filled_starts_and_shrinks() {
     start_on(&host, &mut cluster);
     let mut client = Client::connect(cluster[0].zk_addr());
     assert_eq!(client.call(create("/more", b"", PERSISTENT)).error(), QUOTA_EXCEEDED);
+    assert_eq!(client.call(set(&paths[0], &VALUE)).error(), QUOTA_EXCEEDED);
     delete_all(&mut client, &paths);
     wait_until("the files to shrink", || cluster[0].metric("quorate_disk_free_bytes") > Some(7 * MIB));
     client.ok(create("/more", b"", PERSISTENT));
@@ -149,7 +150,7 @@ fn a_server_without_any_space_waits_for_some_or_takes_that_of_a_torn_write() {
     server.stop();
     let mut log =
         fs::File::options().append(true).open(server.data_dir().join("segment-0000000001")).unwrap();
-    log.write_all(&VALUE).unwrap();
+    log.write_all(&VALUE.repeat(4)).unwrap();
     host.set_volume(used_bytes(server));
     host.spawn(server);
     server.wait_until_ready();

@@ -1,5 +1,7 @@
 //! The properties of availability. `docs/assurance/availability.md` explains their terms.
 
+mod disk_space;
+
 use crate::computer::Computer;
 use crate::history::{GROWTH_SECONDS, History};
 use crate::io::{Lock, Note, Order};
@@ -42,7 +44,7 @@ const MAX_GROWTH: i64 = 40;
 
 pub(crate) fn all(setup: Setup) -> Vec<Property> {
     let holders = [setup.hosts(), setup.lockers()].concat();
-    vec![
+    let mut all = vec![
         Property::new(
             "AV-1",
             "a sound majority acknowledges writes within 20 s",
@@ -99,7 +101,7 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
             AT_ONCE,
             is_quiet,
         )
-        .when(|at| Health::over(at, RECOVERY).is_calm_for(at, at.node)),
+        .when(|at| Health::over(at, RECOVERY).is_calm_for(at, at.node) && !has_had_a_burst(at)),
         Property::new(
             "AV-10",
             "an agent is at rest within 30 s, even if syncs take 3 s; a slowdown within 20 ms of a hand-over \
@@ -189,7 +191,9 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
         )
         .when(has_the_only_slow_disk)
         .for_each(setup.servers()),
-    ]
+    ];
+    all.extend(disk_space::all(setup));
+    all
 }
 
 fn require(holds: bool, otherwise: impl FnOnce() -> String) -> Verdict {
@@ -372,6 +376,11 @@ fn is_quarantined(at: &At) -> Verdict {
     let lasts = view::node(at.world, at.node).is_some_and(|node| node.fault().is_some() && !node.is_ready());
     let has_lapsed = at.world.ghost().has_just_seen(at.node, Note::StartedSound);
     require(lasts && !has_lapsed, || format!("server {} has left its quarantine", at.node))
+}
+
+/// The client's own writes are deducted when they are sent, but those of a burst execute seconds later.
+fn has_had_a_burst(at: &At) -> bool {
+    at.incidents(RECOVERY).any(|incident| matches!(incident, Incident::Request(_, Order::Burst(_))))
 }
 
 fn is_quiet(at: &At) -> Verdict {
