@@ -295,7 +295,7 @@ impl Config {
 
     /// The part of the reserve that even deletes leave free, for promises and for the program's own files.
     pub(super) fn disk_floor_bytes(&self) -> u64 {
-        self.disk_reserve_bytes / 64
+        self.disk_reserve_bytes / 128
     }
 
     /// The number of ticks from a session's last heartbeat until the leader expires the session. This is the

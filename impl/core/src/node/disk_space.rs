@@ -56,8 +56,9 @@ impl DiskSpace {
     }
 
     /// The weight of the largest command that may use the reserve. It leaves as much for the commands in flight.
+    /// The floor counts twice, so that an admitted command still fits if the next measurement is a few blocks lower.
     pub(super) fn room_for_delete(self, config: &Config) -> u64 {
-        self.free.saturating_sub(config.disk_floor_bytes()) / 2
+        self.free.saturating_sub(2 * config.disk_floor_bytes()) / 2
     }
 
     fn usable(self) -> u64 {
