@@ -228,6 +228,8 @@ fn model(Case { subject, features, faults, settings, has_observer }: Case) -> St
     config.log.observers = has_observer.into();
     if subject == Subject::SmallDisks {
         config.disk_space = Some(room::ample());
+        // The disks shrink to a few kilobytes, which is far less than the server's reserve. Timed runs have one.
+        config.disk_reserve_bytes = 0;
     }
 
     let servers = random::FOUNDERS + u16::from(subject == Subject::Members);

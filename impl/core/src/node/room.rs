@@ -43,6 +43,9 @@ pub(super) struct Room {
     /// Whether no majority has room for a delete from this node, or for the command that it would wait behind.
     #[serde(default)]
     is_blocked: bool,
+    /// The number of ticks for which commands have waited because this node takes no entries.
+    #[serde(default)]
+    waited: u64,
 }
 
 /// The weights of the largest commands that a majority of the voters can store.
@@ -120,6 +123,14 @@ impl Node {
 
         self.review_room();
         self.capture_if_due();
+
+        // In an idle cluster a full node does not fall behind, so nothing else would make its clients try another node.
+        let holds_commands = !self.takes_entries() && self.proposer.next_waiting().is_some();
+        self.room.waited = if holds_commands { self.room.waited + 1 } else { 0 };
+        if self.room.waited >= self.config.sync_limit_ticks() {
+            self.room.waited = 0;
+            self.release_clients(effects);
+        }
     }
 
     pub(super) fn report_space(&self, peers: impl IntoIterator<Item = NodeId>, effects: &mut Effects<Node>) {

@@ -6,6 +6,7 @@ use quorate_server_fixtures::client::{Client, PERSISTENT, create, delete, set};
 use quorate_server_fixtures::cluster::{Server, wait_until};
 use quorate_server_fixtures::rest::Rest;
 use std::fs::File;
+use std::io::ErrorKind;
 
 const WARNING: &str = "quorate_problem{cause=\"disk_space\"}";
 const NO_NODE: i32 = -101;
@@ -37,6 +38,14 @@ fn fill_all(site: &Site, left: u64) {
         })
     });
     wait_until("the reports", || site.cluster[0].metric("quorate_disk_quota_bytes") < Some(left));
+}
+
+fn fill_one(site: &Site, index: usize) {
+    wait_until("the server to report its disk", || {
+        site.volumes[index].fill();
+        let answer = site.cluster[index].get("/readyz");
+        answer.is_some_and(|(status, body)| status == 503 && body.contains("full disk"))
+    });
 }
 
 fn wait_until_writable(server: &Server) {
@@ -112,12 +121,7 @@ pub(crate) fn one_full_disk_blocks_nothing_and_its_failed_put_replaces_no_newer_
     let [mut here, mut elsewhere] = [full, (full + 1) % 3].map(|at| Rest::new(site.cluster[at].http_addr()));
     here.put("kv/key", "first");
 
-    wait_until("the server to report its disk", || {
-        site.volumes[full].fill();
-        site.cluster[full]
-            .get("/readyz")
-            .is_some_and(|(status, body)| status == 503 && body.contains("full disk"))
-    });
+    fill_one(&site, full);
     assert_eq!(here.call("PUT", "kv/key", "stale").status, 500);
     elsewhere.put("kv/key", "newer");
     wait_until_writable(&site.cluster[(full + 2) % 3]);
@@ -125,6 +129,16 @@ pub(crate) fn one_full_disk_blocks_nothing_and_its_failed_put_replaces_no_newer_
     site.volumes[full].clear();
     wait_until_writable(&site.cluster[full]);
     assert_eq!(here.call("GET", "kv/key?raw", "").body, "newer");
+    site.assert_all_run();
+}
+
+pub(crate) fn a_full_follower_of_an_idle_cluster_lets_its_client_go(mut site: Site) {
+    store_values(&site);
+    let full = (site.cluster.leader() + 1) % 3;
+    let mut client = Client::connect(site.cluster[full].zk_addr());
+
+    fill_one(&site, full);
+    assert_eq!(client.try_call(delete("/0")).unwrap_err().kind(), ErrorKind::UnexpectedEof);
     site.assert_all_run();
 }
 
