@@ -3,6 +3,7 @@
 use crate::predicate::{Answer, OfState, OfStep, StateFn, StepFn};
 use crate::reason::Reason;
 use crate::step::Step;
+use crate::temporal::Conjunct;
 use crate::violation::{Explainer, Violation};
 use stateright::Model;
 use std::panic::Location;
@@ -32,6 +33,9 @@ pub enum Liveness {
     AlwaysEventually,
     /// Once the premise has held, the goal holds from some point on: `<>[]goal`.
     EventuallyAlways,
+    /// Each of these formulas is true. The goal is false everywhere, and there is no premise.
+    #[doc(hidden)]
+    Formula(&'static [Conjunct]),
 }
 
 impl Liveness {
@@ -42,6 +46,7 @@ impl Liveness {
             Liveness::LeadsTo => "leads to",
             Liveness::AlwaysEventually => "always eventually",
             Liveness::EventuallyAlways => "eventually always",
+            Liveness::Formula(_) => "temporal",
         }
     }
 }
@@ -99,6 +104,12 @@ impl<M: Model> Claim<M> {
     /// must call this method, or it would mistake the goal for an invariant.
     pub fn liveness(&self) -> Option<Liveness> {
         self.liveness
+    }
+
+    /// Whether the claim is a temporal formula, which needs [`Spec::atoms`](crate::Spec::atoms).
+    #[doc(hidden)]
+    pub fn is_formula(&self) -> bool {
+        matches!(self.liveness, Some(Liveness::Formula(_)))
     }
 
     /// Whether the claim is restricted to certain steps.

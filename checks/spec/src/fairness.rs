@@ -1,7 +1,9 @@
 //! Fairness: the assumptions about scheduling under which liveness claims are checked.
 
 use crate::Kind;
+use crate::temporal::Temporal;
 use std::fmt;
+use std::sync::Arc;
 
 /// The assumption that some actions are not postponed forever. Liveness claims need to hold only in the runs that
 /// satisfy every assumption of [`Spec::fairness`](crate::Spec::fairness).
@@ -26,6 +28,8 @@ pub struct Fairness {
     /// `None` for all kinds.
     kinds: Option<Vec<Kind>>,
     owner: Option<&'static str>,
+    /// An assumption that names no kinds, with its text.
+    formula: Option<Arc<(Temporal, String)>>,
 }
 
 impl Fairness {
@@ -42,7 +46,7 @@ impl Fairness {
     /// Weak fairness of all actions together: a run does not stop while it can go on. This is assumed of a model
     /// that states no fairness. With [`Fairness::per`], no single node stops.
     pub fn progress() -> Fairness {
-        Fairness { is_strong: false, kinds: None, owner: None }
+        Fairness { is_strong: false, kinds: None, owner: None, formula: None }
     }
 
     /// Strong fairness of all actions together. It differs from [`Fairness::progress`] only with [`Fairness::per`].
@@ -53,6 +57,18 @@ impl Fairness {
     /// No assumption at all: a run may stop anywhere.
     pub fn none() -> Fairness {
         Fairness { kinds: Some(Vec::new()), ..Fairness::progress() }
+    }
+
+    /// The assumption that a temporal formula is true. It applies only to claims that are formulas too.
+    #[doc(hidden)]
+    pub fn of_formula(formula: Temporal, text: String) -> Fairness {
+        Fairness { formula: Some(Arc::new((formula, text))), ..Fairness::none() }
+    }
+
+    /// The formula of [`Fairness::of_formula`].
+    #[doc(hidden)]
+    pub fn formula(&self) -> Option<&Temporal> {
+        self.formula.as_deref().map(|(formula, _)| formula)
     }
 
     /// Adds another kind. An action of any of the named kinds satisfies the assumption.
@@ -92,6 +108,9 @@ impl Fairness {
 
 impl fmt::Display for Fairness {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some((_, text)) = self.formula.as_deref() {
+            return f.write_str(text);
+        }
         let kinds = match self.kinds.as_deref() {
             None => "all actions".to_owned(),
             Some([]) => return f.write_str("no fairness"),

@@ -47,6 +47,8 @@ pub mod property;
 mod reason;
 pub mod set;
 mod step;
+#[doc(hidden)]
+pub mod temporal;
 mod tier;
 mod violation;
 pub mod words;
@@ -296,6 +298,22 @@ pub trait Spec: Model + Sized {
     /// Fairness does not force an action that is postponed again and again.
     fn postponed(&self, _state: &Self::State, _action: &Self::Action) -> Vec<Self::Action> {
         Vec::new()
+    }
+
+    /// The atoms of the model's temporal formulas that are true of a step, or of a stutter if the states are the same.
+    ///
+    /// # Panics
+    /// By default. Only a model with such formulas is asked.
+    #[doc(hidden)]
+    fn atoms(&self, _before: &Self::State, _after: &Self::State) -> temporal::Atoms {
+        panic!("{} has a temporal formula, but does not evaluate its atoms", std::any::type_name::<Self>())
+    }
+
+    /// A copy that merges states in a way that does not preserve cycles. It has all claims but the liveness claims, which
+    /// must come last. A search decides the others on the copy.
+    #[doc(hidden)]
+    fn reduced_copy(&self) -> Option<Self> {
+        None
     }
 
     /// What each node waits for in a state in which a run stops, one sentence each. Traces of deadlocks show this.

@@ -65,7 +65,7 @@ pub(crate) use erased::deviations::{Deviations, deviation_limit};
 pub use expand::representation::Packed;
 pub use hash_audit::Audit;
 pub use inductive::{Induction, inductive};
-pub(crate) use liveness::{Steps, assumptions, is_about_ends, loop_of, truth_at_end};
+pub(crate) use liveness::{Refutation, Steps, assumptions, is_about_ends, refutation, truth_at_end};
 pub use options::{Limits, Options, Stop, Store};
 pub(crate) use report::convert::Recast;
 pub use report::{Ended, Finding, Report};

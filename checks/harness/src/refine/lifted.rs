@@ -10,6 +10,7 @@
 
 use super::{Mapping, Refinement};
 use crate::stated;
+use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Claims, Fairness, OfState, OfStep, Reason, Shape, Spec, Trigger, Violation};
 use stateright::Model;
 
@@ -65,6 +66,19 @@ fn is_end_triggered<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, in
     let claim = refinement.abstract_claims()[index];
     let image = refinement.image(state);
     without_reason(claim.triggered_at(refinement.mapping().specification(), &image.state))
+}
+
+/// Evaluates the atoms of the temporal formulas on a step: those of the specification on the step's abstraction.
+pub(super) fn atoms<R: Mapping>(refinement: &Refinement<R>, before: &State<R>, after: &State<R>) -> Atoms {
+    if !refinement.concrete_claims().iter().any(Claim::is_formula) {
+        let model = refinement.mapping().specification();
+        return model.atoms(&refinement.image(before).state, &refinement.image(after).state);
+    }
+
+    // Each model numbers its own atoms.
+    let has_both = refinement.abstract_claims().iter().any(Claim::is_formula);
+    assert!(!has_both, "only one of the two models of a refinement may have temporal formulas");
+    refinement.concrete().atoms(before, after)
 }
 
 /// Evaluates the concrete model's state claim with this index. A step claim holds in every state.

@@ -12,6 +12,7 @@ use super::{Mapping, Mismatch, Performed, explain::disabling_changes, lifted};
 use crate::guard::quietly;
 use crate::source;
 use crate::trace::{REFINES, from_debug};
+use quorate_spec::temporal::Atoms;
 use quorate_spec::{
     Actor, Claims, Counterpart, Diagram, DiagramMessage, Fairness, Kind, OfStep, Reason, Remarks, Shape, Spec,
 };
@@ -257,6 +258,10 @@ impl<R: Mapping> Spec for Refinement<R> {
 
     fn postponed(&self, state: &Self::State, action: &Self::Action) -> Vec<Self::Action> {
         self.concrete.postponed(state, action)
+    }
+
+    fn atoms(&self, before: &Self::State, after: &Self::State) -> Atoms {
+        lifted::atoms(self, before, after)
     }
 
     fn waits(&self, state: &Self::State) -> Vec<String> {

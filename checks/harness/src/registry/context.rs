@@ -74,9 +74,11 @@ impl Context {
         self.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed))
     }
 
-    /// Whether this property is selected.
+    /// Whether this property is selected. A TLA+ property with several claims is selected as a whole.
     pub fn wants(&self, property: &str) -> bool {
-        self.property.as_deref().is_none_or(|only| only.eq_ignore_ascii_case(property))
+        let whole = ["-states", "-temporal"].iter().find_map(|part| property.strip_suffix(part));
+        let names = [property, whole.unwrap_or(property)];
+        self.property.as_deref().is_none_or(|only| names.iter().any(|name| only.eq_ignore_ascii_case(name)))
     }
 
     /// The seeds of a check: those of this context, or else those from `QUORATE_SEED` on. A check that must find a defect

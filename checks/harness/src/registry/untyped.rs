@@ -9,6 +9,7 @@ use crate::stated;
 use crate::steps::converted;
 use crate::trace::{Expected, Form, Mark};
 use crate::verdict::Run;
+use quorate_spec::temporal::Atoms;
 use quorate_spec::{
     Actor, Claim, Counterpart, Diagram, DiagramMessage, Fairness, Kind, Liveness, OfState, OfStep, Reason,
     Remarks, Shape, Spec, Trigger, Violation,
@@ -109,6 +110,7 @@ trait Object: Send + Sync {
     fn withheld(&self, state: &State) -> Vec<Action>;
     fn deferred(&self, state: &State) -> Vec<Action>;
     fn postponed(&self, state: &State, action: &Action) -> Vec<Action>;
+    fn atoms(&self, before: &State, after: &State) -> Atoms;
     fn waits(&self, state: &State) -> Vec<String>;
     fn place(&self, state: &State, action: &Action) -> Option<String>;
     fn listed(&self) -> Vec<Listed>;
@@ -225,6 +227,10 @@ where
 
     fn postponed(&self, state: &State, action: &Action) -> Vec<Action> {
         converted(self.model.postponed(state.typed(), action.typed()), Action::of)
+    }
+
+    fn atoms(&self, before: &State, after: &State) -> Atoms {
+        self.model.atoms(before.typed(), after.typed())
     }
 
     fn waits(&self, state: &State) -> Vec<String> {

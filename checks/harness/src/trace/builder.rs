@@ -6,6 +6,7 @@ use super::format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, Lane, PICKS, PLACE, PropertyRow,
     SCHEMA, Step, Trace,
 };
+use super::lasso::note_conjunct;
 use super::marks::{Intervals, Mark};
 use super::messages::Messages;
 use super::record::Recorder;
@@ -13,7 +14,7 @@ use super::signature::signature;
 use super::states::States;
 use super::tokens::{init_token, token_at};
 use super::write::fingerprint;
-use crate::engine::Steps;
+use crate::engine::{Refutation, Steps};
 use crate::guard::quietly;
 use crate::logs::{self, Line};
 use crate::source;
@@ -42,13 +43,17 @@ where
         for (action, after) in steps {
             builder.step(action, after);
         }
-        let loop_start = builder.note_lassos((init, steps), &about.property);
+        let refutation = builder.note_refutations((init, steps), &about.property);
+        let loop_start = refutation.and_then(|refutation| refutation.loop_start);
         let mut trace = Trace { loop_start, ..builder.finish(about) };
         let run = Run { init: init.clone(), steps: steps.to_vec() };
         self.note_reasons(&run, &mut trace);
         self.look_back(&run, &mut trace);
         self.blame_slow_disk(&run, &mut trace);
         self.note_sources(&run, &mut trace);
+        if let Some(conjunct) = refutation.and_then(|refutation| refutation.conjunct) {
+            note_conjunct(conjunct, &mut trace);
+        }
         self.note_step_files(&mut trace);
         self.note_dotted(&mut trace);
         self.note_ending(&run, &mut trace);
@@ -135,15 +140,14 @@ where
         self.now = after.clone();
     }
 
-    /// Marks each liveness claim that the whole run violates as failing in the last state. Returns the start of the
-    /// loop if `property` is one of them.
-    fn note_lassos(&mut self, run: Steps<'_, M>, property: &str) -> Option<usize> {
+    /// Marks each liveness claim that the run violates as failing, in the last state that this takes. Returns the
+    /// refutation of `property`, if that is one of them.
+    fn note_refutations(&mut self, run: Steps<'_, M>, property: &str) -> Option<Refutation> {
         let mut own = None;
         for (index, claim) in self.recorder.claims.as_slice().iter().enumerate() {
-            let Some(start) = self.recorder.loop_start(claim, run) else { continue };
-            self.written.values[index].pop();
-            self.written.values[index].push('F');
-            own = own.or((claim.id() == property).then_some(start));
+            let Some(refutation) = self.recorder.refutation(claim, run) else { continue };
+            self.written.values[index].replace_range(refutation.length..=refutation.length, "F");
+            own = own.or((claim.id() == property).then_some(refutation));
         }
         own
     }

@@ -1,15 +1,17 @@
 //! How a run that lacks progress ends: its loop, the fairness that it satisfies, and what its nodes wait for.
 
-use super::format::Trace;
+use super::format::{SOURCES, Trace};
 use super::record::Recorder;
 use super::tokens::tokens;
 use crate::caveats::NO_REQUEST;
-use crate::engine::{Steps, assumptions, loop_of};
+use crate::engine::{Refutation, Steps, assumptions, refutation};
 use crate::guard::quietly;
+use crate::source;
 use crate::steps;
 use crate::verdict::Run;
+use quorate_spec::temporal::Conjunct;
 use quorate_spec::{Claim, Fairness, Spec};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::fmt::Debug;
 
 /// The key in [`Harness::extra`](super::Harness::extra) of a lasso's fairness assumptions, one sentence each.
@@ -23,10 +25,10 @@ const WAITS: &str = "waits";
 const FAULTS: &str = "faults";
 
 impl<M: Spec<Action: Clone + Debug, State: Clone>> Recorder<'_, M> {
-    /// The state in which the loop begins, if the run is a fair lasso that violates the liveness claim `claim`.
-    pub(super) fn loop_start(&self, claim: &Claim<M>, run: Steps<'_, M>) -> Option<usize> {
+    /// How the run violates `claim`, if that is a liveness claim.
+    pub(super) fn refutation(&self, claim: &Claim<M>, run: Steps<'_, M>) -> Option<Refutation> {
         claim.liveness()?;
-        quietly(|| loop_of(self.model, claim, run, &self.print)).ok().flatten()
+        quietly(|| refutation(self.model, claim, run, &self.print)).ok().flatten()
     }
 
     /// Adds the fairness assumptions to the trace of a lasso, and the nodes' waits to that of a run that stops
@@ -67,6 +69,17 @@ impl<M: Spec<Action: Clone + Debug, State: Clone>> Recorder<'_, M> {
             }
         }
         faults
+    }
+}
+
+/// Records the false part of a temporal formula as the reason for the violation, with its place.
+pub(super) fn note_conjunct(conjunct: &Conjunct, trace: &mut Trace) {
+    let Some(harness) = &mut trace.harness else { return };
+    let own = harness.properties.iter_mut().find(|row| row.name == harness.check.property);
+    if let (Some(row), Some(at)) = (own, harness.check.at) {
+        row.why.insert(at, conjunct.reason.clone());
+        let source = json!({ "title": "the property", "place": source::of_model(&conjunct.place) });
+        harness.extra.insert(SOURCES.to_owned(), json!([source]));
     }
 }
 

@@ -214,7 +214,7 @@ where
     ) -> Option<usize> {
         let mut liveness = self.claims.as_slice().iter().filter(|claim| claim.liveness().is_some());
         if let Some(claim) = liveness.find(|claim| claim.id() == property) {
-            return self.loop_start(claim, (init, steps)).map(|_| steps.len());
+            return self.refutation(claim, (init, steps)).map(|refutation| refutation.length);
         }
         if self.shows(property, None, init) {
             return Some(0);

@@ -16,6 +16,7 @@ use crate::engine::subject::Subject;
 use crate::engine::subject::step_label::Label;
 use crate::expansion::Expansion;
 use crate::unreduced::Unreduced;
+use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Fairness, Kind, Remarks};
 
 /// Searches the type-erased model, identifying states by hash.
@@ -222,6 +223,10 @@ impl<'m> Subject<Erased<'m>> for ByObject {
 
     fn label(self, model: &Erased<'m>, state: &State, action: &Action) -> Label {
         model.0.label(state, action)
+    }
+
+    fn atoms(self, model: &Erased<'m>, before: &State, after: &State) -> Atoms {
+        model.0.atoms(before, after)
     }
 
     fn withheld(self, model: &Erased<'m>, state: &State) -> Vec<Label> {

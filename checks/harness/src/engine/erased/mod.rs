@@ -12,6 +12,7 @@
 pub(super) mod boxed;
 pub(super) mod deviations;
 pub(super) mod instance;
+mod phases;
 
 use super::expand::{Lists, Notes, Rules, Visit};
 use super::options::Options;
@@ -27,6 +28,7 @@ use crate::guard::quietly;
 use crate::steps::converted;
 use boxed::{Action, AnyState, State, States};
 use deviations::{Bound, Deviations};
+use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Claims, Fairness, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
 use stateright::Model;
 use std::hash::Hash;
@@ -120,6 +122,7 @@ pub(super) trait Object: Sync {
     fn default_order(&self) -> Vec<Kind>;
     fn fairness(&self) -> Vec<Fairness>;
     fn label(&self, state: &State, action: &Action) -> Label;
+    fn atoms(&self, before: &State, after: &State) -> Atoms;
     fn withheld(&self, state: &State) -> Vec<Label>;
 }
 
@@ -176,7 +179,13 @@ where
             state: Box::new(move |erased: State| state(erased.into_typed())),
             action: Box::new(move |erased: Action| action(erased.into_typed())),
         };
-        recast.report(search(&Erased::new(self, self.deviations), options), claims)
+        let Some(copy) = self.subject.reduced_copy(self.model).filter(|_| self.deviations.is_none()) else {
+            return recast.report(search(&Erased::new(self, self.deviations), options), claims);
+        };
+
+        let reduced = Typed::new(&copy, self.subject);
+        let whole = Typed { claims: self.claims[reduced.claims.len()..].to_vec(), ..*self };
+        recast.report(phases::search(search, &reduced, &whole, options), claims)
     }
 }
 
@@ -381,6 +390,10 @@ where
 
     fn label(&self, state: &State, action: &Action) -> Label {
         self.subject.label(self.model, state.typed(), action.typed())
+    }
+
+    fn atoms(&self, before: &State, after: &State) -> Atoms {
+        self.subject.atoms(self.model, before.typed(), after.typed())
     }
 
     fn withheld(&self, state: &State) -> Vec<Label> {

@@ -26,6 +26,7 @@ use super::store::recent::Recent;
 use super::store::unstored_states::{Ancestors, Policy};
 use super::store::visited::{LinkRule, Seen, Table};
 use super::subject::Subject;
+use super::subject::step_label::Label;
 use crate::expansion::Judging;
 use crate::steps::Same;
 use quorate_spec::{Claim, Previews, Shape};
@@ -256,6 +257,23 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         graph.index_in_kind(kind, self.subject.label(self.model, state, action))
     }
 
+    /// Like [`Rules::label`], with the atoms of temporal formulas. Without a `step`, it is the label of the stutter.
+    #[inline(never)]
+    fn label_with_atoms(
+        &self,
+        state: &M::State,
+        step: Option<(&M::Action, &M::State)>,
+        graph: &mut Recording,
+    ) -> u32 {
+        let Rules { model, subject, .. } = *self;
+        graph.index(match step {
+            Some((action, next)) => {
+                Label { atoms: subject.atoms(model, state, next), ..subject.label(model, state, action) }
+            }
+            None => Label::stutter(subject.atoms(model, state, state)),
+        })
+    }
+
     /// Completes the graph's record of an expanded state: the steps that a bound disables, and the goals and premises
     /// of the liveness claims.
     #[inline(never)]
@@ -296,6 +314,12 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
 
         actions.clear();
         model.actions(state, actions);
+        let has_atoms = visit.records_graph && claims.iter().any(Claim::is_formula);
+        if has_atoms {
+            let label = self.label_with_atoms(state, None, &mut notes.graph);
+            notes.graph.stutter(label);
+        }
+
         notes.previews.fingerprints.clear();
         if let Some((table, _)) = visit.known {
             subject.preview(model, state, actions, &mut notes.previews);
@@ -309,10 +333,11 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
 
             // `next_state` consumes the action, so whatever depends on the action is computed first.
             let kind = notes.tally.coverage.index(subject.kind(model, &action));
-            let action_copy = visit.has_step_claims.then(|| action.clone());
+            let action_copy = (visit.has_step_claims || has_atoms).then(|| action.clone());
             // The model is asked only while the answer can still change `is_terminal`.
             let is_fault = is_terminal && subject.is_fault(model, &action);
-            let label = visit.records_graph.then(|| self.label(state, &action, kind, &mut notes.graph));
+            let mut label = (visit.records_graph && !has_atoms)
+                .then(|| self.label(state, &action, kind, &mut notes.graph));
 
             let preview = notes.previews.fingerprints.get(number as usize).copied().flatten();
             if preview.is_some_and(|fingerprint| notes.revisit(visit, number, fingerprint)) {
@@ -324,6 +349,9 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
 
             let tally = &mut notes.tally;
             let Some(next) = model.next_state(state, action) else { continue };
+            if has_atoms && let Some(action) = &action_copy {
+                label = Some(self.label_with_atoms(state, Some((action, &next)), &mut notes.graph));
+            }
             let is_stutter = subject.is_stutter(model, state, &next);
             if is_terminal && !is_fault && !is_stutter {
                 // A self-loop leaves the state terminal. Only `at_end` claims make that comparison worth its

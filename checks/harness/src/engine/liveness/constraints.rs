@@ -2,6 +2,7 @@
 
 use crate::engine::subject::step_label::{Class, Label};
 use hashbrown::HashMap;
+use quorate_spec::temporal::Temporal;
 use quorate_spec::{Fairness, Kind};
 
 /// The constraints that a step concerns, by number.
@@ -59,6 +60,11 @@ impl Constraints {
     /// The assumptions in words.
     pub(super) fn text(&self) -> String {
         self.assumptions.iter().map(Fairness::to_string).collect::<Vec<_>>().join(", ")
+    }
+
+    /// The assumptions that are temporal formulas. They make no constraints here.
+    pub(super) fn formulas(&self) -> impl Iterator<Item = &Temporal> {
+        self.assumptions.iter().filter_map(Fairness::formula)
     }
 
     /// The constraints that a step with this label serves or postpones.

@@ -18,7 +18,7 @@ use hashbrown::HashSet;
 use std::collections::VecDeque;
 
 /// A step of a lasso.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) struct Step {
     /// The index of its label.
     pub(super) label: u32,
@@ -30,6 +30,8 @@ pub(super) struct Step {
 pub(super) struct Lasso {
     pub(super) init: u32,
     pub(super) steps: Vec<Step>,
+    /// The number of steps before the loop.
+    pub(super) start: usize,
 }
 
 /// A state, and whether the claim applies to the run that has reached it.
@@ -62,6 +64,14 @@ impl Vertex {
 /// A counterexample: a shortest run from an initial state into one of the fair `components`,
 /// followed by a fair loop inside it.
 pub(super) fn build(query: Query<'_>, components: &Components) -> Option<Lasso> {
+    let mut lasso = run_to(query, &|id| components.of(id).is_some())?;
+    let entry = lasso.steps.last().map_or(lasso.init, |step| step.to);
+    lasso.steps.extend(Loop { query, components, entry }.steps()?);
+    Some(lasso)
+}
+
+/// A shortest run to a state that `is_wanted`, and in which the claim applies. It has no loop.
+pub(super) fn run_to(query: Query<'_>, is_wanted: &dyn Fn(u32) -> bool) -> Option<Lasso> {
     // The ids below `initial` are the initial states. No claim applies before a run starts, hence `false`.
     let starts: Vec<Vertex> =
         (0..query.graph.initial).filter_map(|id| Vertex::enter(query, id, false)).collect();
@@ -74,15 +84,12 @@ pub(super) fn build(query: Query<'_>, components: &Components) -> Option<Lasso> 
         is_allowed.then_some(to)
     };
 
-    let is_entry = |vertex: Vertex| vertex.applies && components.of(vertex.id).is_some();
-    let (init, mut steps) = match starts.iter().find(|start| is_entry(**start)) {
+    let is_entry = |vertex: Vertex| vertex.applies && is_wanted(vertex.id);
+    let (init, steps) = match starts.iter().find(|start| is_entry(**start)) {
         Some(start) => (start.id, Vec::new()),
         None => shortest(query, &starts, &next, &|_, _, to| is_entry(to))?,
     };
-
-    let entry = steps.last().map_or(init, |step| step.to);
-    steps.extend(Loop { query, components, entry }.steps()?);
-    Some(Lasso { init, steps })
+    Some(Lasso { init, start: steps.len(), steps })
 }
 
 /// A shortest path from one of `starts` whose last step satisfies `is_last(from, label, to)`, with the state in which

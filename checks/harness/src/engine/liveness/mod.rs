@@ -8,18 +8,23 @@
 //! | file | what it does |
 //! |---|---|
 //! | `constraints.rs` | splits the fairness assumptions into constraints, and says which constraints a step fulfils |
-//! | `../recording.rs` | records and stores the graph |
+//! | `../store/edges.rs` | records and stores the graph |
 //! | `components.rs` | finds the fair components |
 //! | `lasso.rs` | builds a short run into one of them, and a fair loop inside it |
+//! | `formula.rs`, `tableau.rs`, `product.rs` | turn a temporal formula and the graph into another graph, with constraints |
 //! | `verdict.rs` | decides each claim, and replays its lasso in the model |
-//! | `run.rs` | judges a single run without the graph; traces, exported tests and random runs use this too |
+//! | `run.rs`, `word.rs` | judge a single run without the graph; traces, exported tests and random runs use this too |
 
 mod components;
 mod constraints;
+mod formula;
 mod lasso;
+mod product;
 mod run;
+mod tableau;
 mod verdict;
+mod word;
 
 pub(crate) use constraints::assumptions;
-pub(crate) use run::{Steps, is_about_ends, loop_of, truth_at_end};
+pub(crate) use run::{Refutation, Steps, is_about_ends, refutation, truth_at_end};
 pub(super) use verdict::{Cycles, Replayer, UNRECORDED};

@@ -12,12 +12,17 @@
 
 use super::components::{Components, Query};
 use super::constraints::{Constraints, Effect};
+use super::formula::{Answer, Judge};
 use super::lasso::{self, Lasso, Step};
-use super::run::loop_by;
+use super::product::Recorded;
+use super::run::{Refutation, refutation_by};
+use super::tableau::TooLarge;
+use crate::caveats::NOT_EVALUATED;
 use crate::engine::expand::representation::Keep;
 use crate::engine::store::edges::{Graph, Recording};
 use crate::engine::store::visited::Table;
 use crate::engine::subject::Subject;
+use crate::engine::subject::step_label::Label;
 use crate::steps;
 use crate::verdict::{Run, Verdict};
 use quorate_spec::{Claim, Fairness, Kind, Liveness};
@@ -42,6 +47,28 @@ struct Entry {
     is_awaited: bool,
     /// The kind of a fair action that a bound disables, and the number of states in which any is disabled.
     withheld: Option<(Kind, u64)>,
+    /// Why a temporal formula is undecided, although it has no counterexample.
+    doubt: Option<&'static str>,
+}
+
+impl Entry {
+    fn note(&mut self, answer: Result<Answer, TooLarge>) {
+        // As in TLA+, a formula is simply true if nothing can violate it.
+        self.is_awaited = true;
+        self.doubt = match answer {
+            Ok(Answer::Violated(lasso)) => return self.lasso = Some(lasso),
+            Ok(Answer::Holds) => None,
+            Ok(Answer::NoFairRun) => {
+                Some("no run within the bounds satisfies the fairness, so any property would hold")
+            }
+            Err(TooLarge) => Some("the formula and the fairness have too many temporal alternatives"),
+        };
+    }
+
+    /// `kinds` has an item for each state in which a bound disables a fair action that matters.
+    fn note_withheld(&mut self, kinds: impl Iterator<Item = Kind> + Clone) {
+        self.withheld = kinds.clone().min().map(|kind| (kind, kinds.count() as u64));
+    }
 }
 
 /// The graph of a search, and the results for its liveness claims.
@@ -64,7 +91,14 @@ impl Cycles {
         let mut entries = Vec::new();
         for (number, form) in forms.iter().enumerate() {
             if let Some(form) = *form {
-                entries.push(Entry { number, form, lasso: None, is_awaited: false, withheld: None });
+                entries.push(Entry {
+                    number,
+                    form,
+                    lasso: None,
+                    is_awaited: false,
+                    withheld: None,
+                    doubt: None,
+                });
             }
         }
         if entries.is_empty() {
@@ -102,13 +136,13 @@ impl Cycles {
     pub(in crate::engine) fn find_lassos_if_due(&mut self, states: u64) {
         if states >= self.next_look {
             self.next_look = states.saturating_mul(GROWTH);
-            self.find_lassos();
+            self.find_lassos(false);
         }
     }
 
     /// Looks for a lasso for each claim that has none. A lasso among the expanded states is a real counterexample even
     /// if the search is incomplete.
-    pub(in crate::engine) fn find_lassos(&mut self) {
+    pub(in crate::engine) fn find_lassos(&mut self, is_complete: bool) {
         let graph = &self.graph;
         // Assuming fairness per owner is recorded as a mistake if no step has an owner.
         self.constraints.require_owners(graph.labels.iter().flatten());
@@ -120,14 +154,21 @@ impl Cycles {
         };
         let effects: Vec<Effect> = graph.labels.iter().map(effect).collect();
         let withheld = withheld(graph, &effects);
+        let is_strong = self.constraints.is_strong.as_slice();
+        let judge = Judge::new(Recorded { graph, effects: &effects, is_strong }, self.constraints.formulas());
 
         for (claim, entry) in self.entries.iter_mut().enumerate() {
             if entry.lasso.is_some() {
                 continue;
             }
 
-            let is_strong = self.constraints.is_strong.as_slice();
             let form = entry.form;
+            if let Liveness::Formula(conjuncts) = form {
+                entry.note(judge.answer(conjuncts, is_complete));
+                entry.note_withheld(withheld.iter().map(|(_, kind)| *kind));
+                continue;
+            }
+
             let query = Query { graph, effects: &effects, is_strong, claim, form };
             let is_pending = query.pending_states();
             entry.is_awaited = graph.states().any(|id| is_pending[id as usize] && !query.is_goal(id));
@@ -137,8 +178,7 @@ impl Cycles {
 
             // Only `eventually` is settled for good. Beyond a bound, any other claim may apply anew.
             let matters = |(id, _): &&(u32, Kind)| form != Liveness::Eventually || is_pending[*id as usize];
-            let kinds = withheld.iter().filter(matters).map(|(_, kind)| *kind);
-            entry.withheld = kinds.clone().min().map(|kind| (kind, kinds.count() as u64));
+            entry.note_withheld(withheld.iter().filter(matters).map(|(_, kind)| *kind));
         }
     }
 
@@ -148,8 +188,13 @@ impl Cycles {
         if self.graph.is_full {
             return Some(("the maximum size of the graph for liveness".to_owned(), 0));
         }
-        let (kind, states) = self.entries.iter().find(|entry| entry.number == number)?.withheld?;
-        Some((format!("a bound that disables a fair step of kind {kind}"), states))
+        let entry = self.entries.iter().find(|entry| entry.number == number)?;
+        match entry.withheld {
+            Some((kind, states)) => {
+                Some((format!("a bound that disables a fair step of kind {kind}"), states))
+            }
+            None => Some((format!("{NOT_EVALUATED}{}", entry.doubt?), 0)),
+        }
     }
 }
 
@@ -221,7 +266,11 @@ where
 
     /// The verdict of a claim with a lasso. The lasso must violate the claim again when it is replayed in the model.
     fn confirm(&self, claim: &Claim<M>, lasso: &Lasso, graph: &Graph) -> Verdict<M> {
-        let replay = || self.replay(lasso, graph).filter(|run| self.is_lasso(claim, run));
+        let replay = || {
+            let mut run = self.replay(lasso, graph)?;
+            run.steps.truncate(self.refutation(claim, &run)?.length);
+            Some(run)
+        };
         match catch_unwind(AssertUnwindSafe(replay)) {
             Ok(Some(run)) => Verdict::Violated(run),
             Ok(None) | Err(_) => {
@@ -231,9 +280,9 @@ where
         }
     }
 
-    pub(in crate::engine) fn is_lasso(&self, claim: &Claim<M>, run: &Run<M>) -> bool {
+    pub(in crate::engine) fn refutation(&self, claim: &Claim<M>, run: &Run<M>) -> Option<Refutation> {
         let fingerprint = |state: &M::State| self.keep.fingerprint(self.model, state);
-        loop_by(self.model, self.subject, claim, (&run.init, &run.steps), &fingerprint).is_some()
+        refutation_by(self.model, self.subject, claim, (&run.init, &run.steps), &fingerprint)
     }
 
     /// Whether only a fault can change `state`.
@@ -258,7 +307,9 @@ where
             // The graph stores no actions, so find one with the recorded target and label.
             let step = steps::offers(model, state).into_iter().find_map(|action| {
                 let next = steps::take(model, state, action.clone()).filter(|next| has_id(next, *to))?;
-                (self.subject.label(model, state, &action) == *label).then_some((action, next))
+                // The atoms follow from the two states.
+                let own = Label { atoms: label.atoms.clone(), ..self.subject.label(model, state, &action) };
+                (own == *label).then_some((action, next))
             })?;
             run.steps.push(step);
         }

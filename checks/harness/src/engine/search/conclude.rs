@@ -41,7 +41,7 @@ use std::time::Instant;
 pub(crate) const MAX_SEARCHES: usize = 20;
 
 /// The limit of an undecided claim, if the search has stopped early on purpose.
-const STOPPED: &str = "stopped on purpose";
+pub(crate) const STOPPED: &str = "stopped on purpose";
 
 /// How a world begins the name of its one reduction that adds runs. It preserves cycles.
 pub(crate) const MERGED: &str = "equal messages in flight merged";
@@ -223,7 +223,7 @@ where
     let is_void = search.subject.is_void(search.model);
 
     if let (Some(cycles), Ended::Complete | Ended::Bounded { .. }) = (&mut progress.cycles, &ended) {
-        cycles.find_lassos();
+        cycles.find_lassos(ended.is_complete());
     }
 
     // A void search, whose reduction proved unsound, has counterexamples that may not replay. They
@@ -267,7 +267,7 @@ where
     // `after` has turned the model's reductions and caches off, so a replay yields the real runs.
     if names(&remarks, MERGED) && !remarks.again {
         let is_finding = |claim: &Claim<M>, run: &Run<M>| match claim.shape() {
-            _ if claim.liveness().is_some() => replayer.is_lasso(claim, run),
+            _ if claim.liveness().is_some() => replayer.refutation(claim, run).is_some(),
             Shape::AtEnd(_) if !replayer.is_end(run.last()) => false,
             _ => shows(search.model, claim, run),
         };

@@ -7,6 +7,7 @@
 //! * A step's *label* holds what fairness depends on, such as the kind and the owner of its action.
 //! * A step is *withheld* if only a bound of the model disables it.
 //! * The *table* maps the fingerprint of each state found to a numeric *id*.
+//! * If a claim is a temporal formula, the first edge of each state is its stutter.
 //! * Each thread writes a `Recording`. A state is *pending* there until its successors have ids.
 //! * A *piece* is one allocation of records in the `Graph`.
 
@@ -192,16 +193,21 @@ fn write_edges(bytes: &mut Vec<u8>, id: u32, steps: &[(u32, Target)], table: &Ta
             Target::Unchanged => Some(id),
             Target::Withheld => None,
         };
-
-        // The low bit says whether a target follows.
-        write_varint(bytes, label << 1 | u32::from(to.is_some()));
-        if let Some(to) = to {
-            let distance = to.wrapping_sub(previous).cast_signed();
-            write_varint(bytes, zigzag(distance));
-            previous = to;
-        }
+        write_edge(bytes, Edge { label: *label, to }, &mut previous);
     }
     Some(())
+}
+
+/// Appends an edge to a record whose last target is `previous`.
+#[inline]
+fn write_edge(bytes: &mut Vec<u8>, Edge { label, to }: Edge, previous: &mut u32) {
+    // The low bit says whether a target follows.
+    write_varint(bytes, label << 1 | u32::from(to.is_some()));
+    if let Some(to) = to {
+        let distance = to.wrapping_sub(*previous).cast_signed();
+        write_varint(bytes, zigzag(distance));
+        *previous = to;
+    }
 }
 
 /// Maps 0, -1, 1, -2, … to 0, 1, 2, 3, …, so that a small negative number has a short encoding too.
@@ -253,6 +259,8 @@ pub(crate) struct Graph {
     flag_bytes: usize,
     positions: Vec<u32>,
     pieces: Vec<Vec<u8>>,
+    /// The record that [`Graph::push_pending`] writes.
+    scratch: Vec<u8>,
 }
 
 impl Graph {
@@ -266,6 +274,7 @@ impl Graph {
             flag_bytes: claims.div_ceil(4),
             positions: Vec::new(),
             pieces: vec![Vec::new()],
+            scratch: Vec::new(),
         }
     }
 
@@ -283,14 +292,40 @@ impl Graph {
         for (id, length) in recording.finished.drain(..) {
             let (record, rest) = bytes.split_at(length as usize);
             bytes = rest;
-            if self.pieces.len() == MAX_PIECES || id > MAX_ID {
-                self.is_full = true;
-            }
-            if !self.is_full {
-                self.positions[id as usize] = self.append(record);
-            }
+            self.store(id, record);
         }
         recording.bytes.clear();
+    }
+
+    /// Adds the state with the next id to a graph for one claim, whose premise holds there and whose goal does not.
+    pub(crate) fn push_pending(&mut self, edges: &[Edge]) {
+        let id = self.ids() as u32;
+        let mut record = std::mem::take(&mut self.scratch);
+        record.clear();
+        record.push(0b10);
+        write_varint(&mut record, edges.len() as u32);
+        let mut previous = id;
+        for edge in edges {
+            write_edge(&mut record, *edge, &mut previous);
+        }
+
+        self.positions.push(UNEXPANDED);
+        self.store(id, &record);
+        self.scratch = record;
+    }
+
+    fn store(&mut self, id: u32, record: &[u8]) {
+        if self.pieces.len() == MAX_PIECES || id > MAX_ID {
+            self.is_full = true;
+        }
+        if !self.is_full {
+            self.positions[id as usize] = self.append(record);
+        }
+    }
+
+    /// The label of an edge.
+    pub(crate) fn label(&self, index: u32) -> &Label {
+        self.labels[index as usize].as_ref().expect("expected the label of each edge to be known")
     }
 
     /// Stores a record, and returns its position: the number of its piece in the high bits, and its

@@ -3,6 +3,7 @@
 pub(super) mod step_label;
 
 use crate::{atomic_writes, stated};
+use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Fairness, Kind, Previews, Remarks, Spec};
 use stateright::Model;
 use step_label::{Class, Label};
@@ -97,6 +98,16 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
     /// What fairness needs to know of the step that takes `action` in `state`.
     fn label(self, model: &M, _state: &M::State, action: &M::Action) -> Label {
         Class { kind: self.kind(model, action), is_fault: false, owner: None }.into()
+    }
+
+    /// The atoms of temporal formulas that are true of a step.
+    fn atoms(self, _model: &M, _before: &M::State, _after: &M::State) -> Atoms {
+        Atoms::default()
+    }
+
+    /// A copy that merges states, on which all claims but those of liveness are decided.
+    fn reduced_copy(self, _model: &M) -> Option<M> {
+        None
     }
 
     /// The steps that only a bound disables in `state`.
@@ -196,6 +207,14 @@ impl<M: Spec> Subject<M> for BySpec {
         label
     }
 
+    fn atoms(self, model: &M, before: &M::State, after: &M::State) -> Atoms {
+        model.atoms(before, after)
+    }
+
+    fn reduced_copy(self, model: &M) -> Option<M> {
+        model.reduced_copy()
+    }
+
     fn withheld(self, model: &M, state: &M::State) -> Vec<Label> {
         let mut labels = Vec::new();
         for action in &model.withheld(state) {
@@ -277,6 +296,10 @@ impl<M: Spec> Subject<M> for ByPart {
 
     fn label(self, model: &M, state: &M::State, action: &M::Action) -> Label {
         BySpec.label(model, state, action)
+    }
+
+    fn atoms(self, model: &M, before: &M::State, after: &M::State) -> Atoms {
+        model.atoms(before, after)
     }
 
     fn withheld(self, model: &M, state: &M::State) -> Vec<Label> {

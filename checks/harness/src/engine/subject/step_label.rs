@@ -5,6 +5,7 @@
 //!   whether it is a fault.
 
 use quorate_spec::Kind;
+use quorate_spec::temporal::Atoms;
 
 /// The properties of an action on which fairness depends.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -22,10 +23,25 @@ pub(crate) struct Label {
     pub(crate) postpones: Vec<Class>,
     /// Whether the action only counts as enabled, although no bound disables it.
     pub(crate) is_deferred: bool,
+    /// The atoms of temporal formulas that are true of the step.
+    pub(crate) atoms: Atoms,
+}
+
+/// The class of the stutter that temporal formulas allow in every state. As a fault, it is never forced.
+const STUTTER: Class = Class { kind: Kind(""), is_fault: true, owner: None };
+
+impl Label {
+    pub(crate) fn stutter(atoms: Atoms) -> Label {
+        Label { atoms, ..STUTTER.into() }
+    }
+
+    pub(crate) fn is_stutter(&self) -> bool {
+        self.class == STUTTER
+    }
 }
 
 impl From<Class> for Label {
     fn from(class: Class) -> Label {
-        Label { class, postpones: Vec::new(), is_deferred: false }
+        Label { class, postpones: Vec::new(), is_deferred: false, atoms: Atoms::default() }
     }
 }

@@ -1,6 +1,7 @@
 //! Implements `Model` and `Spec` for the type-erased model.
 
 use super::{Action, State, Untyped};
+use quorate_spec::temporal::Atoms;
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, DiagramMessage, Fairness, Kind, Remarks, Spec};
 use stateright::Model;
 
@@ -64,6 +65,10 @@ impl Spec for Untyped {
 
     fn postponed(&self, state: &State, action: &Action) -> Vec<Action> {
         self.0.postponed(state, action)
+    }
+
+    fn atoms(&self, before: &State, after: &State) -> Atoms {
+        self.0.atoms(before, after)
     }
 
     fn waits(&self, state: &State) -> Vec<String> {

@@ -1,0 +1,98 @@
+//! Searches a model that has both liveness claims and a reduction that does not preserve cycles.
+//!
+//! The first phase decides all other claims on the reduced copy, and gives the report its counts. The second searches the
+//! whole model, for the liveness claims alone.
+
+use super::{Erased, Object, Search};
+use crate::engine::options::{Limits, Options, Stop};
+use crate::engine::report::{Ended, Finding, Report};
+use crate::engine::search::conclude::STOPPED;
+use crate::plural::plural;
+use crate::verdict::{INTERRUPTED, Run, Verdict};
+use stateright::Model;
+
+/// The claims of `whole` are only the liveness claims. Their findings come last.
+pub(super) fn search<'m>(
+    search: Search,
+    reduced: &'m dyn Object,
+    whole: &'m dyn Object,
+    options: &Options,
+) -> Report<Erased<'m>> {
+    let reduced = Erased::new(reduced, None);
+    let whole = Erased::new(whole, None);
+
+    let mut report = search(&reduced, options);
+    for finding in &mut report.findings {
+        if let Verdict::Violated(run) | Verdict::Reached(run) = &mut finding.verdict {
+            make_unreduced(run, &reduced, &whole);
+        }
+    }
+    if let Ended::Panicked { run, .. } = &mut report.ended {
+        make_unreduced(run, &reduced, &whole);
+    }
+
+    if let Some(limit) = reason_to_stop(&report, options) {
+        let verdict = || Verdict::Bounded { limit: limit.to_owned(), frontier: 0 };
+        let claims = whole.0.claims().into_iter();
+        report.findings.extend(claims.map(|claim| Finding { claim, verdict: verdict(), triggers: 0 }));
+        return report;
+    }
+
+    let seconds = options.limits.seconds.map(|max| (max - report.wall_seconds).max(0.0));
+    let options = Options { limits: Limits { seconds, ..options.limits }, ..options.clone() };
+    add_second_phase(&mut report, search(&whole, &options));
+    report
+}
+
+fn reason_to_stop(first: &Report<Erased<'_>>, options: &Options) -> Option<&'static str> {
+    match &first.ended {
+        Ended::Bounded { limit, .. } if limit == INTERRUPTED => Some(INTERRUPTED),
+        Ended::Panicked { .. } | Ended::Empty => Some(STOPPED),
+        _ => (options.stop == Stop::FirstViolation && first.violations().is_some()).then_some(STOPPED),
+    }
+}
+
+/// Takes the steps of `run` again in the whole model, in which its trace is recorded and replayed.
+fn make_unreduced<'m>(run: &mut Run<Erased<'m>>, reduced: &Erased<'m>, whole: &Erased<'m>) {
+    let replay = || {
+        // The search has kept the first of the initial states that it takes for one.
+        let index = reduced.init_states().iter().position(|state| *state == run.init)?;
+        let mut real = Run::<Erased<'m>> { init: whole.init_states().swap_remove(index), steps: Vec::new() };
+        for action in run.actions() {
+            let next = whole.next_state(real.last(), action.clone())?;
+            real.steps.push((action.clone(), next));
+        }
+        Some(real)
+    };
+    *run = replay().expect("expected a run of the reduced copy to be a run of the model");
+}
+
+fn add_second_phase<'m>(report: &mut Report<Erased<'m>>, second: Report<Erased<'m>>) {
+    let remarks = &mut report.remarks;
+    let states = plural(second.unique_states, "state");
+    remarks.lines.push(format!("the search for liveness, without the reduction, has found {states}"));
+    for line in second.remarks.lines {
+        if !remarks.lines.contains(&line) {
+            remarks.lines.push(line);
+        }
+    }
+
+    // The model says why a claim is undecided if this phase is cut.
+    for (id, why) in second.remarks.undecided {
+        let is_open = |finding: &Finding<_>| finding.claim.id() == id && finding.verdict.run().is_none();
+        if matches!(second.ended, Ended::Bounded { .. }) && second.findings.iter().any(is_open) {
+            remarks.lines.push(format!("{id} is undecided: {why}"));
+            remarks.undecided.push((id, why));
+        }
+    }
+
+    if matches!(second.ended, Ended::Panicked { .. }) {
+        report.ended = second.ended;
+    }
+    report.findings.extend(second.findings);
+    report.impure.extend(second.impure);
+    report.cpu_seconds += second.cpu_seconds;
+    report.wall_seconds += second.wall_seconds;
+    report.store_bytes = report.store_bytes.max(second.store_bytes);
+    report.collision_odds += second.collision_odds;
+}
