@@ -26,13 +26,15 @@
 
 // From the bottom up: `source` reads the files, with the modules of `library`. `compile` turns their formulas into the
 // trees of `expr`, which `eval` runs on the values of `value`. `program` holds all that for one configuration. `model`
-// and `log` make it a model of the harness, whose states are those of `state`.
+// and `log` make it a model of the harness, whose states are those of `state`, and whose temporal formulas
+// come from `liveness`.
 mod compile;
 mod error;
 mod eval;
 mod expr;
 mod intern;
 mod library;
+mod liveness;
 mod log;
 mod macros;
 mod model;

@@ -70,6 +70,10 @@ macro_rules! mapping {
                     $crate::Mapped::add_claims(&self.0, claims);
                 }
 
+                fn atoms(&self, before: &Self::State, after: &Self::State) -> ::quorate::spec::temporal::Atoms {
+                    harness::Spec::atoms(&self.0, before, after)
+                }
+
                 fn is_guarded(&self) -> bool {
                     harness::Spec::is_guarded(&self.0)
                 }

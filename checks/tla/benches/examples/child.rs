@@ -2,8 +2,9 @@
 
 use crate::models::Published;
 use crate::process::Outcome;
-use quorate::engine::{self, Ended, Limits, Options, Stop};
+use quorate::engine::{self, Ended, Finding, Limits, Options, Stop};
 use quorate::prelude::Model;
+use quorate::verdict::Verdict;
 use quorate_tla::{State, Tla, step};
 use std::env;
 use std::panic::catch_unwind;
@@ -60,10 +61,14 @@ fn run_search(spec: &Tla, seconds: f64, threads: usize) -> Outcome {
     let limits = Limits { seconds: Some(seconds), ..Limits::default() };
     let report =
         engine::search(spec, &Options { threads, limits, stop: Stop::FirstViolation, ..Options::single() });
+    let is_bounded = |finding: &Finding<Tla>| matches!(finding.verdict, Verdict::Bounded { .. });
     match &report.ended {
         Ended::Panicked { message, .. } => Outcome::Error(message.clone()),
         _ if report.findings.iter().any(|finding| finding.verdict.run().is_some()) => Outcome::Violated,
         Ended::Bounded { .. } => Outcome::Cut,
+        _ if !report.remarks.undecided.is_empty() || report.findings.iter().any(is_bounded) => {
+            Outcome::Undecided(report.failures().join("; "))
+        }
         _ => Outcome::Passed(report.unique_states),
     }
 }

@@ -53,14 +53,14 @@ impl Published {
         match (self.result.as_str(), outcome) {
             (_, Outcome::Error(_) | Outcome::NoBehaviour) => "fails with an error",
             (_, Outcome::Cut) => "is cut by the limit",
+            (_, Outcome::Undecided(_)) => "is undecided",
             ("unknown", _) => "has no published result",
             ("success", Outcome::Passed(states))
                 if self.states.is_none_or(|published| published == *states) =>
             {
                 "agrees"
             }
-            ("safety failure" | "deadlock failure", Outcome::Violated) => "agrees",
-            ("liveness failure", Outcome::Passed(_)) => "leaves its failure of liveness to TLC",
+            ("safety failure" | "deadlock failure" | "liveness failure", Outcome::Violated) => "agrees",
             _ => "DIFFERS",
         }
     }

@@ -13,6 +13,8 @@ pub(crate) enum Outcome {
     Passed(u64),
     Violated,
     Cut,
+    /// The search has ended, but has left a property open, for this reason.
+    Undecided(String),
     NoBehaviour,
     Error(String),
 }

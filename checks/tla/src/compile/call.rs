@@ -4,7 +4,7 @@ use super::compiler::Compiler;
 use super::scope::{Meaning, Scope};
 use super::{selector, standard};
 use crate::error::Result;
-use crate::expr::{Call, Definition, Expr, Kind, Local, Ref};
+use crate::expr::{Call, Definition, Expr, Kind, Local, Parameter, Ref};
 use crate::source::Node;
 use crate::value::Value;
 
@@ -27,6 +27,15 @@ impl Compiler<'_> {
         let arguments = self.arguments(&application.arguments, &arities, node, scope)?;
 
         let Application { operator, instances, leading, .. } = application;
+        if let (Meaning::Standard(name), [action]) = (&operator, &arguments[..])
+            && name == "\\enabled"
+        {
+            return Ok(Expr::new(
+                Kind::Enabled(Ref::clone(action), scope.instance_level()),
+                scope.depth,
+                node,
+            ));
+        }
         self.through(&instances, &operator, [leading, arguments].concat(), scope.depth, node)
     }
 
@@ -111,9 +120,11 @@ impl Compiler<'_> {
                     None => Vec::new(),
                 }
             }
-            Meaning::Value(_) | Meaning::Variable(_) | Meaning::Item(..) | Meaning::Substitute(..) => {
-                Vec::new()
-            }
+            Meaning::Value(_)
+            | Meaning::Variable(_)
+            | Meaning::Item(..)
+            | Meaning::Substitute(..)
+            | Meaning::Parameter { .. } => Vec::new(),
         })
     }
 
@@ -187,6 +198,14 @@ impl Compiler<'_> {
             Meaning::Local(local, _) => Kind::CallLocal(*local, arguments),
             Meaning::Item(tuple, position) => {
                 Kind::Apply(new(Kind::Local(*tuple)), new(Kind::Literal(Value::count(*position))))
+            }
+            &Meaning::Parameter { ref substitute, level, index } => {
+                let parameter = Parameter { level, index, variable: new(Kind::Variable(index)) };
+                parameter.variable.analyse();
+                let body = self.apply(substitute, arguments, depth, at)?;
+                let definition =
+                    Definition { parameter: Some(parameter), ..Definition::new(None, depth, at) };
+                Kind::Call(Call { callee: definition.finished(body), arguments: Vec::new(), kept: None })
             }
             Meaning::Definition(definition, home) => self.call(definition, home, arguments)?,
             Meaning::Standard(name) => self.standard(name, arguments, depth, at)?,

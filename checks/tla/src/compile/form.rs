@@ -5,7 +5,7 @@ use super::definition::let_in;
 use super::scope::{Meaning, Scope};
 use super::standard::junction;
 use crate::error::Result;
-use crate::expr::{Binder, Expr, Kind, Liveness, Ref, Update};
+use crate::expr::{Binder, Expr, Kind, Ref, Temporal, Update};
 use crate::source::precedence::infix;
 use crate::source::{Node, Units};
 use crate::value::{Set, Value};
@@ -70,9 +70,13 @@ impl Compiler<'_> {
             ("step_expr_or_stutter" | "step_expr_no_stutter", [action, subscript]) => {
                 self.subscripted(node, action, subscript, scope)?
             }
-            ("fairness", _) => Kind::Temporal(Liveness::EvenIfNegated),
+            ("fairness", [subscript, action]) => Kind::Temporal(Temporal::Fair {
+                is_strong: node.text().starts_with("SF_"),
+                level: scope.instance_level(),
+                step: Expr::new(self.subscripted(node, action, subscript, scope)?, scope.depth, node),
+            }),
             ("unbounded_quantification", [quantifier, ..]) if quantifier.kind.starts_with("temporal") => {
-                Kind::Temporal(Liveness::Unknown)
+                Kind::Temporal(Temporal::Unsupported)
             }
             ("choose" | "unbounded_quantification", _) => Kind::Unsupported(UNBOUNDED.to_owned()),
             ("real_number" | "assume_prove" | "proof_step_ref", _) => {

@@ -3,12 +3,13 @@
 //! `scope` says what a name means at a place, and `resolve` looks it up through modules, instances and the
 //! configuration. `form` compiles the forms of the language, `call` the applications of operators, and `standard` those
 //! of the operators that no module defines. `definition` compiles a definition when it is first used, and `selector`
-//! finds its parts.
+//! finds its parts. `parameter` marks the variables of an instance for `ENABLED`.
 
 mod call;
 mod compiler;
 mod definition;
 mod form;
+mod parameter;
 mod resolve;
 mod scope;
 mod selector;

@@ -4,7 +4,7 @@ use super::scope::{Instance, Level, Meaning, Names, Scope, Table};
 use crate::library;
 use crate::source::{Literal, Node, Replacement, Setting, Sources, Units};
 use crate::value::{Set, Strings, Value};
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 
 /// The names of a specification, and the definitions that have been compiled so far.
@@ -16,6 +16,8 @@ pub(crate) struct Resolver {
     /// The fields of all records, so that records of one form share them. Whoever compiles holds this lock, since no
     /// other thread may see an unfinished definition.
     pub(super) fields: Mutex<BTreeSet<Value>>,
+    /// The index of each [`Parameter`](crate::expr::Parameter), by the address of its `INSTANCE` and its name.
+    pub(super) parameters: Mutex<HashMap<(usize, String), usize>>,
 }
 
 /// Which names of a module are visible.
@@ -38,7 +40,14 @@ impl Resolver {
 
         let variables = modules.extended().into_iter().flat_map(|name| &modules.by_name[name].variables);
         let variables = variables.cloned().collect();
-        Resolver { sources, strings, variables, table: Arc::default(), fields: Mutex::default() }
+        Resolver {
+            sources,
+            strings,
+            variables,
+            table: Arc::default(),
+            fields: Mutex::default(),
+            parameters: Mutex::default(),
+        }
     }
 
     /// The scope of the root, or of a module that it extends.
@@ -109,6 +118,9 @@ impl Resolver {
         }
         if view != View::Instantiated && units.declares(name) {
             return match (instance, self.variables.iter().position(|variable| variable == name)) {
+                (Some(instance), _) if units.variables.iter().any(|variable| variable == name) => {
+                    Some(self.instance_variable(name, self.substituted(name, instance), instance))
+                }
                 (Some(instance), _) => Some(self.substituted(name, instance)),
                 (None, Some(index)) => Some(Meaning::Variable(index)),
                 (None, None) => self.configured(name),

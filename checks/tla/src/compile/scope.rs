@@ -18,6 +18,12 @@ pub(crate) enum Meaning {
     Item(Local, usize),
     /// The expression after `<-` in an `INSTANCE`, or a part of a definition, with the scope in which it stands.
     Substitute(Node, Scope),
+    /// See [`Parameter`](crate::expr::Parameter).
+    Parameter {
+        substitute: Box<Meaning>,
+        level: u8,
+        index: usize,
+    },
     Definition(Node, Scope),
     /// No module defines the name. It may be that of a standard operator.
     Standard(String),
@@ -107,6 +113,14 @@ impl Level {
             Names::Module(units, _) => units.recursive.contains(name),
             Names::Let(units, _) => units.recursive.contains(name),
             Names::Bound(..) => false,
+        }
+    }
+
+    /// The number of instances through which this place is seen.
+    pub(super) fn instance_level(&self) -> u8 {
+        match &self.names {
+            Names::Module(_, instance) => instance.as_ref().map_or(0, |own| own.scope.instance_level() + 1),
+            Names::Let(_, outer) | Names::Bound(_, outer) => outer.instance_level(),
         }
     }
 

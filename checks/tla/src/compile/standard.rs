@@ -2,7 +2,7 @@
 
 use super::compiler::Compiler;
 use crate::error::Result;
-use crate::expr::{Expr, Kind, Liveness, Primitive, Ref};
+use crate::expr::{Expr, Kind, Primitive, Ref, Temporal};
 use crate::source::Node;
 use crate::value::{Infinite, Set, Value};
 use std::sync::Arc;
@@ -48,7 +48,7 @@ impl Compiler<'_> {
             ("\\lnot", 1) => Kind::Not(argument(0)),
             ("\\prime", 1) => Kind::Prime(argument(0)),
             ("\\unchanged", 1) => Kind::Unchanged(argument(0)),
-            ("\\enabled", 1) => Kind::Enabled(argument(0)),
+            ("\\enabled", 1) => Kind::Enabled(argument(0), 0),
             ("\\always", 1) => Kind::Always(argument(0)),
 
             ("\\eq", 2) => Kind::Equal(argument(0), argument(1)),
@@ -59,11 +59,9 @@ impl Compiler<'_> {
             ("\\implies", 2) => Kind::Implies(argument(0), argument(1)),
             ("\\land" | "\\lor", 2) => junction(name == "\\land", arguments),
 
-            ("\\eventually", 1) if !matches!(argument(0).kind, Kind::Always(_)) => {
-                Kind::Temporal(Liveness::UnlessNegated)
-            }
-            ("\\eventually" | "\\leads_to", _) => Kind::Temporal(Liveness::EvenIfNegated),
-            ("\\plus_arrow", _) => Kind::Temporal(Liveness::Unknown),
+            ("\\eventually", 1) => Kind::Temporal(Temporal::Eventually(argument(0))),
+            ("\\leads_to", 2) => Kind::Temporal(Temporal::LeadsTo(argument(0), argument(1))),
+            ("\\plus_arrow", _) => Kind::Temporal(Temporal::Unsupported),
             _ if UNSUPPORTED.contains(&name) => Kind::Unsupported("is not supported".to_owned()),
             _ if IMPURE.split_whitespace().any(|impure| impure == name) => Kind::Unsupported(
                 "is not supported, because its value depends on more than the state".to_owned(),

@@ -58,7 +58,11 @@ impl<'a> Context<'a> {
         let definition = callee.borrow(&mut owner);
         let home = home.at(definition.depth);
         if arguments.is_empty() {
-            return self.nested(definition, || then(Some(definition), definition.body(), home));
+            let body = match &definition.parameter {
+                Some(parameter) if parameter.level <= self.primed_level => &parameter.variable,
+                _ => definition.body(),
+            };
+            return self.nested(definition, || then(Some(definition), body, home));
         }
 
         let passed =

@@ -28,6 +28,12 @@ pub(crate) struct Context<'a> {
     pub(super) is_primed: bool,
     /// Whether the caller has another way, and prefers a failure to listing a large set.
     pub(super) is_tentative: bool,
+    /// Whether this is the operand of an `ENABLED`, so that any next state will do.
+    pub(super) is_enabling: bool,
+    /// The number of instances around that `ENABLED`. `next` has their parameters too.
+    pub(super) enabled_level: u8,
+    /// The same for `current`, under a prime.
+    pub(super) primed_level: u8,
 }
 
 #[derive(Default)]
@@ -130,6 +136,9 @@ impl Evaluator {
             stamp: 0,
             is_primed: false,
             is_tentative: false,
+            is_enabling: false,
+            enabled_level: 0,
+            primed_level: 0,
         };
         on_large_stack(|| work(&context))
     }
@@ -143,7 +152,7 @@ impl<'a> Context<'a> {
         }
         self.note_unstable_read();
         self.current.get(variable).ok_or_else(|| {
-            let name = self.evaluator.variables[variable];
+            let name = self.evaluator.variables.get(variable).unwrap_or(&"it");
             let prime = if self.is_primed { "'" } else { "" };
             Fault::of(Cause::Unassigned, format!("fails: {name}{prime} is read where it has no value"))
         })
@@ -165,7 +174,8 @@ impl<'a> Context<'a> {
             }));
         }
         self.note_unstable_read();
-        Ok(Context { current: self.next, is_primed: true, ..self.with_next(Variables::Absent) })
+        let primed_level = self.enabled_level;
+        Ok(Context { current: self.next, is_primed: true, primed_level, ..self.with_next(Variables::Absent) })
     }
 
     #[inline]
@@ -199,11 +209,20 @@ impl<'a> Context<'a> {
     #[inline]
     pub(super) fn unfinished(&self) -> Option<&'a Assignments<'a>> {
         match self.target() {
-            Variables::Assigned(assigned) if assigned.count < self.evaluator.variables.len() => {
+            Variables::Assigned(assigned)
+                if assigned.count < self.evaluator.variables.len() || self.enabled_level > 0 =>
+            {
                 Some(assigned)
             }
             _ => None,
         }
+    }
+
+    /// Whether a walk has assigned every variable of the state, and no parameter of an instance.
+    pub(crate) fn has_whole_state(&self) -> bool {
+        let count = self.evaluator.variables.len();
+        let Variables::Assigned(assigned) = self.target() else { return true };
+        assigned.count == count && assigned.pairs().all(|(variable, _)| *variable < count)
     }
 
     /// The values that a walk has assigned.

@@ -80,7 +80,7 @@ impl Readings<'_> {
     fn add(&mut self, expr: &Expr) {
         match &expr.kind {
             Kind::Unchanged(kept) => return self.add_changes(kept, self.frame),
-            Kind::Enabled(_) => return,
+            Kind::Enabled(..) => return,
             _ => {}
         }
 

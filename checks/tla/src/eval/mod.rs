@@ -5,7 +5,7 @@
 //! | question | file |
 //! |---|---|
 //! | its value | `value.rs`, with `peek.rs`, `function.rs`, `primitive.rs` and `sequence.rs` |
-//! | its truth | `truth.rs` |
+//! | its truth | `truth.rs`, with `enabled.rs` |
 //! | whether it contains a value, which lists no large set | `member.rs` |
 //! | the steps that it allows, as an action | `walk.rs`, which `route.rs` can direct and `explain.rs` can question |
 //!
@@ -16,6 +16,7 @@
 mod binder;
 mod call;
 mod context;
+mod enabled;
 mod explain;
 mod fault;
 mod frame;

@@ -1,6 +1,6 @@
 //! The truth of a formula. Its parts are evaluated from left to right, and only until the answer is known.
 
-use super::context::{Assignments, Context, Variables};
+use super::context::Context;
 use super::fault::{Fault, Outcome};
 use super::frame::Frame;
 use crate::expr::Primitive::{self, AtLeast, AtMost, Greater, Less};
@@ -55,7 +55,7 @@ impl Context<'_> {
             }
             Kind::Equal(one, other) => are_equal(&*self.value(one, frame)?, &*self.value(other, frame)?),
             Kind::Member(element, set) => self.contains(set, frame, &*self.value(element, frame)?),
-            Kind::Subset(..) | Kind::Exists(_) | Kind::Forall(_) | Kind::Unchanged(_) | Kind::Enabled(_) => {
+            Kind::Subset(..) | Kind::Exists(_) | Kind::Forall(_) | Kind::Unchanged(_) | Kind::Enabled(..) => {
                 self.quantified(expr, frame)
             }
             Kind::Primitive(order @ (Less | AtMost | Greater | AtLeast), sides) => {
@@ -78,13 +78,8 @@ impl Context<'_> {
                 Ok(is_found == wanted)
             }
             Kind::Subset(smaller, larger) => self.contains_all(larger, frame, &self.set(smaller, frame)?),
-            Kind::Unchanged(inner) => {
-                let before = self.value(inner, frame)?;
-                Ok(before == self.primed()?.value(inner, frame)?)
-            }
-            Kind::Enabled(action) => {
-                self.with_next(Variables::Assigned(Assignments::NONE)).has_step(action, frame)
-            }
+            Kind::Unchanged(inner) => Ok(!self.changes(inner, frame, false)?),
+            Kind::Enabled(action, level) => self.enabling(*level).has_step(action, frame),
             _ => unreachable!("expected one of the kinds that `connective` passes on"),
         }
     }

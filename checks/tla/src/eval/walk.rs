@@ -62,12 +62,20 @@ impl Context<'_> {
     }
 
     /// The variable without a value that `expr` is, if any. `is_primed` says whether `expr` stands under a prime.
-    fn assignable(&self, expr: &Expr, frame: &Frame<'_>, is_primed: bool) -> Outcome<Option<usize>> {
+    pub(super) fn assignable(
+        &self,
+        expr: &Expr,
+        frame: &Frame<'_>,
+        is_primed: bool,
+    ) -> Outcome<Option<usize>> {
         match &expr.kind {
             Kind::Variable(variable) if is_primed != self.is_initial() => {
                 Ok(self.target().get(*variable).is_none().then_some(*variable))
             }
             Kind::Prime(inner) if !is_primed => self.assignable(inner, frame, true),
+            _ if is_primed && let Some(variable) = self.free_variable(expr) => {
+                Ok(self.next.get(variable).is_none().then_some(variable))
+            }
             _ if is_alias(expr, frame) => {
                 self.unfold(expr, frame, |body, inner| self.assignable(body, inner, is_primed))
             }
@@ -89,7 +97,7 @@ impl Context<'_> {
                 }
                 Ok(is_plain)
             }
-            _ if is_alias(expr, frame) => {
+            _ if is_alias(expr, frame) && self.free_variable(expr).is_none() => {
                 self.unfold(expr, frame, |body, inner| self.add_variables(body, inner, found))
             }
             _ => Ok(false),
@@ -98,7 +106,7 @@ impl Context<'_> {
 }
 
 /// Whether `expr` stands for another expression, which may be a variable.
-fn is_alias(expr: &Expr, frame: &Frame<'_>) -> bool {
+pub(super) fn is_alias(expr: &Expr, frame: &Frame<'_>) -> bool {
     let is_recursive = matches!(&expr.kind, Kind::Call(call) if call.callee.borrow(&mut None).is_recursive());
     stands_for_another(expr, frame) && !is_recursive
 }
@@ -204,6 +212,18 @@ impl<'w> Walk<'w> {
                 }
             }
             Kind::Unchanged(kept) => self.unchanged(expr, kept, frame, place),
+            // The end of `<<A>>_v`. No later conjunct can object to the value of a variable that `A` leaves open.
+            Kind::Not(inner)
+                if let Kind::Unchanged(subscript) = &inner.kind
+                    && place.rest.is_none()
+                    && context.is_enabling =>
+            {
+                if context.changes(subscript, frame, true)? {
+                    self.proceed(place)
+                } else {
+                    Ok(false)
+                }
+            }
             Kind::Mark(action, body) => {
                 self.visits += 1;
                 self.walk(
@@ -390,6 +410,17 @@ impl<'w> Walk<'w> {
         let Some(earlier) = context.unfinished().filter(|_| !context.is_initial()) else {
             return self.test(expr, frame, place);
         };
+        if let Some((variable, value)) = context.open_parameter(kept, frame)? {
+            let latest = [(variable, &value)];
+            let assignments = earlier.and(&latest);
+            return self.unchanged(
+                expr,
+                kept,
+                frame,
+                Place { context: &context.with_target(&assignments), ..place },
+            );
+        }
+
         let mut variables = Variables::new();
         let mut is_settled = context.add_variables(kept, frame, &mut variables)?;
 

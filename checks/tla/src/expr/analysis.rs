@@ -54,10 +54,13 @@ impl Expr {
         }
         if let Some(definition) = self.definition() {
             traits = traits | definition.body().traits();
+            if definition.parameter.is_some() {
+                traits = traits | Traits::READS_STATE;
+            }
             outermost = outermost.min(definition.body().outermost_up_to(definition.depth));
         }
 
-        if matches!(self.kind, Kind::Enabled(_)) {
+        if matches!(self.kind, Kind::Enabled(..)) {
             traits = traits.without(Traits::ACTION);
         }
         traits = traits.without(Traits::OPEN) | Traits::UNSETTLED;

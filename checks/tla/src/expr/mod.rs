@@ -12,4 +12,6 @@ mod tree;
 
 pub(crate) use primitive::Primitive;
 pub(crate) use traits::Traits;
-pub(crate) use tree::{Binder, Call, Callee, Definition, Expr, Kind, Liveness, Local, Ref, Update};
+pub(crate) use tree::{
+    Binder, Call, Callee, Definition, Expr, Kind, Local, Parameter, Ref, Temporal, Update,
+};

@@ -26,7 +26,7 @@ impl Traits {
         self.0 & wanted.0 != 0
     }
 
-    pub(super) fn without(self, unwanted: Traits) -> Traits {
+    pub(crate) fn without(self, unwanted: Traits) -> Traits {
         Traits(self.0 & !unwanted.0)
     }
 }

@@ -72,10 +72,11 @@ pub(crate) enum Kind {
 
     Prime(Ref),
     Unchanged(Ref),
-    Enabled(Ref),
+    /// With the number of instances around its text.
+    Enabled(Ref, u8),
     Always(Ref),
     /// Any other temporal formula.
-    Temporal(Liveness),
+    Temporal(Temporal),
 
     /// Gives the steps of its body to the action of `Next` that has this index.
     Mark(usize, Ref),
@@ -85,15 +86,27 @@ pub(crate) enum Kind {
     Unsupported(String),
 }
 
-/// Whether a temporal formula is pure liveness, which no finite run can violate.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Liveness {
-    /// As with `<>P`, whose negation is safety.
-    UnlessNegated,
-    /// As with `<>[]P`, `P ~> Q` and fairness.
-    EvenIfNegated,
-    /// As with `-+->` and `\EE`, which may demand safety too.
-    Unknown,
+pub(crate) enum Temporal {
+    Eventually(Ref),
+    LeadsTo(Ref, Ref),
+    /// `step` is `<<A>>_v`, and `level` is as in [`Kind::Enabled`].
+    Fair {
+        is_strong: bool,
+        level: u8,
+        step: Ref,
+    },
+    /// `-+->`, `\EE` or `\AA`.
+    Unsupported,
+}
+
+/// A variable of an instance, for which something other than a variable of its own was substituted.
+pub(crate) struct Parameter {
+    /// The number of instances around its declaration.
+    pub level: u8,
+    /// Under a prime, an `ENABLED` of at least that level reads this variable instead of the substitute. It lies beyond
+    /// those of the state.
+    pub index: usize,
+    pub variable: Ref,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -133,6 +146,8 @@ pub(crate) struct Definition {
     pub body: OnceLock<Ref>,
     /// Why its body could not be compiled.
     pub failure: OnceLock<Error>,
+    /// The variable of an instance whose substitute is the body.
+    pub parameter: Option<Parameter>,
 }
 
 #[derive(Clone)]
@@ -187,8 +202,10 @@ impl Expr {
     pub(crate) fn children(&self) -> Vec<&Ref> {
         match &self.kind {
             Kind::Literal(_) | Kind::Variable(_) | Kind::Local(_) | Kind::Operator(_) => Vec::new(),
-            Kind::Temporal(_) | Kind::NoArm | Kind::Unsupported(_) => Vec::new(),
-            Kind::Not(one) | Kind::Prime(one) | Kind::Unchanged(one) | Kind::Enabled(one) => vec![one],
+            Kind::Temporal(Temporal::Unsupported) | Kind::NoArm | Kind::Unsupported(_) => Vec::new(),
+            Kind::Temporal(Temporal::Eventually(one) | Temporal::Fair { step: one, .. }) => vec![one],
+            Kind::Temporal(Temporal::LeadsTo(one, other)) => vec![one, other],
+            Kind::Not(one) | Kind::Prime(one) | Kind::Unchanged(one) | Kind::Enabled(one, _) => vec![one],
             Kind::Always(one) | Kind::Mark(_, one) | Kind::Let { body: one, .. } => vec![one],
             Kind::Implies(one, other)
             | Kind::Equal(one, other)
@@ -237,6 +254,7 @@ impl Definition {
             is_recursive: AtomicBool::new(false),
             body: OnceLock::new(),
             failure: OnceLock::new(),
+            parameter: None,
         }
     }
 

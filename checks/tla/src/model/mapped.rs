@@ -1,12 +1,14 @@
 //! [`Mapped`]: a specification that takes the steps which a mapping names.
 
 use crate::error::{Error, Result, or_stop};
-use crate::program::{self, Program, Refusal};
+use crate::liveness::Liveness;
+use crate::program::{self, Program, Refusal, Unjudged};
 use crate::stack::on_large_stack;
 use crate::state::{self, State};
 use crate::value::Sequence;
 use quick_cache::sync::Cache;
 use quorate::prelude::{Claims, Kind, Model, Spec};
+use quorate::spec::temporal::Atoms;
 use std::fmt;
 use std::sync::Arc;
 
@@ -42,6 +44,9 @@ pub struct Mapped {
     initial: State,
     /// `None` stands for a refusal.
     steps: Arc<Cache<(State, Formula), Option<State>>>,
+    /// The properties to whose liveness the code is held.
+    demanded: Vec<String>,
+    liveness: Arc<Liveness>,
 }
 
 impl Mapped {
@@ -56,7 +61,13 @@ impl Mapped {
             return Err(Error(format!("every check of code would be undecided: {why}")));
         }
         let initial = start(program, program.initial.clone())?;
-        Ok(Mapped { program: Arc::clone(program), initial, steps: Arc::new(Cache::new(MAX_CACHED)) })
+        Ok(Mapped {
+            program: Arc::clone(program),
+            initial,
+            steps: Arc::new(Cache::new(MAX_CACHED)),
+            demanded: Vec::new(),
+            liveness: Arc::new(Liveness::beside_code(program, &[])?),
+        })
     }
 
     /// Keeps only the initial states that satisfy `predicate`. By default the code may start in any of them.
@@ -74,10 +85,28 @@ impl Mapped {
         Mapped { initial: or_stop(start(&self.program, kept)), ..self }
     }
 
+    /// Holds the code to the liveness of a `PROPERTY` of the configuration. By default, only its safety is checked.
+    ///
+    /// A search of a refinement then judges it under the fairness of the code. That of the specification is not assumed.
+    ///
+    /// # Panics
+    /// If the configuration has no such property with liveness, or if that is about steps, as `WF` and `<><<A>>_v` are.
+    /// The search panics if one of its state predicates is true of only some candidates.
+    #[must_use]
+    pub fn with_liveness(mut self, property: &str) -> Mapped {
+        let is_known = self.program.unjudged.contains(&Unjudged::Liveness(property.to_owned()));
+        assert!(is_known, "expected a PROPERTY of the configuration that has liveness, got {property}");
+        if !self.demanded.iter().any(|name| name == property) {
+            self.demanded.push(property.to_owned());
+        }
+        Mapped { liveness: Arc::new(or_stop(Liveness::beside_code(&self.program, &self.demanded))), ..self }
+    }
+
     /// Adds the claims of this model to those of a type that wraps it.
     #[doc(hidden)]
     pub fn add_claims<M: Model<State = State>>(&self, claims: &mut Claims<M>) {
         state::add_claims(&self.program, claims);
+        self.liveness.add_claims(claims);
 
         // A result names each liveness claim that an oracle skips, or that a mapping lists as unevaluated. A search that
         // evaluates these stand-ins finds them vacuous, and fails.
@@ -89,7 +118,11 @@ impl Mapped {
     /// The parts of the specification and its configuration that a check of code does not evaluate, each with a reason.
     /// [`mapping!`](crate::mapping) makes them caveats of the result.
     pub fn unevaluated(&self) -> Vec<(&'static str, &'static str)> {
-        self.program.unevaluated_beside_code()
+        let demanded =
+            Vec::from_iter(self.demanded.iter().map(|name| Unjudged::Liveness(name.clone()).to_string()));
+        let mut parts = self.program.unevaluated_beside_code();
+        parts.retain(|(what, _)| !demanded.iter().any(|other| other == what));
+        parts
     }
 
     fn why_not(&self, state: &State, formula: &Formula) -> Option<Refusal> {
@@ -160,6 +193,10 @@ impl Spec for Mapped {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         self.add_claims(claims);
+    }
+
+    fn atoms(&self, before: &State, after: &State) -> Atoms {
+        self.liveness.atoms(before, after)
     }
 
     fn is_guarded(&self) -> bool {

@@ -4,13 +4,15 @@ use super::mapped::{Formula, Mapped};
 use super::transition::{Expansion, Step, Transition};
 use crate::compile::Resolver;
 use crate::error::{Error, or_stop};
+use crate::liveness::Liveness;
 use crate::log;
 use crate::program::{self, Predicate, Program, Reduction, UNNAMED, Unjudged};
 use crate::source::{Config, Modules, Sources};
 use crate::stack::on_large_stack;
 use crate::state::{self, Extras, Standing, State};
 use crate::value::{Sequence, Value};
-use quorate::prelude::{Claims, Kind, Model, Spec};
+use quorate::prelude::{Claims, Fairness, Kind, Model, Spec};
+use quorate::spec::temporal::Atoms;
 use quorate::spec::{Diagram, Remarks};
 use quorate::validate::Validator;
 use serde::de::DeserializeOwned;
@@ -29,11 +31,11 @@ thread_local! {
 
 /// A TLA+ specification with its configuration. [The crate](crate) has an example.
 ///
-/// It is a model whose claims are the configuration's invariants, the safety of its properties, and `no-deadlock`
+/// It is a model whose claims are the configuration's invariants, its properties, and `no-deadlock`
 /// unless `CHECK_DEADLOCK` is `FALSE`. The `unique_states` of a complete search are TLC's "distinct states".
 ///
-/// A search is undecided if the configuration has a `POSTCONDITION`, or a `PROPERTY` with more than such safety. See
-/// [`Tla::safety_only`].
+/// A temporal property is judged under the fairness of the specification. A search is undecided if the configuration has
+/// a `POSTCONDITION`.
 ///
 /// Its first use checks the constants and the assumptions. That and any later error of evaluation is a panic.
 #[derive(Clone)]
@@ -41,6 +43,8 @@ thread_local! {
 pub struct Tla {
     sources: Sources,
     is_safety_only: bool,
+    /// Whether another search judges the temporal formulas, so that this one may use the `SYMMETRY` and the `VIEW`.
+    is_reduced_copy: bool,
     /// Built late, because an assumption may hold only after several constants have been overridden.
     program: Arc<OnceLock<Arc<Program>>>,
     search: Arc<OnceLock<Search>>,
@@ -50,7 +54,9 @@ pub struct Tla {
 struct Search {
     constraints: Vec<Predicate>,
     action_constraints: Vec<Predicate>,
+    /// There is none beside temporal formulas: merging states would both hide loops and invent them.
     reduction: Option<Reduction>,
+    liveness: Option<Liveness>,
     /// For each action of the program.
     was_enabled: Vec<AtomicBool>,
 }
@@ -137,7 +143,13 @@ impl Tla {
     }
 
     fn of(sources: Sources) -> Tla {
-        Tla { sources, is_safety_only: false, program: Arc::default(), search: Arc::default() }
+        Tla {
+            sources,
+            is_safety_only: false,
+            is_reduced_copy: false,
+            program: Arc::default(),
+            search: Arc::default(),
+        }
     }
 
     fn program(&self) -> &Arc<Program> {
@@ -145,7 +157,11 @@ impl Tla {
     }
 
     fn search(&self) -> &Search {
-        self.search.get_or_init(|| or_stop(on_large_stack(|| Search::new(self.program()))))
+        self.search.get_or_init(|| or_stop(on_large_stack(|| Search::new(self))))
+    }
+
+    fn has_reduced_copy(&self) -> bool {
+        self.search().liveness.is_some() && !self.sources.config.reductions().is_empty()
     }
 
     /// The caveats of every kind of check.
@@ -235,12 +251,16 @@ impl Tla {
 }
 
 impl Search {
-    fn new(program: &Program) -> Result<Search, Error> {
+    fn new(tla: &Tla) -> Result<Search, Error> {
+        let program = tla.program();
         let config = &program.sources().config;
+        let liveness =
+            if tla.is_reduced_copy { None } else { Liveness::of_search(program, tla.is_safety_only)? };
         Ok(Search {
             constraints: program.predicates(&config.constraints)?,
             action_constraints: program.predicates(&config.action_constraints)?,
-            reduction: Reduction::new(program)?,
+            reduction: Reduction::new(program)?.filter(|_| liveness.is_none()),
+            liveness,
             was_enabled: program.actions.iter().map(|_| AtomicBool::new(false)).collect(),
         })
     }
@@ -303,7 +323,7 @@ impl Spec for Tla {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         // An error in the configuration stops the check before it has begun.
-        self.search();
+        let liveness = &self.search().liveness;
 
         let program = self.program();
         state::add_claims(program, claims);
@@ -311,13 +331,30 @@ impl Spec for Tla {
             claims.always("no-deadlock", "Next is enabled in every state", |tla, state| {
                 !or_stop(tla.is_deadlock(state))
             });
-        } else if program.invariants.is_empty() && program.properties.is_empty() {
+        } else if claims.as_slice().is_empty() && (liveness.is_none() || self.has_reduced_copy()) {
             // A search needs a claim, and this is all that TLC checks of such a configuration.
             claims.always("no-error", "Next can be evaluated in every state", |tla, state| {
                 or_stop(tla.is_deadlock(state));
                 true
             });
         }
+        if let Some(liveness) = liveness {
+            liveness.add_claims(claims);
+        }
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        self.search().liveness.as_ref().map_or_else(Vec::new, |liveness| liveness.fairness.clone())
+    }
+
+    fn atoms(&self, before: &State, after: &State) -> Atoms {
+        self.search().liveness.as_ref().map_or_else(Atoms::default, |liveness| liveness.atoms(before, after))
+    }
+
+    fn reduced_copy(&self) -> Option<Tla> {
+        let copy =
+            || Tla { is_reduced_copy: true, program: Arc::default(), search: Arc::default(), ..self.clone() };
+        self.has_reduced_copy().then(copy)
     }
 
     fn bounds(&self) -> String {
@@ -339,7 +376,7 @@ impl Spec for Tla {
                     remarks.lines.push(format!("not evaluated: {part} (the search is of safety only)"));
                     continue;
                 }
-                Unjudged::Liveness(_) => "is left to TLC; waive it by `--safety-only` or `Tla::safety_only`",
+                Unjudged::Liveness(_) | Unjudged::Conjunct { is_temporal: true, .. } => continue,
                 _ => "is left to TLC; use a configuration without it",
             };
             // A property has one result, whatever the number of its parts.
@@ -349,7 +386,10 @@ impl Spec for Tla {
             }
         }
 
-        remarks.reductions = self.sources.config.reductions();
+        match &self.search().liveness {
+            Some(liveness) => liveness.add_remarks(&self.sources.config, complete, &mut remarks),
+            None => remarks.reductions = self.sources.config.reductions(),
+        }
         for line in &remarks.reductions {
             remarks
                 .lines
@@ -372,7 +412,7 @@ impl Spec for Tla {
         for part in &self.program().unjudged {
             if matches!(part, Unjudged::Conjunct { .. }) {
                 remarks.failures.push(format!("undecided: {part} may be safety, but cannot be checked"));
-            } else {
+            } else if self.is_safety_only || !matches!(part, Unjudged::Liveness(_)) {
                 remarks.lines.push(format!("not evaluated: {part} (it applies only to a search)"));
             }
         }
@@ -389,7 +429,7 @@ impl Spec for Tla {
 
     /// A view may hide a variable on which the steps depend.
     fn needs_one_thread(&self) -> bool {
-        self.sources.config.view.is_some()
+        self.sources.config.view.is_some() && self.search().reduction.is_some()
     }
 
     fn own_validator(&self) -> Option<Box<dyn Any>> {

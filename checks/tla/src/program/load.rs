@@ -1,7 +1,7 @@
 //! Compiles what the configuration names, and evaluates predicates.
 
 use super::actions::{self, Action};
-use super::property::{Breach, Caveat, LEFT_TO_TLC, Property, Unjudged};
+use super::property::{Breach, Caveat, Property, Unjudged};
 use super::settings;
 use super::temporal::{self, Form};
 use crate::compile::Resolver;
@@ -32,7 +32,9 @@ pub(crate) struct Program {
     pub actions: Vec<Action>,
     pub invariants: Vec<Predicate>,
     pub properties: Vec<Property>,
-    /// The demands that no kind of check evaluates.
+    /// The conjuncts of the specification that are neither its initial predicate nor its steps.
+    pub fairness: Option<Ref>,
+    /// The demands that a check of code or of a log does not evaluate.
     pub unjudged: Vec<Unjudged>,
     /// What else no kind of check evaluates. None of it could fail a check.
     pub caveats: Vec<Caveat>,
@@ -54,14 +56,14 @@ pub(crate) struct Predicate {
 impl Program {
     pub(crate) fn new(sources: &Sources) -> Result<Program> {
         let (sources, unused) = settings::checked(sources)?;
-        let mut caveats = caveats(&sources, &unused);
+        let caveats = caveats(&sources, &unused);
         let resolver = Resolver::new(sources);
         let variables = resolver.variables.iter().map(|name| intern(name)).collect();
         let evaluator = Evaluator { variables, strings: Arc::clone(&resolver.strings) };
         check_assumptions(&resolver, &evaluator)?;
 
         let config = &resolver.sources.config;
-        let (init, next) = behaviour(&resolver, &mut caveats)?;
+        let (init, next, fairness) = behaviour(&resolver)?;
         let (next, actions) = actions::mark(&next);
 
         let mut properties = Vec::new();
@@ -78,6 +80,7 @@ impl Program {
 
         Ok(Program {
             properties,
+            fairness,
             unjudged,
             invariants: predicates(&resolver, &config.invariants)?,
             initial: initial_states(&init, &evaluator)?,
@@ -123,6 +126,8 @@ impl Program {
         // The specification's liveness rests on its own fairness, which code and logs do not have.
         let others = self.unjudged.iter().filter(|part| !matches!(part, Unjudged::Conjunct { .. }));
         lines.extend(others.map(Unjudged::to_string));
+        let fair = config.specification.iter().filter(|_| self.fairness.is_some());
+        lines.extend(fair.map(|name| format!("the fairness in {name}")));
 
         let own = lines.iter().map(|line| (intern(line), "it applies only to a search of the specification"));
         Vec::from_iter(BTreeSet::from_iter(self.caveats.iter().copied().chain(own)))
@@ -218,7 +223,7 @@ impl Program {
         Vec::from_iter(pairs.map(|(name, value)| format!("{name} = {}", value.brief()))).join(" /\\ ")
     }
 
-    pub(super) fn error(&self, name: &str, state: &[Value], fault: &Fault) -> Error {
+    pub(crate) fn error(&self, name: &str, state: &[Value], fault: &Fault) -> Error {
         Error(format!("cannot evaluate `{name}`: {fault}. The state is {}", self.describe(state)))
     }
 }
@@ -289,12 +294,12 @@ fn caveats(sources: &Sources, unused: &[String]) -> Vec<Caveat> {
     caveats
 }
 
-/// The initial predicate and the next-state relation.
-fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref)> {
+/// The initial predicate, the next-state relation and the fairness.
+fn behaviour(resolver: &Resolver) -> Result<(Ref, Ref, Option<Ref>)> {
     let config = &resolver.sources.config;
     let name = match (&config.specification, &config.init, &config.next) {
         (None, Some(init), Some(next)) => {
-            return Ok((resolver.compile_text(init)?, resolver.compile_text(next)?));
+            return Ok((resolver.compile_text(init)?, resolver.compile_text(next)?, None));
         }
         (Some(name), None, None) => name,
         _ => return Err(config.error("expected SPECIFICATION, or INIT and NEXT")),
@@ -302,7 +307,6 @@ fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref
     let specification = resolver.compile_text(name)?;
 
     let mut relations = 0;
-    let mut has_fairness = false;
     let mut unsupported = None;
     let next = temporal::part(&specification, |conjunct| {
         match (conjunct.form, &conjunct.body.kind) {
@@ -313,7 +317,7 @@ fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref
                 return Some(Arc::clone(&parts[0]));
             }
             (Form::Initial, _) => {}
-            (Form::Other, _) if mentions_liveness(conjunct.whole) => has_fairness = true,
+            (Form::Other, _) if mentions_liveness(conjunct.whole) => {}
             _ => unsupported = Some(conjunct.whole.node.error("is not supported in a SPECIFICATION")),
         }
         None
@@ -321,15 +325,15 @@ fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref
     if let Some(error) = unsupported {
         return Err(error);
     }
-    if has_fairness {
-        caveats.push((intern(&format!("the fairness in {name}")), LEFT_TO_TLC));
-    }
 
+    let fairness = temporal::part(&specification, |conjunct| {
+        (conjunct.form == Form::Other).then(|| Arc::clone(conjunct.whole))
+    });
     let init = temporal::part(&specification, |conjunct| {
         (conjunct.form == Form::Initial).then(|| Arc::clone(conjunct.body))
     });
     match (init, next) {
-        (Some(init), Some(next)) if relations == 1 => Ok((init, next)),
+        (Some(init), Some(next)) if relations == 1 => Ok((init, next, fairness)),
         (None, _) if relations == 1 => Err(Error(format!("expected an initial predicate in {name}"))),
         _ => Err(Error(format!("expected one conjunct `[][Next]_vars` in {name}, got {relations}"))),
     }

@@ -20,7 +20,7 @@ mod temporal;
 pub(crate) use actions::UNNAMED;
 pub(crate) use follow::Refusal;
 pub(crate) use load::{Predicate, Program};
-pub(crate) use property::{Breach, Unjudged};
+pub(crate) use property::{Breach, Unjudged, temporal_part};
 pub(crate) use reduction::Reduction;
 pub(crate) use settings::describe;
 pub(crate) use steps::Successor;

@@ -8,18 +8,17 @@ use crate::value::Sequence;
 use std::fmt;
 use std::sync::Arc;
 
-pub(super) const LEFT_TO_TLC: &str = "temporal formulas are left to TLC";
-
 /// A part of the specification or its configuration that a check does not evaluate, and the reason.
 pub(crate) type Caveat = (&'static str, &'static str);
 
-/// A demand of the configuration that this crate cannot judge.
+/// A demand of the configuration that a check of code or of a log does not judge.
 #[derive(PartialEq)]
 pub(crate) enum Unjudged {
     /// The conjuncts of this property that no finite run can violate.
     Liveness(String),
-    /// A conjunct that may be safety, in a form or with an operator that is not supported.
-    Conjunct { property: String, text: String },
+    /// A conjunct that may be safety. A search judges it if it `is_temporal`. Otherwise it has an operator that is not
+    /// supported.
+    Conjunct { property: String, text: String, is_temporal: bool },
     /// A line such as `POSTCONDITION Done`, which is about a whole search.
     Line { keyword: String, name: String },
 }
@@ -39,7 +38,7 @@ impl fmt::Display for Unjudged {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Unjudged::Liveness(property) => write!(f, "the liveness of PROPERTY {property}"),
-            Unjudged::Conjunct { property, text } => write!(f, "`{text}` in PROPERTY {property}"),
+            Unjudged::Conjunct { property, text, .. } => write!(f, "`{text}` in PROPERTY {property}"),
             Unjudged::Line { keyword, name } => write!(f, "{keyword} {name}"),
         }
     }
@@ -59,6 +58,14 @@ pub(crate) struct Breach {
     pub property: usize,
     pub before: Option<Sequence>,
     pub after: Sequence,
+}
+
+/// The conjuncts of a property that have none of the three forms. `is_safety_only` leaves out those of pure liveness.
+pub(crate) fn temporal_part(name: &str, resolver: &Resolver, is_safety_only: bool) -> Result<Option<Ref>> {
+    Ok(temporal::part(&resolver.compile_text(name)?, |conjunct| {
+        let is_waived = is_safety_only && temporal::is_liveness(conjunct.whole, false);
+        (conjunct.form == Form::Other && !is_waived).then(|| Arc::clone(conjunct.whole))
+    }))
 }
 
 impl Property {
@@ -92,6 +99,7 @@ impl Property {
                 Unjudged::Conjunct {
                     property: name.to_owned(),
                     text: conjunct.whole.node.brief().to_string(),
+                    is_temporal: is_other,
                 }
             } else {
                 return None;

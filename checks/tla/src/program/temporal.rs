@@ -3,7 +3,7 @@
 //! A conjunct may stand within definitions, a `LET`, or a `\A` over constants. So the part of one form is a copy of all
 //! that surrounds its conjuncts, without the others.
 
-use crate::expr::{Binder, Expr, Kind, Liveness, Ref, Traits};
+use crate::expr::{Binder, Expr, Kind, Ref, Temporal, Traits};
 use crate::value::Value;
 use std::sync::Arc;
 
@@ -92,8 +92,8 @@ fn project(expr: &Ref, way: Way, pick: &mut Pick<'_>) -> Option<Ref> {
 pub(super) fn is_liveness(formula: &Ref, is_negated: bool) -> bool {
     let alike = |part: &Ref| is_liveness(part, is_negated);
     match &formula.kind {
-        Kind::Temporal(Liveness::EvenIfNegated) => true,
-        Kind::Temporal(Liveness::UnlessNegated) => !is_negated,
+        Kind::Temporal(Temporal::LeadsTo(..) | Temporal::Fair { .. }) => true,
+        Kind::Temporal(Temporal::Eventually(body)) => !is_negated || matches!(body.kind, Kind::Always(_)),
         Kind::Always(body) => is_negated || alike(body),
         Kind::Not(body) => is_liveness(body, !is_negated),
 

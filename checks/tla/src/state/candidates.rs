@@ -137,7 +137,7 @@ impl State {
         }
     }
 
-    fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let candidates = self.candidates();
         let mut parts =
             Vec::from_iter(candidates.iter().take(MAX_SHOWN).map(|state| self.program.describe(state)));

@@ -4,14 +4,14 @@ use std::fs;
 
 #[test]
 fn the_guide_shows_the_files_that_are_tested() {
-    let pages = ["tla", "tla-logs", "tla-systems"]
+    let pages = ["tla", "tla-liveness", "tla-logs", "tla-systems"]
         .map(|name| fs::read_to_string(format!("../../docs/check/{name}.md")));
     let page = pages.map(Result::unwrap).concat();
     let mut files = Vec::from_iter(fs::read_dir("snippets").unwrap().map(|entry| entry.unwrap().path()));
     assert_eq!(page.matches("```rust").count(), files.len());
 
     files.extend(
-        ["Blocks.tla", "Blocks.cfg", "Register.tla", "Register.cfg"]
+        ["Blocks.tla", "Blocks.cfg", "Register.tla", "Register.cfg", "Serving.tla", "Serving.cfg"]
             .map(|name| format!("tests/specs/{name}").into()),
     );
     files.push("tests/logs/granted.jsonl".into());
@@ -97,5 +97,79 @@ mod foreign {
     fn a_false_invariant_and_an_unused_action_fail_the_search() {
         assert_has(&failure(|| quorate::test::complete(cell(&[0, 12]))), &["Small is false"]);
         assert_has(&failure(|| quorate::test::complete(cell(&[7]))), &["Clear"]);
+    }
+}
+
+mod liveness {
+    use crate::blocks;
+    use crate::fixture::{assert_has, failure, module};
+
+    include!("../../snippets/batching.rs");
+
+    fn search(needs_two: bool, model: Mapped) -> String {
+        let scope =
+            World::of::<Server>(1).config(needs_two).requests([(2, 2), (2, 1), (1, 1)]).retry_timer(());
+        quorate::test::complete(scope.following(Serving(model))).summary()
+    }
+
+    /// `Blocks` for two clients, with this `Allocate` and this property.
+    fn with(allocate: &str, property: &str) -> Mapped {
+        let body = format!(
+            r"EXTENDS Naturals CONSTANTS c1, c2 VARIABLES next, last
+Allocate(c, size) == next' = next + size /\ {allocate}
+Refuse == UNCHANGED <<next, last>>
+Next == Refuse \/ \E c \in {{c1, c2}}, size \in 1..2 : Allocate(c, size)
+Spec == next = 0 /\ last = 0 /\ [][Next]_<<next, last>> /\ WF_next(Next)
+Wanted == {property}"
+        );
+        module(&body, "CONSTANTS c1 = c1 c2 = c2 SPECIFICATION Spec PROPERTY Wanted").mapped()
+    }
+
+    #[test]
+    fn the_planted_livelock_breaks_the_property() {
+        let expected =
+            ["repeat forever", "`<>(owned[c] # {})` is false at tests/specs/Serving.tla:7, where c = c1"];
+        assert_has(&failure(|| check(true)), &expected);
+    }
+
+    #[test]
+    fn liveness_is_demanded_only_by_name() {
+        let model = crate::fixture::open("Serving").mapped();
+        assert_has(&search(true, model.clone()), &["not evaluated: the liveness of PROPERTY Served"]);
+
+        let summary = search(false, model.with_liveness("Served"));
+        assert_has(&summary, &["not evaluated: the liveness of PROPERTY UsedUp", "weak fairness of timer"]);
+        assert!(!summary.contains("PROPERTY Served"), "{summary}");
+    }
+
+    #[test]
+    fn the_fairness_of_the_specification_is_not_assumed() {
+        let model = with("last' = 0", "next = 3 ~> [](next = 4)").with_liveness("Wanted");
+        search(false, model.clone());
+        assert_has(&failure(|| search(true, model)), &["Wanted: violated"]);
+    }
+
+    #[test]
+    fn candidates_must_agree_on_each_predicate() {
+        let model = |property| with(r"last' \in {1, 2}", property).with_liveness("Wanted");
+        search(false, model("<>[](last > 0)"));
+        assert_has(
+            &failure(|| search(false, model("<>(last = 1)"))),
+            &["`last = 1` in Wanted is true of only some"],
+        );
+    }
+
+    #[test]
+    fn what_cannot_be_lifted_is_refused() {
+        for property in ["WF_next(Next)", "[]<><<Next>>_next", "<>[][Refuse]_next"] {
+            let refusal = failure(|| with("last' = 0", property).with_liveness("Wanted"));
+            assert_has(&refusal, &["Test.tla:7", "is about the specification's steps"]);
+        }
+        for (property, name) in [("<>(next = 4)", "Watned"), ("[](next < 9)", "Wanted")] {
+            assert_has(
+                &failure(|| with("last' = 0", property).with_liveness(name)),
+                &["that has liveness", name],
+            );
+        }
     }
 }

@@ -6,6 +6,7 @@ mod fixture;
 mod following;
 mod guide;
 mod language;
+mod lassos;
 mod library;
 mod limits;
 mod logs;
@@ -15,6 +16,7 @@ mod reductions;
 mod refinement;
 mod searches;
 mod steps;
+mod temporal;
 
 /// The library of the guide.
 #[allow(unreachable_pub, reason = "the guide's package exports these items")]

@@ -48,10 +48,10 @@ fn a_search_that_leaves_out_a_property_or_a_postcondition_is_undecided() {
     // The formula, its keyword, and the exit codes without and with `--safety-only`.
     for (formula, keyword, code, code_of_safety) in [
         ("[](x < 3)", "PROPERTY", 0, 0),
-        ("<>(x = 3)", "PROPERTY", 3, 0),
-        (r"[](x < 3) /\ <>(x = 3)", "PROPERTY", 3, 0),
+        ("<>(x = 3)", "PROPERTY", 1, 0),
+        (r"[](x < 3) /\ <>(x = 3)", "PROPERTY", 1, 0),
         (r"[](x < 2) /\ <>(x = 3)", "PROPERTY", 1, 1),
-        ("~<>(x = 2)", "PROPERTY", 3, 3),
+        ("~<>(x = 2)", "PROPERTY", 1, 1),
         ("[](y < 2)", "PROPERTY", 2, 2),
         ("FALSE", "POSTCONDITION", 3, 3),
     ] {
@@ -74,6 +74,41 @@ fn a_search_that_leaves_out_a_property_or_a_postcondition_is_undecided() {
     assert_ends(&folder, "check Blocks.tla --safety-only --json -", 0, &[r#""liveness":"waived""#]);
     assert_ends(&folder, "validate Blocks.tla log --safety-only", 2, &["takes no --safety-only"]);
     assert_ends(&folder, "list --constant Max=1", 2, &["expect a file that ends with .tla"]);
+}
+
+#[test]
+fn a_counterexample_to_a_temporal_property_explains_itself_and_replays() {
+    let folder = folder();
+    let body = r"EXTENDS Naturals, TLC CONSTANT C VARIABLES x, at
+Turn == x' = (x + 1) % 3 /\ at' \in C
+Spec == x = 0 /\ at \in C /\ [][Turn]_x /\ WF_x(Turn)
+Settles == \A n \in {3, 1} : <>[](x # n)
+Stays == [](x = 1 => [](x = 1))
+Small == x < 2
+Alike == Permutations(C)";
+    std::fs::write(folder.path().join("Ring.tla"), format!("---- MODULE Ring ----\n{body}\n====\n")).unwrap();
+
+    // The line of the configuration, what the replay prints, and where the loop begins.
+    for (line, parts, start) in [
+        (
+            "PROPERTY Settles",
+            &["steps 1 to 3 repeat forever", "is false at Ring.tla:5, where n = 1", "assumed: WF_x(Turn)"][..],
+            Some(0),
+        ),
+        ("PROPERTY Stays", &["is broken at step 2", "is false at Ring.tla:6"], None),
+        ("PROPERTY Settles INVARIANT Small", &["Small is false"], None),
+    ] {
+        let config = format!("CONSTANT C = {{a, b}} SPECIFICATION Spec SYMMETRY Alike {line}");
+        std::fs::write(folder.path().join("Ring.cfg"), config).unwrap();
+        let output = assert_ends(&folder, "check Ring.tla", 1, &[]);
+        let trace = output.split_whitespace().find(|word| word.ends_with(".itf.json")).unwrap();
+        assert_ends(&folder, &format!("replay Ring.tla {trace}"), 0, parts);
+
+        let trace = quorate::trace::Trace::load(&folder.path().join(trace)).unwrap();
+        assert_eq!(trace.loop_start, start);
+        let sources = trace.harness.unwrap().extra.get("sources").map(ToString::to_string);
+        assert_eq!(sources.is_some_and(|sources| sources.contains("Ring.tla:")), !line.contains("Small"));
+    }
 }
 
 #[test]

@@ -47,7 +47,7 @@ fn a_constraint_hides_no_violation_at_its_edge() {
 }
 
 #[test]
-fn liveness_leaves_a_search_undecided_unless_it_is_waived_and_is_only_listed_beside_code() {
+fn a_search_judges_liveness_unless_it_is_waived_and_is_only_listed_beside_code() {
     for property in [
         "<>(x = 9)",
         r"Below(4) /\ <>(x = 9)",
@@ -56,11 +56,11 @@ fn liveness_leaves_a_search_undecided_unless_it_is_waived_and_is_only_listed_bes
         r"\A n \in {1, 9} : x = 0 ~> x = n",
         r"[](<>(x = 1) /\ <>[](x = 2))",
         "~Below(9)",
-        "~<>[](x = 1)",
+        "~<>[](x = 0)",
         "WF_x(Next)",
     ] {
         let spec = with(property, "");
-        assert_has(&failure(|| complete(spec.clone())), &["Wanted: undecided", "--safety-only"]);
+        assert_has(&failure(|| complete(spec.clone())), &["is broken", "assumed: no fairness"]);
 
         let caveat = ["the liveness of PROPERTY Wanted"];
         assert_has(&complete(spec.safety_only()).remarks.lines.join("\n"), &caveat);
@@ -76,17 +76,11 @@ fn liveness_leaves_a_search_undecided_unless_it_is_waived_and_is_only_listed_bes
 }
 
 #[test]
-fn safety_that_cannot_be_checked_leaves_every_kind_of_check_undecided() {
-    for property in [
-        "~<>(x = 2)",
-        "x = 0 => [](x = 0)",
-        "[](x = 1 => [](x = 1))",
-        r"[](x < 2 /\ <>(x = 1))",
-        "(x = 0) -+-> (x = 1)",
-        r#"Below(4) /\ [](TLCGet("level") < 2)"#,
-    ] {
+fn nested_safety_is_never_waived_and_leaves_all_checks_but_a_search_undecided() {
+    for property in ["~<>(x = 2)", "x = 0 => [](x = 0)", "[](x = 1 => [](x = 1))", r"[](x < 2 /\ <>(x = 1))"]
+    {
         let spec = with(property, "").safety_only();
-        assert_has(&failure(|| complete(spec.clone())), &["Wanted: undecided", "in PROPERTY Wanted"]);
+        assert_has(&failure(|| complete(spec.clone())), &["Wanted: violated"]);
         assert_has(&failure(|| spec.mapped()), &["undecided", "in PROPERTY Wanted"]);
 
         let random_runs = Sampling::new("tla", "test", spec.clone(), Form::debug()).seeds(0..1);

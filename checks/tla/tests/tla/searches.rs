@@ -106,7 +106,7 @@ fn a_result_names_what_was_not_evaluated() {
     let lines = |spec| complete(spec).remarks.lines.join("\n");
     assert_has(
         &lines(open("Counters").safety_only()),
-        &["not evaluated: the liveness of PROPERTY Returns", "fairness in Spec", "ASSUME in Counter"],
+        &["not evaluated: the liveness of PROPERTY Returns", "ASSUME in Counter"],
     );
     assert_has(&lines(open("Names")), &["note: the action Never was never enabled"]);
 
