@@ -38,6 +38,15 @@ pub(super) fn search<'m>(
         return report;
     }
 
+    // The second phase may never end, so a user who watches learns the result of the first at once.
+    if options.progress && report.is_green() {
+        let states = plural(report.unique_states, "state");
+        eprintln!(
+            "\r\x1b[2K{}: safety holds in {states}; liveness follows, without the reduction",
+            options.label
+        );
+    }
+
     let seconds = options.limits.seconds.map(|max| (max - report.wall_seconds).max(0.0));
     let options = Options { limits: Limits { seconds, ..options.limits }, ..options.clone() };
     add_second_phase(&mut report, search(&whole, &options));
