@@ -103,6 +103,17 @@ pub(crate) const PANIC: &str = "a panic";
 /// The `limit` of a check that a signal or `--time` has stopped. No tier accepts such a cut.
 pub(crate) const INTERRUPTED: &str = "interrupted";
 
+/// A model that is read from files stops a check by a panic with this text, if those files have an error. The reader has
+/// written no Rust, so reports do not call that a panic.
+#[doc(hidden)]
+pub const NO_VERDICT: &str = "error, so there is no verdict: ";
+
+/// The error that such a model has reported, if `message` has one.
+#[doc(hidden)]
+pub fn error_in(message: &str) -> Option<&str> {
+    message.split_once(NO_VERDICT).map(|(_, error)| error)
+}
+
 /// The result of one search for one claim.
 #[must_use]
 pub enum Verdict<M: Model> {

@@ -17,5 +17,10 @@ impl std::fmt::Debug for Error {
 
 /// The value of `result`. An error ends the check by a panic, which no claim can take for a refusal or a violation.
 pub(crate) fn or_stop<T>(result: Result<T>) -> T {
-    result.unwrap_or_else(|error| panic!("TLA+ error, so there is no verdict: {error}"))
+    result.unwrap_or_else(|error| panic!("{}", without_verdict(error)))
+}
+
+/// The message by which the harness tells an error in a specification from a panic of Rust code.
+pub(crate) fn without_verdict(error: impl std::fmt::Display) -> String {
+    format!("TLA+ {}{error}", quorate::verdict::NO_VERDICT)
 }

@@ -51,6 +51,7 @@ use crate::escape::visible;
 use crate::guard::caught;
 use crate::registry::{Check, Registry};
 use crate::sorting::inserted;
+use crate::verdict::error_in;
 use args::{Cli, Command, TraceCommand};
 use clap::{CommandFactory, FromArgMatches};
 use out::Out;
@@ -89,7 +90,7 @@ pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
 pub fn main_with(registry: &Registry, arguments: Vec<OsString>) -> ExitCode {
     std::panic::set_hook(Box::new(|panic| {
         crate::guard::note_place(panic);
-        if !crate::guard::is_quiet() {
+        if !crate::guard::is_quiet() && panic.payload_as_str().and_then(error_in).is_none() {
             panic.to_string().lines().for_each(|line| eprintln!("{}", visible(line)));
             let trace = std::backtrace::Backtrace::capture();
             if trace.status() == std::backtrace::BacktraceStatus::Captured {
@@ -163,7 +164,10 @@ fn painted(registry: &Registry, arguments: Vec<OsString>, stdout: &mut dyn Write
             2
         }
         Err(message) => {
-            eprintln!("error: the model panicked: {}", visible(&message));
+            match error_in(&message) {
+                Some(error) => eprintln!("error: {}", visible(error)),
+                None => eprintln!("error: the model panicked: {}", visible(&message)),
+            }
             1
         }
     }

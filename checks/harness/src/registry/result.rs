@@ -5,7 +5,7 @@ use crate::engine::deviation_limit;
 use crate::guard::culprit;
 use crate::plural::plural;
 use crate::trace::NO_PANIC;
-use crate::verdict::{INTERRUPTED, PANIC};
+use crate::verdict::{INTERRUPTED, PANIC, error_in};
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::path::PathBuf;
@@ -217,7 +217,7 @@ impl PropertyResult {
             scope: &self.scope,
             property: &self.property,
             expect: self.expect.word(),
-            verdict: self.conclusion.word(),
+            verdict: reason.and_then(error_in).map_or(self.conclusion.word(), |_| "error"),
             deviations: self.deviations(),
             triggers: self.triggers,
             unique_states: self.unique_states,

@@ -352,6 +352,9 @@ pub(super) fn describe(trace: &Trace) -> String {
         ("reached", Some(at)) => format!("{title} is reached at {}", step(at)),
         ("panicked", _) => {
             let panic = check.panic.as_deref().unwrap_or("");
+            if let Some(error) = crate::verdict::error_in(panic) {
+                return format!("an error after {}: {error}", plural(steps.len() - 1, "step"));
+            }
             let step = harness.extra.get(PANIC).filter(|panic| panic["actor"].is_string());
             let label = step.and_then(|panic| panic["label"].as_str()).map(|label| format!(", when {label}"));
             let during =

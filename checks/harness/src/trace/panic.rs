@@ -75,7 +75,10 @@ impl Panic {
             }
             None => json!({ "place": place }),
         };
-        harness.extra.insert(PANIC.to_owned(), panic);
+        // The place of a model's own error is in its message.
+        if harness.check.panic.as_deref().and_then(crate::verdict::error_in).is_none() {
+            harness.extra.insert(PANIC.to_owned(), panic);
+        }
     }
 }
 

@@ -5,6 +5,7 @@ use crate::library;
 use crate::source::{Literal, Node, Replacement, Setting, Sources, Units};
 use crate::value::{Set, Strings, Value};
 use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 /// The names of a specification, and the definitions that have been compiled so far.
@@ -12,6 +13,8 @@ pub(crate) struct Resolver {
     pub sources: Sources,
     pub strings: Arc<Strings>,
     pub variables: Vec<String>,
+    /// Whether a formula with `TLCGet("level")` has been compiled.
+    pub reads_level: AtomicBool,
     table: Arc<Table>,
     /// The fields of all records, so that records of one form share them. Whoever compiles holds this lock, since no
     /// other thread may see an unfinished definition.
@@ -38,7 +41,14 @@ impl Resolver {
 
         let variables = modules.extended().into_iter().flat_map(|name| &modules.by_name[name].variables);
         let variables = variables.cloned().collect();
-        Resolver { sources, strings, variables, table: Arc::default(), fields: Mutex::default() }
+        Resolver {
+            sources,
+            strings,
+            variables,
+            reads_level: AtomicBool::new(false),
+            table: Arc::default(),
+            fields: Mutex::default(),
+        }
     }
 
     /// The scope of the root, or of a module that it extends.
@@ -83,12 +93,35 @@ impl Resolver {
     }
 
     /// As in TLC, a standard operator that is replaced for one module is replaced in all. The built-in modules stand
-    /// for Java, which sees no replacement.
+    /// for Java, which sees no replacement. A `LOCAL INSTANCE` makes a copy, which only `[Module]` can replace.
     fn standard(&self, name: &str, user: &Units) -> Meaning {
         match self.sources.config.settings.iter().find(|setting| setting.name == name) {
+            Some(setting) if setting.module.is_none() && self.has_local_copy(user, name) => {
+                self.unconfigured_standard(name)
+            }
             Some(setting) if !user.is_built_in => self.replacement(setting),
             _ => self.unconfigured_standard(name),
         }
+    }
+
+    /// Whether a module other than the root has a standard set only through a `LOCAL INSTANCE`.
+    fn has_local_copy(&self, user: &Units, name: &str) -> bool {
+        let Sources { modules, .. } = &self.sources;
+        let mut instantiated =
+            user.instances.iter().map(|statement| &modules.by_name[statement.children[0].text()]);
+        user.name != modules.root
+            && !self.passes_on(user, name)
+            && instantiated.any(|units| self.passes_on(units, name))
+    }
+
+    fn passes_on(&self, units: &Units, name: &str) -> bool {
+        if units.is_built_in {
+            return library::provides(&units.name, name);
+        }
+        let instances = units.instances.iter().filter(|statement| !units.is_local(statement));
+        let instantiated = instances.map(|statement| statement.children[0].text());
+        let mut imported = units.extends.iter().map(String::as_str).chain(instantiated);
+        imported.any(|other| self.passes_on(&self.sources.modules.by_name[other], name))
     }
 
     fn unconfigured_standard(&self, name: &str) -> Meaning {

@@ -6,6 +6,7 @@ use crate::expr::{Expr, Kind, Liveness, Primitive, Ref};
 use crate::source::Node;
 use crate::value::{Infinite, Set, Value};
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
 /// The operators of the language that take one argument, and two. A symbol has the name of its rule in the grammar.
 const UNARY: [&str; 5] = ["\\lnot", "\\prime", "\\unchanged", "\\enabled", "\\always"];
@@ -16,6 +17,19 @@ const IMPURE: &str = "CounterExample JavaTime PickSuccessor RandomElement TLCGet
     ToTrace Trace";
 
 const UNSUPPORTED: [&str; 3] = ["\\slash", "\\cdot", "\\real_number_set"];
+
+/// The other names that have a meaning here.
+const OTHERS: &str = "Any Int Nat \\eventually \\leads_to \\plus_arrow \\times";
+
+/// The figures of a whole search that `TLCGet` has.
+const STATISTICS: [&str; 6] = ["diameter", "distinct", "duration", "generated", "queue", "stats"];
+
+/// Whether a module may use this name without a definition.
+pub(super) fn exists(name: &str) -> bool {
+    let listed = UNARY.into_iter().chain(BINARY).chain(UNSUPPORTED);
+    let mut listed = listed.chain(IMPURE.split_whitespace()).chain(OTHERS.split_whitespace());
+    Primitive::named(name).is_some() || listed.any(|own| own == name)
+}
 
 fn primitive(name: &str, at: &Node) -> Option<(Primitive, usize)> {
     Primitive::named(name).or_else(|| Primitive::private(name).filter(|_| at.is_built_in()))
@@ -64,6 +78,8 @@ impl Compiler<'_> {
             }
             ("\\eventually" | "\\leads_to", _) => Kind::Temporal(Liveness::EvenIfNegated),
             ("\\plus_arrow", _) => Kind::Temporal(Liveness::Unknown),
+            ("TLCGet", 1) => self.figure(argument(0)),
+            ("_Lacking", 0) if at.is_built_in() => Kind::Unsupported("is not supported".to_owned()),
             _ if UNSUPPORTED.contains(&name) => Kind::Unsupported("is not supported".to_owned()),
             _ if IMPURE.split_whitespace().any(|impure| impure == name) => Kind::Unsupported(
                 "is not supported, because its value depends on more than the state".to_owned(),
@@ -80,6 +96,22 @@ impl Compiler<'_> {
                 );
             }
         })
+    }
+
+    /// `TLCGet(key)`
+    fn figure(&self, key: Ref) -> Kind {
+        let name = match &key.kind {
+            Kind::Literal(value) => value.as_str().unwrap_or_default(),
+            _ => "",
+        };
+        if name == "level" {
+            self.resolver.reads_level.store(true, Relaxed);
+            return Kind::Primitive(Primitive::Level, Vec::new());
+        }
+        if STATISTICS.contains(&name) {
+            return Kind::Primitive(Primitive::Statistic, vec![key]);
+        }
+        Kind::Unsupported(format!("is not supported: TLCGet has only level, {}", STATISTICS.join(", ")))
     }
 }
 

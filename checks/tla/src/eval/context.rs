@@ -5,12 +5,17 @@ use crate::stack::on_large_stack;
 use crate::value::{Sequence, Strings, Value};
 use smallvec::SmallVec;
 use std::cell::Cell;
-use std::sync::Arc;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
 
 /// What all evaluations of one specification share.
 pub(crate) struct Evaluator {
     pub variables: Vec<&'static str>,
     pub strings: Arc<Strings>,
+    /// The folder of the root module.
+    pub(super) folder: PathBuf,
+    /// The value of `TLCGet("stats")`, while a `POSTCONDITION` is evaluated.
+    pub statistics: Mutex<Option<Value>>,
 }
 
 /// A state in which some variables have no value.
@@ -85,6 +90,10 @@ impl<'a> Variables<'a> {
 }
 
 impl Evaluator {
+    pub(crate) fn new(variables: Vec<&'static str>, strings: Arc<Strings>, folder: PathBuf) -> Evaluator {
+        Evaluator { variables, strings, folder, statistics: Mutex::default() }
+    }
+
     /// Evaluates without a state: an assumption, or the walk of an initial predicate.
     pub(crate) fn without_state<T>(&self, work: impl FnOnce(&Context<'_>) -> T) -> T {
         self.run(Variables::Assigned(Assignments::NONE), Variables::Absent, work)
@@ -211,17 +220,29 @@ impl<'a> Context<'a> {
         (0..self.evaluator.variables.len()).map(|variable| self.target().get(variable).cloned()).collect()
     }
 
+    /// The level of a successor, if the current state has one behind its variables.
+    #[inline]
+    pub(super) fn next_level(&self) -> Option<Value> {
+        let Variables::Whole(values) = self.current else { return None };
+        match values.get(self.evaluator.variables.len()) {
+            Some(Value::Int(level)) => Some(Value::Int(level + 1)),
+            _ => None,
+        }
+    }
+
     /// The state that a walk has reached.
     pub(crate) fn reached_state(&self) -> Outcome<Sequence> {
         let names = &self.evaluator.variables;
         let state = match self.target() {
             Variables::Whole(values) => Sequence::new(values.iter().cloned()),
             Variables::Assigned(assigned) if assigned.count == names.len() => {
+                let level = self.next_level();
                 let mut values: SmallVec<&Value, 32> =
                     std::iter::repeat_n(&Value::Bool(false), names.len()).collect();
                 for (variable, value) in assigned.pairs() {
                     values[*variable] = value;
                 }
+                values.extend(&level);
                 Sequence::new(values.iter().copied().cloned())
             }
             target => {

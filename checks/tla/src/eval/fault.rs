@@ -5,8 +5,10 @@ use crate::source::Node;
 use crate::value::Value;
 use std::fmt;
 
-/// The most elements of a set, a sequence or a function that is built, and the most successors of a state.
-pub(super) const MAX_ELEMENTS: usize = 2_000_000;
+/// The most elements of a set, a sequence or a function that is built, and the most initial states.
+pub(super) const MAX_ELEMENTS: usize = 20_000_000;
+
+pub(super) const MAX_SUCCESSORS: usize = 2_000_000;
 
 /// The largest set that a constructor goes through without building it, as in `{s \in SUBSET S : …}`.
 pub(super) const MAX_VISITED: u128 = 1 << 32;
@@ -27,6 +29,8 @@ struct Details {
     /// The end of a sentence that begins with the expression.
     text: String,
     place: Option<Node>,
+    /// Whether an `Assert` is false, which is a finding about the specification and no mistake in its text.
+    is_assertion: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -46,7 +50,18 @@ impl Fault {
 
     #[cold]
     pub(super) fn of(cause: Cause, text: impl Into<String>) -> Fault {
-        Fault(Box::new(Details { cause, text: text.into(), place: None }))
+        Fault(Box::new(Details { cause, text: text.into(), place: None, is_assertion: false }))
+    }
+
+    #[cold]
+    pub(super) fn assertion(message: &Value) -> Fault {
+        let mut fault = Fault::new(format!("fails: {}", message.shown()));
+        fault.0.is_assertion = true;
+        fault
+    }
+
+    pub(crate) fn is_assertion(&self) -> bool {
+        self.0.is_assertion
     }
 
     #[cold]

@@ -4,7 +4,7 @@
 //!
 //! | question | file |
 //! |---|---|
-//! | its value | `value.rs`, with `peek.rs`, `function.rs`, `primitive.rs` and `sequence.rs` |
+//! | its value | `value.rs`, with `peek.rs`, `function.rs`, `primitive.rs`, `sequence.rs` and `outside.rs` |
 //! | its truth | `truth.rs` |
 //! | whether it contains a value, which lists no large set | `member.rs` |
 //! | the steps that it allows, as an action | `walk.rs`, which `route.rs` can direct and `explain.rs` can question |
@@ -22,6 +22,7 @@ mod frame;
 mod function;
 mod listing;
 mod member;
+mod outside;
 mod peek;
 mod primitive;
 mod route;

@@ -4,7 +4,7 @@ use super::context::Context;
 use super::fault::{Cause, Fault, Outcome, check_size};
 use super::frame::Frame;
 use super::value::not_a_finite_set;
-use crate::expr::{Expr, Primitive, Ref};
+use crate::expr::{Expr, Kind, Primitive, Ref, Traits};
 use crate::value::{Sequence, Set, Value};
 
 impl Context<'_> {
@@ -37,8 +37,12 @@ impl Context<'_> {
             Len | Head | Tail | Append | Concat | SubSeq | SelectSeq | SortSeq | Fold => {
                 self.on_sequence(primitive, arguments, frame)
             }
-            Domain | MapsTo | Merge | Assert | Print | ToString | Fails | Scatter => {
+            Domain | MapsTo | Merge | Assert | Print | Fails | Scatter => {
                 self.on_values(primitive, arguments, frame)
+            }
+            ToString | ToJson | ToJsonObject | ToInteger => self.on_text(primitive, &arguments[0], frame),
+            Level | Statistic | Environment | ReadJson | ReadJsonLines => {
+                self.outside(primitive, arguments, frame)
             }
         }
     }
@@ -88,18 +92,51 @@ impl Context<'_> {
                 Value::function_of_pairs(merged)
             }
             Primitive::Assert if self.truth(&arguments[0], frame)? => Value::Bool(true),
-            Primitive::Assert => return Err(Fault::new(format!("fails: {}", argument(1)?.shown()))),
+            Primitive::Assert => return Err(Fault::assertion(&argument(1)?)),
             Primitive::Print => {
                 eprintln!("{}", argument(0)?.shown());
                 argument(1)?
             }
-            Primitive::ToString => self.evaluator.strings.string(&argument(0)?.text()),
             Primitive::Fails => {
                 Value::Bool(Context { is_tentative: false, ..*self }.value(&arguments[0], frame).is_err())
             }
             Primitive::Scatter => Value::Int(Sequence::new([argument(0)?]).digest() as u32 as i64),
             _ => unreachable!("expected an operator on any values"),
         })
+    }
+
+    #[inline(never)]
+    fn on_text(&self, primitive: Primitive, argument: &Expr, frame: &Frame<'_>) -> Outcome<Value> {
+        if primitive == Primitive::ToString {
+            return Ok(self.evaluator.strings.string(&self.text(argument, frame)?));
+        }
+
+        let value = self.value(argument, frame)?;
+        let string = |text: String| self.evaluator.strings.string(&text);
+        let (converted, wanted) = match primitive {
+            Primitive::ToJson => (value.json().map(string), "a finite value"),
+            Primitive::ToJsonObject => (value.json_object().map(string), "a function with finite values"),
+            _ => {
+                (value.as_str().and_then(|text| text.parse().ok()).map(Value::Int), "the text of an integer")
+            }
+        };
+        converted.ok_or_else(|| Fault::expected(wanted, &value))
+    }
+
+    /// TLC writes an interval by its bounds. A value does not remember that form, so only an expression can have it.
+    fn text(&self, expr: &Expr, frame: &Frame<'_>) -> Outcome<String> {
+        let value = self.value(expr, frame)?;
+        match (&expr.kind, &*value) {
+            (Kind::Primitive(Primitive::Range, _), Value::Set(set)) if !set.is_empty() => {
+                Ok(format!("{}..{}", set[0].text(), set[set.len() - 1].text()))
+            }
+            (Kind::Call(_) | Kind::Let { .. }, Value::Set(_))
+                if !frame.traits_of(expr).has_any(Traits::PRINTS) =>
+            {
+                self.unfold(expr, frame, |body, inner| self.text(body, inner))
+            }
+            _ => Ok(value.text()),
+        }
     }
 }
 

@@ -7,7 +7,7 @@
 use super::call::{check_stack, stands_for_another};
 use super::context::{Assignments, Context};
 use super::explain::Explanation;
-use super::fault::{Cause, Fault, MAX_ELEMENTS, Outcome, check_size};
+use super::fault::{Cause, Fault, MAX_ELEMENTS, MAX_SUCCESSORS, Outcome, check_size};
 use super::frame::{Frame, ROOT, Slot};
 use super::listing::Listing;
 use super::route::Focus;
@@ -25,6 +25,8 @@ pub(crate) struct Walk<'w> {
     focus: Option<&'w Focus<'w>>,
     explanation: Option<&'w mut Explanation>,
     ends: usize,
+    /// Whether only the number of its ends matters.
+    is_counting: bool,
     visits: u32,
 }
 
@@ -106,7 +108,7 @@ fn is_alias(expr: &Expr, frame: &Frame<'_>) -> bool {
 /// Each method returns whether the walk should stop.
 impl<'w> Walk<'w> {
     pub(crate) fn new(on_end: &'w mut OnEnd<'w>) -> Walk<'w> {
-        Walk { on_end, focus: None, explanation: None, ends: 0, visits: 0 }
+        Walk { on_end, focus: None, explanation: None, ends: 0, is_counting: false, visits: 0 }
     }
 
     /// Takes only the branches that lead to one action.
@@ -117,6 +119,11 @@ impl<'w> Walk<'w> {
     /// Records why the branch that gets furthest fails.
     pub(crate) fn explained(self, explanation: &'w mut Explanation) -> Walk<'w> {
         Walk { explanation: Some(explanation), ..self }
+    }
+
+    /// Only tests whether the ends are too many.
+    pub(crate) fn counting(self) -> Walk<'w> {
+        Walk { is_counting: true, ..self }
     }
 
     pub(crate) fn run(mut self, action: &Expr, context: &Context<'_>) -> Outcome<bool> {
@@ -233,11 +240,7 @@ impl<'w> Walk<'w> {
     /// Goes on with what remains, after a conjunct that was true.
     fn proceed(&mut self, place: Place<'_>) -> Outcome<bool> {
         let Some(rest) = place.rest else {
-            self.ends += 1;
-            if self.ends > MAX_ELEMENTS {
-                let text = format!("gives too many states at once: the limit is {MAX_ELEMENTS}");
-                return Err(Fault::of(Cause::Unlistable, text));
-            }
+            self.add_ends(1, place.context)?;
             return (self.on_end)(place.context, place.trail);
         };
         check_stack()?;
@@ -251,6 +254,19 @@ impl<'w> Walk<'w> {
                 self.each(binder, depth, values, rest.frame, Place { rest: rest.then, ..place })
             }
         }
+    }
+
+    #[inline]
+    fn add_ends(&mut self, count: usize, context: &Context<'_>) -> Outcome<()> {
+        self.ends = self.ends.saturating_add(count);
+        let limit = if context.is_initial() { MAX_ELEMENTS } else { MAX_SUCCESSORS };
+        if self.ends > limit {
+            return Err(Fault::of(
+                Cause::Unlistable,
+                format!("gives too many states at once: the limit is {limit}"),
+            ));
+        }
+        Ok(())
     }
 
     fn conjuncts(&mut self, mut conjuncts: &[Ref], frame: &Frame<'_>, place: Place<'_>) -> Outcome<bool> {
@@ -369,6 +385,9 @@ impl<'w> Walk<'w> {
 
         if choices.size() == 0 {
             self.note(right, "is empty", frame, place);
+        }
+        if self.is_counting && place.rest.is_none() {
+            return self.add_ends(choices.size().try_into().unwrap_or(usize::MAX), context).map(|()| false);
         }
         choices.any(|value| {
             self.proceed_with(

@@ -78,7 +78,9 @@ impl Expr {
 
     fn own_traits(&self) -> Traits {
         match self.kind {
-            Kind::Variable(_) => Traits::READS_STATE,
+            Kind::Variable(_) | Kind::Primitive(Primitive::Level | Primitive::Statistic, _) => {
+                Traits::READS_STATE
+            }
             Kind::Prime(_) | Kind::Unchanged(_) => Traits::ACTION,
             Kind::Always(_) | Kind::Temporal(_) => Traits::TEMPORAL,
             Kind::Unsupported(_) => Traits::UNSUPPORTED,

@@ -45,6 +45,17 @@ pub(crate) enum Primitive {
     Assert,
     Print,
     ToString,
+    ToJson,
+    ToJsonObject,
+    ToInteger,
+
+    /// `TLCGet("level")`
+    Level,
+    /// `TLCGet` of a figure of the whole search.
+    Statistic,
+    Environment,
+    ReadJson,
+    ReadJsonLines,
 
     /// The elements of a set, as a sequence in ascending order.
     Listed,
@@ -109,6 +120,12 @@ impl Primitive {
             "_Fold" => (Primitive::Fold, 3),
             "_Fails" => (Primitive::Fails, 1),
             "_Scatter" => (Primitive::Scatter, 1),
+            "_ToJson" => (Primitive::ToJson, 1),
+            "_ToJsonObject" => (Primitive::ToJsonObject, 1),
+            "_ToInteger" => (Primitive::ToInteger, 1),
+            "_Environment" => (Primitive::Environment, 0),
+            "_ReadJson" => (Primitive::ReadJson, 1),
+            "_ReadJsonLines" => (Primitive::ReadJsonLines, 1),
             _ => return None,
         })
     }

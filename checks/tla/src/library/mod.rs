@@ -7,8 +7,8 @@
 /// The name of the module that has the standard operators which are written in TLA+. No user can write it.
 pub(crate) const STANDARD: &str = "standard operators";
 
-/// Modules without operators of their own, with those that they extend. No file can take their place.
-const FIXED: [(&str, &str); 15] = [
+/// Modules with no operator of their own that can be evaluated, with those that they extend. No file can take their place.
+const FIXED: [(&str, &str); 16] = [
     ("Bags", ""),
     ("FiniteSets", ""),
     ("Integers", ""),
@@ -16,18 +16,19 @@ const FIXED: [(&str, &str); 15] = [
     ("Sequences", ""),
     ("TLC", ""),
     // These serve proofs.
-    ("FiniteSetTheorems", "Functions"),
+    ("FiniteSetTheorems", "Functions, WellFoundedInduction"),
     ("FiniteSetsExtTheorems", "FiniteSetsExt"),
     ("FoldsTheorems", "Folds"),
-    ("FunctionTheorems", "Functions"),
+    ("FunctionTheorems", "Functions, WellFoundedInduction"),
+    ("GraphTheorems", "Graphs"),
     ("NaturalsInduction", ""),
-    ("SequenceTheorems", "Functions"),
+    ("SequenceTheorems", "Functions, WellFoundedInduction"),
     ("SequencesExtTheorems", "SequencesExt"),
     ("TLAPS", ""),
-    ("WellFoundedInduction", ""),
+    ("WellFoundedInduction", "NaturalsInduction"),
 ];
 
-const FILES: [(&str, &str); 15] = [
+const FILES: [(&str, &str); 17] = [
     (STANDARD, include_str!("modules/Standard.tla")),
     ("BagsExt", include_str!("modules/BagsExt.tla")),
     ("Bitwise", include_str!("modules/Bitwise.tla")),
@@ -37,6 +38,8 @@ const FILES: [(&str, &str); 15] = [
     ("Folds", include_str!("modules/Folds.tla")),
     ("Functions", include_str!("modules/Functions.tla")),
     ("Graphs", include_str!("modules/Graphs.tla")),
+    ("IOUtils", include_str!("modules/IOUtils.tla")),
+    ("Json", include_str!("modules/Json.tla")),
     ("Randomization", include_str!("modules/Randomization.tla")),
     ("Relation", include_str!("modules/Relation.tla")),
     ("SVG", include_str!("modules/SVG.tla")),
@@ -50,12 +53,30 @@ pub(crate) fn is_fixed(module: &str) -> bool {
 }
 
 pub(crate) fn text(module: &str) -> Option<String> {
-    if let Some((_, text)) = FILES.iter().find(|(name, _)| *name == module) {
-        return Some((*text).to_owned());
+    let own = |table: &[(&str, &'static str)]| {
+        table.iter().find(|(name, _)| *name == module).map(|(_, text)| *text)
+    };
+    let lacking = row(include_str!("lacking.txt"), module);
+
+    let head = match (own(&FILES), own(&FIXED)) {
+        (Some(file), _) => file.trim_end().trim_end_matches('=').to_owned(),
+        (None, None) if lacking.is_none() => return None,
+        (None, None | Some("")) => format!("---- MODULE {module} ----\n"),
+        (None, Some(extended)) => format!("---- MODULE {module} ----\nEXTENDS {extended}\n"),
+    };
+    let stubs =
+        lacking.unwrap_or_default().split_whitespace().map(|header| format!("{header} == _Lacking\n"));
+    Some(format!("{head}{}====\n", String::from_iter(stubs)))
+}
+
+/// Whether a built-in module gives this standard operator to those that extend it.
+pub(crate) fn provides(module: &str, operator: &str) -> bool {
+    match module {
+        "Naturals" => operator == "Nat",
+        "Integers" => operator == "Nat" || operator == "Int",
+        "Sequences" => operator == "Seq",
+        _ => !is_fixed(module),
     }
-    let (name, extended) = FIXED.iter().find(|(name, _)| *name == module)?;
-    let keyword = if extended.is_empty() { "" } else { "EXTENDS" };
-    Some(format!("---- MODULE {name} ----\n{keyword} {extended}\n====\n"))
 }
 
 /// The name under which a built-in module is kept while a file has its own.
@@ -65,6 +86,11 @@ pub(crate) fn twin(module: &str) -> String {
 
 /// If TLC runs Java in place of this definition, whether its `text` is that of a published version.
 pub(crate) fn is_published(module: &str, name: &str, text: &str) -> Option<bool> {
+    // The texts in these modules are mere placeholders.
+    if module == "Json" || module == "IOUtils" {
+        let is_header = |line: &str| line.split([' ', '(']).next() == Some(name);
+        return self::text(module)?.lines().any(is_header).then_some(true);
+    }
     let mut hashes = row(include_str!("replaced.txt"), &format!("{module}!{name}"))?.split(' ');
     let hash = format!("{:016x}", fnv(text.bytes().filter(|byte| !byte.is_ascii_whitespace())));
     Some(hashes.any(|published| published == hash))

@@ -88,6 +88,20 @@ impl<'e> Event<'e> {
         Ok(())
     }
 
+    /// A number among the arguments and the state that is not written as an integer.
+    pub(super) fn fraction(&self, program: &Program) -> Option<String> {
+        let is_argument = |path: &str| {
+            let parameters = self.kinds.iter().flat_map(|kind| program.parameters(*kind).iter().enumerate());
+            parameters.into_iter().any(|(position, name)| is_parameter(root(path), position, name))
+        };
+        let arguments =
+            self.fields.iter().filter(|(path, _)| is_argument(path)).map(|(path, json)| (path, *json));
+        let mut logged = arguments.chain(self.state.iter().map(|(_, path, json)| (path, *json)));
+        logged.find_map(|(path, json)| {
+            Some(format!("`{path}` has {}, but the numbers of TLA+ are integers", fraction_in(json)?))
+        })
+    }
+
     pub(super) fn says_anything(&self) -> bool {
         !self.kinds.is_empty() || !self.state.is_empty()
     }
@@ -163,6 +177,14 @@ fn kinds(model: &Logged, name: &str) -> Result<Vec<Kind>, String> {
     })
 }
 
+fn fraction_in(json: &Json) -> Option<&Json> {
+    match json {
+        Json::Array(items) => items.iter().find_map(fraction_in),
+        Json::Object(fields) => fields.values().find_map(fraction_in),
+        _ => json.is_f64().then_some(json),
+    }
+}
+
 fn is_parameter(field: &str, position: usize, name: &str) -> bool {
     field == name || field.strip_prefix("arg").is_some_and(|number| number.parse() == Ok(position))
 }
@@ -179,7 +201,10 @@ fn arguments_in(program: &Program, label: &str) -> Option<Vec<Value>> {
 fn meanings(program: &Program, json: &Json) -> Option<Vec<Value>> {
     match json {
         Json::Bool(truth) => Some(vec![Value::Bool(*truth)]),
-        Json::Number(number) => Some(Vec::from_iter(number.as_i64().map(Value::Int))),
+        // The step with 2 is the nearest to an event with 2.0, although it does not explain it.
+        Json::Number(number) => {
+            Some(Vec::from_iter(number.as_i64().or_else(|| Some(number.as_f64()? as i64)).map(Value::Int)))
+        }
         Json::String(text) if !text.contains(['"', '(', '[', '{']) => {
             let others = [text.parse().ok().map(Value::Int), text.parse().ok().map(Value::Bool)];
             let names = [program.resolver.model_value(text), Some(program.evaluator.strings.string(text))];

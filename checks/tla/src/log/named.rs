@@ -54,6 +54,37 @@ fn differences(model: &Logged, state: &State, event: &Event<'_>, step: &Move) ->
     (in_arguments, event.state_differences(step.after.values()))
 }
 
+fn mismatch(model: &Logged, state: &State, event: &Event<'_>) -> Mismatch {
+    let mut mismatch = Mismatch::default();
+    if event.kinds.is_empty() {
+        mismatch.reason = event.state_differences(state.values()).join(", ");
+        return mismatch;
+    }
+
+    let steps =
+        attempts(model, state, event).into_iter().map(|step| (differences(model, state, event, &step), step));
+    if let Some(((in_arguments, in_state), step)) =
+        steps.min_by_key(|((one, other), _)| (one.len(), other.len()))
+    {
+        mismatch.progress = if in_arguments.is_empty() { 2 * ENABLED } else { ENABLED } - in_state.len();
+        mismatch.reason = if in_arguments.is_empty() { in_state } else { in_arguments }.join(", ");
+        mismatch.place = model.program.place_of(step.kind);
+        mismatch.nearest = Some(step.label);
+        return mismatch;
+    }
+
+    let reasons = event.kinds.iter().map(|kind| {
+        let focus = model.focus(*kind, event.candidates(&model.program, *kind));
+        (model.program.why_disabled(state.values(), &focus), kind)
+    });
+    if let Some((explanation, kind)) = reasons.max_by_key(|(explanation, _)| explanation.progress()) {
+        mismatch.progress = explanation.progress();
+        mismatch.reason = format!("{kind} is not enabled: {explanation}");
+        mismatch.place = explanation.place().map(str::to_owned);
+    }
+    mismatch
+}
+
 impl EventReader<Logged> for Named {
     fn reads_every_line(&self) -> bool {
         false
@@ -82,33 +113,9 @@ impl EventReader<Logged> for Named {
 
     fn mismatch(&self, model: &Logged, state: &State, line: &Fields) -> Mismatch {
         let event = parsed(model, line);
-        let mut mismatch = Mismatch::default();
-        if event.kinds.is_empty() {
-            mismatch.reason = event.state_differences(state.values()).join(", ");
-            return mismatch;
-        }
-
-        let steps = attempts(model, state, &event)
-            .into_iter()
-            .map(|step| (differences(model, state, &event, &step), step));
-        if let Some(((in_arguments, in_state), step)) =
-            steps.min_by_key(|((one, other), _)| (one.len(), other.len()))
-        {
-            mismatch.progress = if in_arguments.is_empty() { 2 * ENABLED } else { ENABLED } - in_state.len();
-            mismatch.reason = if in_arguments.is_empty() { in_state } else { in_arguments }.join(", ");
-            mismatch.place = model.program.place_of(step.kind);
-            mismatch.nearest = Some(step.label);
-            return mismatch;
-        }
-
-        let reasons = event.kinds.iter().map(|kind| {
-            let focus = model.focus(*kind, event.candidates(&model.program, *kind));
-            (model.program.why_disabled(state.values(), &focus), kind)
-        });
-        if let Some((explanation, kind)) = reasons.max_by_key(|(explanation, _)| explanation.progress()) {
-            mismatch.progress = explanation.progress();
-            mismatch.reason = format!("{kind} is not enabled: {explanation}");
-            mismatch.place = explanation.place().map(str::to_owned);
+        let mut mismatch = mismatch(model, state, &event);
+        if let Some(fraction) = event.fraction(&model.program) {
+            mismatch.reason = format!("{fraction}: log it without a decimal point or an exponent");
         }
         mismatch
     }

@@ -4,6 +4,7 @@
 
 mod mapped;
 mod search;
+mod session;
 mod transition;
 
 pub use mapped::{Formula, Mapped};

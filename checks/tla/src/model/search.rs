@@ -5,8 +5,8 @@ use super::transition::{Expansion, Step, Transition};
 use crate::compile::Resolver;
 use crate::error::{Error, or_stop};
 use crate::log;
-use crate::program::{self, Predicate, Program, Reduction, UNNAMED, Unjudged};
-use crate::source::{Config, Modules, Sources};
+use crate::program::{self, Postconditions, Predicate, Program, Reduction, UNNAMED, Unjudged};
+use crate::source::Sources;
 use crate::stack::on_large_stack;
 use crate::state::{self, Extras, Standing, State};
 use crate::value::{Sequence, Value};
@@ -32,15 +32,15 @@ thread_local! {
 /// It is a model whose claims are the configuration's invariants, the safety of its properties, and `no-deadlock`
 /// unless `CHECK_DEADLOCK` is `FALSE`. The `unique_states` of a complete search are TLC's "distinct states".
 ///
-/// A search is undecided if the configuration has a `POSTCONDITION`, or a `PROPERTY` with more than such safety. See
+/// A search is undecided if the configuration has a `PROPERTY` with more than such safety. See
 /// [`Tla::safety_only`].
 ///
 /// Its first use checks the constants and the assumptions. That and any later error of evaluation is a panic.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Tla {
-    sources: Sources,
-    is_safety_only: bool,
+    pub(super) sources: Sources,
+    pub(super) is_safety_only: bool,
     /// Built late, because an assumption may hold only after several constants have been overridden.
     program: Arc<OnceLock<Arc<Program>>>,
     search: Arc<OnceLock<Search>>,
@@ -51,6 +51,7 @@ struct Search {
     constraints: Vec<Predicate>,
     action_constraints: Vec<Predicate>,
     reduction: Option<Reduction>,
+    postconditions: Postconditions,
     /// For each action of the program.
     was_enabled: Vec<AtomicBool>,
 }
@@ -69,10 +70,7 @@ impl Tla {
     /// # Errors
     /// If a file is missing or has a syntax error.
     pub fn open_with(module: impl AsRef<Path>, config: impl AsRef<Path>) -> Result<Tla, Error> {
-        on_large_stack(|| {
-            let modules = Arc::new(Modules::read(module.as_ref())?);
-            Ok(Tla::of(Sources { modules, config: Config::read(config.as_ref())? }))
-        })
+        Tla::open_in(module, config, &[])
     }
 
     /// A copy in which a constant or a definition has this value. It is written as in a configuration, such as `3` or
@@ -136,11 +134,11 @@ impl Tla {
         log::validator_with(self.program(), Box::new(texts))
     }
 
-    fn of(sources: Sources) -> Tla {
+    pub(super) fn of(sources: Sources) -> Tla {
         Tla { sources, is_safety_only: false, program: Arc::default(), search: Arc::default() }
     }
 
-    fn program(&self) -> &Arc<Program> {
+    pub(super) fn program(&self) -> &Arc<Program> {
         self.program.get_or_init(|| Arc::new(or_stop(on_large_stack(|| Program::new(&self.sources)))))
     }
 
@@ -241,6 +239,7 @@ impl Search {
             constraints: program.predicates(&config.constraints)?,
             action_constraints: program.predicates(&config.action_constraints)?,
             reduction: Reduction::new(program)?,
+            postconditions: Postconditions::new(program)?,
             was_enabled: program.actions.iter().map(|_| AtomicBool::new(false)).collect(),
         })
     }
@@ -251,7 +250,10 @@ impl Model for Tla {
     type Action = Transition;
 
     fn init_states(&self) -> Vec<State> {
-        self.program().initial.iter().filter_map(|values| self.reach(None, values, None)).collect()
+        // A constraint may be the only formula that reads the level, so it must be compiled by now.
+        self.search();
+        let first = self.program().initial.iter().map(|values| self.program().at_first_level(values));
+        first.filter_map(|values| self.reach(None, &values, None)).collect()
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Transition>) {
@@ -259,6 +261,8 @@ impl Model for Tla {
             return;
         }
         let expansion = or_stop(self.expand(state.values()));
+        let steps = expansion.successors.len();
+        self.search().postconditions.count(self.program(), state.values(), &state.identity()[0], steps);
         for (index, successor) in expansion.successors.iter().enumerate() {
             // A write on every step would make the threads compete for the flag.
             let was_enabled = &self.search().was_enabled[successor.action];
@@ -331,8 +335,13 @@ impl Spec for Tla {
         bounds
     }
 
+    fn before_search(&self) {
+        self.search().postconditions.restart();
+    }
+
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.remarks();
+        self.search().postconditions.judge(self.program(), complete, &mut remarks);
         for part in &self.program().unjudged {
             let why = match part {
                 Unjudged::Liveness(_) if self.is_safety_only => {
@@ -369,6 +378,9 @@ impl Spec for Tla {
 
     fn after_runs(&self) -> Remarks {
         let mut remarks = self.remarks();
+        for name in &self.sources.config.postconditions {
+            remarks.lines.push(format!("not evaluated: POSTCONDITION {name} (it applies only to a search)"));
+        }
         for part in &self.program().unjudged {
             if matches!(part, Unjudged::Conjunct { .. }) {
                 remarks.failures.push(format!("undecided: {part} may be safety, but cannot be checked"));

@@ -1,26 +1,27 @@
 //! Compiles what the configuration names, and evaluates predicates.
 
 use super::actions::{self, Action};
+use super::initial;
 use super::property::{Breach, Caveat, LEFT_TO_TLC, Property, Unjudged};
 use super::settings;
 use super::temporal::{self, Form};
-use crate::compile::Resolver;
+use crate::compile::{Resolver, check_names};
 use crate::error::{Error, Result};
-use crate::eval::{Context, Evaluator, Explanation, Fault, ROOT, Route, Trail, Walk};
+use crate::eval::{Context, Evaluator, Explanation, Fault, ROOT, Route, Walk};
 use crate::expr::{Kind, Ref, Traits};
 use crate::intern::intern;
 use crate::source::Sources;
 use crate::value::{Sequence, Value};
 use quick_cache::sync::Cache;
 use quorate::spec::Kind as ActionKind;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 /// The most formulas of tests that stay compiled, and the most routes to their actions.
 const MAX_CACHED: usize = 4_096;
 
 /// The keywords that only TLC reads, and by which it can fail a search.
-const DEMANDS: [&str; 4] = ["POSTCONDITION", "POSTCONDITIONS", "_PERIODIC", "_POSSIBLE"];
+const DEMANDS: [&str; 2] = ["_PERIODIC", "_POSSIBLE"];
 
 pub(crate) struct Program {
     pub resolver: Resolver,
@@ -53,11 +54,13 @@ pub(crate) struct Predicate {
 
 impl Program {
     pub(crate) fn new(sources: &Sources) -> Result<Program> {
+        check_names(&sources.modules)?;
         let (sources, unused) = settings::checked(sources)?;
         let mut caveats = caveats(&sources, &unused);
         let resolver = Resolver::new(sources);
         let variables = resolver.variables.iter().map(|name| intern(name)).collect();
-        let evaluator = Evaluator { variables, strings: Arc::clone(&resolver.strings) };
+        let evaluator =
+            Evaluator::new(variables, Arc::clone(&resolver.strings), resolver.sources.modules.folder.clone());
         check_assumptions(&resolver, &evaluator)?;
 
         let config = &resolver.sources.config;
@@ -80,7 +83,7 @@ impl Program {
             properties,
             unjudged,
             invariants: predicates(&resolver, &config.invariants)?,
-            initial: initial_states(&init, &evaluator)?,
+            initial: initial::states(&init, &evaluator)?,
             resolver,
             evaluator,
             next,
@@ -117,6 +120,7 @@ impl Program {
         let mut lines = config.reductions();
         lines.extend(config.constraints.iter().map(|name| format!("CONSTRAINT {name}")));
         lines.extend(config.action_constraints.iter().map(|name| format!("ACTION_CONSTRAINT {name}")));
+        lines.extend(config.postconditions.iter().map(|name| format!("POSTCONDITION {name}")));
         if config.check_deadlock == Some(true) {
             lines.push("CHECK_DEADLOCK TRUE".to_owned());
         }
@@ -219,7 +223,8 @@ impl Program {
     }
 
     pub(super) fn error(&self, name: &str, state: &[Value], fault: &Fault) -> Error {
-        Error(format!("cannot evaluate `{name}`: {fault}. The state is {}", self.describe(state)))
+        let lead = if fault.is_assertion() { "an assertion is false in" } else { "cannot evaluate" };
+        Error(format!("{lead} `{name}`: {fault}. The state is {}", self.describe(state)))
     }
 }
 
@@ -242,22 +247,6 @@ fn check_assumptions(resolver: &Resolver, evaluator: &Evaluator) -> Result<()> {
         }
     }
     Ok(())
-}
-
-fn initial_states(init: &Ref, evaluator: &Evaluator) -> Result<Vec<Sequence>> {
-    let mut states = Vec::new();
-    let mut seen = HashSet::new();
-    let mut add = |context: &Context<'_>, _: &Trail<'_>| {
-        let state = context.reached_state()?;
-        if seen.insert(state.digest()) {
-            states.push(state);
-        }
-        Ok(false)
-    };
-
-    let walked = evaluator.without_state(|context| Walk::new(&mut add).run(init, context));
-    walked.map_err(|fault| Error(format!("cannot evaluate the initial predicate: {fault}")))?;
-    Ok(states)
 }
 
 fn caveats(sources: &Sources, unused: &[String]) -> Vec<Caveat> {

@@ -5,12 +5,17 @@
 //! | `settings.rs`, `load.rs` | compare the configuration with the modules; compile what it names |
 //! | `temporal.rs`, `property.rs` | split a temporal formula; the parts of a `PROPERTY` that are checked |
 //! | `actions.rs`, `steps.rs` | the actions of `Next`; the steps from a state, with their labels |
+//! | `initial.rs` | the initial states, and the level of a state |
+//! | `postcondition.rs`, `alias.rs` | `POSTCONDITION` and `ALIAS` |
 //! | `follow.rs` | the steps that a formula of a mapping names, or the reason for a refusal |
 //! | `reduction.rs` | `SYMMETRY` and `VIEW` |
 
 mod actions;
+mod alias;
 mod follow;
+mod initial;
 mod load;
+mod postcondition;
 mod property;
 mod reduction;
 mod settings;
@@ -20,6 +25,7 @@ mod temporal;
 pub(crate) use actions::UNNAMED;
 pub(crate) use follow::Refusal;
 pub(crate) use load::{Predicate, Program};
+pub(crate) use postcondition::Postconditions;
 pub(crate) use property::{Breach, Unjudged};
 pub(crate) use reduction::Reduction;
 pub(crate) use settings::describe;

@@ -20,7 +20,7 @@ pub(crate) enum Unjudged {
     Liveness(String),
     /// A conjunct that may be safety, in a form or with an operator that is not supported.
     Conjunct { property: String, text: String },
-    /// A line such as `POSTCONDITION Done`, which is about a whole search.
+    /// A line such as `_PERIODIC Report`, which is about a whole search.
     Line { keyword: String, name: String },
 }
 

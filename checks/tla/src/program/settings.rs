@@ -64,7 +64,8 @@ fn is_replaced(config: &Config, name: &str) -> bool {
 
 fn check_replacements(config: &Config, exists: impl Fn(&str) -> bool) -> Result<()> {
     // A misspelt keyword after PROPERTY would turn the names that follow it into properties.
-    let mut names = Vec::from_iter(config.properties.iter().filter(|name| !name.contains('!')));
+    let mut names =
+        Vec::from_iter(config.properties.iter().chain(&config.alias).filter(|name| !name.contains('!')));
     for Setting { name, replacement, .. } in &config.settings {
         let Replacement::Definition(other) = replacement else { continue };
         if is_replaced(config, other) {

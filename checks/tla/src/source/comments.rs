@@ -53,7 +53,7 @@ pub(super) fn string_length(line: &str) -> usize {
 }
 
 /// Fails if `code`, which has no comments, had malformed bytes in its file. Different strings might then compare equal.
-pub(super) fn require_text(path: impl Display, code: &str) -> Result<()> {
+pub(crate) fn require_text(path: impl Display, code: &str) -> Result<()> {
     match code.lines().position(|line| line.contains(char::REPLACEMENT_CHARACTER)) {
         Some(index) => Err(Error(format!("{path}:{}: expected text in UTF-8 outside comments", index + 1))),
         None => Ok(()),

@@ -6,19 +6,10 @@ use crate::error::{Error, Result};
 use std::path::Path;
 
 /// The keywords of lines that only TLC reads.
-const FOREIGN: [&str; 8] = [
-    "ALIAS",
-    "POSTCONDITION",
-    "POSTCONDITIONS",
-    "TYPE",
-    "TYPE_CONSTRAINT",
-    "_PERIODIC",
-    "_POSSIBLE",
-    "_RL_REWARD",
-];
+const FOREIGN: [&str; 5] = ["TYPE", "TYPE_CONSTRAINT", "_PERIODIC", "_POSSIBLE", "_RL_REWARD"];
 
-const KEYWORDS: &str = "ACTION_CONSTRAINT ACTION_CONSTRAINTS CHECK_DEADLOCK CONSTANT CONSTANTS CONSTRAINT CONSTRAINTS \
-    INIT INVARIANT INVARIANTS NEXT PROPERTIES PROPERTY SPECIFICATION SYMMETRY VIEW";
+const KEYWORDS: &str = "ACTION_CONSTRAINT ACTION_CONSTRAINTS ALIAS CHECK_DEADLOCK CONSTANT CONSTANTS CONSTRAINT \
+    CONSTRAINTS INIT INVARIANT INVARIANTS NEXT POSTCONDITION POSTCONDITIONS PROPERTIES PROPERTY SPECIFICATION SYMMETRY VIEW";
 
 const MAX_NESTING: usize = 100;
 
@@ -32,12 +23,14 @@ pub(crate) struct Config {
     pub specification: Option<String>,
     pub symmetry: Option<String>,
     pub view: Option<String>,
+    pub alias: Option<String>,
     pub check_deadlock: Option<bool>,
     pub invariants: Vec<String>,
     pub properties: Vec<String>,
     pub constraints: Vec<String>,
     pub action_constraints: Vec<String>,
-    /// The lines that only TLC reads, such as `ALIAS Shown`, each as its keyword and its name.
+    pub postconditions: Vec<String>,
+    /// The lines that only TLC reads, such as `_PERIODIC Report`, each as its keyword and its name.
     pub foreign: Vec<(String, String)>,
 }
 
@@ -152,6 +145,7 @@ impl Config {
             "SPECIFICATION" => once(keyword, &mut self.specification, tokens.name())?,
             "SYMMETRY" => once(keyword, &mut self.symmetry, tokens.name())?,
             "VIEW" => once(keyword, &mut self.view, tokens.name())?,
+            "ALIAS" => once(keyword, &mut self.alias, tokens.name())?,
             "CHECK_DEADLOCK" => match tokens.literal(0) {
                 Ok(Literal::Bool(is_checked)) => once(keyword, &mut self.check_deadlock, Some(is_checked))?,
                 _ => return Err("expected TRUE or FALSE after CHECK_DEADLOCK".to_owned()),
@@ -160,6 +154,7 @@ impl Config {
             "PROPERTY" | "PROPERTIES" => tokens.add_names(&mut self.properties),
             "CONSTRAINT" | "CONSTRAINTS" => tokens.add_names(&mut self.constraints),
             "ACTION_CONSTRAINT" | "ACTION_CONSTRAINTS" => tokens.add_names(&mut self.action_constraints),
+            "POSTCONDITION" | "POSTCONDITIONS" => tokens.add_names(&mut self.postconditions),
             _ if FOREIGN.contains(&keyword) => {
                 while let Some(name) = tokens.name() {
                     self.foreign.push((keyword.to_owned(), name.to_string()));

@@ -13,8 +13,9 @@ mod syntax;
 mod units;
 mod words;
 
+pub(crate) use comments::require_text;
 pub(crate) use config::{Config, Literal, Replacement, Setting};
-pub(crate) use module::Modules;
+pub(crate) use module::{Modules, read};
 pub(crate) use node::Node;
 pub(crate) use syntax::formula;
 pub(crate) use units::Units;

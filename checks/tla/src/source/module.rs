@@ -18,36 +18,42 @@ pub(crate) struct Modules {
     pub words: Vec<String>,
     /// The definitions that are evaluated as they are written, although TLC would run Java for their names.
     pub unreplaced: Vec<String>,
+    /// The folder of the root.
+    pub folder: PathBuf,
 }
 
 struct Reader {
     path: PathBuf,
     /// The root's file, which may hold further modules.
     text: String,
+    /// Where else modules may be.
+    folders: Vec<PathBuf>,
     modules: Modules,
     vocabularies: BTreeMap<String, Vocabulary>,
 }
 
 impl Modules {
-    pub(crate) fn read(path: &Path) -> Result<Modules> {
+    pub(crate) fn read(path: &Path, folders: &[PathBuf]) -> Result<Modules> {
         let root = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let modules = Modules {
             root: root.clone(),
             by_name: BTreeMap::new(),
             words: Vec::new(),
             unreplaced: Vec::new(),
+            folder: path.parent().unwrap_or(path).to_owned(),
         };
-        let mut reader =
-            Reader { path: path.to_owned(), text: read(path)?, modules, vocabularies: BTreeMap::new() };
+        let mut reader = Reader {
+            path: path.to_owned(),
+            text: read(path)?,
+            folders: folders.to_vec(),
+            modules,
+            vocabularies: BTreeMap::new(),
+        };
 
         // A property test may open thousands of specifications.
         static STANDARD: LazyLock<Result<Node>> = LazyLock::new(|| built_in(library::STANDARD));
         reader.add(library::STANDARD, &STANDARD.clone()?, &[])?;
-        reader.add(
-            &root,
-            &syntax::module(&path.display().to_string(), &reader.text, None, Origin::File)?,
-            &[],
-        )?;
+        reader.add(&root, &parse(path, &reader.text)?, &[])?;
         Ok(Modules { words: words::in_order(&root, &reader.vocabularies), ..reader.modules })
     }
 
@@ -131,16 +137,20 @@ impl Reader {
     fn find(&self, import: &Node) -> Result<Node> {
         let name = import.text();
         let file = self.path.with_file_name(format!("{name}.tla"));
+        let mut elsewhere = self.folders.iter().map(|folder| folder.join(format!("{name}.tla")));
         if library::is_fixed(name) {
             built_in(name)
         } else if file.exists() {
-            syntax::module(&file.display().to_string(), &read(&file)?, None, Origin::File)
+            parse(&file, &read(&file)?)
         } else if syntax::header_line(&self.text, Some(name)).is_some() {
             syntax::module(&self.path.display().to_string(), &self.text, Some(name), Origin::File)
+        } else if let Some(file) = elsewhere.find(|file| file.exists()) {
+            parse(&file, &read(&file)?)
         } else if library::text(name).is_some() {
             built_in(name)
         } else {
-            Err(import.error(&format!("is not built in, and {} is missing", file.display())))
+            let advice = "`--library DIR` names a further folder";
+            Err(import.error(&format!("is not built in, and {} is missing; {advice}", file.display())))
         }
     }
 
@@ -164,11 +174,36 @@ impl Reader {
     }
 }
 
+/// The first module of a file.
+fn parse(path: &Path, text: &str) -> Result<Node> {
+    let module = syntax::module(&path.display().to_string(), text, None, Origin::File)?;
+
+    // A translation declares variables. A module that has some of its own may only quote an algorithm in a comment.
+    let has_variables = module.children.iter().any(|unit| unit.kind == "variable_declaration");
+    match algorithm_line(text) {
+        Some(line) if !has_variables => Err(Error(format!(
+            "{0}:{line}: this PlusCal algorithm is not translated: run `java -cp tla2tools.jar pcal.trans {0}` first",
+            path.display()
+        ))),
+        _ => Ok(module),
+    }
+}
+
+/// The number of the line in which PlusCal begins.
+fn algorithm_line(text: &str) -> Option<usize> {
+    let mut lines = text.lines().take_while(|line| !line.starts_with("===="));
+    let index = lines.position(|line| {
+        let rest = line.trim_start_matches(['(', '*', ' ', '\t']);
+        rest.starts_with("--algorithm") || rest.starts_with("--fair")
+    })?;
+    Some(index + 1)
+}
+
 fn built_in(name: &str) -> Result<Node> {
     syntax::module(&format!("{name}.tla"), &library::text(name).unwrap_or_default(), None, Origin::BuiltIn)
 }
 
-pub(super) fn read(path: &Path) -> Result<String> {
+pub(crate) fn read(path: &Path) -> Result<String> {
     let bytes =
         std::fs::read(path).map_err(|cause| Error(format!("cannot read {}: {cause}", path.display())))?;
     // The comments of older specifications are often in another encoding. Elsewhere, `require_text` refuses such bytes.

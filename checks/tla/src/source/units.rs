@@ -17,6 +17,8 @@ pub(crate) struct Units {
     pub definitions: BTreeMap<String, Node>,
     pub recursive: BTreeSet<String>,
     pub assumptions: Vec<Node>,
+    /// The statements of the theorems.
+    pub theorems: Vec<Node>,
     /// The instances without a name.
     pub instances: Vec<Node>,
     /// The definitions for which TLC runs Java, so that those of the built-in module take their place.
@@ -62,7 +64,11 @@ impl Units {
                 if unit.kind == "assumption" && !unit.text().starts_with("AXIOM") {
                     self.assumptions.push(unit.clone());
                 }
-                if unit.children[0].kind == "identifier" {
+                let is_named = unit.children[0].kind == "identifier";
+                if unit.kind == "theorem" {
+                    self.theorems.push(unit.children[usize::from(is_named)].clone());
+                }
+                if is_named {
                     self.define(unit)?;
                 }
             }

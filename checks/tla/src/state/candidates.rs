@@ -49,7 +49,11 @@ pub(crate) enum Standing {
 }
 
 impl State {
-    pub(crate) fn new(program: &Arc<Program>, first: Sequence, extras: Extras) -> State {
+    pub(crate) fn new(program: &Arc<Program>, first: Sequence, mut extras: Extras) -> State {
+        // The level is no part of a state.
+        if extras.identity.is_none() && program.level_of(&first).is_some() {
+            extras.identity = Some(Sequence::new(first[..first.len() - 1].iter().cloned()));
+        }
         let extras = (extras != Extras::default()).then(|| Arc::new(extras));
         State { program: Arc::clone(program), first, extras }
     }
@@ -111,7 +115,7 @@ impl State {
         self.extras.as_ref().map_or(Standing::Within, |extras| extras.standing)
     }
 
-    fn identity(&self) -> &[Sequence] {
+    pub(crate) fn identity(&self) -> &[Sequence] {
         match self.extras.as_ref().and_then(|extras| extras.identity.as_ref()) {
             Some(identity) => slice::from_ref(identity),
             None => self.candidates(),

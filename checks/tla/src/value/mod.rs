@@ -10,9 +10,11 @@
 //! | `order.rs`, `digest.rs` | TLC's order, which decides `CHOOSE`; the hash that a collection carries |
 //! | `set.rs`, `function.rs` | operations on collections |
 //! | `shown.rs`, `text.rs` | values as traces and messages show them; as `ToString` writes them |
+//! | `json.rs` | values as the module Json reads and writes them |
 
 mod digest;
 mod function;
+mod json;
 mod kinds;
 mod name;
 mod order;

@@ -342,6 +342,7 @@ where
 /// Prints a failure on standard error at once, because the other seeds and the shortening may take minutes.
 fn announce(check: &str, seed: u64, steps: usize, failure: &str) {
     let check = check.trim_end_matches('-');
+    let failure = crate::verdict::error_in(failure).map_or(failure, |_| "an error");
     let line = format!(
         "quorate: {check}: seed {seed}, after {}: {failure}; a shortened run follows",
         plural(steps, "step")

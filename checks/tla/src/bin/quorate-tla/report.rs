@@ -1,0 +1,103 @@
+//! Puts the outcome of a check in the terms of TLA+, and adds the steps of each run that has failed.
+//!
+//! The library can stop a check only by a panic, and can fail it after the search only by a remark. The harness lists
+//! these under properties of its own.
+
+use quorate::prelude::*;
+use quorate::registry::{Conclusion, Judgement, Outcome, PropertyResult};
+use quorate::trace::{Trace, replay};
+use quorate::verdict::{NO_VERDICT, error_in};
+use quorate_tla::Tla;
+
+/// The harness's reason for each property that a panic has left open.
+const LEFT_OPEN: &str = "the model panicked";
+
+pub(crate) fn rewritten(mut outcome: Outcome, spec: &Tla) -> Outcome {
+    let mut runs = Vec::new();
+    let mut has_error = false;
+    for result in &mut outcome.results {
+        let trace = result.trace.as_ref().and_then(|path| Trace::load(path).ok());
+        if let Some(error) = error_of(result, trace.as_ref()) {
+            restate_error(result, &error);
+            has_error = true;
+        }
+        restate_postcondition(result);
+
+        if let Some(trace) = trace.filter(|_| result.judgement != Judgement::Met) {
+            runs.push(format!("The run for {}:", result.property));
+            runs.extend(steps(&trace, spec));
+        }
+    }
+
+    if has_error {
+        outcome.results.retain(|result| result.judgement != Judgement::Unmet(LEFT_OPEN.to_owned()));
+    }
+    outcome.lines.splice(0..0, runs);
+    outcome
+}
+
+fn error_of(result: &PropertyResult, trace: Option<&Trace>) -> Option<String> {
+    let panic = trace.and_then(|trace| trace.harness.as_ref()?.check.panic.as_ref());
+    let reason = match &result.judgement {
+        Judgement::Unmet(reason) => Some(reason),
+        _ => None,
+    };
+    let mut messages = panic.into_iter().chain(reason).chain(&result.sentence);
+    messages.find_map(|message| error_in(message)).map(str::to_owned)
+}
+
+fn restate_error(result: &mut PropertyResult, error: &str) {
+    // The steps show the state.
+    let error = error
+        .rsplit_once(". The state is ")
+        .filter(|_| result.trace.is_some())
+        .map_or(error, |parts| parts.0);
+    result.sentence = None;
+
+    // The first line of a reason stands in the table and in the summary, and the others below the result.
+    if error.starts_with("an assertion is false") {
+        result.property = "Assert".to_owned();
+        result.judgement = Judgement::Unmet(format!("expected to hold, but does not\n{error}"));
+    } else {
+        result.property = "no-error".to_owned();
+        result.conclusion = Conclusion::Unsound { why: error.to_owned() };
+        result.judgement = Judgement::Unmet(format!("an {NO_VERDICT}\n{error}"));
+    }
+}
+
+fn restate_postcondition(result: &mut PropertyResult) {
+    if let Judgement::Unmet(reason) = &result.judgement
+        && let Some((name, why)) =
+            reason.strip_prefix("POSTCONDITION ").and_then(|rest| rest.split_once(" is false: "))
+    {
+        result.property = name.to_owned();
+        result.conclusion = Conclusion::Violated;
+        result.judgement =
+            Judgement::Unmet(format!("VIOLATED after the search\nPOSTCONDITION {name} is false: {why}"));
+    }
+}
+
+fn steps(trace: &Trace, spec: &Tla) -> Vec<String> {
+    let run = match replay(spec, &Form::debug(), trace) {
+        Ok(run) => run,
+        Err(divergence) => return vec![format!("it does not replay: {divergence}")],
+    };
+
+    let mut lines = Vec::new();
+    let states = Vec::from_iter(run.states());
+    for (index, shown) in spec.show_run(&states).into_iter().enumerate() {
+        let title = index.checked_sub(1).map_or("the initial state".to_owned(), |before| {
+            let (action, _) = &run.steps[before];
+            format!("{action:?}, at {}", spec.place(states[before], action).unwrap_or_default())
+        });
+        lines.push(format!("{index:>4}  {title}"));
+        lines.extend(shown.iter().map(|line| format!("        {line}")));
+    }
+
+    match trace.loop_start {
+        Some(start) if start == run.len() => lines.push("      and it stays there forever".to_owned()),
+        Some(start) => lines.push(format!("      and again from step {}, forever", start + 1)),
+        None => {}
+    }
+    lines
+}

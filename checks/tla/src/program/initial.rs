@@ -1,0 +1,50 @@
+//! The initial states, and the levels that a search counts from them.
+
+use super::load::Program;
+use crate::error::{Error, Result};
+use crate::eval::{Context, Evaluator, Trail, Walk};
+use crate::expr::Ref;
+use crate::value::{Sequence, Value};
+use std::collections::HashSet;
+use std::sync::atomic::Ordering::Relaxed;
+
+/// Beyond this many states, they are counted before more are built. So a refusal is quick, and takes no memory.
+const MAX_UNCOUNTED: usize = 100_000;
+
+pub(super) fn states(init: &Ref, evaluator: &Evaluator) -> Result<Vec<Sequence>> {
+    let mut states = Vec::new();
+    let mut seen = HashSet::new();
+    let mut add = |context: &Context<'_>, _: &Trail<'_>| {
+        let state = context.reached_state()?;
+        if seen.insert(state.digest()) {
+            states.push(state);
+            if states.len() == MAX_UNCOUNTED {
+                evaluator
+                    .without_state(|start| Walk::new(&mut |_, _| Ok(false)).counting().run(init, start))?;
+            }
+        }
+        Ok(false)
+    };
+
+    let walked = evaluator.without_state(|context| Walk::new(&mut add).run(init, context));
+    walked.map_err(|fault| Error(format!("cannot evaluate the initial predicate: {fault}")))?;
+    Ok(states)
+}
+
+impl Program {
+    /// An initial state as a search begins with it. If a formula reads the level, that follows the variables, and each
+    /// step raises it.
+    pub(crate) fn at_first_level(&self, state: &Sequence) -> Sequence {
+        if self.resolver.reads_level.load(Relaxed) || !self.sources().config.postconditions.is_empty() {
+            return Sequence::new([&state[..], &[Value::Int(1)]].concat());
+        }
+        state.clone()
+    }
+
+    pub(crate) fn level_of(&self, state: &[Value]) -> Option<i64> {
+        match state.get(self.evaluator.variables.len()) {
+            Some(Value::Int(level)) => Some(*level),
+            _ => None,
+        }
+    }
+}
