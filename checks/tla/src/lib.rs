@@ -36,6 +36,7 @@ mod library;
 mod log;
 mod macros;
 mod model;
+mod pool;
 mod program;
 mod source;
 mod stack;

@@ -72,6 +72,7 @@ impl<'a> Context<'a> {
             all => &Vec::from_iter(all.iter().map(slot)),
         };
 
+        self.add_work(2);
         let mut inner = home.push(definition.depth + 1, slots);
         inner.passed = passed;
         self.nested(definition, || then(Some(definition), definition.body(), &inner))

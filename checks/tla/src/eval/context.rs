@@ -1,12 +1,19 @@
 //! [`Context`]: the states in which an expression is evaluated.
 
+use super::cache::{Cache, WORK_PER_EPOCH};
 use super::fault::{Cause, Fault, MAX_HEIGHT, Outcome};
+use crate::pool::{Held, Pool};
 use crate::stack::on_large_stack;
 use crate::value::{Sequence, Strings, Value};
 use smallvec::SmallVec;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::path::PathBuf;
+use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex};
+
+thread_local! {
+    static COUNTERS: Held<Counters> = const { Cell::new(None) };
+}
 
 /// What all evaluations of one specification share.
 pub(crate) struct Evaluator {
@@ -16,6 +23,9 @@ pub(crate) struct Evaluator {
     pub(super) folder: PathBuf,
     /// The value of `TLCGet("stats")`, while a `POSTCONDITION` is evaluated.
     pub statistics: Mutex<Option<Value>>,
+    /// The number of expressions whose inputs are known.
+    pub(super) sites: AtomicUsize,
+    counters: Pool<Counters>,
 }
 
 /// A state in which some variables have no value.
@@ -35,12 +45,17 @@ pub(crate) struct Context<'a> {
     pub(super) is_tentative: bool,
 }
 
+/// What one thread keeps of its evaluations.
 #[derive(Default)]
 pub(super) struct Counters {
     stamps: Cell<u64>,
     /// Rises with each read of a variable that a walk may still assign. A value that did not raise it can be kept.
     pub(super) unstable_reads: Cell<u64>,
     pub(super) calls: Cell<u32>,
+    pub(super) work: Cell<u64>,
+    /// That in which the current evaluation began.
+    pub(super) epoch: u32,
+    pub(super) cache: RefCell<Cache>,
 }
 
 #[derive(Clone, Copy)]
@@ -91,7 +106,14 @@ impl<'a> Variables<'a> {
 
 impl Evaluator {
     pub(crate) fn new(variables: Vec<&'static str>, strings: Arc<Strings>, folder: PathBuf) -> Evaluator {
-        Evaluator { variables, strings, folder, statistics: Mutex::default() }
+        Evaluator {
+            variables,
+            strings,
+            folder,
+            statistics: Mutex::default(),
+            sites: AtomicUsize::new(0),
+            counters: Pool::new(),
+        }
     }
 
     /// Evaluates without a state: an assumption, or the walk of an initial predicate.
@@ -130,17 +152,22 @@ impl Evaluator {
     }
 
     fn run<T>(&self, current: Variables<'_>, next: Variables<'_>, work: impl FnOnce(&Context<'_>) -> T) -> T {
-        let counters = &Counters::default();
-        let context = Context {
-            evaluator: self,
-            counters,
-            current,
-            next,
-            stamp: 0,
-            is_primed: false,
-            is_tentative: false,
-        };
-        on_large_stack(|| work(&context))
+        self.counters.with(&COUNTERS, |counters| {
+            counters.calls.set(0);
+            // The last epoch is for the expressions that never wake.
+            counters.epoch = (counters.work.get() / WORK_PER_EPOCH).min(u64::from(u32::MAX - 1)) as u32;
+
+            let context = Context {
+                evaluator: self,
+                counters,
+                current,
+                next,
+                stamp: 0,
+                is_primed: false,
+                is_tentative: false,
+            };
+            on_large_stack(|| work(&context))
+        })
     }
 }
 
@@ -156,6 +183,11 @@ impl<'a> Context<'a> {
             let prime = if self.is_primed { "'" } else { "" };
             Fault::of(Cause::Unassigned, format!("fails: {name}{prime} is read where it has no value"))
         })
+    }
+
+    #[inline]
+    pub(super) fn add_work(&self, units: u64) {
+        self.counters.work.update(|work| work + units);
     }
 
     #[inline]
@@ -213,6 +245,12 @@ impl<'a> Context<'a> {
             }
             _ => None,
         }
+    }
+
+    /// Whether a walk of an action has given no variable a value yet.
+    #[inline]
+    pub(super) fn is_at_start(&self) -> bool {
+        matches!(self.next, Variables::Assigned(assigned) if assigned.count == 0)
     }
 
     /// The values that a walk has assigned.

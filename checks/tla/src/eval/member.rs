@@ -20,6 +20,7 @@ impl<'a> Context<'a> {
 
     /// It takes many values at once, so that a set without a rule is evaluated only once.
     pub(super) fn contains_all(&self, set: &Expr, frame: &Frame<'_>, values: &[Value]) -> Outcome<bool> {
+        self.add_work(1 + values.len() as u64);
         self.by_form(set, frame, values).map_err(|fault| fault.at(set))
     }
 

@@ -12,8 +12,10 @@
 //! `context.rs` has the states in which that happens, and `frame.rs` the other names. Both live on the stack, so
 //! threads share nothing that changes. `call.rs` enters definitions, and keeps the values of arguments and of a `LET`.
 //! `listing.rs` and `binder.rs` go through the elements of sets. `fault.rs` has the errors and the limits.
+//! `cache.rs` and `successor.rs` keep values and steps from one state to the next, in a cache for each thread.
 
 mod binder;
+mod cache;
 mod call;
 mod context;
 mod explain;
@@ -27,6 +29,7 @@ mod peek;
 mod primitive;
 mod route;
 mod sequence;
+mod successor;
 mod trail;
 mod truth;
 mod value;
@@ -37,5 +40,6 @@ pub(crate) use explain::Explanation;
 pub(crate) use fault::{Cause, Fault, Outcome};
 pub(crate) use frame::ROOT;
 pub(crate) use route::{Focus, Route, Target};
+pub(crate) use successor::Successor;
 pub(crate) use trail::Trail;
 pub(crate) use walk::Walk;

@@ -11,6 +11,7 @@ impl Context<'_> {
     /// Most guards compare two values that exist already. They take a way of their own, which has a small frame.
     #[inline]
     pub(crate) fn truth(&self, expr: &Expr, frame: &Frame<'_>) -> Outcome<bool> {
+        self.add_work(1);
         match &expr.kind {
             Kind::Equal(one, other) => self.equality(expr, one, other, frame),
             _ => self.decided(expr, frame),
@@ -26,7 +27,8 @@ impl Context<'_> {
 
     #[inline(never)]
     fn decided(&self, expr: &Expr, frame: &Frame<'_>) -> Outcome<bool> {
-        let truth = if expr.is_constant() { self.boolean(expr, frame) } else { self.connective(expr, frame) };
+        let is_known = expr.is_constant() || self.is_cached(expr);
+        let truth = if is_known { self.boolean(expr, frame) } else { self.connective(expr, frame) };
         truth.map_err(|fault| fault.at(expr))
     }
 

@@ -25,7 +25,16 @@ impl<'a> Context<'a> {
         if expr.is_constant() {
             return self.constant(expr, frame).map(Cow::Borrowed);
         }
+        if self.is_cached(expr) {
+            return self.cached_value(expr, frame).map(Cow::Owned);
+        }
+        self.add_work(1);
         self.evaluate(expr, frame).map_err(|fault| fault.at(expr))
+    }
+
+    pub(super) fn uncached(&self, expr: &'a Expr, frame: &'a Frame<'a>) -> Outcome<Value> {
+        self.add_work(1);
+        self.evaluate(expr, frame).map(Cow::into_owned).map_err(|fault| fault.at(expr))
     }
 
     #[cold]

@@ -4,6 +4,7 @@
 //! `\E` and `x' \in S` the walk branches, and each branch goes on with the remaining conjuncts. Anything else is a
 //! test.
 
+use super::cache::Reading;
 use super::call::{check_stack, stands_for_another};
 use super::context::{Assignments, Context};
 use super::explain::Explanation;
@@ -11,11 +12,13 @@ use super::fault::{Cause, Fault, MAX_ELEMENTS, MAX_SUCCESSORS, Outcome, check_si
 use super::frame::{Frame, ROOT, Slot};
 use super::listing::Listing;
 use super::route::Focus;
+use super::successor::Successor;
 use super::trail::{Event, Trail};
 use crate::expr::{Binder, Expr, Kind, Local, Ref, Traits};
 use crate::value::{Set, Value};
 use smallvec::SmallVec;
 use std::borrow::Cow;
+use std::cell::RefCell;
 
 /// Gets the end of each branch, and returns whether the walk should stop.
 type OnEnd<'w> = dyn FnMut(&Context<'_>, &Trail<'_>) -> Outcome<bool> + 'w;
@@ -24,6 +27,7 @@ pub(crate) struct Walk<'w> {
     on_end: &'w mut OnEnd<'w>,
     focus: Option<&'w Focus<'w>>,
     explanation: Option<&'w mut Explanation>,
+    steps: Option<&'w RefCell<Vec<Successor>>>,
     ends: usize,
     /// Whether only the number of its ends matters.
     is_counting: bool,
@@ -108,7 +112,7 @@ fn is_alias(expr: &Expr, frame: &Frame<'_>) -> bool {
 /// Each method returns whether the walk should stop.
 impl<'w> Walk<'w> {
     pub(crate) fn new(on_end: &'w mut OnEnd<'w>) -> Walk<'w> {
-        Walk { on_end, focus: None, explanation: None, ends: 0, is_counting: false, visits: 0 }
+        Walk { on_end, focus: None, explanation: None, steps: None, ends: 0, is_counting: false, visits: 0 }
     }
 
     /// Takes only the branches that lead to one action.
@@ -119,6 +123,11 @@ impl<'w> Walk<'w> {
     /// Records why the branch that gets furthest fails.
     pub(crate) fn explained(self, explanation: &'w mut Explanation) -> Walk<'w> {
         Walk { explanation: Some(explanation), ..self }
+    }
+
+    /// For a walk whose `on_end` only adds a step to this list. It may then add steps from the cache itself.
+    pub(crate) fn cached(self, steps: &'w RefCell<Vec<Successor>>) -> Walk<'w> {
+        Walk { steps: Some(steps), ..self }
     }
 
     /// Only tests whether the ends are too many.
@@ -135,7 +144,33 @@ impl<'w> Walk<'w> {
         if self.is_test(expr, frame, place.context) {
             return self.test(expr, frame, place);
         }
+        if expr.has(Traits::MARKED) && place.context.is_cached(expr) {
+            return self.enter_cached(expr, frame, place);
+        }
         self.enter(expr, frame, place)
+    }
+
+    /// The steps of a part of `Next` are its own only if no other conjunct takes part in them.
+    #[inline(never)]
+    fn enter_cached(&mut self, expr: &Expr, frame: &Frame<'_>, place: Place<'_>) -> Outcome<bool> {
+        let context = place.context;
+        let steps = self.steps.filter(|_| place.rest.is_none() && context.is_at_start());
+        let keyed = steps.and_then(|steps| Some((steps, context.key(expr, frame, Reading::Steps)?)));
+        let Some((steps, key)) = keyed else { return self.enter(expr, frame, place) };
+
+        let first = steps.borrow().len();
+        if context.recall_steps(&key.digest, &mut steps.borrow_mut(), &mut self.visits) {
+            context.account(&key, None);
+            self.add_ends(steps.borrow().len() - first, context)?;
+            return Ok(false);
+        }
+
+        let start = context.counters.work.get();
+        let visits = self.visits;
+        let stops = self.enter(expr, frame, place)?;
+        context.account(&key, Some(start));
+        context.record_steps(&key.digest, &steps.borrow()[first..], visits..self.visits);
+        Ok(stops)
     }
 
     /// A formula that assigns nothing does not branch, however many of its disjuncts are true.
@@ -186,6 +221,7 @@ impl<'w> Walk<'w> {
     #[inline(never)]
     fn enter(&mut self, expr: &Expr, frame: &Frame<'_>, place: Place<'_>) -> Outcome<bool> {
         let context = place.context;
+        context.add_work(2);
         let stops = match &expr.kind {
             Kind::And(conjuncts) => self.conjuncts(conjuncts, frame, place),
             Kind::Or(disjuncts) => self.disjuncts(expr, disjuncts, frame, place),

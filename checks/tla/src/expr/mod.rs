@@ -6,10 +6,12 @@
 //! A definition is compiled once for each instance of its module, and all calls share it.
 
 mod analysis;
+mod inputs;
 mod primitive;
 mod traits;
 mod tree;
 
+pub(crate) use inputs::Inputs;
 pub(crate) use primitive::Primitive;
 pub(crate) use traits::Traits;
 pub(crate) use tree::{Binder, Call, Callee, Definition, Expr, Kind, Liveness, Local, Ref, Update};

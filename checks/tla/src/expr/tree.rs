@@ -1,5 +1,6 @@
 //! The tree of an expression, and the definitions that it calls.
 
+use super::inputs::Site;
 use super::primitive::Primitive;
 use super::traits::Traits;
 use crate::error::Error;
@@ -19,6 +20,7 @@ pub(crate) struct Expr {
     pub constant: OnceLock<Value>,
     /// Whether a constant expression has turned out too large to be evaluated as a whole.
     pub is_large: AtomicBool,
+    pub site: Site,
     pub(super) traits: AtomicU8,
     /// The depth of the outermost frame that it reads, if it is [open](Traits::OPEN).
     pub(super) outermost: AtomicU32,
@@ -146,6 +148,7 @@ impl Expr {
     /// Call [`Expr::analyse`] on the whole tree before it is evaluated.
     pub(crate) fn new(kind: Kind, depth: u32, node: &Node) -> Ref {
         Arc::new(Expr {
+            site: Site::new(&kind),
             kind,
             depth,
             node: node.clone(),

@@ -9,7 +9,7 @@ use std::collections::HashSet;
 use std::sync::atomic::Ordering::Relaxed;
 
 /// Beyond this many states, they are counted before more are built. So a refusal is quick, and takes no memory.
-const MAX_UNCOUNTED: usize = 100_000;
+const MAX_UNCOUNTED: usize = 1_000_000;
 
 pub(super) fn states(init: &Ref, evaluator: &Evaluator) -> Result<Vec<Sequence>> {
     let mut states = Vec::new();

@@ -8,13 +8,14 @@
 //! | `initial.rs` | the initial states, and the level of a state |
 //! | `postcondition.rs`, `alias.rs` | `POSTCONDITION` and `ALIAS` |
 //! | `follow.rs` | the steps that a formula of a mapping names, or the reason for a refusal |
-//! | `reduction.rs` | `SYMMETRY` and `VIEW` |
+//! | `reduction.rs`, `orbit.rs` | `SYMMETRY` and `VIEW`; the hash of all images of a state |
 
 mod actions;
 mod alias;
 mod follow;
 mod initial;
 mod load;
+mod orbit;
 mod postcondition;
 mod property;
 mod reduction;
@@ -22,6 +23,7 @@ mod settings;
 mod steps;
 mod temporal;
 
+pub(crate) use crate::eval::Successor;
 pub(crate) use actions::UNNAMED;
 pub(crate) use follow::Refusal;
 pub(crate) use load::{Predicate, Program};
@@ -29,4 +31,3 @@ pub(crate) use postcondition::Postconditions;
 pub(crate) use property::{Breach, Unjudged};
 pub(crate) use reduction::Reduction;
 pub(crate) use settings::describe;
-pub(crate) use steps::Successor;

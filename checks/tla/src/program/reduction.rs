@@ -3,6 +3,7 @@
 //! They give each state an *identity*. The search keeps the state itself, so each of its runs is a real one.
 
 use super::load::{Predicate, Program};
+use super::orbit::{Orbits, Permutation};
 use crate::error::{Error, Result};
 use crate::eval::ROOT;
 use crate::stack::on_large_stack;
@@ -13,12 +14,10 @@ use std::collections::BTreeSet;
 /// Each state is compared with its image under every permutation. This is 9!.
 const MAX_PERMUTATIONS: usize = 362_880;
 
-/// The model values that it moves, in order, each with its image.
-type Permutation = Vec<(Value, Value)>;
-
 pub(crate) struct Reduction {
     /// The group that the symmetry generates, without the identity.
     permutations: Vec<Permutation>,
+    orbits: Orbits,
     view: Option<Predicate>,
 }
 
@@ -32,11 +31,19 @@ impl Reduction {
             })?,
             None => Vec::new(),
         };
-        Ok((view.is_some() || !permutations.is_empty()).then_some(Reduction { permutations, view }))
+        Ok((view.is_some() || !permutations.is_empty()).then(|| Reduction {
+            orbits: Orbits::new(&permutations),
+            permutations,
+            view,
+        }))
     }
 
-    /// As in TLC: the view of the least of the state's images.
+    /// As in TLC: the view of the least of the state's images. Without a view, any one image serves.
     pub(crate) fn identity(&self, program: &Program, state: &Sequence) -> Result<Sequence> {
+        let Some(view) = &self.view else {
+            return Ok(self.orbits.identity(&state[..program.evaluator.variables.len()]));
+        };
+
         let mut least = state.clone();
         on_large_stack(|| {
             for permutation in &self.permutations {
@@ -45,10 +52,7 @@ impl Reduction {
                 }
             }
         });
-        match &self.view {
-            Some(view) => Ok(Sequence::new([program.value(&view.name, &view.expr, &least)?])),
-            None => Ok(least),
-        }
+        Ok(Sequence::new([program.value(&view.name, &view.expr, &least)?]))
     }
 }
 

@@ -2,18 +2,14 @@
 
 use super::load::Program;
 use crate::error::Result;
-use crate::eval::{Context, Focus, Outcome, Trail, Walk};
-use crate::value::{Sequence, Shown, Value};
+use crate::eval::{Context, Focus, Outcome, Successor, Trail, Walk};
+use crate::value::{Shown, Value};
+use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-pub(crate) struct Successor {
-    /// The index of the action.
-    pub action: usize,
-    /// Tells apart the calls of that action from one state.
-    visit: u32,
-    pub state: Sequence,
-}
+/// Up to this many steps of one call are compared with each other, and more go through a table.
+const MAX_COMPARED: usize = 32;
 
 /// A step with all that a search has no time for.
 pub(crate) struct Detailed {
@@ -26,24 +22,14 @@ pub(crate) struct Detailed {
 impl Program {
     /// In TLC's order. One call of an action lists a state only once.
     pub(crate) fn successors(&self, state: &[Value]) -> Result<Vec<Successor>> {
-        let mut successors: Vec<Successor> = Vec::new();
-        // Most calls have one successor, and need no table.
-        let mut seen = HashSet::new();
-        self.walk_next(state, None, |successor, _, _| {
-            if let Some(last) = successors.last().filter(|last| last.visit == successor.visit) {
-                seen.insert((last.visit, last.state.digest()));
-                if seen.contains(&(successor.visit, successor.state.digest())) {
-                    return;
-                }
-            }
-            successors.push(successor);
-        })?;
-        Ok(successors)
+        let steps = RefCell::new(Vec::with_capacity(16));
+        self.walk_next(state, None, Some(&steps), |successor, _, _| steps.borrow_mut().push(successor))?;
+        Ok(without_repetitions(steps.into_inner()))
     }
 
     pub(crate) fn detailed(&self, state: &[Value], focus: Option<&Focus<'_>>) -> Result<Vec<Detailed>> {
         let mut steps = Vec::new();
-        self.walk_next(state, focus, |successor, context, trail| {
+        self.walk_next(state, focus, None, |successor, context, trail| {
             let call = self.actions[successor.action].parameters.as_ref().and_then(|_| trail.marked_call());
             let arguments = call.map_or(Some(Vec::new()), |call| call.arguments(context));
             steps.push(Detailed { successor, arguments, choices: trail.choices() });
@@ -95,6 +81,7 @@ impl Program {
         &self,
         state: &[Value],
         focus: Option<&Focus<'_>>,
+        cached: Option<&RefCell<Vec<Successor>>>,
         mut add: impl FnMut(Successor, &Context<'_>, &Trail<'_>),
     ) -> Result<()> {
         let mut on_end = |context: &Context<'_>, trail: &Trail<'_>| -> Outcome<bool> {
@@ -105,10 +92,26 @@ impl Program {
             Ok(false)
         };
 
-        let walk = Walk::new(&mut on_end).focused(focus);
+        let mut walk = Walk::new(&mut on_end).focused(focus);
+        if let Some(steps) = cached {
+            walk = walk.cached(steps);
+        }
         match self.evaluator.in_state(state, |context| walk.run(&self.next, context)) {
             Ok(_) => Ok(()),
             Err(fault) => Err(self.error("Next", state, &fault)),
         }
     }
+}
+
+fn without_repetitions(mut steps: Vec<Successor>) -> Vec<Successor> {
+    let has_repetition = |call: &[Successor]| {
+        let repeats =
+            |later: usize| call[..later].iter().any(|step| step.state.digest() == call[later].state.digest());
+        call.len() > MAX_COMPARED || (1..call.len()).any(repeats)
+    };
+    if steps.chunk_by(|one, other| one.visit == other.visit).any(has_repetition) {
+        let mut seen = HashSet::with_capacity(steps.len());
+        steps.retain(|step| seen.insert((step.visit, step.state.digest())));
+    }
+    steps
 }

@@ -11,14 +11,48 @@ const STARTS: [u64; 2] = [0x6a09_e667_f3bc_c909, 0xbb67_ae85_84ca_a73b];
 const FACTORS: [u64; 2] = [0x9e37_79b9_7f4a_7c15, 0xd1b5_4a32_d192_ed03];
 
 #[derive(Clone, Copy)]
-struct Digest {
-    lanes: [u64; 2],
+pub(crate) struct Digest {
+    pub(super) lanes: [u64; 2],
     /// How deeply collections are nested.
     height: u32,
+    /// The items of the collections, at any depth. It saturates.
+    weight: u32,
 }
 
 impl Digest {
-    const EMPTY: Digest = Digest { lanes: STARTS, height: 0 };
+    pub(crate) const EMPTY: Digest = Digest { lanes: STARTS, height: 0, weight: 0 };
+
+    #[inline]
+    pub(crate) fn of_value(value: &Value) -> Digest {
+        let mut digest = Digest::EMPTY;
+        digest.add(value);
+        digest
+    }
+
+    pub(crate) fn height(&self) -> u32 {
+        self.height
+    }
+
+    pub(crate) fn weight(&self) -> usize {
+        self.weight as usize
+    }
+
+    #[inline]
+    pub(crate) fn add_number(&mut self, number: u64) {
+        self.absorb(13, [number; 2]);
+    }
+
+    #[inline]
+    pub(crate) fn add_hash(&mut self, hash: [u64; 2]) {
+        self.absorb(14, hash);
+    }
+
+    /// The lanes after a further round. Without it, similar values would have lanes whose sums can be equal.
+    #[inline]
+    pub(crate) fn mixed(mut self) -> [u64; 2] {
+        self.absorb(15, FACTORS);
+        self.lanes
+    }
 
     /// A folded multiply in each lane. `tag` keeps the types apart.
     #[inline]
@@ -30,7 +64,7 @@ impl Digest {
     }
 
     #[inline(always)]
-    fn add(&mut self, value: &Value) {
+    pub(crate) fn add(&mut self, value: &Value) {
         match value {
             Value::Model(name) => self.absorb(1, [name.rank().into(); 2]),
             Value::Bool(truth) => self.absorb(2, [u64::from(*truth); 2]),
@@ -60,6 +94,7 @@ impl Digest {
         let digest = Digest::of(list);
         self.absorb(tag, digest.lanes);
         self.height = self.height.max(digest.height);
+        self.weight = self.weight.saturating_add(digest.weight);
     }
 
     #[inline]
@@ -67,7 +102,11 @@ impl Digest {
         let kept = &list.header().digest;
         match kept.height.load(Acquire) {
             0 => Digest::compute(list),
-            height => Digest { lanes: kept.lanes.each_ref().map(|lane| lane.load(Relaxed)), height },
+            height => Digest {
+                lanes: kept.lanes.each_ref().map(|lane| lane.load(Relaxed)),
+                height,
+                weight: kept.weight.load(Relaxed),
+            },
         }
     }
 
@@ -81,10 +120,12 @@ impl Digest {
         // Without a last round, a list would absorb the digest of its first item as if it were its own state.
         digest.absorb(12, [list.items().len() as u64; 2]);
         digest.height += 1;
+        digest.weight = digest.weight.saturating_add(list.items().len() as u32);
 
         let kept = &list.header().digest;
         kept.lanes[0].store(digest.lanes[0], Relaxed);
         kept.lanes[1].store(digest.lanes[1], Relaxed);
+        kept.weight.store(digest.weight, Relaxed);
         kept.height.store(digest.height, Release);
         digest
     }
@@ -113,8 +154,6 @@ impl Hash for Sequence {
 
 impl Hash for Value {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        let mut digest = Digest::EMPTY;
-        digest.add(self);
-        hasher.write_u128(digest.number());
+        hasher.write_u128(Digest::of_value(self).number());
     }
 }

@@ -57,6 +57,7 @@ pub(super) struct Header<P> {
 #[derive(Default)]
 pub(super) struct KeptDigest {
     pub(super) lanes: [AtomicU64; 2],
+    pub(super) weight: AtomicU32,
     /// 0 until the lanes are written.
     pub(super) height: AtomicU32,
 }

@@ -18,6 +18,19 @@ impl PartialEq for Value {
     }
 }
 
+impl Value {
+    /// Whether one is a copy of the other. Equal collections need not be.
+    #[inline]
+    pub(crate) fn is_copy_of(&self, other: &Value) -> bool {
+        match (self, other) {
+            (Value::Set(Set(one)), Value::Set(Set(other)))
+            | (Value::Sequence(Sequence(one)), Value::Sequence(Sequence(other))) => one.is(other),
+            (Value::Function(one), Value::Function(other)) => one.0.is(&other.0),
+            _ => self == other,
+        }
+    }
+}
+
 fn are_equal(one: &Value, other: &Value) -> bool {
     match (one, other) {
         (Value::Bool(one), Value::Bool(other)) => one == other,

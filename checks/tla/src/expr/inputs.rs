@@ -1,0 +1,134 @@
+//! [`Inputs`]: all that the result of an expression depends on, so that the evaluator can cache it by them.
+
+use super::primitive::Primitive;
+use super::traits::Traits;
+use super::tree::{Expr, Kind, Local};
+use std::collections::{BTreeSet, HashSet};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+
+/// What the cache knows of an expression.
+pub(crate) struct Site {
+    /// From which epoch of a thread on its results are cached.
+    wake: AtomicU32,
+    inputs: OnceLock<Option<Box<Inputs>>>,
+}
+
+pub(crate) struct Inputs {
+    /// Tells the expression from all others of its specification.
+    pub number: usize,
+    /// The variables that it reads, with or without a prime.
+    pub read: Vec<usize>,
+    /// The variables that it has only in the list of an `UNCHANGED`. The steps of an action do not depend on them.
+    pub kept: Vec<usize>,
+    /// The slots that it reads of the frames around it.
+    pub locals: Vec<Local>,
+    /// Whether it has a prime or an `UNCHANGED`, be it within `ENABLED`.
+    pub has_primes: bool,
+}
+
+impl Site {
+    /// A short evaluation ends in the epoch 0, and so does not pay for the analysis.
+    pub(super) fn new(kind: &Kind) -> Site {
+        let is_trivial = match kind {
+            Kind::Literal(_) | Kind::Variable(_) | Kind::Local(_) | Kind::Operator(_) => true,
+            Kind::Apply(..) | Kind::Prime(_) | Kind::Not(_) | Kind::CallLocal(..) => true,
+            Kind::Call(call) => call.kept.is_some(),
+            _ => false,
+        };
+        Site { wake: AtomicU32::new(if is_trivial { u32::MAX } else { 1 }), inputs: OnceLock::new() }
+    }
+
+    #[inline]
+    pub(crate) fn is_awake(&self, epoch: u32) -> bool {
+        self.wake.load(Relaxed) <= epoch
+    }
+
+    pub(crate) fn sleep_until(&self, epoch: u32) {
+        self.wake.store(epoch, Relaxed);
+    }
+}
+
+impl Expr {
+    /// There are none if it prints, if it reads more than variables and slots, or if it gets no `number`.
+    #[inline]
+    pub(crate) fn inputs(&self, number: impl FnOnce() -> Option<usize>) -> Option<&Inputs> {
+        self.site.inputs.get_or_init(|| self.find_inputs(number).map(Box::new)).as_deref()
+    }
+
+    #[cold]
+    fn find_inputs(&self, number: impl FnOnce() -> Option<usize>) -> Option<Inputs> {
+        let mut finder = Finder::default();
+        finder.add(self, self.depth);
+        if finder.reads_search || self.has(Traits::PRINTS | Traits::TEMPORAL) {
+            return None;
+        }
+
+        Some(Inputs {
+            number: number()?,
+            kept: finder.kept.difference(&finder.read).copied().collect(),
+            read: finder.read.into_iter().collect(),
+            locals: finder.locals.into_iter().map(|(depth, slot)| Local { depth, slot }).collect(),
+            has_primes: finder.has_primes,
+        })
+    }
+}
+
+#[derive(Default)]
+struct Finder {
+    read: BTreeSet<usize>,
+    kept: BTreeSet<usize>,
+    locals: BTreeSet<(u32, usize)>,
+    has_primes: bool,
+    reads_search: bool,
+    /// The bodies of definitions, by their address and the depth with which they were entered.
+    visited: HashSet<(usize, u32)>,
+}
+
+impl Finder {
+    /// The frames beyond the depth `outside` are pushed on the way to `expr`.
+    fn add(&mut self, expr: &Expr, outside: u32) {
+        match &expr.kind {
+            _ if expr.is_constant() => return,
+            Kind::Variable(variable) => drop(self.read.insert(*variable)),
+            Kind::Local(local) | Kind::CallLocal(local, _) if local.depth <= outside => {
+                self.locals.insert((local.depth, local.slot));
+            }
+            Kind::Primitive(Primitive::Level | Primitive::Statistic, _) => self.reads_search = true,
+            Kind::Prime(_) => self.has_primes = true,
+            Kind::Unchanged(list) => {
+                self.has_primes = true;
+                if let Some(variables) = plain_variables(list) {
+                    return self.kept.extend(variables);
+                }
+            }
+            _ => {}
+        }
+
+        for child in expr.children() {
+            self.add(child, outside);
+        }
+        if let Some(definition) = expr.definition() {
+            let outside = outside.min(definition.depth);
+            if self.visited.insert((definition.body().address(), outside)) {
+                self.add(definition.body(), outside);
+            }
+        }
+    }
+}
+
+/// The variables of a tuple that has nothing else.
+fn plain_variables(expr: &Expr) -> Option<Vec<usize>> {
+    match &expr.kind {
+        Kind::Variable(variable) => Some(vec![*variable]),
+        Kind::Tuple(items) => items
+            .iter()
+            .map(|item| plain_variables(item))
+            .collect::<Option<Vec<_>>>()
+            .map(|lists| lists.concat()),
+        Kind::Call(call) if call.arguments.is_empty() => {
+            plain_variables(expr.definition().filter(|definition| !definition.is_recursive())?.body())
+        }
+        _ => None,
+    }
+}
