@@ -15,7 +15,9 @@ mod process;
 use clap::Parser;
 use models::Published;
 use process::{Finished, Outcome};
+use quorate_allocator as _;
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 
@@ -95,7 +97,12 @@ fn measure(model: &Published, arguments: &Arguments) -> Vec<&'static str> {
 
 fn compare(model: &Published, class_path: &str, states: u64, ours: &Finished, seconds: f64) {
     let scratch = tempfile::tempdir().unwrap();
+    // Without this file in its home, TLC may report its usage.
+    let settings = scratch.path().join(".tlaplus");
+    fs::create_dir(&settings).and_then(|()| fs::write(settings.join("esc.txt"), "NO_STATISTICS")).unwrap();
+
     let mut tlc = Command::new("java");
+    tlc.arg(format!("-Duser.home={}", scratch.path().display()));
     tlc.args([
         "-XX:+UseParallelGC",
         "-cp",
@@ -106,7 +113,7 @@ fn compare(model: &Published, class_path: &str, states: u64, ours: &Finished, se
         "-noGenerateSpecTE",
         "-metadir",
     ]);
-    tlc.arg(scratch.path()).arg("-config").arg(&model.config).arg(&model.module);
+    tlc.arg(scratch.path().join("states")).arg("-config").arg(&model.config).arg(&model.module);
 
     let theirs = process::run(tlc, seconds);
     if theirs.output.contains(&format!(" {states} distinct states found, 0 states left")) {

@@ -108,10 +108,27 @@ impl Compiler<'_> {
             self.resolver.reads_level.store(true, Relaxed);
             return Kind::Primitive(Primitive::Level, Vec::new());
         }
+        if name == "config" {
+            return Kind::Literal(self.configuration());
+        }
         if STATISTICS.contains(&name) {
             return Kind::Primitive(Primitive::Statistic, vec![key]);
         }
-        Kind::Unsupported(format!("is not supported: TLCGet has only level, {}", STATISTICS.join(", ")))
+        Kind::Unsupported(format!(
+            "is not supported: TLCGet has only level, config, {}",
+            STATISTICS.join(", ")
+        ))
+    }
+
+    /// Specifications demand one worker in order to get a strict breadth-first search, which any number gives here.
+    fn configuration(&self) -> Value {
+        let config = &self.resolver.sources.config;
+        let string = |text: &str| self.resolver.strings.string(text);
+        Value::function_of_pairs(vec![
+            (string("mode"), string(if config.is_simulated { "simulate" } else { "bfs" })),
+            (string("deadlock"), Value::Bool(config.check_deadlock != Some(false))),
+            (string("worker"), Value::Int(1)),
+        ])
     }
 }
 

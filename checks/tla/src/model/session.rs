@@ -27,8 +27,19 @@ impl Tla {
     /// A copy whose search does not look for deadlock, as with `CHECK_DEADLOCK FALSE`.
     #[must_use]
     pub fn allow_deadlock(&self) -> Tla {
+        self.configured(|config| config.check_deadlock = Some(false))
+    }
+
+    /// A copy in which `TLCGet("config").mode` is `"simulate"`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn simulated(&self) -> Tla {
+        self.configured(|config| config.is_simulated = true)
+    }
+
+    fn configured(&self, change: impl FnOnce(&mut Config)) -> Tla {
         let mut sources = self.sources.clone();
-        sources.config.check_deadlock = Some(false);
+        change(&mut sources.config);
         let copy = Tla::of(sources);
         if self.is_safety_only { copy.safety_only() } else { copy }
     }

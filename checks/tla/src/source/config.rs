@@ -25,6 +25,8 @@ pub(crate) struct Config {
     pub view: Option<String>,
     pub alias: Option<String>,
     pub check_deadlock: Option<bool>,
+    /// Whether the command line asks for random runs.
+    pub is_simulated: bool,
     pub invariants: Vec<String>,
     pub properties: Vec<String>,
     pub constraints: Vec<String>,
@@ -71,7 +73,12 @@ type Parsed<T> = std::result::Result<T, String>;
 
 impl Config {
     pub(crate) fn read(path: &Path) -> Result<Config> {
-        let text = without_comments(&module::read(path)?).replace("ACTION-CONSTRAINT", "ACTION_CONSTRAINT");
+        let mut text = module::read(path)?;
+        if path.extension().is_some_and(|extension| extension == "tla") {
+            let missing = || Error(format!("{}: expected a line `---- CONFIG Name ----`", path.display()));
+            text = embedded(&text).ok_or_else(missing)?;
+        }
+        let text = without_comments(&text).replace("ACTION-CONSTRAINT", "ACTION_CONSTRAINT");
         require_text(path.display(), &text)?;
         let mut config = Config { path: path.display().to_string(), ..Config::default() };
 
@@ -173,6 +180,15 @@ impl Config {
         }
         Ok(())
     }
+}
+
+/// The configuration that follows the modules in their file. Its lines keep their numbers.
+fn embedded(text: &str) -> Option<String> {
+    let is_header =
+        |line: &str| line.starts_with("----") && line.trim_start_matches(['-', ' ']).starts_with("CONFIG ");
+    let header = text.lines().position(is_header)?;
+    let lines = text.lines().skip(header + 1).take_while(|line| !line.starts_with("===="));
+    Some("\n".repeat(header + 1) + &Vec::from_iter(lines).join("\n"))
 }
 
 fn once<T>(keyword: &str, field: &mut Option<T>, value: Option<T>) -> Parsed<()> {

@@ -40,7 +40,8 @@ fn the_evaluator_does_not_guess() {
         ("x' = 3 % (-2)", "must be positive"),
         ("x' = 1 + 3 % 2", "needs parentheses"),
         ("x' = RandomElement({1, 2})", "more than the state"),
-        (r#"x' = TLCGet("level")"#, "more than the state"),
+        (r#"x' = TLCGet("distinct")"#, "only in a POSTCONDITION"),
+        ("x' = TLCGet(1)", "TLCGet has only level"),
         (r#"x' = SortSeq(<<1, "a">>, <)"#, "expected an integer"),
         (r"\E n : x' = n", "ranges over no set"),
         (r#"Assert(x > 0, "too small") /\ x' = x"#, "too small"),
@@ -101,4 +102,37 @@ fn a_module_that_cannot_be_read_is_named() {
         assert_has(&failure(|| module(body, PLAIN)), &[cause]);
     }
     assert_has(&failure(|| open("Counter")), &["cannot read", "Counter.cfg"]);
+}
+
+#[test]
+fn an_undefined_name_is_an_error_even_where_nothing_evaluates_it() {
+    let with = |definitions: &str| over_x(&format!("Next == x' = x  {definitions}"), PLAIN).mapped();
+    let instance = "I == INSTANCE Counter WITH Limit <- 1, count <- x";
+    for (definitions, cause) in [
+        ("Unused == typo + 1", "Test.tla:3: `typo` is not defined"),
+        ("Unused == LET inner == typo IN 1", "`typo` is not defined"),
+        (r"Unused == (\E n \in {1} : TRUE) /\ n = 1", "`n` is not defined"),
+        ("Unused(p) == p  Other == p", "`p` is not defined"),
+        ("Unused == [x EXCEPT !.field[typo] = @]", "`typo` is not defined"),
+        ("Unused == 1 ++ 2", "`++` is not defined"),
+        ("Unused == ToJson(1)", "`ToJson` is not defined"),
+        ("Unused == WF_typo(Next)", "`typo` is not defined"),
+        ("THEOREM Init => typo", "`typo` is not defined"),
+        (&format!("{instance}  Unused == I!Typo"), "`Typo` is not defined"),
+        ("I == INSTANCE Counter WITH count <- x", "needs `WITH Limit <- …`"),
+    ] {
+        assert_has(&failure(|| with(definitions)), &[cause]);
+    }
+
+    with(&format!(
+        r"{instance}  a ++ b == a  f[<<m, n>> \in {{}}, k \in {{}}] == f[<<m, n>>, k]
+        Unused(Op(_)) == part :: <<[field |-> 1].field ++ 2, {{Op(e) : e \in {{}}}}, CHOOSE c : c, I!Init>>
+        Selected == Next!1  THEOREM ASSUME NEW v PROVE v = v BY Prover"
+    ));
+}
+
+#[test]
+fn the_level_has_no_value_beside_code() {
+    let spec = over_x(r#"Next == x' = TLCGet("level")"#, PLAIN);
+    assert_has(&failure(|| after(&spec.mapped(), &["Next"])), &["only in a search"]);
 }

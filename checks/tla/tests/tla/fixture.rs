@@ -4,6 +4,7 @@ use quorate::engine::{Options, Report, search};
 use quorate::prelude::*;
 use quorate_tla::{Mapped, State, Tla, step};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::process::Command;
 
 pub(crate) const PLAIN: &str = "INIT Init NEXT Next";
 
@@ -76,4 +77,29 @@ pub(crate) fn log(lines: &[&str]) -> tempfile::NamedTempFile {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, lines.join("\n") + "\n").unwrap();
     file
+}
+
+/// A folder with a module `M` whose body begins in line 3, and a configuration with `Spec` and these further lines.
+pub(crate) fn folder_with(body: &str, config: &str) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    let extends = "EXTENDS Integers, Sequences, FiniteSets, TLC, Json, IOUtils, CSV";
+    std::fs::write(folder.path().join("M.tla"), format!("---- MODULE M ----\n{extends}\n{body}\n====\n"))
+        .unwrap();
+    std::fs::write(folder.path().join("M.cfg"), format!("SPECIFICATION Spec {config}")).unwrap();
+    folder
+}
+
+/// The exit code, and all that the program prints. It runs in a folder without Rust.
+pub(crate) fn run(folder: &tempfile::TempDir, line: &str) -> (i32, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate-tla"));
+    let output = command.args(line.split_whitespace()).current_dir(folder).output().unwrap();
+    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+}
+
+#[track_caller]
+pub(crate) fn assert_ends(folder: &tempfile::TempDir, line: &str, code: i32, parts: &[&str]) -> String {
+    let (found, output) = run(folder, line);
+    assert_eq!(found, code, "{line}: {output}");
+    assert_has(&output, parts);
+    output
 }

@@ -30,12 +30,12 @@ fn a_recursive_function_evaluates_each_point_once() {
 #[test]
 fn a_set_that_is_too_large_is_not_listed() {
     for set in [
-        "1..3000000",
+        "1..30000000",
         "SUBSET (1..200)",
         "[1..100 -> 1..100]",
         r"{s \in SUBSET (1..40) : s = {}}",
         r"{a + b + c : a, b, c \in 1..9000}",
-        r"[n \in 1..3000000 |-> 0]",
+        r"[n \in 1..30000000 |-> 0]",
     ] {
         assert_has(
             &failure(|| value(&format!("Large == {set}"), "Large")),
@@ -45,6 +45,13 @@ fn a_set_that_is_too_large_is_not_listed() {
 
     let doubled = r"RECURSIVE Doubled(_)  Doubled(s) == IF Len(s) < 0 THEN s ELSE Doubled(s \o s)";
     assert_has(&failure(|| value(doubled, r#"Doubled("ab")"#)), &["too large to list"]);
+}
+
+#[test]
+fn too_many_initial_states_are_refused_before_they_are_built() {
+    let spec =
+        module(r"VARIABLES x, y  Init == x \in 1..5000 /\ y \in 1..5000  Next == UNCHANGED <<x, y>>", PLAIN);
+    assert_has(&failure(|| spec.init_states()), &["too many states at once: the limit is 20000000"]);
 }
 
 #[test]

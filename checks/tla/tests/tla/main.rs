@@ -1,5 +1,7 @@
 //! Tests of `quorate-tla`. The counts of states in `tests/specs` are TLC's.
 
+mod cache;
+mod commands;
 mod drawn;
 mod errors;
 mod fixture;

@@ -3,27 +3,12 @@
 use crate::fixture::*;
 use std::process::Command;
 
-/// The exit code, and all that the program prints. It runs in a folder without Rust, with copies of the specifications.
-fn run(folder: &tempfile::TempDir, line: &str) -> (i32, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate-tla"));
-    let output = command.args(line.split_whitespace()).current_dir(folder).output().unwrap();
-    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
-}
-
 fn folder() -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     for name in ["Blocks.tla", "Blocks.cfg", "Tickets.tla", "TicketsStopped.cfg", "Undo.tla", "Undo.cfg"] {
         std::fs::copy(format!("tests/specs/{name}"), folder.path().join(name)).unwrap();
     }
     folder
-}
-
-#[track_caller]
-fn assert_ends(folder: &tempfile::TempDir, line: &str, code: i32, parts: &[&str]) -> String {
-    let (found, output) = run(folder, line);
-    assert_eq!(found, code, "{line}: {output}");
-    assert_has(&output, parts);
-    output
 }
 
 #[test]
@@ -53,7 +38,7 @@ fn a_search_that_leaves_out_a_property_or_a_postcondition_is_undecided() {
         (r"[](x < 2) /\ <>(x = 3)", "PROPERTY", 1, 1),
         ("~<>(x = 2)", "PROPERTY", 3, 3),
         ("[](y < 2)", "PROPERTY", 2, 2),
-        ("FALSE", "POSTCONDITION", 3, 3),
+        ("TLCGet(1) = 1", "POSTCONDITION", 3, 3),
     ] {
         let body = "EXTENDS Naturals VARIABLE x Init == x = 0 Next == x' = IF x < 2 THEN x + 1 ELSE x";
         let module = format!("---- MODULE Two ----\n{body}\nP == {formula}\n====\n");

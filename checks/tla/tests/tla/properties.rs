@@ -83,7 +83,7 @@ fn safety_that_cannot_be_checked_leaves_every_kind_of_check_undecided() {
         "[](x = 1 => [](x = 1))",
         r"[](x < 2 /\ <>(x = 1))",
         "(x = 0) -+-> (x = 1)",
-        r#"Below(4) /\ [](TLCGet("level") < 2)"#,
+        r"Below(4) /\ [](TLCGet(1) < 2)",
     ] {
         let spec = with(property, "").safety_only();
         assert_has(&failure(|| complete(spec.clone())), &["Wanted: undecided", "in PROPERTY Wanted"]);

@@ -208,7 +208,7 @@ fn an_error_of_evaluation_refutes_no_planted_defect() {
     refute(PINNED);
     assert_has(
         &failure(|| refute(|_, client, size, _| step!("Allocate(c{client}, {size} \\div 0)"))),
-        &["no verdict"],
+        &["an error after 0 steps", "divides by zero"],
     );
 }
 

@@ -110,8 +110,8 @@ fn a_result_names_what_was_not_evaluated() {
     );
     assert_has(&lines(open("Names")), &["note: the action Never was never enabled"]);
 
-    let spec = over_x("Next == x' = x  Done == TRUE", &format!("{PLAIN} ALIAS Done"));
-    assert_has(&lines(spec), &["not evaluated: ALIAS Done"]);
+    let spec = over_x("Next == x' = x  Done == TRUE", &format!("{PLAIN} TYPE Done"));
+    assert_has(&lines(spec), &["not evaluated: TYPE Done"]);
 }
 
 #[test]

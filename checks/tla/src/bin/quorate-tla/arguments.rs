@@ -16,7 +16,8 @@ const WITH_VALUE: &str = "--budget --extra-fields --hide --json --output -o --po
     --threads --time --traces --unlogged";
 
 /// TLC's options that change neither a verdict nor a file that the user has asked for.
-const IGNORED: &str = "-cleanup -difftrace -gzip -modelcheck -noGenerateSpecTE -noTE -nowarning -terse";
+const IGNORED: &str =
+    "-cleanup -difftrace -gzip -modelcheck -noGenerateSpecTE -noTE -noTEBin -nowarning -terse";
 const IGNORED_WITH_VALUE: &str = "-aril -checkpoint -fp -fpbits -fpmem -lncheck -maxSetSize -metadir";
 
 #[derive(Default)]
@@ -39,7 +40,7 @@ pub(crate) struct Arguments {
 }
 
 fn is_among(list: &str, flag: &str) -> bool {
-    list.split_whitespace().any(|own| own == flag)
+    list.split_whitespace().any(|own| own.eq_ignore_ascii_case(flag))
 }
 
 fn number<T: FromStr>(flag: &str, text: &str) -> Result<T, String> {
@@ -62,7 +63,7 @@ impl Arguments {
                 command = Some(argument);
             } else if text.ends_with(".tla") {
                 arguments.set_module(argument.into())?;
-            } else if is_search && (command.is_none() || module.exists()) {
+            } else if is_search && (module.exists() || (command.is_none() && arguments.module.is_none())) {
                 arguments.set_module(module)?;
             } else {
                 arguments.passed.push(argument);
@@ -128,6 +129,7 @@ impl Arguments {
             "--safety-only" => self.is_safety_only = true,
             "-deadlock" => self.allows_deadlock = true,
             "-continue" => self.continues = true,
+            "-tool" => eprintln!("note: -tool is ignored; `--json PATH` writes the results for a program"),
             "-help" => self.passed.push("--help".into()),
             "-simulate" => {
                 self.simulates = true;
@@ -185,7 +187,7 @@ impl Arguments {
             "validate" if self.is_safety_only => {
                 "`validate` never judges liveness, and takes no --safety-only".to_owned()
             }
-            _ if self.simulates && command != "check" => format!("`{command}` takes no -simulate"),
+            "validate" if self.simulates => "`validate` takes no -simulate".to_owned(),
             _ if self.simulates && self.deviations.is_some() => "-simulate takes no --deviations".to_owned(),
             _ if self.runs == Some(0) || self.depth == Some(0) => {
                 "num and -depth must be at least 1".to_owned()
@@ -215,6 +217,7 @@ impl Arguments {
         );
         words.extend(self.allows_deadlock.then(|| "-deadlock".to_owned()));
         words.extend(self.is_safety_only.then(|| "--safety-only".to_owned()));
+        words.extend(self.simulates.then(|| "-simulate".to_owned()));
         words.join(" ")
     }
 }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 /// `check` runs one of the two. The other commands need both, since a trace may come from either.
 pub(crate) fn register(registry: &mut Registry, name: &str, spec: &Tla, arguments: &Arguments) {
-    if !arguments.simulates {
+    if !arguments.simulates || arguments.command() != "check" {
         registry.add(reported(search(name, spec, arguments).into(), spec, Check::run));
     }
     if arguments.simulates || arguments.command() != "check" {

@@ -78,6 +78,9 @@ fn open(arguments: &Arguments, module: &Path) -> Result<Tla, String> {
     if arguments.allows_deadlock {
         spec = spec.allow_deadlock();
     }
+    if arguments.simulates {
+        spec = spec.simulated();
+    }
     Ok(if arguments.is_safety_only { spec.safety_only() } else { spec })
 }
 

@@ -63,6 +63,14 @@ fn restate_error(result: &mut PropertyResult, error: &str) {
         result.conclusion = Conclusion::Unsound { why: error.to_owned() };
         result.judgement = Judgement::Unmet(format!("an {NO_VERDICT}\n{error}"));
     }
+
+    if let Some(path) = &mut result.trace {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let renamed = path.with_file_name(name.replace("no-panic.", &format!("{}.", result.property)));
+        if std::fs::rename(&path, &renamed).is_ok() {
+            *path = renamed;
+        }
+    }
 }
 
 fn restate_postcondition(result: &mut PropertyResult) {

@@ -59,7 +59,7 @@ impl Simulation {
         }
     }
 
-    /// Replaces the remarks on the last batch.
+    /// Replaces the remarks on the last batch. `program` ends with `-simulate`.
     fn describe(&self, outcome: &mut Outcome, first: u64, totals: &Totals, program: &str) {
         outcome.lines.retain(|line| !line.starts_with("seeds ") && !line.starts_with("reproduce: "));
         for result in &mut outcome.results {
@@ -67,9 +67,7 @@ impl Simulation {
 
             let trace = result.trace.as_ref().and_then(|path| Trace::load(path).ok());
             if let Some(seed) = trace.and_then(|trace| trace.harness?.check.seed) {
-                outcome
-                    .lines
-                    .push(format!("reproduce: {program} -simulate num=1 -depth {} -seed {seed}", self.depth));
+                outcome.lines.push(format!("reproduce: {program} num=1 -depth {} -seed {seed}", self.depth));
             }
         }
     }
