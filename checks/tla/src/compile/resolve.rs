@@ -4,7 +4,7 @@ use super::scope::{Instance, Level, Meaning, Names, Scope, Table};
 use crate::library;
 use crate::source::{Literal, Node, Replacement, Setting, Sources, Units};
 use crate::value::{Set, Strings, Value};
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
@@ -19,6 +19,8 @@ pub(crate) struct Resolver {
     /// The fields of all records, so that records of one form share them. Whoever compiles holds this lock, since no
     /// other thread may see an unfinished definition.
     pub(super) fields: Mutex<BTreeSet<Value>>,
+    /// The index of each [`Parameter`](crate::expr::Parameter), by the address of its `INSTANCE` and its name.
+    pub(super) parameters: Mutex<HashMap<(usize, String), usize>>,
 }
 
 /// Which names of a module are visible.
@@ -48,6 +50,7 @@ impl Resolver {
             reads_level: AtomicBool::new(false),
             table: Arc::default(),
             fields: Mutex::default(),
+            parameters: Mutex::default(),
         }
     }
 
@@ -142,6 +145,9 @@ impl Resolver {
         }
         if view != View::Instantiated && units.declares(name) {
             return match (instance, self.variables.iter().position(|variable| variable == name)) {
+                (Some(instance), _) if units.variables.iter().any(|variable| variable == name) => {
+                    Some(self.instance_variable(name, self.substituted(name, instance), instance))
+                }
                 (Some(instance), _) => Some(self.substituted(name, instance)),
                 (None, Some(index)) => Some(Meaning::Variable(index)),
                 (None, None) => self.configured(name),

@@ -108,9 +108,13 @@ impl<'a> Context<'a> {
         Ok(value)
     }
 
-    /// An expression that has no key here is put to sleep.
+    /// An expression that seldom has a key is put to sleep.
     #[inline]
     pub(super) fn key<'e>(&self, expr: &'e Expr, frame: &Frame<'_>, reading: Reading) -> Option<Key<'e>> {
+        // Within an instance's `ENABLED`, a prime reads variables that are not among the inputs.
+        if self.primed_level > 0 || (self.enabled_level > 0 && reading != Reading::Current) {
+            return None;
+        }
         let Some(inputs) = self.inputs_of(expr) else {
             expr.site.sleep_until(u32::MAX);
             return None;

@@ -28,6 +28,6 @@ pub(crate) use actions::UNNAMED;
 pub(crate) use follow::Refusal;
 pub(crate) use load::{Predicate, Program};
 pub(crate) use postcondition::Postconditions;
-pub(crate) use property::{Breach, Unjudged};
+pub(crate) use property::{Breach, Unjudged, temporal_part};
 pub(crate) use reduction::Reduction;
 pub(crate) use settings::describe;

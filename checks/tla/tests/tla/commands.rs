@@ -279,3 +279,17 @@ fn a_specification_can_ask_how_it_is_checked_and_hold_its_own_configuration() {
     assert_ends(&embedded("CHECK_DEADLOCK"), "-config M.tla M.tla", 2, &["M.tla:9: expected TRUE or FALSE"]);
     assert_ends(&folder, "-config M.tla M.tla", 2, &["expected a line `---- CONFIG"]);
 }
+
+#[test]
+fn a_loop_is_printed_and_counting_levels_changes_no_temporal_verdict() {
+    let ring = r#"VARIABLE x  Turn == x' = (x + 1) % 3  Spec == x = 0 /\ [][Turn \/ x' = x]_x /\ WF_x(Turn)
+        Recurs == []<>(x = 1)  Settles == <>[](x = 1)  After == TLCGet("diameter") = 3"#;
+    assert_ends(
+        &folder_with(ring, "PROPERTY Recurs POSTCONDITION After"),
+        "M",
+        0,
+        &["POSTCONDITION After holds"],
+    );
+    let folder = folder_with(ring, "PROPERTY Settles POSTCONDITION After");
+    assert_ends(&folder, "M", 1, &["The run for Settles", "and again from step 1, forever"]);
+}
