@@ -15,11 +15,14 @@ mod process;
 use clap::Parser;
 use models::Published;
 use process::{Finished, Outcome};
-use quorate_allocator as _;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
+
+/// That of the program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// A model *serves* if its search ends, or it takes 20 mapped steps, within this CPU time.
 const SERVING_SECONDS: f64 = 2.0;

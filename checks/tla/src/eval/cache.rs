@@ -10,52 +10,18 @@
 use super::context::{Context, Variables};
 use super::fault::{MAX_HEIGHT, Outcome};
 use super::frame::{Frame, Slot};
-use crate::expr::{Expr, Inputs, Traits};
-use crate::value::{Digest, Table, Value};
+use crate::expr::{Expr, Inputs, Local, Traits};
+use crate::value::{Digest, Value};
 use std::sync::atomic::Ordering::Relaxed;
 
-/// An *epoch* is this much work of one thread.
-pub(super) const WORK_PER_EPOCH: u64 = 4_096;
-
-/// The look-ups after which an expression is judged.
-const WINDOW: u64 = 2_048;
-
-/// The work of a look-up, without its inputs, and the further work of a miss.
+/// The work of a look-up, without its inputs.
 const LOOK_UP_COST: u64 = 5;
-const MISS_COST: u64 = 12;
 
 /// Tests can compile formulas without end.
 const MAX_SITES: usize = 1 << 16;
 
 /// How far a key follows arguments that have no value yet.
 const MAX_UNEVALUATED: u32 = 4;
-
-#[derive(Default)]
-pub(super) struct Cache {
-    values: Table<Value>,
-    pub(super) steps: Table<Box<[Recorded]>>,
-    /// By the number of an expression.
-    accounts: Vec<Account>,
-}
-
-/// The steps of an action are a list of these.
-pub(super) enum Recorded {
-    /// A variable that the next `Step` changes, in ascending order.
-    Change(u32, Value),
-    /// The index of the action, and the marks that the walk had passed.
-    Step(u32, u32),
-    /// The marks that the whole walk has passed.
-    End(u32),
-}
-
-#[derive(Clone, Default)]
-struct Account {
-    hits: u64,
-    misses: u64,
-    work_of_misses: u64,
-    /// Of the last window that had a miss.
-    work_per_miss: u64,
-}
 
 pub(super) struct Key<'e> {
     pub(super) digest: Digest,
@@ -154,8 +120,8 @@ impl<'a> Context<'a> {
             add_variables(digest, &inputs.kept, self.next)?;
         }
 
-        for local in &inputs.locals {
-            match frame.slot(*local) {
+        for &(depth_of_frame, slot) in &inputs.locals {
+            match frame.slot(Local { depth: depth_of_frame, slot }) {
                 Slot::Value(value) => digest.add(value),
                 slot => self.add_argument(digest, slot, reading, has_primes, depth)?,
             }
@@ -191,37 +157,14 @@ impl<'a> Context<'a> {
     /// Counts a hit, or else a miss whose work began at `start`.
     #[inline]
     pub(super) fn account(&self, key: &Key<'_>, start: Option<u64>) {
-        let accounts = &mut self.counters.cache.borrow_mut().accounts;
-        if key.inputs.number >= accounts.len() {
-            accounts.resize(key.inputs.number + 1, Account::default());
-        }
-
-        let account = &mut accounts[key.inputs.number];
-        match start {
-            None => account.hits += 1,
-            Some(start) => {
-                account.misses += 1;
-                account.work_of_misses += self.counters.work.get() - start;
-            }
-        }
-
+        let work = start.map(|start| self.counters.work.get() - start);
         let cost = LOOK_UP_COST + (key.inputs.read.len() + key.inputs.locals.len()) as u64 / 2;
         self.add_work(cost);
-        if account.hits + account.misses == WINDOW && !account.close_window(cost) {
+
+        if !self.counters.cache.borrow_mut().account(key.inputs.number).add(work, cost) {
             // The sleep grows with the age of the search, so the trials take a vanishing part of it.
             key.expr.site.sleep_until(self.counters.epoch.saturating_mul(3).saturating_add(64));
         }
-    }
-}
-
-impl Account {
-    /// Returns whether the cache has paid.
-    #[cold]
-    fn close_window(&mut self, cost: u64) -> bool {
-        let work_per_miss = self.work_of_misses.checked_div(self.misses).unwrap_or(self.work_per_miss);
-        let has_paid = self.hits * work_per_miss > WINDOW * cost + self.misses * MISS_COST;
-        *self = Account { work_per_miss, ..Account::default() };
-        has_paid
     }
 }
 

@@ -1,7 +1,7 @@
 //! [`Context`]: the states in which an expression is evaluated.
 
-use super::cache::{Cache, WORK_PER_EPOCH};
 use super::fault::{Cause, Fault, MAX_HEIGHT, Outcome};
+use super::tables::{Cache, WORK_PER_EPOCH};
 use crate::pool::{Held, Pool};
 use crate::stack::on_large_stack;
 use crate::value::{Sequence, Strings, Value};

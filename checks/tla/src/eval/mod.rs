@@ -12,7 +12,7 @@
 //! `context.rs` has the states in which that happens, and `frame.rs` the other names. Both live on the stack, so
 //! threads share nothing that changes. `call.rs` enters definitions, and keeps the values of arguments and of a `LET`.
 //! `listing.rs` and `binder.rs` go through the elements of sets. `fault.rs` has the errors and the limits.
-//! `cache.rs` and `successor.rs` keep values and steps from one state to the next, in a cache for each thread.
+//! `cache.rs` and `successor.rs` keep values and steps from one state to the next, in the `tables.rs` of each thread.
 
 mod binder;
 mod cache;
@@ -31,6 +31,7 @@ mod primitive;
 mod route;
 mod sequence;
 mod successor;
+mod tables;
 mod trail;
 mod truth;
 mod value;

@@ -2,8 +2,8 @@
 //!
 //! The cache keeps only the variables that a step changes, so one entry serves all states that differ in the others.
 
-use super::cache::Recorded;
 use super::context::{Context, Variables};
+use super::tables::Recorded;
 use crate::value::{Digest, Sequence, Value};
 
 pub(crate) struct Successor {

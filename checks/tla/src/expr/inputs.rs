@@ -1,53 +1,10 @@
-//! [`Inputs`]: all that the result of an expression depends on, so that the evaluator can cache it by them.
+//! Finds the [`Inputs`] of an expression: all that its result depends on, so that the evaluator can cache it by them.
 
 use super::primitive::Primitive;
+use super::site::Inputs;
 use super::traits::Traits;
-use super::tree::{Expr, Kind, Local};
+use super::tree::{Expr, Kind};
 use std::collections::{BTreeSet, HashSet};
-use std::sync::OnceLock;
-use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
-
-/// What the cache knows of an expression.
-pub(crate) struct Site {
-    /// From which epoch of a thread on its results are cached.
-    wake: AtomicU32,
-    inputs: OnceLock<Option<Box<Inputs>>>,
-}
-
-pub(crate) struct Inputs {
-    /// Tells the expression from all others of its specification.
-    pub number: usize,
-    /// The variables that it reads, with or without a prime.
-    pub read: Vec<usize>,
-    /// The variables that it has only in the list of an `UNCHANGED`. The steps of an action do not depend on them.
-    pub kept: Vec<usize>,
-    /// The slots that it reads of the frames around it.
-    pub locals: Vec<Local>,
-    /// Whether it has a prime or an `UNCHANGED`, be it within `ENABLED`.
-    pub has_primes: bool,
-}
-
-impl Site {
-    /// A short evaluation ends in the epoch 0, and so does not pay for the analysis.
-    pub(super) fn new(kind: &Kind) -> Site {
-        let is_trivial = match kind {
-            Kind::Literal(_) | Kind::Variable(_) | Kind::Local(_) | Kind::Operator(_) => true,
-            Kind::Apply(..) | Kind::Prime(_) | Kind::Not(_) | Kind::CallLocal(..) => true,
-            Kind::Call(call) => call.kept.is_some(),
-            _ => false,
-        };
-        Site { wake: AtomicU32::new(if is_trivial { u32::MAX } else { 1 }), inputs: OnceLock::new() }
-    }
-
-    #[inline]
-    pub(crate) fn is_awake(&self, epoch: u32) -> bool {
-        self.wake.load(Relaxed) <= epoch
-    }
-
-    pub(crate) fn sleep_until(&self, epoch: u32) {
-        self.wake.store(epoch, Relaxed);
-    }
-}
 
 impl Expr {
     /// There are none if it prints, if it reads more than variables and slots, or if it gets no `number`.
@@ -68,7 +25,7 @@ impl Expr {
             number: number()?,
             kept: finder.kept.difference(&finder.read).copied().collect(),
             read: finder.read.into_iter().collect(),
-            locals: finder.locals.into_iter().map(|(depth, slot)| Local { depth, slot }).collect(),
+            locals: finder.locals.into_iter().collect(),
             has_primes: finder.has_primes,
         })
     }

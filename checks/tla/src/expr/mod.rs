@@ -8,11 +8,12 @@
 mod analysis;
 mod inputs;
 mod primitive;
+mod site;
 mod traits;
 mod tree;
 
-pub(crate) use inputs::Inputs;
 pub(crate) use primitive::Primitive;
+pub(crate) use site::Inputs;
 pub(crate) use traits::Traits;
 pub(crate) use tree::{
     Binder, Call, Callee, Definition, Expr, Kind, Local, Parameter, Ref, Temporal, Update,

@@ -1,7 +1,7 @@
 //! The tree of an expression, and the definitions that it calls.
 
-use super::inputs::Site;
 use super::primitive::Primitive;
+use super::site::Site;
 use super::traits::Traits;
 use crate::error::Error;
 use crate::source::Node;
@@ -163,7 +163,7 @@ impl Expr {
     /// Call [`Expr::analyse`] on the whole tree before it is evaluated.
     pub(crate) fn new(kind: Kind, depth: u32, node: &Node) -> Ref {
         Arc::new(Expr {
-            site: Site::new(&kind),
+            site: Site::new(kind.is_trivial()),
             kind,
             depth,
             node: node.clone(),
@@ -244,6 +244,18 @@ impl Expr {
         match &self.kind {
             Kind::Call(Call { callee, .. }) | Kind::Operator(callee) => Some(callee.definition()),
             _ => None,
+        }
+    }
+}
+
+impl Kind {
+    /// Whether it only passes on a value, or its truth, so that caching it would gain nothing.
+    fn is_trivial(&self) -> bool {
+        match self {
+            Kind::Literal(_) | Kind::Variable(_) | Kind::Local(_) | Kind::Operator(_) => true,
+            Kind::Apply(..) | Kind::Prime(_) | Kind::Not(_) | Kind::CallLocal(..) => true,
+            Kind::Call(call) => call.kept.is_some(),
+            _ => false,
         }
     }
 }

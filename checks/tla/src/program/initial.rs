@@ -1,12 +1,10 @@
-//! The initial states, and the levels that a search counts from them.
+//! The initial states.
 
-use super::load::Program;
 use crate::error::{Error, Result};
 use crate::eval::{Context, Evaluator, Trail, Walk};
 use crate::expr::Ref;
-use crate::value::{Sequence, Value};
+use crate::value::Sequence;
 use std::collections::HashSet;
-use std::sync::atomic::Ordering::Relaxed;
 
 /// Beyond this many states, they are counted before more are built. So a refusal is quick, and takes no memory.
 const MAX_UNCOUNTED: usize = 1_000_000;
@@ -29,22 +27,4 @@ pub(super) fn states(init: &Ref, evaluator: &Evaluator) -> Result<Vec<Sequence>>
     let walked = evaluator.without_state(|context| Walk::new(&mut add).run(init, context));
     walked.map_err(|fault| Error(format!("cannot evaluate the initial predicate: {fault}")))?;
     Ok(states)
-}
-
-impl Program {
-    /// An initial state as a search begins with it. If a formula reads the level, that follows the variables, and each
-    /// step raises it.
-    pub(crate) fn at_first_level(&self, state: &Sequence) -> Sequence {
-        if self.resolver.reads_level.load(Relaxed) || !self.sources().config.postconditions.is_empty() {
-            return Sequence::new([&state[..], &[Value::Int(1)]].concat());
-        }
-        state.clone()
-    }
-
-    pub(crate) fn level_of(&self, state: &[Value]) -> Option<i64> {
-        match state.get(self.evaluator.variables.len()) {
-            Some(Value::Int(level)) => Some(*level),
-            _ => None,
-        }
-    }
 }

@@ -5,7 +5,7 @@
 //! | `settings.rs`, `load.rs` | compare the configuration with the modules; compile what it names |
 //! | `temporal.rs`, `property.rs` | split a temporal formula; the parts of a `PROPERTY` that are checked |
 //! | `actions.rs`, `steps.rs` | the actions of `Next`; the steps from a state, with their labels |
-//! | `initial.rs` | the initial states, and the level of a state |
+//! | `initial.rs`, `level.rs` | the initial states; the level of a state |
 //! | `postcondition.rs`, `alias.rs` | `POSTCONDITION` and `ALIAS` |
 //! | `follow.rs` | the steps that a formula of a mapping names, or the reason for a refusal |
 //! | `reduction.rs`, `orbit.rs` | `SYMMETRY` and `VIEW`; the hash of all images of a state |
@@ -14,6 +14,7 @@ mod actions;
 mod alias;
 mod follow;
 mod initial;
+mod level;
 mod load;
 mod orbit;
 mod postcondition;

@@ -33,11 +33,9 @@ const CHECKS: [&str; 2] = ["paxos --scope short-duel", "naive-n1 --quick"];
 /// `quorate-tla` is a workspace of its own, so the temporary registry cannot give it the harness. This also installs its
 /// program from the package, and runs that.
 const PACKAGE_TLA: &str = r#"cd checks/tla && harness="patch.crates-io.quorate.path='$PWD/../harness'" \
-    && allocator="patch.crates-io.quorate-allocator.path='$PWD/../../impl/internal/allocator'" \
-    && rm -rf target/package \
-    && cargo package --locked --allow-dirty --no-metadata --config "$harness" --config "$allocator" \
+    && rm -rf target/package && cargo package --locked --allow-dirty --no-metadata --config "$harness" \
     && cargo install --debug --force --root target/installed --target-dir target --config "$harness" \
-        --config "$allocator" --path target/package/quorate-tla-*/ \
+        --path target/package/quorate-tla-*/ \
     && target/installed/bin/quorate-tla check tests/specs/Blocks.tla"#;
 
 /// Builds each member that may be published from its package alone.

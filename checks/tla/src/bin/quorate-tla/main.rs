@@ -13,11 +13,14 @@ use arguments::Arguments;
 use quorate::prelude::*;
 use quorate::validate::Validator;
 use quorate::verdict::error_in;
-use quorate_allocator as _;
 use quorate_tla::Tla;
 use std::panic::{self, AssertUnwindSafe};
 use std::path::Path;
 use std::process::ExitCode;
+
+/// A search spends much of its time on building and dropping small values.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 const PROGRAM: &str = "quorate-tla";
 
