@@ -38,6 +38,7 @@ mod liveness;
 mod log;
 mod macros;
 mod model;
+mod pool;
 mod program;
 mod source;
 mod stack;

@@ -4,18 +4,21 @@
 //! `\E` and `x' \in S` the walk branches, and each branch goes on with the remaining conjuncts. Anything else is a
 //! test.
 
+use super::cache::Reading;
 use super::call::{check_stack, stands_for_another};
 use super::context::{Assignments, Context};
 use super::explain::Explanation;
-use super::fault::{Cause, Fault, MAX_ELEMENTS, Outcome, check_size};
+use super::fault::{Cause, Fault, MAX_ELEMENTS, MAX_SUCCESSORS, Outcome, check_size};
 use super::frame::{Frame, ROOT, Slot};
 use super::listing::Listing;
 use super::route::Focus;
+use super::successor::Successor;
 use super::trail::{Event, Trail};
 use crate::expr::{Binder, Expr, Kind, Local, Ref, Traits};
 use crate::value::{Set, Value};
 use smallvec::SmallVec;
 use std::borrow::Cow;
+use std::cell::RefCell;
 
 /// Gets the end of each branch, and returns whether the walk should stop.
 type OnEnd<'w> = dyn FnMut(&Context<'_>, &Trail<'_>) -> Outcome<bool> + 'w;
@@ -24,7 +27,10 @@ pub(crate) struct Walk<'w> {
     on_end: &'w mut OnEnd<'w>,
     focus: Option<&'w Focus<'w>>,
     explanation: Option<&'w mut Explanation>,
+    steps: Option<&'w RefCell<Vec<Successor>>>,
     ends: usize,
+    /// Whether only the number of its ends matters.
+    is_counting: bool,
     visits: u32,
 }
 
@@ -114,7 +120,7 @@ pub(super) fn is_alias(expr: &Expr, frame: &Frame<'_>) -> bool {
 /// Each method returns whether the walk should stop.
 impl<'w> Walk<'w> {
     pub(crate) fn new(on_end: &'w mut OnEnd<'w>) -> Walk<'w> {
-        Walk { on_end, focus: None, explanation: None, ends: 0, visits: 0 }
+        Walk { on_end, focus: None, explanation: None, steps: None, ends: 0, is_counting: false, visits: 0 }
     }
 
     /// Takes only the branches that lead to one action.
@@ -127,6 +133,16 @@ impl<'w> Walk<'w> {
         Walk { explanation: Some(explanation), ..self }
     }
 
+    /// For a walk whose `on_end` only adds a step to this list. It may then add steps from the cache itself.
+    pub(crate) fn cached(self, steps: &'w RefCell<Vec<Successor>>) -> Walk<'w> {
+        Walk { steps: Some(steps), ..self }
+    }
+
+    /// Only tests whether the ends are too many.
+    pub(crate) fn counting(self) -> Walk<'w> {
+        Walk { is_counting: true, ..self }
+    }
+
     pub(crate) fn run(mut self, action: &Expr, context: &Context<'_>) -> Outcome<bool> {
         self.walk(action, ROOT, Place { context, trail: Trail::START, rest: None })
     }
@@ -136,7 +152,33 @@ impl<'w> Walk<'w> {
         if self.is_test(expr, frame, place.context) {
             return self.test(expr, frame, place);
         }
+        if expr.has(Traits::MARKED) && place.context.is_cached(expr) {
+            return self.enter_cached(expr, frame, place);
+        }
         self.enter(expr, frame, place)
+    }
+
+    /// The steps of a part of `Next` are its own only if no other conjunct takes part in them.
+    #[inline(never)]
+    fn enter_cached(&mut self, expr: &Expr, frame: &Frame<'_>, place: Place<'_>) -> Outcome<bool> {
+        let context = place.context;
+        let steps = self.steps.filter(|_| place.rest.is_none() && context.is_at_start());
+        let keyed = steps.and_then(|steps| Some((steps, context.key(expr, frame, Reading::Steps)?)));
+        let Some((steps, key)) = keyed else { return self.enter(expr, frame, place) };
+
+        let first = steps.borrow().len();
+        if context.recall_steps(&key.digest, &mut steps.borrow_mut(), &mut self.visits) {
+            context.account(&key, None);
+            self.add_ends(steps.borrow().len() - first, context)?;
+            return Ok(false);
+        }
+
+        let start = context.counters.work.get();
+        let visits = self.visits;
+        let stops = self.enter(expr, frame, place)?;
+        context.account(&key, Some(start));
+        context.record_steps(&key.digest, &steps.borrow()[first..], visits..self.visits);
+        Ok(stops)
     }
 
     /// A formula that assigns nothing does not branch, however many of its disjuncts are true.
@@ -187,6 +229,7 @@ impl<'w> Walk<'w> {
     #[inline(never)]
     fn enter(&mut self, expr: &Expr, frame: &Frame<'_>, place: Place<'_>) -> Outcome<bool> {
         let context = place.context;
+        context.add_work(2);
         let stops = match &expr.kind {
             Kind::And(conjuncts) => self.conjuncts(conjuncts, frame, place),
             Kind::Or(disjuncts) => self.disjuncts(expr, disjuncts, frame, place),
@@ -253,11 +296,7 @@ impl<'w> Walk<'w> {
     /// Goes on with what remains, after a conjunct that was true.
     fn proceed(&mut self, place: Place<'_>) -> Outcome<bool> {
         let Some(rest) = place.rest else {
-            self.ends += 1;
-            if self.ends > MAX_ELEMENTS {
-                let text = format!("gives too many states at once: the limit is {MAX_ELEMENTS}");
-                return Err(Fault::of(Cause::Unlistable, text));
-            }
+            self.add_ends(1, place.context)?;
             return (self.on_end)(place.context, place.trail);
         };
         check_stack()?;
@@ -271,6 +310,19 @@ impl<'w> Walk<'w> {
                 self.each(binder, depth, values, rest.frame, Place { rest: rest.then, ..place })
             }
         }
+    }
+
+    #[inline]
+    fn add_ends(&mut self, count: usize, context: &Context<'_>) -> Outcome<()> {
+        self.ends = self.ends.saturating_add(count);
+        let limit = if context.is_initial() { MAX_ELEMENTS } else { MAX_SUCCESSORS };
+        if self.ends > limit {
+            return Err(Fault::of(
+                Cause::Unlistable,
+                format!("gives too many states at once: the limit is {limit}"),
+            ));
+        }
+        Ok(())
     }
 
     fn conjuncts(&mut self, mut conjuncts: &[Ref], frame: &Frame<'_>, place: Place<'_>) -> Outcome<bool> {
@@ -389,6 +441,9 @@ impl<'w> Walk<'w> {
 
         if choices.size() == 0 {
             self.note(right, "is empty", frame, place);
+        }
+        if self.is_counting && place.rest.is_none() {
+            return self.add_ends(choices.size().try_into().unwrap_or(usize::MAX), context).map(|()| false);
         }
         choices.any(|value| {
             self.proceed_with(

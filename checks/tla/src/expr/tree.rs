@@ -1,6 +1,7 @@
 //! The tree of an expression, and the definitions that it calls.
 
 use super::primitive::Primitive;
+use super::site::Site;
 use super::traits::Traits;
 use crate::error::Error;
 use crate::source::Node;
@@ -19,6 +20,7 @@ pub(crate) struct Expr {
     pub constant: OnceLock<Value>,
     /// Whether a constant expression has turned out too large to be evaluated as a whole.
     pub is_large: AtomicBool,
+    pub site: Site,
     pub(super) traits: AtomicU8,
     /// The depth of the outermost frame that it reads, if it is [open](Traits::OPEN).
     pub(super) outermost: AtomicU32,
@@ -161,6 +163,7 @@ impl Expr {
     /// Call [`Expr::analyse`] on the whole tree before it is evaluated.
     pub(crate) fn new(kind: Kind, depth: u32, node: &Node) -> Ref {
         Arc::new(Expr {
+            site: Site::new(kind.is_trivial()),
             kind,
             depth,
             node: node.clone(),
@@ -241,6 +244,18 @@ impl Expr {
         match &self.kind {
             Kind::Call(Call { callee, .. }) | Kind::Operator(callee) => Some(callee.definition()),
             _ => None,
+        }
+    }
+}
+
+impl Kind {
+    /// Whether it only passes on a value, or its truth, so that caching it would gain nothing.
+    fn is_trivial(&self) -> bool {
+        match self {
+            Kind::Literal(_) | Kind::Variable(_) | Kind::Local(_) | Kind::Operator(_) => true,
+            Kind::Apply(..) | Kind::Prime(_) | Kind::Not(_) | Kind::CallLocal(..) => true,
+            Kind::Call(call) => call.kept.is_some(),
+            _ => false,
         }
     }
 }

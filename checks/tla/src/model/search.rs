@@ -6,8 +6,8 @@ use crate::compile::Resolver;
 use crate::error::{Error, or_stop};
 use crate::liveness::Liveness;
 use crate::log;
-use crate::program::{self, Predicate, Program, Reduction, UNNAMED, Unjudged};
-use crate::source::{Config, Modules, Sources};
+use crate::program::{self, Postconditions, Predicate, Program, Reduction, UNNAMED, Unjudged};
+use crate::source::Sources;
 use crate::stack::on_large_stack;
 use crate::state::{self, Extras, Standing, State};
 use crate::value::{Sequence, Value};
@@ -34,15 +34,14 @@ thread_local! {
 /// It is a model whose claims are the configuration's invariants, its properties, and `no-deadlock`
 /// unless `CHECK_DEADLOCK` is `FALSE`. The `unique_states` of a complete search are TLC's "distinct states".
 ///
-/// A temporal property is judged under the fairness of the specification. A search is undecided if the configuration has
-/// a `POSTCONDITION`.
+/// A temporal property is judged under the fairness of the specification, and a `POSTCONDITION` after the search.
 ///
 /// Its first use checks the constants and the assumptions. That and any later error of evaluation is a panic.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Tla {
-    sources: Sources,
-    is_safety_only: bool,
+    pub(super) sources: Sources,
+    pub(super) is_safety_only: bool,
     /// Whether another search judges the temporal formulas, so that this one may use the `SYMMETRY` and the `VIEW`.
     is_reduced_copy: bool,
     /// Built late, because an assumption may hold only after several constants have been overridden.
@@ -56,6 +55,7 @@ struct Search {
     action_constraints: Vec<Predicate>,
     /// There is none beside temporal formulas: merging states would both hide loops and invent them.
     reduction: Option<Reduction>,
+    postconditions: Postconditions,
     liveness: Option<Liveness>,
     /// For each action of the program.
     was_enabled: Vec<AtomicBool>,
@@ -75,10 +75,7 @@ impl Tla {
     /// # Errors
     /// If a file is missing or has a syntax error.
     pub fn open_with(module: impl AsRef<Path>, config: impl AsRef<Path>) -> Result<Tla, Error> {
-        on_large_stack(|| {
-            let modules = Arc::new(Modules::read(module.as_ref())?);
-            Ok(Tla::of(Sources { modules, config: Config::read(config.as_ref())? }))
-        })
+        Tla::open_in(module, config, &[])
     }
 
     /// A copy in which a constant or a definition has this value. It is written as in a configuration, such as `3` or
@@ -142,7 +139,7 @@ impl Tla {
         log::validator_with(self.program(), Box::new(texts))
     }
 
-    fn of(sources: Sources) -> Tla {
+    pub(super) fn of(sources: Sources) -> Tla {
         Tla {
             sources,
             is_safety_only: false,
@@ -152,7 +149,7 @@ impl Tla {
         }
     }
 
-    fn program(&self) -> &Arc<Program> {
+    pub(super) fn program(&self) -> &Arc<Program> {
         self.program.get_or_init(|| Arc::new(or_stop(on_large_stack(|| Program::new(&self.sources)))))
     }
 
@@ -260,6 +257,7 @@ impl Search {
             constraints: program.predicates(&config.constraints)?,
             action_constraints: program.predicates(&config.action_constraints)?,
             reduction: Reduction::new(program)?.filter(|_| liveness.is_none()),
+            postconditions: Postconditions::new(program)?,
             liveness,
             was_enabled: program.actions.iter().map(|_| AtomicBool::new(false)).collect(),
         })
@@ -271,7 +269,10 @@ impl Model for Tla {
     type Action = Transition;
 
     fn init_states(&self) -> Vec<State> {
-        self.program().initial.iter().filter_map(|values| self.reach(None, values, None)).collect()
+        // A constraint may be the only formula that reads the level, so it must be compiled by now.
+        self.search();
+        let first = self.program().initial.iter().map(|values| self.program().at_first_level(values));
+        first.filter_map(|values| self.reach(None, &values, None)).collect()
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Transition>) {
@@ -279,6 +280,8 @@ impl Model for Tla {
             return;
         }
         let expansion = or_stop(self.expand(state.values()));
+        let steps = expansion.successors.len();
+        self.search().postconditions.count(self.program(), state.values(), &state.identity()[0], steps);
         for (index, successor) in expansion.successors.iter().enumerate() {
             // A write on every step would make the threads compete for the flag.
             let was_enabled = &self.search().was_enabled[successor.action];
@@ -368,8 +371,18 @@ impl Spec for Tla {
         bounds
     }
 
+    fn before_search(&self) {
+        self.search().postconditions.restart();
+    }
+
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.remarks();
+        // The statistics are those of the search that has TLC's count.
+        self.search().postconditions.judge(
+            self.program(),
+            complete && !self.has_reduced_copy(),
+            &mut remarks,
+        );
         for part in &self.program().unjudged {
             let why = match part {
                 Unjudged::Liveness(_) if self.is_safety_only => {
@@ -409,6 +422,9 @@ impl Spec for Tla {
 
     fn after_runs(&self) -> Remarks {
         let mut remarks = self.remarks();
+        for name in &self.sources.config.postconditions {
+            remarks.lines.push(format!("not evaluated: POSTCONDITION {name} (it applies only to a search)"));
+        }
         for part in &self.program().unjudged {
             if matches!(part, Unjudged::Conjunct { .. }) {
                 remarks.failures.push(format!("undecided: {part} may be safety, but cannot be checked"));

@@ -19,7 +19,7 @@ pub(crate) enum Unjudged {
     /// A conjunct that may be safety. A search judges it if it `is_temporal`. Otherwise it has an operator that is not
     /// supported.
     Conjunct { property: String, text: String, is_temporal: bool },
-    /// A line such as `POSTCONDITION Done`, which is about a whole search.
+    /// A line such as `_PERIODIC Report`, which is about a whole search.
     Line { keyword: String, name: String },
 }
 

@@ -6,19 +6,10 @@ use crate::error::{Error, Result};
 use std::path::Path;
 
 /// The keywords of lines that only TLC reads.
-const FOREIGN: [&str; 8] = [
-    "ALIAS",
-    "POSTCONDITION",
-    "POSTCONDITIONS",
-    "TYPE",
-    "TYPE_CONSTRAINT",
-    "_PERIODIC",
-    "_POSSIBLE",
-    "_RL_REWARD",
-];
+const FOREIGN: [&str; 5] = ["TYPE", "TYPE_CONSTRAINT", "_PERIODIC", "_POSSIBLE", "_RL_REWARD"];
 
-const KEYWORDS: &str = "ACTION_CONSTRAINT ACTION_CONSTRAINTS CHECK_DEADLOCK CONSTANT CONSTANTS CONSTRAINT CONSTRAINTS \
-    INIT INVARIANT INVARIANTS NEXT PROPERTIES PROPERTY SPECIFICATION SYMMETRY VIEW";
+const KEYWORDS: &str = "ACTION_CONSTRAINT ACTION_CONSTRAINTS ALIAS CHECK_DEADLOCK CONSTANT CONSTANTS CONSTRAINT \
+    CONSTRAINTS INIT INVARIANT INVARIANTS NEXT POSTCONDITION POSTCONDITIONS PROPERTIES PROPERTY SPECIFICATION SYMMETRY VIEW";
 
 const MAX_NESTING: usize = 100;
 
@@ -32,12 +23,16 @@ pub(crate) struct Config {
     pub specification: Option<String>,
     pub symmetry: Option<String>,
     pub view: Option<String>,
+    pub alias: Option<String>,
     pub check_deadlock: Option<bool>,
+    /// Whether the command line asks for random runs.
+    pub is_simulated: bool,
     pub invariants: Vec<String>,
     pub properties: Vec<String>,
     pub constraints: Vec<String>,
     pub action_constraints: Vec<String>,
-    /// The lines that only TLC reads, such as `ALIAS Shown`, each as its keyword and its name.
+    pub postconditions: Vec<String>,
+    /// The lines that only TLC reads, such as `_PERIODIC Report`, each as its keyword and its name.
     pub foreign: Vec<(String, String)>,
 }
 
@@ -78,7 +73,12 @@ type Parsed<T> = std::result::Result<T, String>;
 
 impl Config {
     pub(crate) fn read(path: &Path) -> Result<Config> {
-        let text = without_comments(&module::read(path)?).replace("ACTION-CONSTRAINT", "ACTION_CONSTRAINT");
+        let mut text = module::read(path)?;
+        if path.extension().is_some_and(|extension| extension == "tla") {
+            let missing = || Error(format!("{}: expected a line `---- CONFIG Name ----`", path.display()));
+            text = embedded(&text).ok_or_else(missing)?;
+        }
+        let text = without_comments(&text).replace("ACTION-CONSTRAINT", "ACTION_CONSTRAINT");
         require_text(path.display(), &text)?;
         let mut config = Config { path: path.display().to_string(), ..Config::default() };
 
@@ -152,6 +152,7 @@ impl Config {
             "SPECIFICATION" => once(keyword, &mut self.specification, tokens.name())?,
             "SYMMETRY" => once(keyword, &mut self.symmetry, tokens.name())?,
             "VIEW" => once(keyword, &mut self.view, tokens.name())?,
+            "ALIAS" => once(keyword, &mut self.alias, tokens.name())?,
             "CHECK_DEADLOCK" => match tokens.literal(0) {
                 Ok(Literal::Bool(is_checked)) => once(keyword, &mut self.check_deadlock, Some(is_checked))?,
                 _ => return Err("expected TRUE or FALSE after CHECK_DEADLOCK".to_owned()),
@@ -160,6 +161,7 @@ impl Config {
             "PROPERTY" | "PROPERTIES" => tokens.add_names(&mut self.properties),
             "CONSTRAINT" | "CONSTRAINTS" => tokens.add_names(&mut self.constraints),
             "ACTION_CONSTRAINT" | "ACTION_CONSTRAINTS" => tokens.add_names(&mut self.action_constraints),
+            "POSTCONDITION" | "POSTCONDITIONS" => tokens.add_names(&mut self.postconditions),
             _ if FOREIGN.contains(&keyword) => {
                 while let Some(name) = tokens.name() {
                     self.foreign.push((keyword.to_owned(), name.to_string()));
@@ -178,6 +180,15 @@ impl Config {
         }
         Ok(())
     }
+}
+
+/// The configuration that follows the modules in their file. Its lines keep their numbers.
+fn embedded(text: &str) -> Option<String> {
+    let is_header =
+        |line: &str| line.starts_with("----") && line.trim_start_matches(['-', ' ']).starts_with("CONFIG ");
+    let header = text.lines().position(is_header)?;
+    let lines = text.lines().skip(header + 1).take_while(|line| !line.starts_with("===="));
+    Some("\n".repeat(header + 1) + &Vec::from_iter(lines).join("\n"))
 }
 
 fn once<T>(keyword: &str, field: &mut Option<T>, value: Option<T>) -> Parsed<()> {
