@@ -28,7 +28,7 @@ pub(super) struct AtomTable {
     predicates: Vec<(Atom, Node)>,
     /// All are false of a stutter.
     actions: Vec<Atom>,
-    fair: Vec<Fair>,
+    fair: Vec<FairAtoms>,
 }
 
 struct Atom {
@@ -38,12 +38,23 @@ struct Atom {
     expr: Ref,
 }
 
-struct Fair {
-    /// Its expression is `<<A>>_v`.
-    enabled: Atom,
+/// The action of a `WF` or an `SF`.
+pub(super) struct Fair {
+    /// `<<A>>_v`, to be walked.
+    pub step: Ref,
+    /// Whether a given step of the search is such a step.
+    pub test: Ref,
     /// That of the `ENABLED` that fairness implies.
-    level: u8,
+    pub level: u8,
+    /// Whether `A` is the next-state relation, so that the test is cheaper than the walk.
+    pub is_next: bool,
+}
+
+struct FairAtoms {
+    enabled: Atom,
     taken: Atom,
+    level: u8,
+    is_next: bool,
 }
 
 /// What is known of one state.
@@ -55,8 +66,8 @@ struct Known {
     atoms: Atoms,
     /// The digest of each successor by a fair action, with the atom that says that the action is taken. It is sorted.
     successors: Vec<(u128, usize)>,
-    /// The indices of the enabled fair actions that leave a variable open. They are tested on each step.
-    open: Vec<usize>,
+    /// The indices of the enabled fair actions that are tested on each step, as when they leave a variable open.
+    tested: Vec<usize>,
 }
 
 impl AtomTable {
@@ -76,19 +87,11 @@ impl AtomTable {
         self.actions.push_mut(atom).number
     }
 
-    /// `step` and `test` are the same action, to be walked and to be evaluated on a given step.
-    pub(super) fn add_fair(
-        &mut self,
-        name: &str,
-        is_strong: bool,
-        level: u8,
-        step: Ref,
-        test: Ref,
-    ) -> FairAction {
-        let enabled = self.numbered(name, step);
-        let taken = self.numbered(name, test);
+    pub(super) fn add_fair(&mut self, name: &str, is_strong: bool, fair: Fair) -> FairAction {
+        let enabled = self.numbered(name, fair.step);
+        let taken = self.numbered(name, fair.test);
         let action = FairAction { is_strong, enabled: enabled.number, taken: taken.number };
-        self.fair.push(Fair { enabled, level, taken });
+        self.fair.push(FairAtoms { enabled, taken, level: fair.level, is_next: fair.is_next });
         action
     }
 
@@ -116,7 +119,7 @@ impl AtomTable {
             for (_, taken) in known.successors[first..].iter().take_while(|(other, _)| *other == digest) {
                 atoms.insert(*taken);
             }
-            for atom in known.open.iter().map(|index| &self.fair[*index].taken).chain(&self.actions) {
+            for atom in known.tested.iter().map(|index| &self.fair[*index].taken).chain(&self.actions) {
                 if program.holds(&atom.name, &atom.expr, before, Some(after))? {
                     atoms.insert(atom.number);
                 }
@@ -149,7 +152,7 @@ impl AtomTable {
     fn examine(&self, program: &Program, state: &Sequence, known: &mut Known) -> Result<()> {
         known.atoms = Atoms::default();
         known.successors.clear();
-        known.open.clear();
+        known.tested.clear();
 
         for (atom, _) in &self.predicates {
             if program.holds(&atom.name, &atom.expr, state, None)? {
@@ -157,11 +160,11 @@ impl AtomTable {
             }
         }
 
-        for (index, Fair { enabled, level, taken }) in self.fair.iter().enumerate() {
+        for (index, FairAtoms { enabled, taken, level, is_next }) in self.fair.iter().enumerate() {
             let mut on_end = |context: &Context<'_>, _: &Trail<'_>| {
                 known.atoms.insert(enabled.number);
-                if !context.has_whole_state() {
-                    known.open.push(index);
+                if *is_next || !context.has_whole_state() {
+                    known.tested.push(index);
                     return Ok(true);
                 }
                 known.successors.push((context.reached_state()?.digest(), taken.number));

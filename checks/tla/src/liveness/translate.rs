@@ -3,7 +3,7 @@
 //! Definitions are unfolded and quantifiers are expanded only as far as they contain a temporal operator. Whatever is
 //! constant is evaluated here.
 
-use super::atoms::AtomTable;
+use super::atoms::{AtomTable, Fair};
 use super::scope::Scope;
 use crate::error::{Error, Result};
 use crate::eval::ROOT;
@@ -133,9 +133,17 @@ impl<'p> Translator<'p> {
                 let premise = self.formula(premise, scope)?;
                 Temporal::Or(vec![premise.negated(), self.formula(goal, scope)?.eventually()]).always()
             }
-            Kind::Temporal(Operator::Fair { is_strong, level, step }) => {
-                let test = self.changing_step(expr, step, scope)?;
-                Temporal::Fair(self.atoms.add_fair(&self.name, *is_strong, *level, scope.close(step), test))
+            &Kind::Temporal(Operator::Fair { is_strong, level, ref step }) => {
+                let mut test = self.changing_step(expr, step, scope)?;
+                let [action, changes] = step.children()[..] else { unreachable!("expected `<<A>>_v`") };
+
+                // Every step of a search is one of `Next`, so that action need not be listed a second time.
+                let is_next = level == 0 && Arc::ptr_eq(&named(action), &named(&self.program.relation));
+                if is_next {
+                    test = scope.close(changes);
+                }
+                let fair = Fair { step: scope.close(step), test, level, is_next };
+                Temporal::Fair(self.atoms.add_fair(&self.name, is_strong, fair))
             }
             _ if scope.traits(expr).has_any(Traits::TEMPORAL) => {
                 return Err(expr
@@ -288,6 +296,18 @@ impl<'p> Translator<'p> {
                 readings.push(reading);
             }
         }
+    }
+}
+
+/// What `expr` stands for, if it is the name of a module's definition.
+fn named(expr: &Ref) -> Ref {
+    match (&expr.kind, expr.definition()) {
+        (Kind::Call(call), Some(definition))
+            if call.arguments.is_empty() && definition.depth == 0 && !definition.is_recursive() =>
+        {
+            named(definition.body())
+        }
+        _ => Arc::clone(expr),
     }
 }
 

@@ -28,7 +28,9 @@ pub(crate) struct Program {
     pub evaluator: Evaluator,
     /// A state is the sequence of its variables' values, in the order of their declaration.
     pub initial: Vec<Sequence>,
-    /// With the marks of its actions.
+    /// The next-state relation, as it is written.
+    pub relation: Ref,
+    /// The same with the marks of its actions.
     pub(super) next: Ref,
     pub actions: Vec<Action>,
     pub invariants: Vec<Predicate>,
@@ -66,8 +68,8 @@ impl Program {
         check_assumptions(&resolver, &evaluator)?;
 
         let config = &resolver.sources.config;
-        let (init, next, fairness) = behaviour(&resolver)?;
-        let (next, actions) = actions::mark(&next);
+        let (init, relation, fairness) = behaviour(&resolver)?;
+        let (next, actions) = actions::mark(&relation);
 
         let mut properties = Vec::new();
         let mut unjudged = Vec::new();
@@ -89,6 +91,7 @@ impl Program {
             initial: initial::states(&init, &evaluator)?,
             resolver,
             evaluator,
+            relation,
             next,
             actions,
             caveats,
