@@ -212,8 +212,7 @@ fn compare(seed: u64) -> [usize; 2] {
 
 #[test]
 fn verdicts_and_counterexamples_agree_with_all_short_lassos() {
-    let seeds = std::env::var("QUORATE_TLA_SEEDS").map_or(100, |count| count.parse().unwrap());
-    let counts = Vec::from_iter((0..seeds).map(compare));
+    let counts = Vec::from_iter((0..100).map(compare));
     let [holding, violated] = [0, 1].map(|kind| counts.iter().map(|count| count[kind]).sum::<usize>());
     assert!(holding > counts.len() && violated > counts.len(), "{holding} hold, {violated} are violated");
 }
