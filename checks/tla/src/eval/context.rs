@@ -1,16 +1,31 @@
 //! [`Context`]: the states in which an expression is evaluated.
 
 use super::fault::{Cause, Fault, MAX_HEIGHT, Outcome};
+use super::tables::{Cache, WORK_PER_EPOCH};
+use crate::pool::{Held, Pool};
 use crate::stack::on_large_stack;
 use crate::value::{Sequence, Strings, Value};
 use smallvec::SmallVec;
-use std::cell::Cell;
-use std::sync::Arc;
+use std::cell::{Cell, RefCell};
+use std::path::PathBuf;
+use std::sync::atomic::AtomicUsize;
+use std::sync::{Arc, Mutex};
+
+thread_local! {
+    static COUNTERS: Held<Counters> = const { Cell::new(None) };
+}
 
 /// What all evaluations of one specification share.
 pub(crate) struct Evaluator {
     pub variables: Vec<&'static str>,
     pub strings: Arc<Strings>,
+    /// The folder of the root module.
+    pub(super) folder: PathBuf,
+    /// The value of `TLCGet("stats")`, while a `POSTCONDITION` is evaluated.
+    pub statistics: Mutex<Option<Value>>,
+    /// The number of expressions whose inputs are known.
+    pub(super) sites: AtomicUsize,
+    counters: Pool<Counters>,
 }
 
 /// A state in which some variables have no value.
@@ -28,14 +43,25 @@ pub(crate) struct Context<'a> {
     pub(super) is_primed: bool,
     /// Whether the caller has another way, and prefers a failure to listing a large set.
     pub(super) is_tentative: bool,
+    /// Whether this is the operand of an `ENABLED`, so that any next state will do.
+    pub(super) is_enabling: bool,
+    /// The number of instances around that `ENABLED`. `next` has their parameters too.
+    pub(super) enabled_level: u8,
+    /// The same for `current`, under a prime.
+    pub(super) primed_level: u8,
 }
 
+/// What one thread keeps of its evaluations.
 #[derive(Default)]
 pub(super) struct Counters {
     stamps: Cell<u64>,
     /// Rises with each read of a variable that a walk may still assign. A value that did not raise it can be kept.
     pub(super) unstable_reads: Cell<u64>,
     pub(super) calls: Cell<u32>,
+    pub(super) work: Cell<u64>,
+    /// That in which the current evaluation began.
+    pub(super) epoch: u32,
+    pub(super) cache: RefCell<Cache>,
 }
 
 #[derive(Clone, Copy)]
@@ -85,6 +111,17 @@ impl<'a> Variables<'a> {
 }
 
 impl Evaluator {
+    pub(crate) fn new(variables: Vec<&'static str>, strings: Arc<Strings>, folder: PathBuf) -> Evaluator {
+        Evaluator {
+            variables,
+            strings,
+            folder,
+            statistics: Mutex::default(),
+            sites: AtomicUsize::new(0),
+            counters: Pool::new(),
+        }
+    }
+
     /// Evaluates without a state: an assumption, or the walk of an initial predicate.
     pub(crate) fn without_state<T>(&self, work: impl FnOnce(&Context<'_>) -> T) -> T {
         self.run(Variables::Assigned(Assignments::NONE), Variables::Absent, work)
@@ -121,17 +158,25 @@ impl Evaluator {
     }
 
     fn run<T>(&self, current: Variables<'_>, next: Variables<'_>, work: impl FnOnce(&Context<'_>) -> T) -> T {
-        let counters = &Counters::default();
-        let context = Context {
-            evaluator: self,
-            counters,
-            current,
-            next,
-            stamp: 0,
-            is_primed: false,
-            is_tentative: false,
-        };
-        on_large_stack(|| work(&context))
+        self.counters.with(&COUNTERS, |counters| {
+            counters.calls.set(0);
+            // The last epoch is for the expressions that never wake.
+            counters.epoch = (counters.work.get() / WORK_PER_EPOCH).min(u64::from(u32::MAX - 1)) as u32;
+
+            let context = Context {
+                evaluator: self,
+                counters,
+                current,
+                next,
+                stamp: 0,
+                is_primed: false,
+                is_tentative: false,
+                is_enabling: false,
+                enabled_level: 0,
+                primed_level: 0,
+            };
+            on_large_stack(|| work(&context))
+        })
     }
 }
 
@@ -143,10 +188,15 @@ impl<'a> Context<'a> {
         }
         self.note_unstable_read();
         self.current.get(variable).ok_or_else(|| {
-            let name = self.evaluator.variables[variable];
+            let name = self.evaluator.variables.get(variable).unwrap_or(&"it");
             let prime = if self.is_primed { "'" } else { "" };
             Fault::of(Cause::Unassigned, format!("fails: {name}{prime} is read where it has no value"))
         })
+    }
+
+    #[inline]
+    pub(super) fn add_work(&self, units: u64) {
+        self.counters.work.update(|work| work + units);
     }
 
     #[inline]
@@ -165,7 +215,8 @@ impl<'a> Context<'a> {
             }));
         }
         self.note_unstable_read();
-        Ok(Context { current: self.next, is_primed: true, ..self.with_next(Variables::Absent) })
+        let primed_level = self.enabled_level;
+        Ok(Context { current: self.next, is_primed: true, primed_level, ..self.with_next(Variables::Absent) })
     }
 
     #[inline]
@@ -199,16 +250,41 @@ impl<'a> Context<'a> {
     #[inline]
     pub(super) fn unfinished(&self) -> Option<&'a Assignments<'a>> {
         match self.target() {
-            Variables::Assigned(assigned) if assigned.count < self.evaluator.variables.len() => {
+            Variables::Assigned(assigned)
+                if assigned.count < self.evaluator.variables.len() || self.enabled_level > 0 =>
+            {
                 Some(assigned)
             }
             _ => None,
         }
     }
 
+    /// Whether a walk of an action has given no variable a value yet.
+    #[inline]
+    pub(super) fn is_at_start(&self) -> bool {
+        matches!(self.next, Variables::Assigned(assigned) if assigned.count == 0)
+    }
+
+    /// Whether a walk has assigned every variable of the state, and no parameter of an instance.
+    pub(crate) fn has_whole_state(&self) -> bool {
+        let count = self.evaluator.variables.len();
+        let Variables::Assigned(assigned) = self.target() else { return true };
+        assigned.count == count && assigned.pairs().all(|(variable, _)| *variable < count)
+    }
+
     /// The values that a walk has assigned.
     pub(crate) fn partial_state(&self) -> Partial {
         (0..self.evaluator.variables.len()).map(|variable| self.target().get(variable).cloned()).collect()
+    }
+
+    /// The level of a successor, if the current state has one behind its variables.
+    #[inline]
+    pub(super) fn next_level(&self) -> Option<Value> {
+        let Variables::Whole(values) = self.current else { return None };
+        match values.get(self.evaluator.variables.len()) {
+            Some(Value::Int(level)) => Some(Value::Int(level + 1)),
+            _ => None,
+        }
     }
 
     /// The state that a walk has reached.
@@ -217,11 +293,13 @@ impl<'a> Context<'a> {
         let state = match self.target() {
             Variables::Whole(values) => Sequence::new(values.iter().cloned()),
             Variables::Assigned(assigned) if assigned.count == names.len() => {
+                let level = self.next_level();
                 let mut values: SmallVec<&Value, 32> =
                     std::iter::repeat_n(&Value::Bool(false), names.len()).collect();
                 for (variable, value) in assigned.pairs() {
                     values[*variable] = value;
                 }
+                values.extend(&level);
                 Sequence::new(values.iter().copied().cloned())
             }
             target => {

@@ -54,10 +54,13 @@ impl Expr {
         }
         if let Some(definition) = self.definition() {
             traits = traits | definition.body().traits();
+            if definition.parameter.is_some() {
+                traits = traits | Traits::READS_STATE;
+            }
             outermost = outermost.min(definition.body().outermost_up_to(definition.depth));
         }
 
-        if matches!(self.kind, Kind::Enabled(_)) {
+        if matches!(self.kind, Kind::Enabled(..)) {
             traits = traits.without(Traits::ACTION);
         }
         traits = traits.without(Traits::OPEN) | Traits::UNSETTLED;
@@ -78,7 +81,9 @@ impl Expr {
 
     fn own_traits(&self) -> Traits {
         match self.kind {
-            Kind::Variable(_) => Traits::READS_STATE,
+            Kind::Variable(_) | Kind::Primitive(Primitive::Level | Primitive::Statistic, _) => {
+                Traits::READS_STATE
+            }
             Kind::Prime(_) | Kind::Unchanged(_) => Traits::ACTION,
             Kind::Always(_) | Kind::Temporal(_) => Traits::TEMPORAL,
             Kind::Unsupported(_) => Traits::UNSUPPORTED,

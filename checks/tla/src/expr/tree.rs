@@ -1,6 +1,7 @@
 //! The tree of an expression, and the definitions that it calls.
 
 use super::primitive::Primitive;
+use super::site::Site;
 use super::traits::Traits;
 use crate::error::Error;
 use crate::source::Node;
@@ -19,6 +20,7 @@ pub(crate) struct Expr {
     pub constant: OnceLock<Value>,
     /// Whether a constant expression has turned out too large to be evaluated as a whole.
     pub is_large: AtomicBool,
+    pub site: Site,
     pub(super) traits: AtomicU8,
     /// The depth of the outermost frame that it reads, if it is [open](Traits::OPEN).
     pub(super) outermost: AtomicU32,
@@ -72,10 +74,11 @@ pub(crate) enum Kind {
 
     Prime(Ref),
     Unchanged(Ref),
-    Enabled(Ref),
+    /// With the number of instances around its text.
+    Enabled(Ref, u8),
     Always(Ref),
     /// Any other temporal formula.
-    Temporal(Liveness),
+    Temporal(Temporal),
 
     /// Gives the steps of its body to the action of `Next` that has this index.
     Mark(usize, Ref),
@@ -85,15 +88,27 @@ pub(crate) enum Kind {
     Unsupported(String),
 }
 
-/// Whether a temporal formula is pure liveness, which no finite run can violate.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Liveness {
-    /// As with `<>P`, whose negation is safety.
-    UnlessNegated,
-    /// As with `<>[]P`, `P ~> Q` and fairness.
-    EvenIfNegated,
-    /// As with `-+->` and `\EE`, which may demand safety too.
-    Unknown,
+pub(crate) enum Temporal {
+    Eventually(Ref),
+    LeadsTo(Ref, Ref),
+    /// `step` is `<<A>>_v`, and `level` is as in [`Kind::Enabled`].
+    Fair {
+        is_strong: bool,
+        level: u8,
+        step: Ref,
+    },
+    /// `-+->`, `\EE` or `\AA`.
+    Unsupported,
+}
+
+/// A variable of an instance, for which something other than a variable of its own was substituted.
+pub(crate) struct Parameter {
+    /// The number of instances around its declaration.
+    pub level: u8,
+    /// Under a prime, an `ENABLED` of at least that level reads this variable instead of the substitute. It lies beyond
+    /// those of the state.
+    pub index: usize,
+    pub variable: Ref,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -133,6 +148,8 @@ pub(crate) struct Definition {
     pub body: OnceLock<Ref>,
     /// Why its body could not be compiled.
     pub failure: OnceLock<Error>,
+    /// The variable of an instance whose substitute is the body.
+    pub parameter: Option<Parameter>,
 }
 
 #[derive(Clone)]
@@ -146,6 +163,7 @@ impl Expr {
     /// Call [`Expr::analyse`] on the whole tree before it is evaluated.
     pub(crate) fn new(kind: Kind, depth: u32, node: &Node) -> Ref {
         Arc::new(Expr {
+            site: Site::new(kind.is_trivial()),
             kind,
             depth,
             node: node.clone(),
@@ -187,8 +205,10 @@ impl Expr {
     pub(crate) fn children(&self) -> Vec<&Ref> {
         match &self.kind {
             Kind::Literal(_) | Kind::Variable(_) | Kind::Local(_) | Kind::Operator(_) => Vec::new(),
-            Kind::Temporal(_) | Kind::NoArm | Kind::Unsupported(_) => Vec::new(),
-            Kind::Not(one) | Kind::Prime(one) | Kind::Unchanged(one) | Kind::Enabled(one) => vec![one],
+            Kind::Temporal(Temporal::Unsupported) | Kind::NoArm | Kind::Unsupported(_) => Vec::new(),
+            Kind::Temporal(Temporal::Eventually(one) | Temporal::Fair { step: one, .. }) => vec![one],
+            Kind::Temporal(Temporal::LeadsTo(one, other)) => vec![one, other],
+            Kind::Not(one) | Kind::Prime(one) | Kind::Unchanged(one) | Kind::Enabled(one, _) => vec![one],
             Kind::Always(one) | Kind::Mark(_, one) | Kind::Let { body: one, .. } => vec![one],
             Kind::Implies(one, other)
             | Kind::Equal(one, other)
@@ -228,6 +248,18 @@ impl Expr {
     }
 }
 
+impl Kind {
+    /// Whether it only passes on a value, or its truth, so that caching it would gain nothing.
+    fn is_trivial(&self) -> bool {
+        match self {
+            Kind::Literal(_) | Kind::Variable(_) | Kind::Local(_) | Kind::Operator(_) => true,
+            Kind::Apply(..) | Kind::Prime(_) | Kind::Not(_) | Kind::CallLocal(..) => true,
+            Kind::Call(call) => call.kept.is_some(),
+            _ => false,
+        }
+    }
+}
+
 impl Definition {
     pub(crate) fn new(name: Option<&'static str>, depth: u32, node: &Node) -> Definition {
         Definition {
@@ -237,6 +269,7 @@ impl Definition {
             is_recursive: AtomicBool::new(false),
             body: OnceLock::new(),
             failure: OnceLock::new(),
+            parameter: None,
         }
     }
 

@@ -4,13 +4,15 @@ use super::mapped::{Formula, Mapped};
 use super::transition::{Expansion, Step, Transition};
 use crate::compile::Resolver;
 use crate::error::{Error, or_stop};
+use crate::liveness::Liveness;
 use crate::log;
-use crate::program::{self, Predicate, Program, Reduction, UNNAMED, Unjudged};
-use crate::source::{Config, Modules, Sources};
+use crate::program::{self, Postconditions, Predicate, Program, Reduction, UNNAMED, Unjudged};
+use crate::source::Sources;
 use crate::stack::on_large_stack;
 use crate::state::{self, Extras, Standing, State};
 use crate::value::{Sequence, Value};
-use quorate::prelude::{Claims, Kind, Model, Spec};
+use quorate::prelude::{Claims, Fairness, Kind, Model, Spec};
+use quorate::spec::temporal::Atoms;
 use quorate::spec::{Diagram, Remarks};
 use quorate::validate::Validator;
 use serde::de::DeserializeOwned;
@@ -29,18 +31,19 @@ thread_local! {
 
 /// A TLA+ specification with its configuration. [The crate](crate) has an example.
 ///
-/// It is a model whose claims are the configuration's invariants, the safety of its properties, and `no-deadlock`
+/// It is a model whose claims are the configuration's invariants, its properties, and `no-deadlock`
 /// unless `CHECK_DEADLOCK` is `FALSE`. The `unique_states` of a complete search are TLC's "distinct states".
 ///
-/// A search is undecided if the configuration has a `POSTCONDITION`, or a `PROPERTY` with more than such safety. See
-/// [`Tla::safety_only`].
+/// A temporal property is judged under the fairness of the specification, and a `POSTCONDITION` after the search.
 ///
 /// Its first use checks the constants and the assumptions. That and any later error of evaluation is a panic.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Tla {
-    sources: Sources,
-    is_safety_only: bool,
+    pub(super) sources: Sources,
+    pub(super) is_safety_only: bool,
+    /// Whether another search judges the temporal formulas, so that this one may use the `SYMMETRY` and the `VIEW`.
+    is_reduced_copy: bool,
     /// Built late, because an assumption may hold only after several constants have been overridden.
     program: Arc<OnceLock<Arc<Program>>>,
     search: Arc<OnceLock<Search>>,
@@ -50,7 +53,10 @@ pub struct Tla {
 struct Search {
     constraints: Vec<Predicate>,
     action_constraints: Vec<Predicate>,
+    /// There is none beside temporal formulas: merging states would both hide loops and invent them.
     reduction: Option<Reduction>,
+    postconditions: Postconditions,
+    liveness: Option<Liveness>,
     /// For each action of the program.
     was_enabled: Vec<AtomicBool>,
 }
@@ -69,10 +75,7 @@ impl Tla {
     /// # Errors
     /// If a file is missing or has a syntax error.
     pub fn open_with(module: impl AsRef<Path>, config: impl AsRef<Path>) -> Result<Tla, Error> {
-        on_large_stack(|| {
-            let modules = Arc::new(Modules::read(module.as_ref())?);
-            Ok(Tla::of(Sources { modules, config: Config::read(config.as_ref())? }))
-        })
+        Tla::open_in(module, config, &[])
     }
 
     /// A copy in which a constant or a definition has this value. It is written as in a configuration, such as `3` or
@@ -136,16 +139,26 @@ impl Tla {
         log::validator_with(self.program(), Box::new(texts))
     }
 
-    fn of(sources: Sources) -> Tla {
-        Tla { sources, is_safety_only: false, program: Arc::default(), search: Arc::default() }
+    pub(super) fn of(sources: Sources) -> Tla {
+        Tla {
+            sources,
+            is_safety_only: false,
+            is_reduced_copy: false,
+            program: Arc::default(),
+            search: Arc::default(),
+        }
     }
 
-    fn program(&self) -> &Arc<Program> {
+    pub(super) fn program(&self) -> &Arc<Program> {
         self.program.get_or_init(|| Arc::new(or_stop(on_large_stack(|| Program::new(&self.sources)))))
     }
 
     fn search(&self) -> &Search {
-        self.search.get_or_init(|| or_stop(on_large_stack(|| Search::new(self.program()))))
+        self.search.get_or_init(|| or_stop(on_large_stack(|| Search::new(self))))
+    }
+
+    fn has_reduced_copy(&self) -> bool {
+        self.search().liveness.is_some() && !self.sources.config.reductions().is_empty()
     }
 
     /// The caveats of every kind of check.
@@ -235,12 +248,17 @@ impl Tla {
 }
 
 impl Search {
-    fn new(program: &Program) -> Result<Search, Error> {
+    fn new(tla: &Tla) -> Result<Search, Error> {
+        let program = tla.program();
         let config = &program.sources().config;
+        let liveness =
+            if tla.is_reduced_copy { None } else { Liveness::of_search(program, tla.is_safety_only)? };
         Ok(Search {
             constraints: program.predicates(&config.constraints)?,
             action_constraints: program.predicates(&config.action_constraints)?,
-            reduction: Reduction::new(program)?,
+            reduction: Reduction::new(program)?.filter(|_| liveness.is_none()),
+            postconditions: Postconditions::new(program)?,
+            liveness,
             was_enabled: program.actions.iter().map(|_| AtomicBool::new(false)).collect(),
         })
     }
@@ -251,7 +269,10 @@ impl Model for Tla {
     type Action = Transition;
 
     fn init_states(&self) -> Vec<State> {
-        self.program().initial.iter().filter_map(|values| self.reach(None, values, None)).collect()
+        // A constraint may be the only formula that reads the level, so it must be compiled by now.
+        self.search();
+        let first = self.program().initial.iter().map(|values| self.program().at_first_level(values));
+        first.filter_map(|values| self.reach(None, &values, None)).collect()
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Transition>) {
@@ -259,6 +280,8 @@ impl Model for Tla {
             return;
         }
         let expansion = or_stop(self.expand(state.values()));
+        let steps = expansion.successors.len();
+        self.search().postconditions.count(self.program(), state.values(), &state.identity()[0], steps);
         for (index, successor) in expansion.successors.iter().enumerate() {
             // A write on every step would make the threads compete for the flag.
             let was_enabled = &self.search().was_enabled[successor.action];
@@ -303,7 +326,7 @@ impl Spec for Tla {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         // An error in the configuration stops the check before it has begun.
-        self.search();
+        let liveness = &self.search().liveness;
 
         let program = self.program();
         state::add_claims(program, claims);
@@ -311,13 +334,30 @@ impl Spec for Tla {
             claims.always("no-deadlock", "Next is enabled in every state", |tla, state| {
                 !or_stop(tla.is_deadlock(state))
             });
-        } else if program.invariants.is_empty() && program.properties.is_empty() {
+        } else if claims.as_slice().is_empty() && (liveness.is_none() || self.has_reduced_copy()) {
             // A search needs a claim, and this is all that TLC checks of such a configuration.
             claims.always("no-error", "Next can be evaluated in every state", |tla, state| {
                 or_stop(tla.is_deadlock(state));
                 true
             });
         }
+        if let Some(liveness) = liveness {
+            liveness.add_claims(claims);
+        }
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        self.search().liveness.as_ref().map_or_else(Vec::new, |liveness| liveness.fairness.clone())
+    }
+
+    fn atoms(&self, before: &State, after: &State) -> Atoms {
+        self.search().liveness.as_ref().map_or_else(Atoms::default, |liveness| liveness.atoms(before, after))
+    }
+
+    fn reduced_copy(&self) -> Option<Tla> {
+        let copy =
+            || Tla { is_reduced_copy: true, program: Arc::default(), search: Arc::default(), ..self.clone() };
+        self.has_reduced_copy().then(copy)
     }
 
     fn bounds(&self) -> String {
@@ -331,15 +371,25 @@ impl Spec for Tla {
         bounds
     }
 
+    fn before_search(&self) {
+        self.search().postconditions.restart();
+    }
+
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.remarks();
+        // The statistics are those of the search that has TLC's count.
+        self.search().postconditions.judge(
+            self.program(),
+            complete && !self.has_reduced_copy(),
+            &mut remarks,
+        );
         for part in &self.program().unjudged {
             let why = match part {
                 Unjudged::Liveness(_) if self.is_safety_only => {
                     remarks.lines.push(format!("not evaluated: {part} (the search is of safety only)"));
                     continue;
                 }
-                Unjudged::Liveness(_) => "is left to TLC; waive it by `--safety-only` or `Tla::safety_only`",
+                Unjudged::Liveness(_) | Unjudged::Conjunct { is_temporal: true, .. } => continue,
                 _ => "is left to TLC; use a configuration without it",
             };
             // A property has one result, whatever the number of its parts.
@@ -349,7 +399,10 @@ impl Spec for Tla {
             }
         }
 
-        remarks.reductions = self.sources.config.reductions();
+        match &self.search().liveness {
+            Some(liveness) => liveness.add_remarks(&self.sources.config, complete, &mut remarks),
+            None => remarks.reductions = self.sources.config.reductions(),
+        }
         for line in &remarks.reductions {
             remarks
                 .lines
@@ -369,10 +422,13 @@ impl Spec for Tla {
 
     fn after_runs(&self) -> Remarks {
         let mut remarks = self.remarks();
+        for name in &self.sources.config.postconditions {
+            remarks.lines.push(format!("not evaluated: POSTCONDITION {name} (it applies only to a search)"));
+        }
         for part in &self.program().unjudged {
             if matches!(part, Unjudged::Conjunct { .. }) {
                 remarks.failures.push(format!("undecided: {part} may be safety, but cannot be checked"));
-            } else {
+            } else if self.is_safety_only || !matches!(part, Unjudged::Liveness(_)) {
                 remarks.lines.push(format!("not evaluated: {part} (it applies only to a search)"));
             }
         }
@@ -389,7 +445,7 @@ impl Spec for Tla {
 
     /// A view may hide a variable on which the steps depend.
     fn needs_one_thread(&self) -> bool {
-        self.sources.config.view.is_some()
+        self.sources.config.view.is_some() && self.search().reduction.is_some()
     }
 
     fn own_validator(&self) -> Option<Box<dyn Any>> {

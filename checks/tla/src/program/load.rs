@@ -1,38 +1,43 @@
 //! Compiles what the configuration names, and evaluates predicates.
 
 use super::actions::{self, Action};
-use super::property::{Breach, Caveat, LEFT_TO_TLC, Property, Unjudged};
+use super::initial;
+use super::property::{Breach, Caveat, Property, Unjudged};
 use super::settings;
 use super::temporal::{self, Form};
-use crate::compile::Resolver;
+use crate::compile::{Resolver, check_names};
 use crate::error::{Error, Result};
-use crate::eval::{Context, Evaluator, Explanation, Fault, ROOT, Route, Trail, Walk};
+use crate::eval::{Context, Evaluator, Explanation, Fault, ROOT, Route, Walk};
 use crate::expr::{Kind, Ref, Traits};
 use crate::intern::intern;
 use crate::source::Sources;
 use crate::value::{Sequence, Value};
 use quick_cache::sync::Cache;
 use quorate::spec::Kind as ActionKind;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 /// The most formulas of tests that stay compiled, and the most routes to their actions.
 const MAX_CACHED: usize = 4_096;
 
 /// The keywords that only TLC reads, and by which it can fail a search.
-const DEMANDS: [&str; 4] = ["POSTCONDITION", "POSTCONDITIONS", "_PERIODIC", "_POSSIBLE"];
+const DEMANDS: [&str; 2] = ["_PERIODIC", "_POSSIBLE"];
 
 pub(crate) struct Program {
     pub resolver: Resolver,
     pub evaluator: Evaluator,
     /// A state is the sequence of its variables' values, in the order of their declaration.
     pub initial: Vec<Sequence>,
-    /// With the marks of its actions.
+    /// The next-state relation, as it is written.
+    pub relation: Ref,
+    /// The same with the marks of its actions.
     pub(super) next: Ref,
     pub actions: Vec<Action>,
     pub invariants: Vec<Predicate>,
     pub properties: Vec<Property>,
-    /// The demands that no kind of check evaluates.
+    /// The conjuncts of the specification that are neither its initial predicate nor its steps.
+    pub fairness: Option<Ref>,
+    /// The demands that a check of code or of a log does not evaluate.
     pub unjudged: Vec<Unjudged>,
     /// What else no kind of check evaluates. None of it could fail a check.
     pub caveats: Vec<Caveat>,
@@ -53,16 +58,18 @@ pub(crate) struct Predicate {
 
 impl Program {
     pub(crate) fn new(sources: &Sources) -> Result<Program> {
+        check_names(&sources.modules)?;
         let (sources, unused) = settings::checked(sources)?;
-        let mut caveats = caveats(&sources, &unused);
+        let caveats = caveats(&sources, &unused);
         let resolver = Resolver::new(sources);
         let variables = resolver.variables.iter().map(|name| intern(name)).collect();
-        let evaluator = Evaluator { variables, strings: Arc::clone(&resolver.strings) };
+        let evaluator =
+            Evaluator::new(variables, Arc::clone(&resolver.strings), resolver.sources.modules.folder.clone());
         check_assumptions(&resolver, &evaluator)?;
 
         let config = &resolver.sources.config;
-        let (init, next) = behaviour(&resolver, &mut caveats)?;
-        let (next, actions) = actions::mark(&next);
+        let (init, relation, fairness) = behaviour(&resolver)?;
+        let (next, actions) = actions::mark(&relation);
 
         let mut properties = Vec::new();
         let mut unjudged = Vec::new();
@@ -78,11 +85,13 @@ impl Program {
 
         Ok(Program {
             properties,
+            fairness,
             unjudged,
             invariants: predicates(&resolver, &config.invariants)?,
-            initial: initial_states(&init, &evaluator)?,
+            initial: initial::states(&init, &evaluator)?,
             resolver,
             evaluator,
+            relation,
             next,
             actions,
             caveats,
@@ -117,12 +126,15 @@ impl Program {
         let mut lines = config.reductions();
         lines.extend(config.constraints.iter().map(|name| format!("CONSTRAINT {name}")));
         lines.extend(config.action_constraints.iter().map(|name| format!("ACTION_CONSTRAINT {name}")));
+        lines.extend(config.postconditions.iter().map(|name| format!("POSTCONDITION {name}")));
         if config.check_deadlock == Some(true) {
             lines.push("CHECK_DEADLOCK TRUE".to_owned());
         }
         // The specification's liveness rests on its own fairness, which code and logs do not have.
         let others = self.unjudged.iter().filter(|part| !matches!(part, Unjudged::Conjunct { .. }));
         lines.extend(others.map(Unjudged::to_string));
+        let fair = config.specification.iter().filter(|_| self.fairness.is_some());
+        lines.extend(fair.map(|name| format!("the fairness in {name}")));
 
         let own = lines.iter().map(|line| (intern(line), "it applies only to a search of the specification"));
         Vec::from_iter(BTreeSet::from_iter(self.caveats.iter().copied().chain(own)))
@@ -218,8 +230,9 @@ impl Program {
         Vec::from_iter(pairs.map(|(name, value)| format!("{name} = {}", value.brief()))).join(" /\\ ")
     }
 
-    pub(super) fn error(&self, name: &str, state: &[Value], fault: &Fault) -> Error {
-        Error(format!("cannot evaluate `{name}`: {fault}. The state is {}", self.describe(state)))
+    pub(crate) fn error(&self, name: &str, state: &[Value], fault: &Fault) -> Error {
+        let lead = if fault.is_assertion() { "an assertion is false in" } else { "cannot evaluate" };
+        Error(format!("{lead} `{name}`: {fault}. The state is {}", self.describe(state)))
     }
 }
 
@@ -242,22 +255,6 @@ fn check_assumptions(resolver: &Resolver, evaluator: &Evaluator) -> Result<()> {
         }
     }
     Ok(())
-}
-
-fn initial_states(init: &Ref, evaluator: &Evaluator) -> Result<Vec<Sequence>> {
-    let mut states = Vec::new();
-    let mut seen = HashSet::new();
-    let mut add = |context: &Context<'_>, _: &Trail<'_>| {
-        let state = context.reached_state()?;
-        if seen.insert(state.digest()) {
-            states.push(state);
-        }
-        Ok(false)
-    };
-
-    let walked = evaluator.without_state(|context| Walk::new(&mut add).run(init, context));
-    walked.map_err(|fault| Error(format!("cannot evaluate the initial predicate: {fault}")))?;
-    Ok(states)
 }
 
 fn caveats(sources: &Sources, unused: &[String]) -> Vec<Caveat> {
@@ -289,12 +286,12 @@ fn caveats(sources: &Sources, unused: &[String]) -> Vec<Caveat> {
     caveats
 }
 
-/// The initial predicate and the next-state relation.
-fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref)> {
+/// The initial predicate, the next-state relation and the fairness.
+fn behaviour(resolver: &Resolver) -> Result<(Ref, Ref, Option<Ref>)> {
     let config = &resolver.sources.config;
     let name = match (&config.specification, &config.init, &config.next) {
         (None, Some(init), Some(next)) => {
-            return Ok((resolver.compile_text(init)?, resolver.compile_text(next)?));
+            return Ok((resolver.compile_text(init)?, resolver.compile_text(next)?, None));
         }
         (Some(name), None, None) => name,
         _ => return Err(config.error("expected SPECIFICATION, or INIT and NEXT")),
@@ -302,7 +299,6 @@ fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref
     let specification = resolver.compile_text(name)?;
 
     let mut relations = 0;
-    let mut has_fairness = false;
     let mut unsupported = None;
     let next = temporal::part(&specification, |conjunct| {
         match (conjunct.form, &conjunct.body.kind) {
@@ -313,7 +309,7 @@ fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref
                 return Some(Arc::clone(&parts[0]));
             }
             (Form::Initial, _) => {}
-            (Form::Other, _) if mentions_liveness(conjunct.whole) => has_fairness = true,
+            (Form::Other, _) if mentions_liveness(conjunct.whole) => {}
             _ => unsupported = Some(conjunct.whole.node.error("is not supported in a SPECIFICATION")),
         }
         None
@@ -321,15 +317,15 @@ fn behaviour(resolver: &Resolver, caveats: &mut Vec<Caveat>) -> Result<(Ref, Ref
     if let Some(error) = unsupported {
         return Err(error);
     }
-    if has_fairness {
-        caveats.push((intern(&format!("the fairness in {name}")), LEFT_TO_TLC));
-    }
 
+    let fairness = temporal::part(&specification, |conjunct| {
+        (conjunct.form == Form::Other).then(|| Arc::clone(conjunct.whole))
+    });
     let init = temporal::part(&specification, |conjunct| {
         (conjunct.form == Form::Initial).then(|| Arc::clone(conjunct.body))
     });
     match (init, next) {
-        (Some(init), Some(next)) if relations == 1 => Ok((init, next)),
+        (Some(init), Some(next)) if relations == 1 => Ok((init, next, fairness)),
         (None, _) if relations == 1 => Err(Error(format!("expected an initial predicate in {name}"))),
         _ => Err(Error(format!("expected one conjunct `[][Next]_vars` in {name}, got {relations}"))),
     }
