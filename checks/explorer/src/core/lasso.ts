@@ -72,4 +72,4 @@ export function postponed(trace: Trace): Postponed[] {
 
 /** Whether a property of this kind is about whole runs, so that no search for one state can violate it. */
 export const isLiveness = (kind: string): boolean =>
-  ["eventually", "leads to", "always eventually", "eventually always"].includes(kind);
+  ["eventually", "leads to", "always eventually", "eventually always", "temporal"].includes(kind);
