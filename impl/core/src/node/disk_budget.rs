@@ -203,7 +203,9 @@ impl Node {
         };
 
         let beside_snapshot = snapshot.map_or(u64::MAX, |bytes| space.spare_beside(bytes + unexecuted) / 3);
-        beside_snapshot.min(space.room_for_delete(&self.config)).saturating_sub(self.unproposed_weight())
+        beside_snapshot
+            .min(space.room_for_delete(self.config.disk_floor_bytes()))
+            .saturating_sub(self.unproposed_weight())
     }
 
     /// Decides about an entry that exceeds the allowance.

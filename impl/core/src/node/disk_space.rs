@@ -1,7 +1,6 @@
 //! Computes how much data a disk can hold. A disk needs room for two snapshots, the log between them, and the
 //! entries in flight.
 
-use super::config::Config;
 use serde::{Deserialize, Serialize};
 
 /// The maximum disk space, in bytes, that is reserved for log entries in flight while a snapshot is written.
@@ -57,8 +56,8 @@ impl DiskSpace {
 
     /// The weight of the largest command that may use the reserve. It leaves as much for the commands in flight.
     /// The floor counts twice, so that an admitted command still fits if the next measurement is a few blocks lower.
-    pub(super) fn room_for_delete(self, config: &Config) -> u64 {
-        self.free.saturating_sub(2 * config.disk_floor_bytes()) / 2
+    pub(super) fn room_for_delete(self, floor: u64) -> u64 {
+        self.free.saturating_sub(2 * floor) / 2
     }
 
     fn usable(self) -> u64 {
@@ -101,7 +100,7 @@ pub(super) struct SpaceReport {
 impl SpaceReport {
     /// The weight of the largest command that this disk can take again and again without its reserve, given the size
     /// of the state. It does not depend on the length of the log, so a burst of writes does not lower it.
-    pub(super) fn room_for_write(self, state: u64, config: &Config) -> u64 {
+    pub(super) fn room_for_write(self, state: u64, reserve: u64) -> u64 {
         // The state may have grown since the report, through writes that the disk had room for.
         if self.peak.min(state) > self.space.room_for_snapshot() {
             return 0;
@@ -109,7 +108,7 @@ impl SpaceReport {
 
         // The first bound keeps snapshots from following each other without a pause.
         let lasting = self.space.lasting_room(state).saturating_sub(state / 16);
-        let unreserved = self.space.total().saturating_sub(2 * state + config.disk_reserve_bytes);
+        let unreserved = self.space.total().saturating_sub(2 * state + reserve);
 
         // An entry needs three times its size, and the last quarter is for the log since the last snapshot.
         lasting.min(unreserved) / 4

@@ -181,8 +181,10 @@ impl Node {
         // unavailable may just be slow to report, and may still commit writes. Without a limit, those writes
         // could fill the disks.
         if let Some(limit) = self.majority_bound(|report| report.space.limit())
-            && let Some(write) = self.majority_bound(|report| report.room_for_write(state, &self.config))
-            && let Some(delete) = self.majority_bound(|report| report.space.room_for_delete(&self.config))
+            && let Some(write) =
+                self.majority_bound(|report| report.room_for_write(state, self.config.disk_reserve_bytes))
+            && let Some(delete) =
+                self.majority_bound(|report| report.space.room_for_delete(self.config.disk_floor_bytes()))
         {
             let is_known = limit < u64::MAX;
             self.proposer.disk_limit = is_known.then_some(limit);
@@ -212,7 +214,8 @@ impl Node {
         let is_too_small = needed > own.space.ceiling() && (has_majority_room || would_overflow);
 
         // Even a disk that holds the data may have no room for an entry.
-        let room_for_delete = |report: SpaceReport| report.space.room_for_delete(&self.config);
+        let room_for_delete =
+            |report: SpaceReport| report.space.room_for_delete(self.config.disk_floor_bytes());
         let is_used_up =
             room_for_delete(own) < DELETE_BYTES && self.majority_bound(room_for_delete) >= Some(DELETE_BYTES);
 

@@ -1,7 +1,8 @@
 //! The operations that storage needs from a file system, and their implementation on the real one. Tests use a simulated disk.
 
 use super::error::Problem;
-use super::space;
+use super::format::RESERVE;
+use quorate_core::node::timed::DISK_RESERVE_BYTES;
 use std::cell::Cell;
 use std::fs::{self, DirBuilder, OpenOptions, TryLockError};
 use std::io::{self, Read, Seek};
@@ -9,6 +10,9 @@ use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
+
+/// The reserve is given up in steps, because the program that has filled the volume may take whatever is left over.
+pub(super) const RESERVE_STEP_BYTES: u64 = 64 << 10;
 
 /// A directory. A change of its names is durable only after [`Directory::sync`].
 pub(super) trait Directory: Send {
@@ -113,6 +117,18 @@ fn create_durably(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
+/// Gives up a part of the reserve, and returns whether any was left.
+fn shrink_reserve(dir: &Path) -> io::Result<bool> {
+    let path = dir.join(RESERVE);
+    let bytes = path.metadata()?.len();
+    if bytes == DISK_RESERVE_BYTES {
+        tracing::warn!(dir = %dir.display(), "the disk is full; using the reserve");
+    }
+
+    OpenOptions::new().write(true).open(path)?.set_len(bytes.saturating_sub(RESERVE_STEP_BYTES))?;
+    Ok(bytes > 0)
+}
+
 fn remove_all(paths: mpsc::Receiver<PathBuf>, done: &mpsc::Sender<()>) {
     for path in paths {
         if let Err(error) = fs::remove_file(&path) {
@@ -187,7 +203,7 @@ impl Directory for SystemDirectory {
             .remover
             .as_ref()
             .map_or(0, |remover| remover.done.iter().take(remover.pending.take()).count());
-        removed > 0 || space::shrink_reserve(&self.path).unwrap_or(false)
+        removed > 0 || shrink_reserve(&self.path).unwrap_or(false)
     }
 
     fn sync(&self) -> io::Result<()> {

@@ -1,5 +1,6 @@
 //! Measures the space for the log and the snapshots, and keeps a little in reserve.
 
+use super::directory::RESERVE_STEP_BYTES;
 use super::format::{Header, Name, RESERVE};
 use super::recover::is_obsolete;
 use nix::sys::statvfs::statvfs;
@@ -12,8 +13,6 @@ use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-/// The reserve is given up in steps, because the program that has filled the volume may take whatever is left over.
-const RESERVE_STEP_BYTES: u64 = 64 << 10;
 /// The space is measured again once the free bytes divided by this are written.
 const MEASURE_DIVISOR: u64 = 32;
 /// A volume with this much left is not nearly full, however large it is.
@@ -137,18 +136,6 @@ impl Gauge {
             let _ = fallocate(&file, FallocateFlags::empty(), 0, bytes);
         }
     }
-}
-
-/// Gives up a part of the reserve, and returns whether any was left.
-pub(super) fn shrink_reserve(dir: &Path) -> io::Result<bool> {
-    let path = dir.join(RESERVE);
-    let bytes = path.metadata()?.len();
-    if bytes == DISK_RESERVE_BYTES {
-        tracing::warn!(dir = %dir.display(), "the disk is full; using the reserve");
-    }
-
-    File::options().write(true).open(path)?.set_len(bytes.saturating_sub(RESERVE_STEP_BYTES))?;
-    Ok(bytes > 0)
 }
 
 /// The bytes that this process may still write to the file system of `dir`.
