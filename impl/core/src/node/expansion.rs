@@ -22,7 +22,7 @@ pub(super) struct Waitlist {
 }
 
 fn has_room(proposer: &Proposer, config: &Config) -> bool {
-    proposer.pending_bytes < config.window_bytes.into()
+    proposer.weighs_less_than(config.window_bytes.into())
 }
 
 impl Waitlist {
@@ -45,7 +45,7 @@ impl Waitlist {
 
         // Once a write waits, all others wait behind it. They could otherwise keep the window full for ever.
         let expands = || operations.iter().any(|operation| operation.auth_entries() > 0);
-        if self.order.is_empty() && (has_room(proposer, config) || !expands()) {
+        if self.order.is_empty() && (!expands() || has_room(proposer, config)) {
             return true;
         }
 
@@ -59,9 +59,10 @@ impl Waitlist {
 impl Node {
     /// Lets the waiting connections begin one write each, in turn, until the window is full again.
     pub(super) fn serve_waitlist(&mut self, effects: &mut Effects<Node>) {
-        while has_room(&self.proposer, &self.config)
-            && let Some(connection) = self.frontend.waitlist.order.pop_front()
+        while let Some(&connection) = self.frontend.waitlist.order.front()
+            && has_room(&self.proposer, &self.config)
         {
+            self.frontend.waitlist.order.pop_front();
             self.frontend.waitlist.members.remove(&connection);
             self.frontend.waitlist.turn = Some(connection);
             self.serve(connection, effects);

@@ -67,6 +67,17 @@ impl Proposer {
         self.pending.len() + self.waiting.len()
     }
 
+    /// Whether the pending and the waiting commands together weigh less than `bytes`.
+    pub(super) fn weighs_less_than(&self, bytes: u64) -> bool {
+        let mut total = self.pending_bytes;
+        let mut waiting = self.waiting.iter();
+        while total < bytes {
+            let Some((_, command)) = waiting.next() else { return true };
+            total += command.weight();
+        }
+        false
+    }
+
     /// The catalog operations in the pending and waiting commands.
     pub(super) fn catalog_operations(&self) -> impl Iterator<Item = &Operation> {
         self.pending.iter().chain(&self.waiting).flat_map(|(_, command)| match &**command {
