@@ -13,6 +13,7 @@ use crate::verdict::Run;
 use quorate_spec::Spec;
 use serde::Serialize;
 use serde_json::{Map, Value};
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -29,7 +30,7 @@ pub struct Divergence {
 }
 
 impl Divergence {
-    /// Whether the divergence is only in labels, sentences and triggers.
+    /// Whether the divergence is only in labels, sentences and triggers, or in fields that a struct has gained or lost.
     ///
     /// [`verify`] compares steps, states and findings first, and reports those at `step N`. A divergence
     /// under `harness.` or `#meta.` therefore means that all of them agree.
@@ -49,11 +50,27 @@ pub struct Verified {
     pub notices: Vec<String>,
 }
 
-/// Replays the steps of `trace` in `model`; every state must equal the one in the file.
+/// Replays the steps of `trace` in `model`; every state must equal the one in the file. A struct within a variable may
+/// have gained or lost fields, as code does between two releases; all other fields must still agree.
 ///
 /// # Errors
 /// [`Divergence`] at the first step that is not enabled or leads to another state.
 pub fn replay<M>(model: &M, form: &Form<M>, trace: &Trace) -> Result<Run<M>, Divergence>
+where
+    M: Spec,
+    M::State: Clone,
+    M::Action: Clone + Debug,
+{
+    replay_noting_fields(model, form, trace, &mut None)
+}
+
+/// Like [`replay`]. `other_fields` gets the first difference that is only in which fields a struct has.
+fn replay_noting_fields<M>(
+    model: &M,
+    form: &Form<M>,
+    trace: &Trace,
+    other_fields: &mut Option<Divergence>,
+) -> Result<Run<M>, Divergence>
 where
     M: Spec,
     M::State: Clone,
@@ -65,7 +82,14 @@ where
         // The trace may be older than the model's choice of this spelling.
         let mut recorded = recorded.next().unwrap_or_default();
         join_with_dots(&mut recorded, form.dotted);
-        compare_states(step, &recorded, &Value::Object(form.vars_or_panic(model, state).0))
+        let mut actual = Value::Object(form.vars_or_panic(model, state).0);
+        let Err(difference) = compare_states(step, &recorded, &actual) else { return Ok(()) };
+
+        for (recorded, actual) in shared_parts(&mut recorded, &mut actual) {
+            keep_shared_fields(recorded, actual);
+        }
+        other_fields.get_or_insert(difference);
+        compare_states(step, &recorded, &actual)
     };
     let token = harness.steps.first().map(|step| step.token.as_str()).unwrap_or_default();
     let chosen = guarded(0, || init_index(token).and_then(|index| steps::initial_at(model, index)))?;
@@ -151,7 +175,8 @@ where
     let recorded = harness_of(trace)?;
     let hash = model_hash(model, form);
     let changed = recorded.check.model_hash != hash;
-    let run = replay(model, form, trace).map_err(|mut divergence| {
+    let mut other_fields = None;
+    let run = replay_noting_fields(model, form, trace, &mut other_fields).map_err(|mut divergence| {
         if changed {
             divergence.what.push_str(&format!(
                 "; the model has changed since the trace was written (its hash is now {hash})"
@@ -166,6 +191,11 @@ where
     same("loop", &trace.loop_start, &fresh.loop_start, last)?;
     same("#meta.status", &trace.status, &fresh.status, last)?;
     compare_verdict(&recorded.check, &harness_of(&fresh)?.check, last)?;
+    if let Some(Divergence { at, what, .. }) = other_fields {
+        let what =
+            format!("{at}: {what}; every step replays, but the state has other fields: rerun its check");
+        return Err(differs("harness.steps", what, last));
+    }
     compare_enabled(recorded, harness_of(&fresh)?, last)?;
     compare_harness(recorded, harness_of(&fresh)?, last).map_err(|mut divergence| {
         let cause =
@@ -224,6 +254,31 @@ fn compare_states(step: usize, recorded: &Value, actual: &Value) -> Result<(), D
         count => format!(" (and {} more)", count - 1),
     };
     Err(diverges_at(step, format!("the state differs: {first}{more}")))
+}
+
+/// The items or fields that both values have, in pairs.
+fn shared_parts<'v>(one: &'v mut Value, other: &'v mut Value) -> Vec<(&'v mut Value, &'v mut Value)> {
+    match (one, other) {
+        (Value::Array(one), Value::Array(other)) => one.iter_mut().zip(other).collect(),
+        (Value::Object(one), Value::Object(other)) => {
+            let mut others = BTreeMap::from_iter(other);
+            one.iter_mut().filter_map(|(name, part)| Some((part, others.remove(name)?))).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Removes from each struct the fields that its counterpart lacks. Structs without a field in common stay different.
+fn keep_shared_fields(one: &mut Value, other: &mut Value) {
+    if let (Value::Object(one), Value::Object(other)) = (&mut *one, &mut *other)
+        && one.keys().any(|name| other.contains_key(name))
+    {
+        one.retain(|name, _| other.contains_key(name));
+        other.retain(|name, _| one.contains_key(name));
+    }
+    for (one, other) in shared_parts(one, other) {
+        keep_shared_fields(one, other);
+    }
 }
 
 /// Earlier releases took a state with the two fields `tag` and `value` for a variant, and stored it as one variable.

@@ -121,6 +121,18 @@ fn traces_of_b4539b54_replay() {
     assert_replays("b4539b54");
 }
 
+/// The server's executor has since gained a field.
+#[test]
+fn a_new_field_hides_no_other_difference() {
+    let text = gunzip(&data("traces/30a3ba3/paxos-server-planted-agreed-p09-refines.itf.json.gz"));
+    let (code, output) = replay(&text);
+    assert!(code == 0 && output.contains("the state has other fields"), "{output}");
+
+    let (code, output) =
+        replay(&text.replacen(r##""applied":{"#bigint":"0"}"##, r##""applied":{"#bigint":"7"}"##, 1));
+    assert!(code == 1 && output.contains("executor.applied is 0, the trace says 7"), "{output}");
+}
+
 #[test]
 fn the_explorer_replays_traces_of_renamed_models_and_scopes() {
     for name in ["balance-turns-planted-B05-RB-S6", "lock-tree-planted-L15-reign-LK-S10"] {
