@@ -84,12 +84,14 @@ fn assert_replays(stem: &str, records: &[Record]) {
 
 #[test]
 fn every_variant_and_field_decodes_to_what_was_stored() {
-    assert_lines(&decode::<NodeRecord>("lock-specimens.log"), "lock-specimens.jsonl");
+    for stem in ["lock-specimens", "lock-hash-specimens"] {
+        assert_lines(&decode::<NodeRecord>(&format!("{stem}.log")), &format!("{stem}.jsonl"));
+    }
 }
 
 #[test]
 fn the_specimens_hold_every_variant_and_field_that_can_be_stored_today() {
-    assert_lines(&specimens::<NodeRecord>(), "lock-specimens.jsonl");
+    assert_lines(&specimens::<NodeRecord>(), "lock-hash-specimens.jsonl");
 }
 
 #[test]

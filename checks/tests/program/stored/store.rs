@@ -36,12 +36,14 @@ fn assert_reads(stem: &str, records: &[Record]) {
 
 #[test]
 fn every_variant_and_field_decodes_to_what_was_stored() {
-    assert_lines(&decode::<NodeRecord>("store-specimens.log"), "store-specimens.jsonl");
+    for stem in ["store-specimens", "store-hash-specimens"] {
+        assert_lines(&decode::<NodeRecord>(&format!("{stem}.log")), &format!("{stem}.jsonl"));
+    }
 }
 
 #[test]
 fn the_schema_has_exactly_the_stored_variants_and_fields() {
-    assert_lines(&specimens::<NodeRecord>(), "store-specimens.jsonl");
+    assert_lines(&specimens::<NodeRecord>(), "store-hash-specimens.jsonl");
 }
 
 #[test]
