@@ -57,7 +57,7 @@ pub(super) struct Capacity {
 }
 
 impl Node {
-    /// The maximum [stored bytes](State::stored_bytes) for which a majority of the voters has disk space.
+    /// The maximum [stored bytes](super::State::stored_bytes) for which a majority of the voters has disk space.
     /// This node refuses writes that add data beyond this limit.
     pub fn disk_limit(&self) -> Option<u64> {
         self.proposer.disk_limit

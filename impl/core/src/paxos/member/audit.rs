@@ -151,11 +151,14 @@ impl<A: Replicated<Command: Stop>> Member<A> {
         }
     }
 
-    /// A member that is down may still run a release that cannot decode a term's entry.
+    /// A member that is down may still run a release that cannot decode a term's entry. A report from before the first
+    /// configuration names no cluster, so its sender may belong to another.
     fn can_all_compare(&self) -> bool {
         self.survey.nodes().filter(|peer| *peer != self.id()).all(|peer| {
             let disk = self.contacts[usize::from(peer.0)].comparing_disk;
-            self.survey.recent(peer).is_some_and(|report| Some(report.disk) == disk)
+            self.survey
+                .recent(peer)
+                .is_some_and(|report| report.configuration > 0 && Some(report.disk) == disk)
         })
     }
 
