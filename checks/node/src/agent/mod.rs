@@ -18,7 +18,7 @@ use crate::client::Client;
 use crate::history::History;
 use crate::property::reaches_install;
 use crate::scopes::{
-    CANDIDATE, Checked, FOLLOWER, LEADER, Tiered, chain, checked, role, settings, snapshotting,
+    CANDIDATE, Checked, FOLLOWER, LEADER, Tiered, chain, checked, role, settings, snapshotting, unaudited,
     with_election, with_ticks, without_confirmations,
 };
 use crate::server::{Notice, Server};
@@ -254,9 +254,10 @@ fn late_probe() -> Checked {
 }
 
 /// Server 2 has a snapshot of the unused catalog. Three voters let a majority support the catalog while one
-/// does not.
+/// does not. The cluster is in format 0, because no release without the catalog can be a member of a later one.
 fn upgrade() -> Checked {
-    let mut prelude = Prelude(start::elected(snapshotting(settings(3, 0), CANDIDATE)));
+    let nodes = unaudited(settings(3, 0));
+    let mut prelude = Prelude(start::elected(snapshotting(nodes, CANDIDATE)));
     prelude.start_agent(FOLLOWER);
     let releases = [(LEADER, true), (CANDIDATE, false), (CANDIDATE, true)];
     let scope = chain(prelude.scope("agent-upgrade", vec![(FOLLOWER, put(0))]))

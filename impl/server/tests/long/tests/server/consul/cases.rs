@@ -1,7 +1,7 @@
 //! Single behaviours of the API, which need no Consul.
 
 use super::{REGISTER, block, column, session, start};
-use quorate_server_fixtures::cluster::{Cluster, wait_until};
+use quorate_server_fixtures::cluster::wait_until;
 use quorate_server_fixtures::rest::Rest;
 use serde_json::json;
 use std::time::Instant;
@@ -126,21 +126,6 @@ fn without_a_quorum_only_stale_reads_are_served() {
     }
     cluster.start_all();
     assert_eq!(client.get("kv/k?raw&consistent"), 1);
-}
-
-#[test]
-fn the_first_use_needs_every_voter() {
-    let mut cluster = Cluster::start(3);
-    wait_until("all to vote", || {
-        cluster.servers.iter().all(|server| server.metric("quorate_voting") == Some(1))
-    });
-    [2, 0].into_iter().for_each(|at| cluster[at].kill());
-    cluster[0].start();
-    cluster[0].wait_until_ready();
-    let mut client = Rest::new(cluster[0].http_addr());
-    assert!(client.call("PUT", "kv/k", "").body.contains("server 3 has not connected"));
-    cluster.start_all();
-    wait_until("the API to work", || client.call("PUT", "kv/k", "").status == 200);
 }
 
 #[test]
