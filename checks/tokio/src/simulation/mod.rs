@@ -80,6 +80,8 @@ use std::time::{Duration, SystemTime};
 ///
 /// ```standalone_crate
 /// use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
+/// use std::time::Duration;
+/// use tokio::time::sleep;
 ///
 /// // SAFETY: no reference into a static leaves its host.
 /// quorate_tokio::intercept_io!(unsafe fresh_statics);
@@ -89,10 +91,19 @@ use std::time::{Duration, SystemTime};
 /// fn main() {
 /// #   if cfg!(not(target_os = "linux")) { return }
 ///     let simulation = quorate_tokio::Simulation::new(|sim| {
-///         sim.host("db", || async { assert_eq!(STARTS.fetch_add(1, SeqCst), 0) });
-///         sim.client("app", async { assert_eq!(STARTS.load(SeqCst), 0) });
+///         sim.host("db", || async {
+///             assert_eq!(STARTS.fetch_add(1, SeqCst), 0);
+///             std::future::pending::<()>().await
+///         });
+///         sim.client("app", async {
+///             sleep(Duration::from_secs(1)).await;
+///             quorate_tokio::kill("db");
+///             quorate_tokio::restart("db");
+///             sleep(Duration::from_secs(1)).await;
+///             assert_eq!(STARTS.load(SeqCst), 0);
+///         });
 ///     });
-///     simulation.kills(1).check();
+///     simulation.check();
 /// }
 /// ```
 ///

@@ -25,9 +25,11 @@ fn a_crash_stops_the_check_unless_shared_statics_are_waived() {
                 serve(move |new| if is_static { &VALUE } else { &own }.fetch_max(new, SeqCst))
             });
             sim.client("app", async {
-                if call_once(7).await.is_ok() {
+                // A machine that loses power sends no reset, so a call needs a timeout.
+                let call = async |value| tokio::time::timeout(SECOND, call_once(value)).await.ok()?.ok();
+                if call(7).await.is_some() {
                     pause(2 * SECOND).await;
-                    assert_ne!(call_once(0).await.ok(), Some(0), "a lost value");
+                    assert_ne!(call(0).await, Some(0), "a lost value");
                 }
             });
         });
