@@ -423,7 +423,15 @@ impl Spec for Tla {
     fn after_runs(&self) -> Remarks {
         let mut remarks = self.remarks();
         for name in &self.sources.config.postconditions {
-            remarks.lines.push(format!("not evaluated: POSTCONDITION {name} (it applies only to a search)"));
+            // TLC evaluates it after `-simulate`, so the user of that option expects a verdict.
+            if self.sources.config.is_simulated {
+                let advice = "use a configuration without it";
+                remarks.failures.push(format!("undecided: POSTCONDITION {name} needs a search; {advice}"));
+            } else {
+                remarks
+                    .lines
+                    .push(format!("not evaluated: POSTCONDITION {name} (it applies only to a search)"));
+            }
         }
         for part in &self.program().unjudged {
             if matches!(part, Unjudged::Conjunct { .. }) {

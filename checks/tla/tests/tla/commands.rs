@@ -173,7 +173,7 @@ fn a_postcondition_is_judged_by_the_statistics_of_the_search() {
     let folder = with(r#"TLCGet("stats").diameter = 9"#);
     assert_ends(&folder, "M", 1, &["POSTCONDITION After is false", ".diameter = 4"]);
     assert_eq!(unmet(&folder, "M", 1), [["After", "violated"]]);
-    assert_ends(&folder, "M -simulate num=1", 0, &["not evaluated: POSTCONDITION After"]);
+    assert_ends(&folder, "M -simulate num=1", 3, &["POSTCONDITION After needs a search"]);
 
     assert_eq!(unmet(&with("1 \\div 0 = 1"), "M", 1), [["no-error", "error"]]);
     assert_eq!(unmet(&with("TLCGet(7) = 1"), "M", 3), [["After", "bounded"]]);
