@@ -16,7 +16,10 @@ pub(super) struct Members {
 
 impl Members {
     pub(super) fn observe(api: &Api) -> Members {
-        Members { servers: api.servers(), status: api.engine.status(), health: api.engine.health() }
+        // Consul's API would give the HTTP address for a server that has no port for peers.
+        let membership = api.engine.links().membership();
+        let servers = membership.members().iter().map(|member| member.server.clone()).collect();
+        Members { servers, status: api.engine.status(), health: api.engine.health() }
     }
 
     /// The full reason may name other members.

@@ -4,7 +4,7 @@ use super::{browse, scene, state};
 use crate::consul::{column, session, start};
 use crate::members::wait_for_list;
 use quorate_server_fixtures::client::{Client, EPHEMERAL, PERSISTENT, create, exists, four_letters};
-use quorate_server_fixtures::cluster::{wait_for, wait_until};
+use quorate_server_fixtures::cluster::{Server, wait_for, wait_until};
 use serde_json::json;
 
 #[test]
@@ -21,6 +21,18 @@ fn a_member_without_a_vote_is_shown_as_member_list_shows_it() {
         wait_for_list(server, members["rows"][2]["problem"].as_str().unwrap());
         wait_for_list(server, members["tolerance"].as_str().unwrap());
     }
+}
+
+#[test]
+fn a_server_without_a_port_for_peers_shows_none() {
+    let mut server = Server::new(1);
+    server.args.clear();
+    server.add_args(&["--zk-addr", "127.0.0.1:0", "--http-addr", &server.http_addr().to_string()]);
+    server.start();
+    server.wait_until_ready();
+
+    let members = state(&server, "view=members");
+    assert!(column(&members["members"]["rows"], "/address")[0].ends_with(":0"), "{members}");
 }
 
 #[test]
