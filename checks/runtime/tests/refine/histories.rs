@@ -308,7 +308,7 @@ fn drawn_run(seed: u64) -> usize {
     run.serve(&all, 1);
     run.rounds(12);
 
-    // Whoever still runs beside a leader's majority has that majority's history.
+    // A replica that runs beside a leader's majority has that majority's history.
     let serving = run.serving();
     for node in &serving {
         let is_opposed = |voter: &&u16| {

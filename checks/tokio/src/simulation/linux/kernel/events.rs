@@ -13,7 +13,7 @@ use crate::simulation::run::{Cut, Failure, Fault, HostId, Millis, Wait, seconds}
 /// the clock.
 const BUSY_STEPS: u64 = 1_000;
 
-/// So many of those steps take a millisecond. That is a little faster than Linux, so that no timeout fires here that
+/// This many such steps take a millisecond. That is a little faster than Linux, so that no timeout fires here that
 /// would not fire there.
 const STEPS_PER_MILLI: u64 = 250;
 

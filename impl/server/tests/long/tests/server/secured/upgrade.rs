@@ -1,4 +1,4 @@
-//! A cluster that an earlier release has founded refuses a formerly ignored setting until it is removed, or opted in to.
+//! A cluster that an earlier release has founded refuses a setting that it ignored until it is removed, or opted in to.
 
 use super::deployment::{
     JAAS_FLAG, append, assert_needs_opt_in, configure, make_oldest, skips_acl, spawn, start,
