@@ -111,7 +111,7 @@ pub(super) fn listed(id: String, file: String, trace: &Trace) -> ListedRun {
 }
 
 /// The group under which the page lists a run; the group `failure` is titled "Unexpected". `groupOf` in
-/// `checks/explorer/src/core/words.ts` applies the same rule to a single trace, so keep the two in sync.
+/// `checks/harness/explorer/src/core/words.ts` applies the same rule to a single trace, so keep the two in sync.
 fn group(trace: &Trace) -> &'static str {
     let Some(check) = trace.harness.as_ref().map(|harness| &harness.check) else { return "foreign" };
     let is_broken = matches!(check.verdict.as_str(), "violated" | "panicked");

@@ -1,7 +1,7 @@
 //! The explorer that `quorate explore` starts: a local web server and its page. The page shows what is verified and
 //! every stored run, and lets you step through any registered model.
 //!
-//! The page is one self-contained file ([`PAGE`], built from `checks/explorer` in the repository). The server sends
+//! The page is one self-contained file ([`PAGE`], built from `checks/harness/explorer` in the repository). The server sends
 //! it, and `trace export` writes it with a trace embedded. An exported page needs no server and no network.
 //!
 //! The server listens only on the loopback interface. It answers only requests whose `Host` is that interface,

@@ -6,7 +6,7 @@
 //!
 //! To add a part, fill it in `builder.rs`, compare it in `verify.rs`, and renumber it in `explorer/export.rs` if it
 //! refers to steps. The compiler enforces all three. The explorer's page reads it in
-//! `checks/explorer/src/core/itf.ts`, and the fixtures in `checks/explorer/fixtures` should show it.
+//! `checks/harness/explorer/src/core/itf.ts`, and the fixtures in `checks/harness/explorer/fixtures` should show it.
 
 use super::states::States;
 use serde::{Deserialize, Serialize};

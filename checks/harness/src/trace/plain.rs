@@ -1,7 +1,7 @@
 //! Interprets a trace that another tool wrote: its actions, processes, stuttering steps and loop.
 //!
 //! The terminal and Markdown print a [`PlainRun`]. The explorer's page also works without this program, so it applies the
-//! same rules itself; `checks/explorer/fixtures/readings.json` has the cases on which both are tested.
+//! same rules itself; `checks/harness/explorer/fixtures/readings.json` has the cases on which both are tested.
 
 use super::diff::{Change, changes_in, is_shown};
 use super::format::{ACTION_TAKEN, PICKS, Trace};

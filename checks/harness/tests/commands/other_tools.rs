@@ -27,7 +27,7 @@ struct Reading {
 #[test]
 fn the_terminal_and_markdown_read_each_file_as_the_page_does() {
     let cases: Vec<Reading> =
-        serde_json::from_str(include_str!("../../../explorer/fixtures/readings.json")).unwrap();
+        serde_json::from_str(include_str!("../../explorer/fixtures/readings.json")).unwrap();
     for Reading { name, file, steps, lanes, forever } in cases {
         let [terminal, markdown] = printed(&file, &[]);
         let listed = terminal

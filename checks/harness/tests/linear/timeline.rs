@@ -106,8 +106,7 @@ fn the_explorers_fixture_is_what_linearize_writes() {
     harness.extra["history"]["source"] = json!("");
     trace.harness = Some(harness);
 
-    let fixture =
-        concat!(env!("CARGO_MANIFEST_DIR"), "/../../explorer/fixtures/histories/partition.itf.json");
+    let fixture = concat!(env!("CARGO_MANIFEST_DIR"), "/../explorer/fixtures/histories/partition.itf.json");
     if std::env::var_os("QUORATE_PIN").is_some() {
         trace.save(fixture.as_ref()).unwrap();
     }

@@ -1,4 +1,4 @@
-//! The tests of the explorer's page that need this program. They are in `checks/explorer/test`.
+//! The tests of the explorer's page that need this program. They are in `checks/harness/explorer/test`.
 
 use quorate::registry::{Check, Context, Expect, Identity};
 use quorate::spec::Tier;
@@ -7,9 +7,9 @@ use std::process::Command;
 
 /// The command that runs a folder of tests; `None` if a tool is missing.
 fn suite(name: &str) -> Option<Command> {
-    let explorer = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../explorer");
+    let explorer = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../harness/explorer");
     if Command::new("node").arg("--version").output().is_err() || !explorer.join("node_modules").exists() {
-        quorate_skip::skip("node or `npm ci --prefix checks/explorer`");
+        quorate_skip::skip("node or `npm ci --prefix checks/harness/explorer`");
         return None;
     }
 

@@ -5,7 +5,7 @@ use anyhow::{Context, Result, ensure};
 use std::fs::{self, File};
 use std::process::Command;
 
-const DIRECTORY: &str = "checks/explorer";
+const DIRECTORY: &str = "checks/harness/explorer";
 const PAGE: &str = "checks/harness/assets/board.html";
 
 /// Runs a script of the explorer's `package.json`. A missing tool skips the step, unless `QUORATE_REQUIRE_ALL` is set.
@@ -13,7 +13,7 @@ pub(super) fn npm(job: &mut Job<'_>, script: &str) -> Result<()> {
     let missing = if Command::new("node").arg("--version").output().is_err() {
         "node is not installed"
     } else if !job.root.join(DIRECTORY).join("node_modules").exists() {
-        "the explorer's packages are not installed (npm ci --prefix checks/explorer)"
+        "the explorer's packages are not installed (npm ci --prefix checks/harness/explorer)"
     } else {
         return job.run(&format!("npm run --silent --prefix {DIRECTORY} {script}")).map(drop);
     };

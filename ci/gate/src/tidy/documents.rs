@@ -94,7 +94,7 @@ pub(super) fn dependency_table(workspace: &Workspace, findings: &mut Findings) -
         .map(|dependency| &*dependency.name)
         .collect();
     let npm: serde_json::Value = serde_json::from_str(
-        workspace.files.get("checks/explorer/package.json").map_or("{}", String::as_str),
+        workspace.files.get("checks/harness/explorer/package.json").map_or("{}", String::as_str),
     )?;
     let sections =
         ["dependencies", "devDependencies"].into_iter().filter_map(|section| npm[section].as_object());

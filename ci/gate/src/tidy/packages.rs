@@ -6,7 +6,7 @@ use cargo_metadata::{DependencyKind, Metadata, Package};
 use std::collections::BTreeSet;
 
 const PROTOCOL_CHECKS: &str =
-    "checks/faults checks/harness checks/models checks/spec impl/core impl/flat impl/machine model";
+    "checks/faults checks/harness checks/models checks/harness/spec impl/core impl/flat impl/machine model";
 
 /// Each row has a package, and the workspace members that it and its tests may depend on. Packages are named
 /// by their directory; a trailing `/` matches all packages in and below that directory. The first matching
@@ -36,19 +36,19 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/tower/tests/traffic", "impl/tower"),
     ("impl/server/tests/long", "impl/"),
     ("impl/", "impl/core impl/flat impl/machine"),
-    ("model", "checks/spec impl/flat"),
-    ("checks/spec", ""),
+    ("model", "checks/harness/spec impl/flat"),
+    ("checks/harness/spec", ""),
     ("checks/tests/loom", "impl/flat impl/machine"),
-    ("checks/harness", "checks/spec impl/flat impl/machine impl/internal/memory impl/wire"),
+    ("checks/harness", "checks/harness/spec impl/flat impl/machine impl/internal/memory impl/wire"),
     (
         "checks/harness/tests",
-        "checks/harness checks/spec impl/flat impl/machine impl/internal/memory impl/wire",
+        "checks/harness checks/harness/spec impl/flat impl/machine impl/internal/memory impl/wire",
     ),
-    ("checks/distributed", "checks/harness"),
+    ("checks/harness/distributed", "checks/harness"),
     ("checks/tla", "checks/harness"),
     ("checks/tokio", "checks/harness"),
-    ("checks/foreign", "checks/harness checks/spec"),
-    ("checks/models", "checks/harness checks/spec impl/flat impl/machine model"),
+    ("checks/foreign", "checks/harness checks/harness/spec"),
+    ("checks/models", "checks/harness checks/harness/spec impl/flat impl/machine model"),
     ("checks/server", "checks/harness model"),
     ("checks/faults", "checks/harness impl/machine"),
     ("checks/paxos", PROTOCOL_CHECKS),

@@ -375,7 +375,7 @@ fn dead_links_and_anchors_are_found() {
 #[test]
 fn the_dependency_table_matches_the_manifests() {
     let fixture = package(
-        "checks/explorer",
+        "checks/harness/explorer",
         "x",
         &[("package.json", r#"{"dependencies": {"a": "1"}, "devDependencies": {"b": "1"}}"#)],
     );

@@ -1,5 +1,5 @@
 //! The field `history` of a trace: operations and faults on a time axis, and the result for each key. The explorer
-//! reads it in `checks/explorer/src/core/history.ts`.
+//! reads it in `checks/harness/explorer/src/core/history.ts`.
 
 use super::recording::Recording;
 use super::value::Value;

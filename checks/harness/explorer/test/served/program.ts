@@ -8,7 +8,7 @@ import { after } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { keep, open } from "../browser/lib.mjs";
 
-export const workspace = join(import.meta.dirname, "../../../..");
+export const workspace = join(import.meta.dirname, "../../../../..");
 
 export const required = (name: string): string => process.env[name] ?? assert.fail(`expected the variable ${name}`);
 

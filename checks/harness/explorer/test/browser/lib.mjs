@@ -12,7 +12,7 @@ import { gzipSync } from "node:zlib";
 import { fixtures } from "../../fixtures/generate.mjs";
 
 export const here = dirname(fileURLToPath(import.meta.url));
-export const board = join(here, "../../../harness/assets/board.html");
+export const board = join(here, "../../../assets/board.html");
 export const names = Object.keys(fixtures);
 export const scratch = mkdtempSync(join(tmpdir(), "board-"));
 /** Folder for screenshots of failures. */

@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { launch, open } from "./test/browser/lib.mjs";
 
 const here = dirname(fileURLToPath(import.meta.url));
-const root = join(here, "../..");
+const root = join(here, "../../..");
 const TESTS = ["test", "--workspace", "--test", "quick", "--test", "loom"];
 
 /** Builds and runs the checks, and returns what cargo has built for them. */

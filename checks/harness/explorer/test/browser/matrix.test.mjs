@@ -124,7 +124,7 @@ test("a run whose model the program lacks names the program that wrote it, befor
 });
 
 test("the page in the checkout opens a counterexample of each protocol without a server", { skip }, async () => {
-  await on(new URL("../../../../docs/counterexamples.html", import.meta.url).href, async (page, seen) => {
+  await on(new URL("../../../../../docs/counterexamples.html", import.meta.url).href, async (page, seen) => {
     const index = page.url();
     for (const [position, protocol] of ["lock", "balance", "paxos"].entries()) {
       await page.goto(index);

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const here = dirname(fileURLToPath(import.meta.url));
-const target = join(here, "../harness/assets/board.html");
+const target = join(here, "../assets/board.html");
 /** The size limit of the page, in bytes. */
 const BUDGET = 262_000;
 
