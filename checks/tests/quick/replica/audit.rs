@@ -1,5 +1,5 @@
 //! The limits of the comparison of histories. No disk of these runs is reverted, so all members of a cluster have one
-//! history. `checks/runtime` has the runs in which they do not.
+//! history. `checks/tests/slow/runtime` has the runs in which they do not.
 
 use super::machine::Replica;
 use super::mapping::World;

@@ -1,4 +1,4 @@
-//! Checks that the timed runs of a simulated deployment detect the mutants in `checks/deployment/mutants`.
+//! Checks that the timed runs of a simulated deployment detect the mutants in `checks/server/deployment/mutants`.
 
 use super::patch;
 use super::schema::{Schema, VARIABLE};

@@ -11,7 +11,7 @@ use std::fs;
 use std::path::Path;
 
 pub(super) const DIRECTORY: &str = "checks/mutants/patches";
-const DEPLOYMENT_DIRECTORY: &str = "checks/deployment/mutants";
+const DEPLOYMENT_DIRECTORY: &str = "checks/server/deployment/mutants";
 
 #[derive(Default)]
 pub(super) struct Mutant {

@@ -150,7 +150,7 @@ fn a_mutant_of_the_deployment_must_violate_its_own_property() {
     for (id, limit) in [("found", "+    2"), ("missed", "+    3")] {
         let diff = PATCH.split_once("steps: 2\n").unwrap().1.replace("+    2", limit);
         let patch = format!("what: another limit\nbreaks: AV-2\nfrom: 7\n{diff}");
-        fixture.write(&format!("checks/deployment/mutants/{id}.patch"), &patch);
+        fixture.write(&format!("checks/server/deployment/mutants/{id}.patch"), &patch);
     }
 
     let mut job = Job::new(&fixture.root, "step");
@@ -158,7 +158,7 @@ fn a_mutant_of_the_deployment_must_violate_its_own_property() {
     deployment::run(&mut job, "found").unwrap();
     assert_fails(deployment::run(&mut job, "missed"), "missed: expected a run that violates AV-2");
 
-    let found = "checks/deployment/mutants/found.patch";
+    let found = "checks/server/deployment/mutants/found.patch";
     let patch = std::fs::read_to_string(fixture.root.join(found)).unwrap();
     fixture.write(found, &patch.replace("breaks: AV-2", "breaks: AV-2 AV-3"));
     assert_fails(deployment::run(&mut job, "found"), "found: expected a run that violates AV-3");

@@ -45,8 +45,7 @@ pub(super) fn model_meets_core(workspace: &Workspace, findings: &mut Findings) -
 
 /// Whether the file `path` may import the code of `protocol`.
 fn may_use(path: &str, protocol: &str) -> bool {
-    let directories =
-        ["model/src/", "impl/core/src/", "checks/models/src/", "checks/tests/program/", "checks/"];
+    let directories = ["model/src/", "impl/core/src/", "checks/models/src/", "checks/tests/slow/", "checks/"];
     let Some((directory, rest)) =
         directories.iter().find_map(|directory| Some((directory, path.strip_prefix(directory)?)))
     else {

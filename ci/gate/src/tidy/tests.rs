@@ -86,7 +86,7 @@ fn a_feature_that_only_tests_enable_is_found() {
     for program in ["tour", "quorate", "quorated", "quorate-ci"] {
         fixture.write(&format!("checks/src/bin/{program}.rs"), "");
     }
-    fixture.write("checks/tests/program/cli.rs", "");
+    fixture.write("checks/tests/slow/cli.rs", "");
     let in_run = "ci/features/Cargo.toml:1: `cargo run` builds json";
     expect(&fixture, units::shared_build, &[in_run]);
     fixture.package("ci/features", "features", &format!("[dependencies]\n{with_feature}")).manifest(exclude);

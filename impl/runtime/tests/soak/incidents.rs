@@ -1,4 +1,4 @@
-//! Strangers, lost exports, twins, and slow or reverted disks, as real processes. The simulated scenarios in `checks/runtime`
+//! Strangers, lost exports, twins, and slow or reverted disks, as real processes. The simulated scenarios in `checks/tests/slow/runtime`
 //! have more variants.
 
 use super::console::Console;

@@ -14,7 +14,7 @@ import { explorer } from "./program.ts";
 const FILES = 200;
 
 /** A trace that a release has written. */
-const STORED = "../../../../tests/program/stored/data/traces/30a3ba3/paxos-core-planted-p11-duel-refines.itf.json.gz";
+const STORED = "../../../../tests/slow/stored/data/traces/30a3ba3/paxos-core-planted-p11-duel-refines.itf.json.gz";
 
 /** Changes one part of a trace, which may leave it valid. */
 function damage(random: Random, file: Json): void {

@@ -134,7 +134,7 @@ pub struct Scope<M: Machine, G = ()> {
     /// This is a bound, not an equivalence. A delayed write differs from an atomic one in two ways: a crash
     /// can lose it, and it changes the order in which a replica counts its own vote and the others'. The
     /// second effect is explored only for replicas that may still crash. On the Paxos core, a comparison of
-    /// both searches found no missed quiescent abstract state (`checks/tests/program/paxos/dead.rs`).
+    /// both searches found no missed quiescent abstract state (`checks/tests/slow/paxos/dead.rs`).
     pub foretold: bool,
     /// Whether a replica may also crash while it handles an input, between two of the resulting outputs.
     pub crash_within: bool,

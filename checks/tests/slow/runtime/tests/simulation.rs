@@ -20,8 +20,8 @@ use std::time::Duration;
 quorate_tokio::intercept_io!(unsafe fresh_statics);
 
 // The counter derives `serde::Serialize`.
-include!("../../../impl/runtime/snippets/counter.rs");
-include!("../../../impl/runtime/snippets/sum.rs");
+include!("../../../../../impl/runtime/snippets/counter.rs");
+include!("../../../../../impl/runtime/snippets/sum.rs");
 
 const RESTARTED: &str = "a restart after a reply";
 const REPLACED: &str = "a vote with a new disk";

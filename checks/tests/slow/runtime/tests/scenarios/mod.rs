@@ -18,7 +18,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-include!("../../../../impl/runtime/examples/kv/store.rs");
+include!("../../../../../../impl/runtime/examples/kv/store.rs");
 
 /// Far longer than any timer of a replica.
 const A_WHILE: Duration = Duration::from_secs(15);
