@@ -147,7 +147,7 @@ const SEEDS: &[Step] = &[
     Step::shell("deployment", "cargo run --release --locked --bin quorate-deployment -- --hours 50"),
     Step::shell(
         "balancer",
-        "QUORATE_SCENARIOS=2000 cargo test --release --locked -p quorate-proxy-tests -- --nocapture",
+        "QUORATE_SCENARIOS=2000 cargo test --release --locked -p quorate-traffic --test drawn -- --nocapture",
     ),
     Step::shell("volumes", "cargo test --workspace --locked --test volumes"),
     Step::shell("soak", "cargo test --workspace --locked --test soak"),

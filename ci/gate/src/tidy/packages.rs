@@ -29,11 +29,10 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/proxy", "impl/core impl/internal/net impl/tower impl/internal/version"),
     ("impl/core/tests/shipped", "impl/core impl/filter impl/flat impl/machine impl/wire"),
     ("impl/core/tests/library", "impl/core impl/core/tests/shipped impl/machine"),
-    ("impl/proxy/tests", "impl/"),
     ("impl/server", "impl/"),
     ("impl/server/tests/units", "impl/"),
     ("impl/server/tests/fixtures", "impl/wire"),
-    ("impl/tower/tests/traffic", "impl/tower"),
+    ("benches/traffic", "impl/tower"),
     ("impl/server/tests/long", "impl/"),
     ("impl/", "impl/core impl/flat impl/machine"),
     ("model", "checks/harness/spec impl/flat"),
@@ -85,7 +84,7 @@ const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     ("impl/runtime", "impl/internal/skip"),
     ("impl/runtime", "impl/server/tests/fixtures"),
     ("impl/tower", "impl/tower"),
-    ("impl/proxy", "impl/tower/tests/traffic"),
+    ("impl/proxy", "benches/traffic"),
 ];
 
 /// Each row has a package, and the only third-party crates that it may depend on outside tests.
