@@ -125,7 +125,7 @@ const SEARCHES: &[Step] = &[
 
 const TESTS: &[Step] = &[
     Step::in_parts("test", tiers::test_parts, tiers::test).needs("build"),
-    Step::shell("shell-defects", "impl/server/tests/long/defects/run"),
+    Step::shell("shell-defects", "impl/server/tests/defects/run"),
 ];
 
 const MUTANTS: &[Step] = &[

@@ -30,10 +30,9 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/core/tests/shipped", "impl/core impl/filter impl/flat impl/machine impl/wire"),
     ("impl/core/tests/library", "impl/core impl/core/tests/shipped impl/machine"),
     ("impl/server", "impl/"),
-    ("impl/server/tests/units", "impl/"),
     ("impl/server/tests/fixtures", "impl/wire"),
     ("benches/traffic", "impl/tower"),
-    ("impl/server/tests/long", "impl/"),
+    ("impl/server/tests", "impl/"),
     ("impl/", "impl/core impl/flat impl/machine"),
     ("model", "checks/harness/spec impl/flat"),
     ("checks/harness/spec", ""),
@@ -71,9 +70,9 @@ const ALLOWED: &[(&str, &str)] = &[
 /// Each row has a package, and a further workspace member that only its tests may depend on.
 const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     // The fault test gives the histories of real processes to the harness's linearizability checker.
-    ("impl/server/tests/long", "checks/harness"),
-    ("impl/server/tests/long", "checks/server"),
-    ("impl/server/tests/long", "checks/tokio"),
+    ("impl/server/tests", "checks/harness"),
+    ("impl/server/tests", "checks/server"),
+    ("impl/server/tests", "checks/tokio"),
     ("checks/harness/tests", "impl/internal/skip"),
     ("checks/tla", "checks/tokio"),
     ("checks/tla", "impl/internal/skip"),

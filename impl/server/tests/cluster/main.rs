@@ -1,4 +1,4 @@
-//! Short tests of `quorated` as real processes on loopback. They need Linux, and no other program. `impl/server/tests/long` has the rest.
+//! Short tests of `quorated` as real processes on loopback. They need Linux, and no other program. `impl/server/tests` has the rest.
 #![cfg(target_os = "linux")]
 
 mod failover;

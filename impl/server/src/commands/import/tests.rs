@@ -1,4 +1,4 @@
-//! Every fuzzy snapshot of a short history. `impl/server/tests/long` imports the files of a real ZooKeeper.
+//! Every fuzzy snapshot of a short history. `impl/server/tests` imports the files of a real ZooKeeper.
 
 use super::directory::list;
 use super::recover::recover;

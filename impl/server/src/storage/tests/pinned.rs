@@ -25,7 +25,7 @@ use std::{fmt::Debug, fs, io::Cursor};
 const NEWEST: &str = "v1-ipv6";
 
 static PINNED: LazyLock<Vec<(PathBuf, Files)>> = LazyLock::new(|| {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../src/storage/tests/data");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../src/storage/tests/data");
     let pin = std::env::var("QUORATE_PIN").unwrap_or_default();
     if pin == "data" {
         write_directories(&root);

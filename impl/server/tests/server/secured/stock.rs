@@ -15,7 +15,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/server/secured");
+const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/server/secured");
 
 /// A subject in OpenSSL's form, and the identity that Java derives from it.
 const SUBJECT: &str = "/DC=test/C=DE/O=a,b;c=d/CN=alice+UID=7/emailAddress=a@b";

@@ -10,7 +10,7 @@ fn the_guides_walk_through_kills_an_instance_without_a_failed_request() {
     if !["curl", "python3"].iter().all(|program| require(succeeds(program, &["--version"]), program)) {
         return;
     }
-    let guide = include_str!("../../../../../../../docs/server/proxy.md");
+    let guide = include_str!("../../../../../docs/server/proxy.md");
     let (_, section) = guide.split_once("## Try a failover").expect("the proxy's guide has this section");
     let (_, script) = section.split("```").nth(1).unwrap().split_once('\n').unwrap();
     let (cluster, ports) = (Cluster::start(1), [(); 4].map(|()| Port::reserve()));

@@ -126,7 +126,7 @@ fn a_restored_cluster_is_as_new_as_that_of_its_backup() {
     let mut cluster = configure(1, "");
     start(&mut cluster, "");
     quorated(cluster[0].dir(), &format!("snapshot save new --addr {}", cluster[0].http_addr())).unwrap();
-    cluster[0].write("old", include_bytes!("../../../../../src/storage/backup/v1.backup"));
+    cluster[0].write("old", include_bytes!("../../../src/storage/backup/v1.backup"));
 
     cluster[0].wipe();
     quorated(cluster[0].dir(), "snapshot restore new --zoo-cfg zoo.cfg").unwrap();

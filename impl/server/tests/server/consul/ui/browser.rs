@@ -40,7 +40,7 @@ fn add_markup(consul: &mut Rest, zookeeper: &mut Client) {
 
 /// The command that runs a file of browser tests.
 fn browser_tests(file: &str) -> Option<Command> {
-    let explorer = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../../checks/harness/explorer");
+    let explorer = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../checks/harness/explorer");
     let browser = std::env::var("CHROMIUM").unwrap_or("/usr/bin/chromium".to_owned());
     let has_driver = succeeds("node", &["--version"]) && explorer.join("node_modules").exists();
     let is_installed = has_driver && succeeds(&browser, &["--version"]);

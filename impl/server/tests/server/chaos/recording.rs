@@ -92,7 +92,7 @@ fn kill_during_a_line(server: &mut Server) {
     }
 }
 
-/// Each patch in `impl/server/tests/long/defects` makes this test fail.
+/// Each patch in `impl/server/tests/defects` makes this test fail.
 #[test]
 fn a_short_run_with_torn_lines_is_accepted_and_holds_no_user_data() {
     let mut cluster = short_run();

@@ -97,7 +97,7 @@ fn the_readmes_example_registers_a_service_and_resolves_it() {
     if !require(succeeds("curl", &["--version"]), "curl") || !has_dig() {
         return;
     }
-    let readme = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../../README.md")).unwrap();
+    let readme = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../README.md")).unwrap();
     let example = readme
         .split("```")
         .find(|block| block.contains("dig @127.0.0.1 -p 8600"))

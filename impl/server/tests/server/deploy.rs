@@ -15,7 +15,7 @@ use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 use std::process::Command;
 
-const DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy");
+const DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy");
 const PYTHON: &str = "/usr/bin/python3";
 
 fn read(name: &str) -> String {

@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, Receiver};
 
-const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/server/zookeeper/stock");
+const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/server/zookeeper/stock");
 
 /// A client program that talks to the test in lines. Its errors go to the test's standard error.
 pub(crate) struct Program {
@@ -82,8 +82,7 @@ fn run_recipes(mut command: Command, recipes: &[&str]) {
 #[test]
 fn the_readmes_example_takes_a_lock_with_a_greater_token_each_time() {
     const DEFAULT_ADDRESS: &str = "127.0.0.1:2181";
-    let readme =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../../README.md")).unwrap();
+    let readme = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../README.md")).unwrap();
     let (_, rest) = readme.split_once("```python\n").expect("the README has a Python example");
     let (example, _) = rest.split_once("```").unwrap();
     assert!(example.contains(DEFAULT_ADDRESS), "expected {DEFAULT_ADDRESS} in {example}");
