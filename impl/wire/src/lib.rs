@@ -53,6 +53,7 @@
 //!
 //! To test this crate, run `cargo test --test core wire::` in the repository.
 
+pub mod log;
 pub mod zookeeper;
 
 use quorate_machine::Plain;

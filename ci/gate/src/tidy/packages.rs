@@ -18,10 +18,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/core", "impl/flat impl/machine"),
     ("impl/internal/net", "impl/core"),
     ("impl/tower", "impl/core impl/flat impl/machine impl/internal/net"),
-    (
-        "impl/runtime",
-        "impl/core impl/flat impl/internal/auth impl/internal/log impl/internal/net impl/machine impl/wire",
-    ),
+    ("impl/runtime", "impl/core impl/flat impl/internal/auth impl/internal/net impl/machine impl/wire"),
     ("impl/internal/allocator", ""),
     ("impl/internal/skip", ""),
     ("impl/internal/memory", ""),
@@ -89,7 +86,7 @@ const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
 /// Each row has a package, and the only third-party crates that it may depend on outside tests.
 const ONLY: &[(&str, &str)] = &[
     ("model", "serde stateright"),
-    ("impl/wire", "crc32fast postcard thiserror"),
+    ("impl/wire", "crc32fast postcard serde thiserror"),
     ("impl/machine", "serde"),
     ("impl/core", "crc32fast foldhash postcard serde smol_str thiserror"),
 ];

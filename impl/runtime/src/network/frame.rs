@@ -1,7 +1,7 @@
 //! Frames: a length, a CRC-32 (both four bytes, little-endian), and one value in postcard's encoding.
 
 use bytes::{Buf, BytesMut};
-use quorate_log::field;
+use quorate_wire::log::field;
 use serde::{Serialize, de::DeserializeOwned};
 use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt};

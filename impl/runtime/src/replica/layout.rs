@@ -13,8 +13,8 @@ use super::service::Service;
 use crate::storage::Layout;
 use quorate_core::paxos;
 use quorate_core::paxos::member::{Audit, Durable, Write};
-use quorate_log::{BatchBuffer, ReadError, decode};
 use quorate_machine::{Plain, Replicated};
+use quorate_wire::log::{BatchBuffer, ReadError, decode};
 
 /// No write of Paxos begins with these bytes.
 const SUCCESSION: u8 = 0x7f;

@@ -1,12 +1,12 @@
 //! The file of an export: format version 1. Every later release must read it. Every function blocks.
 //!
-//! The bytes `qrexport` and the version (four bytes, little-endian) are followed by [batches](quorate_log) with the salt
+//! The bytes `qrexport` and the version (four bytes, little-endian) are followed by [batches](quorate_wire::log) with the salt
 //! 0, which are numbered from 1 and have one record each. The first is the [`Manifest`], and the others are the chunks.
 
 use super::format::unreadable;
 use crate::error::{Error, ErrorKind};
-use quorate_log::{BatchBuffer, ReadError, Reader, field};
 use quorate_machine::Plain;
+use quorate_wire::log::{BatchBuffer, ReadError, Reader, field};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File};

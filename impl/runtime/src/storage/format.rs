@@ -1,6 +1,6 @@
 //! The files of a directory: format versions 1 to 3. Every later release must read them.
 //!
-//! `log` is a header followed by [batches](quorate_log), which are numbered from 1. The first batch has two records: the
+//! `log` is a header followed by [batches](quorate_wire::log), which are numbered from 1. The first batch has two records: the
 //! node's `Identity`, and a `Machine::Durable` as the checkpoint. Each later record is a `Machine::Write`. A mark and zeros may follow.
 //! Only a replica uses versions 2 and 3, which have further kinds of records: see `replica/layout.rs`.
 //!
@@ -19,7 +19,7 @@
 
 use crate::error::{Error, ErrorKind};
 use crate::system::random;
-use quorate_log::{ReadError, field};
+use quorate_wire::log::{ReadError, field};
 use std::io::Read;
 use std::ops::Range;
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! How a machine's state and writes become records.
 
-use quorate_log::{BatchBuffer, ReadError, decode};
 use quorate_machine::Machine;
+use quorate_wire::log::{BatchBuffer, ReadError, decode};
 
 /// A record, with its offset in the file.
 pub(crate) type Record<'a> = (u64, &'a [u8]);

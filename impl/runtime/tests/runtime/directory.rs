@@ -55,7 +55,12 @@ async fn seven() -> Files {
     node.stop().await.unwrap();
 
     let [log, seal_at_stop] = read(&directory);
-    Files { log, end: checkpoint.len() + 3 * (quorate_log::BATCH_HEADER + 2), seal_at_start, seal_at_stop }
+    Files {
+        log,
+        end: checkpoint.len() + 3 * (quorate_wire::log::BATCH_HEADER + 2),
+        seal_at_start,
+        seal_at_stop,
+    }
 }
 
 #[tokio::test]
@@ -88,7 +93,7 @@ async fn every_flipped_bit_of_synced_data_is_refused_with_file_and_offset() {
 #[tokio::test]
 async fn a_torn_batch_is_cut_unless_it_was_sealed() {
     let Files { log, end, seal_at_start, seal_at_stop } = seven().await;
-    for length in end - quorate_log::BATCH_HEADER - 2..end {
+    for length in end - quorate_wire::log::BATCH_HEADER - 2..end {
         assert_eq!(recover(&log[..length], &seal_at_start).await.unwrap(), 3);
     }
     for length in 0..end {

@@ -1,6 +1,6 @@
 //! The reasons why storage refuses a directory or fails.
 
-use quorate_log::ReadError;
+use quorate_wire::log::ReadError;
 use std::io;
 use std::path::{Path, PathBuf};
 

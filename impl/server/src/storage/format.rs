@@ -19,16 +19,16 @@
 //! | 84 | 8 | for a segment, the snapshot to load before that; else 0 |
 //! | 92 | 4 | the checksum of the bytes from offset 16 |
 //!
-//! [`quorate_log`] gives the bytes of a batch. The last batch of a segment may be followed by a [`mark`], and by zeros.
+//! [`quorate_wire::log`] gives the bytes of a batch. The last batch of a segment may be followed by a [`mark`], and by zeros.
 
 use super::error::Problem;
-use quorate_log::field;
 use quorate_machine::NodeId;
+use quorate_wire::log::field;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::ops::Range;
 
-pub(super) use quorate_log::{BATCH_HEADER, BatchBuffer, mark};
+pub(super) use quorate_wire::log::{BATCH_HEADER, BatchBuffer, mark};
 
 const MAGIC: [u8; 8] = *b"quorated";
 pub(super) const VERSION: u32 = 1;

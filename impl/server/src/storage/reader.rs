@@ -4,11 +4,11 @@ use super::error::Problem;
 use super::format::{FILE_HEADER, Header};
 use std::io::{Read, Seek};
 
-pub(super) use quorate_log::{Batch, End, ReadError, decode};
+pub(super) use quorate_wire::log::{Batch, End, ReadError, decode};
 
 pub(super) struct Reader<R> {
     header: Header,
-    batches: quorate_log::Reader<R>,
+    batches: quorate_wire::log::Reader<R>,
 }
 
 impl<R: Read + Seek> Reader<R> {
@@ -16,19 +16,22 @@ impl<R: Read + Seek> Reader<R> {
         let mut bytes = Vec::with_capacity(FILE_HEADER);
         source.by_ref().take(FILE_HEADER as u64).read_to_end(&mut bytes).map_err(Problem::io("read"))?;
         let header = Header::decode(&bytes)?;
-        Ok(Reader { header, batches: quorate_log::Reader::new(source, header.salt, header.first_batch)? })
+        Ok(Reader {
+            header,
+            batches: quorate_wire::log::Reader::new(source, header.salt, header.first_batch)?,
+        })
     }
 
     pub(super) fn header(&self) -> Header {
         self.header
     }
 
-    /// See [`quorate_log::Reader::next_batch`].
+    /// See [`quorate_wire::log::Reader::next_batch`].
     pub(super) fn next(&mut self) -> Result<Option<Batch>, Problem> {
         Ok(self.batches.next_batch()?)
     }
 
-    /// See [`quorate_log::Reader::finish`].
+    /// See [`quorate_wire::log::Reader::finish`].
     pub(super) fn finish(self, sealed: u64) -> Result<End, Problem> {
         Ok(self.batches.finish(sealed)?)
     }

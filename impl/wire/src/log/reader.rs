@@ -1,6 +1,6 @@
 //! Reads the batches of one file, and tells a torn end from damage. No input makes it panic, or allocate by an unchecked length.
 
-use crate::batch::{BATCH_HEADER, BatchHeader, mark};
+use super::batch::{BATCH_HEADER, BatchHeader, mark};
 use serde::de::DeserializeOwned;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
