@@ -3,7 +3,7 @@
 use quorate::prelude::*;
 use quorate::proptest::strategy::Just;
 use quorate::registry::{Check, Context};
-use quorate_checks_faults::steered::Steered;
+use quorate_model_checks::steered::Steered;
 
 /// A counter that must stay below 10. A jump gets there at once.
 struct Counter;

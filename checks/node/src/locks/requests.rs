@@ -18,10 +18,10 @@ use quorate::proptest::sample::{select, subsequence};
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::trace::Form;
 use quorate::world::{Event, Member};
-use quorate_checks_faults::steered::Steered;
 use quorate_core::lock::Zxid;
 use quorate_core::node::{self, Config, Request, Schemes, Timer, timed};
 use quorate_machine::NodeId;
+use quorate_model_checks::steered::Steered;
 use quorate_spec::Claims;
 use std::ops::Range;
 

@@ -10,10 +10,10 @@ use crate::members::recovery::{ELECTION_TICKS, Lasting, TICKS, copy, newest_know
 use crate::server::Server;
 use crate::start::{Model, State};
 use quorate::world::Event;
-use quorate_checks_faults::ending::Healing;
 use quorate_core::lock::client::Timer;
 use quorate_core::node::{Membership, Request};
 use quorate_machine::{NodeId, cluster::Cluster};
+use quorate_model_checks::ending::Healing;
 use quorate_spec::Claims;
 
 /// Above the ids of a world's clients.

@@ -14,8 +14,8 @@ use quorate::registry::{ProptestCheck, Registry};
 use quorate::simulate::Random;
 use quorate::trace::Form;
 use quorate::world::Event;
-use quorate_checks_faults::steered::Steered;
 use quorate_core::node::{Config, timed};
+use quorate_model_checks::steered::Steered;
 use std::collections::BTreeMap;
 
 /// The events among which a step is chosen. Some may be ticks that the bound on drift forbids.

@@ -17,9 +17,9 @@ use super::scopes::{admitted_at_first, planted};
 use quorate::registry::{Registry, Search};
 use quorate::spec::Claims;
 use quorate::world::{CrashLoss, NetworkKind, Role};
-use quorate_checks_faults::ending::Healing;
 use quorate_core::paxos::{Config, ReplicaRole, Request, TimerKind};
 use quorate_machine::NodeId;
+use quorate_model_checks::ending::Healing;
 use quorate_spec::Tier;
 
 /// The first leader, unless the scope has a failover.

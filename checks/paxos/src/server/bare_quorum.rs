@@ -3,10 +3,10 @@
 use super::history::{Model, Step};
 use super::machine::{Event, Wrapped};
 use crate::log::property::bare_quorum::{ROUNDS, TEXT, healing};
-use quorate_checks_faults::ending::Ending;
 use quorate_core::paxos::server::{Request, Response};
 use quorate_core::paxos::{ReplicaRole, TimerKind};
 use quorate_machine::{NodeId, RequestId};
+use quorate_model_checks::ending::Ending;
 use quorate_spec::Claims;
 
 /// A random run has no end, so every sixteenth request begins one.

@@ -10,9 +10,9 @@ use quorate::registry::{ProptestCheck, Registry};
 use quorate::simulate::Random;
 use quorate::spec::{Claims, Counterpart, Spec};
 use quorate::trace::Form;
-use quorate_checks_faults::steered::Steered;
 use quorate_core::paxos::server::Request;
 use quorate_machine::NodeId;
+use quorate_model_checks::steered::Steered;
 use std::ops::Range;
 
 /// The events among which a step is chosen.

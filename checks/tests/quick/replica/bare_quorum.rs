@@ -8,10 +8,10 @@ use super::mapping::World;
 use super::property::{Model, Step};
 use quorate::spec::Claims;
 use quorate::world::Event;
-use quorate_checks_faults::ending::{Ending, Healing};
 use quorate_core::paxos::TimerKind;
 use quorate_core::paxos::member::Timer;
 use quorate_machine::NodeId;
+use quorate_model_checks::ending::{Ending, Healing};
 use replica_service::{Entry, Request, Response};
 
 /// Enough for a catch-up to give up on a source that is down.

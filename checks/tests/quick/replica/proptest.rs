@@ -11,12 +11,12 @@ use super::{audit, bare_quorum, membership};
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::trace::Form;
 use quorate::world::{CrashLoss, Scope};
-use quorate_checks_faults::steered::Steered;
 use quorate_core::paxos::TimerKind;
 use quorate_core::paxos::member::Timer;
 use quorate_machine::NodeId;
 use quorate_model_checks::paxos::PROTOCOL;
 use quorate_model_checks::paxos::agreed::Refining;
+use quorate_model_checks::steered::Steered;
 use replica_service::{Read, Request};
 
 const UNTESTED: &[(&str, &str)] = &[

@@ -6,7 +6,7 @@ use cargo_metadata::{DependencyKind, Metadata, Package};
 use std::collections::BTreeSet;
 
 const PROTOCOL_CHECKS: &str =
-    "checks/faults checks/harness checks/models checks/harness/spec impl/core impl/flat impl/machine model";
+    "checks/harness checks/models checks/harness/spec impl/core impl/flat impl/machine model";
 
 /// Each row has a package, and the workspace members that it and its tests may depend on. Packages are named
 /// by their directory; a trailing `/` matches all packages in and below that directory. The first matching
@@ -45,7 +45,6 @@ const ALLOWED: &[(&str, &str)] = &[
     ("checks/foreign", "checks/harness checks/harness/spec"),
     ("checks/models", "checks/harness checks/harness/spec impl/flat impl/machine model"),
     ("checks/server", "checks/harness model"),
-    ("checks/faults", "checks/harness impl/machine"),
     ("checks/paxos", PROTOCOL_CHECKS),
     ("checks/lock", PROTOCOL_CHECKS),
     ("checks/balance", PROTOCOL_CHECKS),

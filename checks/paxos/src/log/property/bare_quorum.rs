@@ -2,9 +2,9 @@
 
 use super::{Claims, Core, Event, Model, Step, World};
 use crate::log::machine::Wrapped;
-use quorate_checks_faults::ending::{Ending, Healing};
 use quorate_core::paxos::{Ballot, Config, ReplicaRole, Request, Response, Slot, TimerKind};
 use quorate_machine::NodeId;
+use quorate_model_checks::ending::{Ending, Healing};
 
 pub(crate) const TEXT: &str = "a bare quorum elects a leader and commits a new command";
 
