@@ -2,6 +2,8 @@
 //!
 //! To test this crate, run `cargo test --workspace --test other-quick --test checks` in the repository.
 
+mod protocols;
+
 use quorate_allocator as _;
 
 pub use quorate_checks_balance as balance;
@@ -20,7 +22,7 @@ pub fn registry() -> Registry {
         "quorate",
         "Checks distributed protocols: searches their models exhaustively within stated bounds, and checks their production code against the models",
     );
-    quorate_checks_registry::register(&mut registry);
+    protocols::register(&mut registry);
     registry.validator("quorated", quorate_checks_server::validator());
     let recorded = Recorded::read(MUTANTS).expect("expected checks/mutants.json to be a list of defects");
     let again = |id: &str| format!("cargo run -p quorate-ci -- mutants {id} --trace");

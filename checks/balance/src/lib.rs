@@ -31,7 +31,7 @@
 //! `checks/models` checks the models alone.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
-//! `checks/registry/src/lib.rs`).
+//! `checks/src/protocols.rs`).
 //!
 //! No model has request limits, zones or costs. `fleets`, `outages` and `sickness` state their claims directly on
 //! the code, and loom races two threads for a host's last permit. No model has reloads either:

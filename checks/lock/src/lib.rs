@@ -30,7 +30,7 @@
 //! `checks/models` checks the models alone.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
-//! `checks/registry/src/lib.rs`).
+//! `checks/src/protocols.rs`).
 //!
 //! # Which known defects are planted where
 //!

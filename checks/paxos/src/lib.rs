@@ -30,7 +30,7 @@
 //! the models alone, and has the part of the server's mapping that all logs share.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
-//! `checks/registry/src/lib.rs`).
+//! `checks/src/protocols.rs`).
 //!
 //! To test this crate, run `cargo test --workspace --test quick --test other-quick --test checks paxos::` in the repository.
 

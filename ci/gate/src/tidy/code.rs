@@ -54,7 +54,7 @@ pub(super) fn attributes(workspace: &Workspace, findings: &mut Findings) -> Resu
 /// machine that wraps another may also call it, from its own `handle` or `drive`. All of the core's module `node` is
 /// one such machine.
 pub(super) fn driver(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    let others = ["impl/core/src/", "impl/server/src/", "checks/harness/src/", "checks/registry/src/"];
+    let others = ["impl/core/src/", "impl/server/src/", "checks/harness/src/", "checks/src/"];
     let is_covered = |path: &str| {
         (is_below(path, &others) || is_below(path, &CHECK_SOURCES))
             && !path.starts_with("impl/core/src/node/")

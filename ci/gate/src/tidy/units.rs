@@ -11,9 +11,8 @@ use std::process::Command;
 const SEARCH_LIBRARIES: [&str; 3] = ["quorate", "quorate_core", "quorate_model"];
 
 /// The packages that take long to build, and that the quick tests do not need.
-const WORKSPACE_ONLY: [&str; 10] = [
+const WORKSPACE_ONLY: [&str; 9] = [
     "quorate-checks",
-    "quorate-checks-registry",
     "quorate-deployment",
     "quorate-distributed",
     "quorate-foreign",

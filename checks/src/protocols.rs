@@ -4,14 +4,12 @@
 //! their registrations `#[inline]`, so a registration is compiled in the crate that calls it, and a small
 //! program pays only for the checks that it runs. This crate calls all of them. The `quorate` program and its
 //! tests reuse its instances, and it reuses those of `checks/quick` and of the tour.
-//!
-//! To test this crate, run `cargo test --workspace --test other-quick --test checks` in the repository.
 
 use quorate::registry::Registry;
 use quorate_checks_quick as _;
 
 /// Adds all checks of the three protocols, of the node that joins them, and of the calibration models, in the order in which a newcomer should see them.
-pub fn register(registry: &mut Registry) {
+pub(crate) fn register(registry: &mut Registry) {
     quorate_checks_paxos::register(registry);
     quorate_checks_lock::register(registry);
     quorate_checks_balance::register(registry);
