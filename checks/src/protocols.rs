@@ -6,7 +6,7 @@
 //! tests reuse its instances, and it reuses those of `checks/quick` and of the tour.
 
 use quorate::registry::Registry;
-use quorate_checks_quick as _;
+use quorate_workspace_checks as _;
 
 /// Adds all checks of the three protocols, of the node that joins them, and of the calibration models, in the order in which a newcomer should see them.
 pub(crate) fn register(registry: &mut Registry) {

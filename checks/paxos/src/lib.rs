@@ -15,7 +15,7 @@
 //! | the bench | `benches/benches/paxos/main.rs` |
 //!
 //! `checks/node` checks the replica again as a part of the server's node, with membership changes.
-//! `checks/tests/quick/replica` checks the machine that the runtime runs.
+//! `checks/quick/tests/replica` checks the machine that the runtime runs.
 //!
 //! # Subjects
 //!

@@ -6,5 +6,5 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     let mut registry = quorate_checks::registry();
     quorate_foreign::register(&mut registry);
-    quorate::test::main_except(registry, quorate_checks_quick::registry().checks())
+    quorate::test::main_except(registry, quorate_workspace_checks::registry().checks())
 }

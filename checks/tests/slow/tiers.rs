@@ -10,7 +10,7 @@ fn checks<'r>(registry: &'r Registry, protocol: &str) -> Vec<&'r Check> {
 
 #[test]
 fn cargo_test_checks_each_protocols_models_and_code_with_and_without_defects() {
-    let registry = quorate_checks_quick::registry();
+    let registry = quorate_workspace_checks::registry();
     for protocol in ["paxos", "lock", "balance"] {
         let breaks = |check: &Check| {
             check.properties().iter().any(|own| matches!(own.expect, Expect::Violated { .. }))

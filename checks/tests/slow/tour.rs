@@ -33,7 +33,7 @@ fn overview(registry: &Registry) -> serde_json::Value {
 #[test]
 fn each_check_is_of_shipped_code_or_its_model_and_has_a_description() {
     let tour = quorate_tour::registry();
-    let shipped = quorate_checks_quick::registry();
+    let shipped = quorate_workspace_checks::registry();
 
     for identity in quick_checks(&tour).map(Check::identity) {
         assert!(quick_checks(&shipped).any(|other| other.identity() == identity), "{identity:?}");
@@ -120,7 +120,7 @@ fn the_tour_fills_the_rows_of_models_and_refinement_with_all_their_quick_checks(
         cells
     };
 
-    let mut expected = cells(&quorate_checks_quick::registry());
+    let mut expected = cells(&quorate_workspace_checks::registry());
     expected.retain(|cell, _| !cell.ends_with("proptest"));
     assert_eq!(expected.len(), 6);
     assert_eq!(cells(&quorate_tour::registry()), expected);
@@ -144,7 +144,7 @@ fn each_cell_of_refinement_refutes_two_defects_in_the_tour() {
 
 #[test]
 fn the_row_of_refinement_counts_only_checks_of_refinement() {
-    let registry = quorate_checks_quick::registry();
+    let registry = quorate_workspace_checks::registry();
     let overview = overview(&registry);
 
     for check in quick_checks(&registry).filter(|check| check.identity().defect.is_some()) {
@@ -201,7 +201,7 @@ fn the_balancers_first_trace_is_about_health() {
 
 #[test]
 fn the_description_of_a_scope_names_the_cause_of_its_counterexamples() {
-    let registry = quorate_checks_quick::registry();
+    let registry = quorate_workspace_checks::registry();
     let causes = [
         ("paxos/naive-n1/two-proposers", "one agreement is enough for a learner"),
         ("paxos/naive-n7/one-crash", "waits for all three"),
@@ -217,7 +217,7 @@ fn the_description_of_a_scope_names_the_cause_of_its_counterexamples() {
 /// The loom tests list what their own commands select.
 #[test]
 fn the_readme_shows_the_matrix_and_each_command_selects_checks_of_its_kind() {
-    let registry = quorate_checks_quick::registry();
+    let registry = quorate_workspace_checks::registry();
     let whole_readme = include_str!("../../../README.md");
     let readme = Vec::from_iter(whole_readme.lines().take(30)).join("\n");
     let overview = overview(&registry);

@@ -19,8 +19,7 @@ const DIRECTORY: &str = "target/quorate/mutants";
 
 /// The directories that are copied rather than linked. Patches change the first two. The others compile their files by
 /// a relative path, which would lead from a link to the unpatched source.
-const COPIED: [&str; 5] =
-    ["impl/core", "impl/runtime", "checks/tests/loom", "checks/tests/loom-lock", "checks/tests/quick"];
+const COPIED: [&str; 4] = ["impl/core", "impl/runtime", "checks/tests/loom", "checks/tests/loom-lock"];
 
 /// The packages that are compiled again when a patch changes. With incremental builds in small units, only the functions that
 /// the patch affects are optimised again.

@@ -103,7 +103,8 @@
 //! | `step.rs` | the dispatch of every input to its handler |
 //! | `server.rs` | the replicated state machine: exactly-once commands, reads, and snapshots |
 //! | `forwarder.rs` | a server that forwards proposals to the leader |
-//! | `member/` | a forwarder that replaces lost disks, compares histories and paces large data; the package quorate-runtime runs it |
+//! | `member/` | a forwarder that replaces lost disks, compares histories and paces large data |
+//! | `service/` | a member that numbers commands and answers queries; the package quorate-runtime runs it |
 //! | `counters.rs` | metrics |
 //! | `status.rs` | the status that other threads can read |
 //! | `log.rs` | a growing sequence of numbered slots with holes |
@@ -131,6 +132,8 @@ mod proposer;
 pub mod quorum;
 mod reader;
 pub mod server;
+#[cfg(not(feature = "loom"))]
+pub mod service;
 mod snapshot;
 mod state;
 mod status;

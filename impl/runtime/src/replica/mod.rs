@@ -1,12 +1,11 @@
-//! Replicates a state machine with Multi-Paxos. This file has the handle that users hold, `service/` the machine
+//! Replicates a state machine with Multi-Paxos. This file has the handle that users hold, `paxos::service` of the core the machine
 //! behind it, and `builder.rs` starts one.
 
 mod builder;
 mod export;
 mod layout;
 mod origin;
-#[allow(unreachable_pub, reason = "`checks/tests/quick` compiles this folder as a library")]
-mod service;
+#[allow(unreachable_pub, reason = "`checks/quick` compiles this folder as a library")]
 mod settings;
 
 pub use builder::ReplicaBuilder;
@@ -17,8 +16,8 @@ use crate::config::Config;
 use crate::error::{Error, ErrorKind};
 use crate::node::Node;
 use crate::storage::{blocking, round_trip};
+use quorate_core::paxos::service::{self, Entry, MAX_PENDING, Read, Request, Response, Service};
 use quorate_machine::Replicated;
-use service::{Entry, MAX_PENDING, Read, Request, Response, Service};
 use settings::MAX_COMMAND_BYTES;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};

@@ -10,9 +10,9 @@ use quorate::spec::Claims;
 use quorate::world::Event;
 use quorate_core::paxos::TimerKind;
 use quorate_core::paxos::member::Timer;
+use quorate_core::paxos::service::{Entry, Request, Response};
 use quorate_machine::NodeId;
 use quorate_model_checks::ending::{Ending, Healing};
-use replica_service::{Entry, Request, Response};
 
 /// Enough for a catch-up to give up on a source that is down.
 const ROUNDS: usize = 120;

@@ -1,7 +1,6 @@
 //! The machine that `quorate_runtime::Replica` runs refines the model `agreed`.
 //!
-//! That machine is private, and its package needs tokio. So this package compiles its source a second time. A
-//! published package cannot refer to another's files, which is why the program `quorate` lacks these checks.
+//! These checks are a part of the test program, so that `cargo run` does not compile them. The program `quorate` lacks them.
 //!
 //! | file | what it holds |
 //! |---|---|

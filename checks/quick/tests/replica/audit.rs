@@ -8,9 +8,9 @@ use quorate::spec::Claims;
 use quorate::world::Observation;
 use quorate_core::paxos::member::{Audit, Message};
 use quorate_core::paxos::server::Command;
+use quorate_core::paxos::service::Entry;
 use quorate_core::paxos::{self, Value};
 use quorate_machine::Machine;
-use replica_service::Entry;
 
 pub(super) fn claims(claims: &mut Claims<Model>) {
     let text = "no replica ignores a peer or stops for its history, whether either lags, has restarted, was restored from \

@@ -1,6 +1,6 @@
 //! The entries of a replica's log, and their effect on the user's state. These types are stored.
 
-use quorate_core::paxos::member::{Configuration, Stop};
+use crate::paxos::member::{Configuration, Stop};
 use quorate_machine::{Replicated, Weigh};
 use serde::{Deserialize, Serialize};
 

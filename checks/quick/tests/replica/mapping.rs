@@ -7,14 +7,14 @@
 
 use super::machine::{Disk, Notice, Replica};
 use quorate::world::Observation;
+use quorate_core::paxos::service::Notice::Member;
+use quorate_core::paxos::service::{Request, Response};
 use quorate_core::paxos::{member, server};
 use quorate_flat::Set;
 use quorate_machine::{NodeId, RequestId};
 use quorate_model_checks::paxos::agreed::history::{
     CommandId, Entry, Fact, History, LogReader, Past, Snapshot,
 };
-use replica_service::Notice::Member;
-use replica_service::{Request, Response};
 use serde::Serialize;
 
 pub(super) type Ghost = History<Reader>;
@@ -24,7 +24,7 @@ pub(super) type Asked = Request<u32, ()>;
 /// The command of the next request.
 pub(super) fn command(world: &World) -> Asked {
     let command = u32::from(world.left().next_request) + 1;
-    Request::Execute(replica_service::Entry::Command { bytes: 4, command })
+    Request::Execute(quorate_core::paxos::service::Entry::Command { bytes: 4, command })
 }
 
 /// What the properties need beside the model's state.
@@ -95,7 +95,7 @@ impl Reader {
 
     fn requested(&mut self, at: NodeId, id: RequestId, request: &Asked) -> Vec<Fact> {
         match request {
-            Request::Execute(replica_service::Entry::Command { command, .. }) => {
+            Request::Execute(quorate_core::paxos::service::Entry::Command { command, .. }) => {
                 vec![Fact::Asked(id, name(*command))]
             }
             Request::Read(_) => vec![Fact::AskedRead(id)],

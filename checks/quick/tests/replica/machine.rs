@@ -7,10 +7,10 @@
 //! a copy of each message to that id. It is dormant until the world wipes its first disk.
 
 use quorate_core::paxos::member::{Member, Settings};
+use quorate_core::paxos::service::{Response, Service};
 use quorate_core::paxos::{self, Write::Admitted, Write::Known};
 use quorate_machine::environment::{self, Environment};
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
-use replica_service::{Response, Service};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -159,7 +159,7 @@ pub(super) struct Replica {
 }
 
 impl Replica {
-    pub(super) fn member(&self) -> &Member<replica_service::State<List>> {
+    pub(super) fn member(&self) -> &Member<quorate_core::paxos::service::State<List>> {
         &self.inner.log
     }
 

@@ -10,10 +10,10 @@ use quorate::trace::Form;
 use quorate::world::Scope;
 use quorate_core::paxos::member::{Settings, Timer};
 use quorate_core::paxos::server::{self, clients::Limits};
+use quorate_core::paxos::service::{Read, Request};
 use quorate_core::paxos::{self, TimerKind};
 use quorate_model_checks::paxos::PROTOCOL;
 use quorate_model_checks::paxos::agreed::{RefinesAgreed, Refining};
-use replica_service::{Read, Request};
 
 pub(super) const MODEL: &str = "replica";
 

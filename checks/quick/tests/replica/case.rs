@@ -8,7 +8,7 @@ use quorate::proptest::sample::{select, subsequence};
 use quorate_core::paxos;
 use quorate_core::paxos::member::Settings;
 use quorate_core::paxos::server::{self, clients::Limits};
-use replica_service::defaults;
+use quorate_core::paxos::service::defaults;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Fault {

@@ -13,11 +13,11 @@ use quorate::trace::Form;
 use quorate::world::{CrashLoss, Scope};
 use quorate_core::paxos::TimerKind;
 use quorate_core::paxos::member::Timer;
+use quorate_core::paxos::service::{Read, Request};
 use quorate_machine::NodeId;
 use quorate_model_checks::paxos::PROTOCOL;
 use quorate_model_checks::paxos::agreed::Refining;
 use quorate_model_checks::steered::Steered;
-use replica_service::{Read, Request};
 
 const UNTESTED: &[(&str, &str)] = &[
     ("PX-R8", "a replica retries by itself, so no caller does"),

@@ -1,8 +1,8 @@
 //! The settings of a replica whose user changes none.
 
-use quorate_core::paxos::member::Settings;
-use quorate_core::paxos::quorum::Quorums;
-use quorate_core::paxos::server::{self, clients::Limits};
+use crate::paxos::member::Settings;
+use crate::paxos::quorum::Quorums;
+use crate::paxos::server::{self, clients::Limits};
 
 /// Every directory stores these limits, so a change here would refuse all that were created with the defaults.
 const CLIENTS: Limits = Limits { residents: 0, sessions: 256, pipeline: 1024 };

@@ -10,8 +10,8 @@ use quorate::simulate::steer::{self, any, up};
 use quorate::spec::{Counterpart, Spec};
 use quorate_core::paxos::TimerKind;
 use quorate_core::paxos::member::Timer;
+use quorate_core::paxos::service::{Read, Request};
 use quorate_machine::NodeId;
-use replica_service::{Read, Request};
 
 const ELECTION: Timer = Timer::Log(TimerKind::Election);
 

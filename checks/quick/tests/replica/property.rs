@@ -6,8 +6,8 @@ use super::mapping::{Ghost, World};
 use quorate::spec::Claims;
 use quorate::world::{Event, LivenessTimers, Observation, WorldModel};
 use quorate_core::paxos::member::Timer;
+use quorate_core::paxos::service::Response;
 use quorate_core::paxos::{ReplicaRole, TimerKind};
-use replica_service::Response;
 
 pub(super) type Model = WorldModel<Replica, Ghost>;
 pub(super) type Step<'a> = quorate::world::Step<'a, Replica, Ghost>;

@@ -9,7 +9,7 @@ use quorate_allocator as _;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    let mut registry = quorate_checks_quick::registry();
+    let mut registry = quorate_workspace_checks::registry();
     replica::register(&mut registry);
 
     if std::env::var_os("QUORATE_COMMAND_LINE").is_some() {

@@ -1,10 +1,9 @@
-//! The sans-IO machine of a replica. The core's [`Member`] forwards, retries and replaces lost disks. This machine
+//! The machine that `quorate_runtime::Replica` runs. A [`Member`] forwards, retries and replaces lost disks. This machine
 //! numbers the commands, and answers each query once a later read barrier has been applied.
 //!
-//! `checks/tests/quick` compiles this folder a second time, and checks it against the model `agreed`. So the folder may
-//! use nothing else of the runtime.
+//! It serves only the runtime, so its interface may change. `checks/quick/tests/replica` checks it against the model `agreed`.
 
-#![allow(missing_docs, reason = "these items are private to the runtime")]
+#![allow(missing_docs, reason = "only the runtime uses these items")]
 
 pub mod defaults;
 mod state;
@@ -13,9 +12,9 @@ mod status;
 pub use state::{Entry, State};
 pub use status::{PeerStatus, Status};
 
-use quorate_core::paxos::forwarder::{Execution, Propose};
-use quorate_core::paxos::member::{self, Member, Settings, Timer};
-use quorate_core::paxos::{ReplicaRole, Slot};
+use crate::paxos::forwarder::{Execution, Propose};
+use crate::paxos::member::{self, Member, Settings, Timer};
+use crate::paxos::{ReplicaRole, Slot};
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
