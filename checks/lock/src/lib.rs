@@ -13,7 +13,7 @@
 //! | the mapping | `checks/node/src/locks/refine` | `checks/lock/src/refine/tree.rs` |
 //! | the scopes that are searched | `checks/node/src/locks/lock_scopes.rs` | `checks/lock/src/tree/scopes.rs` |
 //! | proptest | `checks/node/src/locks/proptest.rs` | `checks/lock/src/tree/mod.rs` |
-//! | loom, for the Rust client | `checks/tests/loom-lock/tests/refine/lock_client.rs` | |
+//! | loom, for the Rust client | `checks/tests/loom/tests/refine/lock.rs` | |
 //! | the bench | `benches/benches/lock/main.rs` | the same |
 //!
 //! # Subjects

@@ -161,8 +161,8 @@ fn each_subject_of_the_loom_tests_has_a_summary_and_a_cell() {
     let overview = overview(&quorate_tour::registry());
     let sources = [
         include_str!("../loom/tests/refine/paxos.rs"),
+        include_str!("../loom/tests/refine/lock_native.rs"),
         include_str!("../loom/tests/refine/lock.rs"),
-        include_str!("../loom-lock/tests/refine/lock_client.rs"),
         include_str!("../loom/tests/refine/balance.rs"),
     ];
 

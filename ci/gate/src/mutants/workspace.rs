@@ -17,14 +17,13 @@ use std::process::Command;
 
 const DIRECTORY: &str = "target/quorate/mutants";
 
-/// The directories that are copied rather than linked. Patches change the first two. The others compile their files by
+/// The directories that are copied rather than linked. Patches change the first two. The last compiles their files by
 /// a relative path, which would lead from a link to the unpatched source.
-const COPIED: [&str; 4] = ["impl/core", "impl/runtime", "checks/tests/loom", "checks/tests/loom-lock"];
+const COPIED: [&str; 3] = ["impl/core", "impl/runtime", "checks/tests/loom"];
 
 /// The packages that are compiled again when a patch changes. With incremental builds in small units, only the functions that
 /// the patch affects are optimised again.
-const REBUILT: [&str; 5] =
-    ["quorate-core", "quorate-core-loom", "quorate-mutants", "quorate-mutants-threads", "quorate-runtime"];
+const REBUILT: [&str; 4] = ["quorate-core", "quorate-core-loom", "quorate-mutants", "quorate-runtime"];
 
 /// The line of JSON that a search program prints.
 #[derive(Clone, Deserialize, Debug)]

@@ -21,11 +21,14 @@ const CHECK_SOURCES: [&str; 5] = [
 const CHECK_TYPES: [&str; 7] =
     ["Check", "Demonstration", "Inductive", "LockstepTest", "ProptestCheck", "Sampling", "Search"];
 
+/// This test compiles a file of the runtime a second time, against loom.
+const SECOND_BUILD: &str = "checks/tests/loom/tests/refine/lock.rs";
+
 fn is_below(path: &str, directories: &[&str]) -> bool {
     directories.iter().any(|directory| path.starts_with(directory))
 }
 
-/// No `#[ignore]`, no `#[path]`, and no `unsafe` without a stated reason.
+/// No `#[ignore]`, no `#[path]` outside [`SECOND_BUILD`], and no `unsafe` without a stated reason.
 pub(super) fn attributes(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     for (path, source) in &workspace.sources {
         for attribute in &source.attributes {
@@ -37,7 +40,7 @@ pub(super) fn attributes(workspace: &Workspace, findings: &mut Findings) -> Resu
                 text.contains("unsafe_code") && (text.starts_with("allow") || text.starts_with("expect"));
             let message = if has("ignore") {
                 "#[ignore] disables a test"
-            } else if has("path") {
+            } else if has("path") && path != SECOND_BUILD {
                 "#[path] hides where a module is; use a package or an ordinary module"
             } else if allows_unsafe && !text.contains("reason=") {
                 "allows unsafe code without a `reason`"

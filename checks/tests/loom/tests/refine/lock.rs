@@ -1,88 +1,119 @@
-//! Threads acquire, give up and release a lock through the channel to a `Server<Service>`. The model is `native`.
+//! The runtime's lock client under loom, against the model `recipe`.
+//!
+//! Two callers have queued for one lock at a real node. One thread is the first caller: it takes its grant, looks at its
+//! lease, and releases the lock. The other thread plays the session's background task, and then the second caller. In
+//! every interleaving, the model must allow each grant and each write (`World::hold`), and no wake-up may be lost.
 
-use super::explore;
-use super::shell::{Handle, ask, serve, stamp};
-use quorate::oracle::{Run, Witness};
+#[allow(dead_code, unreachable_pub, reason = "the runtime uses more of this file")]
+#[path = "../../../../../impl/runtime/src/lock/shared.rs"]
+mod shared;
+mod threads;
+mod world;
+
+use quorate::oracle::Oracle;
 use quorate::registry::Identity;
-use quorate_core::lock::{
-    Caller, Command, Demand, Entry, LockReply, LockRequest, Service, ServiceOutput, SessionId, Zxid,
-};
-use quorate_core::paxos::server::{Request, Response};
-use quorate_model::lock::native::state::{Client, Patience, Reply, State, Token};
-use quorate_model::lock::native::{Native, action::Action};
+use quorate_core::node::LeaseState::{Ending, Over, Revoked, Valid};
+use quorate_core::node::timed::LockSession;
+use quorate_model::lock::recipe::{Recipe, state::Client};
+use std::collections::HashSet;
+use std::sync::Arc;
+use threads::spawn;
+use world::{FIRST, Held, SECOND, TIMEOUT_MS, Work, World};
 
-/// A thread with a session.
-struct Contender {
-    client: Client,
-    handle: Handle<Service>,
-    run: Run<Native>,
-    replies: Vec<Reply>,
-}
+/// The second caller must get the lock with a valid lease, whatever happens to the first.
+const UNDISTURBED: Held = Held { client: Client(1), at_grant: Valid, at_release: Valid };
 
-impl Contender {
-    /// Asks for the lock, gives up if it has to wait, and releases what it has got. Returns all replies.
-    fn try_lock(mut self) -> Vec<Reply> {
-        let client = self.client;
-        let demand = Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 0, asked_ms: 0 };
-        let acquire = Action::Acquire { client, share: 1, patience: Patience::Endless, is_delayed: false };
+#[test]
+fn a_late_renewal_takes_no_warning_back_and_a_deadline_takes_no_grant_away() {
+    let says = "a lease is renewed late, and the lock passes on";
+    let race = Race { scope: "hand-over", says, preemptions: 3, work: Work::Brief };
 
-        let mut reply = self.call(LockRequest::Acquire(demand), acquire);
-        if reply == Reply::Waits {
-            reply = self.call(LockRequest::Cancel, Action::Cancel { client });
-        }
-        if let Reply::Holds(token) = reply {
-            self.call(LockRequest::Release(Zxid(token.0)), Action::Release { client, token });
-        }
-        self.replies
-    }
+    let seen = race.against(|world| {
+        // The first caller's lease is about to end when its task renews it.
+        world.set_clock(TIMEOUT_MS * 6 / 10);
+        world.exchange(FIRST);
 
-    fn call(&mut self, request: LockRequest, action: Action) -> Reply {
-        let number = u64::from(self.client.0);
-        let caller = Caller { session: SessionId(number + 1), connection: 0, identities: Vec::new() };
-        let command = Entry::Lock { caller, name: "printer".to_owned(), ask: request };
-        let stamp = stamp(number, self.replies.len() as u64);
+        // Its task releases the lock once it has finished, and the lock passes on.
+        world.close(FIRST);
 
-        let call = self.run.call(format!("client {number}"));
-        let response = ask::<Service>(&self.handle, Request::Execute { stamp, command });
-        let Response::Done { output: ServiceOutput::Lock(reply) } = response else {
-            panic!("expected the reply of a lock, got {response:?}")
-        };
-        let reply = match reply {
-            LockReply::Holds(token) => Reply::Holds(Token(token.0)),
-            LockReply::Waits => Reply::Waits,
-            LockReply::Free => Reply::Free,
-            LockReply::Unfit => Reply::Unfit,
-        };
-        call.returned_as([Witness::new(action).returning(Some(reply), |state: &State| state.reply)]);
+        // The second caller's deadline comes after the grant, and has no effect.
+        assert_eq!(world.sessions[SECOND].drive_waiter(|_, _| Err("the wait is over")), Ok(()));
+        assert_eq!(world.hold(SECOND, Work::Brief), UNDISTURBED);
+        world.close(SECOND);
+    });
 
-        self.replies.push(reply);
-        reply
-    }
+    let renewed_in_time = Held { client: Client(0), at_grant: Valid, at_release: Valid };
+    let warned = Held { client: Client(0), at_grant: Ending, at_release: Over };
+    let warning_taken_back = Held { client: Client(0), at_grant: Ending, at_release: Valid };
+
+    assert!(seen.contains(&renewed_in_time), "{seen:?}");
+    assert!(seen.contains(&warned), "{seen:?}");
+    assert!(!seen.contains(&warning_taken_back), "{seen:?}");
 }
 
 #[test]
-fn two_threads_get_the_lock_in_turn_with_the_models_fencing_tokens() {
-    let says = "two threads ask for a lock, give up if they must wait, and release it";
-    let model = Native { capacity: 1, clients: 2, ..Native::new(6) };
+fn an_expiry_warns_a_holder_and_makes_a_waiter_queue_again() {
+    let says = "a session expires while its caller takes the grant";
+    let race = Race { scope: "expiry", says, preemptions: 2, work: Work::UntilRevoked };
 
-    let histories = explore(Identity::new("lock", "loom", "locks").scope("give-up", says), model, 1, |run| {
-        let open = Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] });
-        let (handle, serving) = serve::<Service>(vec![open; 2]);
-        let contender =
-            |client| Contender { client, handle: handle.clone(), run: run.clone(), replies: Vec::new() };
-        let [first, second] = [Client(0), Client(1)].map(contender);
+    let seen = race.against(|world| {
+        // The first caller's session expires, and the second is notified before the first.
+        world.set_clock(TIMEOUT_MS);
+        world.expire_first();
+        world.exchange(SECOND);
+        world.exchange(FIRST);
 
-        let other = loom::thread::spawn(move || second.try_lock());
-        let replies = [first.try_lock(), other.join().unwrap()];
+        // If the first caller has not taken its grant yet, its task queues again.
+        world.sessions[FIRST].drive_waiter(LockSession::keep_trying).unwrap();
 
-        handle.close();
-        serving.join().unwrap();
-        replies
+        assert_eq!(world.hold(SECOND, Work::Brief), UNDISTURBED);
+        world.close(SECOND);
+        world.close(FIRST);
     });
 
-    let has = |replies: &[Reply]| histories.iter().flatten().any(|history| history == replies);
-    let second_grant = Reply::Holds(Token(5));
-    assert!(has(&[second_grant, Reply::Free]), "no thread came after the release");
-    assert!(has(&[Reply::Waits, Reply::Free]), "no thread gave up in time");
-    assert!(has(&[Reply::Waits, second_grant, Reply::Free]), "no thread got the lock while it gave up");
+    let told_by_the_server = Held { client: Client(0), at_grant: Valid, at_release: Revoked };
+    let told_by_the_clock = Held { client: Client(0), at_grant: Valid, at_release: Over };
+    let queued_again = Held { client: Client(2), at_grant: Valid, at_release: Valid };
+
+    for expected in [told_by_the_server, told_by_the_clock, queued_again] {
+        assert!(seen.contains(&expected), "expected {expected:?} in {seen:?}");
+    }
+}
+
+/// The first caller's side of a race, and the name under which the result is listed.
+struct Race {
+    scope: &'static str,
+    says: &'static str,
+    /// Above the quick tier, loom allows one more.
+    preemptions: usize,
+    work: Work,
+}
+
+impl Race {
+    /// Runs the first caller beside `other_thread`. Returns what the first caller has seen in any interleaving.
+    #[track_caller]
+    fn against(self, other_thread: fn(&World)) -> HashSet<Held> {
+        let Race { scope, says, preemptions, work } = self;
+        let preemptions = preemptions + usize::from(quorate::test::tier() > quorate::spec::Tier::Quick);
+        let identity =
+            Identity::new("lock", "loom", "client").scope(scope, says).bound("preemptions", preemptions);
+        let oracle =
+            Oracle::new(Recipe { expiries: 1, ..Recipe::new(3) }).listed_as(identity).sharing_caveats();
+        let (results, collected) = std::sync::mpsc::channel();
+
+        let mut builder = loom::model::Builder::new();
+        builder.preemption_bound = Some(preemptions);
+        builder.check(move || {
+            let run = oracle.start();
+            let world = spawn(|| Arc::new(World::new(run))).join().unwrap();
+            let run = world.run.clone();
+            let callers_world = world.clone();
+            let first = spawn(move || callers_world.hold(FIRST, work));
+
+            spawn(move || other_thread(&world)).join().unwrap();
+            results.send(first.join().unwrap()).unwrap();
+            run.finish();
+        });
+        collected.try_iter().collect()
+    }
 }

@@ -2,6 +2,7 @@
 
 mod balance;
 mod lock;
+mod lock_native;
 mod paxos;
 mod shell;
 

@@ -1,5 +1,5 @@
 //! Runs a publisher and a picker concurrently under loom, and prints the result in the format of
-//! `../src/lib.rs`.
+//! `checks/mutants/src/lib.rs`.
 //!
 //! In the result, `states` counts loom's interleavings, and `steps` counts the picks up to the first wrong
 //! one.

@@ -1,5 +1,6 @@
 //! Two lock clients and a real node, whose calls are reported to the model.
 
+use super::shared::Shared;
 use super::threads::block_on;
 use loom::sync;
 use quorate::oracle::{Run, Witness};
@@ -8,7 +9,6 @@ use quorate_core::lock::client::{Config, Lock};
 use quorate_core::node::LeaseState::{self, Valid};
 use quorate_core::node::{self, Body, ClientRequest, Message, Node, Timer, timed::LockSession};
 use quorate_core::paxos::TimerKind;
-use quorate_lock_loom::Shared;
 use quorate_machine::{Connection, Driver, NodeId, Output};
 use quorate_model::lock::recipe::state::{Client, State};
 use quorate_model::lock::recipe::{Recipe, action::Action};
