@@ -9,8 +9,8 @@
 //! |---|---|
 //! | the code | `impl/core/src/balance` |
 //! | the model | `model/src/balance/choose` |
-//! | the mapping | `checks/balance/src/refine/choose/claim.rs` |
-//! | proptest | `checks/balance/src/refine/proptest.rs` |
+//! | the mapping | `checks/balance/src/choose/mapping.rs` |
+//! | proptest | `checks/balance/src/choose/proptest.rs` |
 //! | loom | `checks/tests/loom/tests/refine/balance.rs` |
 //! | the bench | `benches/benches/balance/main.rs` |
 //!
@@ -27,7 +27,7 @@
 //! | `dispatcher` | value | health, blame and the host of each attempt; refines the models `dispatch` and `overload` |
 //! | `catalog` | replicated | nodes, services, checks, keys and sessions (`records` in results); refines the model `catalog` |
 //!
-//! The modules `refine` map the production code to the models, and no other module uses both. The package in
+//! `choose` and the modules `refine` map the production code to the models, and no other module uses both. The package in
 //! `checks/models` checks the models alone.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
@@ -47,6 +47,7 @@
 //!
 //! To test this crate, run `cargo test --workspace --test quick --test other-quick --test checks balance::` in the repository.
 
+pub mod choose;
 pub mod fleets;
 pub mod health;
 pub mod outages;
@@ -72,7 +73,7 @@ pub fn register(registry: &mut Registry) {
 /// `registered` and `probing` are left out: they have no quick scope, and each model type lengthens the build.
 #[inline]
 pub fn register_shipped(registry: &mut Registry) {
-    refine::choose::register(registry);
+    choose::register(registry);
     refine::schedule::register(registry);
     refine::catalog::register(registry);
     refine::dispatch::register(registry);
@@ -81,6 +82,6 @@ pub fn register_shipped(registry: &mut Registry) {
     outages::register(registry);
     health::register(registry);
     requests::register(registry);
-    refine::proptest::register(registry);
+    choose::proptest::register(registry);
     sickness::register(registry);
 }

@@ -9,7 +9,7 @@
 //! |---|---|
 //! | the code | `impl/core/src/paxos` |
 //! | the model | `model/src/paxos/log` |
-//! | the mapping, and the scopes that are searched | `checks/paxos/src/log/refine/mapping.rs`, `checks/paxos/src/log/scopes.rs` |
+//! | the mapping, and the scopes that are searched | `checks/paxos/src/log/mapping.rs`, `checks/paxos/src/log/scopes.rs` |
 //! | proptest | `checks/paxos/src/log/proptest.rs`, with the cases of `checks/paxos/src/cases.rs` |
 //! | loom, for the libraries' server and its channel | `checks/tests/loom/tests/refine/paxos.rs` |
 //! | the bench | `benches/benches/paxos/main.rs` |
@@ -25,8 +25,8 @@
 //! | `server` | machine | the server, which executes the log for clients; it refines the model `agreed` |
 //! | `channel` | shared value | the request channel through which threads reach a machine; loom checks it, in `checks/tests/loom/tests/channel.rs` |
 //!
-//! The folders `refine/` hold the mappings from the core to the models, and no other folder uses both:
-//! `log/refine` for the bare core, `refine/agreed` for the server. The package in `checks/models` checks
+//! Only the mappings use both the core and the models:
+//! `log/mapping.rs` for the bare core, `refine/agreed` for the server. The package in `checks/models` checks
 //! the models alone, and has the part of the server's mapping that all logs share.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see

@@ -145,7 +145,7 @@ fn a_run_of_each_check_in_the_matrix_links_the_files_of_its_steps() {
         ("recipe", &["model/src/lock/recipe/step.rs"]),
         ("locks", &["model/src/lock/recipe/step.rs"]),
         ("choose", &[choose]),
-        ("picks", &["checks/balance/src/refine/choose/system.rs", choose]),
+        ("picks", &["checks/balance/src/choose/system.rs", choose]),
     ];
 
     for (subject, files) in subjects {

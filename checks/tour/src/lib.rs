@@ -45,7 +45,7 @@ pub fn registry() -> Registry {
 
     balance::describe(&mut registry);
     balance::register_choose(&mut registry);
-    quorate_checks_balance::refine::choose::register_picks(&mut registry);
+    quorate_checks_balance::choose::register_picks(&mut registry);
 
     quorate_checks_node::register_locks(&mut registry);
 

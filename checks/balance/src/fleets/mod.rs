@@ -9,7 +9,7 @@ mod property;
 pub use fleet::{Fleets, Profile};
 
 use crate::PROTOCOL;
-use crate::refine::choose::handles::POLICIES;
+use crate::choose::handles::POLICIES;
 use quorate::{
     registry::{Registry, Search},
     trace::Form,

@@ -1,7 +1,7 @@
 //! Checks that the production balancer refines the model `choose`, in the scope named on the command line.
 
 use quorate::engine::Stop;
-use quorate_checks_balance::refine::choose::claim::{Refining, refining};
+use quorate_checks_balance::choose::mapping::{Refining, refining};
 use quorate_model::balance::choose::{self, Choose};
 use quorate_mutants as search;
 use std::process::ExitCode;

@@ -1,7 +1,7 @@
 //! The checks that the defects planted in the Paxos core are caught. Each defect runs in the smallest scope
 //! that catches it. Some also run in a scope with one bound lowered, where they must go undetected.
 
-use super::refine::claim::refining_with_a_defect;
+use super::mapping::claim::refining_with_a_defect;
 use super::{
     USES, check,
     history::Scope,

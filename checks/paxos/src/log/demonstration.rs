@@ -10,9 +10,9 @@ use super::{
 };
 use crate::{
     PROTOCOL,
-    log::refine::{
-        claim::{Refining, form},
+    log::{
         mapping::RefinesLog,
+        mapping::claim::{Refining, form},
     },
 };
 use quorate::{

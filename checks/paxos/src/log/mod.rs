@@ -9,7 +9,7 @@
 //! | `history.rs` | the history of a run: votes, proposals, and what replicas executed; the types `Scope`, `World` and `Model` |
 //! | `property.rs` | the claims on each mechanism other than agreement; the specification has the claims on agreement |
 //! | `dead.rs` | the messages that can have no effect any more, for scopes in which the harness cannot derive them |
-//! | `refine/` | the mapping to the model `log`, and the refinement claim |
+//! | `mapping.rs` | the mapping to the model `log`, and the refinement claim |
 //! | `scopes.rs` | the bounds of each search |
 //! | `planted/` | known defects, injected by a wrapper of the core |
 //! | `defects.rs` | which scope catches which planted defect, in how many steps |
@@ -29,20 +29,20 @@ pub mod history;
 mod labels;
 pub mod livelocks;
 pub mod machine;
+pub mod mapping;
 mod pairs;
 pub mod planted;
 pub mod property;
 mod proptest;
 pub mod random;
-pub(crate) mod refine;
 pub mod scopes;
 pub mod snapshots;
 
 use super::PROTOCOL;
 use history::Scope;
+use mapping::claim::{Refining, form, refining};
 use quorate::registry::{Registry, Search};
 use quorate_core::paxos::TimerKind;
-use refine::claim::{Refining, form, refining};
 use scopes::Named;
 
 /// Adds the checks of the core: every scope, the planted defects, the searches for livelocks, and the random runs.

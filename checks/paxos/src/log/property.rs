@@ -1,6 +1,6 @@
 //! The claims about the Paxos core's mechanisms other than agreement, such as flow control and pre-votes.
 //!
-//! Agreement itself is claimed by the specification, which the core refines (`refine/`). The specification has no windows,
+//! Agreement itself is claimed by the specification, which the core refines (`mapping.rs`). The specification has no windows,
 //! pre-votes or transfers, so a refinement would accept any behaviour of these that does not break agreement. Each
 //! mechanism therefore has claims of its own here, with the paper that they come from.
 //!

@@ -8,8 +8,8 @@
 //!   `accept-below-promise`).
 
 use super::history::Scope;
-use super::refine::claim::{Refining, executing, form, mapping, sampled};
-use super::refine::mapping::RefinesLog;
+use super::mapping::RefinesLog;
+use super::mapping::claim::{Refining, executing, form, mapping, sampled};
 use super::scopes;
 use crate::PROTOCOL;
 use crate::cases::{Case, cases};

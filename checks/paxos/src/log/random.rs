@@ -4,9 +4,9 @@
 use super::{history::Scope, scopes};
 use crate::{
     PROTOCOL,
-    log::refine::{
-        claim::{Refining, executing, form, refining, sampled},
+    log::{
         mapping::RefinesLog,
+        mapping::claim::{Refining, executing, form, refining, sampled},
     },
 };
 use quorate::spec::Tier;

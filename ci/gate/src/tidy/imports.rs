@@ -24,20 +24,20 @@ const SERVER_LAYERS: &[&[&str]] = &[
     &["system"],
 ];
 
-/// Checks that, within `checks/`, only the `refine` modules use both the model crate and the core crate.
+/// Parts of the paths of the mappings. The system that refines `choose` is built from that model's scopes.
+const MAPPINGS: [&str; 5] =
+    ["/mapping.rs", "/mapping/", "/refine.rs", "/refine/", "checks/balance/src/choose/"];
+
+/// Checks that, within `checks/`, only the [`MAPPINGS`] use both the model crate and the core crate.
 pub(super) fn model_meets_core(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    let is_mapping = |path: &str| ["/refine/", "/refine.rs"].iter().any(|part| path.contains(part));
+    let is_mapping = |path: &str| MAPPINGS.iter().any(|part| path.contains(part));
     for (path, source) in
         workspace.sources.iter().filter(|(path, _)| path.starts_with("checks/") && !is_mapping(path))
     {
         let core =
             ["quorate_core", "quorate_core_loom"].iter().find_map(|name| source.identifiers.get(*name));
         if let Some(line) = core.filter(|_| source.identifiers.contains_key("quorate_model")) {
-            findings.add(
-                path,
-                *line,
-                "uses both the core and the model, which only a `refine` module may do",
-            );
+            findings.add(path, *line, "uses both the core and the model, which only a mapping may do");
         }
     }
     Ok(())

@@ -42,7 +42,7 @@
 //! # What refines it
 //!
 //! `quorate_core::balance`, in the same scopes.
-//! `checks/balance/src/refine/choose/claim.rs` maps its steps to actions.
+//! `checks/balance/src/choose/mapping.rs` maps its steps to actions.
 //!
 //! # Properties
 //!

@@ -55,7 +55,7 @@
 //!
 //! # What refines it
 //!
-//! `quorate_core::paxos::Replica`. `checks/paxos/src/log/refine/mapping.rs` maps its steps to actions. `Replica` does
+//! `quorate_core::paxos::Replica`. `checks/paxos/src/log/mapping.rs` maps its steps to actions. `Replica` does
 //! not recognise retries; the server above it does. For PX-S14 and PX-R8 in production code, see
 //! [`super::agreed`].
 //!

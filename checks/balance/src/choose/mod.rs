@@ -1,15 +1,26 @@
 //! Checks that the production balancer refines the model `choose`, in that model's scopes.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `system.rs` | the production snapshots, policies and counters, with concurrent requests |
+//! | `decision.rs` | one decision of that system, a load at a time |
+//! | `planted.rs` | known defects, injected by a wrapper of that system |
+//! | `mapping.rs` | that system refines the model `choose` |
+//! | `handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
+//! | `choice.rs` | what each policy promises about one of these picks |
+//! | `proptest.rs` | the property tests of picks, health checks, retries, the dispatcher and the catalog |
 
 mod choice;
-pub mod claim;
 mod decision;
 pub mod handles;
+pub mod mapping;
 pub mod planted;
+pub(crate) mod proptest;
 pub mod system;
 
 use crate::PROTOCOL;
-use claim::{Refining, refining};
 use handles::Handles;
+use mapping::{Refining, refining};
 use quorate::{
     engine::Stop,
     registry::{Expect, Registry, Search},

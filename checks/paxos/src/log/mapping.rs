@@ -27,6 +27,7 @@
 //! The tutorial's trait, `Describes`, only names actions. This mapping implements `Refines`, which also computes the
 //! model's state from the disks, so that a vote that was acknowledged but not stored is a mismatch.
 
+pub mod claim;
 mod execution;
 mod words;
 

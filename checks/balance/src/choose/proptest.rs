@@ -6,7 +6,8 @@
 //!   a host that the model could have picked. A run that fails is shrunk.
 //! * **Catches**, for example, a draining host that gets new requests (the mutant `draining-host-picked`).
 
-use super::{catalog, choose, dispatch, overload};
+use crate::choose;
+use crate::refine::{catalog, dispatch, overload};
 use crate::{PROTOCOL, health, requests};
 use quorate::proptest::collection::vec;
 use quorate::proptest::prelude::{Strategy, any};
@@ -121,11 +122,11 @@ fn the_catalog_refines_the_model() -> Check {
 
 /// The production balancer with the settings of `model`, and the claim that it refines that model. Without a
 /// dispatcher's costs, the default policy must pick as least requests does.
-fn picks((model, is_default): (Choose, bool)) -> choose::claim::Refining {
+fn picks((model, is_default): (Choose, bool)) -> choose::mapping::Refining {
     if is_default && model.policy == Policy::LeastRequests {
-        choose::claim::refining_with(balance::Config::without_panic().policy, model, None)
+        choose::mapping::refining_with(balance::Config::without_panic().policy, model, None)
     } else {
-        choose::claim::refining(model, None)
+        choose::mapping::refining(model, None)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Builds the refinement check for a scope: the cluster of Paxos replicas, its claims, and the mapping to
 //! Paxos over slots.
 
-use super::mapping::RefinesLog;
+use super::RefinesLog;
 use crate::log::{
     diagram,
     history::{Model, Scope, World},
