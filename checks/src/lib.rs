@@ -23,7 +23,7 @@ pub fn registry() -> Registry {
         "Checks distributed protocols: searches their models exhaustively within stated bounds, and checks their production code against the models",
     );
     protocols::register(&mut registry);
-    registry.validator("quorated", quorate_checks_server::validator());
+    registry.validator("quorated", quorate_checks_recorded::validator());
     let recorded = Recorded::read(MUTANTS).expect("expected checks/mutants.json to be a list of defects");
     let again = |id: &str| format!("cargo run -p quorate-ci -- mutants {id} --trace");
     registry.record(recorded.into_iter().map(|defect| Recorded { again: again(&defect.id), ..defect }));

@@ -44,7 +44,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("checks/tokio", "checks/harness"),
     ("checks/foreign", "checks/harness checks/harness/spec"),
     ("checks/models", "checks/harness checks/harness/spec impl/flat impl/machine model"),
-    ("checks/server", "checks/harness model"),
+    ("checks/server/recorded", "checks/harness model"),
     ("checks/paxos", PROTOCOL_CHECKS),
     ("checks/lock", PROTOCOL_CHECKS),
     ("checks/balance", PROTOCOL_CHECKS),
@@ -67,7 +67,7 @@ const ALLOWED: &[(&str, &str)] = &[
 const ALLOWED_IN_TESTS: &[(&str, &str)] = &[
     // The fault test gives the histories of real processes to the harness's linearizability checker.
     ("impl/server/tests", "checks/harness"),
-    ("impl/server/tests", "checks/server"),
+    ("impl/server/tests", "checks/server/recorded"),
     ("impl/server/tests", "checks/tokio"),
     ("checks/harness/tests", "impl/internal/skip"),
     ("checks/tla", "checks/tokio"),

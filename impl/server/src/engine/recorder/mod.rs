@@ -1,4 +1,4 @@
-//! `--trace-events`: records what the shell does, for `quorate validate`. `checks/server/src/lib.rs` lists the events.
+//! `--trace-events`: records what the shell does, for `quorate validate`. `checks/server/recorded/src/lib.rs` lists the events.
 //!
 //! An event is in the file before its effect leaves the process, so a kill loses no cause of another server's event.
 //! A kind of message, record or entry that the models do not know is recorded without its details.

@@ -1,7 +1,7 @@
 //! The servers record their runs, which are validated against the models of the log and the lock service.
 
 use quorate::validate::{Validation, Verdict};
-use quorate_checks_server::validator;
+use quorate_checks_recorded::validator;
 use quorate_server_fixtures::client::{Client, PERSISTENT, acl, children, create, delete, exists, get, set};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_wire::zookeeper::{Operation, opcode};
