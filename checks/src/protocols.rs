@@ -13,7 +13,7 @@ pub(crate) fn register(registry: &mut Registry) {
     quorate_checks_paxos::register(registry);
     quorate_checks_lock::register(registry);
     quorate_checks_balance::register(registry);
-    quorate_checks_node::register(registry);
+    quorate_checks_server::register(registry);
     quorate_checks_node::register_disk_faults(registry);
     quorate_model_checks::calibration::register(registry);
     quorate_model_checks::summarise(registry);

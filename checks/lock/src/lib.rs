@@ -2,17 +2,17 @@
 //!
 //! # Where the shipped code is checked
 //!
-//! **The lock that `quorated` serves is checked in `checks/node`**, because it needs the server's sessions and
-//! watches. Of the shipped code, this crate checks only the data tree. The rest of it checks the library's
-//! native locks. Paths begin at the root of the repository.
+//! [`recipe`] checks the lock that `quorated` serves. It needs the server's sessions and watches, so it runs in the world of
+//! `checks/node`. [`tree`] checks the server's data tree, and the rest of this crate the library's native locks.
+//! Paths begin at the root of the repository.
 //!
 //! | what | the lock | the data tree |
 //! |---|---|---|
 //! | the code | `impl/core/src/lock/client/recipe.rs`, `impl/core/src/node` | `impl/core/src/lock` |
 //! | the model | `model/src/lock/recipe` | `model/src/lock/tree` |
-//! | the mapping | `checks/node/src/locks/refine` | `checks/lock/src/refine/tree.rs` |
-//! | the scopes that are searched | `checks/node/src/locks/lock_scopes.rs` | `checks/lock/src/tree/scopes.rs` |
-//! | proptest | `checks/node/src/locks/proptest.rs` | `checks/lock/src/tree/mod.rs` |
+//! | the mapping | `checks/lock/src/recipe/mapping.rs` | `checks/lock/src/refine/tree.rs` |
+//! | the scopes that are searched | `checks/lock/src/recipe/lock_scopes.rs` | `checks/lock/src/tree/scopes.rs` |
+//! | proptest | `checks/lock/src/recipe/proptest.rs` | `checks/lock/src/tree/mod.rs` |
 //! | loom, for the Rust client | `checks/tests/loom/tests/refine/lock.rs` | |
 //! | the bench | `benches/benches/lock/main.rs` | the same |
 //!
@@ -26,7 +26,7 @@
 //!
 //! The client of the native locks is tested in `impl/core/tests/library`, against a small server.
 //!
-//! The modules `refine` map the production code to the models, and no other module uses both. The package in
+//! `recipe/mapping.rs` and the modules `refine` map the production code to the models, and no other module uses both. The package in
 //! `checks/models` checks the models alone.
 //!
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
@@ -45,9 +45,10 @@
 //!
 //! # Tests
 //!
-//! To test this crate, run `cargo test --workspace --test quick --test other-quick --test checks lock::` in the repository.
+//! To test this crate, run `cargo test --workspace --test quick --test other-quick --test checks -- lock:: node::locks` in the repository.
 
 pub mod native;
+pub mod recipe;
 pub mod refine;
 pub mod service;
 pub mod tree;
@@ -65,7 +66,7 @@ pub fn register(registry: &mut Registry) {
     service::register(registry);
 }
 
-/// Registers only the checks of shipped code: the data tree. The package in `checks/node` checks the client.
+/// Registers only the checks of the shipped data tree. `checks/server` lists those of [`recipe`] among the node's.
 #[inline]
 pub fn register_shipped(registry: &mut Registry) {
     tree::register(registry);

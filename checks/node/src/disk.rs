@@ -14,12 +14,12 @@ pub(crate) fn disk_number(epoch: u64) -> u8 {
 }
 
 /// The voters of a configuration, each with the [number](Disk::number) of the disk that may vote.
-pub(crate) fn voters(membership: &Membership) -> impl Iterator<Item = (NodeId, u8)> {
+pub fn voters(membership: &Membership) -> impl Iterator<Item = (NodeId, u8)> {
     membership.voters().map(|member| (member.node, member.disk.map_or(0, disk_number)))
 }
 
 /// The measurement of a disk that no run can fill.
-pub(crate) fn ample() -> DiskSpace {
+pub fn ample() -> DiskSpace {
     DiskSpace::new(0, 1 << 30)
 }
 
@@ -61,7 +61,7 @@ impl Disk {
         self.kept.membership().map_or(0, |membership| membership.number())
     }
 
-    pub(crate) fn apply(&mut self, write: &Write) {
+    pub fn apply(&mut self, write: &Write) {
         let configuration = self.configuration();
         match write {
             Write::Log(paxos::Write::Chunk { at: 0, .. }) => self.chunks = vec![write.clone()],

@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 /// What a search needs of a state or an action.
-pub(crate) trait Data: Any + Clone + Eq + Hash + Debug + Serialize + Send + Sync {}
+pub trait Data: Any + Clone + Eq + Hash + Debug + Serialize + Send + Sync {}
 
 impl<T: Any + Clone + Eq + Hash + Debug + Serialize + Send + Sync> Data for T {}
 

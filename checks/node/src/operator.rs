@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 /// A change of the membership.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Change {
     /// Adds or promotes a server, if the membership has this version. Otherwise it could add a removed server under a new node id.
     Voter(NodeId, Zxid),

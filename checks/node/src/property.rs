@@ -8,14 +8,14 @@ use quorate_machine::NodeId;
 use quorate_spec::Claims;
 
 /// A function that adds a property.
-pub(crate) type Property = fn(&mut Claims<Model>);
+pub type Property = fn(&mut Claims<Model>);
 
-pub(crate) fn agreement(claims: &mut Claims<Model>) {
+pub fn agreement(claims: &mut Claims<Model>) {
     let text = "all servers execute the same entries and reach the same state, also from a snapshot";
     claims.always("ND-S1", text, |_, world| world.ghost().verdicts.on(Rule::Agreement));
 }
 
-pub(crate) fn write_order(claims: &mut Claims<Model>) {
+pub fn write_order(claims: &mut Claims<Model>) {
     let text =
         "a session's writes take effect in the order in which they were sent, without gaps, and at most once";
     claims
@@ -23,49 +23,49 @@ pub(crate) fn write_order(claims: &mut Claims<Model>) {
         .when(|_, world| world.ghost().verdicts.was_applied(Rule::WriteOrder));
 }
 
-pub(crate) fn replies(claims: &mut Claims<Model>) {
+pub fn replies(claims: &mut Claims<Model>) {
     let text = "replies come in the order of their requests, and match the log";
     claims
         .always("ND-S3", text, |_, world| world.ghost().verdicts.on(Rule::Replies))
         .when(|_, world| world.ghost().verdicts.was_applied(Rule::Replies));
 }
 
-pub(crate) fn own_writes(claims: &mut Claims<Model>) {
+pub fn own_writes(claims: &mut Claims<Model>) {
     let text = "a read sees the earlier writes of its connection, and none of the later ones";
     claims
         .always("ND-S4", text, |_, world| world.ghost().verdicts.on(Rule::OwnWrites))
         .when(|_, world| world.ghost().verdicts.was_applied(Rule::OwnWrites));
 }
 
-pub(crate) fn monotonic(claims: &mut Claims<Model>) {
+pub fn monotonic(claims: &mut Claims<Model>) {
     let text = "a session's reads never go back, also after it moves to another server";
     claims
         .always("ND-S5", text, |_, world| world.ghost().verdicts.on(Rule::Monotonic))
         .when(|_, world| world.ghost().verdicts.was_applied(Rule::Monotonic));
 }
 
-pub(crate) fn sync(claims: &mut Claims<Model>) {
+pub fn sync(claims: &mut Claims<Model>) {
     let text = "a read after a sync sees every write that was acknowledged before the sync";
     claims
         .always("ND-S6", text, |_, world| world.ghost().verdicts.on(Rule::Sync))
         .when(|_, world| world.ghost().verdicts.was_applied(Rule::Sync));
 }
 
-pub(crate) fn watch(claims: &mut Claims<Model>) {
+pub fn watch(claims: &mut Claims<Model>) {
     let text = "a watch fires once, and its event precedes every reply that shows the change";
     claims
         .always("ND-S7", text, |_, world| world.ghost().verdicts.on(Rule::Watch))
         .when(|_, world| world.ghost().verdicts.was_applied(Rule::Watch));
 }
 
-pub(crate) fn durability(claims: &mut Claims<Model>) {
+pub fn durability(claims: &mut Claims<Model>) {
     let text = "an acknowledged write, and every entry before it, stays on the disks of a quorum";
     claims
         .always("ND-S8", text, is_on_a_quorum)
         .when(|_, world| world.ghost().connections.acknowledged.0 > 0);
 }
 
-pub(crate) fn lease(claims: &mut Claims<Model>) {
+pub fn lease(claims: &mut Claims<Model>) {
     let text = "a server closes a connection before its session expires on any server";
     claims
         .always("ND-S9", text, no_expired_session_is_connected)
@@ -118,7 +118,7 @@ pub(crate) fn reaches_hole(claims: &mut Claims<Model>) {
     );
 }
 
-pub(crate) fn reaches_resume(claims: &mut Claims<Model>) {
+pub fn reaches_resume(claims: &mut Claims<Model>) {
     let text = "a session moves to another connection";
     claims.sometimes("ND-R3", text, |_, world| has_exercised(world, &[Mechanism::Resume]));
 }
@@ -133,7 +133,7 @@ pub(crate) fn reaches_restart_from_checkpoint(claims: &mut Claims<Model>) {
     );
 }
 
-pub(crate) fn reaches_install(claims: &mut Claims<Model>) {
+pub fn reaches_install(claims: &mut Claims<Model>) {
     let text = "a server installs a peer's snapshot";
     claims.sometimes("ND-R5", text, |_, world| has_exercised(world, &[Mechanism::Install]));
 }

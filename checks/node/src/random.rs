@@ -16,7 +16,7 @@ use quorate_core::paxos::{self, ReplicaRole, TimerKind};
 use quorate_machine::NodeId;
 use quorate_spec::{Spec, Tier};
 
-pub(crate) const FOUNDERS: u16 = 3;
+pub const FOUNDERS: u16 = 3;
 const CLIENTS: usize = 3;
 
 /// A batch of random runs.
@@ -60,7 +60,7 @@ pub fn check(Runs { says, model, plan }: Runs) -> Check {
         .into()
 }
 
-pub(crate) fn model(scope: Bounds) -> Model {
+pub fn model(scope: Bounds) -> Model {
     let properties: [Property; 10] = [
         property::agreement,
         property::write_order,
@@ -82,7 +82,7 @@ pub(crate) fn settings() -> Config {
 }
 
 /// `config` with the sizes and times of [`settings`].
-pub(crate) fn cramped(mut config: Config) -> Config {
+pub fn cramped(mut config: Config) -> Config {
     config.log =
         paxos::Config { window: 4, batch: 2, queue: 4, retain: 2, chunks: 2, chosen_every: 4, ..config.log };
     (config.tick_ms, config.min_session_ms, config.max_session_ms) = (1, 8, 8);
@@ -114,7 +114,7 @@ pub(crate) fn scope_of(name: &'static str, nodes: Vec<Config>) -> Bounds {
 }
 
 /// Adds every timer and every fault but the loss of disks, and the requests of the register's clients.
-pub(crate) fn with_faults(scope: Bounds) -> Bounds {
+pub fn with_faults(scope: Bounds) -> Bounds {
     let scope = scope.slow_disk().crashes(20).restarts_later().lossy(255, 255).partitions(10).links(20);
     let mut scope = scope.connections(20).clients(u16::MAX, requests).roles(|members, id| Role {
         is_asked: true,
@@ -128,7 +128,7 @@ pub(crate) fn with_faults(scope: Bounds) -> Bounds {
     scope
 }
 
-pub(crate) fn requests(world: &State, requests: &mut Vec<Member<Request, Action>>) {
+pub fn requests(world: &State, requests: &mut Vec<Member<Request, Action>>) {
     use Action::{Close, Connect, Create, Ping, Read, Sync, Watch, Write};
     requests.extend([Write, Create, Read, Watch, Sync, Ping, Close].map(Member::Client));
     for server in (0..servers(world)).map(NodeId) {
@@ -143,7 +143,7 @@ fn pick(model: &Refining, world: &State, random: &mut Random) -> Option<Event<Pa
 }
 
 /// Draws one of the enabled events, by their weights.
-pub(crate) fn draw<M: Spec<Action: Clone>>(
+pub fn draw<M: Spec<Action: Clone>>(
     model: &M,
     world: &M::State,
     random: &mut Random,
@@ -153,7 +153,7 @@ pub(crate) fn draw<M: Spec<Action: Clone>>(
 }
 
 /// Makes `count` independent draws. The result is empty if no event has a weight.
-pub(crate) fn draw_many<M: Spec<Action: Clone>>(
+pub fn draw_many<M: Spec<Action: Clone>>(
     model: &M,
     world: &M::State,
     random: &mut Random,
@@ -174,7 +174,7 @@ pub(crate) fn draw_many<M: Spec<Action: Clone>>(
     draws.filter_map(|drawn| events.get(ends.partition_point(|end| *end <= drawn)).cloned()).collect()
 }
 
-pub(crate) fn weight(world: &State, event: &Event<Party>) -> usize {
+pub fn weight(world: &State, event: &Event<Party>) -> usize {
     match event {
         Event::Deliver(_) | Event::Close { .. } => 3_000,
         Event::Sync { .. } => 2_000,
@@ -214,7 +214,7 @@ pub(crate) fn weight(world: &State, event: &Event<Party>) -> usize {
 }
 
 /// Whether the server leads, or messages of a leader reach it.
-pub(crate) fn hears_a_leader(world: &State, server: NodeId) -> bool {
+pub fn hears_a_leader(world: &State, server: NodeId) -> bool {
     (0..servers(world)).map(NodeId).any(|id| {
         let Some(Member::Server(other)) = world.machine(id) else { return false };
         other.node().replica().standing() == ReplicaRole::Leader && !world.is_cut(id, server)

@@ -18,7 +18,6 @@ use quorate_machine::NodeId;
 use quorate_spec::Tier::{self, Deep, Full, Quick};
 
 /// A scope with its properties.
-#[non_exhaustive]
 pub struct Checked {
     /// A sentence that describes it.
     pub says: &'static str,
@@ -59,7 +58,7 @@ impl Checked {
     }
 }
 
-pub(crate) type Tiered = (Tier, fn() -> Checked);
+pub type Tiered = (Tier, fn() -> Checked);
 
 /// Every scope of the lock service whose properties hold, with its tier.
 pub const TIERED: &[Tiered] = &[
@@ -93,13 +92,13 @@ pub const TIERED: &[Tiered] = &[
 ];
 
 /// Server 0 leads when a scope begins.
-pub(crate) const LEADER: NodeId = NodeId(0);
+pub const LEADER: NodeId = NodeId(0);
 /// Server 1 never leads.
-pub(crate) const FOLLOWER: NodeId = NodeId(1);
+pub const FOLLOWER: NodeId = NodeId(1);
 /// Server 2 campaigns, in scopes that have an election.
-pub(crate) const CANDIDATE: NodeId = NodeId(2);
+pub const CANDIDATE: NodeId = NodeId(2);
 
-pub(crate) fn role(server: NodeId) -> Role {
+pub fn role(server: NodeId) -> Role {
     let name = match server {
         LEADER => "first leader",
         CANDIDATE => "candidate",
@@ -110,7 +109,7 @@ pub(crate) fn role(server: NodeId) -> Role {
 
 /// Settings without the optional mechanisms of Paxos, which has its own checks for them. The audit is on, as in a server, so the
 /// cluster reaches the newest format.
-pub(crate) fn settings(voters: u16, observers: u16) -> Vec<Config> {
+pub fn settings(voters: u16, observers: u16) -> Vec<Config> {
     let mut config = Config::new(voters);
     let bare = paxos::Config::bare(voters, 4);
     config.log = paxos::Config { commit_messages: true, queue: 4, reads: 4, observers, ..bare };
@@ -122,7 +121,7 @@ pub(crate) fn settings(voters: u16, observers: u16) -> Vec<Config> {
 }
 
 /// Turns the audit off, as it is in the library's default settings. The cluster then stays in format 0.
-pub(crate) fn unaudited(mut nodes: Vec<Config>) -> Vec<Config> {
+pub fn unaudited(mut nodes: Vec<Config>) -> Vec<Config> {
     for config in &mut nodes {
         config.audit_nonce = None;
     }
@@ -130,26 +129,26 @@ pub(crate) fn unaudited(mut nodes: Vec<Config>) -> Vec<Config> {
 }
 
 /// Servers exchange audit statements only after a start. The periodic statements would multiply the states.
-pub(crate) fn with_quiet_audit(mut scope: Bounds) -> Bounds {
+pub fn with_quiet_audit(mut scope: Bounds) -> Bounds {
     scope.config.server.wiring.repeats_statements = false;
     scope
 }
 
 /// Makes a server take a snapshot after every entry.
-pub(crate) fn snapshotting(mut nodes: Vec<Config>, server: NodeId) -> Vec<Config> {
+pub fn snapshotting(mut nodes: Vec<Config>, server: NodeId) -> Vec<Config> {
     let config = &mut nodes[usize::from(server.0)];
     (config.snapshot_bytes, config.snapshot_percent) = (1, 0);
     nodes
 }
 
 /// Makes the candidate confirm no heartbeat once it leads, so that it sends no probes.
-pub(crate) fn without_confirmations(mut nodes: Vec<Config>) -> Vec<Config> {
+pub fn without_confirmations(mut nodes: Vec<Config>) -> Vec<Config> {
     nodes[usize::from(CANDIDATE.0)].log.reads = 0;
     nodes
 }
 
 /// A client that has a session at this server when the scope begins.
-pub(crate) fn at(server: NodeId, within: &[Action]) -> Script<'_> {
+pub fn at(server: NodeId, within: &[Action]) -> Script<'_> {
     const CONNECT: [[Action; 1]; 3] = [[Connect(LEADER)], [Connect(FOLLOWER)], [Connect(CANDIDATE)]];
     Script { before: &CONNECT[usize::from(server.0)], within, shares_session: false }
 }
@@ -159,11 +158,11 @@ fn resuming(within: &[Action]) -> Script<'_> {
     Script { before: &[], within, shares_session: true }
 }
 
-pub(crate) fn scope(name: &'static str, nodes: Vec<Config>, scripts: &[Script]) -> Bounds {
+pub fn scope(name: &'static str, nodes: Vec<Config>, scripts: &[Script]) -> Bounds {
     with_quiet_audit(with_roles(start::scope(name, nodes, scripts)))
 }
 
-pub(crate) fn with_roles(scope: Bounds) -> Bounds {
+pub fn with_roles(scope: Bounds) -> Bounds {
     scope.roles(|members, id| {
         let role = if id.0 < members.servers { role(id) } else { Role::CLIENT };
         Role { crashes: members.server.crashing.contains(&id), ..role }
@@ -171,16 +170,16 @@ pub(crate) fn with_roles(scope: Bounds) -> Bounds {
 }
 
 /// The first leader and the candidate exchange no messages. Each has a quorum with the follower.
-pub(crate) fn chain(mut scope: Bounds) -> Bounds {
+pub fn chain(mut scope: Bounds) -> Bounds {
     scope.config.server.wiring.dead_link = Some([LEADER, CANDIDATE]);
     scope
 }
 
-pub(crate) fn with_election(scope: Bounds) -> Bounds {
+pub fn with_election(scope: Bounds) -> Bounds {
     scope.timer_of(role(CANDIDATE), Member::Server(Timer::Log(TimerKind::Election)), 1)
 }
 
-pub(crate) fn with_ticks(scope: Bounds, ticks: &[(NodeId, u8)]) -> Bounds {
+pub fn with_ticks(scope: Bounds, ticks: &[(NodeId, u8)]) -> Bounds {
     let tick = Member::Server(Timer::Tick);
     ticks.iter().fold(scope, |scope, (server, times)| scope.timer_of(role(*server), tick, *times))
 }
@@ -191,7 +190,7 @@ pub(crate) fn with_crash(mut scope: Bounds, servers: &[NodeId]) -> Bounds {
     scope.slow_disk().crashes(1)
 }
 
-pub(crate) fn checked(scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
+pub fn checked(scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
     let model = properties.iter().fold(scope.world().claim(agreement), |model, add| model.claim(*add));
     Checked { says, model }
 }

@@ -13,12 +13,12 @@ use quorate_machine::{Effect, NodeId, cluster::Cluster};
 
 /// A world of servers and clients. All checks of the node share this type, because each type of world takes long to compile.
 pub type Model = WorldModel<Party, History>;
-pub(crate) type State = World<Party, History>;
-pub(crate) type Bounds = Scope<Party, History>;
+pub type State = World<Party, History>;
+pub type Bounds = Scope<Party, History>;
 
 /// The messages of one client.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Script<'s> {
+pub struct Script<'s> {
     /// Those that it sends before the scope begins.
     pub(crate) before: &'s [Action],
     /// Those that it sends within the scope.
@@ -29,7 +29,7 @@ pub(crate) struct Script<'s> {
 }
 
 /// A scope without timers and faults. Every session has the shortest timeout of the first node.
-pub(crate) fn scope(name: &'static str, nodes: Vec<node::Config>, scripts: &[Script]) -> Bounds {
+pub fn scope(name: &'static str, nodes: Vec<node::Config>, scripts: &[Script]) -> Bounds {
     let (servers, timeout_ms) = (nodes.len() as u16, nodes[0].min_session_ms);
     let mut cluster = elected(nodes);
     let mut clients: Vec<Client> = Vec::new();
@@ -44,7 +44,7 @@ pub(crate) fn scope(name: &'static str, nodes: Vec<node::Config>, scripts: &[Scr
 }
 
 /// The client takes these actions before a scope begins, and gets their replies.
-pub(crate) fn perform(cluster: &mut Cluster<Server>, id: NodeId, client: &mut Client, actions: &[Action]) {
+pub fn perform(cluster: &mut Cluster<Server>, id: NodeId, client: &mut Client, actions: &[Action]) {
     for action in actions {
         let (server, message) = client.act(*action).expect("a script connects first");
         cluster.deliver((id, server, message));
@@ -57,19 +57,19 @@ pub(crate) fn perform(cluster: &mut Cluster<Server>, id: NodeId, client: &mut Cl
 }
 
 /// The number of servers. Clients come after them, and are never down.
-pub(crate) fn servers(world: &State) -> u16 {
+pub fn servers(world: &State) -> u16 {
     let ids = (0..world.nodes().len() as u16).map(NodeId);
     ids.take_while(|id| !matches!(world.machine(*id), Some(Member::Client(_)))).count() as u16
 }
 
 /// Ready servers, led by server 0.
-pub(crate) fn elected(nodes: Vec<node::Config>) -> Cluster<Server> {
+pub fn elected(nodes: Vec<node::Config>) -> Cluster<Server> {
     let disks = (0..nodes.len() as u16).map(NodeId).map(Disk::blank).collect();
     elected_on(nodes, disks)
 }
 
 /// Like [`elected`], on these disks.
-pub(crate) fn elected_on(nodes: Vec<node::Config>, disks: Vec<Disk>) -> Cluster<Server> {
+pub fn elected_on(nodes: Vec<node::Config>, disks: Vec<Disk>) -> Cluster<Server> {
     let wiring = Wiring {
         dead_link: None,
         reaches_clients: true,
@@ -83,7 +83,7 @@ pub(crate) fn elected_on(nodes: Vec<node::Config>, disks: Vec<Disk>) -> Cluster<
 }
 
 /// A scope that begins in the present state of these servers and clients.
-pub(crate) fn scope_from(name: &'static str, cluster: &Cluster<Server>, clients: Vec<Client>) -> Bounds {
+pub fn scope_from(name: &'static str, cluster: &Cluster<Server>, clients: Vec<Client>) -> Bounds {
     let (mut setup, servers) = (cluster.config.clone(), cluster.nodes().end);
     let parties = servers + clients.len() as u16;
     setup.prepared = (0..servers).map(|server| prepared(cluster, server)).collect();
@@ -130,7 +130,7 @@ fn prepared(cluster: &Cluster<Server>, server: u16) -> Server {
 }
 
 /// Excludes every tick that would make a clock drift by more than leases allow.
-pub(crate) fn with_bounded_drift(scope: Bounds) -> Bounds {
+pub fn with_bounded_drift(scope: Bounds) -> Bounds {
     let words = "three ticks of a server with clients never outlast four of another";
     let scope = Scope { past: History::with_clocks, ..scope };
     scope.bound(words, |world| world.ghost().clocks.as_ref().is_none_or(|clocks| clocks.is_drift_bounded()))

@@ -20,7 +20,7 @@ pub fn registry() -> Registry {
     models::balance::register(&mut registry);
     quorate_checks_balance::register_shipped(&mut registry);
 
-    quorate_checks_node::register_searches(&mut registry);
+    quorate_checks_server::register_searches(&mut registry);
     quorate_checks_node::register_quick_faults(&mut registry);
 
     models::summarise(&mut registry);

@@ -47,7 +47,7 @@ pub fn registry() -> Registry {
     balance::register_choose(&mut registry);
     quorate_checks_balance::choose::register_picks(&mut registry);
 
-    quorate_checks_node::register_locks(&mut registry);
+    quorate_checks_lock::recipe::register_locks(&mut registry);
 
     quorate_model_checks::summarise(&mut registry);
     registry.share_row("paxos", NAIVE_MODELS, NAIVE);

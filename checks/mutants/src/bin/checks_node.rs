@@ -2,7 +2,7 @@
 
 fn main() -> std::process::ExitCode {
     quorate_mutants::claims::main("mutant-checks-node", |registry| {
-        quorate_checks_node::register(registry);
+        quorate_checks_server::register(registry);
         quorate_checks_node::register_disk_faults(registry);
     })
 }

@@ -12,7 +12,7 @@ mod property;
 mod refine;
 mod refinements;
 mod replies;
-pub(crate) mod runs;
+pub mod runs;
 
 use crate::client::Client;
 use crate::history::History;
@@ -35,7 +35,7 @@ use quorate_machine::{Connection, NodeId, cluster::Cluster};
 use quorate_spec::Tier::{Deep, Full, Quick};
 
 /// Every scope, with its tier.
-pub(crate) const TIERED: &[Tiered] = &[
+pub const TIERED: &[Tiered] = &[
     (Quick, reads),
     (Quick, deposed),
     (Quick, blocking),
@@ -53,7 +53,7 @@ pub(crate) const TIERED: &[Tiered] = &[
 
 /// Adds the refinements.
 #[inline]
-pub(crate) fn register(registry: &mut Registry) {
+pub fn register(registry: &mut Registry) {
     for (tier, row, scope) in refinements::REFINED {
         let (checked, layers) = scope();
         registry.add(crate::refine::search(row, checked, layers).in_tier(*tier));

@@ -15,20 +15,20 @@ use quorate_core::catalog::{self, Catalog, Node, Query, Service, Status};
 use quorate_core::node::{CatalogRequest, Consistency, Message, Request};
 use quorate_machine::{Connection, NodeId, Replicated, cluster::Cluster};
 
-pub(crate) use refine::observing;
+pub use refine::observing;
 
-pub(crate) const PROPERTIES: [Property; 10] =
+pub const PROPERTIES: [Property; 10] =
     [reply, recent, remembered, blocking, pace, stored, awaited, sessions_last, deaths_show, recovery];
 
 /// A server with this many unanswered requests gets no more, until some give up.
 const MAX_UNANSWERED: usize = 6;
 
-pub(crate) fn layers() -> Vec<Layer> {
+pub fn layers() -> Vec<Layer> {
     vec![refine::watchers(&[]), refine::health(&[]), refine::clock(&[])]
 }
 
 /// Starts an agent on each server, for this run and after every restart, and puts the catalog in use. Server 0 must lead.
-pub(crate) fn prepare(cluster: &mut Cluster<Server>) {
+pub fn prepare(cluster: &mut Cluster<Server>) {
     for server in cluster.nodes() {
         // The timeouts are unequal, and begin with the least that a leader honours.
         let timeout_ms = u64::from(cluster.config.nodes[0].ready_ticks) + 1 + u64::from(server);
@@ -50,7 +50,7 @@ pub(super) fn send(cluster: &mut Cluster<Server>, server: NodeId, request: Catal
 }
 
 /// A few requests for each server, for a client without a ZooKeeper session. They vary with the number of requests and entries so far.
-pub(crate) fn requests(world: &State) -> Vec<Action> {
+pub fn requests(world: &State) -> Vec<Action> {
     let number = world.left().next_request;
     let newest = &world.ghost().log.state;
     let mut actions = Vec::new();
@@ -76,7 +76,7 @@ pub(crate) fn requests(world: &State) -> Vec<Action> {
 }
 
 /// The weight of a request at one client, where a tick has 200.
-pub(crate) fn weight(call: Call) -> usize {
+pub fn weight(call: Call) -> usize {
     if matches!(call, Call::Probed(..)) { 400 } else { 200 }
 }
 

@@ -12,7 +12,6 @@ pub(crate) const KEYS: [&str; 3] = ["k/a", "k/ab", "k/b"];
 
 /// A request for the catalog. Instances and checks belong to the server that gets it. Numbers name keys, sessions and checks.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Call {
     Put {
         key: u8,
@@ -88,7 +87,6 @@ pub enum Call {
 
 /// How a check is run. Times are in ticks.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Rules {
     Ttl {
         ttl: u8,
@@ -113,7 +111,6 @@ pub enum Rules {
 
 /// A query.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Topic {
     Nodes,
     Node(NodeId),

@@ -15,7 +15,6 @@ pub(crate) const PING: i32 = -2;
 
 /// One step of the application.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum LockAction {
     /// Asks for the lock.
     Acquire,
@@ -31,7 +30,7 @@ pub enum LockAction {
 
 /// What the application does by itself.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-pub(crate) enum Plan {
+pub enum Plan {
     /// Nothing: a random run chooses its actions.
     Manual,
     /// Takes the lock and releases it.
@@ -46,7 +45,6 @@ pub(crate) enum Plan {
 
 /// An announcement to the history.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum LockEvent {
     /// The client has received a reply with this zxid.
     Saw(Zxid),
@@ -62,7 +60,7 @@ pub enum LockEvent {
 
 /// Where the application stands, by its own requests and the client's notices.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-pub(crate) enum Stage {
+pub enum Stage {
     Idle,
     Acquiring,
     Holding(Zxid),
@@ -71,22 +69,22 @@ pub(crate) enum Stage {
 
 /// The application, with its client.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub(crate) struct Locker {
+pub struct Locker {
     client: LockClient,
     plan: Plan,
-    pub(crate) stage: Stage,
+    pub stage: Stage,
     /// The client's newest connection, with its server.
-    pub(crate) connection: Option<(Connection, NodeId)>,
-    pub(crate) armed: Set<Timer>,
+    pub connection: Option<(Connection, NodeId)>,
+    pub armed: Set<Timer>,
     /// Whether a ping on that connection has no reply yet, as the traffic shows.
     #[serde(skip)]
-    pub(crate) has_unanswered_ping: bool,
+    pub has_unanswered_ping: bool,
     /// The messages that are not yet sent, with their receivers.
     #[serde(skip)]
-    pub(crate) outbox: Vec<(NodeId, Message)>,
+    pub outbox: Vec<(NodeId, Message)>,
     /// The announcements that are not yet made.
     #[serde(skip)]
-    pub(crate) events: Vec<LockEvent>,
+    pub events: Vec<LockEvent>,
     /// The wrapper that plants a defect in the client, if it has one.
     #[serde(skip)]
     planted: Option<Box<Wrapper>>,
@@ -94,18 +92,12 @@ pub(crate) struct Locker {
 
 impl Locker {
     /// The client tries `servers` in turn.
-    pub(crate) fn new(id: NodeId, servers: Vec<NodeId>, timeout_ms: u32, plan: Plan) -> Locker {
+    pub fn new(id: NodeId, servers: Vec<NodeId>, timeout_ms: u32, plan: Plan) -> Locker {
         Locker::in_folder(Target::Lock.path(), id, servers, timeout_ms, plan)
     }
 
     /// Like [`Locker::new`], for the lock whose queue is in this folder.
-    pub(crate) fn in_folder(
-        folder: &str,
-        id: NodeId,
-        servers: Vec<NodeId>,
-        timeout_ms: u32,
-        plan: Plan,
-    ) -> Locker {
+    pub fn in_folder(folder: &str, id: NodeId, servers: Vec<NodeId>, timeout_ms: u32, plan: Plan) -> Locker {
         let lock = Lock::Queue { folder: folder.to_owned(), data: Vec::new().into() };
         let config = Config { servers, timeout_ms, password: Password::default(), lock };
 
@@ -122,15 +114,15 @@ impl Locker {
         }
     }
 
-    pub(crate) fn plant(&mut self, defect: Defect) {
+    pub fn plant(&mut self, defect: Defect) {
         self.planted = Some(Box::new(Wrapper::new(defect)));
     }
 
-    pub(crate) fn server(&self) -> Option<NodeId> {
+    pub fn server(&self) -> Option<NodeId> {
         self.connection.map(|(_, server)| server)
     }
 
-    pub(crate) fn allows(&self, action: LockAction) -> bool {
+    pub fn allows(&self, action: LockAction) -> bool {
         match action {
             LockAction::Acquire => self.stage == Stage::Idle,
             LockAction::Write | LockAction::Read => matches!(self.stage, Stage::Holding(_)),
@@ -140,7 +132,7 @@ impl Locker {
     }
 
     /// Takes the action, if it is possible now.
-    pub(crate) fn act(&mut self, action: LockAction) {
+    pub fn act(&mut self, action: LockAction) {
         if !self.allows(action) {
             return;
         }
@@ -174,7 +166,7 @@ impl Locker {
         self.drive(Input::Request { id: RequestId(0), request });
     }
 
-    pub(crate) fn receive(&mut self, from: NodeId, message: Message) {
+    pub fn receive(&mut self, from: NodeId, message: Message) {
         if let Message::Reply { on, xid, zxid, .. } = message
             && self.connection == Some((on, from))
         {

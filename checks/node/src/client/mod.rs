@@ -2,10 +2,10 @@
 
 pub(crate) mod call;
 mod label;
-pub(crate) mod locker;
-pub(crate) mod planted;
-pub(crate) mod principal;
-pub(crate) mod tree_action;
+pub mod locker;
+pub mod planted;
+pub mod principal;
+pub mod tree_action;
 
 use crate::operator::Change;
 use call::Call;
@@ -25,7 +25,6 @@ pub(crate) const REGISTER: &str = "/";
 
 /// One message of a client.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Action {
     /// Opens a connection to this server, and resumes its session there if it has one.
     Connect(NodeId),
@@ -84,22 +83,22 @@ pub struct Client {
     /// Its newest connection.
     on: Connection,
     /// The server of that connection, until it is closed.
-    pub(crate) server: Option<NodeId>,
+    pub server: Option<NodeId>,
     pub(crate) session: Option<SessionId>,
     timeout_ms: u32,
     last_xid: i32,
     /// The messages that it sends at its start. Each arrives at a moment of its own.
-    pub(crate) script: Vec<Action>,
+    pub script: Vec<Action>,
     /// The request for the catalog that it sends at its start, with its receiver.
     #[serde(skip)]
     call: Option<(NodeId, CatalogRequest)>,
     /// The application that acts in place of this client, if it takes the lock.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) locker: Option<Box<Locker>>,
+    pub locker: Option<Box<Locker>>,
 }
 
 impl Client {
-    pub(crate) fn new(id: NodeId, timeout_ms: u32) -> Client {
+    pub fn new(id: NodeId, timeout_ms: u32) -> Client {
         let on = Connection { client: id, number: 0 };
         Client {
             on,
@@ -119,12 +118,12 @@ impl Client {
     }
 
     /// A client that takes the lock.
-    pub(crate) fn locking(id: NodeId, locker: Locker) -> Client {
+    pub fn locking(id: NodeId, locker: Locker) -> Client {
         Client { locker: Some(Box::new(locker)), ..Client::new(id, 0) }
     }
 
     /// The message for an action, with its receiver; `None` without a connection.
-    pub(crate) fn act(&mut self, action: Action) -> Option<(NodeId, Message)> {
+    pub fn act(&mut self, action: Action) -> Option<(NodeId, Message)> {
         let xid = if action == Action::Ping { PING } else { self.last_xid + 1 };
         let set = Operation::set(REGISTER.to_owned(), Some(WriteId { on: self.on, xid }.encode()), None);
         let request = match action {
@@ -178,7 +177,7 @@ impl Client {
         Some((self.server?, Message::Call { on: self.on, xid, request }))
     }
 
-    pub(crate) fn receive(&mut self, message: &Message) {
+    pub fn receive(&mut self, message: &Message) {
         match message {
             _ if message.connection() != Some(self.on) => {}
             Message::Connected(_, ConnectResponse::Open { session, .. }) => self.session = Some(*session),

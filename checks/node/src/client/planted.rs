@@ -7,7 +7,7 @@ use quorate_machine::{Effect, Effects, Input, Machine};
 
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum Defect {
+pub enum Defect {
     /// L01: a client whose predecessor is deleted takes the lock without listing the queue again.
     SkipsListing,
     /// L03: a client that got no reply to its create repeats it, instead of looking for its node.
@@ -16,7 +16,7 @@ pub(crate) enum Defect {
 
 impl Defect {
     /// The file and a text of the line at which it acts.
-    pub(crate) fn source(self) -> (&'static str, &'static str) {
+    pub fn source(self) -> (&'static str, &'static str) {
         match self {
             Defect::SkipsListing => (file!(), "if is_woken && is_listing(request)"),
             Defect::RepeatsCreate => (file!(), "fn repeat_create("),

@@ -9,7 +9,6 @@ pub(crate) const IPV6: [u8; 16] = [0xfd, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 
 
 /// Whom an entry of an access list names.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Principal {
     /// Every client.
     Anyone,
@@ -46,17 +45,17 @@ use Principal::{
 
 impl Principal {
     /// Those to which clients grant permissions.
-    pub(crate) const GRANTEES: [Principal; 10] =
+    pub const GRANTEES: [Principal; 10] =
         [Anyone, Caller, Digest, OtherDigest, Sasl, Certificate, Ipv4, OtherIpv4, Ipv6, OtherIpv6];
 
     /// Those as which a client can authenticate.
-    pub(crate) const USERS: [Principal; 4] = [Digest, OtherDigest, Sasl, Certificate];
+    pub const USERS: [Principal; 4] = [Digest, OtherDigest, Sasl, Certificate];
 
     /// The further users, to whom no access list applies.
-    pub(crate) const SUPER_USERS: [Principal; 3] = [SuperDigest, SuperSasl, SuperCertificate];
+    pub const SUPER_USERS: [Principal; 3] = [SuperDigest, SuperSasl, SuperCertificate];
 
     /// The scheme and the id, as a client writes them.
-    pub(crate) fn written(self) -> (&'static str, &'static str) {
+    pub fn written(self) -> (&'static str, &'static str) {
         match self {
             Anyone => ("world", "anyone"),
             Caller => ("auth", ""),
@@ -75,7 +74,7 @@ impl Principal {
     }
 
     /// The holder that the tree stores. The form is part of the stored format.
-    pub(crate) fn stored(self) -> Holder {
+    pub fn stored(self) -> Holder {
         let (scheme, id) = self.written();
         match self {
             Anyone => Holder::Anyone,
@@ -87,23 +86,23 @@ impl Principal {
         }
     }
 
-    pub(crate) fn of(holder: &Holder) -> Option<Principal> {
+    pub fn of(holder: &Holder) -> Option<Principal> {
         let mut all = Principal::GRANTEES.into_iter().chain(Principal::SUPER_USERS);
         all.find(|principal| principal.stored() == *holder)
     }
 
     /// The user who has this identity; `None` for an address.
-    pub(crate) fn user(identity: &Identity) -> Option<Principal> {
+    pub fn user(identity: &Identity) -> Option<Principal> {
         let mut users = Principal::USERS.into_iter().chain(Principal::SUPER_USERS);
         users.find(|user| user.identity().as_ref() == Some(identity))
     }
 
-    pub(crate) fn is_super(self) -> bool {
+    pub fn is_super(self) -> bool {
         Principal::SUPER_USERS.contains(&self)
     }
 
     /// The only identity of these checks that this principal covers, if there is one.
-    pub(crate) fn identity(self) -> Option<Identity> {
+    pub fn identity(self) -> Option<Identity> {
         let name = self.written().1.to_owned();
         Some(match self {
             Digest | OtherDigest => Identity::Digest(name),

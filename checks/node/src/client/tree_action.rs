@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 
 /// A node of the tree.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Target {
     /// `/a`.
     Parent,
@@ -31,7 +30,7 @@ pub enum Target {
 }
 
 impl Target {
-    pub(crate) fn path(self) -> &'static str {
+    pub fn path(self) -> &'static str {
         match self {
             Target::Parent => "/a",
             Target::Child => "/a/b",
@@ -47,7 +46,6 @@ impl Target {
 
 /// One request.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum TreeAction {
     /// Creates the node.
     Create(Target, Lifetime),

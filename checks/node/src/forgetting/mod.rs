@@ -5,7 +5,7 @@
 //! | `property.rs` | no write is lost, no sound server is accused, and one history is served once the servers have met |
 //! | `scopes.rs`, `runs.rs` | the complete searches, and the random runs |
 
-pub(crate) mod property;
+pub mod property;
 mod runs;
 mod scopes;
 

@@ -16,7 +16,7 @@ pub(super) fn no_write_is_lost(claims: &mut Claims<Model>) {
         .when(|_, world| world.ghost().connections.acknowledged.0 > 0);
 }
 
-pub(crate) fn no_false_accusation(claims: &mut Claims<Model>) {
+pub fn no_false_accusation(claims: &mut Claims<Model>) {
     let text = "a server is said to have forgotten only if its disk has, and to have diverged only if it differs from a majority";
     claims.always("ND-S71", text, |_, world| nodes(world).try_for_each(|node| judges_fairly(world, node)));
 }

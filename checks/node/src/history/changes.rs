@@ -10,7 +10,7 @@ use serde::Serialize;
 use std::sync::Arc;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-pub(crate) struct Changes {
+pub struct Changes {
     /// Every configuration so far. Its version is also its first slot.
     pub(crate) memberships: Vec<Arc<Membership>>,
     /// By server: the number of its disk, and the slots that it has executed.
@@ -29,7 +29,7 @@ impl Changes {
         &self.memberships[self.memberships.partition_point(|it| it.version().0 <= slot) - 1]
     }
 
-    pub(crate) fn newest(&self) -> &Membership {
+    pub fn newest(&self) -> &Membership {
         self.deciding(u64::MAX)
     }
 

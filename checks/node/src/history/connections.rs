@@ -155,7 +155,7 @@ impl Connections {
 }
 
 /// Whether the reply refuses a write for lack of space.
-pub(crate) fn is_out_of_room(body: &Body) -> bool {
+pub fn is_out_of_room(body: &Body) -> bool {
     matches!(body, Body::Refused(error) | Body::MultiFailed(_, error) if *error == Error::QuotaExceeded.into())
 }
 

@@ -9,10 +9,10 @@ use quorate_core::paxos::{Slot, Value};
 use serde::Serialize;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub(crate) struct Log {
-    pub(crate) values: Vec<Value<Entry>>,
+pub struct Log {
+    pub values: Vec<Value<Entry>>,
     #[serde(skip)]
-    pub(crate) state: State,
+    pub state: State,
     /// The digest of the state before each slot, and after the last.
     #[serde(skip)]
     digests: Vec<u64>,
@@ -30,7 +30,7 @@ impl Default for Log {
 }
 
 impl Log {
-    pub(crate) fn end(&self) -> Slot {
+    pub fn end(&self) -> Slot {
         self.state.applied()
     }
 

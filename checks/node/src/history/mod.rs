@@ -13,9 +13,9 @@ mod verdicts;
 
 pub(crate) use agents::{Agents, Pending};
 pub(crate) use changes::Changes;
-pub(crate) use connections::is_out_of_room;
-pub(crate) use observers::{Observer, StateOf};
-pub(crate) use verdicts::{Mechanism, Rule};
+pub use connections::is_out_of_room;
+pub use observers::{Observer, StateOf};
+pub use verdicts::{Mechanism, Rule};
 
 use crate::client::Client;
 use crate::disk::ample;
@@ -35,12 +35,12 @@ use std::sync::Arc;
 use verdicts::Verdicts;
 
 /// A server or a client.
-pub(crate) type Party = Member<Server, Client>;
+pub type Party = Member<Server, Client>;
 
 /// The history.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct History {
-    pub(crate) log: Shared<Log>,
+    pub log: Shared<Log>,
     pub(crate) connections: Connections,
     /// The sessions whose expiry some server has executed.
     pub(crate) expired: Set<SessionId>,
@@ -55,7 +55,7 @@ pub struct History {
     /// One for each model that the scope refines. Traces show the models' states instead.
     #[serde(skip)]
     observers: Vec<Arc<dyn AnyObserver>>,
-    pub(crate) verdicts: Verdicts,
+    pub verdicts: Verdicts,
 }
 
 impl Default for History {
@@ -75,7 +75,7 @@ impl Default for History {
 
 impl History {
     /// An empty history that also measures the drift of the clocks.
-    pub(crate) fn with_clocks() -> History {
+    pub fn with_clocks() -> History {
         History { clocks: Some(Clocks::default()), ..History::default() }
     }
 
@@ -85,11 +85,11 @@ impl History {
     }
 
     /// This history, which also follows the membership.
-    pub(crate) fn and_changes(self) -> History {
+    pub fn and_changes(self) -> History {
         History { changes: Some(Box::default()), ..self }
     }
 
-    pub(crate) fn changes(&self) -> &Changes {
+    pub fn changes(&self) -> &Changes {
         self.changes.as_ref().expect("the scope follows the membership")
     }
 

@@ -12,11 +12,11 @@ use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-pub(crate) type StateOf<O> = <<O as Observer>::Model as Model>::State;
+pub type StateOf<O> = <<O as Observer>::Model as Model>::State;
 pub(crate) type ActionOf<O> = <<O as Observer>::Model as Model>::Action;
 
 /// The refinement mapping to one model, with the history that it needs.
-pub(crate) trait Observer: Any + Clone + Eq + Hash + Debug + Send + Sync {
+pub trait Observer: Any + Clone + Eq + Hash + Debug + Send + Sync {
     type Model: Spec<State: Data, Action: Data> + Send + Sync + 'static;
 
     /// Tells this mapping from the others of a check.
@@ -102,14 +102,14 @@ impl Hash for dyn AnyObserver {
 
 impl History {
     /// This history, with one more observer.
-    pub(crate) fn observing(mut self, observer: impl Observer) -> History {
+    pub fn observing(mut self, observer: impl Observer) -> History {
         self.observers.push(Arc::new(Shared::new(observer)));
         self
     }
 
     /// # Panics
     /// If the scope's history lacks this observer.
-    pub(crate) fn observer<O: Observer>(&self) -> &O {
+    pub fn observer<O: Observer>(&self) -> &O {
         let observer: &dyn Any = self.observer_named(O::NAME);
         observer.downcast_ref::<Shared<O>>().expect("each observer has its own name")
     }

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 /// A rule that the history applies as events happen. `property.rs` states each as a property.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
-pub(crate) enum Rule {
+pub enum Rule {
     Agreement,
     WriteOrder,
     Replies,
@@ -25,7 +25,7 @@ pub(crate) enum Rule {
 
 /// A mechanism of the node that a run has exercised.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
-pub(crate) enum Mechanism {
+pub enum Mechanism {
     /// A write took effect while a later one of its connection was waiting.
     Pipeline,
     /// A server voted for several entries at once.
@@ -52,7 +52,7 @@ pub(crate) enum Mechanism {
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-pub(crate) struct Verdicts {
+pub struct Verdicts {
     applied: Set<Rule>,
     /// The first violation of each rule.
     broken: Map<Rule, String>,
@@ -82,7 +82,7 @@ impl Verdicts {
         }
     }
 
-    pub(crate) fn has_exercised(&self, mechanism: Mechanism) -> bool {
+    pub fn has_exercised(&self, mechanism: Mechanism) -> bool {
         self.exercised.contains(&mechanism)
     }
 }

@@ -112,7 +112,7 @@ const REFINED: Sequences = Sequences {
 
 /// Adds the searches of the model and of the production code.
 #[inline]
-pub(crate) fn register(registry: &mut Registry) {
+pub fn register(registry: &mut Registry) {
     for (list, all) in [("all", scopes::all()), ("planted", scopes::planted())] {
         for (index, Scope { name, says, model, expect, .. }) in all.into_iter().enumerate() {
             let search = Search::new(PROTOCOL, "hosts", model, Form::serde())

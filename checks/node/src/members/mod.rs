@@ -4,8 +4,8 @@
 
 mod prelude;
 mod property;
-pub(crate) mod recovery;
-pub(crate) mod runs;
+pub mod recovery;
+pub mod runs;
 
 pub(crate) use prelude::Prelude;
 
@@ -29,7 +29,7 @@ use quorate_spec::Tier::{self, Full, Quick};
 /// A scope with its tier, and with the situation of the model that it must reach.
 type Listed = (Tier, fn() -> Checked, Option<Witness>);
 
-pub(crate) const TIERED: &[Listed] = &[
+pub const TIERED: &[Listed] = &[
     (Quick, promote, None),
     (Quick, join, None),
     (Quick, demote, Some(Witness::DroppedEntry)),

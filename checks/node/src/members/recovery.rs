@@ -12,8 +12,8 @@ use quorate_flat::Set;
 use quorate_machine::{Effect, Machine, NodeId, cluster::Cluster};
 use quorate_spec::Claims;
 
-pub(crate) const TICKS: u16 = 60;
-pub(crate) const ELECTION_TICKS: u16 = 3;
+pub const TICKS: u16 = 60;
+pub const ELECTION_TICKS: u16 = 3;
 
 pub(super) fn recovers(claims: &mut Claims<Model>) {
     let text = "on one continuation: if faults stop after a crash, a partition or a stop entry, every member takes writes again, unless half of the voters' disks are lost; a write that a snapshot interrupts is repeated once";
@@ -50,7 +50,7 @@ fn recover(model: &Model, world: &State) -> Result<(), String> {
 }
 
 /// The newest configuration that one of the nodes knows. A later one may have been lost with the disk of the only server that knew it.
-pub(crate) fn newest_known<'a>(world: &'a State, nodes: impl Iterator<Item = &'a Node>) -> &'a Membership {
+pub fn newest_known<'a>(world: &'a State, nodes: impl Iterator<Item = &'a Node>) -> &'a Membership {
     let known = nodes.filter_map(|node| node.state().membership());
     known.max_by_key(|membership| membership.number()).unwrap_or(&world.ghost().changes().memberships[0])
 }
@@ -67,7 +67,7 @@ fn keeps_majority(world: &State, membership: &Membership) -> bool {
 }
 
 /// The servers of a world, with all links and without the messages in flight. Those that are down start from their disks.
-pub(crate) fn copy(model: &Model, world: &State) -> Cluster<Server> {
+pub fn copy(model: &Model, world: &State) -> Cluster<Server> {
     let mut setup = model.scope().config.server.clone();
     setup.wiring.dead_link = None;
     setup.wiring.reaches_clients = true;
@@ -114,16 +114,16 @@ fn make_room(cluster: &mut Cluster<Server>) {
 
 /// The faults that outlast a continuation. A server may also be down.
 #[derive(Default)]
-pub(crate) struct Lasting {
+pub struct Lasting {
     /// The servers that receive nothing from their peers.
-    pub(crate) deaf: Vec<u16>,
+    pub deaf: Vec<u16>,
     /// The server whose disk never syncs. The cluster must not sync at once then.
-    pub(crate) hung: Option<u16>,
+    pub hung: Option<u16>,
 }
 
 impl Lasting {
     /// Delivers messages and syncs disks, until the cluster is at rest.
-    pub(crate) fn settle(&self, cluster: &mut Cluster<Server>) {
+    pub fn settle(&self, cluster: &mut Cluster<Server>) {
         loop {
             cluster.deliver_where(|(_, to, _)| !self.deaf.contains(&to.0));
             cluster.lose_all();
@@ -135,7 +135,7 @@ impl Lasting {
     }
 
     /// An admitted follower's election timer fires only while it hears no leader of its configuration.
-    pub(crate) fn tick(&self, cluster: &mut Cluster<Server>, phase: u16) {
+    pub fn tick(&self, cluster: &mut Cluster<Server>, phase: u16) {
         let running = Vec::from_iter(cluster.nodes().filter(|server| cluster.is_up(*server)));
         for &server in &running {
             for timer in [Timer::Log(TimerKind::Heartbeat), Timer::Log(TimerKind::Resend), Timer::Tick] {
@@ -160,7 +160,7 @@ impl Lasting {
     }
 
     /// The reply that a new client gets at once. Each attempt at one server needs a number of its own.
-    pub(crate) fn reply_to(
+    pub fn reply_to(
         &self,
         cluster: &mut Cluster<Server>,
         server: NodeId,
@@ -183,7 +183,7 @@ impl Lasting {
 }
 
 /// [`Lasting::tick`] without faults.
-pub(crate) fn tick(cluster: &mut Cluster<Server>, phase: u16) {
+pub fn tick(cluster: &mut Cluster<Server>, phase: u16) {
     Lasting::default().tick(cluster, phase);
 }
 
@@ -202,11 +202,6 @@ fn takes_write(cluster: &mut Cluster<Server>, server: NodeId, period: u16) -> bo
 }
 
 /// [`Lasting::reply_to`] without faults.
-pub(crate) fn reply_to(
-    cluster: &mut Cluster<Server>,
-    server: NodeId,
-    attempt: u16,
-    action: Action,
-) -> Option<Body> {
+pub fn reply_to(cluster: &mut Cluster<Server>, server: NodeId, attempt: u16, action: Action) -> Option<Body> {
     Lasting::default().reply_to(cluster, server, attempt, action)
 }

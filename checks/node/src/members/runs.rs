@@ -12,9 +12,9 @@ use quorate_machine::NodeId;
 pub(crate) const SERVERS: u16 = 5;
 
 /// The last client, which only asks for changes.
-pub(crate) const OPERATOR: NodeId = NodeId(7);
+pub const OPERATOR: NodeId = NodeId(7);
 
-pub(crate) const PROPERTIES: [Property; 4] = [caught_up, quorum, established, recovers];
+pub const PROPERTIES: [Property; 4] = [caught_up, quorum, established, recovers];
 
 /// The requests that make sense now. Each goes to one member, which varies.
 pub(crate) fn requests(world: &State) -> Vec<Action> {

@@ -3,7 +3,7 @@
 //! A promise, a vote and the entry into a configuration happen when their record is durable. The abstraction takes a server's
 //! configuration, its promise and its present votes from its disk, so a disk that does not fold as the model's action says is a mismatch.
 
-pub(crate) use super::votes::Observed;
+pub use super::votes::Observed;
 use super::votes::{ballot, configuration, entry};
 use super::{Layer, Refining};
 use crate::PROTOCOL;
@@ -90,13 +90,13 @@ fn with_disks(mut state: State, disks: &[&(Disk, ())], history: &History) -> Sta
     state
 }
 
-pub(crate) fn layer(witness: Option<Witness>) -> Layer {
+pub fn layer(witness: Option<Witness>) -> Layer {
     Layer::of::<Observed>(move |start| Reconfiguration::starting_at(start.clone(), witness))
 }
 
 /// The search of a scope.
 #[inline]
-pub(crate) fn search(checked: Checked, witness: Option<Witness>) -> Search<Refining> {
+pub fn search(checked: Checked, witness: Option<Witness>) -> Search<Refining> {
     let mut layer = layer(witness);
     if checked.model.scope().crash_takes == CrashLoss::Memory {
         layer = layer.waive(&["Wipe"], "no disk is lost");
@@ -106,7 +106,7 @@ pub(crate) fn search(checked: Checked, witness: Option<Witness>) -> Search<Refin
 
 /// Adds the searches of the model alone, with and without its planted defects.
 #[inline]
-pub(crate) fn register_model(registry: &mut Registry) {
+pub fn register_model(registry: &mut Registry) {
     for (module, all) in [("scopes", scopes::all()), ("planted", planted::all())] {
         for (at, Scope { name, says, model, depth, expect }) in all.into_iter().enumerate() {
             let (bounds, uses) =

@@ -4,7 +4,7 @@
 //! its [`Layer`]s. The mapping to each model is an [`Observer`] in the history.
 
 mod factor;
-pub(crate) mod members;
+pub mod members;
 mod product;
 mod votes;
 
@@ -25,13 +25,13 @@ use quorate_machine::NodeId;
 use quorate_spec::Kind;
 
 /// A world of nodes, with the claim that it refines some models.
-pub(crate) type Refining = Refinement<OnWorld<Mapped>>;
+pub type Refining = Refinement<OnWorld<Mapped>>;
 
 /// Builds a model, and its initial state, from the initial world.
 type Build = Box<dyn FnOnce(&State) -> (Box<dyn Factor>, Erased)>;
 
 /// Puts a model in the terms of the node.
-pub(crate) trait Translation: Send + Sync {
+pub trait Translation: Send + Sync {
     fn sentence(&self, sentence: &str) -> String;
 
     /// The name of the model's `noun` with this number, if the diagram has that number for another actor.
@@ -42,7 +42,7 @@ pub(crate) trait Translation: Send + Sync {
 type BuildTranslation = fn(&State) -> Box<dyn Translation>;
 
 /// One model that a check follows.
-pub(crate) struct Layer {
+pub struct Layer {
     name: &'static str,
     build: Build,
     waived: Vec<Waiver>,
@@ -55,7 +55,7 @@ pub(crate) struct Layer {
 impl Layer {
     /// The model of the observer `O`, which the scope's history must have. It begins in the state that the scope's preparation has
     /// reached, and `model` gets that state.
-    pub(crate) fn of<O: Observer>(model: impl FnOnce(&StateOf<O>) -> O::Model + 'static) -> Layer {
+    pub fn of<O: Observer>(model: impl FnOnce(&StateOf<O>) -> O::Model + 'static) -> Layer {
         let build: Build = Box::new(|world| {
             let disks: Vec<_> = world.nodes().iter().map(|node| &**node.durable()).collect();
             let start = world.ghost().observer::<O>().abstraction(&disks, world.ghost());
@@ -65,29 +65,29 @@ impl Layer {
     }
 
     /// The node need not take actions of these kinds.
-    pub(crate) fn waive(mut self, kinds: &[&'static str], reason: &'static str) -> Layer {
+    pub fn waive(mut self, kinds: &[&'static str], reason: &'static str) -> Layer {
         self.waived.extend(kinds.iter().map(|kind| Waiver { kind: Kind(kind), reason }));
         self
     }
 
     /// The node need take only actions of these kinds, as far as the model has them. `clock Hear` is `Hear` of the model `clock` alone.
-    pub(crate) fn waive_all_but(self, kinds: &'static [&'static str], reason: &'static str) -> Layer {
+    pub fn waive_all_but(self, kinds: &'static [&'static str], reason: &'static str) -> Layer {
         Layer { required: Some((kinds, reason)), ..self }
     }
 
     /// The model's sentences need a translation, which `build` makes from the initial world.
-    pub(crate) fn translated(self, build: BuildTranslation) -> Layer {
+    pub fn translated(self, build: BuildTranslation) -> Layer {
         Layer { translation: Some(build), ..self }
     }
 
     /// The check reports only these of the model's state claims. Its step claims are part of `refines`, and always apply.
-    pub(crate) fn only(self, ids: &[&'static str]) -> Layer {
+    pub fn only(self, ids: &[&'static str]) -> Layer {
         Layer { only: Some(ids.to_vec()), ..self }
     }
 }
 
 /// The mapping to the product.
-pub(crate) struct Mapped {
+pub struct Mapped {
     product: Product,
     waived: Vec<Waiver>,
     translations: Vec<Box<dyn Translation>>,
@@ -183,14 +183,14 @@ impl Refines for Mapped {
 }
 
 /// The world, with the claim that it refines the models of these layers.
-pub(crate) fn refining(model: Model, layers: Vec<Layer>) -> Refining {
+pub fn refining(model: Model, layers: Vec<Layer>) -> Refining {
     let mapped = Mapped::new(&model.init_states()[0], layers);
     Refinement::new(model, OnWorld(mapped))
 }
 
 /// The search of a scope. `name` is its row in the summary.
 #[inline]
-pub(crate) fn search(name: &str, checked: Checked, layers: Vec<Layer>) -> Search<Refining> {
+pub fn search(name: &str, checked: Checked, layers: Vec<Layer>) -> Search<Refining> {
     let bounds = checked.bounds();
     let scope = checked.model.scope().name;
 

@@ -11,7 +11,7 @@ use std::fmt;
 
 /// The state of each model, with the name of its mapping. A single state prints as itself.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
-pub(crate) struct States(pub(super) Vec<(&'static str, Erased)>);
+pub struct States(pub(super) Vec<(&'static str, Erased)>);
 
 impl States {
     fn of(&self, factor: usize) -> &Erased {
@@ -39,7 +39,7 @@ impl Serialize for States {
 
 /// An action of one model.
 #[derive(Clone, PartialEq)]
-pub(crate) struct Step {
+pub struct Step {
     pub(super) factor: usize,
     pub(super) action: Erased,
 }
@@ -65,7 +65,7 @@ struct Renamed {
 }
 
 #[derive(Default)]
-pub(crate) struct Product {
+pub struct Product {
     factors: Vec<Box<dyn Factor>>,
     start: States,
     claims: Vec<Lifted>,

@@ -33,10 +33,11 @@ pub(crate) fn ballot(Ballot { round, node, incarnation }: Ballot) -> u64 {
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub(crate) struct Observed(pub(crate) State);
+pub struct Observed(pub(crate) State);
 
 impl Observed {
-    pub(crate) fn new() -> Observed {
+    #[expect(clippy::new_without_default, reason = "only the checks of the node use this type")]
+    pub fn new() -> Observed {
         let mut state = State::default();
         state.nodes = vec![Node::default(); SERVERS];
         Observed(state)

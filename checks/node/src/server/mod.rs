@@ -22,23 +22,23 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// The settings of each node.
-    pub(crate) nodes: Vec<node::Config>,
-    pub(crate) wiring: Wiring,
+    pub nodes: Vec<node::Config>,
+    pub wiring: Wiring,
     /// The servers that may crash.
-    pub(crate) crashing: Vec<NodeId>,
+    pub crashing: Vec<NodeId>,
     /// The servers as a scope begins. Empty while that state is prepared.
     pub(crate) prepared: Vec<Server>,
 }
 
 /// Which messages of a server enter the network.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-pub(crate) struct Wiring {
+pub struct Wiring {
     /// Two servers that exchange no messages.
     pub(crate) dead_link: Option<[NodeId; 2]>,
     /// Whether messages to clients do. A scripted client needs none, and the history judges a reply when it is sent.
-    pub(crate) reaches_clients: bool,
+    pub reaches_clients: bool,
     /// Whether the heartbeats of nodes do.
-    pub(crate) has_heartbeats: bool,
+    pub has_heartbeats: bool,
     /// Whether servers that already trust each other keep exchanging audit statements. If not, the network loses those
     /// statements, and carries only the exchange that follows a start.
     pub(crate) repeats_statements: bool,
@@ -66,7 +66,6 @@ pub struct Server {
 
 /// An announcement to the history.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Notice {
     /// A message from a client has arrived.
     Received(Message),
@@ -232,7 +231,7 @@ impl Connected for Server {
 }
 
 impl Server {
-    pub(crate) fn node(&self) -> &Node {
+    pub fn node(&self) -> &Node {
         &self.node
     }
 

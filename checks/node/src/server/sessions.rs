@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 /// An event of the node's sessions or commands.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Event {
     /// The node has started with the state at this zxid, and ticks with this period in milliseconds.
     Started(Zxid, u32),

@@ -72,7 +72,7 @@ pub(super) fn leader_stays(model: &Model, world: &State) -> Result<(), String> {
 }
 
 /// Lets `judge` continue a copy of the cluster, once that has settled.
-pub(crate) fn on_settled_cluster(
+pub fn on_settled_cluster(
     model: &Model,
     world: &State,
     judge: fn(&mut Cluster<Server>) -> Result<(), String>,

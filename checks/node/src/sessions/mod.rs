@@ -18,9 +18,9 @@ mod silence;
 mod slowness;
 mod timeouts;
 
-pub(crate) use calm::on_settled_cluster;
-pub(crate) use property::keeps_leader;
-pub(crate) use slowness::TIERED;
+pub use calm::on_settled_cluster;
+pub use property::keeps_leader;
+pub use slowness::TIERED;
 
 use crate::history::History;
 use crate::property::Property;
@@ -32,7 +32,7 @@ use quorate_spec::Tier;
 use refine::{agreed, clock};
 
 /// The properties of random runs.
-pub(crate) const PROPERTIES: [Property; 3] =
+pub const PROPERTIES: [Property; 3] =
     [property::reported, property::resumed, property::lives_and_ends_after_faults];
 
 /// The shortest session timeout of the scopes, in ticks.
@@ -48,7 +48,7 @@ const ELSEWHERE: &str = "other scopes take it";
 type Listed = (Tier, fn() -> (Checked, Layer));
 
 #[inline]
-pub(crate) fn register(registry: &mut Registry) {
+pub fn register(registry: &mut Registry) {
     clock::register_model(registry);
 
     for (name, tiered) in
@@ -62,12 +62,12 @@ pub(crate) fn register(registry: &mut Registry) {
 }
 
 /// Adds the observers that [`layers`] and [`PROPERTIES`] need.
-pub(crate) fn observing(history: History) -> History {
+pub fn observing(history: History) -> History {
     history.observing(clock::Clock::default()).observing(agreed::Commands::default())
 }
 
 /// The models of random runs.
-pub(crate) fn layers() -> Vec<Layer> {
+pub fn layers() -> Vec<Layer> {
     vec![
         clock::layer_with_queries().waive(&["Defer"], ELSEWHERE),
         agreed::layer(&["PX-S14", "PX-S17", "PX-S25"]),

@@ -73,7 +73,7 @@ pub(super) fn lives_and_ends_after_faults(claims: &mut Claims<Model>) {
         .when_step(is_critical);
 }
 
-pub(crate) fn keeps_leader(claims: &mut Claims<Model>) {
+pub fn keeps_leader(claims: &mut Claims<Model>) {
     let text = "on one continuation: once faults end, no single election timeout replaces a healthy leader";
     claims
         .always_step("ND-L91", text, |model, _, _, after| leader_stays(model, after))

@@ -11,7 +11,7 @@ use quorate_core::node::{Config, Timer};
 use quorate_core::paxos::TimerKind;
 use quorate_spec::Tier::{Full, Quick};
 
-pub(crate) const TIERED: &[Tiered] = &[(Full, slow_commit), (Quick, entries), (Quick, chunks)];
+pub const TIERED: &[Tiered] = &[(Full, slow_commit), (Quick, entries), (Quick, chunks)];
 
 /// A commit that spans three ticks is slow. One write makes that commit, and three more overflow a batch.
 fn slow_commit() -> Checked {

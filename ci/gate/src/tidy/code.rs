@@ -9,12 +9,13 @@ const ADVISED_SOURCE_LINES: usize = 400;
 const ADVISED_TEST_LINES: usize = 600;
 
 /// The packages that define checks.
-const CHECK_SOURCES: [&str; 5] = [
+const CHECK_SOURCES: [&str; 6] = [
     "checks/models/src/",
     "checks/paxos/src/",
     "checks/lock/src/",
     "checks/balance/src/",
     "checks/node/src/",
+    "checks/server/src/",
 ];
 
 /// The types of `quorate::registry` that instantiate a search.

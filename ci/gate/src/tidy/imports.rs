@@ -54,6 +54,8 @@ fn may_use(path: &str, protocol: &str) -> bool {
     match rest.split(['/', '.']).next().unwrap_or_default() {
         // Files named `*_on_paxos.rs` check another service on top of Paxos, so they may import Paxos.
         _ if protocol == "paxos" && path.starts_with("checks/") && path.ends_with("_on_paxos.rs") => true,
+        // The lock is checked on the node, whose log is Paxos.
+        _ if protocol == "paxos" && path.starts_with("checks/lock/src/recipe/") => true,
         own if PROTOCOLS.contains(&own) => own == protocol,
         "catalog" if *directory == "impl/core/src/" => protocol == "balance",
         // The module `node` combines the protocols. The other shared modules of the model and the core may

@@ -28,7 +28,6 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/core/tests/library", "impl/core impl/core/tests/shipped impl/machine"),
     ("impl/server", "impl/"),
     ("impl/server/tests/fixtures", "impl/wire"),
-    ("benches/traffic", "impl/tower"),
     ("impl/server/tests", "impl/"),
     ("impl/", "impl/core impl/flat impl/machine"),
     ("model", "checks/harness/spec impl/flat"),
@@ -46,7 +45,10 @@ const ALLOWED: &[(&str, &str)] = &[
     ("checks/models", "checks/harness checks/harness/spec impl/flat impl/machine model"),
     ("checks/server/recorded", "checks/harness model"),
     ("checks/paxos", PROTOCOL_CHECKS),
-    ("checks/lock", PROTOCOL_CHECKS),
+    (
+        "checks/lock",
+        "checks/harness checks/harness/spec checks/models checks/node impl/core impl/flat impl/machine model",
+    ),
     ("checks/balance", PROTOCOL_CHECKS),
     (
         "checks/",
@@ -55,7 +57,8 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
     // The benches of the protocols build without the checker.
     ("benches", "impl/"),
-    ("benches/network", "benches impl/"),
+    ("benches/network", "benches benches/traffic impl/"),
+    ("benches/traffic", "impl/tower"),
     ("benches/engine", "benches checks/ impl/ model"),
     ("docs", "checks/ impl/ model"),
     ("ci", "ci/gate"),

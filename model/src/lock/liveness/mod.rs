@@ -9,7 +9,7 @@
 //! | LK-L2-fair a dead session expires | [`dead_session`] | [`super::clock`] | ticks, and the heartbeats of other sessions |
 //! | LK-L4-fair followers and observers catch up | [`catch_up`] | | heartbeats and retransmissions |
 //!
-//! No code is shown to refine these models. `checks/node` checks that a waiter gets the lock (LK-L1), and that a
+//! No code is shown to refine these models. `checks/lock` checks that a waiter gets the lock (LK-L1), and that a
 //! silent session expires (LK-L2), within its own bounds.
 
 pub mod catch_up;

@@ -31,7 +31,7 @@
 //! # What refines it
 //!
 //! `quorate_core::lock::client::Client`, connected to a cluster of `quorate_core::node::Node`s. [`open`] adds the steps
-//! that they need, and `checks/node/src/locks/refine` maps their steps to actions. `Recipe` in
+//! that they need, and `checks/lock/src/recipe/mapping.rs` maps their steps to actions. `Recipe` in
 //! `impl/core/src/lock/client/recipe.rs` decides whether a client holds the lock.
 //!
 //! # What the model shows

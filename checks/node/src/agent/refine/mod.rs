@@ -22,7 +22,7 @@ use family::Family;
 use quorate_model::lock::clock::timers::Timers;
 
 /// This history, with the observers of all three models.
-pub(crate) fn observing(history: History) -> History {
+pub fn observing(history: History) -> History {
     history.observing(Watches::default()).observing(Checks::default()).observing(Countdowns::default())
 }
 
