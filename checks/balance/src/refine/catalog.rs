@@ -28,7 +28,7 @@ const INSTANCE_CHECK: &str = "ping";
 
 /// The mapping from the catalog to its model.
 #[derive(Clone, Debug)]
-pub(super) struct RefinesCatalog(model::Catalog);
+pub(crate) struct RefinesCatalog(model::Catalog);
 
 /// Registers the refinement in each scope of the model.
 #[inline]
@@ -45,13 +45,13 @@ pub(crate) fn register(registry: &mut Registry) {
 }
 
 /// The catalog, with the claim that it refines `model` in that model's transactions.
-pub(super) fn refining(model: model::Catalog) -> Refinement<RefinesCatalog> {
+pub(crate) fn refining(model: model::Catalog) -> Refinement<RefinesCatalog> {
     let offer = if model.has_pairs { offer::<true> } else { offer::<false> };
     refining_in(model, offer)
 }
 
 /// Like [`refining`], with single operations and the conditional writes that the model has no operation for.
-pub(super) fn with_conditions(model: model::Catalog) -> Refinement<RefinesCatalog> {
+pub(crate) fn with_conditions(model: model::Catalog) -> Refinement<RefinesCatalog> {
     refining_in(model, |applied| [offer::<false>(applied), conditional_writes(applied)].concat())
 }
 

@@ -159,7 +159,7 @@ pub(super) struct Replica {
 }
 
 impl Replica {
-    pub(super) fn member(&self) -> &Member<quorate_core::paxos::service::State<List>> {
+    pub(super) fn member(&self) -> &Member<paxos::service::State<List>> {
         &self.inner.log
     }
 

@@ -132,7 +132,6 @@ mod proposer;
 pub mod quorum;
 mod reader;
 pub mod server;
-#[cfg(not(feature = "loom"))]
 pub mod service;
 mod snapshot;
 mod state;

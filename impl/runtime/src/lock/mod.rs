@@ -34,7 +34,6 @@ mod error;
 mod guard;
 mod login;
 mod session;
-#[allow(unreachable_pub, reason = "`checks/tests/loom-lock` compiles this file as a library")]
 mod shared;
 
 pub use client::Client;

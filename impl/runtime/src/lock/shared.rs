@@ -2,6 +2,8 @@
 //!
 //! The core itself is shared, not a report of it. A caller therefore judges the lease by the present time,
 //! even if the task has not run for long.
+//!
+//! `checks/tests/loom/tests/refine/lock.rs` compiles this file a second time, so it may use nothing else of the runtime.
 
 use quorate_core::node::LeaseState;
 use quorate_core::node::timed::LockSession;
@@ -14,7 +16,7 @@ use loom::sync::{Mutex, MutexGuard};
 use std::sync::{Mutex, MutexGuard};
 
 /// One attempt to take a lock.
-pub struct Shared(Mutex<State>);
+pub(super) struct Shared(Mutex<State>);
 
 struct State {
     core: LockSession,
@@ -36,12 +38,12 @@ enum Stage {
 
 impl Shared {
     /// The clock must be the one with which `core` was opened.
-    pub fn new(core: LockSession, clock_ms: Box<dyn Fn() -> u64 + Send>) -> Shared {
+    pub(super) fn new(core: LockSession, clock_ms: Box<dyn Fn() -> u64 + Send>) -> Shared {
         Shared(Mutex::new(State { core, clock_ms, stage: Stage::Waiting, wakers: Vec::new() }))
     }
 
     /// Takes the fencing token as soon as the lease is valid. `None` if the attempt has ended.
-    pub fn poll_grant(&self, context: &Context<'_>) -> Poll<Option<u64>> {
+    pub(super) fn poll_grant(&self, context: &Context<'_>) -> Poll<Option<u64>> {
         let mut state = self.lock();
         if state.stage == Stage::Ended {
             return Poll::Ready(None);
@@ -55,40 +57,40 @@ impl Shared {
     }
 
     /// The state of the lease, which never improves once the caller has seen it.
-    pub fn lease(&self) -> LeaseState {
+    pub(super) fn lease(&self) -> LeaseState {
         self.lock().lease()
     }
 
     /// Ready once the lease is not valid.
-    pub fn poll_lost(&self, context: &Context<'_>) -> Poll<()> {
+    pub(super) fn poll_lost(&self, context: &Context<'_>) -> Poll<()> {
         let mut state = self.lock();
         if state.lease() == LeaseState::Valid { state.wait(context) } else { Poll::Ready(()) }
     }
 
     /// Ends the attempt. Either side may call it, any number of times.
-    pub fn end(&self) {
+    pub(super) fn end(&self) {
         self.update(|state| state.stage = Stage::Ended);
     }
 
     /// Ready once the task should leave the queue.
-    pub fn poll_ended(&self, context: &Context<'_>) -> Poll<()> {
+    pub(super) fn poll_ended(&self, context: &Context<'_>) -> Poll<()> {
         let mut state = self.lock();
         if state.stage == Stage::Ended { Poll::Ready(()) } else { state.wait(context) }
     }
 
     /// Reads the core without waking anybody.
-    pub fn read<T>(&self, read: impl FnOnce(&LockSession) -> T) -> T {
+    pub(super) fn read<T>(&self, read: impl FnOnce(&LockSession) -> T) -> T {
         read(&self.lock().core)
     }
 
     /// Runs `step` with the core and the time.
-    pub fn drive<T>(&self, step: impl FnOnce(&mut LockSession, u64) -> T) -> T {
+    pub(super) fn drive<T>(&self, step: impl FnOnce(&mut LockSession, u64) -> T) -> T {
         self.update(|state| step(&mut state.core, (state.clock_ms)()))
     }
 
     /// Runs `step` only while there is no grant to take, and none was taken: a holder must neither time out
     /// nor queue again. An error ends the attempt.
-    pub fn drive_waiter<E>(
+    pub(super) fn drive_waiter<E>(
         &self,
         step: impl FnOnce(&mut LockSession, u64) -> Result<(), E>,
     ) -> Result<(), E> {

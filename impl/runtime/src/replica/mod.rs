@@ -1,11 +1,10 @@
-//! Replicates a state machine with Multi-Paxos. This file has the handle that users hold, `paxos::service` of the core the machine
-//! behind it, and `builder.rs` starts one.
+//! Replicates a state machine with Multi-Paxos. This file has the handle that users hold, and `builder.rs` starts one.
+//! The machine behind it is `paxos::service` of the core.
 
 mod builder;
 mod export;
 mod layout;
 mod origin;
-#[allow(unreachable_pub, reason = "`checks/quick` compiles this folder as a library")]
 mod settings;
 
 pub use builder::ReplicaBuilder;
@@ -201,12 +200,13 @@ impl<A: Replicated> Replica<A> {
     /// This replica's status. It asks no peer, and fails as [`Node::call`] does. A replica that has stopped because it
     /// [has diverged](Status::has_diverged) still returns its last status.
     pub async fn status(&self) -> Result<Status, Error> {
-        let status = match self.node.call(Request::Status).await {
+        let mut status = match self.node.call(Request::Status).await {
             Ok(Response::Status(status)) => status,
             Ok(refusal) => return Err(refused(&refusal)),
             Err(error) => self.final_status.get().cloned().ok_or(error)?,
         };
-        Ok(Status { log_bytes: self.node.log_bytes(), ..status })
+        status.log_bytes = self.node.log_bytes();
+        Ok(status)
     }
 
     /// Waits until `leader` or `is_voter` differs from that in `seen`, and returns the new status. It has no timeout.

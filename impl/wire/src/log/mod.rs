@@ -1,4 +1,4 @@
-//! The batches in the logs of `quorated` and `quorate-runtime`. It serves only those packages, so its interface may
+//! The batches in the logs of `quorated` and `quorate-runtime`. This module serves only those packages, so its interface may
 //! change. Its bytes may not.
 //!
 //! Integers are little-endian, and checksums are CRC-32 (IEEE).

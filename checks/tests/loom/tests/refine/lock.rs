@@ -4,7 +4,7 @@
 //! lease, and releases the lock. The other thread plays the session's background task, and then the second caller. In
 //! every interleaving, the model must allow each grant and each write (`World::hold`), and no wake-up may be lost.
 
-#[allow(dead_code, unreachable_pub, reason = "the runtime uses more of this file")]
+#[allow(dead_code, reason = "the runtime uses more of this file")]
 #[path = "../../../../../impl/runtime/src/lock/shared.rs"]
 mod shared;
 mod threads;
