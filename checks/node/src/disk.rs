@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 /// The difference between the epochs of two consecutive disks of a server.
 const EPOCH_STEP: u64 = 100;
 
-/// The [number](Disk::number) of the disk with this epoch.
+/// The number of the disk with this epoch.
 pub(crate) fn disk_number(epoch: u64) -> u8 {
     (epoch / EPOCH_STEP) as u8
 }
 
-/// The voters of a configuration, each with the [number](Disk::number) of the disk that may vote.
+/// The voters of a configuration, each with the number of the disk that may vote.
 pub fn voters(membership: &Membership) -> impl Iterator<Item = (NodeId, u8)> {
     membership.voters().map(|member| (member.node, member.disk.map_or(0, disk_number)))
 }

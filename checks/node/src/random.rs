@@ -81,7 +81,7 @@ pub(crate) fn settings() -> Config {
     cramped(Config::new(FOUNDERS))
 }
 
-/// `config` with the sizes and times of [`settings`].
+/// `config` with the sizes and times of `settings`.
 pub fn cramped(mut config: Config) -> Config {
     config.log =
         paxos::Config { window: 4, batch: 2, queue: 4, retain: 2, chunks: 2, chosen_every: 4, ..config.log };
