@@ -10,7 +10,7 @@
 //! The planted defect: the server sends a grant before it has synced the grant to disk.
 
 use quorate::prelude::*;
-use quorate::refine::{ByAction, Followed};
+use quorate::refine::{Followed, Following};
 use quorate::registry::Check;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -192,7 +192,7 @@ impl Ghost<Party> for Holders {
 
 /// A scope with one server and two clients. The clients acquire the lock `uses` times in total. The server
 /// crashes once, and loses its unsynced writes.
-fn scope<G: Default>(is_hasty: bool, uses: u8) -> Scope<Party, G> {
+fn scope<G: Ghost<Party>>(is_hasty: bool, uses: u8) -> Scope<Party, G> {
     World::of::<Party>(3)
         .ghost()
         .config(is_hasty)
@@ -208,7 +208,7 @@ fn scope<G: Default>(is_hasty: bool, uses: u8) -> Scope<Party, G> {
 
 /// Adds the claim of mutual exclusion. With `when`, the check fails as vacuous if no client ever
 /// holds the lock.
-fn world(scope: Scope<Party, Holders>) -> WorldModel<Party, Holders> {
+fn world(scope: Scope<Party, Holders>) -> Scope<Party, Holders> {
     scope.claim(|claims| {
         claims
             .always("exclusion", "at most one client holds the lock", |_, world| {
@@ -292,9 +292,9 @@ fn proptest_runs(is_hasty: bool) -> ProptestCheck<Followed<Party, Lock>> {
 
 // ---- Lockstep: the code must be able to take each step of the model. -----------------------------------------------
 
-fn lockstep() -> LockstepTest<OnWorld<ByAction<Party, Lock>>> {
+fn lockstep() -> LockstepTest<Following<Party, Lock>> {
     // No action of the model needs a crash, so no walk would take one.
-    let refinement = Scope { crashes: 0, ..scope(false, 4) }.following(Lock);
+    let refinement = refinement(false, 4).crashes(0);
     LockstepTest::new("lock", "server", refinement).scope("walks", "4 uses").seeds(0..20).steps(4)
 }
 
@@ -322,7 +322,7 @@ impl Sequential for RisingTokens {
     }
 }
 
-fn history(is_hasty: bool) -> WorldModel<Party, Calls<UseIt, Answer>> {
+fn history(is_hasty: bool) -> Scope<Party, Calls<UseIt, Answer>> {
     scope(is_hasty, 2).claim(|claims| {
         claims.linearizable::<RisingTokens>();
     })

@@ -29,7 +29,7 @@ impl Machine for Candidate {
     }
 }
 
-fn one_leader(claims: &mut Claims<ExtendedWorld<Candidate>>) {
+fn one_leader(claims: &mut Claims<Scope<Candidate>>) {
     fn leads(world: &World<Candidate>, id: u16) -> bool { world.machine(NodeId(id)).is_some_and(|node| node.leads) }
     claims.always("one-leader", "at most one node leads", |_, world| !(leads(world, 0) && leads(world, 1)));
     claims.sometimes("upset", "the lower id wins", |_, world| leads(world, 0));

@@ -27,7 +27,7 @@ impl Machine for Lease {
     }
 }
 
-fn leases(margin: Duration, clock: Clock) -> ExtendedWorld<Lease> {
+fn leases(margin: Duration, clock: Clock) -> Scope<Lease> {
     fn holds(world: &World<Lease>, id: u16) -> bool {
         world.machine(NodeId(id)).is_some_and(|client| world.now(NodeId(id)) < client.until)
     }

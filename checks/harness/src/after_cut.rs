@@ -22,7 +22,7 @@ pub(crate) fn search_after_cut<M>(
     M: Spec<State: Clone + Hash, Action: Clone + Debug>,
 {
     let is_interrupted = matches!(&cut.ended, Ended::Bounded { limit, .. } if limit == INTERRUPTED);
-    if !model.has_default_slow_disk() || !cut.is_too_large() || is_interrupted {
+    if !model.hooks().has_default_slow_disk() || !cut.is_too_large() || is_interrupted {
         return;
     }
 

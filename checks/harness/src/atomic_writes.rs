@@ -34,5 +34,5 @@ impl Drop for AtomicWrites {
 
 /// The declared kinds of step that a check need not take. Code that never writes has nothing to sync.
 pub(crate) fn optional_kinds<M: Spec>(model: &M) -> &'static [Kind] {
-    if model.has_default_slow_disk() { &[SYNC] } else { &[] }
+    if model.hooks().has_default_slow_disk() { &[SYNC] } else { &[] }
 }

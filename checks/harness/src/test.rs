@@ -59,7 +59,7 @@ use crate::seed::Pinned;
 use crate::stated::titled;
 use crate::trace::{CheckInfo, Form, Trace};
 use crate::validate::{Validation, Validator, Verdict};
-use crate::world::WorldModel;
+use crate::world::Scope;
 use explore::Turn;
 use quorate_spec::{Spec, Tier};
 use searched::must_pass;
@@ -157,10 +157,7 @@ where
 /// # Panics
 /// If any result is not green.
 #[track_caller]
-pub fn refines<R: Refines>(
-    world: WorldModel<R::Machine, R::Ghost>,
-    mapping: R,
-) -> Report<Refinement<OnWorld<R>>> {
+pub fn refines<R: Refines>(world: Scope<R::Machine, R::Ghost>, mapping: R) -> Report<Refinement<OnWorld<R>>> {
     let model = Refinement::new(world, OnWorld(mapping));
     must_pass(
         (model, "Refinement::new(world, OnWorld(mapping))"),

@@ -128,7 +128,7 @@ impl Ghost<Node> for Published {
     }
 }
 
-type Checked = WorldModel<Node, Published>;
+type Checked = Scope<Node, Published>;
 
 fn scope(nodes: u16, program: Program) -> Scope<Node, Published> {
     Scope::new("case", nodes, program).roles(|_, id| Role { is_asked: id == A, ..Role::REPLICA })
@@ -171,7 +171,7 @@ fn a_heartbeat_does_not_lose_the_second_off() {
 fn counting(scope: Scope<Node, Published>) -> Checked {
     scope.claim(|claims| {
         claims.always("quorum", "one voter is no quorum", |model, world| {
-            model.scope().config != Program::CountsAnswers(world.machine(A).unwrap().count)
+            model.config != Program::CountsAnswers(world.machine(A).unwrap().count)
         });
     })
 }
@@ -327,8 +327,7 @@ impl Refines for Counter {
 
 #[test]
 fn the_first_start_is_refined() {
-    let refinement =
-        |numbers| Refinement::new(scope(1, Program::Publishes(numbers)).world(), OnWorld(Counter));
+    let refinement = |numbers| Refinement::new(scope(1, Program::Publishes(numbers)), OnWorld(Counter));
     quorate::test::complete(refinement(&[1, 2]));
 
     // The second start ends in the model's initial state.

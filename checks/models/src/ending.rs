@@ -104,7 +104,7 @@ impl<M: Checkable> Ending<M> {
             let mut outputs = Vec::new();
             ending.drivers[usize::from(id.0)] = Some(match node.driver() {
                 Some(driver) if !has_stopped(driver.machine()) => driver.clone(),
-                _ => Driver::<M>::start_checked(&model.scope().config, id, node.durable(), &mut outputs),
+                _ => Driver::<M>::start_checked(&model.config, id, node.durable(), &mut outputs),
             });
             ending.perform(id, outputs);
         }

@@ -5,6 +5,7 @@
 
 use quorate::engine::fingerprint;
 use quorate::simulate::Random;
+use quorate::spec::hooks::Hooks;
 use quorate::spec::{
     Actor, Claim, Claims, Counterpart, Diagram, DiagramMessage, Kind, OfState, OfStep, Reason, Remarks,
     Shape, Spec, Trigger, Violation,
@@ -197,8 +198,8 @@ impl<M: Spec<State: Hash>> Spec for Steered<M> {
         self.model.bounds()
     }
 
-    fn forget(&self) {
-        self.model.forget();
+    fn hooks(&self) -> &dyn Hooks<M::State, M::Action> {
+        self
     }
 
     fn runs_code(&self) -> bool {
@@ -215,14 +216,6 @@ impl<M: Spec<State: Hash>> Spec for Steered<M> {
 
     fn is_same(&self, one: &M::State, other: &M::State) -> bool {
         self.model.is_same(one, other)
-    }
-
-    fn hindsight(&self, claim: &str, states: &[&M::State], action: &M::Action) -> Option<String> {
-        self.model.hindsight(claim, states, action)
-    }
-
-    fn sources(&self, claim: &str, step: (&M::State, &M::Action, &M::State)) -> Vec<[String; 2]> {
-        self.model.sources(claim, step)
     }
 
     fn step_files(&self) -> Vec<[&'static str; 2]> {
@@ -242,5 +235,20 @@ impl<M: Spec<State: Hash>> Spec for Steered<M> {
         M::Action: Debug,
     {
         self.model.picture(before, action, after)
+    }
+}
+
+/// The reductions of the model are not passed on, since they would take steps that the steering forbids.
+impl<M: Spec> Hooks<M::State, M::Action> for Steered<M> {
+    fn forget(&self) {
+        self.model.hooks().forget();
+    }
+
+    fn hindsight(&self, claim: &str, states: &[&M::State], action: &M::Action) -> Option<String> {
+        self.model.hooks().hindsight(claim, states, action)
+    }
+
+    fn sources(&self, claim: &str, step: (&M::State, &M::Action, &M::State)) -> Vec<[String; 2]> {
+        self.model.hooks().sources(claim, step)
     }
 }

@@ -96,7 +96,7 @@ pub(crate) fn answered(claims: &mut Claims<Model>) {
         let (on, xid) = run.last.ghost().connections.unanswered()?;
         Some(format!(
             "no further step is possible, and request {xid} of {} has no reply",
-            run.model.scope().name_of(on.client)
+            run.model.name_of(on.client)
         ))
     });
 }
@@ -149,12 +149,12 @@ fn has_exercised(world: &State, mechanisms: &[Mechanism]) -> bool {
 }
 
 fn disks<'w>(model: &Model, world: &'w State) -> impl Iterator<Item = (NodeId, &'w Disk)> + use<'w> {
-    (0..model.scope().config.servers).map(NodeId).map(|id| (id, &world.node(id).durable().0))
+    (0..model.config.servers).map(NodeId).map(|id| (id, &world.node(id).durable().0))
 }
 
 /// The quorum is one of the configuration that decided the slot. A disk that was lost since then counts.
 fn is_on_a_quorum(model: &Model, world: &State) -> Result<(), String> {
-    let (history, config) = (world.ghost(), &model.scope().config.server.nodes[0].log);
+    let (history, config) = (world.ghost(), &model.config.server.nodes[0].log);
     let first = disks(model, world).map(|(_, disk)| disk.kept.log().snapshot_upto().0).min().unwrap_or(0);
     for slot in (first..history.connections.acknowledged.0).map(Slot) {
         let holds = |(server, named): &(NodeId, u8)| {
@@ -183,8 +183,8 @@ fn no_expired_session_is_connected(model: &Model, world: &State) -> Result<(), S
             "the leader has expired session {} of {} for lack of heartbeats, but {} has not timed it out, and \
              keeps the client's connection open",
             session.0,
-            model.scope().name_of(on.client),
-            history.connections.server(on).map_or_else(String::new, |server| model.scope().name_of(server))
+            model.name_of(on.client),
+            history.connections.server(on).map_or_else(String::new, |server| model.name_of(server))
         )),
         None => Ok(()),
     }

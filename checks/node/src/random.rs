@@ -47,7 +47,7 @@ pub fn tiered() -> Vec<(Tier, Runs)> {
 /// The check that makes these runs.
 #[inline]
 pub fn check(Runs { says, model, plan }: Runs) -> Check {
-    let name = model.scope().name;
+    let name = model.name;
     // These runs follow no model, but share the compiled code of those that do.
     let model = refining(model, Vec::new());
     let sampling =
@@ -73,7 +73,7 @@ pub fn model(scope: Bounds) -> Model {
         property::checkpoint,
         property::close,
     ];
-    properties.into_iter().fold(scope.world().forgetting(), Model::claim)
+    properties.into_iter().fold(scope.forgetting(), Model::claim)
 }
 
 /// Settings so small that windows and queues fill up, sessions end over several entries, and a server that lags needs a snapshot.
@@ -176,6 +176,8 @@ pub fn draw_many<M: Spec<Action: Clone>>(
 
 pub fn weight(world: &State, event: &Event<Party>) -> usize {
     match event {
+        Event::Plain { event, .. } => weight(world, event),
+        Event::Tick { .. } | Event::CopyDisk { .. } | Event::Rollback { .. } | Event::StartClone { .. } => 20,
         Event::Deliver(_) | Event::Close { .. } => 3_000,
         Event::Sync { .. } => 2_000,
         Event::Timer { node, kind: Member::Server(Timer::Log(TimerKind::Election)) } => {

@@ -28,7 +28,7 @@ pub struct Checked {
 impl Checked {
     /// Its bounds, as text.
     pub fn bounds(&self) -> String {
-        let scope = self.model.scope();
+        let scope = &self.model;
         let Setup { nodes, wiring, .. } = &scope.config.server;
         let log = &nodes[0].log;
 
@@ -191,7 +191,7 @@ pub(crate) fn with_crash(mut scope: Bounds, servers: &[NodeId]) -> Bounds {
 }
 
 pub fn checked(scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
-    let model = properties.iter().fold(scope.world().claim(agreement), |model, add| model.claim(*add));
+    let model = properties.iter().fold(scope.claim(agreement), |model, add| model.claim(*add));
     Checked { says, model }
 }
 

@@ -6,9 +6,8 @@
 use quorate::proptest::bool::weighted;
 use quorate::proptest::prelude::{Strategy, any};
 use quorate::proptest::sample::select;
-use quorate::world::{NetworkKind, Persistence, Scope};
+use quorate::world::{Checkable, Ghost, NetworkKind, Persistence, Scope};
 use quorate_core::paxos::Config;
-use quorate_machine::Machine;
 
 /// One case. It shrinks towards the bare protocol.
 #[derive(Clone, Debug)]
@@ -127,7 +126,7 @@ impl Case {
     }
 
     /// Removes the faults that this case leaves out.
-    pub(crate) fn limit_faults<M: Machine, G>(&self, scope: &mut Scope<M, G>) {
+    pub(crate) fn limit_faults<M: Checkable, G: Ghost<M>>(&self, scope: &mut Scope<M, G>) {
         let faults = &self.faults;
         let budget = |is_on: bool, budget: u8| if is_on { budget } else { 0 };
 

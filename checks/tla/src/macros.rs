@@ -70,8 +70,8 @@ macro_rules! mapping {
                     $crate::Mapped::add_claims(&self.0, claims);
                 }
 
-                fn atoms(&self, before: &Self::State, after: &Self::State) -> ::quorate::spec::temporal::Atoms {
-                    harness::Spec::atoms(&self.0, before, after)
+                fn hooks(&self) -> &dyn ::quorate::spec::hooks::Hooks<Self::State, Self::Action> {
+                    harness::Spec::hooks(&self.0)
                 }
 
                 fn is_guarded(&self) -> bool {
@@ -80,14 +80,6 @@ macro_rules! mapping {
 
                 fn refusal(&self, state: &Self::State, action: &Self::Action) -> Option<String> {
                     harness::Spec::refusal(&self.0, state, action)
-                }
-
-                fn has_places(&self) -> bool {
-                    harness::Spec::has_places(&self.0)
-                }
-
-                fn place(&self, state: &Self::State, action: &Self::Action) -> Option<String> {
-                    harness::Spec::place(&self.0, state, action)
                 }
             }
         };

@@ -73,7 +73,7 @@ fn a_select_between_ready_branches_needs_the_compiler_flag() {
 #[test]
 fn the_bounds_name_the_seed_and_the_order_of_tasks_even_through_a_wrapper() {
     let wrapped = Scope::<Receiving<Hosted<Script>>>::new("wrapped", 1, idle());
-    for bounds in [scope(1, idle()).world().bounds(), wrapped.to_string()] {
+    for bounds in [scope(1, idle()).bounds(), wrapped.to_string()] {
         assert!(bounds.contains("ticks of 1s, seed 7, one order of tasks"), "{bounds}");
     }
 }
@@ -85,9 +85,7 @@ fn liveness_and_a_monotone_network_are_refused_with_the_reason() {
             claims.eventually("speaks", "there is a notice", |_, world| !world.ghost().0.is_empty());
         })
     });
-    assert_panics(&["monotone", ".lossy"], || {
-        Scope { network: NetworkKind::Monotone, ..scope(1, idle()) }.world()
-    });
+    assert_panics(&["monotone", ".lossy"], || Scope { network: NetworkKind::Monotone, ..scope(1, idle()) });
 }
 
 #[test]

@@ -219,7 +219,7 @@ fn refinement(variant: Election, ticks: u8, crashes: u8) -> Refinement<OnWorld<B
     let scope =
         Scope::new("election", 3, variant).roles(|_, id| Role { is_asked: id.0 < 2, ..Role::REPLICA });
     let scope = scope.requests([(), ()]).slow_disk().timer(Tick, ticks).crashes(crashes);
-    Refinement::new(scope.world(), OnWorld(Ballots))
+    Refinement::new(scope, OnWorld(Ballots))
 }
 
 /// The kinds of the steps of a shortest counterexample, sorted.

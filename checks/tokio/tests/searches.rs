@@ -29,7 +29,7 @@ pub(crate) fn scope(nodes: u16, script: Script) -> Scope<Hosted<Script>, Notices
 pub(crate) fn endings(scope: Scope<Hosted<Script>, Notices>) -> Vec<String> {
     let endings = Arc::new(Mutex::new(BTreeSet::new()));
     let shared = Arc::clone(&endings);
-    quorate::test::complete(scope.claim_with(move |claims| {
+    quorate::test::complete(scope.claim(move |claims| {
         let endings = Arc::clone(&shared);
         claims.named("ends", "the run ends").at_end(move |_, world| {
             endings.lock().unwrap().insert(world.ghost().0.join(", "));

@@ -43,7 +43,7 @@ fn showing_last_notice(scope: Scope<Hosted<Script>, Notices>) -> Timed<Hosted<Sc
     let show = Deadline::<_, Notices>::new("last", "shows the last notice", Duration::ZERO, |at| {
         Err(at.world.ghost().0.last().cloned().unwrap_or_default())
     });
-    Timed::new(scope.world()).timers(|_, Tick, _| ms(100)).deadline(show.when(|at| at.now == ms(600)))
+    Timed::new(scope).timers(|_, Tick, _| ms(100)).deadline(show.when(|at| at.now == ms(600)))
 }
 
 fn caveats(scope: Scope<Hosted<Script>, Notices>) -> String {
@@ -122,7 +122,7 @@ fn a_step_has_its_own_logs_and_none_of_the_replay_before_it() {
             assert!(number < 3);
         }
     }
-    let world = scope(1, Script::new(|io| Box::pin(main(io)))).requests([1, 2, 3]).world();
+    let world = scope(1, Script::new(|io| Box::pin(main(io)))).requests([1, 2, 3]);
     let place = format!("request 3: panics at {}:{}", file!(), line!() - 4);
     let message = assert_panics(&[&place], || quorate::test::complete(world));
     assert_eq!(["got 1", "got 2"].map(|line| message.matches(line).count()), [1, 1], "{message}");

@@ -95,7 +95,7 @@ fn repetitions() -> Search<WorldModel<Party, History>> {
     scope.clients = scope.clients.map(|(_, ask)| (3, ask));
     let bounds = scope.to_string();
 
-    Search::new(PROTOCOL, "health-check", WorldModel::new(scope).claim(effects::claims), Form::serde())
+    Search::new(PROTOCOL, "health-check", scope.claim(effects::claims), Form::serde())
         .scope("repetitions", "a TTL check gets any report or status, in each of its states")
         .bound("scope", bounds)
         .waive("deliver", "an instance with a TTL check is not probed")

@@ -33,7 +33,7 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
 /// A probing check never stops: exactly one of its timers `Next` and `Deadline` is armed. Compare
 /// haproxy#1234 and consul-esm#101.
 pub fn goes_on(model: &Model, world: &World<Party, History>) -> bool {
-    model.scope().config.health.source == Source::Reports
+    model.config.health.source == Source::Reports
         || !is_registered(model, world)
         || is_armed(world, health::Timer::Next) != is_armed(world, health::Timer::Deadline)
 }
@@ -42,7 +42,7 @@ pub fn goes_on(model: &Model, world: &World<Party, History>) -> bool {
 /// only after the instance has been critical for the full period.
 pub fn removal_is_timed(model: &Model, world: &World<Party, History>) -> bool {
     let is_critical = status(world) == Some(Status::Critical);
-    let wanted = model.scope().config.health.reap_ms > 0 && is_critical;
+    let wanted = model.config.health.reap_ms > 0 && is_critical;
     is_armed(world, health::Timer::Reap) == wanted
 }
 

@@ -27,16 +27,16 @@ pub fn probes() -> Scope<Party, History> {
         .chain(answers.map(|(status, budget)| (Timer::Answer(status), budget)))
         .collect();
     scope.crashes = 1;
-    scope.role = role;
+    scope = scope.roles(role);
     scope.call = Some(called);
     scope.ask = Some(asked);
-    scope.clients = Some((3, ask));
+    scope = scope.clients(3, ask);
     scope
 }
 
 /// Like [`reports`], with one more request and one more crash.
 pub(super) fn more_reports() -> Scope<Party, History> {
-    Scope { name: "more-reports", clients: Some((7, ask)), crashes: 2, ..reports() }
+    Scope { name: "more-reports", crashes: 2, ..reports() }.clients(7, ask)
 }
 
 /// A TTL check: the instance reports its own health, or misses its deadline.
@@ -45,13 +45,13 @@ pub fn reports() -> Scope<Party, History> {
     let mut scope = Scope { name: "reports", config: setup, ..probes() };
     scope.timers =
         [(Deadline, 2), (Calm, 1), (Reap, 1)].map(|(timer, budget)| (Timer::Check(timer), budget)).into();
-    scope.clients = Some((6, ask));
+    scope = scope.clients(6, ask);
     scope
 }
 
 /// The scope of the long random runs.
 pub fn wild() -> Scope<Party, History> {
-    let mut scope = Scope { name: "wild", crashes: 1, clients: Some((8, ask)), ..probes() };
+    let mut scope = Scope { name: "wild", crashes: 1, ..probes() }.clients(8, ask);
     scope.timers.values_mut().for_each(|budget| *budget = 60);
     // Give these timers small budgets, so that few probes time out and flap damping rarely ends.
     scope
@@ -89,8 +89,8 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
 /// The model of the check and its instance within `scope`, with its claims.
 pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
     let model = match scope.config.health.source {
-        Source::Probes => WorldModel::new(scope).claim(property::of_probes),
-        Source::Reports => WorldModel::new(scope),
+        Source::Probes => scope.claim(property::of_probes),
+        Source::Reports => scope,
     };
     model.claim(property::claims)
 }

@@ -47,13 +47,13 @@ fn scope(name: &'static str, setup: Setup) -> Scope<Party, History> {
         scope.timers.insert((request, requests::Timer::Try), setup.bounds.tries);
         scope.timers.insert((request, requests::Timer::Total), 1);
     }
-    scope.role = |_, id| match id {
+    scope = scope.roles(|_, id| match id {
         PROXY => Role { name: "proxy", crashes: false, comes_back: false, ..Role::REPLICA },
         _ => Role { name: "hosts", is_asked: false, crashes: false, ..Role::CLIENT },
-    };
+    });
     scope.call = Some(called);
     scope.ask = Some(asked);
-    scope.clients = Some((2 * u16::from(setup.requests), ask));
+    scope = scope.clients(2 * u16::from(setup.requests), ask);
     scope
 }
 
@@ -70,5 +70,5 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<(u8, ClientInput)>) {
 
 /// The model of the proxy and its hosts within `scope`, with its claims.
 pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
-    WorldModel::new(scope).claim(property::claims)
+    scope.claim(property::claims)
 }

@@ -106,7 +106,7 @@ impl<M: Model> Claim<M> {
         self.liveness
     }
 
-    /// Whether the claim is a temporal formula, which needs [`Spec::atoms`](crate::Spec::atoms).
+    /// Whether the claim is a temporal formula, which needs [`Hooks::atoms`](crate::hooks::Hooks::atoms).
     #[doc(hidden)]
     pub fn is_formula(&self) -> bool {
         matches!(self.liveness, Some(Liveness::Formula(_)))

@@ -39,6 +39,8 @@ mod claim;
 mod closure;
 mod diagram;
 mod fairness;
+#[doc(hidden)]
+pub mod hooks;
 mod kinds;
 mod liveness;
 mod named;
@@ -194,11 +196,6 @@ pub trait Spec: Model + Sized {
         Remarks::default()
     }
 
-    /// Called after a search hit a size limit. Returns a reason why the state space may be infinite, if one is known.
-    fn growth(&self) -> Option<String> {
-        None
-    }
-
     /// Called before random runs of the model, and before other walks that are not exhaustive.
     fn before_runs(&self) {}
 
@@ -207,55 +204,11 @@ pub trait Spec: Model + Sized {
         Remarks::default()
     }
 
-    /// Clears the model's caches; their contents are recomputed on demand. This is called after each random
-    /// run. Unlike a search, random runs rarely repeat a pair of state and input, so the caches would grow
-    /// without being useful.
-    fn forget(&self) {}
-
     /// Whether the steps execute production code, as in a world of machines, rather than a model. The output labels
     /// each check accordingly.
     fn runs_code(&self) -> bool {
         false
     }
-
-    /// Whether this is a world whose disk is slow only by default. A check then need not take a sync, and may compare its
-    /// runs with those under atomic writes.
-    #[doc(hidden)]
-    fn has_default_slow_disk(&self) -> bool {
-        false
-    }
-
-    /// Whether the running search has disproved one of its assumptions, so that continuing it is pointless.
-    /// [`Spec::after_search`] should then request a restart.
-    fn is_void(&self) -> bool {
-        false
-    }
-
-    /// Called if a search over-approximated the model, and found a run that is not real. Returns whether the next search
-    /// will be more precise.
-    #[doc(hidden)]
-    fn sharpen(&self) -> bool {
-        false
-    }
-
-    /// Called between the levels of a search that has taken this many steps. Returns whether the model has prepared a
-    /// reduction that omits steps, with which the search should start again.
-    ///
-    /// It is also called with 0 before [`Spec::before_search`], unless a claim is about ends or liveness, or the depth is limited.
-    #[doc(hidden)]
-    fn try_reduction(&self, _transitions: u64) -> bool {
-        false
-    }
-
-    /// An action that such a reduction omits, and that `state` needs before it can take `next`, or else before it is an end.
-    #[doc(hidden)]
-    fn omitted(&self, _state: &Self::State, _next: Option<&Self::Action>) -> Option<Self::Action> {
-        None
-    }
-
-    /// Lists the fingerprints of the successors of `state`, as far as they are known without building them.
-    #[doc(hidden)]
-    fn preview(&self, _state: &Self::State, _actions: &[Self::Action], _previews: &mut Previews) {}
 
     /// Whether the action is a fault, such as a crash. Faults are optional, so a state in which only faults are
     /// enabled is terminal, and `at_end` claims are evaluated there.
@@ -287,26 +240,17 @@ pub trait Spec: Model + Sized {
         Vec::new()
     }
 
-    /// The actions that fairness treats as enabled in `state`, although they can be taken only after other fair steps.
-    /// If no assumption covers one of them, a run must leave the states that list it.
-    #[doc(hidden)]
-    fn deferred(&self, _state: &Self::State) -> Vec<Self::Action> {
-        Vec::new()
-    }
-
     /// The actions whose wait begins anew when `action` is taken in `state`, such as the timers that it resets.
     /// Fairness does not force an action that is postponed again and again.
     fn postponed(&self, _state: &Self::State, _action: &Self::Action) -> Vec<Self::Action> {
         Vec::new()
     }
 
-    /// The atoms of the model's temporal formulas that are true of a step, or of a stutter if the states are the same.
-    ///
-    /// # Panics
-    /// By default. Only a model with such formulas is asked.
+    /// What the engine asks of the models that the harness itself provides. A wrapper that keeps the steps of such a
+    /// model returns that model's hooks.
     #[doc(hidden)]
-    fn atoms(&self, _before: &Self::State, _after: &Self::State) -> temporal::Atoms {
-        panic!("{} has a temporal formula, but does not evaluate its atoms", std::any::type_name::<Self>())
+    fn hooks(&self) -> &dyn hooks::Hooks<Self::State, Self::Action> {
+        &()
     }
 
     /// A copy that merges states in a way that does not preserve cycles. It has all claims but the liveness claims, which
@@ -362,49 +306,9 @@ pub trait Spec: Model + Sized {
         false
     }
 
-    /// Explains a violation of the given claim by the last step of a run, for instance by naming the earlier
-    /// step that caused it. The slice holds all states of the run; the last two are the states before and after
-    /// the violating step.
-    fn hindsight(&self, _claim: &str, _states: &[&Self::State], _action: &Self::Action) -> Option<String> {
-        None
-    }
-
-    /// The places in the source that explain a violation of `claim` by this step better than the claim's own place
-    /// does: each a title, and a file with a line.
-    #[doc(hidden)]
-    fn sources(&self, _claim: &str, _step: (&Self::State, &Self::Action, &Self::State)) -> Vec<[String; 2]> {
-        Vec::new()
-    }
-
     /// The Rust files that define the steps, as `file!()` gives them, each after a title. Every trace links to them.
-    #[doc(hidden)]
     fn step_files(&self) -> Vec<[&'static str; 2]> {
         Vec::new()
-    }
-
-    /// Whether the model is read from files, so that it is worth asking for a [`Spec::place`].
-    #[doc(hidden)]
-    fn has_places(&self) -> bool {
-        false
-    }
-
-    /// For such a model: the file and the line that allow `action` in `state`, or that refuse it.
-    #[doc(hidden)]
-    fn place(&self, _state: &Self::State, _action: &Self::Action) -> Option<String> {
-        None
-    }
-
-    /// Whether states that are equal may have different successors. The result of a search then depends on which of them
-    /// it keeps, so it uses one thread.
-    #[doc(hidden)]
-    fn needs_one_thread(&self) -> bool {
-        false
-    }
-
-    /// A `Validator` that `Validator::new` returns for this model, if the model reads events in a way of its own.
-    #[doc(hidden)]
-    fn own_validator(&self) -> Option<Box<dyn std::any::Any>> {
-        None
     }
 
     /// Why `action` is not allowed in `state`, in one sentence. A refinement check gives this as the reason when the
@@ -437,15 +341,4 @@ pub trait Spec: Model + Sized {
     {
         Diagram { kind: self.kind(action).to_string(), label: format!("{action:?}"), ..Diagram::default() }
     }
-}
-
-/// The result of [`Spec::preview`].
-#[doc(hidden)]
-#[derive(Default)]
-#[non_exhaustive]
-pub struct Previews {
-    /// One entry for each action, or none at all.
-    pub fingerprints: Vec<Option<u128>>,
-    /// Whatever the model keeps for one thread of one search.
-    pub scratch: Option<Box<dyn std::any::Any + Send>>,
 }

@@ -7,6 +7,8 @@
 //! * The search counts how often each claim was triggered. A claim that was never triggered is
 //!   [`Verdict::Vacuous`].
 //! * If the model has liveness claims, the search also records its steps, and looks for fair loops among them.
+//! * A large search of a world on the default network skips covered states (`engine/covering`). Its counterexamples are
+//!   shortest runs too.
 //! * A search that any limit stops early is [`Ended::Bounded`].
 //! * A search tests its own assumptions on a sample: `Hash` and `Eq` agree, the model is deterministic, and a
 //!   canonical form merges only equivalent states. If one of them fails, the verdict is [`Verdict::Unsound`].
@@ -34,6 +36,7 @@
 // while `soundness` and `hash_audit` test its premises. `liveness` then examines the graph, and a `report` has the result.
 
 mod checkpoint;
+mod covering;
 mod entry;
 mod erased;
 mod expand;

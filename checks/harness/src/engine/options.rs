@@ -69,6 +69,9 @@ pub struct Options {
     pub limits: Limits,
     /// The condition under which the search ends early.
     pub stop: Stop,
+    /// Whether the run that reaches a `sometimes` claim must be a shortest one. That can take a search much longer if it
+    /// skips covered states.
+    pub shortest_witnesses: bool,
     /// Show a progress line on stderr: states per second, depth, frontier, memory.
     pub progress: bool,
     /// The name of the search in the progress line.
@@ -86,6 +89,7 @@ impl Default for Options {
             store: Store::default(),
             limits: Limits::default(),
             stop: Stop::default(),
+            shortest_witnesses: false,
             progress: false,
             label: String::new(),
             interrupt: None,

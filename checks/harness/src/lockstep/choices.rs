@@ -331,7 +331,7 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
 
             match &built {
                 Some(built) => totals.remarks.add(remarks_of(built)),
-                None => model.forget(),
+                None => model.hooks().forget(),
             }
             halt.broken()
         });

@@ -127,8 +127,7 @@ where
             lockstep.panicked = panic.is_some();
             return Walks { lockstep, violation: run.map(|run| (claim, run)), panic, untested: Vec::new() };
         }
-        refinement.forget();
-        refinement.concrete().forget();
+        refinement.hooks().forget();
     }
     lockstep.premises = refinement.concrete().after_runs().failures;
     lockstep.premises.extend(refinement.consulted.failures());

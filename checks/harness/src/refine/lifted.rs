@@ -72,13 +72,13 @@ fn is_end_triggered<R: Mapping>(refinement: &Refinement<R>, state: &State<R>, in
 pub(super) fn atoms<R: Mapping>(refinement: &Refinement<R>, before: &State<R>, after: &State<R>) -> Atoms {
     if !refinement.concrete_claims().iter().any(Claim::is_formula) {
         let model = refinement.mapping().specification();
-        return model.atoms(&refinement.image(before).state, &refinement.image(after).state);
+        return model.hooks().atoms(&refinement.image(before).state, &refinement.image(after).state);
     }
 
     // Each model numbers its own atoms.
     let has_both = refinement.abstract_claims().iter().any(Claim::is_formula);
     assert!(!has_both, "only one of the two models of a refinement may have temporal formulas");
-    refinement.concrete().atoms(before, after)
+    refinement.concrete().hooks().atoms(before, after)
 }
 
 /// Evaluates the concrete model's state claim with this index. A step claim holds in every state.

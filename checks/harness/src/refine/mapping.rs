@@ -69,6 +69,12 @@ pub trait Mapping: Sync {
         true
     }
 
+    /// Whether the abstraction of a world reads its disks.
+    #[doc(hidden)]
+    fn reads_disks(&self) -> bool {
+        true
+    }
+
     /// Prepares a world for the liveness claims of the specification.
     #[doc(hidden)]
     fn keep_cycles(&self, _concrete: &mut Self::Concrete) {}

@@ -21,42 +21,42 @@
 #![doc = include_str!("../../snippets/mapping.rs")]
 //!
 //! let scope = World::of::<Tickets>(1).ghost::<Issued>().requests([Take, Take]).slow_disk().crashes(1);
-//! quorate::test::refines(scope.clone().world(), Mapped);
+//! quorate::test::refines(scope.clone(), Mapped);
 //!
 //! // The hasty server issues ticket 1, crashes, and issues it again.
-//! let hasty = Search::refinement("tickets", "server", scope.config(Config::Hasty).world(), Mapped);
+//! let hasty = Search::refinement("tickets", "server", scope.config(Config::Hasty), Mapped);
 //! quorate::test::check(hasty.planted("hasty").violated("refines", 3));
 //! ```
 
 mod adequacy;
 mod allowed;
 mod beside;
-mod by_action;
 mod consulted;
 pub(crate) mod describes;
 mod explain;
+mod followed_bounds;
+mod following;
 mod index_set;
 mod lifted;
 mod mapping;
 mod mismatch;
 mod model;
-mod on_extended;
 mod on_timed;
 mod on_world;
 mod shadow;
 mod spec;
 mod unanswered;
 mod walk;
+mod world_step;
 
 pub(crate) use adequacy::Performed;
 pub use adequacy::{Adequacy, Waiver};
-pub use by_action::{ByAction, Followed};
 pub(crate) use consulted::Consulted;
 pub use describes::{Describes, Exchange, Specification};
+pub use following::{Followed, Following};
 pub use mapping::Mapping;
 pub use mismatch::Mismatch;
 pub use model::Refinement;
-pub use on_extended::OnExtendedWorld;
 pub use on_world::{OnWorld, Refines};
 pub use shadow::Shadow;
 pub(crate) use unanswered::Unanswered;

@@ -15,6 +15,7 @@ use super::{
 use crate::{
     engine::fingerprint,
     expansion::{Expansion, PerState},
+    guard::quietly,
     stated,
     world::{Memo, mix},
 };
@@ -126,7 +127,8 @@ impl<R: Mapping> Refinement<R> {
         let tally = Tally::new(kinds.len() + 2);
 
         let initial = mapping.specification().init_states();
-        for state in concrete.init_states() {
+        // A panic occurs again in the check, unless a later bound prevents it, as `.choices()` may.
+        for state in quietly(|| concrete.init_states()).unwrap_or_default() {
             let is_initial = initial.contains(&mapping.abstraction(&concrete, &state));
             assert!(
                 is_initial || searches_start,

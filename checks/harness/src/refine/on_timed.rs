@@ -1,12 +1,12 @@
 //! Refinement along timed runs.
 
 use super::adequacy::HOW_TO_PLAN;
-use super::{OnWorld, Refinement, Refines};
+use super::following::shadow_of;
+use super::world_step::witness_ticks;
+use super::{Describes, Followed, Mapping, OnWorld, Refinement, Refines, Walk};
 use crate::trace::REFINES;
 use crate::world::timed::Timed;
-use crate::world::{Checkable, Ghost, World};
-use quorate_machine::NodeId;
-use std::time::Duration;
+use crate::world::{Checkable, Ghost, Scope, World};
 
 impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
     /// Also checks each step and each tick against the specification of `mapping`.
@@ -15,31 +15,42 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
         mapping: R,
     ) -> Timed<M, G, Refinement<OnWorld<R>>> {
         self.wrapped(
-            |world| Refinement::new(world, OnWorld(mapping)),
+            |scope| scope.refining(mapping),
             Refinement::concrete,
             |refinement| refinement.missed(HOW_TO_PLAN),
-            check_tick,
+            |refinement, before, readings, after| {
+                let OnWorld(mapping) = refinement.mapping();
+                check_tick(refinement, before, after, |walk| {
+                    witness_ticks(mapping, readings, before.ghost(), walk)
+                })
+            },
+        )
+    }
+
+    /// Also checks each step and each tick against `model`. See [`Scope::following`].
+    pub fn following<S: Describes<M>>(self, model: S) -> Timed<M, G, Followed<M, S, G>> {
+        self.wrapped(
+            |scope| scope.following(model),
+            Refinement::concrete,
+            |refinement| refinement.missed(HOW_TO_PLAN),
+            |refinement, before, readings, after| {
+                let actions = &refinement.mapping().actions;
+                check_tick(refinement, before, after, |walk| {
+                    witness_ticks(actions, readings, shadow_of(before), walk)
+                })
+            },
         )
     }
 }
 
-fn check_tick<R: Refines>(
-    refinement: &Refinement<OnWorld<R>>,
-    before: &World<R::Machine, R::Ghost>,
-    readings: &[(NodeId, Duration)],
-    after: &World<R::Machine, R::Ghost>,
+fn check_tick<M: Checkable, G: Ghost<M>, R: Mapping<Concrete = Scope<M, G>>>(
+    refinement: &Refinement<R>,
+    before: &World<M, G>,
+    after: &World<M, G>,
+    witness: impl FnOnce(&mut Walk<'_, R::Abstract>),
 ) -> Result<(), (&'static str, String)> {
-    let OnWorld(mapping) = refinement.mapping();
-    let mismatch = refinement.check_walk(before, after, |walk| {
-        let mut ghost = R::Ghost::clone(before.ghost());
-        for &(node, now) in readings {
-            mapping.witness_tick(node, now, &ghost, walk);
-            ghost.observe_tick(node, now);
-        }
-    });
-
-    match mismatch {
-        Some(mismatch) => Err((REFINES, mapping.translate(format!("at a tick, {mismatch}")))),
+    match refinement.check_walk(before, after, witness) {
+        Some(mismatch) => Err((REFINES, refinement.mapping().translate(format!("at a tick, {mismatch}")))),
         None => Ok(()),
     }
 }

@@ -4,12 +4,13 @@
 //! names the specification's actions that an event performs. A *walk* takes them, until one is *refused*. A *stutter*
 //! performs none. A world is *starting* until every node has had its first start.
 
-use super::{Mapping, Waiver, Walk};
-use crate::world::{Checkable, Event, Ghost, Observation, World, WorldModel, mix};
+use super::world_step::{search_start, witness_event, witness_key};
+use super::{Mapping, Refinement, Waiver, Walk};
+use crate::world::{Checkable, Event, Ghost, Observation, Scope, Step, World, mix};
 use quorate_machine::{Input, Machine, NodeId};
 use quorate_spec::Spec;
 use stateright::Model;
-use std::{borrow::Cow, fmt::Debug, hash::Hash, time::Duration};
+use std::{fmt::Debug, hash::Hash, time::Duration};
 
 /// Defines how a replicated machine refines a specification.
 ///
@@ -23,7 +24,7 @@ use std::{borrow::Cow, fmt::Debug, hash::Hash, time::Duration};
 #[doc = include_str!("../../snippets/mapping.rs")]
 ///
 /// let scope = World::of::<Tickets>(1).ghost::<Issued>().requests([Take, Take]).slow_disk().crashes(1);
-/// quorate::test::refines(scope.world(), Mapped);
+/// quorate::test::refines(scope, Mapped);
 /// ```
 ///
 /// A mapping sees disks, history and observations, but never a machine's memory; the types enforce this.
@@ -39,10 +40,6 @@ pub trait Refines: Sync {
 
     /// The specification, as configured for this scope.
     fn specification(&self) -> &Self::Abstract;
-
-    /// Gives the world its initial ghost and further claims, before anything else reads it.
-    #[doc(hidden)]
-    fn prepare_world(&self, _world: &mut WorldModel<Self::Machine, Self::Ghost>) {}
 
     /// The specification's state that corresponds to these disks (by replica id) and this history.
     fn abstraction(
@@ -152,6 +149,18 @@ pub struct OnWorld<R>(pub R);
 
 type WorldOf<R> = World<<R as Refines>::Machine, <R as Refines>::Ghost>;
 
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
+    /// Adds the claim that the machines refine the specification of `mapping`. Searches, random runs and lockstep tests
+    /// take the result.
+    ///
+    /// # Panics
+    /// As [`Refinement::new`] does.
+    #[track_caller]
+    pub fn refining<R: Refines<Machine = M, Ghost = G>>(self, mapping: R) -> Refinement<OnWorld<R>> {
+        Refinement::new(self, OnWorld(mapping))
+    }
+}
+
 /// Whether observing `seen` leaves the ghost unchanged.
 fn ignores<M: Machine, G: Ghost<M>>(ghost: &G, at: NodeId, seen: &Observation<M>) -> bool {
     let mut after = ghost.clone();
@@ -160,7 +169,7 @@ fn ignores<M: Machine, G: Ghost<M>>(ghost: &G, at: NodeId, seen: &Observation<M>
 }
 
 impl<R: Refines> Mapping for OnWorld<R> {
-    type Concrete = WorldModel<R::Machine, R::Ghost>;
+    type Concrete = Scope<R::Machine, R::Ghost>;
     type Abstract = R::Abstract;
 
     fn specification(&self) -> &Self::Abstract {
@@ -177,77 +186,23 @@ impl<R: Refines> Mapping for OnWorld<R> {
         disks.fold(world.ghost().digest(), mix)
     }
 
-    /// Passes each observation of the event to [`Refines::witness`], in order. An event that no
-    /// replica handles is a stutter.
     fn witness(
         &self,
         concrete: &Self::Concrete,
         before: &WorldOf<R>,
         event: &Event<R::Machine>,
-        _after: &WorldOf<R>,
+        after: &WorldOf<R>,
         walk: &mut Walk<'_, R::Abstract>,
     ) {
-        let Some(node) = event.node() else { return };
-
-        // The ghost passed with each observation must include the earlier observations of the same step. Most
-        // steps have only one observation, so the ghost is cloned lazily.
-        let mut ghost: Option<R::Ghost> = None;
-        concrete.with_outputs(before, event, |outputs| {
-            if let Some([old, new]) = &outputs.rollback {
-                self.0.witness_rollback(node, old, new, before.ghost(), walk);
-                ghost.insert(R::Ghost::clone(before.ghost())).observe_rollback(node, old, new);
-            }
-
-            if let Some(input) = &outputs.input {
-                self.0.witness_input(node, input, before.ghost(), walk);
-                ghost.insert(R::Ghost::clone(before.ghost())).observe_input(node, input);
-            }
-
-            let last = outputs.seen.iter().rposition(|seen| !self.0.never_witnesses(seen));
-            let observations = &outputs.seen[..last.map_or(0, |last| last + 1)];
-            for (index, seen) in observations.iter().enumerate() {
-                if index > 0 {
-                    let updated = ghost.get_or_insert_with(|| R::Ghost::clone(before.ghost()));
-                    updated.observe(node, &observations[index - 1]);
-                }
-
-                let current = ghost.as_ref().unwrap_or(before.ghost());
-                if index == 0 && before.is_starting() && matches!(seen, Observation::Restarted) {
-                    self.0.witness_first_start(node, current, walk);
-                } else {
-                    self.0.witness(node, seen, current, walk);
-                }
-            }
-        });
-    }
-
-    /// Makes the nodes' first starts steps of the runs, if one of them names an action of the specification or changes the
-    /// abstract state. Returns whether it did.
-    fn search_start(&self, concrete: &mut Self::Concrete) -> bool {
-        // The initial state of a specification may already include the first start.
-        let initial = self.specification().init_states();
-        let is_initial = |world: &WorldOf<R>| initial.contains(&self.abstraction(concrete, world));
-        if !concrete.unstarted_worlds().iter().all(is_initial) {
-            return false;
-        }
-
-        let acts = concrete.any_start(&|before, event, after| {
-            // The walk gets no claims: the search checks them when it takes the step.
-            let mut walk =
-                Walk::new(self.specification(), &[], Cow::Owned(self.abstraction(concrete, before)));
-            self.witness(concrete, before, event, after, &mut walk);
-            !walk.taken().is_empty()
-                || walk.refused().is_some()
-                || *walk.state() != self.abstraction(concrete, after)
-        });
-        if acts {
-            concrete.show_start();
-        }
-        acts
+        witness_event(&self.0, &Step { model: concrete, before, event, after }, before.ghost(), walk);
     }
 
     fn prepare_concrete(&self, concrete: &mut Self::Concrete) {
-        self.0.prepare_world(concrete);
+        concrete.cache.forget_bounds();
+    }
+
+    fn search_start(&self, concrete: &mut Self::Concrete) -> bool {
+        search_start(self, concrete)
     }
 
     fn sees_events(&self) -> bool {
@@ -264,7 +219,7 @@ impl<R: Refines> Mapping for OnWorld<R> {
         before: &WorldOf<R>,
         event: &Event<R::Machine>,
     ) -> Option<u128> {
-        if before.is_starting() { None } else { concrete.observed(before, event) }
+        witness_key(concrete, before, event)
     }
 
     fn same(&self, wanted: &<R::Abstract as Model>::Action, named: &<R::Abstract as Model>::Action) -> bool {

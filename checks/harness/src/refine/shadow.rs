@@ -29,9 +29,9 @@ impl<S: Specification> Shadow<S> {
     /// The state of the model.
     ///
     /// # Panics
-    /// If the world is not checked with [`ByAction`](super::ByAction), which supplies the model.
+    /// Unless the scope is [following](crate::world::Scope::following) the model.
     pub fn state(&self) -> &S::State {
-        self.known().expect("a `Shadow` needs its model: call `.following(model)` on the world")
+        self.known().expect("a `Shadow` needs its model: call `.following(model)` on the scope")
     }
 
     pub(super) fn model_and_state(&self) -> Option<(&S, &S::State)> {

@@ -12,6 +12,7 @@ use super::{Mapping, Mismatch, Performed, explain::disabling_changes, lifted};
 use crate::guard::quietly;
 use crate::source;
 use crate::trace::{REFINES, from_debug};
+use quorate_spec::hooks::{Covering, Hooks};
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{
     Actor, Claims, Counterpart, Diagram, DiagramMessage, Fairness, Kind, OfStep, Reason, Remarks, Shape, Spec,
@@ -133,6 +134,10 @@ impl<R: Mapping> Refinement<R> {
 }
 
 impl<R: Mapping> Spec for Refinement<R> {
+    fn hooks(&self) -> &dyn Hooks<Self::State, Self::Action> {
+        self
+    }
+
     fn runs_code(&self) -> bool {
         self.concrete.runs_code()
     }
@@ -185,7 +190,7 @@ impl<R: Mapping> Spec for Refinement<R> {
         }
 
         // Free the cache: replaying this search's traces needs only a small part of it.
-        Spec::forget(self);
+        Hooks::forget(self);
         remarks
     }
 
@@ -202,30 +207,8 @@ impl<R: Mapping> Spec for Refinement<R> {
         remarks.lines.extend(self.gaps());
         remarks.failures.extend(self.missed(HOW_TO_REACH));
 
-        Spec::forget(self);
+        Hooks::forget(self);
         remarks
-    }
-
-    fn has_default_slow_disk(&self) -> bool {
-        self.concrete.has_default_slow_disk()
-    }
-
-    fn is_void(&self) -> bool {
-        self.concrete.is_void()
-    }
-
-    fn sharpen(&self) -> bool {
-        self.concrete.sharpen()
-    }
-
-    /// The world has its own exclusions, among them a ghost that sees deliveries. It does not know the liveness claims of
-    /// the specification.
-    fn try_reduction(&self, transitions: u64) -> bool {
-        !self.mapping().sees_events() && !self.has_liveness && self.concrete.try_reduction(transitions)
-    }
-
-    fn omitted(&self, state: &Self::State, next: Option<&Self::Action>) -> Option<Self::Action> {
-        self.concrete.omitted(state, next)
     }
 
     fn is_fault(&self, action: &Self::Action) -> bool {
@@ -252,76 +235,12 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.withheld(state)
     }
 
-    fn deferred(&self, state: &Self::State) -> Vec<Self::Action> {
-        self.concrete.deferred(state)
-    }
-
     fn postponed(&self, state: &Self::State, action: &Self::Action) -> Vec<Self::Action> {
         self.concrete.postponed(state, action)
     }
 
-    fn atoms(&self, before: &Self::State, after: &Self::State) -> Atoms {
-        lifted::atoms(self, before, after)
-    }
-
     fn waits(&self, state: &Self::State) -> Vec<String> {
         self.concrete.waits(state)
-    }
-
-    fn growth(&self) -> Option<String> {
-        self.concrete.growth()
-    }
-
-    fn forget(&self) {
-        Refinement::forget(self);
-        self.concrete.forget();
-    }
-
-    /// For a violation of `refines` by a refused action, names the earlier step that disabled the
-    /// action.
-    fn hindsight(&self, claim: &str, states: &[&Self::State], action: &Self::Action) -> Option<String> {
-        let [.., before, after] = states else { return None };
-        let mismatch = self.explain(before, action, after)?;
-        // The specification's own explanation needs no addition.
-        if specification_reason(self, before, &mismatch).is_some() {
-            return None;
-        }
-
-        let (step, images) = self.allowed_until(states, action)?;
-        if claim != REFINES {
-            return None;
-        }
-        Some(disabling_changes(step, images.map(|image| from_debug(&image))))
-    }
-
-    /// The function of the code, if the mapping names it. Otherwise the line of the specification for the action that
-    /// it has refused, or else for the first one of the step.
-    fn place(&self, before: &Self::State, action: &Self::Action) -> Option<String> {
-        if let Some((file, signature)) = self.mapping().function(&self.concrete, action) {
-            return source::locate(file, signature);
-        }
-
-        let specification = Some(self.mapping().specification()).filter(|model| model.has_places())?;
-        let walk = self.walk(before, action, &self.next_state(before, action.clone())?);
-        match walk.refused() {
-            Some((refused, _)) => specification.place(walk.state(), refused),
-            None => specification.place(&self.abstraction(before), walk.taken().first()?),
-        }
-    }
-
-    /// For a violation of `refines`: the line of the mapping that takes the specification's action.
-    fn sources(
-        &self,
-        claim: &str,
-        (before, action, after): (&Self::State, &Self::Action, &Self::State),
-    ) -> Vec<[String; 2]> {
-        if claim != REFINES {
-            return Vec::new();
-        }
-
-        // A mapping that only names its actions runs no line that could be recorded.
-        let place = self.walk(before, action, after).place;
-        Vec::from_iter(place.map(|at| ["the mapping".to_owned(), source::place(at.file(), at.line())]))
     }
 
     fn step_files(&self) -> Vec<[&'static str; 2]> {
@@ -366,5 +285,88 @@ impl<R: Mapping> Spec for Refinement<R> {
 
         picture.refines = Some(describe_step(self, (before, action, after), &picture.label));
         picture
+    }
+}
+
+impl<R: Mapping> Hooks<State<R>, Action<R>> for Refinement<R> {
+    fn wrapped(&self) -> Option<&dyn Hooks<State<R>, Action<R>>> {
+        Some(self.concrete.hooks())
+    }
+
+    fn covering(&self) -> Option<Covering<'_, State<R>, Action<R>>> {
+        if self.mapping().sees_events() {
+            return None;
+        }
+        let of_world = self.concrete.hooks().covering()?;
+        Some(Covering {
+            claim_on_outputs: Some(REFINES),
+            reads_disks: self.mapping().reads_disks(),
+            ..of_world
+        })
+    }
+
+    fn forget(&self) {
+        Refinement::forget(self);
+        self.concrete.hooks().forget();
+    }
+
+    /// The world has its own exclusions, among them a ghost that sees deliveries. It does not know the liveness claims of
+    /// the specification.
+    fn try_reduction(&self, transitions: u64) -> bool {
+        !self.mapping().sees_events()
+            && !self.has_liveness
+            && self.concrete.hooks().try_reduction(transitions)
+    }
+
+    fn atoms(&self, before: &State<R>, after: &State<R>) -> Atoms {
+        lifted::atoms(self, before, after)
+    }
+
+    /// For a violation of `refines` by a refused action, names the earlier step that disabled the
+    /// action.
+    fn hindsight(&self, claim: &str, states: &[&State<R>], action: &Action<R>) -> Option<String> {
+        let [.., before, after] = states else { return None };
+        let mismatch = self.explain(before, action, after)?;
+        // The specification's own explanation needs no addition.
+        if specification_reason(self, before, &mismatch).is_some() {
+            return None;
+        }
+
+        let (step, images) = self.allowed_until(states, action)?;
+        if claim != REFINES {
+            return None;
+        }
+        Some(disabling_changes(step, images.map(|image| from_debug(&image))))
+    }
+
+    /// The function of the code, if the mapping names it. Otherwise the line of the specification for the action that
+    /// it has refused, or else for the first one of the step.
+    fn place(&self, before: &State<R>, action: &Action<R>) -> Option<String> {
+        if let Some((file, signature)) = self.mapping().function(&self.concrete, action) {
+            return source::locate(file, signature);
+        }
+
+        let specification =
+            Some(self.mapping().specification().hooks()).filter(|hooks| hooks.has_places())?;
+        let walk = self.walk(before, action, &self.next_state(before, action.clone())?);
+        match walk.refused() {
+            Some((refused, _)) => specification.place(walk.state(), refused),
+            None => specification.place(&self.abstraction(before), walk.taken().first()?),
+        }
+    }
+
+    /// For a violation of `refines`: the line of the mapping that takes the specification's action.
+    fn sources(
+        &self,
+        claim: &str,
+        (before, action, after): (&State<R>, &Action<R>, &State<R>),
+    ) -> Vec<[String; 2]> {
+        if claim != REFINES {
+            return Vec::new();
+        }
+
+        // A mapping that only names its actions runs no line that could be recorded.
+        let place = self.walk(before, action, after).place;
+        Vec::from_iter(place.map(|at| ["the mapping".to_owned(), source::place(at.file(), at.line())]))
     }
 }

@@ -114,7 +114,7 @@ impl LiveModel for AnyLive {
     }
 
     fn has_default_slow_disk(&self) -> bool {
-        self.model.has_default_slow_disk()
+        self.model.hooks().has_default_slow_disk()
     }
 
     fn claims(&self) -> Vec<ClaimInfo> {

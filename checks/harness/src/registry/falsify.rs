@@ -36,7 +36,7 @@ pub(super) fn falsify(model: &Untyped, ids: &[&str], steps: u64) -> Vec<String> 
         let (state, random) = (&initial[seeds.below(initial.len())].1, Random::new(seeds.bits()));
         drop(quietly(|| runs.run(state.clone(), random)));
     }
-    model.forget();
+    model.hooks().forget();
     runs.violated
 }
 

@@ -9,7 +9,7 @@ use crate::engine::{Limits, Options, Report, Stop, Symmetry, search_symmetric_as
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::trace::export::RustModel;
 use crate::trace::{Form, MarksFn};
-use crate::world::{Event, World, WorldModel};
+use crate::world::{Event, Scope, World};
 pub use quorate_spec::Remarks;
 use quorate_spec::{Claim, Spec, Tier};
 use serde::Serialize;
@@ -217,13 +217,8 @@ where
     /// Searches every state of `world`, and checks that its machines refine the specification of `mapping`. The
     /// check takes its scope from the world.
     #[track_caller]
-    pub fn refinement(
-        protocol: &str,
-        name: &str,
-        world: WorldModel<R::Machine, R::Ghost>,
-        mapping: R,
-    ) -> Self {
-        let (scope, bounds) = (world.scope().name, world.scope().to_string());
+    pub fn refinement(protocol: &str, name: &str, world: Scope<R::Machine, R::Ghost>, mapping: R) -> Self {
+        let (scope, bounds) = (world.name, world.to_string());
         let form = Form::serde().beside_specification();
         Search::new(protocol, name, Refinement::new(world, OnWorld(mapping)), form)
             .kind("refinement")

@@ -80,6 +80,6 @@ where
     }
 
     fn growth(&self) -> Option<String> {
-        self.model.growth()
+        self.model.hooks().growth()
     }
 }

@@ -9,7 +9,7 @@ use super::result::{Conclusion, Expect, Judgement, PropertyResult};
 use crate::engine::{full, resident_bytes};
 use crate::verdict::INTERRUPTED;
 use crate::world::timed::{Failure, Incident, Plan, Report, TRACE_KIND, Timed};
-use crate::world::{Checkable, Event, Ghost, World, WorldModel};
+use crate::world::{Checkable, Event, Ghost, Scope, World};
 use quorate_spec::{Spec, Tier};
 use std::ops::Range;
 use std::time::Instant;
@@ -40,7 +40,7 @@ use std::time::Instant;
 /// Each claim and deadline has a result. The check stops at its first violation, shortens that plan, and saves its trace.
 /// A plan determines its run, so the explorer offers no other steps.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
-pub struct TimedRuns<M: Checkable, G: Ghost<M> = (), S = WorldModel<M, G>> {
+pub struct TimedRuns<M: Checkable, G: Ghost<M> = (), S = Scope<M, G>> {
     identity: Identity,
     tier: Tier,
     timed: Timed<M, G, S>,

@@ -222,7 +222,7 @@ where
     }
 
     fn deferred(&self, state: &State) -> Vec<Action> {
-        converted(self.model.deferred(state.typed()), Action::of)
+        converted(self.model.hooks().deferred(state.typed()), Action::of)
     }
 
     fn postponed(&self, state: &State, action: &Action) -> Vec<Action> {
@@ -230,7 +230,7 @@ where
     }
 
     fn atoms(&self, before: &State, after: &State) -> Atoms {
-        self.model.atoms(before.typed(), after.typed())
+        self.model.hooks().atoms(before.typed(), after.typed())
     }
 
     fn waits(&self, state: &State) -> Vec<String> {
@@ -238,7 +238,7 @@ where
     }
 
     fn place(&self, state: &State, action: &Action) -> Option<String> {
-        self.model.place(state.typed(), action.typed())
+        self.model.hooks().place(state.typed(), action.typed())
     }
 
     fn listed(&self) -> Vec<Listed> {
@@ -292,7 +292,7 @@ where
     }
 
     fn has_default_slow_disk(&self) -> bool {
-        self.model.has_default_slow_disk()
+        self.model.hooks().has_default_slow_disk()
     }
 
     fn before_search(&self) {
@@ -304,7 +304,7 @@ where
     }
 
     fn forget(&self) {
-        self.model.forget();
+        self.model.hooks().forget();
     }
 
     fn refusal(&self, state: &State, action: &Action) -> Option<String> {
@@ -324,11 +324,11 @@ where
         for state in states {
             typed.push(state.typed());
         }
-        self.model.hindsight(claim, &typed, action.typed())
+        self.model.hooks().hindsight(claim, &typed, action.typed())
     }
 
     fn sources(&self, claim: &str, (before, action, after): (&State, &Action, &State)) -> Vec<[String; 2]> {
-        self.model.sources(claim, (before.typed(), action.typed(), after.typed()))
+        self.model.hooks().sources(claim, (before.typed(), action.typed(), after.typed()))
     }
 
     fn step_files(&self) -> Vec<[&'static str; 2]> {

@@ -297,7 +297,7 @@ where
             return (sample, Some(Panicked { seed: Some(seed), run: Some(run), message }));
         }
         // Clear the model's caches: entries from one run are useless for the next, and would fill the memory.
-        model.forget();
+        model.hooks().forget();
         if sample.cut.is_some() || sample.is_over(steering) {
             break;
         }

@@ -19,7 +19,7 @@
 //! ```
 
 use super::Random;
-use crate::world::{Checkable, Event, Ghost, Links, Partition, World, WorldModel};
+use crate::world::{Checkable, Event, Ghost, Links, Partition, Scope, World};
 use quorate_machine::NodeId;
 
 /// One of `items`, each equally likely.
@@ -79,7 +79,7 @@ pub fn crash<M: Checkable, G: Ghost<M>>(
 
 /// Performs `event`, but crashes the acting node between two of the event's outputs.
 pub fn crash_during<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
+    model: &Scope<M, G>,
     world: &World<M, G>,
     event: Event<M>,
     random: &mut Random,
@@ -100,11 +100,11 @@ pub fn restart<M: Checkable, G: Ghost<M>>(world: &World<M, G>, random: &mut Rand
 
 /// Partitions the network, fails a link, or heals the network.
 pub fn links<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
+    model: &Scope<M, G>,
     world: &World<M, G>,
     random: &mut Random,
 ) -> Option<Event<M>> {
-    let replicas = model.scope().replicas;
+    let replicas = model.replicas;
     let is_whole = world.split().is_none() && world.down().is_none();
     if !is_whole && random.below(2) == 0 {
         return Some(Event::Heal);

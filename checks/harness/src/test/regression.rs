@@ -115,7 +115,7 @@ where
         fail(&recorder, property, &run);
     }
     let has_sync = run.actions().any(|action| model.kind(action) == SYNC);
-    run.len() == events.len() && (has_sync || !model.has_default_slow_disk())
+    run.len() == events.len() && (has_sync || !model.hooks().has_default_slow_disk())
 }
 
 #[track_caller]

@@ -43,7 +43,7 @@ where
             search_as((&model, None), deviations, options, (State::of, Action::of), claims)
         },
         bounds: &|| model.bounds(),
-        growth: &|| model.growth(),
+        growth: &|| model.hooks().growth(),
         debug: |state| state.typed::<M::State>(),
     };
     let report = searched.must_pass();

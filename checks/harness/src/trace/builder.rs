@@ -125,7 +125,7 @@ where
             diagram,
             Step { token, action: text, event: recorder.event(action), fp, ..Step::default() },
         );
-        if let Ok(Some(place)) = quietly(|| recorder.model.place(&self.now, action)) {
+        if let Ok(Some(place)) = quietly(|| recorder.model.hooks().place(&self.now, action)) {
             self.written.steps[index].extra.insert(PLACE.to_owned(), source::of_model(&place).into());
         }
         let mut repeat = || drop(recorder.model.next_state(&self.now, action.clone()));

@@ -119,7 +119,7 @@ where
         let row = harness.properties.iter_mut().find(|row| row.name == *property);
         let Some(why) = row.and_then(|row| row.why.get_mut(&at)) else { return };
         let states: Vec<&M::State> = run.states().take(at + 1).collect();
-        if let Ok(Some(more)) = quietly(|| self.model.hindsight(property, &states, action)) {
+        if let Ok(Some(more)) = quietly(|| self.model.hooks().hindsight(property, &states, action)) {
             *why = format!("{why}; {more}");
         }
     }
@@ -166,7 +166,8 @@ where
             harness.steps[index + 1].extra.insert(PLACE.to_owned(), place.into());
         }
 
-        let sources = quietly(|| self.model.sources(&harness.check.property, (before, action, after)));
+        let sources =
+            quietly(|| self.model.hooks().sources(&harness.check.property, (before, action, after)));
         let sources =
             sources.into_iter().flatten().map(|[title, place]| json!({ "title": title, "place": place }));
         let sources: Vec<Value> = sources.collect();

@@ -44,7 +44,7 @@ where
     M: Spec<State: Hash, Action: Clone + Debug>,
 {
     let text = explain(&mut Stack { model, form, frames: Vec::new() }, advice);
-    model.forget();
+    model.hooks().forget();
     text
 }
 
@@ -85,7 +85,7 @@ impl<M: Spec<State: Hash>> Stack<'_, M> {
 impl<M: Spec<State: Hash, Action: Clone + Debug>> Path for Stack<'_, M> {
     fn restart(&mut self, random: &mut Random) -> Option<u128> {
         self.frames.clear();
-        self.model.forget();
+        self.model.hooks().forget();
 
         let mut initial = steps::initial(self.model);
         if initial.is_empty() {

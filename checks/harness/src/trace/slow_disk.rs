@@ -20,7 +20,7 @@ pub(super) fn advice<M>(
 where
     M: Spec<State: Clone, Action: Clone + Debug>,
 {
-    if !model.has_default_slow_disk() || AtomicWrites::are_assumed() {
+    if !model.hooks().has_default_slow_disk() || AtomicWrites::are_assumed() {
         return None;
     }
 

@@ -99,7 +99,7 @@ impl Validator {
     where
         M: Spec<State: Clone + Hash, Action: Clone + Debug> + Send + Sync + 'static,
     {
-        match model.own_validator().and_then(|own| own.downcast().ok()) {
+        match model.hooks().own_validator().and_then(|own| own.downcast().ok()) {
             Some(own) => *own,
             None => Validator::searching(Subject { rules: Rules::new(model), form, reader: None }),
         }

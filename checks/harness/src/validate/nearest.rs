@@ -115,7 +115,7 @@ fn by_reader<M: Spec<State: Clone, Action: Clone + Debug>>(
     if let Some(actions) = reader.explanations(model, state, &fields).first() {
         let reason = matcher.after_all(state, actions).err().unwrap_or_else(|| Misfit::UNTRIED.to_owned());
         let nearest = actions.last().map(|action| model.format_action(action));
-        let place = actions.first().and_then(|action| model.place(state, action));
+        let place = actions.first().and_then(|action| model.hooks().place(state, action));
         return (Distance::OtherState(0), Misfit { event, nearest, reason, place });
     }
 

@@ -300,8 +300,10 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
                 }
             };
 
-            let place =
-                actions.first().filter(|_| steps_left < last).and_then(|action| model.place(&state, action));
+            let place = actions
+                .first()
+                .filter(|_| steps_left < last)
+                .and_then(|action| model.hooks().place(&state, action));
             for action in actions {
                 let next = model.next_state(&state, action.clone());
                 let next = next.expect("expected `next_state` to be a pure function");

@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 ///     C: Machine<Message = S::Message> + Checkable,
 /// {
 ///     let mut scope = Scope::new("moved", 3, Members { servers: 2, server, client });
-///     scope.role = Members::role;
+///     scope = scope.roles(Members::role);
 ///     scope.streams = Some(Streams::of());
 ///     scope.cuts = 1;
 ///     scope.timers = [(Member::Client(retry), 1)].into();

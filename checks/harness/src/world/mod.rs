@@ -1,18 +1,18 @@
 //! A world: machines under their drivers, a network, disks, and budgets for every fault.
 //!
-//! [`WorldModel`] is a [`stateright::Model`] and a [`quorate_spec::Spec`], so the engine searches it like any
+//! [`Scope`] is a [`stateright::Model`] and a [`quorate_spec::Spec`], so the engine searches it like any
 //! model. It re-implements nothing: the driver, the machine, the application of writes to the disk and, with
 //! a codec, the encoding are the production code.
 //!
 //! A [`Scope`] bounds the world: which requests clients send, which timers fire, and which faults occur how
 //! often. Claims read the replicas, and a history that you keep beside them ([`Ghost`]); [`Calls`] is a
 //! ready-made history. For liveness claims, give timers no budget ([`Scope::retry_timer`]); the assumed fairness is
-//! described at [`WorldModel::not_assuming`].
+//! described at [`Scope::not_assuming`].
 //!
 //! A world may hold servers and their clients ([`Member`]), each with a [`Role`]. Between them run ordered connections that
 //! can be cut ([`Streams`]); all other messages are datagrams ([`NetworkKind`]), or travel on FIFO links
 //! ([`Scope::fifo`]). The nodes of a role may be interchangeable
-//! ([`Symmetric`]). Machines that ask for choices or read a clock, and disks that forget, need an [`extended`] world.
+//! ([`Symmetric`]). Machines that ask for choices or read a clock, and disks that forget, need an [`extended`] scope.
 //! [`timed`] runs a world with latencies, durations and deadlines.
 //!
 //! ```
@@ -49,11 +49,12 @@ pub use claims::bounded_liveness::LivenessTimers;
 pub use claims::calls::Calls;
 pub use claims::step::Step;
 pub use claims::{Linearizable, suffix_lost};
-pub use extended::{Clock, DiskFaults, ExtendedEvent, ExtendedWorld, Rollback};
+pub use extended::{Clock, DiskFaults, Rollback};
 pub use member::{Member, Members};
-pub use model::WorldModel;
 pub use scope::role::Role;
-pub use scope::{BoundFn, CrashLoss, Dead, Disk, RequestsFn, RestartPolicy, Scope};
+pub use scope::{
+    BoundFn, CrashLoss, Dead, Disk, ExtendedWorld, RequestsFn, RestartPolicy, RoleFn, Scope, WorldModel,
+};
 pub use sequencer::Sequencer;
 pub use state::World;
 pub use state::connections::{Connections, Stream, Streams};

@@ -6,32 +6,23 @@
 
 use super::reduction::orbits::Group;
 use super::{
-    Checkable, Crashes, ExtendedWorld, Ghost, Network, RemainingBudgets, Renaming, Shared, Symmetric, World,
-    WorldModel, digest, mix,
+    Checkable, Crashes, Ghost, Network, RemainingBudgets, Renaming, Scope, Shared, Symmetric, World, digest,
+    mix,
 };
 use crate::engine::Symmetry;
+use std::sync::Arc;
 
-impl<M: Checkable + Symmetric, G: Ghost<M>> Symmetry<WorldModel<M, G>, u128> {
+impl<M: Checkable + Symmetric, G: Ghost<M>> Symmetry<Scope<M, G>, u128> {
     /// The symmetry of a world in which nodes with the same [symmetric role](super::Role::symmetric) are interchangeable. [`Symmetric`]
     /// has an example.
     ///
     /// A search with it panics if the scope has no two such nodes, or if they have more than 5,040 (7!)
     /// permutations.
     pub fn of_roles() -> Self {
-        let images = |model: &WorldModel<M, G>, world: &World<M, G>| {
+        let images = |model: &Scope<M, G>, world: &World<M, G>| {
             model.group().swaps.iter().map(|ids| model.renamed(world, ids)).collect()
         };
-        Symmetry { canonical: WorldModel::class, images }
-    }
-}
-
-impl<M: Checkable + Symmetric, G: Ghost<M>> ExtendedWorld<M, G> {
-    /// Like [`Symmetry::of_roles`], for an extended world.
-    pub fn symmetry() -> Symmetry<Self, u128> {
-        Symmetry {
-            canonical: |model, world| model.plain.class(world),
-            images: |model, world| (Symmetry::of_roles().images)(&model.plain, world),
-        }
+        Symmetry { canonical: Scope::class, images }
     }
 }
 
@@ -47,23 +38,29 @@ enum Part {
     Rest,
 }
 
-impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
-    fn group(&self) -> &Group {
-        let roles = || self.ids().map(|id| self.scope().role_of(id)).collect::<Vec<_>>();
-        self.orbits.group.get_or_init(|| Group::of(self.scope().name, &roles()))
+impl<M: Checkable + Symmetric, G: Ghost<M>> Scope<M, G> {
+    /// The same as [`Symmetry::of_roles`].
+    pub fn symmetry() -> Symmetry<Self, u128> {
+        Symmetry::of_roles()
+    }
+
+    fn group(&self) -> Arc<Group> {
+        let roles = || self.ids().map(|id| self.role_of(id)).collect::<Vec<_>>();
+        self.cache.orbits.group(&|| Group::of(self.name, &roles()))
     }
 
     /// Identifies the world's symmetry class by the smallest digest of the world under any permutation. The
     /// digest used here is the sum of the digests of the world's components. That way each component is
     /// permuted only once per search, and the order of messages does not matter.
     fn class(&self, world: &World<M, G>) -> u128 {
-        let members = &self.group().members;
+        let group = self.group();
+        let members = &group.members;
 
         // One sum for each permutation. `add` adds a component's digest under that permutation to each.
         let mut sums = vec![0_u128; members.len()];
         let mut add = |part: Part, key: u128, digest_under: &dyn Fn(&Renaming) -> u128| {
             let compute = || members.iter().map(|ids| mix(part as u128, digest_under(ids))).collect();
-            let digests = self.orbits.digests.get_or(mix(part as u128, key), compute);
+            let digests = self.cache.orbits.digests.get_or(mix(part as u128, key), compute);
             for (sum, digest) in sums.iter_mut().zip(digests.iter()) {
                 *sum = sum.wrapping_add(*digest);
             }
@@ -71,7 +68,7 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
 
         for (id, node) in self.ids().zip(&world.nodes) {
             add(Part::Node, digest(&(id, node)), &|ids| {
-                digest(&(ids.of(id), node.renamed(self.scope().codec.as_deref(), ids)))
+                digest(&(ids.of(id), node.renamed(self.codec.as_deref(), ids)))
             });
         }
 
@@ -88,10 +85,10 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
             add(Part::Connections, connections.digest(), &|ids| digest(&connections.renamed(ids)));
         }
 
-        let World { split, down, clocks, left, .. } = world;
-        add(Part::Rest, digest(&(split, down, clocks, left)), &|ids| {
+        let World { split, down, clocks, left, follower, .. } = world;
+        add(Part::Rest, digest(&(split, down, clocks, left, follower)), &|ids| {
             let clocks = clocks.as_ref().map(|clocks| clocks.renamed(ids));
-            digest(&(split.renamed(ids), down.renamed(ids), clocks, renamed_left(*left, ids)))
+            digest(&(split.renamed(ids), down.renamed(ids), clocks, renamed_left(*left, ids), follower))
         });
 
         sums.into_iter().min().unwrap_or_default()
@@ -101,13 +98,12 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
     fn renamed(&self, world: &World<M, G>, ids: &Renaming) -> World<M, G> {
         let mut nodes = world.nodes.clone();
         for (old, new) in ids.pairs() {
-            nodes[usize::from(new.0)] =
-                Shared::new(world.node(old).renamed(self.scope().codec.as_deref(), ids));
+            nodes[usize::from(new.0)] = Shared::new(world.node(old).renamed(self.codec.as_deref(), ids));
         }
 
         let mut network = Network::default();
         for sent in world.network.messages() {
-            network.add(Shared::new(sent.renamed::<M>(ids)), self.scope().network);
+            network.add(Shared::new(sent.renamed::<M>(ids)), self.network);
         }
         network.order = world.network.renamed_order(ids);
 
@@ -120,6 +116,7 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
             clocks: world.clocks.as_ref().map(|clocks| Shared::new(clocks.renamed(ids))),
             left: renamed_left(world.left, ids),
             ghost: Shared::new(renamed_ghost::<M, G>(&world.ghost, ids)),
+            follower: world.follower.clone(),
         }
     }
 }

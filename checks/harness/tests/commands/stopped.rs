@@ -45,8 +45,7 @@ impl Spec for Endless {
 #[test]
 fn a_check_that_runs_out_of_time_is_undecided_in_any_tier() {
     let search = || Search::new("p", "m", Endless, Form::debug());
-    let tickets =
-        World::of::<Tickets>(1).config(Config::Hasty).ghost::<Issued>().requests([Take, Take]).world();
+    let tickets = World::of::<Tickets>(1).config(Config::Hasty).ghost::<Issued>().requests([Take, Take]);
     let checks: [Check; 7] = [
         search().into(),
         search().may_be_cut("it is endless").deep().into(),

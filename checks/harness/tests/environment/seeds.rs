@@ -17,7 +17,7 @@ thread_local! {
     static SEEN: Cell<u128> = const { Cell::new(0) };
 }
 
-fn world(config: Config) -> WorldModel<Tickets, Issued> {
+fn world(config: Config) -> Scope<Tickets, Issued> {
     let scope = World::of::<Tickets>(1).config(config).ghost::<Issued>().requests(vec![Take; 4]);
     scope.slow_disk().crashes(2).claim(|claims| {
         claims.always("unique", "no ticket is issued twice", |_, world| {
@@ -36,7 +36,7 @@ fn plan(seed: u64) -> Plan<Tickets> {
     plan
 }
 
-fn sampling(config: Config) -> Sampling<WorldModel<Tickets, Issued>> {
+fn sampling(config: Config) -> Sampling<Scope<Tickets, Issued>> {
     Sampling::new("p", "m", world(config), Form::debug()).seeds(500..540)
 }
 

@@ -86,7 +86,7 @@ impl Machine for Office {
 }
 
 /// A world that fails when its machine takes a request.
-fn idle<M: quorate::world::Checkable<Config = (), Request = (), TimerKind = ()>>() -> WorldModel<M> {
+fn idle<M: quorate::world::Checkable<Config = (), Request = (), TimerKind = ()>>() -> Scope<M> {
     World::of::<M>(1).requests([()]).timer((), 0).claim(|claims| {
         claims.always("idle", "the machine stays as it starts", |_, world| {
             world.machine(NodeId(0)) == Some(&M::recover(&(), NodeId(0), &M::Durable::default()))

@@ -70,7 +70,7 @@ impl Machine for Shop {
     }
 }
 
-pub(super) fn shop(nodes: u16, orders: Vec<Order>) -> WorldModel<Shop> {
+pub(super) fn shop(nodes: u16, orders: Vec<Order>) -> Scope<Shop> {
     World::of::<Shop>(nodes).requests(orders).timer((), 0).claim(|claims| {
         claims.always("few", "there are few orders and starts", |_, world| {
             world.machine(NodeId(0)).is_none_or(|shop| shop.orders < 4 && shop.starts < 3)
@@ -78,7 +78,7 @@ pub(super) fn shop(nodes: u16, orders: Vec<Order>) -> WorldModel<Shop> {
     })
 }
 
-fn four_orders() -> WorldModel<Shop> {
+fn four_orders() -> Scope<Shop> {
     let vote = |term| Order::Vote { term, granted: false };
     shop(
         1,

@@ -2,7 +2,7 @@
 
 use super::{Probe, assert_fails, histories, scope, searched};
 use quorate::prelude::*;
-use quorate::world::{Event, ExtendedEvent};
+use quorate::world::Event;
 
 fn publish_choice(options: usize, effects: &mut Effects<Probe>) -> usize {
     let choice = effects.choose(options);
@@ -42,7 +42,7 @@ fn an_event_needs_exactly_the_answers_that_it_asks_for() {
     let model = scope(1, nested).requests([()]).choices();
     let is_enabled = |choices: &[usize]| {
         let event = Event::Request { node: NodeId(0), id: RequestId(0), request: () };
-        let event = ExtendedEvent::Plain { event, choices: choices.to_vec() };
+        let event = Event::Plain { event: Box::new(event), choices: choices.into() };
         model.next_state(&model.init_states()[0], event).is_some()
     };
     assert!(is_enabled(&[2, 2]));
@@ -167,7 +167,7 @@ fn unsupported_choices_are_refused_with_advice() {
     let idle = scope(2, reluctant).idle_timer(());
     assert_fails(&searched(&idle.choices()).failures(), "add `.lossy` or `.fifo`");
 
-    let plain = scope(1, nested).requests([()]).world();
+    let plain = scope(1, nested).requests([()]);
     let report = quorate::engine::search(&plain, &quorate::engine::Options::single());
     assert_fails(&report.failures(), "end the scope with `.choices()`");
 }

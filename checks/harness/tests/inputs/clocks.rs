@@ -62,7 +62,7 @@ fn symmetry_moves_each_clock_with_its_node() {
         });
     });
 
-    let orbits = search_symmetric(&model, &ExtendedWorld::symmetry(), &Options::single());
+    let orbits = search_symmetric(&model, &Scope::symmetry(), &Options::single());
     assert!(orbits.is_green(), "{:?}", orbits.failures());
     assert!(orbits.unique_states < searched(&model).unique_states);
 }

@@ -5,7 +5,7 @@ use quorate::engine::{Options, search};
 use quorate::prelude::*;
 use quorate::simulate::{Plan, Steering, steered_runs};
 use quorate::trace::{CheckInfo, Recorder, replay};
-use quorate::world::{DiskFaults, ExtendedEvent, Rollback};
+use quorate::world::{DiskFaults, Event, Rollback};
 
 /// Publishes the next number once it is synced.
 fn count(probe: &mut Probe, input: Input<Probe>, effects: &mut Effects<Probe>) {
@@ -17,7 +17,7 @@ fn count(probe: &mut Probe, input: Input<Probe>, effects: &mut Effects<Probe>) {
     }
 }
 
-fn counter(requests: usize) -> WorldModel<Probe, Log> {
+fn counter(requests: usize) -> Scope<Probe, Log> {
     scope(1, count).requests(vec![(); requests]).claim(|claims| {
         claims.always("unique", "no number repeats", |_, world| world.ghost().notices.is_sorted_by(u64::lt));
         claims.because(|run| Some(format!("the numbers are {:?}", run.last.ghost().notices)));
@@ -142,7 +142,7 @@ fn an_event_beyond_the_scope_is_no_step() {
     let model = counter(1).disk_faults(truncation());
     let written = model.next_states(&model.init_states()[0]).remove(0);
     let is_step = |node, to| {
-        let event = ExtendedEvent::Rollback { node: NodeId(node), to, choices: Vec::new() };
+        let event = Event::Rollback { node: NodeId(node), to, choices: Box::default() };
         model.next_state(&written, event).is_some()
     };
 
@@ -150,7 +150,7 @@ fn an_event_beyond_the_scope_is_no_step() {
     assert!(!is_step(9, Rollback::Truncate { writes: 1 }));
     assert!(!is_step(0, Rollback::Truncate { writes: 2 }));
     assert!(!is_step(0, Rollback::Revert { copy: 0 }));
-    assert_eq!(model.next_state(&written, ExtendedEvent::CopyDisk { node: NodeId(9) }), None);
+    assert_eq!(model.next_state(&written, Event::CopyDisk { node: NodeId(9) }), None);
 }
 
 #[test]

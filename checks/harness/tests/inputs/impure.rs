@@ -12,7 +12,7 @@ use std::time::SystemTime;
 
 const IMPURE: &str = "not a function of its state";
 
-fn failures(model: WorldModel<Probe, Log>) -> Vec<String> {
+fn failures(model: Scope<Probe, Log>) -> Vec<String> {
     let model = model.claim(|claims| {
         claims.always("few", "there are few notices", |_, world| world.ghost().notices.len() < 9);
     });
@@ -22,7 +22,7 @@ fn failures(model: WorldModel<Probe, Log>) -> Vec<String> {
 #[track_caller]
 fn assert_always_detected(scope: Scope<Probe, Log>) {
     for reduced in [true, false].repeat(20) {
-        assert_fails(&failures(Scope { reduced, ..scope.clone() }.world()), IMPURE);
+        assert_fails(&failures(Scope { reduced, ..scope.clone() }), IMPURE);
     }
 }
 
@@ -73,7 +73,7 @@ fn a_lease_on_the_wall_clock_in_seconds_is_detected() {
             effects.publish(1);
         }
     });
-    assert_fails(&failures(scope.requests([(), ()]).world()), IMPURE);
+    assert_fails(&failures(scope.requests([(), ()])), IMPURE);
 }
 
 #[test]
@@ -88,5 +88,5 @@ fn a_pure_machine_passes_within_the_budget_of_repeats() {
         assert_eq!(failures(model), Vec::<String>::new());
         CALLS.swap(0, Relaxed)
     };
-    assert_eq!(calls(scope.clone().world()) - calls(scope.world().repeats(0)), 4_000);
+    assert_eq!(calls(scope.clone()) - calls(scope.repeats(0)), 4_000);
 }

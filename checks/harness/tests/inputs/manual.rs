@@ -10,12 +10,12 @@ include!("../../snippets/election.rs");
 include!("../../snippets/timed_lease.rs");
 
 /// The steps of the counterexample to the first claim, as its trace labels them.
-fn counterexample<M: Checkable + serde::Serialize>(model: &ExtendedWorld<M>) -> String {
+fn counterexample<M: Checkable + serde::Serialize>(model: &Scope<M>) -> String {
     let report = search(model, &Options::single());
     let finding = &report.findings[0];
     let run = finding.verdict.run().expect("expected a violation");
 
-    let [_, trace] = [Form::debug, Form::serde].map(|form: fn() -> Form<ExtendedWorld<M>>| {
+    let [_, trace] = [Form::debug, Form::serde].map(|form: fn() -> Form<Scope<M>>| {
         let about = CheckInfo { property: finding.claim.id().to_owned(), ..CheckInfo::default() };
         let trace = Recorder::new(model, form()).trace(&run.init, &run.steps, about);
         assert_eq!(replay(model, &form(), &trace).unwrap().steps, run.steps);

@@ -95,7 +95,7 @@ impl Ghost<Probe> for Log {
     }
 }
 
-type Probes = ExtendedWorld<Probe, Log>;
+type Probes = Scope<Probe, Log>;
 
 fn scope(nodes: u16, handler: HandlerFn) -> Scope<Probe, Log> {
     Scope::new("probe", nodes, Handler(handler))

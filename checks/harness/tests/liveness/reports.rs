@@ -6,7 +6,7 @@ use quorate::prelude::*;
 use quorate::registry::{Check, Context, PropertyResult};
 use quorate::trace::{Trace, export};
 
-fn world(defect: Defect) -> WorldModel<Peer> {
+fn world(defect: Defect) -> Scope<Peer> {
     acknowledged(pair(defect).lossy(1, 0).retry_timer(Retry))
 }
 

@@ -85,7 +85,7 @@ impl Machine for Peer {
     fn persist((): &mut (), (): &()) {}
 }
 
-fn is_done(_: &WorldModel<Peer>, world: &World<Peer>) -> bool {
+fn is_done(_: &Scope<Peer>, world: &World<Peer>) -> bool {
     world.machine(SENDER).is_some_and(|sender| sender.is_done)
 }
 
@@ -93,7 +93,7 @@ pub(crate) fn pair(defect: Defect) -> Scope<Peer> {
     Scope::new("pair", 2, defect)
 }
 
-pub(crate) fn acknowledged(scope: Scope<Peer>) -> WorldModel<Peer> {
+pub(crate) fn acknowledged(scope: Scope<Peer>) -> Scope<Peer> {
     scope.claim(|claims| {
         claims.eventually("acked", "the sender gets an acknowledgement", is_done);
     })

@@ -57,7 +57,7 @@ impl Machine for Peer {
 
 const FEW: Limits = Limits { states: Some(40), ..quorate::test::LIMITS };
 
-fn world(tracking: Tracking) -> WorldModel<Peer> {
+fn world(tracking: Tracking) -> Scope<Peer> {
     Scope::<Peer>::new("retries", 2, tracking).lossy(1, 0).retry_timer(()).claim(|claims| {
         claims.always("up", "the sender is up", |_, world| world.machine(NodeId(0)).is_some());
     })

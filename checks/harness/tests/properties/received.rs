@@ -91,7 +91,7 @@ fn scope(is_deaf: bool) -> Scope<Receiving<Server>, Phase> {
     World::of::<Receiving<Server>>(2).config(is_deaf).ghost::<Phase>().requests([()])
 }
 
-fn failures(world: WorldModel<Receiving<Server>, Phase>) -> Vec<String> {
+fn failures(world: Scope<Receiving<Server>, Phase>) -> Vec<String> {
     search(&Refinement::new(world, OnWorld(Mapped)), &Options::single()).failures()
 }
 
@@ -99,17 +99,17 @@ fn failures(world: WorldModel<Receiving<Server>, Phase>) -> Vec<String> {
 fn a_mapping_sees_a_message_even_if_the_code_ignores_it() {
     let networks = |is_deaf| [scope(is_deaf), scope(is_deaf).lossy(1, 1), scope(is_deaf).fifo(0)];
     for scope in networks(false) {
-        assert_eq!(failures(scope.world()), [""; 0]);
+        assert_eq!(failures(scope), [""; 0]);
     }
     for scope in networks(true) {
-        assert_eq!(failures(scope.world()), ["refines: violated (2 steps)"]);
+        assert_eq!(failures(scope), ["refines: violated (2 steps)"]);
     }
 }
 
 #[test]
 fn a_loop_of_claims_reads_each_wrapped_machine() {
     let nodes = [NodeId(0), NodeId(1)];
-    let world = scope(false).claim_with(move |claims| {
+    let world = scope(false).claim(move |claims| {
         for node in nodes {
             claims
                 .named(format!("serves-{}", node.0), "the node is never revoked")

@@ -208,7 +208,7 @@ impl Describes<Server> for Graph {
 #[test]
 fn lockstep_chooses_among_matching_events_by_the_seed() {
     let specification = Graph { edges: &[(0, 1), (1, 2), (2, 3), (3, 4)], ..LINE };
-    let world = servers(Request::Serve).requests([Request::Serve, Request::Serve]).ghost().world();
+    let world = servers(Request::Serve).requests([Request::Serve, Request::Serve]);
     let test = LockstepTest::new("p", "m", world.following(specification));
     // Only a walk that first asks node 1 can follow the step to 3 by its second request.
     let lines = run(test).lines;

@@ -77,7 +77,7 @@ fn followed<const INPUTS: bool>(case: &Case, model: &Learned<INPUTS>, reduced: b
 where
     Learned<INPUTS>: Describes<Tabled>,
 {
-    Scope { reduced, ..scope_with_ghost(case) }.world().repeats(0).following(model.clone())
+    Scope { reduced, ..scope_with_ghost(case) }.repeats(0).following(model.clone())
 }
 
 /// Searches as if the search were already large enough for every reduction.
@@ -87,7 +87,7 @@ fn searched<
     model: &M,
     states: u64,
 ) -> Report<M> {
-    model.try_reduction(100_000);
+    model.hooks().try_reduction(100_000);
     search(
         model,
         &Options { limits: Limits { states: Some(states), ..Limits::default() }, ..Options::single() },
@@ -163,8 +163,8 @@ where
             return Ok(());
         }
         let outputs = Learned::<false> { style: Style::Learning, lessons: Arc::default() };
-        let scope = Scope { reduced: false, ..scope_with_ghost(&self.twins.correct) };
-        searched(&scope.world().repeats(0).following(outputs.clone()), 8 * MAX_STATES);
+        let scope = Scope { reduced: false, ..scope_with_ghost::<()>(&self.twins.correct) };
+        searched(&scope.repeats(0).following(outputs.clone()), 8 * MAX_STATES);
 
         let lessons = self.model.lessons.lock().unwrap();
         for (_, action) in &outputs.lessons.lock().unwrap().pairs {

@@ -11,13 +11,13 @@ use proptest::sample::select;
 use quorate::engine::{Limits, Options, Report, fingerprint, search, search_within_deviations};
 use quorate::prelude::{Claims, Model, World};
 use quorate::steps::offers;
-use quorate::world::{Event, LivenessTimers, Scope, WorldModel};
+use quorate::world::{Event, LivenessTimers, Scope};
 use std::collections::HashSet;
 
 /// Larger cases are drawn again.
 const MAX_STATES: u64 = 600;
 
-type Drawn = WorldModel<Tabled, History>;
+type Drawn = Scope<Tabled, History>;
 type State = World<Tabled, History>;
 
 /// What can tell whether delays are taken.
@@ -122,7 +122,7 @@ fn keeps_first_step(model: &Drawn, world: &State) -> bool {
 
 /// Another world with the same scope, which knows nothing of the search.
 fn second(model: &Drawn) -> Drawn {
-    model.scope().clone().world().forgetting()
+    model.clone().forgetting()
 }
 
 fn claims(claims: &mut Claims<Drawn>, witness: Witness) {
@@ -171,9 +171,9 @@ fn searched(case: &Case, witness: Witness, reduced: bool) -> (Report<Drawn>, Has
     let model = match witness {
         Witness::FilterOnNodes => scope.asking(|world, node, ()| is_usual(world, 2 + u128::from(node.0))),
         Witness::FilterOnNetwork => scope.asking(|world, _, ()| world.network().is_empty()),
-        _ => scope.world(),
+        _ => scope,
     };
-    let model = model.repeats(0).claim_with(move |all| claims(all, witness));
+    let model = model.repeats(0).claim(move |all| claims(all, witness));
 
     let depth = (witness == Witness::Depth).then_some(3);
     let limits = Limits { states: Some(MAX_STATES), depth, ..Limits::default() };
@@ -182,7 +182,7 @@ fn searched(case: &Case, witness: Witness, reduced: bool) -> (Report<Drawn>, Has
         Witness::Deviations => search_within_deviations(&model, 1, &options),
         _ => search(&model, &options),
     };
-    (report, model.scope().config.visited.lock().unwrap().clone())
+    (report, model.config.visited.lock().unwrap().clone())
 }
 
 /// Returns whether the reduction has saved states.

@@ -32,7 +32,7 @@ fn views(case: &Case, (reads, salt): (Reads, u8), reduced: bool) -> (Report<Draw
     });
 
     let model = model.repeats(0).claim(record_states);
-    (searched(&model), model.scope().config.visited.lock().unwrap().clone())
+    (searched(&model), model.config.visited.lock().unwrap().clone())
 }
 
 /// Returns whether the reduction has saved states.

@@ -1,7 +1,7 @@
 //! What the harness finds in a drawn case, in the terms of the simulator.
 
 use super::case::{Case, View};
-use super::subject::{Label, Subject, extended, plain, view};
+use super::subject::{Label, Subject, extended, plain, translated, view};
 use quorate::engine::{Limits, Options, search, search_symmetric, search_within_deviations};
 use quorate::simulate::{Plan, random_runs};
 use quorate::verdict::{Run, Verdict};
@@ -49,13 +49,13 @@ impl Findings {
 }
 
 impl Counterexample {
-    pub(super) fn of<W: Subject>(run: &Run<W>) -> Self {
-        let steps = run.steps.iter().map(|(event, world)| (W::label(event), view(world))).collect();
+    pub(super) fn of(run: &Run<Subject>) -> Self {
+        let steps = run.steps.iter().map(|(event, world)| (translated(event), view(world))).collect();
         Counterexample { init: view(&run.init), steps }
     }
 }
 
-fn examine<W: Subject>(model: &W, method: Method) -> Findings {
+fn examine(model: &Subject, method: Method) -> Findings {
     let mut findings = Findings::default();
     match method {
         Method::RandomRuns { steps } => {
@@ -67,7 +67,7 @@ fn examine<W: Subject>(model: &W, method: Method) -> Findings {
             let options = Options { limits: Limits { depth, ..Limits::default() }, ..Options::single() };
             let report = match method {
                 Method::Search { is_symmetric: true, .. } => {
-                    search_symmetric(model, &W::symmetry(), &options)
+                    search_symmetric(model, &Subject::symmetry(), &options)
                 }
                 Method::Deviations { max, .. } => search_within_deviations(model, max, &options),
                 _ => search(model, &options),
@@ -87,5 +87,5 @@ fn examine<W: Subject>(model: &W, method: Method) -> Findings {
             }
         }
     }
-    Findings { visited: model.setup().visited.lock().unwrap().clone(), ..findings }
+    Findings { visited: model.config.visited.lock().unwrap().clone(), ..findings }
 }

@@ -9,13 +9,13 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use quorate::engine::{Limits, Options, Report, fingerprint, search};
 use quorate::prelude::{Claims, Model, Spec};
-use quorate::world::{Event, Scope, WorldModel};
+use quorate::world::{Event, Scope};
 use std::collections::HashSet;
 
 /// Larger cases are drawn again.
 const MAX_STATES: u64 = 400;
 
-pub(super) type Drawn = WorldModel<Tabled, History>;
+pub(super) type Drawn = Scope<Tabled, History>;
 
 /// The user code, if any, that can tell whether dead messages are dropped.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -41,7 +41,7 @@ fn model(case: &Case, reader: Reader, reduced: bool) -> Drawn {
         _ => scope,
     };
 
-    scope.world().repeats(0).claim_with(move |claims: &mut Claims<Drawn>| {
+    scope.repeats(0).claim(move |claims: &mut Claims<Drawn>| {
         match reader {
             Reader::StepClaim => claims.every_step("reader", "each delivery has an effect", |step| {
                 !matches!(step.event, Event::Deliver(_)) || step.before.nodes() != step.after.nodes()
@@ -71,9 +71,9 @@ fn model(case: &Case, reader: Reader, reduced: bool) -> Drawn {
 /// Searches as if the search were already large enough for the reduction.
 pub(super) fn searched(model: &Drawn) -> Report<Drawn> {
     // On FIFO links with crashes, a reduced search can have a few more states than the unreduced one.
-    let states = if model.scope().reduced { 2 * MAX_STATES } else { MAX_STATES };
+    let states = if model.reduced { 2 * MAX_STATES } else { MAX_STATES };
 
-    model.try_reduction(100_000);
+    model.hooks().try_reduction(100_000);
     search(
         model,
         &Options { limits: Limits { states: Some(states), ..Limits::default() }, ..Options::single() },
@@ -83,7 +83,7 @@ pub(super) fn searched(model: &Drawn) -> Report<Drawn> {
 /// The views that a search reaches. No claim fails, so no search for a shorter run can add to them.
 fn views(case: &Case, reduced: bool) -> (Report<Drawn>, HashSet<View>) {
     let model = model(case, Reader::Nobody, reduced).claim(record_states);
-    (searched(&model), model.scope().config.visited.lock().unwrap().clone())
+    (searched(&model), model.config.visited.lock().unwrap().clone())
 }
 
 fn claims(claims: &mut Claims<Drawn>) {

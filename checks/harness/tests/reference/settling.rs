@@ -9,10 +9,10 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::{bool::weighted, collection::vec};
 use quorate::engine::{Options, search};
-use quorate::prelude::{Claims, World, WorldModel};
+use quorate::prelude::{Claims, Scope, World};
 use quorate::world::LivenessTimers;
 
-type Drawn = WorldModel<Tabled, History>;
+type Drawn = Scope<Tabled, History>;
 
 fn row(advances: bool, ops: Vec<Op>) -> Row {
     Row { advances, chooses: false, closes: false, ops }
@@ -63,7 +63,7 @@ fn claims(claims: &mut Claims<Drawn>) {
 #[test]
 fn settles_finds_the_livelocks_of_a_fair_search() {
     let livelocks = draw_up_to([48, 5_000], cases, |case| {
-        let report = search(&scope(&case).world().repeats(0).claim(claims), &Options::single());
+        let report = search(&scope(&case).repeats(0).claim(claims), &Options::single());
 
         let [fair, settles] = ["fair", "settles"].map(|id| report.finding(id).unwrap().verdict.word());
         prop_assert_eq!(fair, settles);

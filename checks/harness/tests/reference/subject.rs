@@ -6,13 +6,9 @@ use super::case::{
 };
 use super::network::Packet;
 use super::simulator::Event as Simulated;
-use quorate::engine::Symmetry;
 use quorate::prelude::*;
-use quorate::world::{
-    Clock, CrashLoss, DiskFaults, Envelope, Event, ExtendedEvent, Node, Renaming, Rollback, Symmetric,
-};
+use quorate::world::{Clock, CrashLoss, DiskFaults, Envelope, Event, Node, Renaming, Rollback, Symmetric};
 use quorate_machine::{Connected, Connection};
-use quorate_spec::Observable;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::fmt;
@@ -23,57 +19,7 @@ use std::time::Duration;
 /// An event in the terms of the simulator, with the point at which a crash interrupts it.
 pub(super) type Label = (Simulated, Option<(usize, usize)>);
 
-/// A plain or an extended world.
-pub(super) trait Subject:
-    Spec<State = World<Tabled, History>, Action: Clone + fmt::Debug + Send + Sync>
-    + Observable<Observation = Observation<Tabled>>
-    + Sync
-    + 'static
-{
-    fn setup(&self) -> &Setup;
-    fn label(event: &Self::Action) -> Label;
-    fn symmetry() -> Symmetry<Self, u128>;
-}
-
-impl Subject for WorldModel<Tabled, History> {
-    fn setup(&self) -> &Setup {
-        &self.scope().config
-    }
-
-    fn label(event: &Event<Tabled>) -> Label {
-        translated(event)
-    }
-
-    fn symmetry() -> Symmetry<Self, u128> {
-        Symmetry::of_roles()
-    }
-}
-
-impl Subject for ExtendedWorld<Tabled, History> {
-    fn setup(&self) -> &Setup {
-        &self.scope().config
-    }
-
-    fn label(event: &ExtendedEvent<Tabled>) -> Label {
-        let simulated = match *event {
-            ExtendedEvent::Plain { ref event, .. } => return translated(event),
-            ExtendedEvent::Tick { node } => Simulated::Tick(node.map(index)),
-            ExtendedEvent::CopyDisk { node } => Simulated::CopyDisk(index(node)),
-            ExtendedEvent::Rollback { node, to: Rollback::Truncate { writes }, .. } => {
-                Simulated::Truncate { node: index(node), writes }
-            }
-            ExtendedEvent::Rollback { node, to: Rollback::Revert { copy }, .. } => {
-                Simulated::Revert { node: index(node), copy }
-            }
-            _ => panic!("the simulator lacks {event:?}"),
-        };
-        (simulated, None)
-    }
-
-    fn symmetry() -> Symmetry<Self, u128> {
-        ExtendedWorld::symmetry()
-    }
-}
+pub(super) type Subject = Scope<Tabled, History>;
 
 /// The case, and the states in which the harness has evaluated a claim. Neither is part of a state.
 #[derive(Clone)]
@@ -197,11 +143,11 @@ pub(super) fn view(world: &World<Tabled, History>) -> View {
     (nodes.collect(), world.ghost().notice)
 }
 
-pub(super) fn plain(case: &Case) -> WorldModel<Tabled, History> {
-    with_fairness(scope(case).claim(claims_of(case)).repeats(0), case, WorldModel::not_assuming)
+pub(super) fn plain(case: &Case) -> Scope<Tabled, History> {
+    with_fairness(scope(case).claim(claims_of(case)).repeats(0), case)
 }
 
-pub(super) fn extended(case: &Case) -> ExtendedWorld<Tabled, History> {
+pub(super) fn extended(case: &Case) -> Scope<Tabled, History> {
     let faults =
         DiskFaults::new().truncations(case.budgets.truncations, MAX_TRUNCATED).reverts(case.budgets.reverts);
     let mut clock = Clock::new(TICKS, Duration::from_secs(1)).drift(case.has(Flag::Drift).into());
@@ -216,39 +162,39 @@ pub(super) fn extended(case: &Case) -> ExtendedWorld<Tabled, History> {
     } else {
         scope(case).claim(claims_of(case)).disk_faults(faults)
     };
-    with_fairness(model.repeats(0), case, ExtendedWorld::not_assuming)
+    with_fairness(model.repeats(0), case)
 }
 
-fn with_fairness<W: Subject>(mut model: W, case: &Case, not_assuming: fn(W, &'static str) -> W) -> W {
+fn with_fairness(mut model: Subject, case: &Case) -> Subject {
     if case.has(Flag::Liveness) {
         for Kind(kind) in model.fairness().iter().flat_map(Fairness::kinds) {
             if case.has(Flag::NotAssuming(kind)) {
-                model = not_assuming(model, kind);
+                model = model.not_assuming(kind);
             }
         }
     }
     model
 }
 
-fn claims_of<W: Subject>(case: &Case) -> fn(&mut Claims<W>) {
+fn claims_of(case: &Case) -> fn(&mut Claims<Subject>) {
     if case.has(Flag::Liveness) { all_claims } else { safety_claims }
 }
 
-pub(super) fn state_claims<W: Subject>(claims: &mut Claims<W>) {
+pub(super) fn state_claims(claims: &mut Claims<Subject>) {
     claims.always("state", "the forbidden phase is not reached", |model, world| {
-        model.setup().case.is_safe(&view(world))
+        model.config.case.is_safe(&view(world))
     });
     claims.at_end("end", "a notice was published", |_, world| world.ghost().notice.is_some());
 }
 
-pub(super) fn record_states<W: Subject>(claims: &mut Claims<W>) {
+pub(super) fn record_states(claims: &mut Claims<Subject>) {
     claims.always("visited", "records the state", |model, world| {
-        model.setup().visited.lock().unwrap().insert(view(world));
+        model.config.visited.lock().unwrap().insert(view(world));
         true
     });
 }
 
-fn safety_claims<W: Subject>(claims: &mut Claims<W>) {
+fn safety_claims(claims: &mut Claims<Subject>) {
     state_claims(claims);
     record_states(claims);
     claims.every_step("step", "notice 1 is never published", |step| {
@@ -256,7 +202,7 @@ fn safety_claims<W: Subject>(claims: &mut Claims<W>) {
     });
 }
 
-fn all_claims<W: Subject>(claims: &mut Claims<W>) {
+fn all_claims(claims: &mut Claims<Subject>) {
     safety_claims(claims);
     claims.eventually("live", "a notice is published", |_, world| world.ghost().notice.is_some());
     claims.always_eventually("again", "the latest notice is 0 again and again", |_, world| {
@@ -344,7 +290,7 @@ pub(super) fn scope_with_ghost<G: Ghost<Tabled>>(case: &Case) -> Scope<Tabled, G
     scope
 }
 
-fn translated(event: &Event<Tabled>) -> Label {
+pub(super) fn translated(event: &Event<Tabled>) -> Label {
     let packet =
         |sent: &Envelope<u8>| Packet { from: index(sent.from), to: index(sent.to), message: sent.message };
     let simulated = match event {
@@ -365,6 +311,16 @@ fn translated(event: &Event<Tabled>) -> Label {
         Event::Restart { node } => Simulated::Start(index(*node)),
         Event::Cut { connection } => Simulated::Cut(connection.number as u8),
         Event::Close { node, connection } => Simulated::Close(index(*node), connection.number as u8),
+        Event::Plain { event, .. } => return translated(event),
+        Event::Tick { node } => Simulated::Tick(node.map(index)),
+        Event::CopyDisk { node } => Simulated::CopyDisk(index(*node)),
+        Event::Rollback { node, to: Rollback::Truncate { writes }, .. } => {
+            Simulated::Truncate { node: index(*node), writes: *writes }
+        }
+        Event::Rollback { node, to: Rollback::Revert { copy }, .. } => {
+            Simulated::Revert { node: index(*node), copy: *copy }
+        }
+        Event::Rollback { .. } | Event::StartClone { .. } => panic!("the simulator lacks {event:?}"),
     };
     (simulated, None)
 }

@@ -2,7 +2,7 @@
 
 use quorate::prelude::*;
 use quorate::proptest::collection::vec;
-use quorate::refine::{ByAction, Followed, Shadow};
+use quorate::refine::{Followed, Shadow};
 use quorate::registry::{Check, Context, Judgement, Outcome};
 use quorate::trace::Trace;
 
@@ -144,7 +144,7 @@ fn the_parameters_of_the_model_decide() {
 #[test]
 fn agrees_notices_memory_that_no_reply_has_shown() {
     let scope = World::of::<Adder>(1).ghost::<Shadow<Rising>>().config(100).requests([1]).crashes(1);
-    let outcome = run(Search::refinement("sums", "adder", scope.world(), ByAction::new(RISING)));
+    let outcome = run(Search::new("sums", "adder", scope.following(RISING), Form::debug()));
     assert!(failed(&outcome).contains(&"agrees") && !failed(&outcome).contains(&"refines"), "{outcome:?}");
 }
 

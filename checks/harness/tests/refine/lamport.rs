@@ -214,7 +214,7 @@ fn world(defect: Defect, requests: u8) -> Followed<Process, Mutex> {
 /// The length of the shortest run that the model refuses.
 fn refused(model: &Followed<Process, Mutex>) -> Option<usize> {
     // A large search would try to drop dead messages.
-    model.try_reduction(100_000);
+    model.hooks().try_reduction(100_000);
     search(model, &Options::single()).finding("refines").unwrap().verdict.run().map(|run| run.len())
 }
 

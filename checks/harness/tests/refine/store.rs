@@ -250,8 +250,7 @@ fn states_differ_in_a_waiting_request_that_the_mapping_will_read() {
         }
     }
 
-    let scope =
-        World::of::<Careless>(1).ghost().slow_disk().clients(1, |_, requests| requests.extend([1, 2]));
-    let report = search(&scope.world().following(Stored), &Options::single());
+    let scope = World::of::<Careless>(1).slow_disk().clients(1, |_, requests| requests.extend([1, 2]));
+    let report = search(&scope.following(Stored), &Options::single());
     assert_eq!(report.finding("refines").unwrap().verdict.run().map(|run| run.len()), Some(2));
 }

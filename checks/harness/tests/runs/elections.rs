@@ -120,7 +120,7 @@ impl Ghost<Node> for Answers {
     }
 }
 
-type Cluster = WorldModel<Node, Answers>;
+type Cluster = Scope<Node, Answers>;
 
 fn scope(is_wrong: bool) -> Scope<Node, Answers> {
     let scope = World::of::<Node>(NODES).ghost::<Answers>().config(is_wrong);

@@ -37,7 +37,7 @@ impl Machine for Host {
     fn persist((): &mut (), (): &()) {}
 }
 
-fn world(most: u32) -> WorldModel<Host> {
+fn world(most: u32) -> Scope<Host> {
     Scope { reduced: false, ..World::of::<Host>(2).config(most) }.claim(|claims| {
         claims.always("quiet", "the guest is never greeted", |_, world| {
             world.machine(NodeId(1)).is_some_and(|guest| guest.greetings == 0)
@@ -48,7 +48,7 @@ fn world(most: u32) -> WorldModel<Host> {
     })
 }
 
-fn search(most: u32) -> Search<WorldModel<Host>> {
+fn search(most: u32) -> Search<Scope<Host>> {
     Search::new("greetings", "host", world(most), Form::serde())
 }
 
@@ -108,7 +108,7 @@ fn a_test_that_hits_a_limit_names_the_non_idempotent_message() {
 }
 
 /// A world that violates the claim that the host is greeted only once.
-fn crowded() -> WorldModel<Host> {
+fn crowded() -> Scope<Host> {
     world(3).claim(|claims| {
         claims.always("few", "the host is greeted once", |_, world| {
             world.machine(NodeId(0)).is_none_or(|host| host.greetings < 2)
@@ -131,7 +131,7 @@ fn failed_random_runs_show_the_memory_of_the_machine() {
 #[test]
 fn random_runs_warn_if_all_scripted_requests_are_sent_early_in_the_run() {
     let is_advised = |greetings, faults| {
-        let world = WorldModel::new(world(greetings).scope().clone().requests([(), ()]));
+        let world = world(greetings).clone().requests([(), ()]);
         let world = world.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
         let check = Check::from(Sampling::new("greetings", "host", world, Form::serde()).faults(faults));
         check.run(&untraced(), "early").lines.iter().any(|line| line.contains("add \"request\" to `.faults`"))
@@ -144,7 +144,7 @@ fn random_runs_warn_if_all_scripted_requests_are_sent_early_in_the_run() {
 
 #[test]
 fn default_random_runs_do_not_advise_a_setting_that_ends_their_draw_of_rare_kinds() {
-    let world = WorldModel::new(world(30).scope().clone().requests([(), ()]));
+    let world = world(30).clone().requests([(), ()]);
     let world = world.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
     let check = Check::from(Sampling::new("greetings", "host", world, Form::serde()));
 

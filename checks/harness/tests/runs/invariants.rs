@@ -3,7 +3,7 @@
 use crate::runs::panics::{no_panic, run};
 use quorate::registry::{Check, Judgement, Sampling, Search};
 use quorate::trace::Form;
-use quorate::world::{Scope, World, WorldModel};
+use quorate::world::{Scope, World};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
@@ -46,12 +46,12 @@ impl Machine for Shelf {
     }
 }
 
-pub(crate) type Shelves = WorldModel<Shelf, ()>;
+pub(crate) type Shelves = Scope<Shelf, ()>;
 
 pub(crate) fn shelves(most: u8) -> Shelves {
     let mut scope = Scope::new("shelves", 2, Arc::new(most));
     scope.requests = vec![1, 1, 1];
-    WorldModel::new(scope).claim(|claims: &mut Claims<Shelves>| {
+    scope.claim(|claims: &mut Claims<Shelves>| {
         claims.always("up", "both nodes are up", |_, world: &World<Shelf, ()>| {
             world.nodes().iter().all(|node| node.driver().is_some())
         });

@@ -159,7 +159,7 @@ fn step<M: Model<State = World<Shelf, ()>, Action = Event<Shelf>>>(model: &M) {
 /// The number of `Shelf` machines in memory. If the test holds no state, they are all in the world's step
 /// cache.
 fn cached(world: &Shelves) -> usize {
-    Arc::strong_count(&world.scope().config) - 1
+    Arc::strong_count(&world.config) - 1
 }
 
 #[test]

@@ -185,7 +185,7 @@ fn why_unserved(habit: Habit, script: &[Request]) -> String {
 
 #[test]
 fn correct_code_meets_the_liveness_claim_only_with_the_filter() {
-    let unfiltered = search(&scope(Habit::Plain, &SCRIPT).world().following(Allocation), &Options::single());
+    let unfiltered = search(&scope(Habit::Plain, &SCRIPT).following(Allocation), &Options::single());
     assert!(unfiltered.finding("served").unwrap().verdict.run().is_some());
 
     let filtered =

@@ -33,13 +33,13 @@ fn each_builder_method_sets_its_field() {
         .through_bytes();
     let mut in_fields = plain();
     in_fields.requests = vec![1, 2];
-    in_fields.clients = Some((3, |_, asks| asks.push(3)));
+    in_fields = in_fields.clients(3, |_, asks| asks.push(3));
     (in_fields.crashes, in_fields.crash_within, in_fields.comeback) = (4, true, RestartPolicy::Later);
     in_fields.persistence = Persistence::Asynchronous;
     in_fields.network = NetworkKind::Lossy { drops: 5, duplicates: 6 };
     (in_fields.partitions, in_fields.links) = (7, 8);
-    in_fields.role = |_, _| Role::SERVER;
-    in_fields.bound = Some(("few messages", |world| world.network().len() < 9));
+    in_fields = in_fields.roles(|_, _| Role::SERVER);
+    in_fields = in_fields.bound("few messages", |world| world.network().len() < 9);
     in_fields.codec = Some(Arc::new(Postcard));
     assert_eq!(shown(&in_words), shown(&in_fields));
     assert_ne!(shown(&in_words), shown(&plain()));

@@ -88,7 +88,7 @@ impl Sequential for Value {
 }
 
 fn check_script<const N: usize>(script: [Ask; N]) {
-    let world = Scope::<Clerk, Past>::new("clerks", 2, ()).requests(script).world();
+    let world = Scope::<Clerk, Past>::new("clerks", 2, ()).requests(script);
     quorate::test::complete(world.claim(|claims| {
         claims.linearizable::<Value>();
     }));

@@ -55,7 +55,7 @@ impl Ghost<Alarm> for Fired {
 fn can_be_first(set: &[Clock], scope: impl Fn(Scope<Alarm, Fired>) -> Scope<Alarm, Fired>) -> bool {
     let own = Scope::<Alarm, Fired>::new("alarms", 2, ()).requests(set.iter().copied());
     let own = own.timer(Clock::Short, 3).timer(Clock::Long, 1).outlasts(Clock::Long, Clock::Short);
-    let world = scope(own).world().claim(|claims| {
+    let world = scope(own).claim(|claims| {
         claims.sometimes("first", "the long timer fires first", |_, world| {
             world.left().next_request > 1 && world.ghost().0.first() == Some(&Clock::Long)
         });
@@ -80,7 +80,7 @@ fn a_longer_timer_waits_for_shorter_timers_set_before_it() {
 fn a_bound_reports_the_kinds_of_steps_that_it_excludes() {
     let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Clock::Short, Clock::Short]);
     let scope = scope.timer(Clock::Short, 2).bound("one firing", |world| world.ghost().0.len() < 2);
-    let world = scope.world().claim(|claims| {
+    let world = scope.claim(|claims| {
         claims.sometimes("rung", "a timer fires", |_, world| world.ghost().0.len() == 1);
     });
     let lines = quorate::test::complete(world).remarks.lines;

@@ -63,7 +63,7 @@ impl Machine for Tickets {
 }
 
 type Replies = Calls<(), u8>;
-type Server = WorldModel<Tickets, Replies>;
+type Server = Scope<Tickets, Replies>;
 
 fn scope(variant: Variant) -> Scope<Tickets, Replies> {
     World::of::<Tickets>(1).config(variant).ghost().requests([(), ()]).crashes(1)
@@ -98,7 +98,7 @@ fn a_crash_loses_a_ticket_that_was_issued_before_its_sync() {
 #[test]
 fn a_scope_that_gets_its_crashes_by_struct_update_has_a_slow_disk() {
     let calm = scope(Variant::LacksBarrier).crashes(0).claim(unique);
-    let crashing = Scope { crashes: 2, ..calm.scope().clone() };
+    let crashing = Scope { crashes: 2, ..calm.clone() };
     complete(calm);
 
     assert_contains(&failure(|| complete(crashing.claim(unique))), "ticket 1 occurs twice");
@@ -106,7 +106,7 @@ fn a_scope_that_gets_its_crashes_by_struct_update_has_a_slow_disk() {
 
 #[test]
 fn the_verdict_names_what_is_assumed_of_the_disk() {
-    let bounds = |scope: Scope<Tickets, Replies>| scope.world().bounds();
+    let bounds = |scope: Scope<Tickets, Replies>| scope.bounds();
     let default = || scope(Variant::LacksBarrier);
     assert_contains(&bounds(default()), "1 crash, unsynced suffix lost, at most 3 unsynced steps per node, ");
     assert_contains(&bounds(default().slow_disk()), "1 crash, unsynced suffix lost, reorder");
@@ -165,7 +165,7 @@ fn printed<M: Checkable, G: Ghost<M>>(
     scope: Scope<M, G>,
     keeps: fn(&World<M, G>) -> bool,
 ) -> BTreeSet<String> {
-    let model = scope.world();
+    let model = scope;
     let mut open = model.init_states();
     let mut seen = BTreeSet::new();
     let mut texts = BTreeSet::new();
@@ -196,7 +196,7 @@ fn the_default_disk_has_exactly_the_states_of_a_slow_disk_within_the_bound() {
 #[test]
 #[should_panic(expected = "add `.slow_disk()` for one that may stall")]
 fn a_disk_that_stalls_must_be_slow_on_purpose() {
-    drop(scope(Variant::Correct).world().not_assuming("sync"));
+    drop(scope(Variant::Correct).not_assuming("sync"));
 }
 
 /// A scope with twelve requests, and a limit that only a search with atomic writes stays within.
@@ -292,13 +292,13 @@ fn a_mapping_that_assumes_atomic_writes_is_told_so() {
     let advice = "the mapping assumes atomic writes";
     let assuming = || Counter { assumes_atomic_writes: true };
     let corrected = || Counter { assumes_atomic_writes: false };
-    assert_contains(&failure(|| refines(scope(Variant::Correct).world(), assuming())), advice);
+    assert_contains(&failure(|| refines(scope(Variant::Correct), assuming())), advice);
 
-    refines(scope(Variant::Correct).atomic_writes().world(), assuming());
-    refines(scope(Variant::Correct).world(), corrected());
+    refines(scope(Variant::Correct).atomic_writes(), assuming());
+    refines(scope(Variant::Correct), corrected());
 
     // Its shortest run has a crash that keeps an unsynced write, and fails with atomic writes too.
-    let message = failure(|| refines(scope(Variant::RecoversWrongly).world(), corrected()));
+    let message = failure(|| refines(scope(Variant::RecoversWrongly), corrected()));
     assert_contains(&message, "refines");
     assert!(!message.contains(advice), "{message}");
 }

@@ -6,16 +6,14 @@ use crate::world::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Options, Report, search},
     verdict::Verdict,
-    world::{Checkable, Dead, Envelope, Ghost, Node, Persistence, RestartPolicy, Scope, World, WorldModel},
+    world::{Checkable, Dead, Envelope, Ghost, Node, Persistence, RestartPolicy, Scope, World},
 };
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 
 /// For each claim: its verdict, and the length of its run if it has one.
-fn verdicts<M: Checkable, G: Ghost<M>>(
-    report: &Report<WorldModel<M, G>>,
-) -> Vec<(&'static str, Option<usize>)> {
+fn verdicts<M: Checkable, G: Ghost<M>>(report: &Report<Scope<M, G>>) -> Vec<(&'static str, Option<usize>)> {
     assert!(report.ended.is_complete() && report.remarks.failures.is_empty(), "{:?}", report.remarks);
     report
         .findings
@@ -25,7 +23,7 @@ fn verdicts<M: Checkable, G: Ghost<M>>(
 }
 
 /// Asserts that the reduction dropped messages and added no states.
-fn drops<M: Checkable, G: Ghost<M>>(reduced: &Report<WorldModel<M, G>>, whole: &Report<WorldModel<M, G>>) {
+fn drops<M: Checkable, G: Ghost<M>>(reduced: &Report<Scope<M, G>>, whole: &Report<Scope<M, G>>) {
     let [line] = reduced.remarks.reductions.as_slice() else { panic!("{:?}", reduced.remarks) };
     assert!(!line.contains("; 0 drops"), "{line}");
     assert!(reduced.unique_states <= whole.unique_states, "{line}");
@@ -39,7 +37,7 @@ const FAULTS: [(RestartPolicy, bool); 4] = [
     (RestartPolicy::Later, true),
 ];
 
-fn ledgers<const EARLY: bool>(claims: &mut Claims<WorldModel<Ledger<EARLY>, Receipts>>) {
+fn ledgers<const EARLY: bool>(claims: &mut Claims<Scope<Ledger<EARLY>, Receipts>>) {
     claims.always("durable", "what was acknowledged is on disk", |_, world| {
         let acknowledged = &world.ghost().acknowledged;
         acknowledged.iter().all(|(at, value)| world.node(*at).durable().contains(value))
@@ -60,7 +58,7 @@ fn alike<const EARLY: bool>(expected: (&str, Option<usize>)) {
         (scope.crashes, scope.persistence) = (1, Persistence::Asynchronous);
         (scope.comeback, scope.crash_within) = (comeback, crash_within);
         let check = |reduced| {
-            let model = WorldModel::new(Scope { reduced, ..scope.clone() }).claim(ledgers::<EARLY>);
+            let model = Scope { reduced, ..scope.clone() }.claim(ledgers::<EARLY>);
             search(&model, &Options::default())
         };
         let (reduced, whole) = (check(true), check(false));
@@ -117,7 +115,7 @@ impl Machine for Writer {
     }
 }
 
-type Diary = WorldModel<Writer, ()>;
+type Diary = Scope<Writer, ()>;
 
 /// A dead-message predicate that is correct only if the machine never crashes.
 fn is_old(node: &Node<Writer>, _crashes: u8, envelope: &Envelope<u8>) -> bool {
@@ -146,7 +144,7 @@ fn check(scope: Scope<Writer, ()>) -> Report<Diary> {
     let claims = |claims: &mut Claims<Diary>| {
         claims.always("once", "no message is logged twice", is_logged_once);
     };
-    search(&WorldModel::new(scope).claim(claims), &Options::default())
+    search(&scope.claim(claims), &Options::default())
 }
 
 #[test]

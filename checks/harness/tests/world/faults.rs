@@ -4,7 +4,7 @@
 use quorate::{
     engine::{Options, search},
     verdict::Verdict,
-    world::{Calls, Scope, World, WorldModel},
+    world::{Calls, Scope, World},
 };
 use quorate_machine::{Effects, Input, Machine, NodeId, RequestId};
 use quorate_spec::Claims;
@@ -49,7 +49,7 @@ impl Machine for Journal {
 }
 
 type History = Calls<bool, ()>;
-type Journals = WorldModel<Journal, History>;
+type Journals = Scope<Journal, History>;
 
 fn scope(requests: &[bool]) -> Scope<Journal, History> {
     Scope::new("desk", 1, ()).requests(requests.iter().copied())
@@ -57,7 +57,7 @@ fn scope(requests: &[bool]) -> Scope<Journal, History> {
 
 /// The length of the shortest run that violates the claim.
 fn broken(scope: Scope<Journal, History>, claim: fn(&mut Claims<Journals>)) -> Option<usize> {
-    let report = search(&WorldModel::new(scope).claim(claim), &Options::default());
+    let report = search(&scope.claim(claim), &Options::default());
     match &report.findings[0].verdict {
         Verdict::Violated(run) => Some(run.len()),
         verdict => {

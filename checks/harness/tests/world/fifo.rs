@@ -74,7 +74,7 @@ fn pair<const CRASHES: u16>(requests: &[&str]) -> Scope<Relay, Heard> {
 /// What node 1 has heard in each world in which every request is sent and no message is in flight.
 fn heard(scope: Scope<Relay, Heard>) -> BTreeSet<String> {
     let requests = scope.requests.len();
-    let worlds = reachable(&scope.world()).into_iter();
+    let worlds = reachable(&scope).into_iter();
     let over = worlds
         .filter(|world| world.network().is_empty() && usize::from(world.left().next_request) == requests);
     over.map(|world| world.ghost().0.clone()).collect()
@@ -140,7 +140,7 @@ fn a_duplicate_repeats_the_oldest_message() {
     assert_eq!(heard(pair::<9>(&["21"]).fifo(0).lossy(0, 1)), ["21", "211", "221"].map(String::from).into());
 }
 
-fn in_order(claims: &mut Claims<WorldModel<Relay, Heard>>) {
+fn in_order(claims: &mut Claims<Scope<Relay, Heard>>) {
     claims.always("prefix", "node 1 hears a prefix", |_, world| "321".starts_with(&world.ghost().0));
 }
 
@@ -159,7 +159,7 @@ fn a_protocol_that_needs_order_passes_until_a_connection_is_cut() {
 
 #[test]
 fn a_trace_shows_every_message_that_a_crash_loses() {
-    fn lost(world: WorldModel<Relay, Heard>) -> usize {
+    fn lost(world: Scope<Relay, Heard>) -> usize {
         let world = world.claim(|claims| {
             claims.sometimes("lost", "every message is lost", |_, world| {
                 world.left().next_request == 1 && world.network().is_empty() && world.ghost().0.len() <= 1
@@ -171,8 +171,8 @@ fn a_trace_shows_every_message_that_a_crash_loses() {
         verify(&world, &Form::serde(), &trace).expect("expected the trace to verify");
         trace.harness.unwrap().messages.iter().filter(|message| message.fate == Delivery::Dropped).count()
     }
-    assert_eq!(lost(pair::<0>(&["121"]).fifo(0).crashes(1).world()), 3);
-    assert_eq!(lost(pair::<1>(&["121"]).fifo(0).crashes(1).world()), 3);
+    assert_eq!(lost(pair::<0>(&["121"]).fifo(0).crashes(1)), 3);
+    assert_eq!(lost(pair::<1>(&["121"]).fifo(0).crashes(1)), 3);
 }
 
 #[test]

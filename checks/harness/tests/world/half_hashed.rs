@@ -3,7 +3,7 @@
 
 use quorate::{
     engine::{Options, search},
-    world::{Scope, WorldModel},
+    world::Scope,
 };
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use std::hash::{Hash, Hasher};
@@ -46,7 +46,7 @@ impl Machine for Door {
 fn a_search_fails_if_a_machines_hash_omits_a_changed_field() {
     let mut scope = Scope::<Door, ()>::new("door", 1, ());
     scope.requests = vec![()];
-    let world = WorldModel::new(scope).claim(|claims| {
+    let world = scope.claim(|claims| {
         claims.always("shut", "the door is shut", |_, world| {
             world.nodes().iter().all(|node| !node.driver().is_some_and(|driver| driver.machine().is_open))
         });

@@ -104,13 +104,13 @@ fn caches_change_no_count_on_any_kind_of_network() {
         peers(2).lossy(0, 0).partitions(1).links(1).idle_timer(()),
         crashing().connections(1).roles(server_crashes),
     ] {
-        assert_agrees_with_an_audit(&scope.world());
+        assert_agrees_with_an_audit(&scope);
     }
 }
 
 #[test]
 fn interning_does_not_hide_a_hash_that_omits_a_field() {
-    let report = search(&peers::<Published<false>>(2).world(), &Options::single());
+    let report = search(&peers::<Published<false>>(2), &Options::single());
     assert!(report.sample.hash_broken > 0);
 }
 
@@ -173,7 +173,7 @@ impl Refines for Requests {
 
 #[test]
 fn cached_refinement_steps_perform_the_same_actions() {
-    let model = Refinement::new(peers(5).lossy(0, 0).crashes(1).world(), OnWorld(Requests));
+    let model = Refinement::new(peers(5).lossy(0, 0).crashes(1), OnWorld(Requests));
     assert!(assert_agrees_with_an_audit(&model) > 20_000, "the cache begins after 10,000 steps");
     let audited = model.adequacy();
     assert!(search(&model, &Options::single()).findings[0].verdict.is_green());

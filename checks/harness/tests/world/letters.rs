@@ -153,7 +153,7 @@ impl Ghost<Post> for Order {
 /// Two servers and one client that writes the given number of letters.
 pub(crate) fn scope(letters: u8, cuts: u8) -> Scope<Post, Order> {
     let mut scope = Scope::new("post", 3, Members { servers: 2, server: 0, client: letters });
-    scope.role = Members::role;
+    scope = scope.roles(Members::role);
     (scope.streams, scope.cuts) = (Some(Streams::of()), cuts);
     scope
 }

@@ -3,12 +3,12 @@
 use crate::world::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Ended, Options, search},
-    world::{Event, Links, LivenessTimers, NetworkKind, Persistence, Scope, World, WorldModel},
+    world::{Event, Links, LivenessTimers, NetworkKind, Persistence, Scope, World},
 };
 use quorate_machine::NodeId;
 use stateright::Model;
 
-type Ledgers = WorldModel<Ledger<false>, Receipts>;
+type Ledgers = Scope<Ledger<false>, Receipts>;
 type In = World<Ledger<false>, Receipts>;
 
 /// Two ledgers, two requests, and one link failure.
@@ -51,7 +51,7 @@ fn count(model: &Ledgers, world: &In) -> (usize, usize) {
 #[test]
 fn a_failed_link_blocks_only_one_direction() {
     for network in [LOSSY, NetworkKind::Monotone] {
-        let model = WorldModel::new(scope(network));
+        let model = scope(network);
         let init = model.init_states().remove(0);
         let down = taken(&model, &init, |event| is_failure(event, (0, 1)));
         let lost = usize::from(network == LOSSY);
@@ -65,7 +65,7 @@ fn a_failed_link_blocks_only_one_direction() {
 #[test]
 fn a_failed_link_heals_only_on_a_lossy_network() {
     for (network, heals) in [(LOSSY, true), (NetworkKind::Monotone, false)] {
-        let model = WorldModel::new(scope(network));
+        let model = scope(network);
         let down = taken(&model, &model.init_states()[0], |event| is_failure(event, (0, 1)));
         let asked = taken(&model, &down, |event| is_asked(event, 0));
         assert_eq!(offered(&model, &asked).contains(&Event::Heal), heals);
@@ -80,7 +80,7 @@ fn a_failed_link_heals_only_on_a_lossy_network() {
 #[test]
 fn a_search_with_link_failures_takes_every_kind_of_event() {
     for network in [LOSSY, NetworkKind::Monotone] {
-        let report = search(&WorldModel::new(scope(network)), &Options::default());
+        let report = search(&scope(network), &Options::default());
         assert!(matches!(report.ended, Ended::Complete));
         assert!(report.unhit().is_empty(), "{network:?}: never taken: {:?}", report.unhit());
     }
@@ -105,7 +105,7 @@ fn the_liveness_check_delivers_blocked_messages_once_faults_stop() {
     let is_settled = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
     let timers = LivenessTimers { rounds: 3, seldom: (), links_stay_down: false, is_settled };
     for network in [LOSSY, NetworkKind::Monotone] {
-        let model = WorldModel::new(scope(network));
+        let model = scope(network);
         let init = model.init_states().remove(0);
         assert!(!model.settles(&init, &timers), "no value was requested");
         let asked = taken(&model, &init, |event| is_asked(event, 0));
@@ -121,7 +121,7 @@ fn the_liveness_check_delivers_nothing_over_links_that_stay_down() {
     let asked = |_: &Ledgers, world: &In| world.node(NodeId(0)).durable().len() == 1;
     let timers = |is_settled| LivenessTimers { rounds: 3, seldom: (), links_stay_down: true, is_settled };
     for network in [LOSSY, NetworkKind::Monotone] {
-        let model = WorldModel::new(scope(network));
+        let model = scope(network);
         let down = taken(&model, &model.init_states()[0], |event| is_failure(event, (0, 1)));
         let world = taken(&model, &down, |event| is_asked(event, 0));
         assert!(!model.settles(&world, &timers(all)), "the blocked message is not delivered");
@@ -139,7 +139,7 @@ fn the_liveness_check_delivers_nothing_over_links_that_stay_down() {
 fn the_liveness_check_may_step_outside_the_scopes_bound() {
     let is_settled = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
     let alone = |world: &In| world.node(NodeId(1)).durable().is_empty();
-    let model = WorldModel::new(Scope { bound: Some(("replica 1 keeps nothing", alone)), ..scope(LOSSY) });
+    let model = scope(LOSSY).bound("replica 1 keeps nothing", alone);
     let asked = taken(&model, &model.init_states()[0], |event| is_asked(event, 0));
     let timers = LivenessTimers { rounds: 3, seldom: (), links_stay_down: false, is_settled };
     assert!(model.settles(&asked, &timers));

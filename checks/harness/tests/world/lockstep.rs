@@ -11,7 +11,7 @@ fn scope() -> Scope<Tickets, Issued> {
 }
 
 fn lockstep(scope: Scope<Tickets, Issued>) -> LockstepTest<OnWorld<Mapped>> {
-    LockstepTest::new("tickets", "server", Refinement::new(scope.world(), OnWorld(Mapped)))
+    LockstepTest::new("tickets", "server", Refinement::new(scope, OnWorld(Mapped)))
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn lockstep_runs_too_short_to_send_all_requests_fail_with_advice() {
 #[test]
 fn a_search_warns_that_atomic_writes_hide_a_missing_barrier() {
     let warns = |scope: Scope<Tickets, Issued>| {
-        let report = quorate::engine::search(&scope.world(), &quorate::engine::Options::single());
+        let report = quorate::engine::search(&scope, &quorate::engine::Options::single());
         report.remarks.lines.iter().any(|line| line.contains("`.atomic_writes()` hides that"))
     };
     assert!(warns(scope().crashes(1).atomic_writes()));
@@ -74,6 +74,6 @@ fn a_search_warns_that_atomic_writes_hide_a_missing_barrier() {
 
 #[test]
 fn a_planted_refinement_is_named_after_its_defect() {
-    let search = Search::refinement("tickets", "server", scope().world(), Mapped).planted("hasty");
+    let search = Search::refinement("tickets", "server", scope(), Mapped).planted("hasty");
     assert_eq!(quorate::registry::Check::from(search).identity().scope, "hasty");
 }

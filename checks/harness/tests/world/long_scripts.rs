@@ -30,10 +30,10 @@ impl Machine for Echo {
     }
 }
 
-fn all_are_sent(scope: Scope<Echo>) -> WorldModel<Echo> {
+fn all_are_sent(scope: Scope<Echo>) -> Scope<Echo> {
     scope.claim(|claims| {
         claims.at_end("sent", "every request is sent", |model, world| {
-            usize::from(world.left().next_request) == model.scope().requests.len()
+            usize::from(world.left().next_request) == model.requests.len()
         });
     })
 }
@@ -50,13 +50,12 @@ fn a_script_of_hundreds_of_requests_runs() {
 #[test]
 #[should_panic(expected = "a script can have at most 65535 requests, got 65536")]
 fn a_script_that_cannot_be_counted_is_refused() {
-    drop(World::of::<Echo>(1).requests(vec![(); 65_536]).world());
+    drop(World::of::<Echo>(1).requests(vec![(); 65_536]));
 }
 
 #[test]
 fn clients_stop_where_the_counter_of_requests_ends() {
-    let model =
-        World::of::<Echo>(1).requests([()]).clients(u16::MAX, |_, requests| requests.push(())).world();
+    let model = World::of::<Echo>(1).requests([()]).clients(u16::MAX, |_, requests| requests.push(()));
     let model = model.forgetting();
     let mut world = model.init_states().remove(0);
     while let Some(next) = model.next_states(&world).pop() {
@@ -73,5 +72,5 @@ fn the_largest_budget_of_crashes_can_be_used_up() {
     }
 
     let scope = Scope { foretold: true, ..World::of::<Echo>(2).crashes(u8::MAX) };
-    assert_eq!(scope.world().init_states().len(), 256);
+    assert_eq!(scope.init_states().len(), 256);
 }

@@ -1,7 +1,7 @@
 //! A machine that breaks the contract of connections causes a panic that names the node and the violation.
 
 use crate::world::letters::Order;
-use quorate::world::{Event, Ghost, Observation, RestartPolicy, Scope, Streams, WorldModel};
+use quorate::world::{Event, Ghost, Observation, RestartPolicy, Scope, Streams};
 use quorate_machine::{Connected, Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
@@ -47,10 +47,10 @@ impl Ghost<Greeter> for Order {
     fn observe(&mut self, _: NodeId, _: &Observation<Greeter>) {}
 }
 
-fn greeting_on(client: u16) -> WorldModel<Greeter, Order> {
+fn greeting_on(client: u16) -> Scope<Greeter, Order> {
     let mut scope = Scope::new("greeting", 3, Connection { client: NodeId(client), number: 0 });
     (scope.streams, scope.crashes, scope.comeback) = (Some(Streams::of()), 1, RestartPolicy::AtOnce);
-    WorldModel::new(scope)
+    scope
 }
 
 #[test]

@@ -42,14 +42,14 @@ use quorate::{
     lockstep::{Choices, choice_driven_for},
     simulate::{Plan, random_runs},
     verdict::Verdict,
-    world::{Codec, Event, NetworkKind, Persistence, Postcard, RestartPolicy, Scope, World, WorldModel},
+    world::{Codec, Event, NetworkKind, Persistence, Postcard, RestartPolicy, Scope, World},
 };
 use quorate_machine::Machine;
 use quorate_spec::Claims;
 use stateright::Model;
 use std::sync::Arc;
 
-type Ledgers<const EARLY: bool> = WorldModel<Ledger<EARLY>, Receipts>;
+type Ledgers<const EARLY: bool> = Scope<Ledger<EARLY>, Receipts>;
 
 fn acknowledged_is_durable<const EARLY: bool>(
     _: &Ledgers<EARLY>,
@@ -86,7 +86,7 @@ fn scope<const EARLY: bool>(persistence: Persistence) -> Scope<Ledger<EARLY>, Re
 }
 
 fn check<const EARLY: bool>(scope: Scope<Ledger<EARLY>, Receipts>) -> Report<Ledgers<EARLY>> {
-    search(&WorldModel::new(scope).claim(claims::<EARLY>), &Options::default())
+    search(&scope.claim(claims::<EARLY>), &Options::default())
 }
 
 fn steps_to_violation<const EARLY: bool>(scope: Scope<Ledger<EARLY>, Receipts>) -> Option<usize> {
@@ -137,7 +137,7 @@ fn the_bounds_say_that_the_disk_may_survive_if_crashes_can_occur_between_outputs
 
 #[test]
 fn a_crash_keeps_any_prefix_of_the_unsynced_writes() {
-    let model = WorldModel::new(scope::<false>(Persistence::Asynchronous)).claim(claims::<false>);
+    let model = scope::<false>(Persistence::Asynchronous).claim(claims::<false>);
     let report = search(&model, &Options::default());
     let crash = report
         .coverage
@@ -213,7 +213,7 @@ fn recovery_that_accepts_a_torn_record_is_caught() {
 
 #[test]
 fn random_runs_and_proptest_detect_the_planted_defect_and_pass_the_correct_ledger() {
-    let planted = WorldModel::new(scope::<true>(Persistence::Asynchronous)).claim(claims::<true>);
+    let planted = scope::<true>(Persistence::Asynchronous).claim(claims::<true>);
     let sample = random_runs(&planted, &Plan { seeds: 0..20, steps: 10 });
     assert!(sample.broken().next().is_some_and(|(claim, _, _)| claim.id() == "durable"));
     let text =
@@ -222,7 +222,7 @@ fn random_runs_and_proptest_detect_the_planted_defect_and_pass_the_correct_ledge
     assert!(text.starts_with("durable is broken; seed 1"), "{text}");
     assert!(text.contains("\n     1  ") && !text.contains("\n     2  "), "shrunk to one event:\n{text}");
 
-    let sound = WorldModel::new(scope::<false>(Persistence::Atomic)).claim(claims::<false>);
+    let sound = scope::<false>(Persistence::Atomic).claim(claims::<false>);
     let sample = random_runs(&sound, &Plan { seeds: 0..50, steps: 20 });
     assert!(sample.broken().next().is_none());
     assert!(sample.vacuous().next().is_none(), "20 steps are enough to reach everything");
@@ -236,7 +236,7 @@ fn random_runs_and_proptest_detect_the_planted_defect_and_pass_the_correct_ledge
 fn a_message_across_a_partition_waits_or_is_lost() {
     let network = NetworkKind::Lossy { drops: 0, duplicates: 0 };
     let scope = Scope { network, partitions: 1, crashes: 0, ..scope::<false>(Persistence::Atomic) };
-    let model = WorldModel::new(scope.clone());
+    let model = scope.clone();
     let offered = |world: &World<_, _>| {
         let mut events = Vec::new();
         model.actions(world, &mut events);

@@ -54,18 +54,18 @@ fn rally(count: u8, last: u8) -> Scope<Rally> {
     Scope::new("rally", 2, (count, last)).timer((), 1)
 }
 
-fn finishes(claims: &mut Claims<WorldModel<Rally>>) {
+fn finishes(claims: &mut Claims<Scope<Rally>>) {
     claims.sometimes("last", "the last number arrives", |model, world| {
         model.ids().filter_map(|id| world.machine(id)).any(|node| node.highest == node.last)
     });
 }
 
-fn length(report: &Report<WorldModel<Rally>>) -> Option<usize> {
+fn length(report: &Report<Scope<Rally>>) -> Option<usize> {
     report.findings[0].verdict.run().map(|run| run.len())
 }
 
 /// With a claim about ends, a search delivers the messages that a node ignores.
-fn ends(claims: &mut Claims<WorldModel<Rally>>) {
+fn ends(claims: &mut Claims<Scope<Rally>>) {
     claims.at_end("ends", "a run may end anywhere", |_, _| true);
 }
 
@@ -149,7 +149,7 @@ fn a_deepened_graph_saves_states() {
     // The rally is three times as deep as a first graph.
     let [reduced, whole] = [true, false].map(|reduced| {
         let model = Scope { reduced, ..rally(6, 56).lossy(0, 0) }.claim(finishes);
-        model.try_reduction(100_000);
+        model.hooks().try_reduction(100_000);
         search(&model, &Options::single())
     });
     assert!(reduced.is_green() && whole.is_green());
@@ -158,14 +158,14 @@ fn a_deepened_graph_saves_states() {
 
 #[test]
 fn a_claim_that_can_notice_dead_messages_gets_them() {
-    let readers: [fn(&mut Claims<WorldModel<Rally>>); 3] = [
+    let readers: [fn(&mut Claims<Scope<Rally>>); 3] = [
         |claims| _ = claims.every_step("step", "", |step| step.before.nodes() != step.after.nodes()),
         |claims| _ = claims.always("network", "", |_, world| world.network().len() != 4),
         |claims| _ = claims.always("budget", "", |_, world| world.left().drops > 0),
     ];
     for reader in readers {
         let model = rally(3, 3).lossy(2, 0).claim(reader);
-        model.try_reduction(100_000);
+        model.hooks().try_reduction(100_000);
         let report = search(&model, &Options::single());
         assert!(length(&report).is_some() && report.remarks.reductions.is_empty(), "{report:?}");
     }

@@ -58,7 +58,7 @@ impl Machine for Collector {
     fn persist((): &mut (), (): &()) {}
 }
 
-type Collectors = WorldModel<Collector>;
+type Collectors = Scope<Collector>;
 
 fn scope(count: u8, panics_when_full: bool) -> Scope<Collector> {
     Scope::new("collectors", 2, Config { count, panics_when_full })
@@ -110,7 +110,7 @@ fn a_claim_that_settles_in_a_second_scope_sees_two_losses() {
             claims.always("fills", "", |_, world| {
                 let timers =
                     LivenessTimers { rounds: 0, seldom: (), links_stay_down: false, is_settled: is_full };
-                scope(2, false).lossy(0, 0).world().settles(world, &timers)
+                scope(2, false).lossy(0, 0).settles(world, &timers)
             });
         });
 

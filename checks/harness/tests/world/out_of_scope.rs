@@ -61,8 +61,8 @@ fn scope(script: &[Do]) -> Scope<Obedient> {
     Scope::new("obedient", 2, NodeId(0)).requests(script.iter().copied())
 }
 
-fn world(scope: Scope<Obedient>) -> WorldModel<Obedient> {
-    scope.world().claim(|claims| {
+fn world(scope: Scope<Obedient>) -> Scope<Obedient> {
+    scope.claim(|claims| {
         claims.always("up", "both replicas are up", |_, world| world.machine(NodeId(1)).is_some());
     })
 }

@@ -63,7 +63,7 @@ impl Machine for Adder {
     }
 }
 
-fn adders() -> WorldModel<Adder> {
+fn adders() -> Scope<Adder> {
     Scope::<Adder>::new("adders", 3, ()).requests([1, 2]).slow_disk().crashes(1).claim(|claims| {
         claims.always("small", "no total exceeds the sum", |model, world| {
             model.ids().filter_map(|id| world.machine(id)).all(|node| node.total <= 3)
@@ -89,13 +89,13 @@ fn a_limit_on_the_depth_ends_the_search_without_the_graph_too() {
 }
 
 /// Its state space has no end, and its claim always holds.
-fn endless() -> WorldModel<Adder> {
+fn endless() -> Scope<Adder> {
     Scope::<Adder>::new("adders", 3, ()).requests([1, 2]).slow_disk().crashes(1).claim(|claims| {
         claims.always("any", "it holds", |_, _| true);
     })
 }
 
-fn cut_at(report: &Report<WorldModel<Adder>>) -> &str {
+fn cut_at(report: &Report<Scope<Adder>>) -> &str {
     let Ended::Bounded { limit, .. } = &report.ended else { panic!("expected a cut: {report:?}") };
     limit
 }

@@ -4,7 +4,7 @@
 use quorate::{
     engine::{Options, Report, search},
     verdict::Verdict,
-    world::{Envelope, Node, Scope, World, WorldModel},
+    world::{Envelope, Node, Scope, World},
 };
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
@@ -76,7 +76,7 @@ impl Machine for Receiver {
     fn persist((): &mut (), (): &()) {}
 }
 
-type Receivers = WorldModel<Receiver, ()>;
+type Receivers = Scope<Receiver, ()>;
 
 fn is_counted_once(_: &Receivers, world: &World<Receiver, ()>) -> bool {
     world.nodes().iter().filter_map(|node| node.driver()).all(|driver| driver.machine().counted <= 2)
@@ -99,7 +99,7 @@ fn scope(habit: Habit) -> Scope<Receiver, ()> {
 }
 
 fn check(scope: Scope<Receiver, ()>) -> Report<Receivers> {
-    let report = search(&WorldModel::new(scope).claim(claims), &Options::default());
+    let report = search(&scope.claim(claims), &Options::default());
     assert!(report.ended.is_complete() && report.remarks.failures.is_empty(), "{:?}", report.remarks);
     report
 }
@@ -176,7 +176,7 @@ fn dropping_dead_messages_hides_no_violation_caused_by_an_unscripted_request() {
     let mut scope = scope(Habit::Forgets);
     scope.requests.pop();
     assert_eq!(steps(&check(scope.clone())), None, "no client sends `Forget`");
-    scope.clients = Some((1, ask_to_forget));
+    scope = scope.clients(1, ask_to_forget);
     let whole = check(Scope { reduced: false, ..scope.clone() });
     assert_eq!(steps(&whole), Some(7));
     assert_eq!(steps(&check(scope)), Some(7), "a message was dropped although `Forget` revives it");
@@ -212,7 +212,7 @@ fn ask_for_what_is_there(world: &World<Receiver, ()>, asks: &mut Vec<Said>) {
 /// search passes.
 fn depends(scope: &Scope<Receiver, ()>, claims: fn(&mut Claims<Receivers>), name: &str) {
     let check = |reduced| {
-        let model = WorldModel::new(Scope { reduced, ..scope.clone() }).claim(claims);
+        let model = Scope { reduced, ..scope.clone() }.claim(claims);
         search(&model, &Options::default())
     };
     let reduced = check(true);
@@ -239,15 +239,18 @@ fn a_claim_that_depends_on_dropped_messages_is_reported() {
 
 #[test]
 fn a_bound_that_depends_on_dropped_messages_is_reported() {
-    let bound = Some(("what was heard is there", what_was_heard_is_there as fn(&_) -> bool));
-    depends(&Scope { bound, ..scope(Habit::Plain) }, claims, "the bound `what was heard is there`");
+    depends(
+        &scope(Habit::Plain).bound("what was heard is there", what_was_heard_is_there),
+        claims,
+        "the bound `what was heard is there`",
+    );
 }
 
 #[test]
 fn client_requests_that_depend_on_dropped_messages_are_reported() {
     let mut scope = scope(Habit::Plain);
     scope.requests.pop();
-    scope.clients = Some((1, ask_for_what_is_there));
+    scope = scope.clients(1, ask_for_what_is_there);
     depends(&scope, claims, "the choice of client requests");
 }
 
@@ -280,7 +283,7 @@ fn a_claim_that_reads_the_network_needs_an_unreduced_search() {
         claims.always("looks", "there are not many messages", |_, world| world.network().len() < 1_000);
     };
     let check = |reduced| {
-        let model = WorldModel::new(Scope { reduced, ..scope(Habit::Plain) }).claim(claims);
+        let model = Scope { reduced, ..scope(Habit::Plain) }.claim(claims);
         search(&model, &Options::default())
     };
     let says =

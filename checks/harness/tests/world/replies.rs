@@ -4,7 +4,7 @@
 use quorate::{
     engine::{Options, Report, search},
     verdict::Verdict,
-    world::{Event, Ghost, NetworkKind, Observation, Scope, Shared, World, WorldModel},
+    world::{Event, Ghost, NetworkKind, Observation, Scope, Shared, World},
 };
 use quorate_machine::{Effects, Input, Machine, NodeId, RequestId};
 use quorate_spec::Claims;
@@ -94,7 +94,7 @@ impl Ghost<Clerk> for Answers {
     }
 }
 
-type Clerks = WorldModel<Clerk, Answers>;
+type Clerks = Scope<Clerk, Answers>;
 type In = World<Clerk, Answers>;
 
 fn scope(network: NetworkKind) -> Scope<Clerk, Answers> {
@@ -127,7 +127,7 @@ fn on_its_way(model: &Clerks) -> In {
 #[test]
 fn a_delivery_whose_only_effect_is_a_client_reply_stays_enabled() {
     for network in [NetworkKind::Monotone, LOSSY] {
-        let model = WorldModel::new(scope(network));
+        let model = scope(network);
         let world = on_its_way(&model);
         let answer = world.network().messages().iter().find(|sent| sent.to == NodeId(1));
         let answer: Shared<_> = answer.expect("expected the answer to be in flight").clone();
@@ -149,7 +149,7 @@ fn check(scope: Scope<Clerk, Answers>) -> Report<Clerks> {
     let claims = |claims: &mut Claims<Clerks>| {
         claims.always("fresh", "no read returns a stale value", |_, world: &In| !world.ghost().is_stale);
     };
-    search(&WorldModel::new(scope).claim(claims), &Options::default())
+    search(&scope.claim(claims), &Options::default())
 }
 
 #[test]

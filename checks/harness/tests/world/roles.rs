@@ -53,8 +53,8 @@ fn scope() -> Scope<Ticker> {
     Scope::new("ticks", 3, ()).no_other_timers().roles(role).timer_of(Role::CLIENT, 't', 2)
 }
 
-fn searched(scope: Scope<Ticker>) -> Report<WorldModel<Ticker>> {
-    let world = scope.world().claim(|claims| {
+fn searched(scope: Scope<Ticker>) -> Report<Scope<Ticker>> {
+    let world = scope.claim(|claims| {
         claims.at_end(
             "spent",
             "the server has ticked once and the clients twice, and it has heard them",
@@ -82,7 +82,7 @@ fn each_role_has_its_own_timer_budget_with_and_without_dead_message_reduction() 
 
 #[test]
 fn the_dead_message_analysis_covers_every_step_that_the_role_budgets_allow() {
-    let model = scope().timer('t', 1).world();
+    let model = scope().timer('t', 1);
     model.before_search();
     let mut open = model.init_states();
     while let Some(world) = open.pop() {
@@ -109,5 +109,5 @@ fn the_result_names_a_role_whose_timer_never_fires() {
 #[test]
 #[should_panic(expected = "a budget for the role replica, which no node has")]
 fn a_budget_for_a_role_without_nodes_panics() {
-    scope().timer_of(Role::REPLICA, 't', 1).world().init_states();
+    scope().timer_of(Role::REPLICA, 't', 1).init_states();
 }

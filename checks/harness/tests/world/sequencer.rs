@@ -4,7 +4,7 @@
 use quorate::{
     engine::{Options, Report, search},
     world::{
-        Ghost, Observation, Scope, World, WorldModel,
+        Ghost, Observation, Scope, World,
         sequencer::{CommandId, Config, Entry, MessageOf, Notice, Request, Response, Sequencer, Timer},
     },
 };
@@ -152,7 +152,7 @@ impl Ghost<Office> for Seen {
     }
 }
 
-type Offices = WorldModel<Office, Seen>;
+type Offices = Scope<Office, Seen>;
 
 fn drawn(world: &World<Office, Seen>) -> u64 {
     world
@@ -181,7 +181,7 @@ fn offices(restamps: bool) -> Report<Offices> {
     let mut scope = Scope::new("tickets", 2, (Config::new(2), restamps)).no_other_timers();
     scope.requests = vec![(), ()];
     scope.timers = [(Timer::Lose, 1), (Timer::Snapshot, 1)].into();
-    search(&WorldModel::new(scope).claim(claims), &Options::default())
+    search(&scope.claim(claims), &Options::default())
 }
 
 #[test]

@@ -52,7 +52,7 @@ impl Machine for Watch {
 }
 
 fn suspects(scope: Scope<Watch>, seldom: Timer) -> bool {
-    let model = scope.timer(Timer::Beat, 1).timer(Timer::Suspect, 1).world();
+    let model = scope.timer(Timer::Beat, 1).timer(Timer::Suspect, 1);
     let is_settled = |_: &_, world: &World<Watch>| world.machine(NodeId(1)).unwrap().suspects;
     model.settles(
         &model.init_states()[0],

@@ -2,7 +2,7 @@
 //! on something outside its state, which the cache would otherwise hide.
 
 use quorate::engine::{Options, Report, search};
-use quorate::world::{Scope, World, WorldModel};
+use quorate::world::{Scope, World};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
@@ -51,7 +51,7 @@ impl Machine for Impure {
     fn persist((): &mut (), (): &()) {}
 }
 
-type Impures = WorldModel<Impure, ()>;
+type Impures = Scope<Impure, ()>;
 
 /// A world of two replicas, of which the second takes at most one step. Each step of the first replica
 /// therefore occurs in three world states, which causes cache hits.
@@ -60,9 +60,9 @@ fn world(test: usize, publishes: Range<u64>, each: u8) -> Impures {
     scope.timers = [(false, each), (true, each)].into();
     // Disable the reduction, because it would precompute the machine's steps before the search takes them.
     scope.reduced = false;
-    scope.bound = Some(("the second replica takes one step", |world| fired(world, 1) <= 1));
+    scope = scope.bound("the second replica takes one step", |world| fired(world, 1) <= 1);
     // The repeats after a search would hide a gap in the sampling.
-    WorldModel::new(scope).repeats(0).claim(|claims: &mut Claims<Impures>| {
+    scope.repeats(0).claim(|claims: &mut Claims<Impures>| {
         claims.always("counts", "it counts", |_, world| fired(world, 0) <= 200);
     })
 }

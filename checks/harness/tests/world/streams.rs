@@ -5,12 +5,12 @@ use quorate::{
     engine::{Options, Report, search},
     trace::{CheckInfo, Delivery, Form, Recorder, Trace, verify},
     verdict::Run,
-    world::{Event, LivenessTimers, Member, NetworkKind, RestartPolicy, Scope, World, WorldModel},
+    world::{Event, LivenessTimers, Member, NetworkKind, RestartPolicy, Scope, World},
 };
 use quorate_machine::{Connection, NodeId};
 use stateright::Model;
 
-type Posts = WorldModel<Post, Order>;
+type Posts = Scope<Post, Order>;
 type In = World<Post, Order>;
 
 const CLIENT: NodeId = NodeId(2);
@@ -42,7 +42,7 @@ fn read(heard: &[Line]) -> (Vec<u8>, bool) {
 
 /// The distinct values of `see` over all reachable states of the scope, sorted.
 fn all<T: Ord>(scope: Scope<Post, Order>, see: impl Fn(&In) -> T) -> Vec<T> {
-    let model = WorldModel::new(scope);
+    let model = scope;
     let mut known: Vec<In> = model.init_states();
     let mut next = 0;
     while next < known.len() {
@@ -117,7 +117,7 @@ fn client_and_server_notice_a_broken_connection_independently() {
 
 #[test]
 fn a_broken_connection_loses_later_messages_but_not_those_in_flight() {
-    let model = WorldModel::new(scope(1, 1));
+    let model = scope(1, 1);
     let cut = taken(&model, &model.init_states()[0], cuts);
     let read = taken(&model, &cut, arrives_at(0));
     let stream = read
@@ -144,7 +144,7 @@ fn a_message_on_an_old_connection_can_arrive_after_a_reconnect() {
 fn a_client_reads_nothing_from_an_abandoned_connection() {
     let mut scope = scope(1, 0);
     scope.timers = [(Member::Client(()), 1)].into();
-    let model = WorldModel::new(scope);
+    let model = scope;
     let answered = taken(&model, &model.init_states()[0], arrives_at(0));
     let moved = taken(&model, &answered, |event| matches!(event, Event::Timer { .. }));
     let all = moved.connections().expect("expected the scope to have connections");
@@ -167,7 +167,7 @@ fn a_close_by_the_peer_arrives_after_all_earlier_messages() {
 #[test]
 fn a_crash_cuts_connections_and_a_down_node_refuses_new_ones() {
     let scope = Scope { crashes: 1, comeback: RestartPolicy::Later, ..scope(1, 1) };
-    let model = WorldModel::new(scope);
+    let model = scope;
     let crash =
         |at| move |event: &Event<Post>| matches!(event, Event::Crash { node, .. } if *node == NodeId(at));
     let init = model.init_states().remove(0);
@@ -187,7 +187,7 @@ fn a_client_receives_no_requests_and_does_not_restart() {
     let mut scope = Scope { crashes: 1, ..scope(1, 0) };
     scope.requests = vec![Member::Server(())];
     for comeback in [RestartPolicy::AtOnce, RestartPolicy::Later] {
-        let model = WorldModel::new(Scope { comeback, ..scope.clone() });
+        let model = Scope { comeback, ..scope.clone() };
         let init = model.init_states().remove(0);
         let mut events = Vec::new();
         model.actions(&init, &mut events);
@@ -213,7 +213,7 @@ fn timers_have_budgets_for_each_role() {
 }
 
 fn check(scope: Scope<Post, Order>) -> Report<Posts> {
-    search(&WorldModel::new(scope), &Options::default())
+    search(&scope, &Options::default())
 }
 
 #[test]
@@ -230,7 +230,7 @@ fn a_search_with_connections_takes_every_kind_of_event_and_drops_no_dead_message
 
 #[test]
 fn a_trace_with_a_broken_connection_shows_servers_and_clients_and_replays() {
-    let model = WorldModel::new(scope(2, 1));
+    let model = scope(2, 1);
     let init = model.init_states().remove(0);
     let mut run = Run::<Posts> { init: init.clone(), steps: Vec::new() };
     for is in [
@@ -266,7 +266,7 @@ fn a_trace_with_a_broken_connection_shows_servers_and_clients_and_replays() {
 
 #[test]
 fn a_message_that_is_lost_at_once_is_drawn_from_the_step_that_sends_it() {
-    let model = WorldModel::new(scope(1, 1));
+    let model = scope(1, 1);
     let init = model.init_states().remove(0);
     let cut = taken(&model, &init, cuts);
     let read = model.next_steps(&cut).into_iter().find(|(event, _)| arrives_at(0)(event)).unwrap();
@@ -286,7 +286,7 @@ fn once_faults_stop_both_ends_of_a_broken_connection_drain_it_and_see_it_close()
         read_all(0) && read_all(1)
     };
     let timers = LivenessTimers { rounds: 1, seldom: Member::Client(()), links_stay_down: false, is_settled };
-    let model = WorldModel::new(scope(2, 1));
+    let model = scope(2, 1);
     let init = model.init_states().remove(0);
     assert!(!model.settles(&init, &timers), "without a cut the client never reconnects");
     assert!(model.settles(&taken(&model, &init, cuts), &timers));

@@ -168,13 +168,13 @@ impl Ghost<Party> for Granted {
     }
 }
 
-type Lock = WorldModel<Party, Granted>;
+type Lock = Scope<Party, Granted>;
 
 fn scope(clients: u16, defect: Defect) -> Scope<Party, Granted> {
     scope_with(clients, defect)
 }
 
-fn scope_with<G: Default>(clients: u16, defect: Defect) -> Scope<Party, G> {
+fn scope_with<G: Ghost<Party>>(clients: u16, defect: Defect) -> Scope<Party, G> {
     let roles = |_: &_, id| if id == SERVER { Role::SERVER } else { Role::CLIENT.symmetric() };
     let members = Members { servers: 1, server: defect, client: () };
     Scope::new("lock", clients + 1, members).roles(roles).no_other_timers()
@@ -191,7 +191,7 @@ fn lock(scope: Scope<Party, Granted>) -> Lock {
     })
 }
 
-fn by_classes<M: Checkable + Symmetric, G: Ghost<M>>(world: &WorldModel<M, G>) -> Report<WorldModel<M, G>> {
+fn by_classes<M: Checkable + Symmetric, G: Ghost<M>>(world: &Scope<M, G>) -> Report<Scope<M, G>> {
     search_symmetric(world, &Symmetry::of_roles(), &Options::single())
 }
 
@@ -214,7 +214,7 @@ fn counted(lock: &Lock) -> (u64, u64) {
         classes += u64::from(!seen.contains(state));
         let mut open = vec![state.clone()];
         while let Some(member) = open.pop() {
-            assert!(states.contains(&member), "{}: no run leads to {member:?}", lock.scope());
+            assert!(states.contains(&member), "{}: no run leads to {member:?}", lock);
             if seen.insert(member.clone()) {
                 open.extend((Symmetry::of_roles().images)(lock, &member));
             }

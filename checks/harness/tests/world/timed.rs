@@ -74,12 +74,12 @@ impl Machine for Probe {
 }
 
 /// Messages take 10 ms, syncs 20 ms, and the timer 100 ms.
-fn exact<G: Ghost<Probe>>(world: WorldModel<Probe, G>) -> Timed<Probe, G> {
+fn exact<G: Ghost<Probe>>(world: Scope<Probe, G>) -> Timed<Probe, G> {
     Timed::new(world).latency(ms(10)..ms(10)).syncs(ms(20)..ms(20)).timers(|_, (), _| ms(100))
 }
 
 fn probes() -> Timed<Probe> {
-    exact(World::of::<Probe>(2).world())
+    exact(World::of::<Probe>(2))
 }
 
 /// The requests go to node A. Each fault has its beginning and its end.
@@ -128,7 +128,7 @@ fn received(scope: Scope<Probe>, plan: &Plan<Probe>) -> String {
     let show = Deadline::<Probe>::new("received", "shows the messages", ms(900), |at| {
         Err(at.world.machine(B).map_or("down".to_owned(), |probe| format!("{:?}", probe.received)))
     });
-    let reason = exact(scope.world()).deadline(show).run(plan).failures.remove(0).reason;
+    let reason = exact(scope).deadline(show).run(plan).failures.remove(0).reason;
     reason.strip_prefix("after 0.900 s, ").unwrap().to_owned()
 }
 
@@ -347,9 +347,8 @@ fn a_crash_breaks_connections_and_the_other_end_learns_of_it() {
 
 #[test]
 fn refinement_is_checked_along_a_timed_run() {
-    let timed = |config| {
-        Timed::new(World::of::<Tickets>(1).ghost::<Issued>().config(config).world()).refining(Mapped)
-    };
+    let timed =
+        |config| Timed::new(World::of::<Tickets>(1).ghost::<Issued>().config(config)).refining(Mapped);
     let plans = (0..10).map(|seed| {
         let mut plan = Plan::new(seed, ms(100));
         plan.request(ms(10), A, Take).request(ms(50), A, Take).request(ms(60), A, Take);
@@ -364,7 +363,7 @@ fn refinement_is_checked_along_a_timed_run() {
 
 #[test]
 fn a_timer_without_a_duration_is_reported() {
-    let report = Timed::new(World::of::<Probe>(2).world()).run(&plan(&[(10, Do::Arm)], &[]));
+    let report = Timed::new(World::of::<Probe>(2)).run(&plan(&[(10, Do::Arm)], &[]));
     assert_eq!(report.failures[0].reason, "the timer () has no duration: add `.timers(…)`");
 }
 

@@ -2,7 +2,6 @@
 
 use quorate::foreign::caught;
 use quorate::prelude::*;
-use quorate::refine::ByAction;
 use quorate::registry::TimedRuns;
 use quorate::trace::Trace;
 use quorate::world::timed::{Deadline, Incident, Plan, Route, Timed};
@@ -69,7 +68,7 @@ fn server(delay_ms: u64) -> Scope<Server, Stopwatch> {
     Scope::new("server", 1, delay_ms)
 }
 
-fn timed(world: WorldModel<Server, Stopwatch>) -> Timed<Server, Stopwatch> {
+fn timed(world: Scope<Server, Stopwatch>) -> Timed<Server, Stopwatch> {
     Timed::new(world).timers(|server, (), _| ms(server.delay_ms))
 }
 
@@ -77,7 +76,7 @@ fn answered_within(limit_ms: u64, scope: Scope<Server, Stopwatch>) -> Timed<Serv
     let deadline = Deadline::<Server, Stopwatch>::new("answered", "it answers in time", ms(limit_ms), |at| {
         if at.world.ghost().asked_at.is_none() { Ok(()) } else { Err("there is no reply".to_owned()) }
     });
-    timed(scope.world()).deadline(deadline)
+    timed(scope).deadline(deadline)
 }
 
 fn request_at(at_ms: u64) -> Plan<Server> {
@@ -322,13 +321,13 @@ impl Describes<Server> for Punctual {
 
 #[test]
 fn a_mapping_sees_the_inputs_of_a_world_with_a_clock_and_of_a_timed_run() {
-    let scope = |delay_ms| Scope::new("server", 1, delay_ms);
+    let scope = |delay_ms| Scope::<Server>::new("server", 1, delay_ms);
     let searched = scope(0).requests([()]).timer((), 1).clock(Clock::new(1, ms(1_000)));
-    quorate::test::complete(searched.refining(ByAction::<Server, _>::new(Punctual)));
+    quorate::test::complete(searched.following(Punctual));
 
     let failures = |delay_ms| {
-        let timed = Timed::new(scope(delay_ms).world()).timers(|server: &Server, (), _| ms(server.delay_ms));
-        timed.refining(ByAction::new(Punctual)).ticks(ms(1_000)).run(&request_at(1_500)).failures
+        let timed = Timed::new(scope(delay_ms)).timers(|server: &Server, (), _| ms(server.delay_ms));
+        timed.following(Punctual).ticks(ms(1_000)).run(&request_at(1_500)).failures
     };
     assert!(failures(900).is_empty());
     assert_eq!(failures(2_000)[0].at, ms(3_000));
@@ -339,7 +338,7 @@ fn one_mapping_with_a_clock_serves_a_search_and_timed_runs() {
     let searched = server(0).requests([()]).timer((), 1).clock(Clock::new(1, ms(1_000)));
     quorate::test::complete(searched.refining(Punctual));
 
-    let refining = |delay_ms| timed(server(delay_ms).world()).refining(Punctual);
+    let refining = |delay_ms| timed(server(delay_ms)).refining(Punctual);
     let plan = request_at(1_500);
     quorate::test::timed_runs(&refining(900).ticks(ms(1_000)), [plan.clone()]);
     quorate::test::timed_runs(&refining(900).ticks(ms(1_000)).polling(ms(NEVER)), [plan.clone()]);

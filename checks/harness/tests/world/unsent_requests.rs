@@ -5,11 +5,11 @@ use quorate::{
     engine::{Limits, Options, search},
     registry::{Check, Context, Judgement, Sampling},
     trace::Form,
-    world::{Persistence, Scope, World, WorldModel},
+    world::{Persistence, Scope, World},
 };
 use quorate_spec::Claims;
 
-type Ledgers = WorldModel<Ledger<false>, Receipts>;
+type Ledgers = Scope<Ledger<false>, Receipts>;
 type In = World<Ledger<false>, Receipts>;
 
 fn one_is_asked(world: &In) -> bool {
@@ -24,8 +24,10 @@ fn world(is_bound: bool) -> Ledgers {
     let mut scope = Scope::new("asked", 2, 2);
     scope.requests = vec![1, 2];
     scope.persistence = Persistence::Atomic;
-    scope.bound = is_bound.then_some(("one request", one_is_asked));
-    WorldModel::new(scope).claim(claims)
+    if is_bound {
+        scope = scope.bound("one request", one_is_asked);
+    }
+    scope.claim(claims)
 }
 
 const NEVER: &str = "request 1 of the script, 2, is never sent within the bound `one request`";
@@ -44,9 +46,9 @@ fn a_request_that_the_bound_excludes_is_reported_and_fails_the_search() {
 
 #[test]
 fn the_failure_names_the_first_unsent_request_and_counts_the_rest() {
-    let mut scope = world(true).scope().clone();
+    let mut scope = world(true).clone();
     scope.requests = vec![2, 1, 2, 1];
-    let report = search(&WorldModel::new(scope).claim(claims), &Options::single());
+    let report = search(&scope.claim(claims), &Options::single());
     let never = "request 1 of the script, 1, is never sent within the bound `one request`";
     assert_eq!(report.failures(), [format!("{never}, nor the 2 requests after it")]);
 }

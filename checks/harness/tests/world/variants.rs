@@ -4,7 +4,7 @@ use quorate::{
     engine::{Limits, Options, search},
     registry::{Check, Context, Sampling},
     trace::Form,
-    world::{Scope, World, WorldModel},
+    world::{Scope, World},
 };
 use quorate_machine::{Effects, Input, Machine, NodeId, Plain};
 use quorate_spec::Claims;
@@ -84,7 +84,7 @@ impl<R: Plain> Machine for Last<R> {
     }
 }
 
-fn claims<R: Plain>(claims: &mut Claims<WorldModel<Last<R>>>) {
+fn claims<R: Plain>(claims: &mut Claims<Scope<Last<R>>>) {
     claims.always("up", "the replica is up", |_, world| world.node(NodeId(0)).driver().is_some());
 }
 

@@ -75,7 +75,7 @@ fn layer(claims: &[&'static str], taken: &[&str]) -> Layer {
 
 fn checked(scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
     let common: [Property; 5] = [tokens_grow, holder_has_node, fifo, watches, results];
-    let model = common.iter().chain(properties).copied().fold(scope.world(), Model::claim);
+    let model = common.iter().chain(properties).copied().fold(scope, Model::claim);
     Checked { says, model }
 }
 

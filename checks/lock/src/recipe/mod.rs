@@ -49,7 +49,7 @@ pub fn register(registry: &mut Registry) {
 
     for (tier, scope) in watch_scopes::TIERED {
         let checked = scope();
-        let name = checked.model.scope().name;
+        let name = checked.model.name;
         let bounds = checked.bounds();
 
         let search = Search::new(PROTOCOL, "watches", checked.model, Form::serde().dotted(BALLOT));

@@ -158,7 +158,7 @@ fn no_client_is_stuck(model: &Model, world: &State) -> Result<(), String> {
             Stage::Releasing => "waits for the end of its release",
             _ => continue,
         };
-        return Err(format!("{} {fault}", model.scope().name_of(id)));
+        return Err(format!("{} {fault}", model.name_of(id)));
     }
     Ok(())
 }

@@ -85,7 +85,7 @@ fn cluster((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
     let scope = if has_election { with_election(scope) } else { scope };
 
     // `forgetting` turns off the checker's cache of steps, because random runs seldom meet a state twice.
-    let mut world = scope.world().forgetting();
+    let mut world = scope.forgetting();
     for property in PROPERTIES {
         world = world.claim(property);
     }

@@ -52,7 +52,7 @@ fn race() -> Checked {
 
     Checked {
         says: "a client writes a TTL node and fills a container, while the leader is about to remove both",
-        model: with_one_tick(scope).world().claim(never_early).claim(on_time),
+        model: with_one_tick(scope).claim(never_early).claim(on_time),
     }
 }
 
@@ -62,7 +62,7 @@ fn failover() -> Checked {
 
     Checked {
         says: "the leader changes, while a TTL node is due and the end of a session empties a container",
-        model: with_one_tick(scope).world().claim(on_time),
+        model: with_one_tick(scope).claim(on_time),
     }
 }
 

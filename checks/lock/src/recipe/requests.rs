@@ -147,7 +147,7 @@ fn model(case: Case) -> Steered<Refining> {
         reconfig,
         reached,
     ];
-    let world = properties.into_iter().fold(scope.world().forgetting(), Model::claim);
+    let world = properties.into_iter().fold(scope.forgetting(), Model::claim);
     let layer = mapping::layer().only(&[]).waive_all_but(&[], "no client takes the lock");
     let premises = case.clone();
     Steered::new(refining(world, vec![layer]), move |model, world, random| {
@@ -169,7 +169,7 @@ fn admission(claims: &mut Claims<Model>) {
 }
 
 fn is_admitted_rightly(model: &Model, world: &State) -> Result<(), String> {
-    let config = &model.scope().config.server.nodes[0];
+    let config = &model.config.server.nodes[0];
     let version = locks(world).versions.newest();
     let limits = config.limits.tree;
     let quota = config.quota_bytes.or(config.default_quota_bytes);

@@ -60,7 +60,7 @@ pub(super) fn at(server: NodeId, actions: &[TreeAction]) -> Vec<Action> {
 }
 
 fn checked(scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
-    let model = scope.world().claim(watches).claim(results);
+    let model = scope.claim(watches).claim(results);
     Checked { says, model: properties.iter().copied().fold(model, Model::claim) }
 }
 
@@ -128,7 +128,7 @@ fn closed() -> Checked {
 
     Checked {
         says: "a client restores its watches on a parent, while the session of the children ends",
-        model: prelude.client(&[], &script).scope("watch-closed").world().claim(watches),
+        model: prelude.client(&[], &script).scope("watch-closed").claim(watches),
     }
 }
 

@@ -52,11 +52,8 @@ fn checked(scope: Scope) -> (String, Refining) {
 /// A scope with two slots in flight, whose bound allows three slots. A correct core never proposes in the
 /// third slot. A core that assigns reported votes to the wrong slots does.
 fn merged() -> Scope {
-    Scope {
-        name: "merged",
-        bound: Some(("3 slots", |world| world.ghost().proposed.keys().all(|(_, slot)| *slot < Slot(3)))),
-        ..scopes::holes()
-    }
+    Scope { name: "merged", ..scopes::holes() }
+        .bound("3 slots", |world| world.ghost().proposed.keys().all(|(_, slot)| *slot < Slot(3)))
 }
 
 /// Two campaigns, one command, and a crash at any time: a replica may campaign before and after its restart.

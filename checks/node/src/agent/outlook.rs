@@ -160,7 +160,7 @@ struct Outlook {
 
 impl Outlook {
     fn of(model: &Model, world: &State, result: Status) -> Outlook {
-        let config = &model.scope().config;
+        let config = &model.config;
         let mut servers = Vec::new();
         let mut unanswered = BTreeSet::new();
         let mut cut = BTreeSet::new();

@@ -305,7 +305,7 @@ fn probing(name: &'static str, rules: Rules) -> Bounds {
 
 /// The properties of a single server, which has nobody to disagree with.
 fn alone(scope: Bounds, says: &'static str) -> Checked {
-    Checked { says, model: scope.world().claim(pace).claim(stored) }
+    Checked { says, model: scope.claim(pace).claim(stored) }
 }
 
 /// Two is the least threshold that needs a count, and four results cross it in both directions.
@@ -391,7 +391,7 @@ fn unaudited() -> Refined {
     let says =
         "a server restarts just before it is reported as failed, and a heartbeat arrives during its audit";
     let scope = with_ticks(scope, &[(LEADER, 1), (FOLLOWER, 1)]);
-    (Checked { says, model: scope.world().claim(awaited) }, vec![clock(&["TakeOver", "StepDown"])])
+    (Checked { says, model: scope.claim(awaited) }, vec![clock(&["TakeOver", "StepDown"])])
 }
 
 /// The first leader does not reach the follower, but does reach its own successor. That takes three voters.

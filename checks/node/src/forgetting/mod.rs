@@ -10,20 +10,16 @@ mod runs;
 mod scopes;
 
 use crate::disk::Disk;
-use crate::history::{History, Party};
 use crate::scopes::Checked;
 use crate::start::Model;
 use crate::{BALLOT, PROTOCOL};
 use quorate::registry::{Registry, Sampling, Search};
 use quorate::trace::Form;
-use quorate::world::{DiskFaults, ExtendedWorld};
+use quorate::world::DiskFaults;
 use quorate_core::node::Config;
 use quorate_spec::Tier;
 
-/// A world whose disks may forget.
-type Forgetful = ExtendedWorld<Party, History>;
-
-/// Adds the checks with disks that forget. Their world is a type of its own, which a program compiles only if it calls this.
+/// Adds the checks with disks that forget.
 #[inline]
 pub fn register_disk_faults(registry: &mut Registry) {
     register_quick(registry);
@@ -34,7 +30,7 @@ pub fn register_disk_faults(registry: &mut Registry) {
     registry.add(search(scopes::unopposed_clone()).violated("ND-S71", None));
 
     for (tier, says, model, seeds) in runs::tiered() {
-        let name = model.scope().name;
+        let name = model.name;
         let sampling =
             Sampling::new(PROTOCOL, "disks", model, Form::serde().dotted(BALLOT)).scope(name, says);
         registry
@@ -57,8 +53,8 @@ pub(crate) fn register_quick(registry: &mut Registry) {
 }
 
 #[inline]
-fn search((checked, faults): (Checked, DiskFaults)) -> Search<Forgetful> {
-    let name = checked.model.scope().name;
+fn search((checked, faults): (Checked, DiskFaults)) -> Search<Model> {
+    let name = checked.model.name;
     let bounds = format!("{}; {faults}", checked.bounds());
     let search =
         Search::new(PROTOCOL, "disks", forgetful(checked.model, faults), Form::serde().dotted(BALLOT));
@@ -71,7 +67,7 @@ fn search((checked, faults): (Checked, DiskFaults)) -> Search<Forgetful> {
 }
 
 #[inline]
-fn forgetful(model: Model, faults: DiskFaults) -> Forgetful {
+fn forgetful(model: Model, faults: DiskFaults) -> Model {
     model.disk_faults(faults).marking(|(disk, ()): &mut (Disk, ()), rollbacks| disk.rollbacks = rollbacks)
 }
 

@@ -61,7 +61,7 @@ pub(super) fn quarantine_lasts(claims: &mut Claims<Model>) {
     claims
         .always("ND-S73", text, |model, world| {
             for id in quarantined(world) {
-                let config = &model.scope().config.server.nodes[usize::from(id.0)];
+                let config = &model.config.server.nodes[usize::from(id.0)];
                 if Node::recover(config, id, &world.node(id).durable().0.kept).fault().is_none() {
                     return Err(format!("a restart would end the quarantine of server {id}"));
                 }

@@ -29,7 +29,7 @@ fn scope(name: &'static str, prelude: Prelude, victim: NodeId) -> Bounds {
 
 fn checked(mut scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
     scope.config.server.wiring.repeats_statements = true;
-    Checked { says, model: properties.iter().copied().fold(scope.world(), Model::claim) }
+    Checked { says, model: properties.iter().copied().fold(scope, Model::claim) }
 }
 
 /// The audit is off, as in a cluster with an older release, so only the log can show that a start number repeats.

@@ -68,7 +68,7 @@ fn keeps_majority(world: &State, membership: &Membership) -> bool {
 
 /// The servers of a world, with all links and without the messages in flight. Those that are down start from their disks.
 pub fn copy(model: &Model, world: &State) -> Cluster<Server> {
-    let mut setup = model.scope().config.server.clone();
+    let mut setup = model.config.server.clone();
     setup.wiring.dead_link = None;
     setup.wiring.reaches_clients = true;
     setup.wiring.has_heartbeats = true;
@@ -76,7 +76,7 @@ pub fn copy(model: &Model, world: &State) -> Cluster<Server> {
 
     let mut disks = Vec::new();
     let mut prepared = Vec::new();
-    for id in (0..model.scope().config.servers).map(NodeId) {
+    for id in (0..model.config.servers).map(NodeId) {
         let (Some(driver), Some(Member::Server(server))) = (world.node(id).driver(), world.machine(id))
         else {
             let disk = &world.node(id).durable().0;

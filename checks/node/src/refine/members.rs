@@ -98,7 +98,7 @@ pub fn layer(witness: Option<Witness>) -> Layer {
 #[inline]
 pub fn search(checked: Checked, witness: Option<Witness>) -> Search<Refining> {
     let mut layer = layer(witness);
-    if checked.model.scope().crash_takes == CrashLoss::Memory {
+    if checked.model.crash_takes == CrashLoss::Memory {
         layer = layer.waive(&["Wipe"], "no disk is lost");
     }
     super::search("members", checked, vec![layer])

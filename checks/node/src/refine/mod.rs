@@ -192,7 +192,7 @@ pub fn refining(model: Model, layers: Vec<Layer>) -> Refining {
 #[inline]
 pub fn search(name: &str, checked: Checked, layers: Vec<Layer>) -> Search<Refining> {
     let bounds = checked.bounds();
-    let scope = checked.model.scope().name;
+    let scope = checked.model.name;
 
     Search::new(
         PROTOCOL,

@@ -93,7 +93,7 @@ fn once_settled(
     meanwhile: fn(&mut Calm),
     mut judge: impl FnMut(&mut Calm) -> Result<(), String>,
 ) -> Result<(), String> {
-    let config = model.scope().config.server.nodes[0];
+    let config = model.config.server.nodes[0];
     let mut calm = Calm { cluster: copy(model, world), config, now: 0, connections: 0 };
     let mut last_fault = None;
 

@@ -30,7 +30,7 @@ fn scope(name: &'static str, prelude: Prelude) -> Bounds {
 /// `absent` lists the model's actions that the scope does not take.
 fn refining(scope: Bounds, says: &'static str, absent: &[&'static str]) -> (Checked, Layer) {
     let layer = layer_with_queries().only(&[]).waive(absent, ELSEWHERE);
-    (Checked { says, model: scope.world().claim(lease) }, layer)
+    (Checked { says, model: scope.claim(lease) }, layer)
 }
 
 /// With a timeout of eight ticks, the observer asks two ticks before its lease ends. So an answer can be late, and still count.
@@ -114,7 +114,7 @@ fn limits() -> (Checked, Layer) {
 
     let checked = Checked {
         says: "a follower's timeouts adapt to late answers; then a client is silent, or the follower is cut off",
-        model: scope.world().claim(keeps_silent_clients).claim(releases),
+        model: scope.claim(keeps_silent_clients).claim(releases),
     };
     (checked, layer_with_queries().only(&[]).waive_all_but(&["Query"], ELSEWHERE))
 }

@@ -28,7 +28,7 @@ fn slow_commit() -> Checked {
     let scope = with_ticks(prelude.scope("slow-commit").fifo(0), &[(LEADER, 6)]);
     Checked {
         says: "a client pipelines four writes, and the leader groups them after a slow commit",
-        model: scope.world().claim(lives),
+        model: scope.claim(lives),
     }
 }
 
@@ -43,7 +43,7 @@ fn repeating(name: &'static str, nodes: Vec<Config>, timer: TimerKind) -> Bounds
 fn entries() -> Checked {
     Checked {
         says: "a leader repeats a proposal that is late or lost, and sends a marker behind it",
-        model: repeating("transit-entries", without_retries(2, 0), TimerKind::Resend).world().claim(lives),
+        model: repeating("transit-entries", without_retries(2, 0), TimerKind::Resend).claim(lives),
     }
 }
 
@@ -52,6 +52,6 @@ fn chunks() -> Checked {
     let nodes = snapshotting(without_retries(1, 1), LEADER);
     Checked {
         says: "an observer asks again for a snapshot whose chunks are late or lost",
-        model: repeating("transit-chunks", nodes, TimerKind::Heartbeat).world().claim(lives),
+        model: repeating("transit-chunks", nodes, TimerKind::Heartbeat).claim(lives),
     }
 }

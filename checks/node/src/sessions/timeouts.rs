@@ -47,7 +47,7 @@ fn refining(
     properties: &[Property],
     absent: &[&'static str],
 ) -> (Checked, Layer) {
-    let model = properties.iter().copied().fold(scope.world(), Model::claim);
+    let model = properties.iter().copied().fold(scope, Model::claim);
     (Checked { says, model }, layer().waive(absent, ELSEWHERE))
 }
 

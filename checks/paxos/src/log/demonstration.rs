@@ -50,7 +50,7 @@ pub fn wild() -> Refining {
     // Disable pre-votes, because with them two replicas hardly ever campaign against each other.
     scope.config.core.pre_vote = false;
     let mapping = RefinesLog::new(scope.replicas, scope.crashes);
-    Refinement::new(Model::new(scope).claim(claims), OnWorld(mapping))
+    Refinement::new(scope.claim(claims), OnWorld(mapping))
 }
 
 fn claims(claims: &mut Claims<Model>) {
@@ -62,7 +62,7 @@ fn claims(claims: &mut Claims<Model>) {
 /// slot.
 fn survives(model: &Model, world: &World) -> bool {
     let (left, ghost) = (world.left(), world.ghost());
-    let NetworkKind::Lossy { drops, duplicates } = model.scope().network else { return false };
+    let NetworkKind::Lossy { drops, duplicates } = model.network else { return false };
     let faults = left.drops < drops && left.duplicates < duplicates;
     let first = Slot(0);
     let proposers: Set<_> =

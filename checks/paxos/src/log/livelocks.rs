@@ -26,7 +26,7 @@ const FIRST: NodeId = NodeId(0);
 /// The cluster of a scope of this module, with its liveness claims. A failed link need not heal.
 pub fn model(scope: Scope) -> Model {
     let has_links = scope.links > 0;
-    let model = fair::claims(Model::new(scope));
+    let model = fair::claims(scope);
     if has_links { model.not_assuming("heal") } else { model }
 }
 

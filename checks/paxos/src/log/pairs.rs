@@ -244,7 +244,7 @@ fn scope(name: &'static str, pair: Pair) -> Scope {
 /// Requests go to leaders. The first goes to a fixed one, and only in a failover is that the outsider.
 fn model(scope: Scope, pair: Pair) -> Model {
     let first = if has(pair, FAILOVER) { OUTSIDER } else { FIRST };
-    let model = Model::new(scope).asking(move |world, node, _| {
+    let model = scope.asking(move |world, node, _| {
         let is_first_request = world.left().next_request == 0;
         leads(world, node) && (node == first || (!is_first_request && node != OUTSIDER))
     });

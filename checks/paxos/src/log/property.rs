@@ -41,7 +41,7 @@ type AddClaims = fn(&mut Claims<Model>);
 ///
 /// If the scope has per-role timer budgets.
 pub fn claims(mut model: Model) -> Model {
-    let scope = model.scope();
+    let scope = &model;
     assert!(
         scope.role_timers.is_empty(),
         "expected one budget for each kind of timer, found per-role budgets"
@@ -83,7 +83,7 @@ pub fn claims(mut model: Model) -> Model {
             model = model.claim(claims);
         }
     }
-    if model.scope().crashes > 0 {
+    if model.crashes > 0 {
         model = model.claim(faults::claims)
     }
     model
@@ -114,7 +114,7 @@ fn observes(claims: &mut Claims<Model>) {
 
 /// The node at which `event` happens, if that node is an observer.
 fn observer(model: &Model, event: &Event) -> Option<NodeId> {
-    event.node().filter(|node| !model.scope().config.core.members().votes(*node))
+    event.node().filter(|node| !model.config.core.members().votes(*node))
 }
 
 fn observer_learns(step: &Step) -> bool {
@@ -167,7 +167,7 @@ fn proposes(step: &Step) -> bool {
 }
 
 fn in_window(step: &Step) -> Result<(), String> {
-    let window = u64::from(step.model.scope().config.core.peer_window);
+    let window = u64::from(step.model.config.core.peer_window);
     // The window starts no lower than `floor`, the first slot that the ballot proposes. Earlier slots are
     // chosen, and the leader does not know which replicas have them.
     let has = |node: NodeId, floor: Slot| {
@@ -240,7 +240,7 @@ fn votes_after_restart(_: &Model, world: &World) -> bool {
 fn activity(step: &Step) -> String {
     let acts = step.seen().into_iter().filter_map(|seen| match seen {
         Observation::Sent { to, message } => {
-            Some(format!("sends {} to replica {to}", step.model.scope().call?(&message)))
+            Some(format!("sends {} to replica {to}", step.model.call?(&message)))
         }
         Observation::Durable(Write::Promise(ballot)) => Some(format!("promises ballot {ballot}")),
         Observation::Durable(Write::Accept { ballot, .. }) => Some(format!("votes at ballot {ballot}")),

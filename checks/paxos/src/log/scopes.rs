@@ -57,24 +57,24 @@ fn scope(name: &'static str, window: u32, campaigns: u8, commands: u8) -> Scope 
 
 /// Two slots, two campaigns: a leader change with two slots in flight, holes filled with no-ops. No crash.
 pub fn holes() -> Scope {
-    Scope { bound: Some(("2 slots", slots::<2>)), dead: Some(dead), ..scope("holes", 2, 2, 2) }
+    Scope { dead: Some(dead), ..scope("holes", 2, 2, 2) }.bound("2 slots", slots::<2>)
 }
 
 /// Like [`holes`], but a client retries a refused command. For random walks.
 pub fn persistent_holes() -> Scope {
-    Scope { requests: Vec::new(), clients: Some((16, persistent::<2>)), ..holes() }
+    Scope { requests: Vec::new(), ..holes() }.clients(16, persistent::<2>)
 }
 
 /// Two slots and one leader, which sends commit messages. A replica that misses a slot requests it.
 pub fn gap() -> Scope {
-    let mut scope = Scope { bound: Some(("2 slots", slots::<2>)), ..scope("gap", 2, 1, 2) };
+    let mut scope = scope("gap", 2, 1, 2).bound("2 slots", slots::<2>);
     scope.config.core.commit_messages = true;
     scope
 }
 
 /// Two slots and two leaders, which send commit messages. This covers learning across a leader change.
 pub fn two_slots() -> Scope {
-    let mut scope = Scope { bound: Some(("2 slots", slots::<2>)), ..scope("two-slots", 2, 2, 2) };
+    let mut scope = scope("two-slots", 2, 2, 2).bound("2 slots", slots::<2>);
     scope.dead = Some(dead);
     scope.config.core.commit_messages = true;
     scope
@@ -97,12 +97,12 @@ pub fn parts() -> Scope {
 /// Two slots, two campaigns and three commands. With a third command, a leader that loses a slot's value can
 /// propose a different one in that slot.
 pub fn three_commands() -> Scope {
-    Scope { bound: Some(("2 slots", slots::<2>)), dead: Some(dead), ..scope("three-commands", 2, 2, 3) }
+    Scope { dead: Some(dead), ..scope("three-commands", 2, 2, 3) }.bound("2 slots", slots::<2>)
 }
 
 /// One slot, three ballots, two values.
 pub fn duel() -> Scope {
-    Scope { bound: Some(("1 slot", slots::<1>)), ..scope("duel", 1, 3, 2) }
+    scope("duel", 1, 3, 2).bound("1 slot", slots::<1>)
 }
 
 /// Like [`duel`], with two ballots.
@@ -118,13 +118,13 @@ pub fn short_crash() -> Scope {
 /// One slot, two campaigns, and one crash that loses any suffix of the unsynced writes.
 pub fn crash() -> Scope {
     Scope {
-        bound: Some(("1 slot", slots::<1>)),
         crashes: 1,
         foretold: true,
         persistence: Persistence::Asynchronous,
         dead: Some(dead),
         ..scope("crash", 1, 2, 2)
     }
+    .bound("1 slot", slots::<1>)
 }
 
 /// The state constraint of [`late_vote`]: one slot, only replica 0 may crash, and replica 1 never campaigns.
@@ -140,7 +140,7 @@ fn one_crashes(world: &World) -> bool {
 /// learns the second leader's value while the first leader's proposal is still in flight.
 pub fn late_vote() -> Scope {
     let words = "1 slot, only replica 0 may crash, replica 1 never campaigns";
-    let mut scope = Scope { name: "late-vote", bound: Some((words, one_crashes)), ..crash() };
+    let mut scope = Scope { name: "late-vote", ..crash() }.bound(words, one_crashes);
     scope.config.core.commit_messages = true;
     scope
 }
@@ -171,7 +171,7 @@ pub fn wild() -> Scope {
     let mut scope = Scope::new("wild", 3, Setup::of(config)).no_other_timers();
     scope.timers =
         Map::from([(TimerKind::Election, 12), (TimerKind::Heartbeat, 12), (TimerKind::Resend, 20)]);
-    scope.clients = Some((80, persistent::<40>));
+    scope = scope.clients(80, persistent::<40>);
     scope.crashes = 4;
     scope.crash_within = true;
     scope.persistence = Persistence::Asynchronous;

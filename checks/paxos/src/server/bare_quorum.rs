@@ -22,7 +22,7 @@ fn seed(step: &Step) -> Option<u64> {
 /// The client asks again only after a refusal, since a further command could end a stall.
 fn opens_a_session(step: &Step) -> Result<(), String> {
     let Some(seed) = seed(step) else { return Ok(()) };
-    let healing = healing(&step.model.scope().config.server.log, seed);
+    let healing = healing(&step.model.config.server.log, seed);
     let has_stopped = |server: &Wrapped| server.inner().replica().is_stopped();
     let mut ending = Ending::new(step.model, step.after, &healing, TimerKind::Election, has_stopped);
     let mut pending: Option<RequestId> = None;

@@ -68,7 +68,7 @@ pub fn wild() -> Scope {
         (TimerKind::Resend, 255),
         (TimerKind::Capture, 255),
     ]);
-    scope.clients = Some((2_000, ask_anything));
+    scope = scope.clients(2_000, ask_anything);
     scope.crashes = 100;
     scope.crash_within = true;
     scope.comeback = RestartPolicy::Later;
@@ -97,20 +97,20 @@ fn ask_anything(world: &World, asks: &mut Vec<Asked>) {
 /// Two slots, two campaigns, and one client with one command that it may send twice. Returns the scope and
 /// its description.
 pub fn retry() -> (Scope, &'static str) {
-    let scope = Scope { clients: Some((2, ask_once_and_again)), ..small("retry", 2, 0) };
+    let scope = small("retry", 2, 0).clients(2, ask_once_and_again);
     (scope, "a command that is sent again, to the same leader or the next, takes effect once")
 }
 
 /// One slot, two campaigns, a command, and a read after its response.
 pub fn read() -> (Scope, &'static str) {
-    let scope = Scope { clients: Some((2, ask_and_read)), ..small("read", 1, 1) };
+    let scope = small("read", 1, 1).clients(2, ask_and_read);
     (scope, "a read sees every command answered before it, even if an old leader still believes it leads")
 }
 
 /// One campaign, and more sessions than the client table can hold. One of the sessions has sent a command.
 pub fn sessions() -> (Scope, &'static str) {
-    let mut scope = Scope { clients: Some((4, ask_for_sessions)), ..small("sessions", 1, 0) };
-    scope.bound = Some(("only replica 0 leads, replica 2 never votes", led_by_the_first));
+    let mut scope = small("sessions", 1, 0).clients(4, ask_for_sessions);
+    scope = scope.bound("only replica 0 leads, replica 2 never votes", led_by_the_first);
     scope.timers.insert(TimerKind::Election, 1);
     (scope, "a session in use is not evicted while there are unused ones")
 }
@@ -190,6 +190,6 @@ pub fn planted(defect: Defect, mut scope: Scope) -> Scope {
 /// The model of the servers within `scope`, with every claim.
 pub fn model(scope: Scope) -> Model {
     let may_heal = scope.partitions > 0;
-    let model = Model::new(scope).claim(claims);
+    let model = scope.claim(claims);
     if may_heal { model.claim(at_last) } else { model }
 }

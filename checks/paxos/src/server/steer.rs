@@ -18,7 +18,7 @@ pub(super) fn pick(model: &Model, world: &World, random: &mut Random) -> Option<
     // Pick again if no event of the picked kind is enabled in this world (`None`).
     (0..100).find_map(|_| match random.below(1000) {
         0..5 => crash(world, random),
-        5..10 if model.scope().crash_within => crash_during(model, world, random),
+        5..10 if model.crash_within => crash_during(model, world, random),
         10..40 => steer::restart(world, random),
         40..50 => steer::links(model, world, random),
         _ => plain(model, world, random),

@@ -29,7 +29,7 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
 /// A random run has no end, so every eighth request begins one, if the voting disks are a quorum.
 fn healing(step: &Step) -> Option<Healing> {
     let Event::Request { id, .. } = step.event else { return None };
-    let config = &step.model.scope().config;
+    let config = &step.model.config;
     let world = step.after;
     if id.0 % 8 != 3 || config.twin.is_some() || world.ghost().reader.has_lost_majority {
         return None;
@@ -42,7 +42,7 @@ fn healing(step: &Step) -> Option<Healing> {
 
 /// The default quorums of configuration 0 also count the observers.
 fn quorum_size(model: &Model, world: &World, voters: &[NodeId]) -> usize {
-    let settings = &model.scope().config.settings;
+    let settings = &model.config.settings;
     let have_entered = voters.iter().all(|node| world.node(*node).durable().inner.history.entered > 0);
     let quorums = if have_entered { settings.new_quorums } else { settings.server.log.quorums };
     quorums.prepare.max(quorums.accept).into()

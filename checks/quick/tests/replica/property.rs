@@ -71,18 +71,18 @@ pub(super) fn answers(claims: &mut Claims<Model>) {
 fn is_sampled(step: &Step) -> bool {
     matches!(step.event, Event::Request { id, .. } if id.0 % 8 == 7)
         && step.after.ghost().reader.draining.is_empty()
-        && !is_between_clusters(&step.model.scope().config, step.after)
+        && !is_between_clusters(&step.model.config, step.after)
 }
 
 fn settles(step: &Step) -> bool {
     let seldom = Timer::Log(TimerKind::Election);
-    let links_stay_down = has_moved(&step.model.scope().config, step.after);
+    let links_stay_down = has_moved(&step.model.config, step.after);
     let timers = LivenessTimers { rounds: ROUNDS, seldom, links_stay_down, is_settled };
     !is_sampled(step) || step.model.settles(step.after, &timers)
 }
 
 fn is_settled(model: &Model, world: &World) -> bool {
-    let config = &model.scope().config;
+    let config = &model.config;
     let members = config.settings.server.log.members();
     let ghost = world.ghost();
 

@@ -54,7 +54,7 @@ fn model(case: Case) -> Steered<Refining<Reader>> {
     }
 
     let scope = Scope { crash_takes: CrashLoss::Either, disk: Disk::blank, reduced: false, ..scope };
-    let world = scope.world().forgetting().claim(property::answers).claim(bare_quorum::claims);
+    let world = scope.forgetting().claim(property::answers).claim(bare_quorum::claims);
     let model = refining(world.claim(membership::claims).claim(audit::claims), &[]);
     let premises = case.clone();
     Steered::new(model, move |model, world, random| propose(&case, model.concrete(), world, random))

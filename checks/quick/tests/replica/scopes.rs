@@ -23,7 +23,7 @@ pub(super) fn refining(world: Model, absent: &[&'static str]) -> Refining<Reader
     let mut waived = Vec::from_iter(absent.iter().map(waiver("the property test `paxos-replica` takes it")));
     waived.extend(["Evict", "Refuse"].iter().map(waiver("a request of an evicted session counts as lost")));
 
-    let mapping = RefinesAgreed::new(world.scope().replicas as u8, &waived);
+    let mapping = RefinesAgreed::new(world.replicas as u8, &waived);
     Refinement::new(world.claim(property::refusals), OnWorld(mapping))
 }
 
@@ -72,12 +72,8 @@ pub(super) fn register(registry: &mut Registry) {
 
     for (scope, says, absent) in scopes {
         let name = scope.name;
-        let search = Search::new(
-            PROTOCOL,
-            MODEL,
-            refining(scope.world().claim(property::forwards), absent),
-            Form::debug(),
-        );
+        let search =
+            Search::new(PROTOCOL, MODEL, refining(scope.claim(property::forwards), absent), Form::debug());
         let search = search.scope(name, says).kind("refinement");
         registry.add(search.only(&["refines", "refusals", "forwarded", "PX-S13", "PX-S14", "PX-S17"]));
     }

@@ -22,7 +22,7 @@ const PROPOSALS: usize = 2;
 const MAX_PICKS: usize = 400;
 
 pub(super) fn propose(case: &Case, model: &Model, world: &World, random: &mut Random) -> Vec<Event> {
-    if let Some(event) = forced(case, &model.scope().config, world) {
+    if let Some(event) = forced(case, &model.config, world) {
         return vec![event];
     }
 
@@ -36,7 +36,7 @@ pub(super) fn propose(case: &Case, model: &Model, world: &World, random: &mut Ra
 
 /// Whether [`propose`] can draw this event, which is enabled.
 pub(super) fn allows(case: &Case, model: &Model, world: &World, event: &Event) -> bool {
-    let config = &model.scope().config;
+    let config = &model.config;
     if let Some(forced) = forced(case, config, world) {
         return *event == forced;
     }
@@ -74,7 +74,7 @@ fn forced(case: &Case, config: &Config, world: &World) -> Option<Event> {
 }
 
 fn pick(case: &Case, model: &Model, world: &World, random: &mut Random) -> Option<Event> {
-    let config = &model.scope().config;
+    let config = &model.config;
     match random.below(2_000) {
         0..6 if case.has(Fault::Crashes) || case.has(Fault::Upgrade) => steer::crash(world, None, random),
         // A drained replica is idle until it restarts.

@@ -69,7 +69,7 @@ impl Deployment {
         };
 
         let scope = Scope::<Computer, History>::new("deployment", setup.client().0 + 1, setup);
-        let timed = Timed::new(scope.roles(Computer::role).fifo(0).world())
+        let timed = Timed::new(scope.roles(Computer::role).fifo(0))
             .timers(|computer, (), _| computer.timer())
             .polling(POLL_PERIOD)
             .showing(view::summary);

@@ -38,7 +38,7 @@ fn restore(model: &Model, world: &State) -> Result<(), String> {
     }
 
     let seed = Seed::restored(&backup, JUMP).map_err(|error| format!("the backup is refused: {error}"))?;
-    let nodes = model.scope().config.server.nodes[..FOUNDERS.into()].to_vec();
+    let nodes = model.config.server.nodes[..FOUNDERS.into()].to_vec();
     let disks = (0..FOUNDERS).map(|server| seeded_disk(&seed, server)).collect();
     let mut cluster = start::elected_on(nodes, disks);
 

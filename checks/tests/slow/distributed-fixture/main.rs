@@ -68,12 +68,12 @@ fn worlds(registry: &mut Registry) {
     let scope = |name| lottery::scope(name, 10);
     let wrong = Scope { dead: Some(|_, _, sent| sent.message == Message::Notice), ..scope("wrongly-dead") };
     for scope in [scope("unforeseen").clients(1, lottery::cheer), wrong] {
-        registry.add(Search::refinement("worlds", "lottery", scope.world(), Prize));
+        registry.add(Search::refinement("worlds", "lottery", scope, Prize));
     }
 }
 
 fn random_runs(registry: &mut Registry) {
-    let world = Refinement::new(lottery::scope("rare", 3).world().forgetting(), OnWorld(Prize));
+    let world = Refinement::new(lottery::scope("rare", 3).forgetting(), OnWorld(Prize));
     registry
         .add(runs("random", "counts", 3, Quirk::None).tally(|_, last| vec![("first", last[0].into())]))
         .add(runs("random", "expected", 2, Quirk::Breaks([2, 2, 2, 2, 0, 0])).violated("safe"))

@@ -1,5 +1,6 @@
 //! [`Mapped`]: a specification that takes the steps which a mapping names.
 
+use quorate::spec::hooks::Hooks;
 use crate::error::{Error, Result, or_stop};
 use crate::liveness::Liveness;
 use crate::program::{self, Program, Refusal, Unjudged};
@@ -182,6 +183,10 @@ impl Model for Mapped {
 }
 
 impl Spec for Mapped {
+    fn hooks(&self) -> &dyn Hooks<Self::State, Self::Action> {
+        self
+    }
+
     fn kinds(&self) -> Vec<Kind> {
         self.program.kinds()
     }
@@ -195,10 +200,6 @@ impl Spec for Mapped {
         self.add_claims(claims);
     }
 
-    fn atoms(&self, before: &State, after: &State) -> Atoms {
-        self.liveness.atoms(before, after)
-    }
-
     fn is_guarded(&self) -> bool {
         true
     }
@@ -206,6 +207,12 @@ impl Spec for Mapped {
     fn refusal(&self, state: &State, formula: &Formula) -> Option<String> {
         let refusal = self.why_not(state, formula)?;
         Some(format!("{} does not allow `{formula:?}`: {refusal}", self.program.sources().modules.root))
+    }
+}
+
+impl Hooks<State, Formula> for Mapped {
+    fn atoms(&self, before: &State, after: &State) -> Atoms {
+        self.liveness.atoms(before, after)
     }
 
     fn has_places(&self) -> bool {

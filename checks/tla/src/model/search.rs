@@ -1,5 +1,6 @@
 //! [`Tla`]: a specification as a model, which is searched as TLC searches it.
 
+use quorate::spec::hooks::Hooks;
 use super::mapped::{Formula, Mapped};
 use super::transition::{Expansion, Step, Transition};
 use crate::compile::Resolver;
@@ -309,6 +310,10 @@ impl Model for Tla {
 }
 
 impl Spec for Tla {
+    fn hooks(&self) -> &dyn Hooks<Self::State, Self::Action> {
+        self
+    }
+
     /// A kind that is never taken fails a check, but TLC accepts an action that is never enabled. So all steps have one
     /// kind, and a caveat names such an action.
     fn kinds(&self) -> Vec<Kind> {
@@ -348,10 +353,6 @@ impl Spec for Tla {
 
     fn fairness(&self) -> Vec<Fairness> {
         self.search().liveness.as_ref().map_or_else(Vec::new, |liveness| liveness.fairness.clone())
-    }
-
-    fn atoms(&self, before: &State, after: &State) -> Atoms {
-        self.search().liveness.as_ref().map_or_else(Atoms::default, |liveness| liveness.atoms(before, after))
     }
 
     fn reduced_copy(&self) -> Option<Tla> {
@@ -443,6 +444,16 @@ impl Spec for Tla {
         remarks
     }
 
+    fn is_same(&self, one: &State, other: &State) -> bool {
+        one == other
+    }
+}
+
+impl Hooks<State, Transition> for Tla {
+    fn atoms(&self, before: &State, after: &State) -> Atoms {
+        self.search().liveness.as_ref().map_or_else(Atoms::default, |liveness| liveness.atoms(before, after))
+    }
+
     fn has_places(&self) -> bool {
         true
     }
@@ -458,10 +469,6 @@ impl Spec for Tla {
 
     fn own_validator(&self) -> Option<Box<dyn Any>> {
         Some(Box::new(log::validator(self.program())))
-    }
-
-    fn is_same(&self, one: &State, other: &State) -> bool {
-        one == other
     }
 }
 

@@ -63,8 +63,8 @@ fn the_states_of_a_symmetry_class_list_their_steps_in_one_order() {
 
 #[test]
 fn a_view_keeps_a_search_on_one_thread() {
-    assert!(counters("NEXT Noted VIEW Counts").needs_one_thread());
-    assert!(!counters("NEXT Next SYMMETRY Alike").needs_one_thread());
+    assert!(counters("NEXT Noted VIEW Counts").hooks().needs_one_thread());
+    assert!(!counters("NEXT Next SYMMETRY Alike").hooks().needs_one_thread());
 }
 
 #[test]

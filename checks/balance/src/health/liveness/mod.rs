@@ -72,7 +72,7 @@ pub(crate) fn register(registry: &mut Registry) {
 fn search(scope: Scope<Party>, says: &str) -> Search<Model> {
     let (name, bounds) = (scope.name, scope.to_string());
     let claims = if scope.config.health.reap_ms > 0 { reaping } else { readmission };
-    Search::new(PROTOCOL, "probing", scope.world().claim(claims), Form::serde())
+    Search::new(PROTOCOL, "probing", scope.claim(claims), Form::serde())
         .scope(name, says)
         .bound("scope", bounds)
         .in_tier(Tier::Full)

@@ -4,6 +4,7 @@
 
 use super::boxed::{Action, AnyState, State, States};
 use super::{Comparison, Erased};
+use crate::engine::covering;
 use crate::engine::expand::representation::{Flaws, Keep, Plain};
 use crate::engine::expand::{Buffers, Notes, Rules, Visit};
 use crate::engine::hash_audit::Audit;
@@ -18,6 +19,7 @@ use crate::expansion::Expansion;
 use crate::unreduced::Unreduced;
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Fairness, Kind, Remarks};
+use std::time::Instant;
 
 /// Searches the type-erased model, identifying states by hash.
 pub(crate) fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report<Erased<'m>> {
@@ -207,6 +209,21 @@ impl<'m> Subject<Erased<'m>> for ByObject {
 
     fn omitted(self, model: &Erased<'m>, state: &State, next: Option<&Action>) -> Option<Action> {
         model.0.omitted(state, next)
+    }
+
+    fn covers_after(self, model: &Erased<'m>, options: &Options) -> Option<u64> {
+        let covering = model.0.covering().filter(|_| model.bound().is_none())?;
+        covering::applies(&self.claims(model), options).then_some(covering.after_steps)
+    }
+
+    fn skip_covered(
+        self,
+        model: &Erased<'m>,
+        options: &Options,
+        began: Instant,
+        begun: Report<Erased<'m>>,
+    ) -> Option<Report<Erased<'m>>> {
+        covering::search(model, options, began, begun)
     }
 
     fn is_fault(self, model: &Erased<'m>, action: &Action) -> bool {

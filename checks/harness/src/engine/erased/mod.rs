@@ -12,6 +12,7 @@
 pub(super) mod boxed;
 pub(super) mod deviations;
 pub(super) mod instance;
+mod numbering;
 mod phases;
 
 use super::expand::{Lists, Notes, Rules, Visit};
@@ -28,6 +29,7 @@ use crate::guard::quietly;
 use crate::steps::converted;
 use boxed::{Action, AnyState, State, States};
 use deviations::{Bound, Deviations};
+use quorate_spec::hooks::Covering;
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Claims, Fairness, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
 use stateright::Model;
@@ -116,6 +118,7 @@ pub(super) trait Object: Sync {
     fn sharpen(&self) -> bool;
     fn try_reduction(&self, transitions: u64) -> bool;
     fn omitted(&self, state: &State, next: Option<&Action>) -> Option<Action>;
+    fn covering(&self) -> Option<Covering<'_, State, Action>>;
 
     fn is_fault(&self, action: &Action) -> bool;
     fn is_stutter(&self, before: &State, after: &State) -> bool;
@@ -370,6 +373,10 @@ where
 
     fn omitted(&self, state: &State, next: Option<&Action>) -> Option<Action> {
         self.subject.omitted(self.model, state.typed(), next.map(Action::typed)).map(Action::new)
+    }
+
+    fn covering(&self) -> Option<Covering<'_, State, Action>> {
+        self.subject.covering(self.model).map(numbering::erased)
     }
 
     fn is_fault(&self, action: &Action) -> bool {

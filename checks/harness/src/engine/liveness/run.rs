@@ -162,7 +162,7 @@ pub(crate) fn truth_at_end<M: Spec<Action: Clone>>(
         let is_goal = goal.holds(model, state);
         let is_premise = claim.premise_at(model, state);
         let next = run.steps.get(index).map_or(end, |(_, next)| next);
-        let atoms = if claim.is_formula() { model.atoms(state, next) } else { Atoms::default() };
+        let atoms = if claim.is_formula() { model.hooks().atoms(state, next) } else { Atoms::default() };
         // A run that stays in one state needs no fingerprints.
         visits.push(Visit { is_goal, is_premise, atoms, ..Visit::default() });
     }

@@ -155,7 +155,7 @@ impl<M: Model> Report<M> {
     pub(crate) fn failures_unless(&self, accepts_bound: bool) -> Vec<String> {
         let is_accepted = accepts_bound && self.deviations.is_some();
         let mut list = if is_accepted { Vec::new() } else { self.ended_badly() };
-        if self.findings.is_empty() {
+        if self.lacks_claims() {
             list.push("the model has no claims".to_owned());
         }
 
@@ -190,6 +190,12 @@ impl<M: Model> Report<M> {
             list.push(format!("{id}: undecided ({why})"));
         }
         list
+    }
+
+    /// Whether nothing was checked, for lack of claims. Code is still checked for panics, unless the search stops as soon
+    /// as all claims are decided.
+    pub(crate) fn lacks_claims(&self) -> bool {
+        self.findings.is_empty() && (!self.runs_code || matches!(self.ended, Ended::Stopped))
     }
 
     /// Whether the search was complete, every claim was triggered and holds (or is reached), and every kind of action
@@ -257,7 +263,10 @@ impl<M: Model> Report<M> {
             plural(self.transitions, "step"),
             format!("depth {}", self.depth),
             format!("{:.1} s", self.wall_seconds),
-            format!("claims {}", claims.collect::<Vec<_>>().join(", ")),
+            match self.findings.len() {
+                0 => "no claims".to_owned(),
+                _ => format!("claims {}", claims.collect::<Vec<_>>().join(", ")),
+            },
         ];
 
         if self.outside > 0 {
@@ -279,6 +288,11 @@ impl<M: Model> Report<M> {
         for finding in self.findings.iter_mut().filter(|finding| finding.verdict.run().is_none()) {
             finding.verdict = Verdict::Unsound { why: why.clone() };
         }
+    }
+
+    /// Whether no test of the model's determinism, its `Hash` or its symmetry has failed.
+    pub(super) fn has_sound_premises(&self) -> bool {
+        self.impure.is_empty() && self.sample.failures().is_empty() && self.asymmetries.is_empty()
     }
 
     /// The reason to give if the claim of `finding` is vacuous, unless that is the usual one.

@@ -66,14 +66,25 @@ where
         let mut searches = 1;
         let mut stage = 0;
         let mut unreduced = None;
+        let mut covers_after = subject.covers_after(model, options);
         loop {
             let _limit = GraphLimit::set(STAGES[stage]);
             // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
             // sample.
-            let search = Search { began, ..Search::new(model, keep, subject, options) };
+            let search = Search { began, covers_after, ..Search::new(model, keep, subject, options) };
             let mut report = search_once(&search);
             cpu_seconds += report.cpu_seconds;
             wall_seconds += report.wall_seconds;
+
+            if covers_after.is_some() && !report.remarks.again && needs_reduction(&report, options, began) {
+                covers_after = None;
+                let covered =
+                    report.has_sound_premises().then(|| subject.skip_covered(model, options, began, report));
+                let Some(Some(covered)) = covered else { continue };
+                cpu_seconds += covered.cpu_seconds;
+                wall_seconds += covered.wall_seconds;
+                return covered;
+            }
 
             if search.unprepared.get().is_some() && !report.remarks.again {
                 report = furthest(unreduced.take(), report);
@@ -366,15 +377,15 @@ fn collision_odds(states: u64) -> f64 {
 }
 
 /// The results of a search that all verdicts share.
-struct Facts<'a, M: Model> {
-    ended: &'a Ended<M>,
-    unique_states: u64,
-    depth: u32,
-    odds: f64,
+pub(crate) struct Facts<'a, M: Model> {
+    pub(crate) ended: &'a Ended<M>,
+    pub(crate) unique_states: u64,
+    pub(crate) depth: u32,
+    pub(crate) odds: f64,
 }
 
 /// The verdict of a claim for which the search found neither a counterexample nor a witness.
-fn undecided<M: Model>(claim: &Claim<M>, triggers: u64, facts: &Facts<'_, M>) -> Verdict<M> {
+pub(crate) fn undecided<M: Model>(claim: &Claim<M>, triggers: u64, facts: &Facts<'_, M>) -> Verdict<M> {
     let is_sometimes = matches!(claim.shape(), Shape::Sometimes(_));
     let bounded = |limit: &str, frontier| Verdict::Bounded { limit: limit.to_owned(), frontier };
     match facts.ended {

@@ -20,7 +20,7 @@ pub(super) mod interrupt;
 pub(super) mod level;
 mod level_end;
 pub(super) mod omitted_steps;
-mod replay;
+pub(super) mod replay;
 pub(super) mod resources;
 pub(super) mod watchdog;
 pub(super) mod worker;
@@ -115,6 +115,8 @@ pub(super) struct Search<'a, M: Model, K, S> {
     pub(super) began: Instant,
     /// The limit that has kept the model from preparing its reduction, if any.
     pub(super) unprepared: OnceLock<String>,
+    /// The number of steps after which this attempt hands over to a search that skips covered states.
+    pub(super) covers_after: Option<u64>,
 }
 
 impl<'a, M, K, S> Search<'a, M, K, S>
@@ -136,6 +138,7 @@ where
             purity: Purity::new(),
             began: Instant::now(),
             unprepared: OnceLock::new(),
+            covers_after: None,
         }
     }
 
@@ -294,7 +297,8 @@ where
     /// the depth counts every step, so it excludes the latter.
     fn starts_again_reduced(&self, transitions: u64, control: &Control<'_>) -> bool {
         let is_pressed = || resources::is_pressed(&self.options.limits, self.began, control.initial_bytes);
-        if GraphLimit::is_outgrown(transitions, &is_pressed) {
+        let is_large = self.covers_after.is_some_and(|steps| transitions >= steps);
+        if is_large || GraphLimit::is_outgrown(transitions, &is_pressed) {
             return true;
         }
 

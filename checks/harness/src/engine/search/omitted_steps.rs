@@ -156,7 +156,7 @@ fn pad_all<M: Model<State: Clone, Action: Clone>>(
 }
 
 /// Examines `state` as an unreduced search does. Returns the action that panics, if it is one, and the message.
-fn first_panic<M: Model<Action: Clone>>(
+pub(in crate::engine) fn first_panic<M: Model<Action: Clone>>(
     model: &M,
     subject: impl Subject<M>,
     claims: &[Claim<M>],
@@ -168,7 +168,14 @@ fn first_panic<M: Model<Action: Clone>>(
         }
 
         for action in steps::offers(model, state) {
-            if let Err(message) = quietly(|| model.next_state(state, action.clone())) {
+            let take = || {
+                let next = model.next_state(state, action.clone())?;
+                for claim in claims {
+                    claim.over_step(model, state, &action, &next);
+                }
+                Some(())
+            };
+            if let Err(message) = quietly(take) {
                 return Some((Some(action), message));
             }
         }

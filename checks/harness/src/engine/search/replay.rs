@@ -146,7 +146,7 @@ where
 }
 
 /// Whether the last state or step of `run` violates `claim` or, for a `sometimes` claim, satisfies it.
-pub(super) fn shows<M: Model>(model: &M, claim: &Claim<M>, run: &Run<M>) -> bool
+pub(crate) fn shows<M: Model>(model: &M, claim: &Claim<M>, run: &Run<M>) -> bool
 where
     M::State: Clone,
 {

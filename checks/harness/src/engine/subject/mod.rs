@@ -2,10 +2,13 @@
 
 pub(super) mod step_label;
 
+use super::{Options, Report};
 use crate::{atomic_writes, stated};
+use quorate_spec::hooks::{Covering, Previews};
 use quorate_spec::temporal::Atoms;
-use quorate_spec::{Claim, Fairness, Kind, Previews, Remarks, Spec};
+use quorate_spec::{Claim, Fairness, Kind, Remarks, Spec};
 use stateright::Model;
+use std::time::Instant;
 use step_label::{Class, Label};
 
 /// Supplies a search with a model's claims and kinds of action.
@@ -74,6 +77,27 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
 
     /// Lists the fingerprints of successors that the model need not build.
     fn preview(self, _model: &M, _state: &M::State, _actions: &[M::Action], _previews: &mut Previews) {}
+
+    /// The means to skip covered states, if the model has them.
+    fn covering(self, _model: &M) -> Option<Covering<'_, M::State, M::Action>> {
+        None
+    }
+
+    /// The number of steps after which a search with these options goes on with [`Subject::skip_covered`], if it does.
+    fn covers_after(self, _model: &M, _options: &Options) -> Option<u64> {
+        None
+    }
+
+    /// Completes the search `begun` by skipping covered states; `None` if that has turned out not to apply.
+    fn skip_covered(
+        self,
+        _model: &M,
+        _options: &Options,
+        _began: Instant,
+        _begun: Report<M>,
+    ) -> Option<Report<M>> {
+        None
+    }
 
     /// Whether the action is a fault. A run is never forced to take a fault.
     fn is_fault(self, _model: &M, _action: &M::Action) -> bool {
@@ -157,28 +181,32 @@ impl<M: Spec> Subject<M> for BySpec {
     }
 
     fn needs_one_thread(self, model: &M) -> bool {
-        model.needs_one_thread()
+        model.hooks().needs_one_thread()
     }
 
     fn is_void(self, model: &M) -> bool {
-        model.is_void()
+        model.hooks().is_void()
     }
 
     fn sharpen(self, model: &M) -> bool {
-        model.sharpen()
+        model.hooks().sharpen()
     }
 
     fn try_reduction(self, model: &M, transitions: u64) -> bool {
-        model.try_reduction(transitions)
+        model.hooks().try_reduction(transitions)
     }
 
     fn omitted(self, model: &M, state: &M::State, next: Option<&M::Action>) -> Option<M::Action> {
-        model.omitted(state, next)
+        model.hooks().omitted(state, next)
+    }
+
+    fn covering(self, model: &M) -> Option<Covering<'_, M::State, M::Action>> {
+        model.hooks().covering()
     }
 
     #[inline]
     fn preview(self, model: &M, state: &M::State, actions: &[M::Action], previews: &mut Previews) {
-        model.preview(state, actions, previews);
+        model.hooks().preview(state, actions, previews);
     }
 
     #[inline]
@@ -208,7 +236,7 @@ impl<M: Spec> Subject<M> for BySpec {
     }
 
     fn atoms(self, model: &M, before: &M::State, after: &M::State) -> Atoms {
-        model.atoms(before, after)
+        model.hooks().atoms(before, after)
     }
 
     fn reduced_copy(self, model: &M) -> Option<M> {
@@ -220,7 +248,7 @@ impl<M: Spec> Subject<M> for BySpec {
         for action in &model.withheld(state) {
             labels.push(class(model, action).into());
         }
-        for action in &model.deferred(state) {
+        for action in &model.hooks().deferred(state) {
             labels.push(Label { is_deferred: true, ..class(model, action).into() });
         }
         labels
@@ -269,15 +297,15 @@ impl<M: Spec> Subject<M> for ByPart {
     }
 
     fn needs_one_thread(self, model: &M) -> bool {
-        model.needs_one_thread()
+        model.hooks().needs_one_thread()
     }
 
     fn is_void(self, model: &M) -> bool {
-        model.is_void()
+        model.hooks().is_void()
     }
 
     fn sharpen(self, model: &M) -> bool {
-        model.sharpen()
+        model.hooks().sharpen()
     }
 
     #[inline]
@@ -299,7 +327,7 @@ impl<M: Spec> Subject<M> for ByPart {
     }
 
     fn atoms(self, model: &M, before: &M::State, after: &M::State) -> Atoms {
-        model.atoms(before, after)
+        model.hooks().atoms(before, after)
     }
 
     fn withheld(self, model: &M, state: &M::State) -> Vec<Label> {

@@ -109,7 +109,9 @@ impl Running<'_> {
     fn options(&self, Settings { stop, limits, .. }: Settings) -> Options {
         let Identity { protocol, model, .. } = &self.terms.identity;
         let limits = limits.or(self.context.limits);
-        Options { stop, limits, ..self.context.options(&format!("{protocol} {model}")) }
+        let has_length = |expect: &Expect| matches!(expect, Expect::Reachable { steps: Some(_) });
+        let shortest_witnesses = self.terms.expect.values().any(has_length);
+        Options { stop, limits, shortest_witnesses, ..self.context.options(&format!("{protocol} {model}")) }
     }
 
     fn search(
@@ -188,7 +190,7 @@ impl Running<'_> {
                 let why = "a defect is planted, but no violation is expected: add `.violated(id, None)` or `.survives()`";
                 outcome.results.push(self.failure(report, "planted", why.to_owned()));
             }
-            if report.findings.is_empty() {
+            if report.lacks_claims() {
                 outcome.results.push(self.failure(report, "claims", "the model has no claims".to_owned()));
             }
         }

@@ -1,6 +1,7 @@
 //! Implements `Model` and `Spec` for the type-erased model.
 
 use super::{Action, State, Untyped};
+use quorate_spec::hooks::Hooks;
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, DiagramMessage, Fairness, Kind, Remarks, Spec};
 use stateright::Model;
@@ -31,6 +32,10 @@ impl Model for Untyped {
 }
 
 impl Spec for Untyped {
+    fn hooks(&self) -> &dyn Hooks<State, Action> {
+        self
+    }
+
     fn kinds(&self) -> Vec<Kind> {
         self.0.kinds()
     }
@@ -59,24 +64,12 @@ impl Spec for Untyped {
         self.0.withheld(state)
     }
 
-    fn deferred(&self, state: &State) -> Vec<Action> {
-        self.0.deferred(state)
-    }
-
     fn postponed(&self, state: &State, action: &Action) -> Vec<Action> {
         self.0.postponed(state, action)
     }
 
-    fn atoms(&self, before: &State, after: &State) -> Atoms {
-        self.0.atoms(before, after)
-    }
-
     fn waits(&self, state: &State) -> Vec<String> {
         self.0.waits(state)
-    }
-
-    fn place(&self, state: &State, action: &Action) -> Option<String> {
-        self.0.place(state, action)
     }
 
     fn again(&self, state: &State, action: &Action) -> Counterpart<Action> {
@@ -92,28 +85,12 @@ impl Spec for Untyped {
         }
     }
 
-    fn has_default_slow_disk(&self) -> bool {
-        self.0.has_default_slow_disk()
-    }
-
     fn before_search(&self) {
         self.0.before_search();
     }
 
     fn after_search(&self, complete: bool) -> Remarks {
         self.0.after_search(complete)
-    }
-
-    fn forget(&self) {
-        self.0.forget();
-    }
-
-    fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String> {
-        self.0.hindsight(claim, states, action)
-    }
-
-    fn sources(&self, claim: &str, step: (&State, &Action, &State)) -> Vec<[String; 2]> {
-        self.0.sources(claim, step)
     }
 
     fn step_files(&self) -> Vec<[&'static str; 2]> {
@@ -134,5 +111,35 @@ impl Spec for Untyped {
 
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         self.0.picture(before, action, after)
+    }
+}
+
+impl Hooks<State, Action> for Untyped {
+    fn deferred(&self, state: &State) -> Vec<Action> {
+        self.0.deferred(state)
+    }
+
+    fn atoms(&self, before: &State, after: &State) -> Atoms {
+        self.0.atoms(before, after)
+    }
+
+    fn place(&self, state: &State, action: &Action) -> Option<String> {
+        self.0.place(state, action)
+    }
+
+    fn has_default_slow_disk(&self) -> bool {
+        self.0.has_default_slow_disk()
+    }
+
+    fn forget(&self) {
+        self.0.forget();
+    }
+
+    fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String> {
+        self.0.hindsight(claim, states, action)
+    }
+
+    fn sources(&self, claim: &str, step: (&State, &Action, &State)) -> Vec<[String; 2]> {
+        self.0.sources(claim, step)
     }
 }

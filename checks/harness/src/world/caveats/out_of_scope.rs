@@ -14,7 +14,7 @@ use crate::distributed::note_evidence;
 use crate::world::state::event::Observation;
 use crate::world::state::node::Transition;
 use crate::world::state::timer_order::Clocks;
-use crate::world::{Checkable, MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
+use crate::world::{Checkable, Ghost, MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
 use quorate_flat::{Map, Set};
 use quorate_machine::{Machine, NodeId, RequestId};
 use quorate_spec::short;
@@ -72,7 +72,13 @@ impl<M: Checkable> OutOfScope<M> {
     /// Records the out-of-scope effects of a step of node `id`. `sent_requests` is the number of
     /// requests sent, including this step. The least example of each effect is kept, so that the
     /// report does not depend on thread timing.
-    pub(crate) fn note<G>(&self, scope: &Scope<M, G>, id: NodeId, step: &Transition<M>, sent_requests: u16) {
+    pub(crate) fn note<G: Ghost<M>>(
+        &self,
+        scope: &Scope<M, G>,
+        id: NodeId,
+        step: &Transition<M>,
+        sent_requests: u16,
+    ) {
         if step.replies {
             for seen in &step.seen {
                 if let Observation::Replied { id: request, .. } = seen
@@ -128,7 +134,7 @@ impl<M: Checkable> OutOfScope<M> {
 
     /// Records timers that are blocked by a shorter timer with no budget left. `left` holds the budgets after
     /// the step.
-    pub(crate) fn note_clocks<G>(
+    pub(crate) fn note_clocks<G: Ghost<M>>(
         &self,
         scope: &Scope<M, G>,
         clocks: &Clocks<M::TimerKind>,
@@ -154,7 +160,7 @@ impl<M: Checkable> OutOfScope<M> {
     }
 
     /// Messages to missing nodes, replies to unsent requests, and timers without a budget: one sentence each.
-    pub(crate) fn failures<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
+    pub(crate) fn failures<G: Ghost<M>>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let mut failures = Vec::new();
         let last = scope.replicas.saturating_sub(1);
         for (to, (from, message)) in &*lock(&self.messages) {
@@ -191,7 +197,7 @@ impl<M: Checkable> OutOfScope<M> {
     }
 
     /// One line for each class of defect that this scope cannot detect.
-    pub(crate) fn blind_spots<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
+    pub(crate) fn blind_spots<G: Ghost<M>>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let mut lines = Vec::new();
         if let Some(line) = self.unbudgeted_timers() {
             lines.push(line);
@@ -241,7 +247,10 @@ impl<M: Checkable> OutOfScope<M> {
 
 /// An error message if a timer kind named in `outlasts` has no budget, either overall or for one role. The
 /// longer timer could then be blocked forever.
-fn missing_budget_error<M: Machine, G>(scope: &Scope<M, G>, kind: M::TimerKind) -> Option<String> {
+fn missing_budget_error<M: Checkable, G: Ghost<M>>(
+    scope: &Scope<M, G>,
+    kind: M::TimerKind,
+) -> Option<String> {
     let mut has_budget = scope.timers.get(&kind).is_some_and(|times| *times > 0);
     for ((role_kind, role), times) in &scope.role_timers {
         if *role_kind != kind {

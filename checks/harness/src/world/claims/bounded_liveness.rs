@@ -13,8 +13,8 @@ use crate::world::state::node::Transition;
 use crate::world::state::remaining_budgets::MAX_TIMER_BUDGETS;
 use crate::world::state::timer_pace::Pace;
 use crate::world::{
-    Checkable, Envelope, Event, Ghost, Links, Network, NetworkKind, Partition, RemainingBudgets, Shared,
-    World, WorldModel,
+    Checkable, Envelope, Event, Ghost, Links, Network, NetworkKind, Partition, RemainingBudgets, Scope,
+    Shared, World,
 };
 use quorate_machine::{Connection, Machine, NodeId};
 use std::collections::{BTreeSet, VecDeque};
@@ -24,7 +24,7 @@ use std::sync::atomic::Ordering::Relaxed;
 /// never to quiesce, and the goal counts as not reached.
 const MAX_DELIVERIES: usize = 20_000;
 
-/// The timer schedule and the goal of a liveness check; see [`WorldModel::settles`].
+/// The timer schedule and the goal of a liveness check; see [`Scope::settles`].
 pub struct LivenessTimers<M: Checkable, G: Ghost<M>> {
     /// The maximum number of timer rounds. In each round, every armed timer fires once. The exceptions are
     /// timers of the kind `seldom`, and timers that are blocked or restarted by a shorter one
@@ -37,7 +37,7 @@ pub struct LivenessTimers<M: Checkable, G: Ghost<M>> {
     /// reached without them.
     pub links_stay_down: bool,
     /// The goal: whether the world has reached the state that it should eventually reach.
-    pub is_settled: fn(&WorldModel<M, G>, &World<M, G>) -> bool,
+    pub is_settled: fn(&Scope<M, G>, &World<M, G>) -> bool,
 }
 
 impl<M: Checkable, G: Ghost<M>> Clone for LivenessTimers<M, G> {
@@ -47,7 +47,7 @@ impl<M: Checkable, G: Ghost<M>> Clone for LivenessTimers<M, G> {
 }
 impl<M: Checkable, G: Ghost<M>> Copy for LivenessTimers<M, G> {}
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Whether `world` reaches the goal `timers.is_settled` once faults stop. The partition heals, and so do
     /// failed links unless `timers.links_stay_down` is set. Crashed replicas restart, every message is
     /// delivered once, every disk syncs, and timers fire. The scope's budgets and bound do not apply, and
@@ -58,11 +58,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// third tick. A [liveness claim](quorate_spec::Claims::eventually) covers all fair schedules.
     ///
     /// ```
-    /// use quorate::world::{LivenessTimers, Checkable, Ghost, World, WorldModel};
+    /// use quorate::world::{LivenessTimers, Checkable, Ghost, World, Scope};
     ///
     /// /// From any reachable state, all replicas are eventually up.
-    /// fn recovers<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, world: &World<M, G>, seldom: M::TimerKind) -> bool {
-    ///     let is_settled = |_: &WorldModel<M, G>, world: &World<M, G>| {
+    /// fn recovers<M: Checkable, G: Ghost<M>>(model: &Scope<M, G>, world: &World<M, G>, seldom: M::TimerKind) -> bool {
+    ///     let is_settled = |_: &Scope<M, G>, world: &World<M, G>| {
     ///         world.nodes().iter().all(|node| node.driver().is_some())
     ///     };
     ///     model.settles(world, &LivenessTimers { rounds: 10, seldom, links_stay_down: false, is_settled })
@@ -72,14 +72,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.settled(world, timers).is_some()
     }
 
-    /// Like [`WorldModel::settles`], but returns the state in which the goal is reached; `None` if it is not
+    /// Like [`Scope::settles`], but returns the state in which the goal is reached; `None` if it is not
     /// reached.
     pub fn settled(&self, world: &World<M, G>, timers: &LivenessTimers<M, G>) -> Option<World<M, G>> {
         self.note_looking_ahead(world);
         let rounds = timers.rounds.saturating_add(1);
         // The load spares all later calls a contended write.
-        if self.settling_rounds.load(Relaxed) < rounds {
-            self.settling_rounds.fetch_max(rounds, Relaxed);
+        if self.cache.settling_rounds.load(Relaxed) < rounds {
+            self.cache.settling_rounds.fetch_max(rounds, Relaxed);
         }
 
         let mut run = Continuation { model: self, world: world.clone(), set: BTreeSet::new() };
@@ -93,11 +93,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         // The timers that a more frequent one has restarted since their last turn.
         let mut restarted: BTreeSet<Timer<M>> = BTreeSet::new();
-        let rank_of = |kind| if kind == timers.seldom { SELDOM } else { rank(&self.scope().outlasts, kind) };
+        let rank_of = |kind| if kind == timers.seldom { SELDOM } else { rank(&self.outlasts, kind) };
         for round in 0..timers.rounds {
-            let turn = NodeId((round % usize::from(self.scope().replicas.max(1))) as u16);
+            let turn = NodeId((round % usize::from(self.replicas.max(1))) as u16);
 
-            for rank in (0..=self.scope().outlasts.len()).chain([SELDOM]) {
+            for rank in (0..=self.outlasts.len()).chain([SELDOM]) {
                 let mut due = run.armed();
                 due.retain(|(id, kind)| rank_of(*kind) == rank && (rank != SELDOM || *id == turn));
                 due.retain(|timer| !restarted.remove(timer));
@@ -115,9 +115,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         None
     }
 
-    /// The line of a result that says which schedule [`WorldModel::settles`] has tried, if a claim has called it.
+    /// The line of a result that says which schedule [`Scope::settles`] has tried, if a claim has called it.
     pub(crate) fn settling_note(&self) -> Option<String> {
-        let rounds = plural(self.settling_rounds.load(Relaxed).checked_sub(1)?, "round");
+        let rounds = plural(self.cache.settling_rounds.load(Relaxed).checked_sub(1)?, "round");
         Some(format!(
             "{NOTE}`settles` tried one schedule of up to {rounds}, in which each timer fires once a round and no message \
              is late; a livelock that needs other timing takes a liveness claim"
@@ -141,7 +141,7 @@ type Timer<M> = (NodeId, <M as Machine>::TimerKind);
 
 /// A run without faults.
 struct Continuation<'m, M: Checkable, G: Ghost<M>> {
-    model: &'m WorldModel<M, G>,
+    model: &'m Scope<M, G>,
     world: World<M, G>,
     /// The timers that were set since the last timers fired.
     set: BTreeSet<Timer<M>>,
@@ -174,7 +174,7 @@ impl<M: Checkable, G: Ghost<M>> Continuation<'_, M, G> {
         self.set.clear();
         for (node, kind) in timers {
             // An idle timer would miss every turn if an earlier one always sent a message.
-            if self.model.scope().pace_at(node, kind) == Some(Pace::Idle) {
+            if self.model.pace_at(node, kind) == Some(Pace::Idle) {
                 self.deliver_all()?;
             }
             self.try_step(Event::Timer { node, kind });
@@ -245,7 +245,7 @@ impl<M: Checkable, G: Ghost<M>> Continuation<'_, M, G> {
 
         // A monotone network would keep the message for redelivery. The others have already removed it.
         if let Event::Deliver(envelope) = &event
-            && self.model.scope().network == NetworkKind::Monotone
+            && self.model.network == NetworkKind::Monotone
         {
             self.retain_messages(|_, sent| *sent != **envelope);
         }

@@ -13,14 +13,14 @@ use crate::plural::plural;
 use crate::world::cache::shared::Remainder;
 use crate::world::scope::labels::message_label;
 use crate::world::state::timer_pace::Pace;
-use crate::world::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest};
+use crate::world::{Checkable, Event, Ghost, NetworkKind, Scope, World, digest};
 use quorate_machine::NodeId;
 use quorate_spec::{Fairness, Kind, Spec, short};
 
 /// A world that is not idle after this many deliveries and syncs counts as busy forever.
 const MAX_DRAINING_STEPS: usize = 200;
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Drops the assumption that events of this kind happen in the end. For example, `"restart"` lets a crashed
     /// replica stay down, and `"heal"` lets a partition last.
     ///
@@ -29,32 +29,36 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// a node notices a cut connection, and clients send their requests. The default monotone network may never
     /// deliver a message, so use [`Scope::lossy`](crate::world::Scope::lossy) or [`Scope::fifo`](crate::world::Scope::fifo).
     ///
-    /// # Panics
-    /// If the world assumes nothing of this kind, or for `"sync"` without [`Scope::slow_disk`](crate::world::Scope::slow_disk).
-    #[track_caller]
+    /// A check panics if the scope assumes nothing of this kind, or for `"sync"` without [`Scope::slow_disk`].
     pub fn not_assuming(mut self, kind: &'static str) -> Self {
-        assert!(
-            kind != "sync" || !self.scope().has_default_slow_disk(),
-            "{}: the default disk syncs within a few steps; add `.slow_disk()` for one that may stall",
-            self.scope().name
-        );
-
-        let assumed = self.assumptions();
-        let kinds: Vec<&str> = assumed.iter().flat_map(Fairness::kinds).map(|kind| kind.0).collect();
-        assert!(
-            kinds.contains(&kind),
-            "{}: {kind} is not among the kinds that are assumed fair: {}",
-            self.scope().name,
-            kinds.join(", ")
-        );
-        self.unfair.push(Kind(kind));
+        self.settings.unfair.push(Kind(kind));
         self
+    }
+
+    /// Panics if an assumption was dropped that this scope does not make.
+    pub(crate) fn validate_fairness(&self) {
+        for &Kind(kind) in &self.settings.unfair {
+            assert!(
+                kind != "sync" || !self.has_default_slow_disk(),
+                "{}: the default disk syncs within a few steps; add `.slow_disk()` for one that may stall",
+                self.name
+            );
+
+            let assumed = assumptions(self.kinds(), &|kind| self.is_never_fair(kind), false);
+            let kinds: Vec<&str> = assumed.iter().flat_map(Fairness::kinds).map(|kind| kind.0).collect();
+            assert!(
+                kinds.contains(&kind),
+                "{}: {kind} is not among the kinds that are assumed fair: {}",
+                self.name,
+                kinds.join(", ")
+            );
+        }
     }
 
     /// The default assumptions for the kinds of event that can occur, except those that the user has dropped.
     pub(crate) fn assumptions(&self) -> Vec<Fairness> {
         let is_unfair = |kind| self.is_unfair(kind);
-        assumptions(self.kinds(), &is_unfair, self.scope().has_pace(Pace::Idle))
+        assumptions(self.kinds(), &is_unfair, self.has_pace(Pace::Idle))
     }
 
     /// The message, timer, node or connection for which fairness is assumed separately.
@@ -67,6 +71,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             Event::Timer { node, kind } => Some(digest(&(node, kind)) as u64),
             Event::Close { node, connection } => Some(digest(&(node, connection)) as u64),
+            Event::Plain { event, .. } => self.owner_of(event),
+            Event::Tick { node } => Some(node.unwrap_or_default().0.into()),
+            Event::CopyDisk { node } | Event::StartClone { node, .. } => Some(node.0.into()),
             _ => event.node().map(|node| node.0.into()),
         }
     }
@@ -98,7 +105,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for node in self.ids() {
             let Some(driver) = world.node(node).driver() else { continue };
             for &kind in driver.armed() {
-                match self.scope().pace_at(node, kind) {
+                match self.pace_at(node, kind) {
                     Some(Pace::Retry) => can_retry = true,
                     Some(Pace::Idle) if !world.is_timer_blocked(node, kind) => {
                         timers.push(Event::Timer { node, kind })
@@ -117,7 +124,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut world = world.clone();
         for _ in 0..MAX_DRAINING_STEPS {
             // A monotone network may list deliveries that only the ghost sees. They never run out.
-            if self.scope().shows_inputs() && self.is_idle(&world) {
+            if self.shows_inputs() && self.is_idle(&world) {
                 return true;
             }
 
@@ -138,14 +145,18 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Whether events of this kind may stay enabled forever without happening.
     fn is_unfair(&self, kind: Kind) -> bool {
-        self.unfair.contains(&kind) || (self.scope().network == NetworkKind::Monotone && kind.0 == "deliver")
+        self.settings.unfair.contains(&kind) || self.is_never_fair(kind)
+    }
+
+    fn is_never_fair(&self, kind: Kind) -> bool {
+        self.network == NetworkKind::Monotone && kind.0 == "deliver"
     }
 
     /// The events that only a used-up budget of timers or the custom bound disables.
     pub(crate) fn withheld_events(&self, world: &World<M, G>) -> Vec<Event<M>> {
         let mut events = Vec::new();
         // The bound does not apply to the first starts of the nodes.
-        if let Some((_, within)) = self.scope().bound
+        if let Some((_, within)) = &self.bound
             && !world.is_starting()
         {
             self.push_events(world, &mut events);
@@ -157,7 +168,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             for kind in driver.armed() {
                 if self.is_used_up(world, id, *kind) && !world.is_timer_blocked(id, *kind) {
                     // Recorded so that the result can name the budget that ran out.
-                    self.out_of_scope.note_used_up(*kind);
+                    self.cache.out_of_scope.note_used_up(*kind);
                     events.push(Event::Timer { node: id, kind: *kind });
                 }
             }
@@ -167,9 +178,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Whether a timer that must fire in the end has spent its budget. A budget of 0 excludes a timer on purpose.
     fn is_used_up(&self, world: &World<M, G>, id: NodeId, kind: M::TimerKind) -> bool {
-        let scope = self.scope();
-        let is_spent = |index: usize| world.left.timers[index] == 0 && scope.timer_budgets()[index] > 0;
-        scope.pace_at(id, kind).is_none() && scope.timer_budget(id, kind).is_some_and(is_spent)
+        let is_spent = |index: usize| world.left.timers[index] == 0 && self.timer_budgets()[index] > 0;
+        self.pace_at(id, kind).is_none() && self.timer_budget(id, kind).is_some_and(is_spent)
     }
 
     /// The timers that `event` resets.
@@ -187,7 +197,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// What the node `id` waits for in a world in which no fair event is enabled.
     pub(crate) fn describe_wait(&self, world: &World<M, G>, id: NodeId) -> String {
-        let name = self.scope().name_of(id);
+        let name = self.name_of(id);
         let Some(driver) = world.node(id).driver() else { return format!("{name} is down") };
 
         let mut waits = Vec::new();
@@ -205,9 +215,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 continue;
             } else if world.is_cut(sent.from, id) {
                 "the network blocks"
-            } else if self.scope().network == NetworkKind::Monotone && !self.idle_delivery(world, sent) {
+            } else if self.network == NetworkKind::Monotone && !self.idle_delivery(world, sent) {
                 "the default network may never deliver (use `.lossy`)"
-            } else if self.unfair.contains(&Kind("deliver")) {
+            } else if self.settings.unfair.contains(&Kind("deliver")) {
                 "need not arrive"
             } else {
                 continue;
@@ -215,8 +225,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
             waits.push(format!(
                 "{} from {}, which {why}",
-                message_label(self.scope(), &sent.message),
-                self.scope().name_of(sent.from)
+                message_label(self, &sent.message),
+                self.name_of(sent.from)
             ));
         }
 
@@ -236,8 +246,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Why the scope sends no request in `world`. Correct code may wait for one, such as the release of a lock.
     pub(crate) fn describe_script(&self, world: &World<M, G>) -> Option<String> {
-        let scope = self.scope();
-        let total = scope.requests.len() + scope.clients.map_or(0, |(times, _)| usize::from(times));
+        let total = self.requests.len() + self.clients.as_ref().map_or(0, |(times, _)| usize::from(*times));
         if total > 0 && usize::from(world.left.next_request) >= total {
             return Some(format!(
                 "{NO_REQUEST}the script has ended (if the goal needs one, such as a release, add it to `.requests` \
@@ -245,7 +254,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             ));
         }
 
-        self.filter.as_ref()?;
+        self.readers.filter.as_ref()?;
         let (_, requests) = self.asks(world);
         let next = requests.first().filter(|_| self.allowed_requests(world).is_empty())?;
         Some(format!("{NO_REQUEST}the filter `asking` lets no running node get {}", short(next)))
@@ -253,12 +262,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Why an armed timer does not end the wait, worded to follow "its timer, which".
     fn why_not_fired(&self, world: &World<M, G>, id: NodeId, kind: M::TimerKind) -> &'static str {
-        let scope = self.scope();
         if self.is_used_up(world, id, kind) {
             "has used up its budget (`.retry_timer` has none)"
-        } else if scope.pace_at(id, kind) == Some(Pace::Optional) || self.unfair.contains(&Kind("timer")) {
+        } else if self.pace_at(id, kind) == Some(Pace::Optional)
+            || self.settings.unfair.contains(&Kind("timer"))
+        {
             "need not fire"
-        } else if scope.timer_budget(id, kind).is_none_or(|index| world.left.timers[index] == 0) {
+        } else if self.timer_budget(id, kind).is_none_or(|index| world.left.timers[index] == 0) {
             "never fires in this scope"
         } else if world.is_timer_blocked(id, kind) {
             "outlasts another timer"
@@ -284,6 +294,7 @@ fn assumptions(
         Fairness::weak("restart").per("node"),
         Fairness::weak("heal"),
         Fairness::weak("close").per("connection"),
+        Fairness::weak("tick").per("clock"),
     ];
 
     kinds.retain(|kind| !is_unfair(*kind));

@@ -5,7 +5,7 @@ pub(super) mod calls;
 pub(super) mod fairness;
 pub(super) mod step;
 
-use super::{Calls, Checkable, Event, ExtendedWorld, Ghost, Observation, Step, World, WorldModel};
+use super::{Calls, Checkable, Event, Ghost, Observation, Scope, Step, World};
 use crate::linear::{Sequential, check};
 use quorate_machine::Machine;
 use quorate_spec::words::plural;
@@ -13,7 +13,7 @@ use quorate_spec::{Claims, Violation};
 
 /// Adds the claim `suffix-lost`: a crash loses exactly a suffix of the unsynced writes. The claim is triggered
 /// only by a crash that loses a write, so it fails as vacuous in a scope without such a crash.
-pub fn suffix_lost<M: Checkable, G: Ghost<M>>(claims: &mut Claims<WorldModel<M, G>>) {
+pub fn suffix_lost<M: Checkable, G: Ghost<M>>(claims: &mut Claims<Scope<M, G>>) {
     claims
         .every_step("suffix-lost", "a crash loses only unsynced writes", loses_the_suffix)
         .because(why_not_the_suffix)
@@ -28,7 +28,7 @@ fn some_suffix_is_lost<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
 /// writes, and what the restart wrote. True for any other event.
 fn loses_the_suffix<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
     let Event::Crash { node, keep } = step.event else { return true };
-    let persist = step.model.scope().persist;
+    let persist = step.model.persist;
 
     let mut expected = <M as Machine>::Durable::clone(step.before.node(*node).durable());
     for write in step.before.node(*node).unsynced().iter().take(*keep) {
@@ -114,7 +114,6 @@ const BUDGET: u64 = 100_000;
 ///
 /// let world = Scope::<Replica, Calls<Ask, u8>>::new("copies", 2, ())
 ///     .requests([Ask::Write(7), Ask::Read])
-///     .world()
 ///     .claim(|claims| { claims.linearizable::<Register>(); });
 /// let report = search(&world, &Options::single());
 /// let finding = report.finding("linearizable").expect("expected a finding for the claim");
@@ -136,20 +135,7 @@ pub trait Linearizable<M: Machine> {
         S: Sequential<Operation = M::Request, Response = M::Response> + Default;
 }
 
-impl<M, G> Linearizable<M> for Claims<WorldModel<M, G>>
-where
-    M: Checkable,
-    G: Ghost<M> + AsRef<Calls<M::Request, M::Response>>,
-{
-    fn linearizable<S>(&mut self) -> &mut Self
-    where
-        S: Sequential<Operation = M::Request, Response = M::Response> + Default,
-    {
-        self.always("linearizable", LINEARIZABLE, explains_replies::<_, M, G, S>).when(has_replied)
-    }
-}
-
-impl<M, G> Linearizable<M> for Claims<ExtendedWorld<M, G>>
+impl<M, G> Linearizable<M> for Claims<Scope<M, G>>
 where
     M: Checkable,
     G: Ghost<M> + AsRef<Calls<M::Request, M::Response>>,
@@ -195,10 +181,10 @@ where
 }
 
 /// Describes a violation of `suffix-lost`.
-fn why_not_the_suffix<M: Checkable, G: Ghost<M>>(run: &Violation<WorldModel<M, G>>) -> Option<String> {
+fn why_not_the_suffix<M: Checkable, G: Ghost<M>>(run: &Violation<Scope<M, G>>) -> Option<String> {
     let step = &run.step()?;
     let Event::Crash { node, keep } = step.event else { return None };
-    let name = run.model.scope().name_of(*node);
+    let name = run.model.name_of(*node);
     let unsynced = step.before.node(*node).unsynced().len();
     Some(format!(
         "the disk of {name} should keep exactly {keep} of {}, but holds something else",

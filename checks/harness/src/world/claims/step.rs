@@ -1,6 +1,6 @@
 //! The argument type of a world's step claims.
 
-use crate::world::{Checkable, Event, Ghost, Observation, World, WorldModel};
+use crate::world::{Checkable, Event, Ghost, Observation, Scope, World};
 use quorate_spec::Observable;
 
 /// One step of a world: the worlds `before` and `after` it, its `event`, and the observations that were
@@ -57,9 +57,9 @@ use quorate_spec::Observable;
 /// let why = finding.claim.why_step(&world, asked, crash, restarted).expect("expected a reason");
 /// assert_eq!(why.text, "the count goes from 1 to 0");
 /// ```
-pub type Step<'a, M, G = ()> = quorate_spec::Step<'a, WorldModel<M, G>>;
+pub type Step<'a, M, G = ()> = quorate_spec::Step<'a, Scope<M, G>>;
 
-impl<M: Checkable, G: Ghost<M>> Observable for WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Observable for Scope<M, G> {
     type Observation = Observation<M>;
 
     fn seen(&self, before: &World<M, G>, event: &Event<M>) -> Vec<Observation<M>> {

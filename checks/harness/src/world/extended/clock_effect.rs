@@ -4,10 +4,9 @@
 //! other numbers at every reading. One that compares the time gives the same result at some readings but not at all,
 //! or results that differ in more than their numbers.
 
-use super::ExtendedWorld;
 use crate::engine::fingerprint;
 use crate::guard::quietly;
-use crate::world::{Checkable, Event, Ghost, World};
+use crate::world::{Checkable, Event, Ghost, Scope, World};
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -16,13 +15,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 const MAX_REMEMBERED: usize = 1 << 16;
 
 #[derive(Default)]
-pub(super) struct ClockEffect {
+pub(crate) struct ClockEffect {
     is_seen: AtomicBool,
     repeated: Mutex<BTreeSet<u128>>,
 }
 
 impl ClockEffect {
-    pub(super) fn reset(&self) {
+    pub(crate) fn reset(&self) {
         self.is_seen.store(false, Relaxed);
         self.repeated().clear();
     }
@@ -40,12 +39,12 @@ impl ClockEffect {
     }
 }
 
-impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Repeats the step at later readings, until some step has depended on the clock.
-    pub(super) fn watch_clock(&self, world: &World<M, G>, event: &Event<M>) {
-        let (Some(clock), Some(id)) = (self.clock, event.node()) else { return };
+    pub(crate) fn watch_clock(&self, world: &World<M, G>, event: &Event<M>) {
+        let (Some(clock), Some(id)) = (self.settings.clock, event.node()) else { return };
         let Some(node) = world.nodes.get(usize::from(id.0)) else { return };
-        let effect = &self.clock_effect;
+        let effect = &self.cache.clock_effect;
         if effect.is_seen.load(Relaxed) || world.is_starting() || !effect.is_new(fingerprint(&(node, event)))
         {
             return;
@@ -57,7 +56,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
             later.nodes[usize::from(id.0)] = self.edited(node, &|inputs| inputs.ticks = ticks);
 
             // The search reports a panic if it reaches that reading.
-            if let Ok(Some(step)) = quietly(|| self.plain.transition(&later, event)) {
+            if let Ok(Some(step)) = quietly(|| self.transition(&later, event)) {
                 let result = (step.node.driver(), step.node.unsynced(), &step.seen);
                 results.push((fingerprint(&result), without_numbers(&format!("{result:?}"))));
             }
@@ -77,8 +76,8 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
     }
 
     /// The line of a result that says that the clock changed no step.
-    pub(super) fn idle_clock(&self) -> Option<String> {
-        let clock = self.clock.filter(|_| !self.clock_effect.is_seen.load(Relaxed))?;
+    pub(crate) fn idle_clock(&self) -> Option<String> {
+        let clock = self.settings.clock.filter(|_| !self.cache.clock_effect.is_seen.load(Relaxed))?;
         Some(format!(
             "not evaluated: deadlines after {:?} (no reading of the clock ever changed a step, except in the numbers \
              that it stores or sends)",

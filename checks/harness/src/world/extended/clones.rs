@@ -2,41 +2,41 @@
 //!
 //! It sends under the node's id, and receives nothing. Only the messages of its start enter the world, and no ghost observes them.
 
-use super::{ExtendedEvent, ExtendedWorld, choices::enumerate};
+use super::choices::enumerate;
 use crate::world::cache::interner::Part;
 use crate::world::state::node::{Step, Transition, Writes};
 use crate::world::step::network_change::Change;
 use crate::world::step::node_step;
-use crate::world::{Checkable, Ghost, Node, World};
+use crate::world::{Checkable, Event, Ghost, Node, Scope, World};
 use quorate_machine::NodeId;
 use quorate_spec::Kind;
 
 pub(super) const CLONE: Kind = Kind("clone");
 
-impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     fn may_clone(&self, world: &World<M, G>, id: NodeId) -> bool {
         let started = || world.nodes.iter().map(|node| node.clones()).sum::<u8>();
-        self.disk_faults.clones > 0
-            && started() < self.disk_faults.clones
+        self.disk_fault_budgets().clones > 0
+            && started() < self.disk_fault_budgets().clones
             && !world.is_starting()
             && world.is_up(id)
-            && self.scope().may_crash(id)
+            && self.may_crash(id)
     }
 
-    pub(super) fn push_clones(&self, world: &World<M, G>, events: &mut Vec<ExtendedEvent<M>>) {
-        for node in self.plain.ids().filter(|id| self.may_clone(world, *id)) {
+    pub(super) fn push_clones(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
+        for node in self.ids().filter(|id| self.may_clone(world, *id)) {
             for choices in enumerate(&|choices| self.start_clone(world, node, choices).asked.clone()) {
-                events.push(ExtendedEvent::StartClone { node, choices });
+                events.push(Event::StartClone { node, choices: choices.into() });
             }
         }
     }
 
     pub(super) fn start_clone(&self, world: &World<M, G>, id: NodeId, choices: &[usize]) -> Transition<M> {
-        let interner = &self.plain.interner;
+        let interner = &self.cache.interner;
         let original = world.node(id);
 
         let mut disk = M::Durable::clone(original.durable());
-        if let Some(mark) = self.mark {
+        if let Some(mark) = &self.settings.mark {
             mark(&mut disk, original.next_mark());
         }
 
@@ -45,8 +45,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         clone.unsynced.clear();
         clone.unsynced_steps = Default::default();
         clone.inputs.edit().choices = choices.to_vec();
-        node_step::perform(self.scope(), interner, id, clone, &Step::Restart, Writes::ATOMIC, None)
-            .finish(original)
+        node_step::perform(self, interner, id, clone, &Step::Restart, Writes::ATOMIC, None).finish(original)
     }
 
     pub(super) fn after_clone(
@@ -72,8 +71,8 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
 
         let mut next = self.with_past(world, id, &|past| past.clones += 1);
         let mut change = Change::new(&world.network, None, Some(&start));
-        self.plain.note_sends(&mut change);
-        if let Some(network) = self.plain.changed_network(world, &change) {
+        self.note_sends(&mut change);
+        if let Some(network) = self.changed_network(world, &change) {
             next.network = network;
         }
         self.within_bound(next, CLONE)

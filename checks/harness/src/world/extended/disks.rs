@@ -1,12 +1,12 @@
 //! Disks that forget what they have synced.
 //!
-//! A *rollback* is a crash after which the node has an earlier disk. The extended world computes that disk, and leaves
-//! it *pending* in the node. The *plain* world, which it wraps, then takes a crash that installs the disk.
+//! A *rollback* is a crash after which the node has an earlier disk. The scope computes that disk, and leaves
+//! it *pending* in the node. An ordinary crash then installs the disk.
 
-use super::{DiskFaults, ExtendedEvent, ExtendedWorld, clones::CLONE};
+use super::{DiskFaults, clones::CLONE};
 use crate::world::cache::interner::Part;
 use crate::world::state::node::earlier_disks::{DiskCopy, Past};
-use crate::world::{Checkable, Event, Ghost, Node, Shared, World};
+use crate::world::{Checkable, Event, Ghost, Node, Scope, Shared, World};
 use quorate_machine::NodeId;
 use quorate_spec::Kind;
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ const TRUNCATE: Kind = Kind("truncate");
 const REVERT: Kind = Kind("revert");
 
 impl DiskFaults {
-    pub(super) fn push_kinds(self, kinds: &mut Vec<Kind>) {
+    pub(crate) fn push_kinds(self, kinds: &mut Vec<Kind>) {
         if self.truncations > 0 {
             kinds.push(TRUNCATE);
         }
@@ -46,7 +46,7 @@ pub enum Rollback {
 }
 
 impl Rollback {
-    pub(super) fn kind(self) -> Kind {
+    pub(crate) fn kind(self) -> Kind {
         match self {
             Rollback::Truncate { .. } => TRUNCATE,
             Rollback::Revert { .. } => REVERT,
@@ -54,10 +54,10 @@ impl Rollback {
     }
 }
 
-impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// The budgets that remain in `world`.
     fn faults_left(&self, world: &World<M, G>) -> DiskFaults {
-        let mut left = self.disk_faults;
+        let mut left = self.disk_fault_budgets();
         for past in world.nodes.iter().filter_map(|node| node.past.get()) {
             left.truncations -= past.truncations;
             left.reverts -= past.reverts;
@@ -66,22 +66,22 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
     }
 
     /// Lists the enabled copies and rollbacks.
-    pub(super) fn push_disk_faults(&self, world: &World<M, G>, events: &mut Vec<ExtendedEvent<M>>) {
+    pub(super) fn push_disk_faults(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         if self.faults_left(world).is_none() {
             return;
         }
 
-        for node in self.plain.ids() {
+        for node in self.ids() {
             if self.may_copy(world, node) {
-                events.push(ExtendedEvent::CopyDisk { node });
+                events.push(Event::CopyDisk { node });
             }
 
             for to in self.rollbacks(world, node) {
-                if !self.has_choices {
-                    events.push(ExtendedEvent::Rollback { node, to, choices: Vec::new() });
+                if !self.settings.has_choices {
+                    events.push(Event::Rollback { node, to, choices: Box::default() });
                 } else if let Some(before) = self.with_pending(world, node, to) {
                     for choices in self.outcomes(&before, &Event::Crash { node, keep: 0 }) {
-                        events.push(ExtendedEvent::Rollback { node, to, choices });
+                        events.push(Event::Rollback { node, to, choices: choices.into() });
                     }
                 }
             }
@@ -91,15 +91,13 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
     fn may_copy(&self, world: &World<M, G>, id: NodeId) -> bool {
         let Some(node) = world.nodes.get(usize::from(id.0)) else { return false };
         let copies: usize = world.nodes.iter().map(|node| node.past.copies().len()).sum();
-        let has_budget = self.faults_left(world).reverts > 0 && copies < self.disk_faults.reverts.into();
+        let has_budget =
+            self.faults_left(world).reverts > 0 && copies < self.disk_fault_budgets().reverts.into();
         let is_current = |copy: &Shared<DiskCopy<M>>| {
             copy.disk == *node.durable() && copy.tail.as_ref() == node.past.tail()
         };
 
-        has_budget
-            && !world.is_starting()
-            && self.scope().may_crash(id)
-            && !node.past.copies().iter().any(is_current)
+        has_budget && !world.is_starting() && self.may_crash(id) && !node.past.copies().iter().any(is_current)
     }
 
     /// The enabled rollbacks of the node `id`.
@@ -112,7 +110,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         // A node has a tail and copies only if it may crash, and while their budgets last.
         let node = world.node(id);
         let synced = node.past.tail().map_or(0, |tail| tail.writes.len());
-        for writes in 1..=synced.min(self.disk_faults.max_writes.into()) {
+        for writes in 1..=synced.min(self.disk_fault_budgets().max_writes.into()) {
             rollbacks.push(Rollback::Truncate { writes });
         }
         for (copy, earlier) in node.past.copies().iter().enumerate() {
@@ -130,7 +128,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
 
         let node = world.node(id);
         let copy = DiskCopy { disk: node.durable().clone(), tail: node.past.tail().cloned() };
-        let copy = Shared::wrap(copy, self.plain.interner.is_digested);
+        let copy = Shared::wrap(copy, self.cache.interner.is_digested);
         self.within_bound(self.with_past(world, id, &|past| past.copies.push(copy.clone())), COPY_DISK)
     }
 
@@ -140,7 +138,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
             return None;
         }
 
-        let interner = &self.plain.interner;
+        let interner = &self.cache.interner;
         let node = world.node(id);
         let DiskCopy { mut disk, tail } = match to {
             Rollback::Revert { copy } => DiskCopy::clone(&node.past.copies()[copy]),
@@ -148,11 +146,11 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
                 let mut tail = node.past.tail()?.clone();
                 tail.writes.truncate(tail.writes.len() - writes);
                 let mut applied = tail.clone();
-                applied.shorten(0, self.scope().persist, interner);
+                applied.shorten(0, self.persist, interner);
                 DiskCopy { disk: applied.base, tail: Some(tail) }
             }
         };
-        if let Some(mark) = self.mark {
+        if let Some(mark) = &self.settings.mark {
             let mut marked = M::Durable::clone(&disk);
             mark(&mut marked, node.next_mark());
             disk = interner.share(Part::Disk, marked);
@@ -161,7 +159,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         let mut later = node.past.clone();
         later.edit(interner, &|past| {
             past.tail = tail.clone();
-            past.log_base = self.scope().codec.is_some().then(|| disk.clone());
+            past.log_base = self.codec.is_some().then(|| disk.clone());
             match to {
                 Rollback::Truncate { .. } => past.truncations += 1,
                 Rollback::Revert { .. } => past.reverts += 1,
@@ -178,10 +176,10 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         choices: &[usize],
     ) -> Option<World<M, G>> {
         let before = self.with_pending(world, id, to)?;
-        let mut next = self.after_event(&before, Event::Crash { node: id, keep: 0 }, choices)?;
+        let mut next = self.after_event(&before, &Event::Crash { node: id, keep: 0 }, choices)?;
 
         // A past that no fault can bring back would only tell equal states apart.
-        let interner = &self.plain.interner;
+        let interner = &self.cache.interner;
         let left = self.faults_left(&next);
         for shared in &mut next.nodes {
             let mut node = Node::clone(shared);
@@ -190,7 +188,7 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
                 if left.truncations == 0 {
                     past.tail = None;
                 } else if let Some(tail) = &mut past.tail {
-                    tail.shorten(left.tail_length(), self.scope().persist, interner);
+                    tail.shorten(left.tail_length(), self.persist, interner);
                 }
                 if left.reverts == 0 {
                     past.copies.clear();
@@ -208,10 +206,10 @@ impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
         edit: &dyn Fn(&mut Past<M>),
     ) -> World<M, G> {
         let mut node = Node::clone(world.node(id));
-        node.past.edit(&self.plain.interner, edit);
+        node.past.edit(&self.cache.interner, edit);
 
         let mut next = world.clone();
-        next.nodes[usize::from(id.0)] = self.plain.interner.share(Part::Node, node);
+        next.nodes[usize::from(id.0)] = self.cache.interner.share(Part::Node, node);
         next
     }
 }

@@ -1,4 +1,4 @@
-//! A world whose machines ask for choices or read a clock, or whose disks forget.
+//! Scopes whose machines ask for choices or read a clock, or whose disks forget.
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -8,279 +8,220 @@
 //! quorate::test::complete(World::of::<Candidate>(2).crashes(1).choices().claim(one_leader));
 //! ```
 //!
-//! # Design
+//! Such a scope is *extended*. Its nodes hold their clocks and their earlier disks, and it has the further events
+//! [`Event::Tick`], [`Event::CopyDisk`], [`Event::Rollback`] and [`Event::StartClone`].
 //!
-//! [`Scope`], [`Event`] and [`Observation`](super::Observation) are exhaustive, so they cannot grow. An
-//! [`ExtendedWorld`] wraps a [`WorldModel`]. It has the same states, so claims, bounds and ghosts read them as usual.
-//!
-//! | an extension's | goes into | for a clock | for disk faults |
-//! |---|---|---|---|
-//! | bounds | a builder method | [`Scope::clock`] | [`Scope::disk_faults`] |
-//! | steps | [`ExtendedEvent`], which is not exhaustive | `Tick` | `CopyDisk`, `Rollback`, `StartClone` |
-//! | state | a private part of the node, absent in a plain world | the ticks so far | the earlier disks |
-//! | observations | provided methods of `Ghost` and `Refines` | [`Ghost::observe_tick`] | [`Ghost::observe_rollback`] |
-//!
-//! **A choice is part of its event.** The world puts the answers into the node, takes the plain event, and removes
+//! **A choice is part of its event.** The scope puts the answers into the node, takes the plain event, and removes
 //! them again. The step cache is keyed by the node, so it tells answers and clock readings apart. To list the
-//! outcomes of an event, the world runs it with the answer 0 to every choice, sees what was asked, and counts up.
+//! outcomes of an event, the scope runs it with the answer 0 to every choice, sees what was asked, and counts up.
 //! A first start that chooses or has outputs is always a step of the run.
-//!
-//! **Reductions.** Symmetry works, because a clock moves with its node. Dead messages are kept, because the local
-//! transition graph has no ticks, choices or rollbacks.
 
 mod choices;
 mod clock;
 mod clock_effect;
 mod clones;
+mod diagram;
 mod disks;
-mod inherited;
-mod spec;
 
 pub use super::state::node::inputs::{Clock, DiskFaults};
+pub(crate) use clock_effect::ClockEffect;
 pub use disks::Rollback;
 
 use super::cache::interner::Part;
-use super::state::node::inputs::Inputs;
-use super::{Checkable, Event, Ghost, Node, Scope, Shared, World, WorldModel};
-use crate::{guard::quietly, stated};
-use clock_effect::ClockEffect;
-use quorate_machine::{Machine, NodeId};
-use quorate_spec::{Claims, Kind};
-use serde::{Deserialize, Serialize};
-use stateright::Model;
-use std::{borrow::Cow, fmt};
+use super::state::node::inputs::{Inputs, NodeInputs};
+use super::{Checkable, Event, Ghost, Node, Scope, Shared, World};
+use quorate_spec::{Counterpart, Kind};
+use std::borrow::Cow;
+use std::sync::Arc;
 
-/// A world with choices, a clock or disk faults. [`Scope::choices`], [`Scope::clock`] and [`Scope::disk_faults`] build
-/// one.
-#[must_use = "nothing is checked until the world is searched, as by `quorate::test::complete`"]
-pub struct ExtendedWorld<M: Checkable, G: Ghost<M> = ()> {
-    pub(crate) plain: WorldModel<M, G>,
-    clock: Option<Clock>,
-    clock_effect: ClockEffect,
-    has_choices: bool,
-    disk_faults: DiskFaults,
-    mark: Option<fn(&mut M::Durable, u8)>,
-    claims: Vec<AddClaims<Self>>,
-}
-
-type AddClaims<W> = Box<dyn Fn(&mut Claims<W>) + Send + Sync>;
-
-/// An event of the plain world, after the state in which that world takes it.
-type PlainStep<'w, M, G> = (Cow<'w, World<M, G>>, Event<M>);
-
-/// One thing that happens in an [`ExtendedWorld`].
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[serde(bound = "")]
-#[non_exhaustive]
-pub enum ExtendedEvent<M: Machine> {
-    /// An event of a plain world.
-    Plain {
-        /// The event.
-        event: Event<M>,
-        /// The answer to each choice that the machine asks for in this event, in order.
-        choices: Vec<usize>,
-    },
-    /// Time passes.
-    Tick {
-        /// The node whose clock advances; `None` if all clocks advance together.
-        node: Option<NodeId>,
-    },
-    /// The synced contents of a disk are copied. No machine notices.
-    CopyDisk {
-        /// The owner of the disk.
-        node: NodeId,
-    },
-    /// A node crashes, and its disk goes back to earlier contents.
-    Rollback {
-        /// The node that crashes.
-        node: NodeId,
-        /// What becomes of its disk.
-        to: Rollback,
-        /// The answer to each choice that the machine asks for, if it restarts at once.
-        choices: Vec<usize>,
-    },
-    /// A second process starts from a copy of a node's disk, and sends under its id.
-    StartClone {
-        /// The node that is cloned.
-        node: NodeId,
-        /// The answer to each choice that the clone asks for.
-        choices: Vec<usize>,
-    },
-}
-
-impl<M: Machine> From<Event<M>> for ExtendedEvent<M> {
-    fn from(event: Event<M>) -> Self {
-        ExtendedEvent::Plain { event, choices: Vec::new() }
-    }
-}
+/// An event, and the state in which it is taken.
+type Taken<'a, M, G> = (Cow<'a, World<M, G>>, Cow<'a, Event<M>>);
 
 impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
-    /// Builds a world whose machines may call [`Effects::choose`](quorate_machine::Effects::choose). Like
-    /// [`Scope::world`], this comes after all other bounds.
-    pub fn choices(self) -> ExtendedWorld<M, G> {
-        ExtendedWorld::new(self.world(), None).choices()
-    }
-
-    /// Like [`Scope::choices`], and the machines may also call [`Effects::now`](quorate_machine::Effects::now).
-    pub fn clock(self, clock: Clock) -> ExtendedWorld<M, G> {
-        ExtendedWorld::new(self.world(), Some(clock)).choices()
-    }
-
-    /// Builds a world whose disks may forget synced writes. Like [`Scope::world`], this comes after all other bounds.
-    pub fn disk_faults(self, faults: DiskFaults) -> ExtendedWorld<M, G> {
-        self.world().disk_faults(faults)
-    }
-}
-
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// Like [`Scope::disk_faults`], and keeps the claims of this world. Its step claims see a rollback as an
-    /// [`Event::Crash`].
-    pub fn disk_faults(self, faults: DiskFaults) -> ExtendedWorld<M, G> {
-        ExtendedWorld::new(self, None).disk_faults(faults)
-    }
-}
-
-impl<M: Checkable, G: Ghost<M>> ExtendedWorld<M, G> {
-    fn new(plain: WorldModel<M, G>, clock: Option<Clock>) -> Self {
-        let mut plain = plain.for_extension();
-        *plain.first_inputs.edit() = Inputs { clock, refuses_choices: true, ..Inputs::default() };
-        ExtendedWorld {
-            plain,
-            clock,
-            clock_effect: ClockEffect::default(),
-            has_choices: false,
-            disk_faults: DiskFaults::new(),
-            mark: None,
-            claims: Vec::new(),
-        }
-    }
-
-    /// See [`Scope::choices`].
+    /// Lets the machines call [`Effects::choose`](quorate_machine::Effects::choose).
     pub fn choices(mut self) -> Self {
-        self.plain.first_inputs.edit().refuses_choices = false;
-        ExtendedWorld { has_choices: true, ..self }
-    }
-
-    /// See [`Scope::disk_faults`].
-    pub fn disk_faults(mut self, faults: DiskFaults) -> Self {
-        self.plain.first_inputs.edit().disk_faults = faults;
-        ExtendedWorld { disk_faults: faults, ..self }
-    }
-
-    /// Calls `mark` on the disk that each rollback leaves or clone gets, with the node's number of [rollbacks](Node::rollbacks) and clones,
-    /// including this one. A mark stands for what a real start gets from outside its log, such as a random number.
-    pub fn marking(self, mark: fn(&mut M::Durable, u8)) -> Self {
-        ExtendedWorld { mark: Some(mark), ..self }
-    }
-
-    /// Adds claims about the world.
-    pub fn claim(mut self, claims: impl Fn(&mut Claims<Self>) + Send + Sync + 'static) -> Self {
-        self.claims.push(Box::new(claims));
-        if quietly(|| stated::has_liveness(&self)) == Ok(true) {
-            self.plain.keep_cycles();
-        }
+        self.settings.has_choices = true;
         self
     }
 
-    /// See [`Scope::asking`].
-    pub fn asking(
-        self,
-        allows: impl Fn(&World<M, G>, NodeId, &M::Request) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        ExtendedWorld { plain: self.plain.asking(allows), ..self }
+    /// Like [`Scope::choices`], and the machines may also call [`Effects::now`](quorate_machine::Effects::now).
+    pub fn clock(mut self, clock: Clock) -> Self {
+        self.settings.clock = Some(clock);
+        self.choices()
     }
 
-    /// See [`WorldModel::forgetting`].
-    pub fn forgetting(self) -> Self {
-        ExtendedWorld { plain: self.plain.forgetting(), ..self }
+    /// Lets disks forget synced writes. Step claims see a rollback as an [`Event::Crash`].
+    pub fn disk_faults(mut self, faults: DiskFaults) -> Self {
+        self.settings.disk_faults = Some(faults);
+        self
     }
 
-    /// See [`WorldModel::repeats`].
-    pub fn repeats(self, total: usize) -> Self {
-        ExtendedWorld { plain: self.plain.repeats(total), ..self }
+    /// Calls `mark` on the disk that each rollback leaves or clone gets, with the node's number of
+    /// [rollbacks](Node::rollbacks) and clones, including this one. A mark stands for what a real start gets from outside
+    /// its log, such as a random number.
+    pub fn marking(mut self, mark: impl Fn(&mut M::Durable, u8) + Send + Sync + 'static) -> Self {
+        self.settings.mark = Some(Arc::new(mark));
+        self
     }
 
-    /// See [`WorldModel::not_assuming`].
-    #[track_caller]
-    pub fn not_assuming(self, kind: &'static str) -> Self {
-        ExtendedWorld { plain: self.plain.not_assuming(kind), ..self }
+    #[inline]
+    pub(crate) fn is_extended(&self) -> bool {
+        self.settings.has_choices || self.settings.disk_faults.is_some()
     }
 
-    /// The bounds of the world, apart from its clock and its disk faults.
-    pub fn scope(&self) -> &Scope<M, G> {
-        self.plain.scope()
+    /// Whether nodes get a time or choices besides their events.
+    pub(super) fn has_inputs(&self) -> bool {
+        self.is_extended() || self.settings.is_timed
     }
 
-    /// The step by which the plain world performs `event`; `None` if no machine takes part in it.
-    pub(crate) fn plain_step<'w>(
-        &self,
-        world: &'w World<M, G>,
-        event: &ExtendedEvent<M>,
-    ) -> Option<PlainStep<'w, M, G>> {
-        match event {
-            ExtendedEvent::Plain { event, choices } => {
-                Some((self.answering(world, event, choices), event.clone()))
+    /// The inputs of each node before its first start.
+    pub(super) fn first_inputs(&self) -> NodeInputs {
+        let mut inputs = NodeInputs::default();
+        if self.settings.is_timed {
+            inputs.edit().timed.0 = Some(Default::default());
+        } else if self.is_extended() {
+            *inputs.edit() = Inputs {
+                clock: self.settings.clock,
+                refuses_choices: !self.settings.has_choices,
+                disk_faults: self.disk_fault_budgets(),
+                ..Inputs::default()
+            };
+        }
+        inputs
+    }
+
+    pub(super) fn disk_fault_budgets(&self) -> DiskFaults {
+        self.settings.disk_faults.unwrap_or_default()
+    }
+
+    /// The choices, the clock and the disk faults in words, to follow the other bounds.
+    pub(super) fn extensions(&self) -> String {
+        let mut text = String::new();
+        if self.settings.has_choices {
+            text += ", any choice";
+        }
+        if let Some(clock) = self.settings.clock {
+            text += &format!(", {clock}");
+        }
+        if !self.disk_fault_budgets().is_none() {
+            text += &format!(", {}", self.disk_fault_budgets());
+        }
+        text
+    }
+
+    pub(super) fn push_extended_events(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
+        self.push_outcomes(world, events);
+        self.push_disk_faults(world, events);
+        self.push_clones(world, events);
+        for node in self.tick_targets() {
+            if self.may_tick(world, node) {
+                events.push(Event::Tick { node });
             }
-            ExtendedEvent::Rollback { node, to, choices } => {
+        }
+    }
+
+    pub(super) fn after_extended_event(&self, world: &World<M, G>, event: &Event<M>) -> Option<World<M, G>> {
+        match event {
+            Event::Plain { event, choices } => self.after_event(world, event, choices),
+            Event::Tick { node } => self.after_tick(world, *node),
+            Event::StartClone { node, choices } => self.after_clone(world, *node, choices),
+            Event::CopyDisk { node } => self.after_copy(world, *node),
+            Event::Rollback { node, to, choices } => self.after_rollback(world, *node, *to, choices),
+            event => self.after_event(world, event, &[]),
+        }
+    }
+
+    /// Plain events without choices, in the form in which this scope offers them.
+    pub(super) fn as_offered(&self, events: Vec<Event<M>>) -> Vec<Event<M>> {
+        if !self.is_extended() {
+            return events;
+        }
+        events.into_iter().map(|event| event.with_choices(&[])).collect()
+    }
+
+    pub(super) fn extended_event_again(
+        &self,
+        world: &World<M, G>,
+        event: &Event<M>,
+    ) -> Counterpart<Event<M>> {
+        match event {
+            Event::Plain { event, choices } if !self.settings.has_choices && choices.is_empty() => {
+                match self.event_again(world, event) {
+                    Counterpart::Here(event) => Counterpart::Here(event.with_choices(&[])),
+                    other => other,
+                }
+            }
+            _ => Counterpart::Look,
+        }
+    }
+
+    /// The events that only a limit of the scope disables: the custom bound, or a used-up budget of timers or ticks.
+    pub(super) fn withheld_extended_events(&self, world: &World<M, G>) -> Vec<Event<M>> {
+        let mut events = Vec::new();
+        if self.bound.is_some() && !world.is_starting() {
+            // `withheld_events` tries only the answer 0, so events with choices are tested against the bound here.
+            self.push_outcomes(world, &mut events);
+            events.retain(|event| {
+                let Event::Plain { event, choices } = event else { return false };
+                let outcome = self.outcome(&self.answering(world, event, choices), event);
+                !choices.is_empty() && outcome.is_some_and(|next| !self.is_within_bound(&next))
+            });
+        }
+        events.append(&mut self.as_offered(self.withheld_events(world)));
+
+        // Real time does not stop where the scope's ticks do.
+        for node in self.tick_targets() {
+            if !world.is_starting()
+                && self.is_within_drift(world, node)
+                && self.after_tick(world, node).is_none()
+            {
+                events.push(Event::Tick { node });
+            }
+        }
+        events
+    }
+
+    /// The plain event by which `event` is performed, in a state that holds its answers; `None` for a tick, a copy of a
+    /// disk and a clone.
+    #[inline]
+    pub(crate) fn machine_step<'a>(
+        &self,
+        world: &'a World<M, G>,
+        event: &'a Event<M>,
+    ) -> Option<Taken<'a, M, G>> {
+        match event {
+            Event::Plain { event, choices } => {
+                Some((self.answering(world, event, choices), Cow::Borrowed(event)))
+            }
+            Event::Rollback { node, to, choices } => {
                 let crash = Event::Crash { node: *node, keep: 0 };
                 let before = self.with_pending(world, *node, *to)?;
-                Some((Cow::Owned(self.answering(&before, &crash, choices).into_owned()), crash))
+                let before = self.answering(&before, &crash, choices).into_owned();
+                Some((Cow::Owned(before), Cow::Owned(crash)))
             }
-            ExtendedEvent::Tick { .. }
-            | ExtendedEvent::CopyDisk { .. }
-            | ExtendedEvent::StartClone { .. } => None,
+            Event::Tick { .. } | Event::CopyDisk { .. } | Event::StartClone { .. } => None,
+            _ => Some((Cow::Borrowed(world), Cow::Borrowed(event))),
         }
+    }
+
+    /// A step as claims see it.
+    pub(super) fn unwrapped<'a>(&self, world: &'a World<M, G>, event: &'a Event<M>) -> Taken<'a, M, G> {
+        self.machine_step(world, event).unwrap_or((Cow::Borrowed(world), Cow::Borrowed(event)))
     }
 
     /// `next`, unless the scope's custom bound excludes it. The result then lists the `kind` of the step.
     fn within_bound(&self, next: World<M, G>, kind: Kind) -> Option<World<M, G>> {
-        if self.scope().bound.is_some_and(|(_, within)| !within(&next)) {
-            self.plain.excluded.note(kind);
+        if !self.is_within_bound(&next) {
+            self.cache.excluded.note(kind);
             return None;
         }
         Some(next)
     }
 
     /// A copy of `node` with edited inputs.
-    fn edited(&self, node: &Node<M>, edit: &dyn Fn(&mut Inputs)) -> Shared<Node<M>> {
+    pub(super) fn edited(&self, node: &Node<M>, edit: &dyn Fn(&mut Inputs)) -> Shared<Node<M>> {
         let mut node = node.clone();
         edit(node.inputs.edit());
-        self.plain.interner.share(Part::Node, node)
-    }
-}
-
-impl<M: Checkable, G: Ghost<M>> fmt::Debug for ExtendedWorld<M, G> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("ExtendedWorld").field(&self.plain).field(&self.clock).finish()
-    }
-}
-
-impl<M: Checkable, G: Ghost<M>> Model for ExtendedWorld<M, G> {
-    type State = World<M, G>;
-    type Action = ExtendedEvent<M>;
-
-    fn init_states(&self) -> Vec<Self::State> {
-        self.plain.init_states()
-    }
-
-    fn actions(&self, world: &Self::State, events: &mut Vec<Self::Action>) {
-        self.push_outcomes(world, events);
-        self.push_disk_faults(world, events);
-        self.push_clones(world, events);
-        for node in self.tick_targets() {
-            if self.may_tick(world, node) {
-                events.push(ExtendedEvent::Tick { node });
-            }
-        }
-    }
-
-    fn next_state(&self, world: &Self::State, event: Self::Action) -> Option<Self::State> {
-        match event {
-            ExtendedEvent::Plain { event, choices } => self.after_event(world, event, &choices),
-            ExtendedEvent::Tick { node } => self.after_tick(world, node),
-            ExtendedEvent::StartClone { node, choices } => self.after_clone(world, node, &choices),
-            ExtendedEvent::CopyDisk { node } => self.after_copy(world, node),
-            ExtendedEvent::Rollback { node, to, choices } => self.after_rollback(world, node, to, &choices),
-        }
+        self.cache.interner.share(Part::Node, node)
     }
 }

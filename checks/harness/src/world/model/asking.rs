@@ -1,19 +1,15 @@
 //! The filter that says which node may get a request now.
 
-use crate::world::{Checkable, Ghost, Scope, World, WorldModel};
-use quorate_machine::{Machine, NodeId};
-use std::panic::AssertUnwindSafe;
-
-/// It is pure, so a panic leaves nothing half changed.
-pub(crate) type Filter<M, G> =
-    AssertUnwindSafe<Box<dyn Fn(&World<M, G>, NodeId, &<M as Machine>::Request) -> bool + Send + Sync>>;
+use crate::world::{Checkable, Ghost, Scope, World};
+use quorate_machine::NodeId;
+use std::sync::Arc;
 
 /// The caveat of every result with a filter.
 pub(crate) const FILTERED: &str = "not tried: the requests that the filter `asking` refuses";
 
 impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
-    /// Builds a world in which a node gets a request only while `allows` holds. Use it if each node has a client of its
-    /// own, which for example releases only what it holds. Like [`Scope::world`], this comes after all other bounds.
+    /// Lets a node get a request only while `allows` holds. Use it if each node has a client of its
+    /// own, which for example releases only what it holds. It replaces an earlier filter.
     ///
     /// ```
     /// use quorate::prelude::*;
@@ -31,29 +27,19 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// The script keeps its order, so a request that no node may get holds back the later ones. A check fails if no run
     /// sends some request of the script. A wrong filter hides runs, so every result says that there is one.
     pub fn asking(
-        self,
-        allows: impl Fn(&World<M, G>, NodeId, &M::Request) -> bool + Send + Sync + 'static,
-    ) -> WorldModel<M, G> {
-        self.world().asking(allows)
-    }
-}
-
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// See [`Scope::asking`]. It replaces an earlier filter.
-    pub fn asking(
         mut self,
         allows: impl Fn(&World<M, G>, NodeId, &M::Request) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.filter = Some(AssertUnwindSafe(Box::new(allows)));
+        self.readers.filter = Some(Arc::new(allows));
         self
     }
 
     /// Whether the node `id` may get `request` now. The filter sees only nodes that are up, and whose role gets requests.
     #[inline]
     pub(crate) fn may_get(&self, world: &World<M, G>, id: NodeId, request: &M::Request) -> bool {
-        self.scope.role_of(id).is_asked
+        self.role_of(id).is_asked
             && world.is_up(id)
-            && self.filter.as_ref().is_none_or(|allows| (allows.0)(world, id, request))
+            && self.readers.filter.as_ref().is_none_or(|allows| allows(world, id, request))
     }
 
     /// Each request that a client may send now, with each node that may get it.

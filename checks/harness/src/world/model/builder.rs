@@ -1,14 +1,18 @@
-//! The builder methods of a scope: each sets one bound, and [`Scope::world`] builds the model.
+//! The builder methods of a scope: each sets one bound.
 
 use crate::world::{
-    BoundFn, Checkable, Ghost, NetworkKind, Persistence, Postcard, RequestsFn, RestartPolicy, Role, Scope,
-    Streams, WorldModel,
+    Checkable, Ghost, NetworkKind, Persistence, Postcard, RestartPolicy, Role, Scope, Streams, World,
 };
-use quorate_machine::{Connected, Machine, NodeId};
+use quorate_machine::{Connected, NodeId};
 use std::sync::Arc;
 
 /// Builder methods.
-impl<M: Machine, G> Scope<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
+    /// Sets the machines' configuration.
+    pub fn config(self, config: M::Config) -> Self {
+        Scope { config, ..self }
+    }
+
     /// Sets the script: clients send these requests in this order, each once, to any replica. Replaces an
     /// earlier script. A run has at most 65,535 requests.
     pub fn requests(mut self, script: impl IntoIterator<Item = M::Request>) -> Self {
@@ -18,8 +22,12 @@ impl<M: Machine, G> Scope<M, G> {
 
     /// After the scripted requests, clients send up to `times` more requests in total. `ask` lists the requests
     /// that may come next.
-    pub fn clients(mut self, times: u16, ask: RequestsFn<M, G>) -> Self {
-        self.clients = Some((times, ask));
+    pub fn clients(
+        mut self,
+        times: u16,
+        ask: impl Fn(&World<M, G>, &mut Vec<M::Request>) + Send + Sync + 'static,
+    ) -> Self {
+        self.clients = Some((times, Arc::new(ask)));
         self
     }
 
@@ -27,7 +35,8 @@ impl<M: Machine, G> Scope<M, G> {
     /// sets a kind of timer that has no budget. Use a budget of 0 to exclude a kind on purpose.
     pub fn timer(mut self, kind: M::TimerKind, times: u8) -> Self {
         self.timers.insert(kind, times);
-        self.paced(kind, None)
+        self.settings.paces.remove(&kind);
+        self
     }
 
     /// Disables every kind of timer that has no budget. By default, setting such a timer fails the check. The
@@ -57,7 +66,7 @@ impl<M: Machine, G> Scope<M, G> {
     #[doc = include_str!("../../../snippets/lease.rs")]
     ///
     /// let scope = Scope::<Party>::new("lend", 2, ()).timer(Clock::Lease, 1).timer(Clock::Patience, 1);
-    /// let world = |scope: Scope<Party>| scope.world().claim(|claims| {
+    /// let world = |scope: Scope<Party>| scope.claim(|claims| {
     ///     claims.always("one", "at most one party holds the item", |_, world: &World<Party>| {
     ///         ![OWNER, GUEST].iter().all(|id| world.machine(*id).is_some_and(|party| party.has_it))
     ///     });
@@ -105,10 +114,9 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     /// Takes the first start for granted: the nodes start in the order of their ids, their first writes are synced, and no
-    /// step claim or mapping sees it. Use this if the first start only replays a prepared past. The setting is stored in
-    /// [`Scope::streams`], so do not assign that field afterwards.
+    /// step claim or mapping sees it. Use this if the first start only replays a prepared past.
     pub fn after_start(mut self) -> Self {
-        self.streams.get_or_insert_with(Streams::none).is_after_start = true;
+        self.settings.is_after_start = true;
         self
     }
 
@@ -140,9 +148,9 @@ impl<M: Machine, G> Scope<M, G> {
     ///
     /// This assumes that a receiver stops reading an old connection before it reads a new one. Otherwise use
     /// [`Scope::lossy`], which reorders. A cut is an event of the kind `drop`, and `cuts` is the budget of losses in
-    /// [`Scope::network`]. The order is stored in [`Scope::streams`], so do not assign that field afterwards.
+    /// [`Scope::network`].
     pub fn fifo(mut self, cuts: u8) -> Self {
-        self.streams = Some(Streams { is_fifo: true, ..self.streams.unwrap_or_else(Streams::none) });
+        self.settings.is_fifo = true;
         self.lossy(cuts, 0)
     }
 
@@ -168,15 +176,14 @@ impl<M: Machine, G> Scope<M, G> {
     where
         M: Connected,
     {
-        let Streams { is_fifo, paces, is_after_start, .. } = self.streams.unwrap_or_else(Streams::none);
-        self.streams = Some(Streams { is_fifo, paces, is_after_start, ..Streams::of() });
+        self.streams = Some(Streams::of());
         self.cuts = cuts;
         self
     }
 
     /// Sets the role of each node, which determines whether it gets requests, crashes and restarts.
-    pub fn roles(mut self, role: fn(&M::Config, NodeId) -> Role) -> Self {
-        self.role = role;
+    pub fn roles(mut self, role: impl Fn(&M::Config, NodeId) -> Role + Send + Sync + 'static) -> Self {
+        self.role = Arc::new(role);
         self
     }
 
@@ -184,8 +191,12 @@ impl<M: Machine, G> Scope<M, G> {
     /// lead to a world where the predicate is false. A bound can therefore hide the bug that you are looking
     /// for, so the result lists the kinds of steps that it excluded. To order timers, use
     /// [`Scope::outlasts`](Scope#method.outlasts), which excludes no message.
-    pub fn bound(mut self, words: &'static str, within: BoundFn<M, G>) -> Self {
-        self.bound = Some((words, within));
+    pub fn bound(
+        mut self,
+        words: &'static str,
+        within: impl Fn(&World<M, G>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.bound = Some((words, Arc::new(within)));
         self
     }
 
@@ -196,12 +207,29 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Builds the world model for this scope. It has no claims yet: see [`WorldModel::claim`].
-    pub fn world(self) -> WorldModel<M, G>
-    where
-        M: Checkable,
-        G: Ghost<M>,
-    {
-        WorldModel::new(self)
+    /// Disables the step cache. Use this for random runs: they rarely repeat a pair of state and input, so
+    /// the cache would only fill the memory.
+    pub fn forgetting(mut self) -> Self {
+        self.cache.disable();
+        self
+    }
+
+    /// Searches as if the local graph were too large to build. Benchmarks use this.
+    #[doc(hidden)]
+    pub fn without_local_graph(mut self) -> Self {
+        self.settings.max_local_steps = 0;
+        self
+    }
+
+    /// Makes a search skip covered states once it has taken this many steps. Tests and benchmarks use this.
+    #[doc(hidden)]
+    pub fn covering_after(mut self, steps: u64) -> Self {
+        self.settings.covers_after_steps = steps;
+        self
+    }
+
+    /// Returns the scope as it is. Every check takes a scope, so this call is optional.
+    pub fn world(self) -> Self {
+        self
     }
 }

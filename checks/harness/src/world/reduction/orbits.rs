@@ -3,7 +3,7 @@
 
 use crate::world::{Memo, Renaming, Role};
 use quorate_machine::NodeId;
-use std::sync::OnceLock;
+use std::sync::{Arc, PoisonError, RwLock};
 
 /// The maximum number of permutations: 7!, for seven nodes.
 const MAX_PERMUTATIONS: usize = 5_040;
@@ -58,8 +58,23 @@ impl Group {
 /// The caches of a symmetric search.
 #[derive(Default)]
 pub(crate) struct Orbits {
-    pub(crate) group: OnceLock<Group>,
+    group: RwLock<Option<Arc<Group>>>,
     /// For each component of a world, such as a node or a message: its digest under each permutation of the
     /// group.
     pub(crate) digests: Memo<Vec<u128>>,
+}
+
+impl Orbits {
+    pub(crate) fn group(&self, build: &dyn Fn() -> Group) -> Arc<Group> {
+        let known = self.group.read().unwrap_or_else(PoisonError::into_inner).clone();
+        known.unwrap_or_else(|| {
+            let group = Arc::new(build());
+            *self.group.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::clone(&group));
+            group
+        })
+    }
+
+    pub(crate) fn forget_group(&self) {
+        *self.group.write().unwrap_or_else(PoisonError::into_inner) = None;
+    }
 }

@@ -7,19 +7,18 @@ use crate::logs::{self, Line};
 use crate::world::scope::labels::{actor_id, diagram_message, label, message_phrase, own_label, reply_label};
 use crate::world::state::node::Step;
 use crate::world::step::{node_input::step_of, node_step};
-use crate::world::{Checkable, Envelope, Event, Ghost, Node, Observation, Shared, World, WorldModel};
+use crate::world::{Checkable, Envelope, Event, Ghost, Node, Observation, Scope, Shared, World};
 use quorate_machine::{Labelled, Machine, NodeId};
 use quorate_spec::{Actor, Diagram, Spec};
 
 /// The actors of the sequence diagram: one for each node.
-pub(crate) fn actors<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> Vec<Actor> {
-    let scope = model.scope();
+pub(crate) fn actors<M: Checkable, G: Ghost<M>>(model: &Scope<M, G>) -> Vec<Actor> {
     let mut lanes = Vec::new();
     for id in model.ids() {
         lanes.push(Actor {
-            id: actor_id(model.scope(), id),
-            name: scope.name_of(id),
-            role: scope.role_of(id).name.to_owned(),
+            id: actor_id(model, id),
+            name: model.name_of(id),
+            role: model.role_of(id).name.to_owned(),
         });
     }
     lanes
@@ -27,7 +26,7 @@ pub(crate) fn actors<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> Vec
 
 /// The diagram of the step from `before` to `after` by `event`.
 pub(crate) fn diagram<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
+    model: &Scope<M, G>,
     before: &World<M, G>,
     event: &Event<M>,
     after: &World<M, G>,
@@ -36,30 +35,30 @@ pub(crate) fn diagram<M: Checkable, G: Ghost<M>>(
 
     let mut diagram = Diagram { kind: model.kind(event).0.to_owned(), ..Diagram::default() };
     if let Event::Deliver(envelope) | Event::Duplicate(envelope) = event.uninterrupted() {
-        diagram.receives = Some(diagram_message(model.scope(), envelope));
+        diagram.receives = Some(diagram_message(model, envelope));
     }
 
-    if model.scope().is_fifo() {
+    if model.is_fifo() {
         let lost = lost_on_links(model, before, event, after);
-        diagram.drops.extend(lost.iter().map(|envelope| diagram_message(model.scope(), envelope)));
+        diagram.drops.extend(lost.iter().map(|envelope| diagram_message(model, envelope)));
     } else if let Event::Drop(envelope) = event {
-        diagram.drops.push(diagram_message(model.scope(), envelope));
+        diagram.drops.push(diagram_message(model, envelope));
     }
 
     let mut outcomes = Vec::new();
     if let Some(node) = event.node() {
-        diagram.actor = Some(actor_id(model.scope(), node));
+        diagram.actor = Some(actor_id(model, node));
         for seen in model.observations(before, event) {
             match seen {
                 Observation::Sent { to, message } => {
-                    diagram.sends.push(diagram_message(model.scope(), &Envelope { to, from: node, message }));
+                    diagram.sends.push(diagram_message(model, &Envelope { to, from: node, message }));
                 }
                 Observation::Replied { response, .. } => {
-                    let own = own_label(model.scope(), Labelled::Response(&response));
+                    let own = own_label(model, Labelled::Response(&response));
                     outcomes.push(own.unwrap_or_else(|| reply_label(&response)));
                 }
                 Observation::Published(notice) => {
-                    outcomes.extend(own_label(model.scope(), Labelled::Notice(&notice)))
+                    outcomes.extend(own_label(model, Labelled::Notice(&notice)))
                 }
                 _ => {}
             }
@@ -67,10 +66,10 @@ pub(crate) fn diagram<M: Checkable, G: Ghost<M>>(
 
         let (closing, lost) = on_connections(model, before, event, after);
         for envelope in &closing {
-            diagram.sends.push(diagram_message(model.scope(), envelope));
+            diagram.sends.push(diagram_message(model, envelope));
         }
         for envelope in &lost {
-            diagram.drops.push(diagram_message(model.scope(), envelope));
+            diagram.drops.push(diagram_message(model, envelope));
         }
     }
 
@@ -83,33 +82,29 @@ pub(crate) fn diagram<M: Checkable, G: Ghost<M>>(
         |id: NodeId| before.nodes.get(usize::from(id.0)).is_some_and(|node| node.driver().is_none());
     diagram.label = match event {
         Event::Deliver(sent) if is_down(sent.to) => {
-            format!(
-                "{} is down, and misses {}",
-                model.scope().name_of(sent.to),
-                message_phrase(model.scope(), sent)
-            )
+            format!("{} is down, and misses {}", model.name_of(sent.to), message_phrase(model, sent))
         }
-        _ if before.is_starting() => label(model.scope(), event).replacen(" restarts", " starts", 1),
-        _ => label(model.scope(), event),
+        _ if before.is_starting() => label(model, event).replacen(" restarts", " starts", 1),
+        _ => label(model, event),
     };
 
-    let sender = if let Event::Deliver(sent) = event { Some(model.scope().name_of(sent.from)) } else { None };
+    let sender = if let Event::Deliver(sent) = event { Some(model.name_of(sent.from)) } else { None };
     add_outcomes(&mut diagram.label, sender, &outcomes);
     diagram
 }
 
 /// Takes the step once more, because the cache remembers no logs.
 fn logs_of_step<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
+    model: &Scope<M, G>,
     before: &World<M, G>,
     event: &Event<M>,
 ) -> Vec<Line> {
-    let Some((id, step, crash_point)) = step_of(model.scope(), before, event) else { return Vec::new() };
+    let Some((id, step, crash_point)) = step_of(model, before, event) else { return Vec::new() };
     logs::capture_step(&mut || {
         let writes = model.writes(before.left.crashes.of(id));
         node_step::perform(
-            model.scope(),
-            &model.interner,
+            model,
+            &model.cache.interner,
             id,
             Node::clone(before.node(id)),
             &step,
@@ -121,19 +116,18 @@ fn logs_of_step<M: Checkable, G: Ghost<M>>(
 
 /// What the nodes have logged in the starts that precede the initial world.
 pub(super) fn logs_of_starts<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
+    model: &Scope<M, G>,
     init: &World<M, G>,
 ) -> Vec<Line> {
-    let scope = model.scope();
     let mut all = Vec::new();
     for id in model.ids().filter(|id| init.is_up(*id) && !init.node(*id).is_unstarted) {
         let lines = logs::capture(&mut || {
-            let node = node_step::blank(scope, id, &model.first_inputs);
+            let node = node_step::blank(model, id, &model.first_inputs());
             let writes = model.writes(init.left.crashes.of(id));
-            node_step::perform(scope, &model.interner, id, node, &Step::Restart, writes, None);
+            node_step::perform(model, &model.cache.interner, id, node, &Step::Restart, writes, None);
         });
         for mut line in lines {
-            line.text = format!("{}: {}", scope.name_of(id), line.text);
+            line.text = format!("{}: {}", model.name_of(id), line.text);
             all.push(line);
         }
     }
@@ -173,7 +167,7 @@ type Envelopes<M> = Vec<Shared<Envelope<<M as Machine>::Message>>>;
 /// Finds the messages that a step loses on FIFO links. A crash, or the loss of a suffix after it, may
 /// lose several.
 fn lost_on_links<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
+    model: &Scope<M, G>,
     before: &World<M, G>,
     event: &Event<M>,
     after: &World<M, G>,
@@ -182,7 +176,7 @@ fn lost_on_links<M: Checkable, G: Ghost<M>>(
     let mut lost = before.network.messages().to_vec();
     if let Some(step) = model.transition(before, event) {
         for sent in &step.sends {
-            if !model.scope().is_on_stream(&sent.message) {
+            if !model.is_on_stream(&sent.message) {
                 lost.push(sent.clone());
             }
         }
@@ -204,7 +198,7 @@ fn lost_on_links<M: Checkable, G: Ghost<M>>(
 /// messages for connections that a client abandoned. The losses are messages that were sent after a cut, or
 /// whose receiver stopped reading.
 fn on_connections<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
+    model: &Scope<M, G>,
     before: &World<M, G>,
     event: &Event<M>,
     after: &World<M, G>,
@@ -221,7 +215,7 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
 
     if let Some(step) = model.transition(before, event) {
         for sent in &step.sends {
-            if model.scope().is_on_stream(&sent.message) {
+            if model.is_on_stream(&sent.message) {
                 lost.push(sent.clone());
             }
         }
@@ -229,7 +223,7 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
 
     let mut remaining = new.messages();
     if let Event::Deliver(delivered) = event.uninterrupted()
-        && model.scope().is_on_stream(&delivered.message)
+        && model.is_on_stream(&delivered.message)
     {
         remaining.push(delivered);
     }

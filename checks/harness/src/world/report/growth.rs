@@ -1,7 +1,7 @@
 //! Diagnoses the usual cause of an unbounded state space: on a monotone network, a message has a new effect
 //! on every delivery.
 
-use crate::world::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest};
+use crate::world::{Checkable, Event, Ghost, NetworkKind, Scope, World, digest};
 use quorate_spec::short;
 use stateright::Model;
 use std::collections::{HashSet, VecDeque};
@@ -12,11 +12,11 @@ const STATES: usize = 5_000;
 /// A message is reported if this many consecutive deliveries of it each lead to a new state.
 const REPEATS: usize = 16;
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Looks for a message that changes the state on every redelivery. Returns a text that explains the problem
     /// and how to fix it.
     pub(crate) fn repeated_message(&self) -> Option<String> {
-        if self.scope().network != NetworkKind::Monotone {
+        if self.network != NetworkKind::Monotone {
             return None;
         }
 
@@ -27,10 +27,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             self.push_events(&world, &mut events);
             for event in events.drain(..) {
                 if let Event::Deliver(sent) = &event
-                    && !self.scope().is_on_stream(&sent.message)
+                    && !self.is_on_stream(&sent.message)
                     && self.always_has_effect(&world, &event)
                 {
-                    let to = self.scope().name_of(sent.to);
+                    let to = self.name_of(sent.to);
                     let message = short(&sent.message);
                     return Some(format!(
                         "the state space may be infinite: {message} has a new effect each time {to} receives it. \

@@ -2,4 +2,5 @@
 
 pub(super) mod diagram;
 pub(super) mod growth;
+mod hooks;
 pub(super) mod spec;

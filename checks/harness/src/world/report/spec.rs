@@ -7,9 +7,10 @@
 use super::diagram;
 use crate::world::scope::{CrashLoss, RestartPolicy};
 use crate::world::state::timer_pace::Pace;
-use crate::world::{Checkable, Event, FILTERED, Ghost, NetworkKind, Persistence, WorldModel};
-use crate::{plural::plural, stated};
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Previews, Remarks, Spec, short};
+use crate::world::{Checkable, Event, FILTERED, Ghost, NetworkKind, Persistence, Scope};
+use crate::{atomic_writes::AtomicWrites, plural::plural, stated};
+use quorate_spec::hooks::Hooks;
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
 use std::sync::atomic::Ordering::Relaxed;
 
 /// Work in flight finishes before new work begins. Faults end before timers fire, or retries could pile up without end.
@@ -23,7 +24,11 @@ const DEFAULT_ORDER: &[Kind] = &[
     Kind("timer"),
 ];
 
-impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Spec for Scope<M, G> {
+    fn hooks(&self) -> &dyn Hooks<Self::State, Self::Action> {
+        self
+    }
+
     fn runs_code(&self) -> bool {
         true
     }
@@ -31,38 +36,41 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     /// The kinds of event that the scope's budgets allow. A check fails if one of them never
     /// occurs, except for the sync of a disk that is slow by default.
     fn kinds(&self) -> Vec<Kind> {
-        let scope = self.scope();
-        let (drops, duplicates) = match scope.network {
+        let (drops, duplicates) = match self.network {
             NetworkKind::Monotone => (0, 0),
             NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
         };
 
         // A message that a partition or a failed link blocks may be lost, even without a budget for losses.
-        let can_disconnect = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
-        let can_crash = scope.crashes > 0 || self.first_inputs.disk_faults().has_rollbacks();
+        let can_disconnect = self.partitions.max(self.links) > 0 && self.network != NetworkKind::Monotone;
+        let can_crash = self.crashes > 0 || self.disk_fault_budgets().has_rollbacks();
         // A crash breaks FIFO links, which then lose messages.
-        let can_break = scope.is_fifo() && can_crash && scope.replicas > 1;
+        let can_break = self.is_fifo() && can_crash && self.replicas > 1;
 
         // `crash_loss` is what a crash may destroy, `crash_within` lets it interrupt a step, and `comeback` says when the
         // node restarts. A first start that is shown as a step is a restart too.
         let possible = [
-            (scope.replicas > 1, "deliver"),
+            (self.replicas > 1, "deliver"),
             (duplicates > 0, "duplicate"),
             (drops > 0 || can_disconnect || can_break, "drop"),
-            (scope.partitions > 0 && scope.network != NetworkKind::Monotone, "partition"),
-            (scope.links > 0, "link-down"),
+            (self.partitions > 0 && self.network != NetworkKind::Monotone, "partition"),
+            (self.links > 0, "link-down"),
             (can_disconnect, "heal"),
-            (scope.timer_budgets().iter().any(|budget| *budget > 0), "timer"),
-            (!scope.requests.is_empty() || scope.clients.is_some(), "request"),
-            (scope.persistence == Persistence::Asynchronous || scope.has_default_slow_disk(), "sync"),
-            (scope.crashes > 0 && scope.crash_loss() != CrashLoss::Disk, "crash"),
-            (scope.crashes > 0 && scope.crash_loss() != CrashLoss::Memory, "wipe"),
-            (scope.crashes > 0 && scope.crash_within, "crash-during"),
-            ((can_crash && scope.comeback == RestartPolicy::Later) || self.shows_start(), "restart"),
-            (scope.has_connections() && scope.cuts > 0, "cut"),
-            (scope.has_connections() && (scope.cuts > 0 || can_crash), "close"),
+            (self.timer_budgets().iter().any(|budget| *budget > 0), "timer"),
+            (!self.requests.is_empty() || self.clients.is_some(), "request"),
+            (self.persistence == Persistence::Asynchronous || self.has_default_slow_disk(), "sync"),
+            (self.crashes > 0 && self.crash_loss() != CrashLoss::Disk, "crash"),
+            (self.crashes > 0 && self.crash_loss() != CrashLoss::Memory, "wipe"),
+            (self.crashes > 0 && self.crash_within, "crash-during"),
+            ((can_crash && self.comeback == RestartPolicy::Later) || self.shows_start(), "restart"),
+            (self.has_connections() && self.cuts > 0, "cut"),
+            (self.has_connections() && (self.cuts > 0 || can_crash), "close"),
+            (self.settings.clock.is_some(), "tick"),
         ];
-        possible_kinds(&possible)
+
+        let mut kinds = possible_kinds(&possible);
+        self.disk_fault_budgets().push_kinds(&mut kinds);
+        kinds
     }
 
     fn kind(&self, event: &Self::Action) -> Kind {
@@ -82,26 +90,29 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             Event::Restart { .. } => "restart",
             Event::Cut { .. } => "cut",
             Event::Close { .. } => "close",
+            Event::Plain { event, .. } => return self.kind(event),
+            Event::Tick { .. } => "tick",
+            Event::CopyDisk { .. } => "copy-disk",
+            Event::Rollback { to, .. } => return to.kind(),
+            Event::StartClone { .. } => "clone",
         })
     }
 
     fn again(&self, world: &Self::State, event: &Self::Action) -> Counterpart<Self::Action> {
-        self.event_again(world, event)
-    }
-
-    fn claims(&self, claims: &mut Claims<Self>) {
-        for add in &self.claims {
-            (add.0)(claims);
+        if self.is_extended() {
+            self.extended_event_again(world, event)
+        } else {
+            self.event_again(world, event)
         }
     }
 
-    fn bounds(&self) -> String {
-        let filter = if self.filter.is_some() { ", requests filtered by `asking`" } else { "" };
-        format!("{}: {}{filter}", self.scope().name, self.scope())
+    fn claims(&self, claims: &mut Claims<Self>) {
+        self.list_claims(claims);
     }
 
-    fn forget(&self) {
-        WorldModel::forget(self);
+    fn bounds(&self) -> String {
+        let filter = if self.readers.filter.is_some() { ", requests filtered by `asking`" } else { "" };
+        format!("{}: {self}{filter}{}", self.name, self.extensions())
     }
 
     fn before_search(&self) {
@@ -115,14 +126,11 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     fn after_search(&self, complete: bool) -> Remarks {
         let advice = if self.is_void() { None } else { self.repeat_steps(complete) };
         let mut remarks = self.end_reduction();
-        self.merging.end(&mut remarks);
+        self.cache.merging.end(&mut remarks);
         remarks.lines.extend(advice);
         self.report_scope_limits(&mut remarks);
 
-        if self.scope().network == NetworkKind::Monotone
-            && self.scope().replicas > 1
-            && stated::has_liveness(self)
-        {
+        if self.network == NetworkKind::Monotone && self.replicas > 1 && stated::has_liveness(self) {
             let advice =
                 "the default network may never deliver a message: liveness needs `.lossy` or `.fifo`";
             remarks.lines.push(advice.to_owned());
@@ -131,18 +139,9 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         // Report unsent requests only after a complete search: a longer search might still send them.
         if complete && !remarks.again {
             self.report_unsent_requests(&mut remarks);
+            remarks.lines.extend(self.idle_clock());
         }
         remarks
-    }
-
-    /// A likely reason why the state space is infinite, if one is known.
-    fn growth(&self) -> Option<String> {
-        let endless = || {
-            "the state space may be infinite: a timer fires without limit, so no counter in a machine, a message or \
-             the ghost may grow with each retry, and retries must not pile up on a connection"
-                .to_owned()
-        };
-        self.repeated_message().or_else(|| self.scope().has_endless_timers().then(endless))
     }
 
     fn before_runs(&self) {
@@ -153,34 +152,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         let mut remarks = Remarks::default();
         self.report_scope_limits(&mut remarks);
         self.report_unsent_requests(&mut remarks);
+        remarks.lines.extend(self.idle_clock());
         remarks
-    }
-
-    fn has_default_slow_disk(&self) -> bool {
-        self.scope().has_default_slow_disk()
-    }
-
-    fn is_void(&self) -> bool {
-        self.reducing.is_void() || self.merging.is_void()
-    }
-
-    fn sharpen(&self) -> bool {
-        self.merging.sharpen()
-    }
-
-    fn try_reduction(&self, transitions: u64) -> bool {
-        if transitions == 0 {
-            self.permit_omitting_delays();
-        }
-        self.attempt_reduction(transitions)
-    }
-
-    fn omitted(&self, world: &Self::State, next: Option<&Self::Action>) -> Option<Self::Action> {
-        self.omitted_event(world, next)
-    }
-
-    fn preview(&self, world: &Self::State, events: &[Self::Action], previews: &mut Previews) {
-        self.preview_events(world, events, previews);
     }
 
     /// Whether a run is never forced to take this event. That includes optional timers.
@@ -193,14 +166,19 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             | Event::LinkDown { .. }
             | Event::Partition(_)
             | Event::Duplicate(_)
-            | Event::Drop(_) => true,
-            Event::Timer { node, kind } => self.scope().pace_at(*node, *kind) == Some(Pace::Optional),
+            | Event::Drop(_)
+            | Event::CopyDisk { .. }
+            | Event::Rollback { .. }
+            | Event::StartClone { .. } => true,
+            Event::Plain { event, .. } => self.is_fault(event),
+            Event::Timer { node, kind } => self.pace_at(*node, *kind) == Some(Pace::Optional),
             Event::Deliver(_)
             | Event::Heal
             | Event::Request { .. }
             | Event::Sync { .. }
             | Event::Restart { .. }
-            | Event::Close { .. } => false,
+            | Event::Close { .. }
+            | Event::Tick { .. } => false,
         }
     }
 
@@ -217,17 +195,18 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn withheld(&self, world: &Self::State) -> Vec<Self::Action> {
-        self.withheld_events(world)
-    }
-
-    fn deferred(&self, world: &Self::State) -> Vec<Self::Action> {
-        self.deferred_events(world)
+        if self.is_extended() { self.withheld_extended_events(world) } else { self.withheld_events(world) }
     }
 
     fn postponed(&self, world: &Self::State, event: &Self::Action) -> Vec<Self::Action> {
-        let mut events = self.reset_timers(world, event);
-        self.push_postponed_deliveries(world, event, &mut events);
-        events
+        if matches!(event, Event::Rollback { .. }) {
+            return Vec::new();
+        }
+        let Some((world, event)) = self.machine_step(world, event) else { return Vec::new() };
+
+        let mut events = self.reset_timers(&world, &event);
+        self.push_postponed_deliveries(&world, &event, &mut events);
+        self.as_offered(events)
     }
 
     fn waits(&self, world: &Self::State) -> Vec<String> {
@@ -253,6 +232,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             && before.down == after.down
             && before.network.same(&after.network)
             && before.ghost.same(&after.ghost)
+            && before.follower.iter().zip(&after.follower).all(|(old, new)| old.same(new))
             && before.clocks == after.clocks
             && same_connections()
             && before.nodes.iter().zip(&after.nodes).all(|(old, new)| old.same(new))
@@ -268,39 +248,45 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn picture(&self, before: &Self::State, event: &Self::Action, after: &Self::State) -> Diagram {
-        diagram::diagram(self, before, event, after)
+        self.extended_diagram(before, event, after)
+            .unwrap_or_else(|| diagram::diagram(self, before, event, after))
     }
 }
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// Forgets which requests were sent, and which steps the custom bound excluded.
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
+    /// Forgets what an earlier check has derived and counted.
     fn reset_coverage(&self) {
-        self.sent_requests.reset();
-        self.sent_variants.reset();
-        self.excluded.reset();
-        self.settling_rounds.store(0, Relaxed);
+        // A search with atomic writes continues a check, whose runs name their initial states by index.
+        if !AtomicWrites::are_assumed() {
+            self.cache.forget_bounds();
+        }
+        self.cache.clock_effect.reset();
+        self.cache.sent_requests.reset();
+        self.cache.sent_variants.reset();
+        self.cache.excluded.reset();
+        self.cache.settling_rounds.store(0, Relaxed);
     }
 
     /// Adds what the scope does not model, and what its custom bound excluded.
     fn report_scope_limits(&self, remarks: &mut Remarks) {
-        remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
+        remarks.lines.extend(self.cache.out_of_scope.blind_spots(self));
         remarks.lines.extend(self.unsearched_starts().map(str::to_owned));
         remarks.lines.extend(self.settling_note());
-        if self.filter.is_some() {
+        if self.readers.filter.is_some() {
             remarks.lines.push(FILTERED.to_owned());
         }
-        if let Some((description, _)) = self.scope().bound
-            && let Some(line) = self.excluded.line(description)
+        if let Some((description, _)) = self.bound
+            && let Some(line) = self.cache.excluded.line(description)
         {
             remarks.lines.push(line);
         }
-        remarks.failures.extend(self.out_of_scope.failures(self.scope()));
+        remarks.failures.extend(self.cache.out_of_scope.failures(self));
     }
 
     /// Adds a note for request variants that were never sent, and a failure for an unsent request
     /// of the script.
     fn report_unsent_requests(&self, remarks: &mut Remarks) {
-        if let Some(line) = self.sent_variants.line::<M::Request>() {
+        if let Some(line) = self.cache.sent_variants.line::<M::Request>() {
             remarks.lines.push(line);
         }
         if let Some(failure) = self.unsent_request() {
@@ -311,16 +297,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// A failure message if a scripted request was never sent in this search or these random runs. It names the
     /// first such request, and counts the requests after it.
     fn unsent_request(&self) -> Option<String> {
-        let scope = self.scope();
-        let index = self.sent_requests.count();
-        let request = short(scope.requests.get(index)?);
+        let index = self.cache.sent_requests.count();
+        let request = short(self.requests.get(index)?);
 
-        let within = match scope.bound {
+        let within = match self.bound {
             Some((description, _)) => format!(" within the bound `{description}`"),
             None => String::new(),
         };
-        let filter = if self.filter.is_some() { " under the filter `asking`" } else { "" };
-        let others = match scope.requests.len() - index - 1 {
+        let filter = if self.readers.filter.is_some() { " under the filter `asking`" } else { "" };
+        let others = match self.requests.len() - index - 1 {
             0 => String::new(),
             others => format!(", nor the {} after it", plural(others, "request")),
         };

@@ -6,16 +6,14 @@
 use crate::world::state::remaining_budgets::{
     Crashes, MAX_PROPHECY_REPLICAS, MAX_TIMER_BUDGETS, RemainingBudgets,
 };
-use crate::world::{Links, NetworkKind, Scope};
+use crate::world::{Checkable, Ghost, Links, NetworkKind, Scope};
 use quorate_flat::Map;
-use quorate_machine::{Machine, NodeId};
+use quorate_machine::NodeId;
 
-/// For each node: the kinds of timer that have a budget there, each with the index of that budget.
-pub(crate) type TimerTable<K> = Vec<Vec<(K, usize)>>;
-
-impl<M: Machine, G> Scope<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// The index in [`RemainingBudgets::timers`] of the budget for this timer of node `id`: its role's
     /// budget, or else the shared one.
+    #[inline]
     pub(crate) fn timer_budget(&self, id: NodeId, kind: M::TimerKind) -> Option<usize> {
         for (index, (role_kind, role)) in self.role_timers.keys().enumerate() {
             if *role_kind == kind && *role == self.role_of(id).name {
@@ -23,20 +21,6 @@ impl<M: Machine, G> Scope<M, G> {
             }
         }
         index_of(&self.timers, kind)
-    }
-
-    pub(crate) fn timer_table(&self) -> TimerTable<M::TimerKind> {
-        let mut table = Vec::new();
-        for id in (0..self.replicas).map(NodeId) {
-            let mut row = Vec::new();
-            for kind in self.timer_totals().keys() {
-                if let Some(index) = self.timer_budget(id, *kind) {
-                    row.push((*kind, index));
-                }
-            }
-            table.push(row);
-        }
-        table
     }
 
     /// The budgets of timers, in the order of [`RemainingBudgets::timers`].
@@ -83,7 +67,7 @@ impl RemainingBudgets {
     /// If the scope has more than [`MAX_TIMER_BUDGETS`] timer budgets, a budget for a role that no node has,
     /// `foretold` with more than [`MAX_PROPHECY_REPLICAS`] replicas, or link failures
     /// with more than [`Links::REPLICAS`] replicas.
-    pub fn of<M: Machine, G>(scope: &Scope<M, G>) -> Vec<RemainingBudgets> {
+    pub fn of<M: Checkable, G: Ghost<M>>(scope: &Scope<M, G>) -> Vec<RemainingBudgets> {
         let budgets = scope.timer_budgets();
         assert!(
             budgets.len() <= MAX_TIMER_BUDGETS,

@@ -3,11 +3,11 @@
 use super::{CrashLoss, Persistence, RestartPolicy, Scope};
 use crate::plural::plural;
 use crate::world::state::timer_pace::Pace;
-use crate::world::{MAX_UNSYNCED_STEPS, NetworkKind};
-use quorate_machine::{Machine, NodeId};
+use crate::world::{Checkable, Ghost, MAX_UNSYNCED_STEPS, NetworkKind};
+use quorate_machine::NodeId;
 use std::fmt;
 
-impl<M: Machine, G> fmt::Display for Scope<M, G> {
+impl<M: Checkable, G: Ghost<M>> fmt::Display for Scope<M, G> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let replicas = self.replicas.into();
         let requests = self.requests.len();
@@ -33,7 +33,7 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
     }
 }
 
-impl<M: Machine, G> Scope<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Appends the timer budgets, those of single roles first, and the order between timers.
     fn write_timers(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for ((kind, role), budget) in &self.role_timers {
@@ -119,8 +119,14 @@ impl<M: Machine, G> Scope<M, G> {
         let modes = [
             (self.codec.is_some(), "with codec"),
             (self.is_reduced(), "dead messages dropped"),
-            (self.reduced && self.has_connections(), "dead messages kept because of connections"),
-            (self.reduced && !self.outlasts.is_empty(), "dead messages kept because of ordered timers"),
+            (
+                self.seeks_dead_messages() && self.has_connections(),
+                "dead messages kept because of connections",
+            ),
+            (
+                self.seeks_dead_messages() && !self.outlasts.is_empty(),
+                "dead messages kept because of ordered timers",
+            ),
         ];
         list(f, &modes)
     }

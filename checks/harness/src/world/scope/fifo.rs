@@ -9,7 +9,7 @@
 use crate::world::state::link_order::Order;
 use crate::world::state::network::Envelope;
 use crate::world::state::node::Transition;
-use crate::world::{Checkable, Network, Observation, Renaming, Scope, Shared, Symmetric};
+use crate::world::{Checkable, Ghost, Network, Observation, Renaming, Scope, Shared, Symmetric};
 use quorate_machine::Machine;
 
 type Sent<M> = Shared<Envelope<<M as Machine>::Message>>;
@@ -31,7 +31,12 @@ impl<M: Checkable> Network<M> {
 
     /// Queues the messages that `step` sends, except the `dead` ones. The network already contains them. Breaks the
     /// node's connections if it crashes.
-    pub(crate) fn enqueue<G>(&mut self, scope: &Scope<M, G>, step: &Transition<M>, dead: &[&Sent<M>]) {
+    pub(crate) fn enqueue<G: Ghost<M>>(
+        &mut self,
+        scope: &Scope<M, G>,
+        step: &Transition<M>,
+        dead: &[&Sent<M>],
+    ) {
         let id = step.id;
         // `sends` has one envelope for each `Sent` observation, in the same order.
         let mut sends = step.sends.iter();

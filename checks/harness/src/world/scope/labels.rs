@@ -2,13 +2,13 @@
 
 use crate::plural::plural;
 use crate::world::state::node::Step;
-use crate::world::{Checkable, Envelope, Event, Partition, Role, Scope};
+use crate::world::{Checkable, Envelope, Event, Ghost, Partition, Role, Scope};
 use quorate_machine::{Connection, Labelled, NodeId};
 use quorate_spec::{Diagram, DiagramMessage};
 use std::fmt::Debug;
 
 /// The actor id of a node in diagrams: `r1` for replica 1, `client0` for client 0.
-pub(crate) fn actor_id<M: Checkable, G>(scope: &Scope<M, G>, node: NodeId) -> String {
+pub(crate) fn actor_id<M: Checkable, G: Ghost<M>>(scope: &Scope<M, G>, node: NodeId) -> String {
     let role = scope.role_of(node).name;
     let number = scope.number_of(node);
     let prefix = if role == Role::REPLICA.name { "r" } else { role };
@@ -51,11 +51,14 @@ pub(crate) fn timer_label(kind: &dyn Debug) -> String {
 }
 
 /// The machine's own words for `item`.
-pub(crate) fn own_label<M: Checkable, G>(scope: &Scope<M, G>, item: Labelled<'_, M>) -> Option<String> {
+pub(crate) fn own_label<M: Checkable, G: Ghost<M>>(
+    scope: &Scope<M, G>,
+    item: Labelled<'_, M>,
+) -> Option<String> {
     M::trace_label(item, &|id| scope.name_of(id))
 }
 
-pub(crate) fn message_label<M: Checkable, G>(scope: &Scope<M, G>, message: &M::Message) -> String {
+pub(crate) fn message_label<M: Checkable, G: Ghost<M>>(scope: &Scope<M, G>, message: &M::Message) -> String {
     match scope.call {
         Some(custom_label) => custom_label(message),
         None => own_label(scope, Labelled::Message(message)).unwrap_or_else(|| format!("{message:?}")),
@@ -63,7 +66,7 @@ pub(crate) fn message_label<M: Checkable, G>(scope: &Scope<M, G>, message: &M::M
 }
 
 /// A message within a sentence. One without a name, such as a number or `()`, is identified by its sender.
-pub(crate) fn message_phrase<M: Checkable, G>(
+pub(crate) fn message_phrase<M: Checkable, G: Ghost<M>>(
     scope: &Scope<M, G>,
     envelope: &Envelope<M::Message>,
 ) -> String {
@@ -77,7 +80,7 @@ pub(crate) fn message_phrase<M: Checkable, G>(
 }
 
 /// The arrow for a message. Its key lets the explorer match the send with a later delivery or loss.
-pub(crate) fn diagram_message<M: Checkable, G>(
+pub(crate) fn diagram_message<M: Checkable, G: Ghost<M>>(
     scope: &Scope<M, G>,
     envelope: &Envelope<M::Message>,
 ) -> DiagramMessage {
@@ -91,7 +94,7 @@ pub(crate) fn diagram_message<M: Checkable, G>(
 }
 
 /// Describes `event` in a sentence.
-pub(crate) fn label<M: Checkable, G>(scope: &Scope<M, G>, event: &Event<M>) -> String {
+pub(crate) fn label<M: Checkable, G: Ghost<M>>(scope: &Scope<M, G>, event: &Event<M>) -> String {
     let message_label = |envelope: &Envelope<M::Message>| message_phrase(scope, envelope);
     let name = |node: &NodeId| scope.name_of(*node);
     match event {
@@ -144,6 +147,12 @@ pub(crate) fn label<M: Checkable, G>(scope: &Scope<M, G>, event: &Event<M>) -> S
             format!("{} learns that connection {number} of {} is closed", name(node), name(client))
         }
         Event::Restart { node } => format!("{} restarts", name(node)),
+        Event::Plain { event, .. } => label(scope, event),
+        Event::Tick { node: Some(node) } => format!("{}: the clock advances", name(node)),
+        Event::Tick { node: None } => "all clocks advance".to_owned(),
+        Event::CopyDisk { node } => format!("{}: the disk is saved", name(node)),
+        Event::Rollback { node, .. } => format!("{} crashes", name(node)),
+        Event::StartClone { node, .. } => format!("a clone of {} starts", name(node)),
     }
 }
 
@@ -154,7 +163,11 @@ fn partition_label(split: Partition, replicas: u16, name: &dyn Fn(NodeId) -> Str
 }
 
 /// What can be drawn of a node's step before it is taken.
-pub(crate) fn outline<M: Checkable, G>(scope: &Scope<M, G>, node: NodeId, step: &Step<M>) -> Diagram {
+pub(crate) fn outline<M: Checkable, G: Ghost<M>>(
+    scope: &Scope<M, G>,
+    node: NodeId,
+    step: &Step<M>,
+) -> Diagram {
     let event = match step.clone() {
         Step::Message(envelope) => Event::Deliver(envelope),
         Step::Timer(kind) => Event::Timer { node, kind },

@@ -5,13 +5,18 @@ mod display;
 pub(super) mod fifo;
 pub(super) mod labels;
 pub(super) mod role;
+pub(super) mod settings;
 pub(super) mod timers;
 
+use super::model::cache::Cache;
 use super::state::network::NetworkKind;
-use super::{Codec, Envelope, Node, Persistence, Role, Streams, World};
+use super::{Checkable, Codec, Envelope, Ghost, Node, Persistence, Role, Streams, World};
 use crate::atomic_writes::AtomicWrites;
 use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
+use settings::{Readers, Settings};
+use std::fmt;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 /// When a crashed replica restarts.
@@ -41,17 +46,22 @@ pub type Disk<M> = fn(NodeId, u8) -> <M as Machine>::Durable;
 
 /// Lists the requests that clients may send now, given the replies in the history: for example a new command,
 /// a retry or a read. Each may go to any replica that is up.
-pub type RequestsFn<M, G> = fn(&World<M, G>, &mut Vec<<M as Machine>::Request>);
+pub type RequestsFn<M, G> = Arc<dyn Fn(&World<M, G>, &mut Vec<<M as Machine>::Request>) + Send + Sync>;
 
 /// A custom bound: whether a world is within the scope. Events that lead outside it are not taken.
-pub type BoundFn<M, G> = fn(&World<M, G>) -> bool;
+pub type BoundFn<M, G> = Arc<dyn Fn(&World<M, G>) -> bool + Send + Sync>;
+
+/// The role of each node, given the machines' configuration.
+pub type RoleFn<M> = Arc<dyn Fn(&<M as Machine>::Config, NodeId) -> Role + Send + Sync>;
 
 /// A predicate that says whether a message is dead: delivering it to this node can never have an effect again.
 /// The `u8` is the number of crashes that the node may still suffer.
 pub type Dead<M> = fn(&Node<M>, u8, &Envelope<<M as Machine>::Message>) -> bool;
 
-/// The bounds of a world. [`Scope::new`] has no requests, timers or faults. The builder methods add them, and
-/// [`Scope::world`] builds the model.
+/// Machines of the type `M` within bounds, with the claims about them. Every kind of check takes a scope as its model.
+///
+/// [`World::of`] and [`Scope::new`] begin one without requests, timers, faults or claims. The methods add those, in any
+/// order.
 ///
 /// ```
 /// use quorate::prelude::*;
@@ -93,19 +103,20 @@ pub type Dead<M> = fn(&Node<M>, u8, &Envelope<<M as Machine>::Message>) -> bool;
 ///     fn persist((): &mut (), (): &()) {}
 /// }
 ///
-/// let world = Scope::<Lender>::new("one-lease", 1, ()).requests([(), ()]).timer(Lease, 1).world().claim(|claims| {
+/// let scope = World::of::<Lender>(1).requests([(), ()]).timer(Lease, 1).claim(|claims| {
 ///     claims.sometimes("over", "the lease is over", |_, world| {
 ///         world.left().next_request == 2 && world.machine(NodeId(0)).is_some_and(|server| !server.is_lent)
 ///     });
 /// });
-/// quorate::test::complete(world);
+/// quorate::test::complete(scope);
 /// ```
 ///
-/// The second type is the history ([`Ghost`](super::Ghost)) that claims, bounds and clients may read: `Scope::<Lender, Past>::new(…)`.
+/// The second type is the history ([`Ghost`](super::Ghost)) that claims, bounds and clients may read: `…`.
 ///
 /// The fields are public too. Use them for options without a builder method, and to derive one scope from
 /// another: `Scope { crashes: 2, ..scope }`.
-pub struct Scope<M: Machine, G = ()> {
+#[must_use = "nothing is checked until the scope is searched, as by `quorate::test::complete`"]
+pub struct Scope<M: Checkable, G: Ghost<M> = ()> {
     /// The name of the scope in reports.
     pub name: &'static str,
     /// The number of replicas.
@@ -170,7 +181,7 @@ pub struct Scope<M: Machine, G = ()> {
     pub cuts: u8,
     /// The role of each node: whether it receives requests, crashes and restarts. Defaults to
     /// [`Role::REPLICA`].
-    pub role: fn(&M::Config, NodeId) -> Role,
+    pub role: RoleFn<M>,
     /// The maximum number of requests that clients send after the script, and the function that lists the
     /// possible ones.
     pub clients: Option<(u16, RequestsFn<M, G>)>,
@@ -184,9 +195,11 @@ pub struct Scope<M: Machine, G = ()> {
     pub ask: Option<fn(&M::Request) -> String>,
     /// A custom bound: its description and its predicate.
     pub bound: Option<(&'static str, BoundFn<M, G>)>,
-    /// Whether to drop dead messages from a monotone network. A message is dead if its delivery can never have
-    /// an effect again; the module `local` derives that from the machine under test. This is on by default,
-    /// since it removes only stuttering steps. Claims, bounds and [`Scope::clients`] must then not depend on
+    /// Whether a search may leave out states that no claim can tell from others. This is on by default.
+    ///
+    /// On a monotone network, a large search skips each state that another covers, by having the same nodes and more
+    /// messages. Any other search drops dead messages, whose delivery can never have
+    /// an effect again; the module `local` derives that from the machine under test. Claims, bounds and [`Scope::clients`] must then not depend on
     /// dead messages. A search tests that requirement on a sample, and reports violations.
     ///
     /// On a lossy or FIFO network, a search drops dead messages once it has become large. It keeps them if a claim is
@@ -204,9 +217,26 @@ pub struct Scope<M: Machine, G = ()> {
     /// and in all later states that the search reaches. If a delivery has an effect, messages of that variant
     /// are kept.
     pub dead: Option<Dead<M>>,
+    // These three are public only so that `Scope { crashes: 2, ..scope }` compiles.
+    #[doc(hidden)]
+    pub settings: Settings<M>,
+    #[doc(hidden)]
+    pub readers: Readers<M, G>,
+    #[doc(hidden)]
+    pub cache: Cache<M, G>,
 }
 
-impl<M: Machine, G> Clone for Scope<M, G> {
+/// Another name of [`Scope`].
+pub type WorldModel<M, G = ()> = Scope<M, G>;
+
+/// Another name of [`Scope`].
+pub type ExtendedWorld<M, G = ()> = Scope<M, G>;
+
+// The user's functions in a scope are pure, so a panic leaves nothing half changed.
+impl<M: Checkable, G: Ghost<M>> UnwindSafe for Scope<M, G> {}
+impl<M: Checkable, G: Ghost<M>> RefUnwindSafe for Scope<M, G> {}
+
+impl<M: Checkable, G: Ghost<M>> Clone for Scope<M, G> {
     fn clone(&self) -> Self {
         Scope {
             config: self.config.clone(),
@@ -214,13 +244,25 @@ impl<M: Machine, G> Clone for Scope<M, G> {
             timers: self.timers.clone(),
             role_timers: self.role_timers.clone(),
             outlasts: self.outlasts.clone(),
+            role: self.role.clone(),
+            clients: self.clients.clone(),
             codec: self.codec.clone(),
+            bound: self.bound.clone(),
+            settings: self.settings.clone(),
+            readers: self.readers.clone(),
+            cache: self.cache.emptied(),
             ..*self
         }
     }
 }
 
-impl<M: Machine, G: Default> Scope<M, G> {
+impl<M: Checkable, G: Ghost<M>> fmt::Debug for Scope<M, G> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Scope({self})")
+    }
+}
+
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// A scope of `replicas` nodes with no faults, no requests and no timers.
     pub fn new(name: &'static str, replicas: u16, config: M::Config) -> Self {
         Scope {
@@ -250,7 +292,7 @@ impl<M: Machine, G: Default> Scope<M, G> {
             links: 0,
             streams: None,
             cuts: 0,
-            role: |_, _| Role::REPLICA,
+            role: Arc::new(|_, _| Role::REPLICA),
             clients: None,
             codec: None,
             call: None,
@@ -258,11 +300,14 @@ impl<M: Machine, G: Default> Scope<M, G> {
             bound: None,
             reduced: true,
             dead: None,
+            settings: Settings::default(),
+            readers: Readers::default(),
+            cache: Cache::default(),
         }
     }
 }
 
-impl<M: Machine, G> Scope<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Whether every search drops dead messages.
     pub(super) fn is_reduced(&self) -> bool {
         self.network == NetworkKind::Monotone && self.allows_reduction()
@@ -274,13 +319,18 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     fn allows_reduction(&self) -> bool {
-        self.reduced && !self.has_connections() && !self.resets_matter() && !self.shows_inputs()
+        self.seeks_dead_messages() && !self.has_connections() && !self.resets_matter() && !self.shows_inputs()
+    }
+
+    /// The local graph, from which dead messages are derived, has no ticks, choices or rollbacks.
+    pub(super) fn seeks_dead_messages(&self) -> bool {
+        self.reduced && !self.is_extended()
     }
 
     /// Whether the ghost sees deliveries and timers.
     #[inline]
     pub(super) fn shows_inputs(&self) -> bool {
-        self.streams.as_ref().is_some_and(|streams| streams.shows_inputs)
+        self.settings.shows_inputs
     }
 
     /// Whether the disk is slow only because the scope has crashes.
@@ -310,7 +360,13 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     pub(super) fn is_after_start(&self) -> bool {
-        self.streams.as_ref().is_some_and(|streams| streams.is_after_start)
+        self.settings.is_after_start
+    }
+
+    /// Whether the custom bound, if there is one, allows `world`.
+    #[inline]
+    pub(super) fn is_within_bound(&self, world: &World<M, G>) -> bool {
+        self.bound.as_ref().is_none_or(|(_, within)| within(world))
     }
 
     /// Whether this node may crash.
@@ -341,13 +397,13 @@ impl<M: Machine, G> Scope<M, G> {
     /// Whether messages may name connections between clients and servers.
     #[inline]
     pub(super) fn has_connections(&self) -> bool {
-        self.streams.as_ref().is_some_and(|streams| streams.has_connections)
+        self.streams.is_some()
     }
 
     /// Whether the messages that name no connection travel on FIFO links.
     #[inline]
     pub(super) fn is_fifo(&self) -> bool {
-        self.network != NetworkKind::Monotone && self.streams.as_ref().is_some_and(|streams| streams.is_fifo)
+        self.network != NetworkKind::Monotone && self.settings.is_fifo
     }
 
     /// Whether this message travels over a connection.

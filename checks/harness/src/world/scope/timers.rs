@@ -1,13 +1,12 @@
 //! Timers that fire without a budget, or that need not fire. Liveness claims need them.
 
-use crate::world::state::timer_pace::{self, Pace};
-use crate::world::{MAX_TIMER_BUDGETS, NetworkKind, Scope, Streams, digest};
-use quorate_machine::{Machine, NodeId};
+use crate::world::state::timer_pace::Pace;
+use crate::world::{Checkable, Ghost, NetworkKind, Scope};
+use quorate_machine::NodeId;
 
-/// Builder methods for scopes with liveness claims. Like [`Scope::fifo`], they store their setting in
-/// [`Scope::streams`], so do not assign that field afterwards. A budget from [`Scope::timer_of`] takes precedence for
-/// the nodes of its role.
-impl<M: Machine, G> Scope<M, G> {
+/// Builder methods for scopes with liveness claims. A budget from [`Scope::timer_of`] takes precedence for the nodes of
+/// its role.
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Timers of this kind fire at any time, and any number of times. Faults still have budgets, so a retry gets
     /// through in the end, and a livelock is a cycle.
     ///
@@ -27,44 +26,23 @@ impl<M: Machine, G> Scope<M, G> {
     /// Timers of this kind fire up to `times` times, but need not fire. They count as faults: use this for a false
     /// suspicion, on which progress must not depend.
     pub fn optional_timer(self, kind: M::TimerKind, times: u8) -> Self {
-        self.timer(kind, times).paced(kind, Some(Pace::Optional))
+        self.timer(kind, times).paced(kind, Pace::Optional)
     }
 
     fn endless(self, kind: M::TimerKind, pace: Pace) -> Self {
         // This budget is never spent.
-        self.timer(kind, 1).paced(kind, Some(pace))
+        self.timer(kind, 1).paced(kind, pace)
     }
 
-    /// Sets or clears the pace of one kind of timer.
-    pub(crate) fn paced(mut self, kind: M::TimerKind, pace: Option<Pace>) -> Self {
-        // There is nothing to clear, so `streams` is not created for it.
-        if pace.is_none() && self.pace(kind).is_none() {
-            return self;
-        }
-
-        let key = digest(&kind);
-        let paces = &mut self.streams.get_or_insert_with(Streams::none).paces;
-        let existing = paces.iter().position(|slot| slot.is_some_and(|(other, _)| other == key));
-        let vacant = paces.iter().position(Option::is_none);
-        let Some(index) = existing.or(vacant) else {
-            panic!("{}: more than {MAX_TIMER_BUDGETS} timer budgets", self.name);
-        };
-
-        paces[index] = pace.map(|pace| (key, pace));
+    fn paced(mut self, kind: M::TimerKind, pace: Pace) -> Self {
+        self.settings.paces.insert(kind, pace);
         self
     }
 
-    fn paces(&self) -> &[Option<(u128, Pace)>] {
-        match &self.streams {
-            Some(streams) => &streams.paces,
-            None => &[],
-        }
-    }
-
     /// The pace of a kind of timer.
+    #[inline]
     pub(crate) fn pace(&self, kind: M::TimerKind) -> Option<Pace> {
-        let paces = self.paces();
-        if paces.is_empty() { None } else { timer_pace::of_kind(paces, digest(&kind)) }
+        self.settings.paces.get(&kind).copied()
     }
 
     /// The pace of a timer of the node `id`; `None` if the node's role has its own budget.
@@ -81,7 +59,7 @@ impl<M: Machine, G> Scope<M, G> {
 
     /// Whether some kind of timer has this pace.
     pub(crate) fn has_pace(&self, wanted: Pace) -> bool {
-        self.streams.is_some() && timer_pace::is_among(self.paces(), wanted)
+        self.settings.paces.values().any(|pace| *pace == wanted)
     }
 
     pub(crate) fn has_endless_timers(&self) -> bool {
@@ -100,6 +78,6 @@ impl<M: Machine, G> Scope<M, G> {
     pub(crate) fn resets_matter(&self) -> bool {
         !self.outlasts.is_empty()
             || self.has_endless_timers()
-            || self.streams.as_ref().is_some_and(|streams| streams.has_liveness)
+            || (self.settings.has_liveness && self.network == NetworkKind::Monotone)
     }
 }

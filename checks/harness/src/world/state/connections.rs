@@ -10,7 +10,6 @@
 //! ```
 
 use super::network::Envelope;
-use super::timer_pace::Paces;
 use crate::world::{Checkable, Renaming, Shared, Symmetric};
 use quorate_flat::Map;
 use quorate_machine::{Connected, Connection, Machine, NodeId};
@@ -18,57 +17,16 @@ use serde::Serialize;
 use std::collections::VecDeque;
 
 /// Determines which messages of a machine travel over connections: see [`Connected`].
-///
-/// ```
-/// use quorate::world::{Scope, Streams};
-/// use quorate_machine::Connected;
-///
-/// fn with_clients<M: Connected>(config: M::Config) -> Scope<M, ()> {
-///     let mut scope = Scope::new("reconnect", 3, config);
-///     scope.streams = Some(Streams::of());
-///     scope.cuts = 1;
-///     scope
-/// }
-/// ```
+/// [`Scope::connections`](crate::world::Scope::connections) sets it.
 pub struct Streams<M: Machine> {
     pub(crate) connection: fn(&M::Message) -> Option<Connection>,
     pub(crate) closed: fn(Connection) -> M::Message,
-    /// Whether messages may name connections. If not, this value only holds the settings below, for which a scope has
-    /// no field.
-    pub(crate) has_connections: bool,
-    /// Whether the messages that name no connection travel on FIFO links.
-    pub(crate) is_fifo: bool,
-    /// The timers that do not simply have a budget.
-    pub(crate) paces: Paces,
-    /// Whether the first start only prepares the initial state.
-    pub(crate) is_after_start: bool,
-    /// Whether a liveness claim is checked on a monotone network, whose copies can reset a timer forever.
-    pub(crate) has_liveness: bool,
-    /// Whether the ghost sees deliveries and timers. A delivery is then a step even if its receiver ignores it.
-    pub(crate) shows_inputs: bool,
-}
-
-impl<M: Machine> Streams<M> {
-    /// No message names a connection.
-    pub(crate) fn none() -> Self {
-        let closed = |connection| unreachable!("{connection} is closed, but the scope has no connections");
-        Streams {
-            connection: |_| None,
-            closed,
-            has_connections: false,
-            is_fifo: false,
-            paces: Default::default(),
-            is_after_start: false,
-            has_liveness: false,
-            shows_inputs: false,
-        }
-    }
 }
 
 impl<M: Connected> Streams<M> {
     /// Assigns messages to connections by the [`Connected`] implementation of `M`.
     pub fn of() -> Self {
-        Streams { connection: M::connection, closed: M::closed, has_connections: true, ..Streams::none() }
+        Streams { connection: M::connection, closed: M::closed }
     }
 }
 

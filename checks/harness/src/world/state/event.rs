@@ -1,7 +1,7 @@
 //! The events that can happen in a world, and their externally visible effects (observations).
 
 use super::network::Envelope;
-use crate::world::{Partition, Shared};
+use crate::world::{Partition, Rollback, Shared};
 use quorate_machine::{Connection, Machine, NodeId, RequestId};
 use serde::{Deserialize, Serialize};
 
@@ -91,6 +91,40 @@ pub enum Event<M: Machine> {
         /// The connection that is closed.
         connection: Connection,
     },
+    /// In a scope with choices, a clock or disk faults, each of the events above is offered in this form. Step claims see
+    /// the event itself.
+    Plain {
+        /// The event.
+        event: Box<Event<M>>,
+        /// The answer to each choice that the machine asks for in this event, in order.
+        choices: Box<[usize]>,
+    },
+    /// Time passes.
+    Tick {
+        /// The node whose clock advances; `None` if all clocks advance together.
+        node: Option<NodeId>,
+    },
+    /// The synced contents of a disk are copied. No machine notices.
+    CopyDisk {
+        /// The owner of the disk.
+        node: NodeId,
+    },
+    /// A node crashes, and its disk goes back to earlier contents. Step claims see an [`Event::Crash`].
+    Rollback {
+        /// The node that crashes.
+        node: NodeId,
+        /// What becomes of its disk.
+        to: Rollback,
+        /// The answer to each choice that the machine asks for, if it restarts at once.
+        choices: Box<[usize]>,
+    },
+    /// A second process starts from a copy of a node's disk, and sends under its id.
+    StartClone {
+        /// The node that is cloned.
+        node: NodeId,
+        /// The answer to each choice that the clone asks for.
+        choices: Box<[usize]>,
+    },
 }
 
 impl<M: Machine> Event<M> {
@@ -103,16 +137,33 @@ impl<M: Machine> Event<M> {
             | Event::Partition(_)
             | Event::LinkDown { .. }
             | Event::Heal
-            | Event::Cut { .. } => None,
-            Event::CrashDuring { event, .. } => event.node(),
+            | Event::Cut { .. }
+            | Event::Tick { .. }
+            | Event::CopyDisk { .. }
+            | Event::StartClone { .. } => None,
+            Event::CrashDuring { event, .. } | Event::Plain { event, .. } => event.node(),
             Event::Timer { node, .. }
             | Event::Request { node, .. }
             | Event::Sync { node }
             | Event::Crash { node, .. }
             | Event::Wipe { node }
             | Event::Restart { node }
-            | Event::Close { node, .. } => Some(*node),
+            | Event::Close { node, .. }
+            | Event::Rollback { node, .. } => Some(*node),
         }
+    }
+
+    /// The event without the answers to its choices, if it is an [`Event::Plain`]; otherwise the event itself.
+    #[inline]
+    pub fn without_choices(&self) -> &Self {
+        match self {
+            Event::Plain { event, .. } => event,
+            event => event,
+        }
+    }
+
+    pub(crate) fn with_choices(self, choices: &[usize]) -> Self {
+        Event::Plain { event: Box::new(self), choices: choices.into() }
     }
 
     /// The event that a crash interrupts, or else this event itself.

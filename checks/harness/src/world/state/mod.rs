@@ -2,6 +2,7 @@
 
 pub(super) mod connections;
 pub(super) mod event;
+pub(super) mod follower;
 pub(super) mod ghost;
 pub(super) mod link_order;
 pub(super) mod network;
@@ -10,10 +11,12 @@ pub(super) mod remaining_budgets;
 pub(super) mod renaming;
 pub(super) mod timer_order;
 pub(super) mod timer_pace;
+mod written;
 
 use super::{Clocks, Connections, Links, Network, Node, Partition, RemainingBudgets, Shared};
+use follower::Follower;
 use quorate_machine::{Driver, Machine, NodeId};
-use serde::Serialize;
+use std::any::Any;
 use std::hash::{Hash, Hasher};
 
 /// The state of a world: replicas, messages in flight, remaining budgets, and the ghost history.
@@ -60,24 +63,41 @@ use std::hash::{Hash, Hasher};
 ///     claims.sometimes("arrives", "the number arrives", |_, world| received(world).is_some());
 /// }));
 /// ```
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-#[serde(bound = "M: Serialize, G: Serialize")]
+#[derive(Clone)]
 pub struct World<M: Machine, G = ()> {
     pub(crate) nodes: Vec<Shared<Node<M>>>,
     pub(crate) network: Shared<Network<M>>,
-    #[serde(skip_serializing_if = "Partition::is_none")]
     pub(crate) split: Partition,
-    #[serde(skip_serializing_if = "Links::is_none")]
     pub(crate) down: Links,
     /// The client-server connections; `None` if the scope does not use connections.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) connections: Option<Shared<Connections<M>>>,
     /// The ordering constraints between timers; `None` if the scope does not order timers.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) clocks: Option<Shared<Clocks<M::TimerKind>>>,
     pub(crate) left: RemainingBudgets,
     pub(crate) ghost: Shared<G>,
+    /// The state of the model that the scope follows, unless the ghost is that.
+    pub(crate) follower: Option<Shared<Follower<M>>>,
 }
+
+impl<M: Machine + PartialEq, G: PartialEq> PartialEq for World<M, G> {
+    fn eq(&self, other: &Self) -> bool {
+        self.network.mark_read_if_probe();
+        other.network.mark_read_if_probe();
+
+        let World { nodes, network, split, down, connections, clocks, left, ghost, follower } = self;
+        *left == other.left
+            && *nodes == other.nodes
+            && *network == other.network
+            && *split == other.split
+            && *down == other.down
+            && *connections == other.connections
+            && *clocks == other.clocks
+            && *ghost == other.ghost
+            && *follower == other.follower
+    }
+}
+
+impl<M: Machine + Eq, G: Eq> Eq for World<M, G> {}
 
 /// `step/preview.rs` hashes a successor in the same order.
 impl<M: Machine + Hash, G: Hash> Hash for World<M, G>
@@ -85,17 +105,22 @@ where
     M::TimerKind: Hash,
 {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.network.mark_read_if_probe();
         self.hash_surroundings(&self.left, hasher);
         Shared::hash_slice(&self.nodes, hasher);
         self.ghost.hash(hasher);
         self.network.hash(hasher);
+        if let Some(follower) = &self.follower {
+            follower.hash(hasher);
+        }
     }
 }
 
 impl<M: Machine + Hash, G> World<M, G> {
     /// Hashes the parts that most steps leave unchanged, with `left` as the budgets.
     pub(crate) fn hash_surroundings(&self, left: &RemainingBudgets, hasher: &mut impl Hasher) {
-        let World { nodes, split, down, connections, clocks, network: _, ghost: _, left: _ } = self;
+        let World { nodes, split, down, connections, clocks, network: _, ghost: _, follower: _, left: _ } =
+            self;
         (split, down, left, connections, clocks, nodes.len()).hash(hasher);
     }
 }
@@ -189,5 +214,16 @@ impl<M: Machine, G> World<M, G> {
     #[inline]
     pub fn ghost(&self) -> &Shared<G> {
         &self.ghost
+    }
+
+    /// The ghost or the follower, whichever has the type `S`.
+    pub(crate) fn shadow<S: Any>(&self) -> Option<&S>
+    where
+        G: Any,
+    {
+        match &self.follower {
+            Some(follower) => follower.as_any().downcast_ref(),
+            None => (&*self.ghost as &dyn Any).downcast_ref(),
+        }
     }
 }

@@ -176,6 +176,8 @@ struct ReadFlag {
     search: Option<Arc<AtomicBool>>,
     /// Whether reading the world's budgets counts too.
     covers_budgets: bool,
+    /// Whether the network stands for any set of messages. Comparing, hashing or printing its world then reads it.
+    is_probe: bool,
 }
 
 impl Clone for ReadFlag {
@@ -221,6 +223,19 @@ impl<M: Machine> Network<M> {
             flag.store(true, Relaxed);
         }
         self
+    }
+
+    /// An empty network that stands for any set of messages, and sets `was_read` when user code could tell.
+    pub(crate) fn probe(was_read: &Arc<AtomicBool>) -> Self {
+        let read = ReadFlag { search: Some(Arc::clone(was_read)), is_probe: true, ..ReadFlag::default() };
+        Network { read, ..Network::default() }
+    }
+
+    #[inline]
+    pub(crate) fn mark_read_if_probe(&self) {
+        if self.read.is_probe {
+            self.mark_read();
+        }
     }
 
     #[inline]

@@ -11,9 +11,7 @@ use super::node_input::step_of;
 use super::node_step;
 use crate::world::model::recorded_steps::Recorded;
 use crate::world::state::node::{CrashPoint, Node, Step, Transition, Writes};
-use crate::world::{
-    Checkable, Envelope, Event, Ghost, Memo, Persistence, Shared, World, WorldModel, digest, mix,
-};
+use crate::world::{Checkable, Envelope, Event, Ghost, Memo, Persistence, Scope, Shared, World, digest, mix};
 use quorate_machine::NodeId;
 use std::sync::Arc;
 
@@ -37,7 +35,7 @@ fn key_of<M: Checkable>(
     }
 }
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// The key of the replica's step in `event`; `None` if no replica handles the event.
     #[inline]
     pub(crate) fn step_key(&self, world: &World<M, G>, event: &Event<M>) -> Option<u128> {
@@ -48,13 +46,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return Some(delivery_key(node.digest(), envelope.digest(), writes));
         }
 
-        let (_, step, crash_point) = step_of(self.scope(), world, event)?;
+        let (_, step, crash_point) = step_of(self, world, event)?;
         Some(key_of(id, node, &step, writes, crash_point))
     }
 
     /// The result of the replica's step in `event`; `None` if no replica handles the event.
     pub(crate) fn transition(&self, world: &World<M, G>, event: &Event<M>) -> Option<Arc<Transition<M>>> {
-        let (id, step, crash_point) = step_of(self.scope(), world, event)?;
+        let (id, step, crash_point) = step_of(self, world, event)?;
         let node = world.nodes.get(usize::from(id.0))?;
         let writes = self.writes(world.left.crashes.of(id));
         Some(self.local_transition(id, node, &step, writes, crash_point))
@@ -65,11 +63,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     #[inline]
     pub(crate) fn writes(&self, crashes: u8) -> Writes {
         let persistence = |crashes: u8| {
-            if self.scope().foretold && crashes == 0 {
-                Persistence::Atomic
-            } else {
-                self.scope().write_mode()
-            }
+            if self.foretold && crashes == 0 { Persistence::Atomic } else { self.write_mode() }
         };
         Writes { now: persistence(crashes), after_crash: persistence(crashes.saturating_sub(1)) }
     }
@@ -84,36 +78,36 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         crash_point: Option<CrashPoint>,
     ) -> Arc<Transition<M>> {
         let compute = || {
-            node_step::perform(self.scope(), &self.interner, id, Node::clone(node), step, writes, crash_point)
+            node_step::perform(self, &self.cache.interner, id, Node::clone(node), step, writes, crash_point)
                 .finish(node)
         };
-        let Some(steps) = &self.steps else { return Arc::new(compute()) };
+        let Some(steps) = &self.cache.steps else { return Arc::new(compute()) };
 
         let key = key_of(id, node, step, writes, crash_point);
         let Some(transition) = steps.get(key) else {
             let transition = steps.keep(key, compute());
-            self.repeats.record(key, &|| {
+            self.cache.repeats.record(key, &|| {
                 let result = Some(Arc::clone(&transition));
                 Recorded { id, node: node.clone(), step: step.clone(), writes, crash_point, result }
             });
             if let Step::Request { id, request } = step
-                && self.scope().clients.is_some()
-                && self.scope().may_omit_deliveries()
-                && self.interner.is_active()
+                && self.clients.is_some()
+                && self.may_omit_deliveries()
+                && self.cache.interner.is_active()
             {
-                self.reducing.trial().requests.insert(digest(step), (*id, request.clone()));
+                self.cache.reducing.trial().requests.insert(digest(step), (*id, request.clone()));
             }
             return transition;
         };
 
         // A sample of the hits is recomputed, to detect a nondeterministic machine.
-        if self.reducing.is_sampled(key) {
-            self.reducing.compare(&transition, &compute(), step);
+        if self.cache.reducing.is_sampled(key) {
+            self.cache.reducing.compare(&transition, &compute(), step);
         }
         transition
     }
 
-    /// Like [`WorldModel::idle_delivery`], for the messages of one world in turn. `spare` is the copy of a receiver that
+    /// Like [`Scope::idle_delivery`], for the messages of one world in turn. `spare` is the copy of a receiver that
     /// the last delivery left unchanged, which saves the next one a clone.
     #[inline]
     pub(crate) fn is_ignored(
@@ -126,7 +120,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let Some(node) = world.nodes.get(usize::from(id.0)) else { return true };
         // A node's record of ignored messages covers only interned ones, whose serial numbers are
         // dense.
-        let steps = match &self.steps {
+        let steps = match &self.cache.steps {
             Some(steps) if envelope.is_numbered_densely() => steps,
             _ => return self.idle_delivery(world, envelope),
         };
@@ -134,10 +128,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let writes = self.writes(world.left.crashes.of(id));
         let key = delivery_key(node.digest(), envelope.digest(), writes);
         // The answer also depends on the model, and on whether writes are atomic.
-        let context = self.serial * 2 + u64::from(writes.now == Persistence::Atomic);
+        let context = self.cache.serial * 2 + u64::from(writes.now == Persistence::Atomic);
         let known = node.ignored.get(context, envelope.serial());
         if let Some(is_idle) = known
-            && !self.reducing.is_sampled(key)
+            && !self.cache.reducing.is_sampled(key)
         {
             return is_idle;
         }
@@ -146,7 +140,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         match known {
             None => node.ignored.set(context, envelope.serial(), is_idle),
             Some(was_idle) if was_idle != is_idle => {
-                self.reducing.fail_determinism(&Step::Message(envelope.clone()))
+                self.cache.reducing.fail_determinism(&Step::Message(envelope.clone()))
             }
             Some(_) => {}
         }
@@ -170,7 +164,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             Some((owner, copy)) if owner == id => copy,
             _ => Node::clone(node),
         };
-        let stage = node_step::perform(self.scope(), &self.interner, id, copy, &step, writes, None);
+        let stage = node_step::perform(self, &self.cache.interner, id, copy, &step, writes, None);
         let is_idle = stage.is_idle(node);
 
         // A delivery with an effect is about to be taken, so its result goes into the step cache.
@@ -178,26 +172,27 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             *spare = Some((id, stage.node));
             None
         } else if let Some(cached) = steps.get(key) {
-            self.reducing.compare(&cached, &stage.finish(node), &step);
+            self.cache.reducing.compare(&cached, &stage.finish(node), &step);
             Some(cached)
         } else {
             Some(steps.keep(key, stage.finish(node)))
         };
-        self.repeats.record(key, &|| {
+        self.cache.repeats.record(key, &|| {
             let result = result.clone();
             Recorded { id, node: node.clone(), step: step.clone(), writes, crash_point: None, result }
         });
         is_idle
     }
 
-    /// Identifies the history in `world` together with the outputs of `event`; `None` unless both are interned.
+    /// Identifies the history that a mapping reads in `world` together with the outputs of `event`; `None` unless both are interned.
     pub(crate) fn observed(&self, world: &World<M, G>, event: &Event<M>) -> Option<u128> {
-        if !self.interner.is_active() {
+        if !self.cache.interner.is_active() {
             return None;
         }
 
         // `u64::MAX` stands for an event that no replica handles.
         let outputs = self.transition(world, event).map_or(u64::MAX, |step| step.outputs.serial());
-        Some((u128::from(world.ghost.serial()) << 64) | u128::from(outputs))
+        let history = world.follower.as_ref().map_or(world.ghost.serial(), Shared::serial);
+        Some((u128::from(history) << 64) | u128::from(outputs))
     }
 }

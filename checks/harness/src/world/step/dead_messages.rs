@@ -19,9 +19,9 @@ use crate::world::reduction::local::{Budgets, Builder, Checked, MissingStep, Red
 use crate::world::reduction::reducer::Reducer;
 use crate::world::reduction::trial::Trial;
 use crate::world::state::node::{Step, Transition};
-use crate::world::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel};
+use crate::world::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Scope, Shared, World};
 use quorate_machine::{NodeId, RequestId};
-use quorate_spec::{Claim, Claims, Remarks, Shape, Spec};
+use quorate_spec::{Claim, Remarks, Shape};
 use stateright::Model;
 use std::cell::Cell;
 use std::sync::PoisonError;
@@ -36,42 +36,42 @@ thread_local! {
     static TRYING: Cell<bool> = const { Cell::new(false) };
 }
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Sets up the reduction for a new search, which usually means building the local graph.
     pub(crate) fn begin_reduction(&self) {
         // A search that starts again with a graph keeps the steps that it has cached, and any failures.
-        let graph = self.reducing.trial().graph.take();
-        self.reducing.tried.store(0, Relaxed);
-        self.reducing.was_read.store(false, Relaxed);
-        self.reducing.delays_compared.store(0, Relaxed);
-        self.reducing.delays.begin(!Unreduced::is_requested());
+        let graph = self.cache.reducing.trial().graph.take();
+        self.cache.reducing.tried.store(0, Relaxed);
+        self.cache.reducing.was_read.store(false, Relaxed);
+        self.cache.reducing.delays_compared.store(0, Relaxed);
+        self.cache.reducing.delays.begin(!Unreduced::is_requested());
         if let Some(graph) = graph {
-            return self.reducing.set(Some(Reducer::Graph(graph)));
+            return self.cache.reducing.set(Some(Reducer::Graph(graph)));
         }
         if Unreduced::is_requested() {
-            self.reducing.trial().give_up();
+            self.cache.reducing.trial().give_up();
         }
 
         self.forget();
-        self.repeats.begin();
-        self.reducing.set(None);
-        self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner).clear();
-        self.reducing.cache_hits.store(0, Relaxed);
+        self.cache.repeats.begin();
+        self.cache.reducing.set(None);
+        self.cache.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        self.cache.reducing.cache_hits.store(0, Relaxed);
         // Random runs, which have no step cache, are never reduced.
-        if !self.scope().is_reduced() || self.steps.is_none() || Unreduced::is_requested() {
+        if !self.is_reduced() || self.cache.steps.is_none() || Unreduced::is_requested() {
             return;
         }
 
         // Message variants that an earlier search wrongly dropped are kept in this one.
-        let refuted = self.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
+        let refuted = self.cache.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
         let mut kept = Vec::new();
         for (variant, _) in &*refuted {
             kept.push(*variant);
         }
         drop(refuted);
 
-        if let Some(dead) = self.scope().dead {
-            return self.reducing.set(Some(Reducer::Stated(Checked::new(dead, kept))));
+        if let Some(dead) = self.dead {
+            return self.cache.reducing.set(Some(Reducer::Stated(Checked::new(dead, kept))));
         }
 
         let graph = self.affordable_graph();
@@ -79,20 +79,20 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             // The cache is full of steps that no run takes.
             self.forget();
         }
-        self.reducing.set(graph.map(Reducer::Graph));
+        self.cache.reducing.set(graph.map(Reducer::Graph));
     }
 
     /// The local graph, unless it is too large for this stage of the search.
     fn affordable_graph(&self) -> Option<Reduction<M>> {
-        if self.max_local_steps == 0 {
+        if self.settings.max_local_steps == 0 {
             return None;
         }
 
-        let Some(limit) = GraphLimit::steps().filter(|limit| *limit < self.max_local_steps) else {
-            return self.local_graph(self.max_local_steps);
+        let Some(limit) = GraphLimit::steps().filter(|limit| *limit < self.settings.max_local_steps) else {
+            return self.local_graph(self.settings.max_local_steps);
         };
 
-        let graph = self.build_graph(limit, self.max_local_steps)?;
+        let graph = self.build_graph(limit, self.settings.max_local_steps)?;
         if !graph.is_whole() {
             GraphLimit::postpone();
             return None;
@@ -103,18 +103,18 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Turns the reduction off, and returns its statistics and failures as remarks. After missing steps or a refuted
     /// predicate, the remarks ask for another search (`again`), and the causes are saved for it.
     pub(crate) fn end_reduction(&self) -> Remarks {
-        let mut remarks = Remarks { again: self.reducing.is_void(), ..Remarks::default() };
-        let is_monotone = self.scope().network == NetworkKind::Monotone;
+        let mut remarks = Remarks { again: self.cache.reducing.is_void(), ..Remarks::default() };
+        let is_monotone = self.network == NetworkKind::Monotone;
         let name = if is_monotone { "dead messages dropped" } else { OMITTED };
-        let tried = plural(self.reducing.tried.load(Relaxed), "drop");
+        let tried = plural(self.cache.reducing.tried.load(Relaxed), "drop");
         let describe = |by: String| format!("{name} {by}; {tried} checked against claims and bounds");
 
-        match self.reducing.current().as_deref() {
+        match self.cache.reducing.current().as_deref() {
             Some(Reducer::Graph(graph)) => {
                 remarks.reductions.push(describe(graph.describe()));
                 let was_misled = self.stop_following_filter_if_misled(graph);
                 if !was_misled {
-                    self.reducing.learn_from(graph);
+                    self.cache.reducing.learn_from(graph);
                 }
                 if remarks.again && !is_monotone {
                     self.repair_reduction(was_misled);
@@ -122,7 +122,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             Some(Reducer::Stated(checked)) => {
                 let (states, pairs) = checked.tried();
-                let mut refuted = self.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut refuted = self.cache.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
                 for (_, example) in &*refuted {
                     remarks.lines.push(format!(
                         "declared dead but has an effect, so messages of this variant are kept: {example}"
@@ -140,19 +140,19 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             None => {}
         }
 
-        if self.reducing.has_noticed_delays() {
-            self.reducing.delays.notice();
+        if self.cache.reducing.has_noticed_delays() {
+            self.cache.reducing.delays.notice();
         }
-        self.reducing.delays.end(&mut remarks);
-        self.reducing.set(None);
-        let failures = self.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        self.cache.reducing.delays.end(&mut remarks);
+        self.cache.reducing.set(None);
+        let failures = self.cache.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner);
         remarks.failures.extend(failures.iter().cloned());
         drop(failures);
 
         if !remarks.again {
-            *self.reducing.trial() = Trial::default();
+            *self.cache.reducing.trial() = Trial::default();
         }
-        if self.reducing.trial().graph.is_none() {
+        if self.cache.reducing.trial().graph.is_none() {
             self.forget();
         }
         remarks
@@ -166,16 +166,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Only a graph that is whole within `max_shallow_steps` may grow by its deferred steps, up to `max_steps`.
     fn build_graph(&self, max_shallow_steps: usize, max_steps: usize) -> Option<Reduction<M>> {
-        let scope = self.scope();
-        let learned = self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let requests = self.requests(&learned);
+        let learned = self.cache.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let requests = self.possible_requests(&learned);
         // A label needs room for every request id up to the highest.
         let mut request_count = 0;
         for (id, _) in &requests {
             request_count = request_count.max(id.0 as usize + 1);
         }
 
-        let budgets = Budgets::of(scope, request_count)?;
+        let budgets = Budgets::of(self, request_count)?;
         let worlds = self.init_states();
         let first = worlds.first()?;
 
@@ -191,16 +190,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let may_get =
             |id, node: &_, number, request: &_| self.may_get_alone(first, id, node, number, request);
 
-        let mut builder = Builder::new(budgets, scope.replicas, &perform, &within, &may_get);
-        builder.timers = scope.timer_totals();
+        let mut builder = Builder::new(budgets, self.replicas, &perform, &within, &may_get);
+        builder.timers = self.timer_totals();
         builder.requests = requests;
         // Whether a crash may interrupt a step, and whether it destroys the memory, the disk, or either.
-        builder.crash_within = scope.crash_within;
-        builder.crash_takes = scope.crash_loss();
+        builder.crash_within = self.crash_within;
+        builder.crash_takes = self.crash_loss();
         // Foretold crashes are assigned to replicas in advance. Otherwise all replicas draw on one budget.
-        builder.shares_crashes = !scope.foretold;
+        builder.shares_crashes = !self.foretold;
         builder.max_steps = max_steps;
-        builder.max_depth = self.reducing.depth.load(Relaxed);
+        builder.max_depth = self.cache.reducing.depth.load(Relaxed);
 
         // The graph grows from the initial nodes and messages. A message to a node outside the scope never arrives.
         for world in &worlds {
@@ -208,7 +207,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 builder.root(id, node, &world.left);
             }
             for sent in world.network.messages() {
-                if sent.to.0 < scope.replicas {
+                if sent.to.0 < self.replicas {
                     builder.sent_at_start(sent);
                 }
             }
@@ -217,7 +216,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         // Add each missing step once for every possible number of remaining crashes, so that the next search
         // does not miss a variant of it.
         for missing in &learned {
-            for crashes in 0..=scope.crashes {
+            for crashes in 0..=self.crashes {
                 builder.force(&MissingStep { crashes, ..missing.clone() });
             }
         }
@@ -227,14 +226,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// The possible requests: the script, and those that clients sent in an earlier search.
-    fn requests(&self, learned: &[MissingStep<M>]) -> Vec<(RequestId, M::Request)> {
+    fn possible_requests(&self, learned: &[MissingStep<M>]) -> Vec<(RequestId, M::Request)> {
         let mut requests = Vec::new();
-        for request in &self.scope().requests {
+        for request in &self.requests {
             requests.push((RequestId(requests.len() as u64), request.clone()));
         }
 
         let scripted = requests.len() as u64;
-        for (_, (id, request)) in &self.reducing.trial().requests {
+        for (_, (id, request)) in &self.cache.reducing.trial().requests {
             if id.0 >= scripted {
                 requests.push((*id, request.clone()));
             }
@@ -256,7 +255,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     ///
     /// The bound is evaluated on the initial world `first`, with the step's node, messages and observations put in.
     fn is_within_alone(&self, first: &World<M, G>, id: NodeId, step: &Transition<M>) -> bool {
-        let Some((_, within)) = self.scope().bound else { return true };
+        let Some((_, within)) = &self.bound else { return true };
         let evaluate_bound = || {
             let mut world = first.clone();
             let mut network = Network::default();
@@ -318,7 +317,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return;
         }
 
-        if let Some((id, step, crash_point)) = step_of(self.scope(), world, event) {
+        if let Some((id, step, crash_point)) = step_of(self, world, event) {
             reduction.note_missing(MissingStep { id, node: node.clone(), crashes, step, crash_point });
         }
     }
@@ -347,8 +346,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Notes that events are being listed. A claim that does so depends on dead messages if their deliveries are events.
     pub(crate) fn note_listing(&self) {
-        if TRYING.get() && self.scope().network != NetworkKind::Monotone {
-            self.reducing.was_read.store(true, Relaxed);
+        if TRYING.get() && self.network != NetworkKind::Monotone {
+            self.cache.reducing.was_read.store(true, Relaxed);
         }
     }
 
@@ -363,16 +362,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     ) {
         let hash =
             envelope.digest() ^ next.ghost.digest() ^ next.network.digest() ^ next.node(envelope.to).digest();
-        let is_sampled = self.reducing.tried.load(Relaxed) < EARLY_DROPS || hash.is_multiple_of(256);
+        let is_sampled = self.cache.reducing.tried.load(Relaxed) < EARLY_DROPS || hash.is_multiple_of(256);
         // A claim may itself compute successors. Skip those, because they are not steps of the search.
         if !is_sampled || TRYING.get() {
             return;
         }
 
-        self.reducing.tried.fetch_add(1, Relaxed);
+        self.cache.reducing.tried.fetch_add(1, Relaxed);
         let mut network = Network::clone(&next.network);
-        network.add(envelope.clone(), self.scope().network);
-        if self.scope().is_fifo() {
+        network.add(envelope.clone(), self.network);
+        if self.is_fifo() {
             network.order.send((envelope.from, envelope.to), envelope.clone());
         }
 
@@ -383,12 +382,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         // Ignore a panicking claim here: it also panics in the search, which reports it.
         let Ok(Some(reader)) = differs else { return };
-        if self.scope().network == NetworkKind::Monotone {
-            self.reducing.fail(format!(
+        if self.network == NetworkKind::Monotone {
+            self.cache.reducing.fail(format!(
                 "{reader} depends on a dead message, {envelope:?}: search the scope with `reduced: false`"
             ));
         } else {
-            self.reducing.was_read.store(true, Relaxed);
+            self.cache.reducing.was_read.store(true, Relaxed);
         }
     }
 
@@ -402,7 +401,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         next: &World<M, G>,
         restored: &World<M, G>,
     ) -> Option<String> {
-        if let Some((description, within)) = self.scope().bound {
+        if let Some((description, within)) = &self.bound {
             if within(next) != within(restored) {
                 return Some(format!("the bound `{description}`"));
             }
@@ -411,10 +410,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 return None;
             }
         }
-        if self.scope().clients.is_some() && self.asks(next) != self.asks(restored) {
+        if self.clients.is_some() && self.asks(next) != self.asks(restored) {
             return Some("the choice of client requests".to_owned());
         }
-        if self.filter.is_some() && self.allowed_requests(next) != self.allowed_requests(restored) {
+        if self.readers.filter.is_some() && self.allowed_requests(next) != self.allowed_requests(restored) {
             return Some("the filter `asking`".to_owned());
         }
 
@@ -428,14 +427,5 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     pub(super) fn has_step_claims(&self) -> bool {
         self.own_claims().iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_)))
-    }
-
-    /// The world's claims, listed once and cached.
-    pub(crate) fn own_claims(&self) -> &[Claim<Self>] {
-        self.own_claims.get_or_init(|| {
-            let mut claims = Claims::default();
-            Spec::claims(self, &mut claims);
-            claims.as_slice().to_vec()
-        })
     }
 }

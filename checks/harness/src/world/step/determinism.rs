@@ -9,7 +9,7 @@ use super::node_step;
 use super::wall_clock::TimestampFinder;
 use crate::guard::quietly;
 use crate::world::model::recorded_steps::Recorded;
-use crate::world::{Checkable, Ghost, Node, WorldModel};
+use crate::world::{Checkable, Ghost, Node, Scope};
 use std::hash::Hash;
 
 /// The budget is split into at least this many shares. By default a share is then 200 repeats, which miss an outcome
@@ -19,18 +19,18 @@ const MIN_SHARES: usize = 20;
 const ADVICE: &str = "a machine must not use a real clock, a random generator or the order of a hash table: \
                       use `effects.now()`, `effects.choose(n)` and `BTreeMap`";
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Sets how many local steps a complete search repeats in all, to detect a machine that is not a function of its
     /// state and input. The default is 4,000, or 400 for an async node. The first `total / 4` distinct steps share them
     /// evenly, and none gets more than a twentieth.
     pub fn repeats(mut self, total: usize) -> Self {
-        self.repeats.total = total;
+        self.cache.repeats.total = total;
         self
     }
 
     /// Repeats the steps of a complete search. If one gives another result, fails the search and returns advice.
     pub(crate) fn repeat_steps(&self, is_complete: bool) -> Option<String> {
-        let steps = self.repeats.end();
+        let steps = self.cache.repeats.end();
         if !is_complete {
             return None;
         }
@@ -45,12 +45,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
         finder.wait_if_found();
 
-        let times = self.repeats.total.div_ceil(steps.len().max(MIN_SHARES));
+        let times = self.cache.repeats.total.div_ceil(steps.len().max(MIN_SHARES));
         for (_, recorded) in &steps {
             // The step did not panic in the search, so a panic is a different result too.
             let is_same = holds_each_time(times, &|| self.has_same_result(recorded));
             if is_same != Ok(true) {
-                self.reducing.fail_determinism(&recorded.step);
+                self.cache.reducing.fail_determinism(&recorded.step);
                 if M::IS_REPLAYED {
                     // Such a machine explains the difference in its panic.
                     return is_same.err();
@@ -65,8 +65,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     fn has_same_result(&self, recorded: &Recorded<M>) -> bool {
         let Recorded { id, node, step, writes, crash_point, result } = recorded;
         let stage = node_step::perform(
-            self.scope(),
-            &self.interner,
+            self,
+            &self.cache.interner,
             *id,
             Node::clone(node),
             step,

@@ -8,24 +8,23 @@
 use crate::world::cache::shared::Remainder;
 use crate::world::scope::{CrashLoss, RestartPolicy};
 use crate::world::state::network::Envelope;
-use crate::world::{Checkable, Event, Ghost, Links, NetworkKind, Partition, Shared, World, WorldModel};
+use crate::world::{Checkable, Event, Ghost, Links, NetworkKind, Partition, Scope, Shared, World};
 use quorate_machine::{NodeId, RequestId};
 use quorate_spec::Counterpart;
 use std::rc::Rc;
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// The id of the next request, and the requests that may be sent under that id. That is the next scripted
     /// request or, after the script, the requests that [`crate::world::Scope::clients`] offers.
     pub fn asks(&self, world: &World<M, G>) -> (RequestId, Vec<M::Request>) {
-        let scope = self.scope();
         let next = world.left.next_request;
         let mut requests = Vec::new();
-        if let Some(request) = scope.requests.get(usize::from(next)) {
+        if let Some(request) = self.requests.get(usize::from(next)) {
             requests.push(request.clone());
-        } else if let Some((max_requests, list_requests)) = scope.clients {
-            let sent_after_script = usize::from(next) - scope.requests.len();
+        } else if let Some((max_requests, list_requests)) = &self.clients {
+            let sent_after_script = usize::from(next) - self.requests.len();
             // The script and the clients share one counter.
-            if sent_after_script < usize::from(max_requests) && next < u16::MAX {
+            if sent_after_script < usize::from(*max_requests) && next < u16::MAX {
                 list_requests(world, &mut requests);
             }
         }
@@ -38,9 +37,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.transition(world, event).map_or_else(Vec::new, |transition| transition.unsynced_at.clone())
     }
 
-    /// Like [`WorldModel::asks`], but computed once for the state that is being expanded.
+    /// Like [`Scope::asks`], but computed once for the state that is being expanded.
     fn cached_requests(&self, world: &World<M, G>) -> Rc<(RequestId, Vec<M::Request>)> {
-        self.offered.get(world, || self.asks(world))
+        self.cache.offered.get(world, || self.asks(world))
     }
 
     /// Whether a client may send `request` under this id now.
@@ -54,14 +53,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Finding this out requires performing the delivery. A search caches the result. Random runs take only one of
     /// many events, so they skip the test and may offer a duplicate without effect.
     fn hides_duplicate(&self, world: &World<M, G>, envelope: &Shared<Envelope<M::Message>>) -> bool {
-        self.steps.is_some() && !self.scope().shows_inputs() && self.idle_delivery(world, envelope)
+        self.cache.steps.is_some() && !self.shows_inputs() && self.idle_delivery(world, envelope)
     }
 
     /// Translates an event from another run to the equivalent event in `world`. A request is renumbered,
     /// because its id is the number of requests sent before it.
     pub(crate) fn event_again(&self, world: &World<M, G>, event: &Event<M>) -> Counterpart<Event<M>> {
         // A monotone network omits deliveries without effect, so the caller must search the enabled events.
-        if self.scope().network == NetworkKind::Monotone || world.is_starting() {
+        if self.network == NetworkKind::Monotone || world.is_starting() {
             return Counterpart::Look;
         }
 
@@ -77,7 +76,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
                 let unsynced = self.outputs(world, &event).get(*outputs).copied();
                 let is_crash_point = *outputs > 0 && unsynced.is_some_and(|count| *keep <= count);
-                if !is_crash_point || !self.scope().crash_within {
+                if !is_crash_point || !self.crash_within {
                     return Counterpart::Gone;
                 }
                 Event::CrashDuring { event: Box::new(event), outputs: *outputs, keep: *keep }
@@ -102,9 +101,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return self.push_crashes(world, events);
         }
 
-        if self.scope().network == NetworkKind::Monotone && self.scope().shows_inputs() {
+        if self.network == NetworkKind::Monotone && self.shows_inputs() {
             self.push_all_deliveries(world, events);
-        } else if self.reducing.delays.are_omitted() {
+        } else if self.cache.reducing.delays.are_omitted() {
             self.push_effective_deliveries(world, events);
         } else {
             self.push_deliveries(world, events);
@@ -124,7 +123,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     fn push_local_events(&self, world: &World<M, G>, id: NodeId, events: &mut Vec<Event<M>>) {
         let node = world.node(id);
         let Some(driver) = node.driver() else {
-            if self.scope().comeback == RestartPolicy::Later && self.scope().role_of(id).comes_back {
+            if self.comeback == RestartPolicy::Later && self.role_of(id).comes_back {
                 events.push(Event::Restart { node: id });
             }
             return;
@@ -138,9 +137,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
 
         // `is_asked`: nodes of this role take requests.
-        let has_requests = self.scope().clients.is_some()
-            || usize::from(world.left.next_request) < self.scope().requests.len();
-        if has_requests && self.scope().role_of(id).is_asked {
+        let has_requests =
+            self.clients.is_some() || usize::from(world.left.next_request) < self.requests.len();
+        if has_requests && self.role_of(id).is_asked {
             let (number, requests) = &*self.cached_requests(world);
             for request in requests.iter().filter(|request| self.may_get(world, id, request)) {
                 events.push(Event::Request { node: id, id: *number, request: request.clone() });
@@ -164,7 +163,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Lists the deliveries, duplications and losses of the messages that travel on no connection.
     pub(crate) fn push_deliveries(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
-        if self.scope().network == NetworkKind::Monotone {
+        if self.network == NetworkKind::Monotone {
             // The message stays in the network, so a delivery that its receiver ignores is no step.
             let mut spare = None;
             for envelope in world.network.messages() {
@@ -230,19 +229,19 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
         }
 
-        let is_lossy = self.scope().network != NetworkKind::Monotone;
+        let is_lossy = self.network != NetworkKind::Monotone;
         if is_lossy && world.has_network_fault() {
             events.push(Event::Heal);
         }
 
         if is_lossy && world.split.is_none() && world.left.partitions > 0 {
-            for split in Partition::all(self.scope().replicas) {
+            for split in Partition::all(self.replicas) {
                 events.push(Event::Partition(split));
             }
         }
 
         if world.left.links > 0 {
-            for (from, to) in Links::all(self.scope().replicas) {
+            for (from, to) in Links::all(self.replicas) {
                 if !world.down.is_down(from, to) {
                     events.push(Event::LinkDown { from, to });
                 }
@@ -253,24 +252,24 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Lists the crashes between steps, and those that interrupt an event that is already in `events`.
     fn push_crashes(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         let interruptible = events.len();
-        let may_crash = |id: NodeId| world.left.crashes.of(id) > 0 && self.scope().may_crash(id);
+        let may_crash = |id: NodeId| world.left.crashes.of(id) > 0 && self.may_crash(id);
 
         for id in self.ids() {
             let node = world.node(id);
             if node.driver().is_some() && may_crash(id) && !world.is_starting() {
                 // `crash_loss` is what a crash may destroy: the memory (`Crash`), the disk (`Wipe`), or either.
-                if self.scope().crash_loss() != CrashLoss::Disk {
+                if self.crash_loss() != CrashLoss::Disk {
                     for keep in 0..=node.unsynced().len() {
                         events.push(Event::Crash { node: id, keep });
                     }
                 }
-                if self.scope().crash_loss() != CrashLoss::Memory {
+                if self.crash_loss() != CrashLoss::Memory {
                     events.push(Event::Wipe { node: id });
                 }
             }
         }
 
-        if !self.scope().crash_within {
+        if !self.crash_within {
             return;
         }
 

@@ -13,9 +13,7 @@
 use crate::guard::quietly;
 use crate::unreduced::Unreduced;
 use crate::world::cache::shared::Remainder;
-use crate::world::{
-    Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel, digest,
-};
+use crate::world::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Scope, Shared, World, digest};
 use quorate_spec::Spec;
 use std::collections::{HashSet, VecDeque};
 use std::sync::atomic::Ordering::Relaxed;
@@ -24,19 +22,18 @@ use std::sync::atomic::Ordering::Relaxed;
 const ESTIMATED_STATES: usize = 200;
 const MAX_ESTIMATE: usize = 4;
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Sets the threshold for a new search, unless the scope merges nothing or user code reads the network.
     pub(crate) fn begin_merging(&self) {
-        self.merging.turn_off();
-        if !self.scope().merges_messages() || self.merging.was_read.load(Relaxed) || Unreduced::is_requested()
-        {
+        self.cache.merging.turn_off();
+        if !self.merges_messages() || self.cache.merging.was_read.load(Relaxed) || Unreduced::is_requested() {
             return;
         }
 
         // A panic occurs again in the search, which reports it.
         let mut copies = 1;
         quietly(|| self.count_copies_without_retries(&mut copies)).ok();
-        self.merging.turn_on(copies);
+        self.cache.merging.turn_on(copies);
     }
 
     /// Estimates how many equal messages the code sends on purpose. Its receiver may count them, so merging them could
@@ -58,8 +55,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             let mut events = Vec::new();
             self.push_events(&world, &mut events);
             for event in &events {
-                let is_retry =
-                    matches!(event, Event::Timer { node, kind } if self.scope().is_endless(*node, *kind));
+                let is_retry = matches!(event, Event::Timer { node, kind } if self.is_endless(*node, *kind));
                 if !is_retry
                     && !self.is_fault(event)
                     && let Some(next) = self.outcome(&world, event)
@@ -74,11 +70,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Whether the next copy of `sent` to arrive is a merged one.
     pub(crate) fn is_merged(&self, network: &Network<M>, sent: &Shared<Envelope<M::Message>>) -> bool {
-        match self.merging.threshold() {
+        match self.cache.merging.threshold() {
             None => false,
-            Some(_) if self.scope().is_fifo() => {
-                network.order.merged_position((sent.from, sent.to), sent).is_some()
-            }
+            Some(_) if self.is_fifo() => network.order.merged_position((sent.from, sent.to), sent).is_some(),
             Some(threshold) => network.copies(sent) > threshold,
         }
     }
@@ -86,7 +80,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// What remains of a merged message after an event takes `sent`; `None` if it is an ordinary message.
     #[inline]
     pub(crate) fn remainder(&self, sent: &Shared<Envelope<M::Message>>) -> Option<Remainder> {
-        sent.remainder().filter(|_| self.merging.threshold().is_some())
+        sent.remainder().filter(|_| self.cache.merging.threshold().is_some())
     }
 
     /// If `event` takes a merged message: the network in which that copy is an ordinary message.
@@ -115,7 +109,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         event: &Event<M>,
         events: &mut Vec<Event<M>>,
     ) {
-        if self.merging.threshold().is_none() {
+        if self.cache.merging.threshold().is_none() {
             return;
         }
 

@@ -11,17 +11,16 @@
 
 use super::node_step;
 use crate::guard::quietly;
-use crate::world::model::FirstStart;
 use crate::world::model::recorded_steps::Recorded;
 use crate::world::state::node;
 use crate::world::state::node::{Step, Transition};
 use crate::world::{
     Checkable, Clocks, Connections, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
-    Shared, World, WorldModel, digest,
+    Scope, Shared, World, digest,
 };
 use quorate_machine::NodeId;
 use quorate_spec::Truth;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 /// Up to this many acting nodes start in every order. More of them start in each rotation of their ids.
 const MAX_PERMUTED: usize = 5;
@@ -29,18 +28,18 @@ const MAX_PERMUTED: usize = 5;
 /// A predicate on a first start: the world before it, its event, and the world after it.
 pub(crate) type OfStart<'a, M, G> = &'a dyn Fn(&World<M, G>, &Event<M>, &World<M, G>) -> bool;
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// The worlds in which runs begin: one for each distinct order of starts and each initial budget, followed by the
     /// unstarted worlds if the starts are shown. There are several budgets only if crashes are assigned in advance.
     pub(crate) fn initial_worlds(&self) -> Vec<World<M, G>> {
         // Only a step can carry choices, so the runs of an extended world all begin before the starts.
-        if self.first_inputs.is_extended() && !self.acting().is_empty() {
+        if self.has_inputs() && !self.acting().is_empty() {
             return self.unstarted_worlds();
         }
 
-        let budgets = RemainingBudgets::of(self.scope());
+        let budgets = RemainingBudgets::of(self);
         let mut worlds = Vec::new();
-        for order in self.distinct_orders() {
+        for order in &self.distinct_orders() {
             for left in &budgets {
                 worlds.push(self.started(*left, order));
             }
@@ -56,8 +55,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     pub(crate) fn unstarted_worlds(&self) -> Vec<World<M, G>> {
         let mut worlds = Vec::new();
         if !self.acting().is_empty() {
-            let silent = others(self.scope().replicas, self.acting());
-            for left in RemainingBudgets::of(self.scope()) {
+            let silent = others(self.replicas, &self.acting());
+            for left in RemainingBudgets::of(self) {
                 worlds.push(self.started(left, &silent));
             }
         }
@@ -66,13 +65,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Makes every node acting, because its start stands for an action of a specification.
     pub(crate) fn map_starts(&mut self) {
-        self.are_starts_mapped = true;
-        self.first_start = FirstStart::default();
+        self.settings.are_starts_mapped = true;
+        self.cache.forget_bounds();
     }
 
     /// Makes the first starts steps of the runs.
     pub(crate) fn show_start(&mut self) {
-        self.first_start.is_shown = OnceLock::from(true);
+        self.settings.are_starts_shown = true;
     }
 
     /// Whether runs also begin before the first starts. The answer is computed once.
@@ -85,23 +84,23 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             })
         };
         let matters = || {
-            let scope = self.scope();
-            if self.first_inputs.is_extended() {
+            if self.has_inputs() {
                 return !self.acting().is_empty();
             }
 
-            let can_be_interrupted = scope.crash_within && scope.crashes > 0 && !self.acting().is_empty();
+            let can_be_interrupted = self.crash_within && self.crashes > 0 && !self.acting().is_empty();
             can_be_interrupted || self.any_start(&is_claimed)
         };
 
         // A panic occurs again in the check, which reports it.
-        *self.first_start.is_shown.get_or_init(|| quietly(matters).unwrap_or(true))
+        self.settings.are_starts_shown
+            || *self.cache.first_start().is_shown.get_or_init(|| quietly(matters).unwrap_or(true))
     }
 
     /// Whether `predicate` holds of the first start of some acting node, in some order.
     pub(crate) fn any_start(&self, predicate: OfStart<'_, M, G>) -> bool {
         for unstarted in &self.unstarted_worlds() {
-            for order in orders(self.acting()) {
+            for order in orders(&self.acting()) {
                 let mut world = unstarted.clone();
                 for node in order {
                     let event = Event::Restart { node };
@@ -118,7 +117,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// The line of a result that says which starts were left out, if any were.
     pub(crate) fn unsearched_starts(&self) -> Option<&'static str> {
-        if self.scope().is_after_start() {
+        if self.is_after_start() {
             return Some("scope limit: the first start only prepares the initial state, and is not searched");
         }
         (self.acting().len() > MAX_PERMUTED)
@@ -126,10 +125,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// The acting nodes, in the order of their ids. They are found once, by a trial start of every node.
-    fn acting(&self) -> &[NodeId] {
-        self.first_start.acting.get_or_init(|| {
+    fn acting(&self) -> Vec<NodeId> {
+        let find = || {
             let mut acting = Vec::new();
-            if self.scope().is_after_start() {
+            if self.is_after_start() {
                 return acting;
             }
 
@@ -138,18 +137,19 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 // Every start is observed as `Restarted`. Any further observation, or a choice, makes the node acting.
                 let is_silent =
                     matches!(booted.seen[..], [Observation::Restarted]) && booted.asked.is_empty();
-                if !is_silent || self.are_starts_mapped {
+                if !is_silent || self.settings.are_starts_mapped {
                     acting.push(id);
                 }
             }
             acting
-        })
+        };
+        self.cache.first_start().acting.get_or_init(find).clone()
     }
 
     /// The orders in which all nodes start, without those that lead only to the same worlds as earlier orders.
-    fn distinct_orders(&self) -> &[Vec<NodeId>] {
-        self.first_start.orders.get_or_init(|| {
-            let orders = whole_orders(self.scope().replicas, self.acting());
+    fn distinct_orders(&self) -> Vec<Vec<NodeId>> {
+        let find = || {
+            let orders = whole_orders(self.replicas, &self.acting());
             if orders.len() == 1 {
                 return orders;
             }
@@ -158,7 +158,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             let mut results = Vec::new();
             for order in orders {
                 let known = results.len();
-                for left in RemainingBudgets::of(self.scope()) {
+                for left in RemainingBudgets::of(self) {
                     let world = self.started(left, &order);
                     if !results.contains(&world) {
                         results.push(world);
@@ -169,18 +169,19 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
             }
             distinct
-        })
+        };
+        self.cache.first_start().orders.get_or_init(find).clone()
     }
 
     /// Starts a node for the first time, and records the step for the test of determinism. `writes` says when its writes
     /// become durable.
     fn boot(&self, id: NodeId, writes: node::Writes) -> Arc<Transition<M>> {
-        let blank = node_step::blank(self.scope(), id, &self.first_inputs);
+        let blank = node_step::blank(self, id, &self.first_inputs());
         let node = Shared::new(blank.clone());
-        let stage = node_step::perform(self.scope(), &self.interner, id, blank, &Step::Restart, writes, None);
+        let stage = node_step::perform(self, &self.cache.interner, id, blank, &Step::Restart, writes, None);
         let booted = Arc::new(stage.finish(&node));
 
-        self.repeats.record(digest(&(id, writes)), &|| {
+        self.cache.repeats.record(digest(&(id, writes)), &|| {
             let result = Some(Arc::clone(&booted));
             Recorded { id, node: node.clone(), step: Step::Restart, writes, crash_point: None, result }
         });
@@ -189,11 +190,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// The world in which the nodes of `order` have started, and nothing else has happened. `left` holds its budgets.
     fn started(&self, left: RemainingBudgets, order: &[NodeId]) -> World<M, G> {
-        let scope = self.scope();
         let mut ghost = self.first_ghost();
+        let mut follower = self.settings.first_follower.as_deref().cloned();
         let mut network = Network::default();
-        if scope.may_omit_deliveries() {
-            network.report_reads(&self.reducing.was_read, left.drops > 0);
+        if self.may_omit_deliveries() {
+            network.report_reads(&self.cache.reducing.was_read, left.drops > 0);
         }
         let mut clocks = Clocks::default();
         let mut connections = Connections::default();
@@ -201,31 +202,34 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         for &id in order {
             let writes =
-                if scope.is_after_start() { node::Writes::ATOMIC } else { self.writes(left.crashes.of(id)) };
+                if self.is_after_start() { node::Writes::ATOMIC } else { self.writes(left.crashes.of(id)) };
             let booted = self.boot(id, writes);
             assert!(
                 booted.asked.is_empty(),
                 "{}: `.after_start()` allows no choice at the first start",
-                scope.name
+                self.name
             );
             // Records effects that the scope does not model. The 0 is the number of requests sent so far.
-            self.out_of_scope.note(scope, id, &booted, 0);
+            self.cache.out_of_scope.note(self, id, &booted, 0);
             for seen in &booted.seen {
                 ghost.observe(id, seen);
-            }
-
-            for sent in &booted.sends {
-                match scope.streams {
-                    Some(streams) if scope.is_on_stream(&sent.message) => {
-                        // The receiver counts as up, since all nodes start together.
-                        connections.send(sent, true, streams);
-                    }
-                    _ => network.add(sent.clone(), scope.network),
+                if let Some(follower) = &mut follower {
+                    follower.observe(id, seen);
                 }
             }
 
-            if scope.is_fifo() {
-                network.enqueue(scope, &booted, &[]);
+            for sent in &booted.sends {
+                match self.streams {
+                    Some(streams) if self.is_on_stream(&sent.message) => {
+                        // The receiver counts as up, since all nodes start together.
+                        connections.send(sent, true, streams);
+                    }
+                    _ => network.add(sent.clone(), self.network),
+                }
+            }
+
+            if self.is_fifo() {
+                network.enqueue(self, &booted, &[]);
             }
 
             // `clocks` tracks which timers are blocked: they wait for shorter ones, as `scope.outlasts` declares.
@@ -233,7 +237,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             let is_running = |owner: NodeId, kind| {
                 owner != id || booted.node.driver().is_some_and(|driver| driver.armed().contains(&kind))
             };
-            clocks = clocks.after(id, &booted.set, id.0..id.0 + 1, &is_running, &scope.outlasts);
+            clocks = clocks.after(id, &booted.set, id.0..id.0 + 1, &is_running, &self.outlasts);
             started.push(booted.node.clone());
         }
 
@@ -241,7 +245,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for id in self.ids() {
             nodes.push(match position(order, id) {
                 Some(index) => started[index].clone(),
-                None => Shared::new(node_step::unstarted(scope, id, &self.first_inputs)),
+                None => Shared::new(node_step::unstarted(self, id, &self.first_inputs())),
             });
         }
 
@@ -250,10 +254,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             network: Shared::new(network),
             split: Partition::NONE,
             down: Links::NONE,
-            connections: scope.has_connections().then(|| Shared::new(connections)),
-            clocks: (!scope.outlasts.is_empty()).then(|| Shared::new(clocks)),
+            connections: self.has_connections().then(|| Shared::new(connections)),
+            clocks: (!self.outlasts.is_empty()).then(|| Shared::new(clocks)),
             left,
             ghost: Shared::new(ghost),
+            follower: follower.map(Shared::new),
         }
     }
 }

@@ -7,12 +7,12 @@
 use crate::guard::quietly;
 use crate::world::reduction::local::{MissingStep, Reduction};
 use crate::world::state::node::Step;
-use crate::world::{Checkable, Ghost, Node, Shared, World, WorldModel};
+use crate::world::{Checkable, Ghost, Node, Scope, Shared, World};
 use quorate_machine::{NodeId, RequestId};
 use stateright::Model;
 use std::sync::atomic::Ordering::Relaxed;
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Whether the node `id` may get `request` in the state `node`, if the rest of the world is `first`.
     pub(super) fn may_get_alone(
         &self,
@@ -22,8 +22,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         number: RequestId,
         request: &M::Request,
     ) -> bool {
-        if self.filter.is_none() || self.reducing.ignores_filter.load(Relaxed) {
-            return self.scope().role_of(id).is_asked;
+        if self.readers.filter.is_none() || self.cache.reducing.ignores_filter.load(Relaxed) {
+            return self.role_of(id).is_asked;
         }
 
         let mut world = first.clone();
@@ -35,7 +35,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// Makes later graphs ignore the filter, if `graph` lacked a step because of it. Returns whether it did.
     pub(super) fn stop_following_filter_if_misled(&self, graph: &Reduction<M>) -> bool {
-        if self.filter.is_none() || !graph.is_void() {
+        if self.readers.filter.is_none() || !graph.is_void() {
             return false;
         }
         let Some(first) = self.init_states().into_iter().next() else { return false };
@@ -47,7 +47,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             _ => false,
         };
         let was_misled = graph.missing_steps().iter().any(is_refused);
-        self.reducing.ignores_filter.fetch_or(was_misled, Relaxed);
+        self.cache.reducing.ignores_filter.fetch_or(was_misled, Relaxed);
         was_misled
     }
 }

@@ -15,6 +15,7 @@ mod local_requests;
 pub(super) mod network_change;
 pub(super) mod node_input;
 pub(super) mod node_step;
+mod numbering;
 mod omitted_delays;
 mod omitted_deliveries;
 pub(super) mod preconditions;

@@ -7,7 +7,7 @@ use crate::world::cache::interner::Operation;
 use crate::world::reduction::local::MessageStatus;
 use crate::world::reduction::reducer::Reducer;
 use crate::world::state::node::Transition;
-use crate::world::{Checkable, Crashes, Envelope, Ghost, Network, NetworkKind, Shared, World, WorldModel};
+use crate::world::{Checkable, Crashes, Envelope, Ghost, Network, NetworkKind, Scope, Shared, World};
 use smallvec::SmallVec;
 
 type Sent<M> = Shared<Envelope<<M as quorate_machine::Machine>::Message>>;
@@ -91,17 +91,17 @@ impl<'a, M: Checkable> Change<'a, M> {
     }
 }
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Adds to `change` the messages that its step sends into the network.
     #[inline]
     pub(crate) fn note_sends(&self, change: &mut Change<'_, M>) {
         let Some(step) = change.step else { return };
-        let is_monotone = self.scope().network == NetworkKind::Monotone;
+        let is_monotone = self.network == NetworkKind::Monotone;
 
         for sent in &step.sends {
             let is_known =
                 || change.before.contains(sent) || change.added.iter().any(|added| added.equals(sent));
-            let is_on_stream = step.uses_connections && self.scope().is_on_stream(&sent.message);
+            let is_on_stream = step.uses_connections && self.is_on_stream(&sent.message);
             if !(is_on_stream || (is_monotone && is_known())) {
                 change.added.push(sent);
             }
@@ -119,10 +119,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     ) {
         let Some(step) = change.step else { return };
         // A world that has just started may be outside the custom bound, where not even a dead message can arrive.
-        if self.scope().network != NetworkKind::Monotone
-            && self.scope().bound.is_some()
-            && world.is_starting()
-        {
+        if self.network != NetworkKind::Monotone && self.bound.is_some() && world.is_starting() {
             return;
         }
 
@@ -170,15 +167,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         world: &World<M, G>,
         change: &Change<'_, M>,
     ) -> Option<Shared<Network<M>>> {
-        let scope = self.scope();
-        let fifo_step = change.step.filter(|_| scope.is_fifo());
+        let fifo_step = change.step.filter(|_| self.is_fifo());
         let sends = !change.added.is_empty() || fifo_step.is_some();
         if !sends && change.taken.is_none() && change.dead.is_empty() {
             return None;
         }
 
         // Copies of a message beyond the threshold become one entry, so that retries cannot pile up forever.
-        let threshold = self.merging.threshold().filter(|_| sends);
+        let threshold = self.cache.merging.threshold().filter(|_| sends);
         let is_received = change.taken().is_some_and(|sent| world.is_up(sent.to));
 
         // The cache key must cover everything on which the new network depends.
@@ -196,13 +192,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             key = key.and(step.outputs.serial());
         }
 
-        Some(self.interner.result(key).unwrap_or_else(|| {
+        Some(self.cache.interner.result(key).unwrap_or_else(|| {
             let stays = |index: usize, sent: &Sent<M>| Some(index) != change.taken && change.survives(sent);
             let removed = change.dead.len() + usize::from(change.taken.is_some());
             let mut network =
                 change.before.filtered(change.before.len() + change.added.len() - removed, stays);
             for sent in &change.added {
-                network.add((*sent).clone(), scope.network);
+                network.add((*sent).clone(), self.network);
             }
 
             if let Some(step) = fifo_step {
@@ -210,12 +206,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                     network.dequeue(sent, is_received);
                 }
                 network.order.retain(|sent| change.survives(sent));
-                network.enqueue(scope, step, &change.unsent);
+                network.enqueue(self, step, &change.unsent);
             }
             if let Some(threshold) = threshold {
-                network.merge_copies(threshold, &self.merging.was_read);
+                network.merge_copies(threshold, &self.cache.merging.was_read);
             }
-            self.interner.computed(key, network)
+            self.cache.interner.computed(key, network)
         }))
     }
 }

@@ -1,12 +1,12 @@
 //! Determines which node handles an event, and with what input.
 
 use crate::world::state::node::{CrashPoint, Step};
-use crate::world::{Checkable, Envelope, Event, Scope, Shared, World};
+use crate::world::{Checkable, Envelope, Event, Ghost, Scope, Shared, World};
 use quorate_machine::{Connection, NodeId};
 
 /// Returns the node that handles `event`, the step that the node performs, and the crash point if a crash
 /// interrupts the step.
-pub(crate) fn step_of<M: Checkable, G>(
+pub(crate) fn step_of<M: Checkable, G: Ghost<M>>(
     scope: &Scope<M, G>,
     world: &World<M, G>,
     event: &Event<M>,
@@ -35,14 +35,19 @@ pub(crate) fn step_of<M: Checkable, G>(
         | Event::LinkDown { .. }
         | Event::Heal
         | Event::Cut { .. }
-        | Event::CrashDuring { .. } => return None,
+        | Event::CrashDuring { .. }
+        | Event::Plain { .. }
+        | Event::Tick { .. }
+        | Event::CopyDisk { .. }
+        | Event::Rollback { .. }
+        | Event::StartClone { .. } => return None,
     };
     Some((id, step, crash_point))
 }
 
 /// Builds the close message that tells the node `end` that `connection` is closed. It appears to come from the
 /// peer.
-fn close_message<M: Checkable, G>(
+fn close_message<M: Checkable, G: Ghost<M>>(
     scope: &Scope<M, G>,
     world: &World<M, G>,
     end: NodeId,

@@ -17,12 +17,16 @@ use crate::world::state::node::incarnation::Incarnation;
 use crate::world::state::node::inputs::{NodeInputs, Supply};
 use crate::world::state::node::unsynced_steps::UnsyncedSteps;
 use crate::world::state::node::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
-use crate::world::{Codec, Envelope, Observation, Persistence, RestartPolicy, Scope, Shared};
-use quorate_machine::{Driver, Input, Machine, NodeId, Output};
+use crate::world::{Codec, Envelope, Ghost, Observation, Persistence, RestartPolicy, Scope, Shared};
+use quorate_machine::{Driver, Input, NodeId, Output};
 use std::{collections::VecDeque, sync::atomic::AtomicBool};
 
 /// A replica that is down, with its first disk.
-pub(crate) fn blank<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId, inputs: &NodeInputs) -> Node<M> {
+pub(crate) fn blank<M: Checkable, G: Ghost<M>>(
+    scope: &Scope<M, G>,
+    id: NodeId,
+    inputs: &NodeInputs,
+) -> Node<M> {
     Node {
         ignored: IdleMessages::default(),
         driver: None,
@@ -40,13 +44,17 @@ pub(crate) fn blank<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId, inputs: &N
 }
 
 /// A replica before its first start. It has a machine, since claims may assume one where no replica stays down.
-pub(crate) fn unstarted<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId, inputs: &NodeInputs) -> Node<M> {
+pub(crate) fn unstarted<M: Checkable, G: Ghost<M>>(
+    scope: &Scope<M, G>,
+    id: NodeId,
+    inputs: &NodeInputs,
+) -> Node<M> {
     let node = blank(scope, id, inputs);
     Node { driver: Some(Driver::unstarted(&scope.config, id, &*node.durable)), is_unstarted: true, ..node }
 }
 
 /// Performs `step` on `node`. If `crash_point` is given, a crash interrupts the step at that point.
-pub(crate) fn perform<'s, M: Checkable, G>(
+pub(crate) fn perform<'s, M: Checkable, G: Ghost<M>>(
     scope: &'s Scope<M, G>,
     interner: &'s Interner,
     id: NodeId,
@@ -86,7 +94,7 @@ pub(crate) fn perform<'s, M: Checkable, G>(
 }
 
 /// The working state of a replica during one step.
-pub(crate) struct Stage<'s, M: Machine, G> {
+pub(crate) struct Stage<'s, M: Checkable, G: Ghost<M>> {
     scope: &'s Scope<M, G>,
     interner: &'s Interner,
     id: NodeId,
@@ -105,7 +113,7 @@ pub(crate) struct Stage<'s, M: Machine, G> {
     pub(crate) input: Option<Box<Input<M>>>,
 }
 
-impl<'s, M: Checkable, G> Stage<'s, M, G> {
+impl<'s, M: Checkable, G: Ghost<M>> Stage<'s, M, G> {
     /// Begins a step of `node`, which has produced no output yet.
     fn new(
         scope: &'s Scope<M, G>,

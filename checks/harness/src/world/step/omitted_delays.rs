@@ -29,35 +29,40 @@ use super::dead_messages::EARLY_DROPS;
 use crate::expansion::Judging;
 use crate::guard::quietly;
 use crate::world::reduction::delays::Delay;
-use crate::world::{Checkable, Event, Ghost, Shared, World, WorldModel};
+use crate::world::{Checkable, Event, Ghost, Scope, Shared, World};
 use std::sync::atomic::Ordering::Relaxed;
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Lets the next search omit delays, unless the scope or a claim of this world excludes that.
     pub(crate) fn permit_omitting_delays(&self) {
-        let scope = self.scope();
-        if scope.may_omit_deliveries() && !scope.is_fifo() && self.steps.is_some() && !self.has_step_claims()
+        if self.may_omit_deliveries()
+            && !self.is_fifo()
+            && self.cache.steps.is_some()
+            && !self.has_step_claims()
         {
-            self.reducing.delays.permit();
+            self.cache.reducing.delays.permit();
         }
     }
 
     /// Called where the steps from `world` are computed. It may belong to the search of another scope.
     #[inline]
     pub(crate) fn note_looking_ahead(&self, world: &World<M, G>) {
-        world.network.mark_continued([&self.reducing.was_read, &self.merging.was_read]);
-        if self.reducing.delays.are_omitted() && Judging::is_active() {
-            self.reducing.delays.notice();
+        world.network.mark_continued([&self.cache.reducing.was_read, &self.cache.merging.was_read]);
+        if Judging::is_active() {
+            world.network.mark_read_if_probe();
+            if self.cache.reducing.delays.are_omitted() {
+                self.cache.reducing.delays.notice();
+            }
         }
     }
 
     /// Lists the deliveries and duplications that have an effect.
     pub(super) fn push_effective_deliveries(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         let mut spare = None;
-        let mut is_sampled = self.reducing.delays_compared.load(Relaxed) < EARLY_DROPS
+        let mut is_sampled = self.cache.reducing.delays_compared.load(Relaxed) < EARLY_DROPS
             || world.network.digest().is_multiple_of(256);
         let mut omit = |delay, event: &dyn Fn() -> Event<M>| {
-            if std::mem::take(&mut is_sampled) || !self.reducing.delays.was_enabled(delay) {
+            if std::mem::take(&mut is_sampled) || !self.cache.reducing.delays.was_enabled(delay) {
                 self.examine_delay(world, delay, &event());
             }
         };
@@ -90,16 +95,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if Judging::is_active() {
             return;
         }
-        self.reducing.delays_compared.fetch_add(1, Relaxed);
+        self.cache.reducing.delays_compared.fetch_add(1, Relaxed);
         let Some(next) = self.after(world, event, None) else { return };
-        if !self.reducing.delays.was_enabled(delay) {
-            self.reducing.delays.note_enabled(delay);
+        if !self.cache.reducing.delays.was_enabled(delay) {
+            self.cache.reducing.delays.note_enabled(delay);
         }
 
         // A claim that panics does so in the search too, which reports it.
         let _judging = Judging::begin();
         if let Ok(Some(_)) = quietly(|| self.differs(world, event, world, &next)) {
-            self.reducing.delays.notice();
+            self.cache.reducing.delays.notice();
         }
     }
 }

@@ -6,39 +6,44 @@
 
 use crate::stated;
 use crate::world::reduction::local::Reduction;
-use crate::world::{Checkable, Event, Ghost, World, WorldModel};
+use crate::world::{Checkable, Event, Ghost, Scope, World};
 use std::sync::atomic::Ordering::Relaxed;
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Tries to build the local graph, if a search of this size can afford it. Returns whether to start again with it.
     pub(crate) fn attempt_reduction(&self, transitions: u64) -> bool {
-        if !self.scope().may_omit_deliveries() || self.steps.is_none() || self.reducing.current().is_some() {
+        if !self.may_omit_deliveries()
+            || self.cache.steps.is_none()
+            || self.cache.reducing.current().is_some()
+        {
             return false;
         }
-        let Some(max_steps) = self.reducing.trial().attempt(transitions, self.max_local_steps) else {
+        let Some(max_steps) = self.cache.reducing.trial().attempt(transitions, self.settings.max_local_steps)
+        else {
             return false;
         };
 
-        let is_excluded =
-            self.has_step_claims() || stated::has_liveness(self) || self.reducing.was_read.load(Relaxed);
+        let is_excluded = self.has_step_claims()
+            || stated::has_liveness(self)
+            || self.cache.reducing.was_read.load(Relaxed);
         !is_excluded && self.prepare_graph(max_steps)
     }
 
     fn prepare_graph(&self, max_steps: usize) -> bool {
         let graph = self.local_graph(max_steps).filter(Reduction::is_whole);
         let is_ready = graph.is_some();
-        self.reducing.trial().graph = graph;
+        self.cache.reducing.trial().graph = graph;
         is_ready
     }
 
     /// Prepares the search that follows a void one, in which user code read the network or steps were missing.
     /// `was_misled` says that they were missing because of the filter `asking`, which happens only once.
     pub(crate) fn repair_reduction(&self, was_misled: bool) {
-        if self.reducing.was_read.load(Relaxed) {
-            return self.reducing.trial().give_up();
+        if self.cache.reducing.was_read.load(Relaxed) {
+            return self.cache.reducing.trial().give_up();
         }
 
-        let max_steps = self.reducing.trial().repair(was_misled);
+        let max_steps = self.cache.reducing.trial().repair(was_misled);
         if let Some(max_steps) = max_steps {
             self.prepare_graph(max_steps);
         }

@@ -11,7 +11,7 @@ use crate::world::scope::CrashLoss;
 use crate::world::state::network::Envelope;
 use crate::world::state::timer_pace::Pace;
 use crate::world::{
-    Checkable, Connections, Event, Ghost, Network, NetworkKind, RemainingBudgets, Shared, World, WorldModel,
+    Checkable, Connections, Event, Ghost, Network, NetworkKind, RemainingBudgets, Scope, Shared, World,
 };
 use quorate_machine::{Machine, NodeId};
 
@@ -26,14 +26,14 @@ pub(crate) struct Spent<M: Machine> {
     pub(crate) connections: Option<Shared<Connections<M>>>,
 }
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Consumes the budget and the message that `event` needs; `None` if they are not available.
     #[inline]
     pub(crate) fn spend(&self, world: &World<M, G>, event: &Event<M>) -> Option<Spent<M>> {
         let mut spent = Spent { left: world.left, network: None, taken: None, connections: None };
         let left = &mut spent.left;
-        let share_network = |network| self.interner.share(Part::Network, network);
-        let share_connections = |connections| self.interner.share(Part::Connections, connections);
+        let share_network = |network| self.cache.interner.share(Part::Network, network);
+        let share_connections = |connections| self.cache.interner.share(Part::Connections, connections);
         // If one entry stands for several copies of the event's message, one copy is first split off.
         let singled_out = self.singled_out(world, event);
         let network = singled_out.as_ref().unwrap_or(&world.network);
@@ -45,7 +45,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                     return None;
                 }
                 left.duplicates = left.duplicates.checked_sub(1)?;
-                if self.scope().is_fifo() {
+                if self.is_fifo() {
                     let mut network = network.is_next(envelope).then(|| network.clone())?;
                     if world.is_up(envelope.to) {
                         network.order.reconnect((envelope.from, envelope.to));
@@ -53,7 +53,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                     spent.network = Some(share_network(network));
                 }
             }
-            Event::Drop(envelope) if self.scope().is_fifo() => {
+            Event::Drop(envelope) if self.is_fifo() => {
                 let is_blocked = world.is_cut(envelope.from, envelope.to);
                 let network = network.after_loss(envelope, is_blocked, &mut left.drops)?;
                 spent.network = Some(share_network(network));
@@ -66,7 +66,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
                 spent.taken = Some(network.index_of(envelope)?);
             }
-            Event::Timer { node, kind } if self.scope().is_endless(*node, *kind) => {}
+            Event::Timer { node, kind } if self.is_endless(*node, *kind) => {}
             Event::Timer { node, kind } => {
                 let index = self.timer_budget(*node, *kind)?;
                 left.timers[index] = left.timers[index].checked_sub(1)?;
@@ -90,7 +90,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             Event::Cut { connection } => {
                 left.cuts = left.cuts.checked_sub(1)?;
-                let connections = world.connections()?.cut(*connection, self.scope().streams?)?;
+                let connections = world.connections()?.cut(*connection, self.streams?)?;
                 spent.connections = Some(share_connections(connections));
             }
             Event::Close { node, connection } => {
@@ -98,6 +98,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 spent.connections = Some(share_connections(connections));
             }
             Event::Sync { .. } | Event::Restart { .. } | Event::Heal => {}
+            Event::Plain { .. }
+            | Event::Tick { .. }
+            | Event::CopyDisk { .. }
+            | Event::Rollback { .. }
+            | Event::StartClone { .. } => return None,
         }
 
         if spent.taken.is_some() {
@@ -116,14 +121,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         envelope: &Shared<Envelope<M::Message>>,
         spent: &mut Spent<M>,
     ) -> Option<()> {
-        if self.scope().is_on_stream(&envelope.message) {
+        if self.is_on_stream(&envelope.message) {
             let before = world.connections.as_ref()?;
             let key = Operation::Read.on(before).and(envelope.serial());
-            spent.connections = Some(match self.interner.result(key) {
+            spent.connections = Some(match self.cache.interner.result(key) {
                 Some(known) => known,
-                None => self.interner.computed(key, before.read(envelope, self.scope().streams?)?),
+                None => self.cache.interner.computed(key, before.read(envelope, self.streams?)?),
             });
-        } else if self.scope().network == NetworkKind::Monotone {
+        } else if self.network == NetworkKind::Monotone {
             if !world.network.contains(envelope) {
                 return None;
             }
@@ -136,14 +141,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Whether `event` is enabled in `world`. This does not check that the event has budget left, or that the
     /// message it needs is in flight; `spend` checks both.
     pub(crate) fn possible(&self, world: &World<M, G>, event: &Event<M>) -> bool {
-        let scope = self.scope();
-        let lossy = self.scope().network != NetworkKind::Monotone;
+        let lossy = self.network != NetworkKind::Monotone;
         let Some(id) = event.node() else {
             return match event {
-                Event::Partition(split) => world.split.is_none() && split.is_of(scope.replicas),
+                Event::Partition(split) => world.split.is_none() && split.is_of(self.replicas),
                 Event::Heal => lossy && world.has_network_fault(),
                 Event::LinkDown { from, to } => {
-                    from != to && from.0.max(to.0) < scope.replicas && !world.down.is_down(*from, *to)
+                    from != to && from.0.max(to.0) < self.replicas && !world.down.is_down(*from, *to)
                 }
                 Event::Drop(_) => lossy,
                 _ => true,
@@ -153,22 +157,22 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let Some(node) = world.nodes.get(usize::from(id.0)) else { return false };
         let is_up = node.driver().is_some();
         match event {
-            Event::Restart { .. } => node.is_unstarted || (!is_up && scope.role_of(id).comes_back),
+            Event::Restart { .. } => node.is_unstarted || (!is_up && self.role_of(id).comes_back),
             Event::Timer { kind, .. } => {
                 node.driver().is_some_and(|driver| driver.armed().contains(kind))
                     && self.is_due(world, id, *kind)
             }
             Event::Sync { .. } => node.next_sync().is_some(),
             Event::Crash { keep, .. } => {
-                let takes_memory = scope.crash_loss() != CrashLoss::Disk || node.past.pending().is_some();
+                let takes_memory = self.crash_loss() != CrashLoss::Disk || node.past.pending().is_some();
                 // If a run is repeated with atomic writes, those that its crash keeps are durable already.
                 let can_keep = *keep <= node.unsynced().len() || AtomicWrites::are_assumed();
-                takes_memory && scope.may_crash(id) && is_up && can_keep
+                takes_memory && self.may_crash(id) && is_up && can_keep
             }
-            Event::Wipe { .. } => scope.crash_loss() != CrashLoss::Memory && scope.may_crash(id) && is_up,
+            Event::Wipe { .. } => self.crash_loss() != CrashLoss::Memory && self.may_crash(id) && is_up,
             Event::CrashDuring { event, .. } => {
                 let runs = is_up || matches!(**event, Event::Restart { .. });
-                scope.may_crash(id) && runs && self.possible(world, event)
+                self.may_crash(id) && runs && self.possible(world, event)
             }
             Event::Request { request, .. } => self.may_get(world, id, request),
             // On a lossy network a message to a replica that is down is lost; a monotone one keeps it.
@@ -181,6 +185,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             | Event::LinkDown { .. }
             | Event::Heal
             | Event::Cut { .. } => true,
+            Event::Plain { .. }
+            | Event::Tick { .. }
+            | Event::CopyDisk { .. }
+            | Event::Rollback { .. }
+            | Event::StartClone { .. } => false,
         }
     }
 
@@ -189,7 +198,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if world.is_timer_blocked(id, kind) {
             return false;
         }
-        let needs_idle_world = self.scope().pace_at(id, kind) == Some(Pace::Idle);
+        let needs_idle_world = self.pace_at(id, kind) == Some(Pace::Idle);
         !needs_idle_world || self.is_idle(world)
     }
 

@@ -8,9 +8,9 @@ use super::network_change::Change;
 use crate::engine::{Fingerprinter, fingerprint};
 use crate::world::reduction::reducer::Reducer;
 use crate::world::state::node::Transition;
-use crate::world::{Checkable, Event, Ghost, World, WorldModel};
+use crate::world::{Checkable, Event, Ghost, Scope, World};
 use hashbrown::{HashMap, hash_map::Entry};
-use quorate_spec::Previews;
+use quorate_spec::hooks::Previews;
 use std::hash::Hasher;
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ struct Origin<'w, M: Checkable, G> {
     hasher: Fingerprinter,
 }
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     pub(crate) fn preview_events(&self, world: &World<M, G>, events: &[Event<M>], previews: &mut Previews) {
         let scratch = previews.scratch.get_or_insert_with(|| Box::new(self.previewer()));
         let Some(Some(previewer)) = scratch.downcast_mut::<Option<Previewer<M>>>() else { return };
@@ -47,19 +47,22 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// `None` if the steps of this search change more than a node, the network, the history and the budgets.
     fn previewer(&self) -> Option<Previewer<M>> {
-        let scope = self.scope();
-        let reducer = self.reducing.current();
-        let is_plain = !scope.has_connections() && !scope.resets_matter() && !M::IS_REPLAYED;
+        let reducer = self.cache.reducing.current();
+        let is_plain = !self.has_connections()
+            && !self.resets_matter()
+            && !M::IS_REPLAYED
+            && !self.is_extended()
+            && self.settings.first_follower.is_none();
         let is_stated = matches!(reducer.as_deref(), Some(Reducer::Stated(_)));
 
         // A preview skips the custom bound. Every known state is within it, unless a run begins outside.
         let begins_within = || {
-            scope.bound.is_none_or(|(_, within)| {
-                !self.shows_start()
-                    && crate::guard::quietly(|| self.initial_worlds().iter().all(within)) == Ok(true)
-            })
+            let is_within = |world: &World<M, G>| self.is_within_bound(world);
+            self.bound.is_none()
+                || (!self.shows_start()
+                    && crate::guard::quietly(|| self.initial_worlds().iter().all(is_within)) == Ok(true))
         };
-        (is_plain && !is_stated && self.interner.is_active() && begins_within())
+        (is_plain && !is_stated && self.cache.interner.is_active() && begins_within())
             .then(|| Previewer { reducer, steps: HashMap::new() })
     }
 
@@ -73,8 +76,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     ) -> Option<u128> {
         let world = origin.world;
         let step: Option<&Transition<M>> = match event {
-            Event::Drop(_) if !self.scope().is_fifo() => None,
-            Event::Duplicate(_) if self.scope().is_fifo() => return None,
+            Event::Drop(_) if !self.is_fifo() => None,
+            Event::Duplicate(_) if self.is_fifo() => return None,
             Event::Deliver(_)
             | Event::Duplicate(_)
             | Event::Timer { .. }
@@ -83,8 +86,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 let key = self.step_key(world, event)?;
                 Some(match previewer.steps.entry(key) {
                     Entry::Occupied(known) => known.into_mut(),
-                    Entry::Vacant(_) if self.reducing.is_always_sampled(key) => return None,
-                    Entry::Vacant(slot) => slot.insert(self.steps.as_ref()?.get(key)?),
+                    Entry::Vacant(_) if self.cache.reducing.is_always_sampled(key) => return None,
+                    Entry::Vacant(slot) => slot.insert(self.cache.steps.as_ref()?.get(key)?),
                 })
             }
             _ => return None,
@@ -101,7 +104,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 return None;
             }
         }
-        let network = fingerprint(&origin.network_sum.wrapping_add(change.gain(self.scope().is_fifo())?));
+        let network = fingerprint(&origin.network_sum.wrapping_add(change.gain(self.is_fifo())?));
 
         let ghost = match step {
             Some(step) if step.is_observed() && size_of::<G>() > 0 => {
@@ -127,7 +130,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         hasher.write_u128(network);
 
         // These notes must not be made for a step that the custom bound excludes.
-        if self.scope().bound.is_none() {
+        if self.bound.is_none() {
             self.note_coverage(world, event, step, spent.left.next_request);
         } else if matches!(event, Event::Request { .. }) || step.is_some_and(Transition::has_news) {
             return None;

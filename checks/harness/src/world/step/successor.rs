@@ -13,8 +13,8 @@ use crate::world::cache::interner::Operation;
 use crate::world::reduction::reducer::Reducer;
 use crate::world::state::node::Transition;
 use crate::world::{
-    Checkable, Connections, Event, Ghost, Links, Network, NetworkKind, Node, Observation, Partition, Shared,
-    World, WorldModel,
+    Checkable, Connections, Event, Ghost, Links, Network, NetworkKind, Node, Observation, Partition, Scope,
+    Shared, World,
 };
 use quorate_machine::NodeId;
 use quorate_spec::Spec;
@@ -26,7 +26,7 @@ type Prepared<M> = (Spent<M>, Option<Arc<Transition<M>>>);
 /// The world after an event, and the step of a replica that the event has caused.
 type Applied<M, G> = (World<M, G>, Option<Arc<Transition<M>>>);
 
-impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// The world after `event`; `None` if it violates the scope's custom bound. If the dead-message reduction
     /// is on, this also drops dead messages and checks the reduction's assumptions.
     pub(crate) fn after(
@@ -49,8 +49,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
 
         // The bound does not apply to the first starts of the nodes.
-        if self.scope().bound.is_some_and(|(_, within)| !within(&next)) && !world.is_starting() {
-            self.excluded.note(self.kind(event));
+        if !self.is_within_bound(&next) && !world.is_starting() {
+            self.cache.excluded.note(self.kind(event));
             return None;
         }
 
@@ -76,14 +76,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         requests: u16,
     ) {
         if requests != world.left.next_request {
-            self.sent_requests.note(requests);
+            self.cache.sent_requests.note(requests);
             if let Event::Request { request, .. } = event.uninterrupted() {
-                self.sent_variants.note(request);
+                self.cache.sent_variants.note(request);
             }
         }
 
         if let Some(step) = step.filter(|step| step.has_news()) {
-            self.out_of_scope.note(self.scope(), step.id, step, requests);
+            self.cache.out_of_scope.note(self, step.id, step, requests);
         }
     }
 
@@ -102,10 +102,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Records a failure if a claim, a bound or a client has read the network. Reading it is unsound while the
     /// reduction drops messages from it.
     pub(crate) fn note_network_reads(&self, world: &World<M, G>) {
-        if world.network.was_read() && self.scope().network == NetworkKind::Monotone {
+        if world.network.was_read() && self.network == NetworkKind::Monotone {
             let problem =
                 "a claim, a bound or a client reads the network, from which dead messages are dropped";
-            self.reducing.fail(format!("{problem}: search the scope with `reduced: false`"));
+            self.cache.reducing.fail(format!("{problem}: search the scope with `reduced: false`"));
         }
     }
 
@@ -114,7 +114,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.outcome_with_step(world, event).map(|(next, _)| next)
     }
 
-    /// Like [`WorldModel::outcome`], with the step of the replica that handles `event`.
+    /// Like [`Scope::outcome`], with the step of the replica that handles `event`.
     pub(crate) fn outcome_with_step(&self, world: &World<M, G>, event: &Event<M>) -> Option<Applied<M, G>> {
         let (spent, step) = self.prepare(world, event)?;
         let next =
@@ -156,7 +156,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
         // An equal node keeps its allocation, so that a stutter can be detected by pointer comparison.
         let node_after = |(id, node): (NodeId, &Shared<Node<M>>)| match step {
-            Some(step) if step.id == id && (self.steps.is_none() || !node.equals(&step.node)) => {
+            Some(step) if step.id == id && (self.cache.steps.is_none() || !node.equals(&step.node)) => {
                 step.node.clone()
             }
             _ => node.clone(),
@@ -167,7 +167,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             connections: spent.connections.clone().or_else(|| world.connections.clone()),
             clocks: world.clocks.clone(),
             left: spent.left,
-            ghost: step.map_or_else(|| world.ghost.clone(), |step| self.ghost_after(&world.ghost, step)),
+            ghost: self.ghost_after(&world.ghost, step),
+            follower: world.follower.as_ref().map(|follower| self.ghost_after(follower, step)),
             ..*world
         };
 
@@ -213,15 +214,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             |id, kind| next.node(id).driver().is_some_and(|driver| driver.armed().contains(&kind));
 
         // The nodes whose timers may delay those that this step sets. The first timers of different nodes fire in any order.
-        let blockers = if world.node(id).is_unstarted { id.0..id.0 + 1 } else { 0..self.scope().replicas };
-        let clocks = clocks.after(id, &step.set, blockers, &is_running, &self.scope().outlasts);
-        self.out_of_scope.note_clocks(self.scope(), &clocks, &next.left);
-        next.clocks = Some(Shared::wrap(clocks, self.steps.is_some()));
+        let blockers = if world.node(id).is_unstarted { id.0..id.0 + 1 } else { 0..self.replicas };
+        let clocks = clocks.after(id, &step.set, blockers, &is_running, &self.outlasts);
+        self.cache.out_of_scope.note_clocks(self, &clocks, &next.left);
+        next.clocks = Some(Shared::wrap(clocks, self.cache.steps.is_some()));
     }
 
     /// Enqueues the messages that `step` sends on connections, and cuts the node's connections if it crashes.
     fn send_on_connections(&self, next: &mut World<M, G>, step: &Transition<M>) {
-        let Some(streams) = &self.scope().streams else { return };
+        let Some(streams) = &self.streams else { return };
         let Some(before) = &next.connections else { return };
 
         // The cache key must cover everything on which the new connections depend.
@@ -230,7 +231,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             key = key.and(next.is_up(sent.to));
         }
 
-        let after = self.interner.result(key).unwrap_or_else(|| {
+        let after = self.cache.interner.result(key).unwrap_or_else(|| {
             let mut after = Connections::clone(before);
             let mut sends = step.sends.iter();
             for seen in &step.seen {
@@ -242,21 +243,25 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                     after.send(sent, next.is_up(*to), *streams);
                 }
             }
-            self.interner.computed(key, after)
+            self.cache.interner.computed(key, after)
         });
 
         next.connections = Some(after);
     }
 
     /// The ghost after the observations of `step`. Returns the same allocation if the ghost did not change.
-    fn ghost_after(&self, ghost: &Shared<G>, step: &Transition<M>) -> Shared<G> {
-        if !step.is_observed() || size_of::<G>() == 0 {
+    pub(super) fn ghost_after<H: Ghost<M>>(
+        &self,
+        ghost: &Shared<H>,
+        step: Option<&Transition<M>>,
+    ) -> Shared<H> {
+        let Some(step) = step.filter(|step| step.is_observed() && size_of::<H>() > 0) else {
             return ghost.clone();
-        }
+        };
 
         let after = self.cached_ghost(ghost, step).unwrap_or_else(|| {
             let key = Operation::Observe.on(ghost).and(step.outputs.serial());
-            let mut next = G::clone(ghost);
+            let mut next = H::clone(ghost);
             if let Some([before, after]) = &step.rollback {
                 next.observe_rollback(step.id, before, after);
             }
@@ -268,25 +273,29 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
 
             if next == **ghost {
-                self.interner.remember(key, ghost.clone())
+                self.cache.interner.remember(key, ghost.clone())
             } else {
-                self.interner.computed(key, next)
+                self.cache.interner.computed(key, next)
             }
         });
 
-        if self.interner.is_active() && step.first_ghost.get().is_none() {
+        if self.cache.interner.is_active() && step.first_ghost.get().is_none() {
             step.first_ghost.set((ghost.serial(), after.to_any())).ok();
         }
         after
     }
 
     /// Tries two caches: the step's own slot for one ghost, and then the interner.
-    pub(crate) fn cached_ghost(&self, ghost: &Shared<G>, step: &Transition<M>) -> Option<Shared<G>> {
+    pub(crate) fn cached_ghost<H: Ghost<M>>(
+        &self,
+        ghost: &Shared<H>,
+        step: &Transition<M>,
+    ) -> Option<Shared<H>> {
         match step.first_ghost.get() {
-            Some((before, after)) if *before == ghost.serial() && self.interner.is_active() => {
+            Some((before, after)) if *before == ghost.serial() && self.cache.interner.is_active() => {
                 Some(Shared::from_any(Arc::clone(after)))
             }
-            _ => self.interner.result(Operation::Observe.on(ghost).and(step.outputs.serial())),
+            _ => self.cache.interner.result(Operation::Observe.on(ghost).and(step.outputs.serial())),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Incident, Plan};
 use crate::world::scope::CrashLoss;
-use crate::world::{NetworkKind, Scope};
+use crate::world::{Checkable, Ghost, NetworkKind, Scope};
 use quorate_machine::Machine;
 use std::collections::BTreeSet;
 
@@ -17,6 +17,7 @@ pub(super) enum Fault {
     Partition,
     LinkFailure,
     ConnectionCut,
+    Rollback,
 }
 
 impl Fault {
@@ -31,6 +32,7 @@ impl Fault {
             Fault::Partition => ("partitions", Some("an `Incident::Loss` or `Stall` in both directions")),
             Fault::LinkFailure => ("link failures", Some("an `Incident::Loss` or `Stall`")),
             Fault::ConnectionCut => ("connection cuts", None),
+            Fault::Rollback => ("disk faults", None),
         };
         match incident {
             Some(incident) => format!(
@@ -44,7 +46,7 @@ impl Fault {
 }
 
 /// The losses and duplicates of the default network are not among these, since nobody has asked for them.
-pub(super) fn requested<M: Machine, G>(scope: &Scope<M, G>) -> BTreeSet<Fault> {
+pub(super) fn requested<M: Checkable, G: Ghost<M>>(scope: &Scope<M, G>) -> BTreeSet<Fault> {
     let (drops, duplicates) = match scope.network {
         NetworkKind::Monotone => (0, 0),
         NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
@@ -60,6 +62,7 @@ pub(super) fn requested<M: Machine, G>(scope: &Scope<M, G>) -> BTreeSet<Fault> {
         (scope.partitions > 0, Fault::Partition),
         (scope.links > 0, Fault::LinkFailure),
         (scope.cuts > 0, Fault::ConnectionCut),
+        (!scope.disk_fault_budgets().is_none(), Fault::Rollback),
     ];
     faults.into_iter().filter(|(is_set, _)| *is_set).map(|(_, fault)| fault).collect()
 }

@@ -4,7 +4,7 @@ use crate::world::step::node_input::step_of;
 use crate::world::step::node_step;
 use crate::world::{
     Checkable, Connections, Envelope, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
-    Shared, World, WorldModel,
+    Scope, Shared, World,
 };
 use quorate_machine::{Machine, NodeId};
 
@@ -18,39 +18,54 @@ pub(super) struct Consequences<M: Machine> {
     pub(super) is_idle: bool,
 }
 
-pub(super) fn unstarted<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> World<M, G> {
-    let scope = model.scope();
+pub(super) fn unstarted<M: Checkable, G: Ghost<M>>(model: &Scope<M, G>) -> World<M, G> {
     World {
         nodes: model
             .ids()
-            .map(|id| Shared::new(node_step::unstarted(scope, id, &model.first_inputs)))
+            .map(|id| Shared::new(node_step::unstarted(model, id, &model.first_inputs())))
             .collect(),
         network: Shared::new(Network::default()),
         split: Partition::NONE,
         down: Links::NONE,
-        connections: scope.has_connections().then(|| Shared::new(Connections::default())),
+        connections: model.has_connections().then(|| Shared::new(Connections::default())),
         clocks: None,
-        left: RemainingBudgets::of(scope)[0],
+        left: RemainingBudgets::of(model)[0],
         ghost: Shared::new(model.first_ghost()),
+        follower: model.settings.first_follower.clone(),
     }
 }
 
 pub(super) fn apply<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
+    model: &Scope<M, G>,
     world: &mut World<M, G>,
     event: &Event<M>,
 ) -> Consequences<M> {
-    let step = step_of(model.scope(), world, event);
+    let step = step_of(model, world, event);
     consume(model, world, event);
     let Some((id, step, _)) = step else {
         return Consequences { sent: Vec::new(), timers: Vec::new(), is_idle: true };
     };
 
     let node = world.nodes.remove(id.0.into()).into_value();
-    let stage = node_step::perform(model.scope(), &model.interner, id, node, &step, model.writes(0), None);
+    let stage = node_step::perform(model, &model.cache.interner, id, node, &step, model.writes(0), None);
+
+    observe(world.ghost.make_mut(), id, &stage);
+    if let Some(follower) = &mut world.follower {
+        observe(follower.make_mut(), id, &stage);
+    }
+
     world.nodes.insert(id.0.into(), Shared::wrap(stage.node, false));
 
-    let ghost = world.ghost.make_mut();
+    let only_sends = stage.seen.iter().all(|seen| matches!(seen, Observation::Sent { .. }));
+    let is_idle = only_sends && stage.input.is_none();
+    Consequences { sent: send(model, world, id, stage.seen), timers: stage.set, is_idle }
+}
+
+fn observe<M: Checkable, G: Ghost<M>>(
+    ghost: &mut impl Ghost<M>,
+    id: NodeId,
+    stage: &node_step::Stage<'_, M, G>,
+) {
     if let Some([before, after]) = &stage.rollback {
         ghost.observe_rollback(id, before, after);
     }
@@ -60,16 +75,12 @@ pub(super) fn apply<M: Checkable, G: Ghost<M>>(
     for seen in &stage.seen {
         ghost.observe(id, seen);
     }
-
-    let only_sends = stage.seen.iter().all(|seen| matches!(seen, Observation::Sent { .. }));
-    let is_idle = only_sends && stage.input.is_none();
-    Consequences { sent: send(model, world, id, stage.seen), timers: stage.set, is_idle }
 }
 
-fn consume<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, world: &mut World<M, G>, event: &Event<M>) {
-    let open = world.connections().zip(model.scope().streams);
+fn consume<M: Checkable, G: Ghost<M>>(model: &Scope<M, G>, world: &mut World<M, G>, event: &Event<M>) {
+    let open = world.connections().zip(model.streams);
     let connections = match (event, open) {
-        (Event::Deliver(sent), Some((open, streams))) if model.scope().is_on_stream(&sent.message) => {
+        (Event::Deliver(sent), Some((open, streams))) if model.is_on_stream(&sent.message) => {
             open.read(sent, streams)
         }
         (Event::Close { node, connection }, Some((open, _))) => open.close(*node, *connection),
@@ -85,29 +96,28 @@ fn consume<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, world: &mut Worl
 
 /// Returns the messages that are newly in flight.
 fn send<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
+    model: &Scope<M, G>,
     world: &mut World<M, G>,
     from: NodeId,
     observations: Vec<Observation<M>>,
 ) -> Vec<Sent<M>> {
-    let scope = model.scope();
-    let mut connections = world.connections.clone().zip(scope.streams);
+    let mut connections = world.connections.clone().zip(model.streams);
     let mut in_flight = Vec::new();
 
     for seen in observations {
         match (seen, &mut connections) {
             (Observation::Crashed, Some((open, streams))) => open.make_mut().crashed(from, *streams),
-            (Observation::Sent { to, message }, Some((open, streams))) if scope.is_on_stream(&message) => {
+            (Observation::Sent { to, message }, Some((open, streams))) if model.is_on_stream(&message) => {
                 let sent = Shared::wrap(Envelope { to, from, message }, false);
                 open.make_mut().send(&sent, world.is_up(to), *streams);
             }
             (Observation::Sent { to, message }, _) => {
                 assert!(
-                    to.0 < scope.replicas,
+                    to.0 < model.replicas,
                     "node {from} sends to node {to}, which the scope does not have"
                 );
                 let sent = Shared::wrap(Envelope { to, from, message }, false);
-                world.network.make_mut().add(sent.clone(), scope.network);
+                world.network.make_mut().add(sent.clone(), model.network);
                 in_flight.push(sent);
             }
             _ => {}

@@ -45,7 +45,7 @@ pub use deadline::{Deadline, Moment};
 pub use plan::{Incident, Plan, Route};
 pub use report::{Failure, Report, Tally};
 
-use super::{Checkable, Event, Ghost, World, WorldModel};
+use super::{Checkable, Event, Ghost, Scope, World};
 use crate::logs::{self, Logs};
 use crate::random::Random;
 use crate::trace::panic::Panic;
@@ -71,9 +71,9 @@ type CheckTick<M, G, S> = fn(&S, &World<M, G>, &[(NodeId, Duration)], &World<M, 
 
 /// A world with durations and deadlines. `S` has the claims: the world itself, or its [refinement](Timed::refining).
 #[must_use]
-pub struct Timed<M: Checkable, G: Ghost<M> = (), S = WorldModel<M, G>> {
+pub struct Timed<M: Checkable, G: Ghost<M> = (), S = Scope<M, G>> {
     pub(crate) model: S,
-    world: fn(&S) -> &WorldModel<M, G>,
+    world: fn(&S) -> &Scope<M, G>,
     /// What the runs so far have failed to cover, apart from claims.
     pub(crate) gaps: fn(&S) -> Vec<String>,
     check_tick: Option<CheckTick<M, G, S>>,
@@ -88,16 +88,16 @@ pub struct Timed<M: Checkable, G: Ghost<M> = (), S = WorldModel<M, G>> {
 
 impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
     /// Messages take 0.1 to 1 ms, and syncs 1 to 5 ms. Machines may read their clocks, and ask for choices.
-    pub fn new(world: WorldModel<M, G>) -> Self {
+    pub fn new(world: Scope<M, G>) -> Self {
         let durations = Durations {
             latency: Duration::from_micros(100)..Duration::from_millis(1),
             sync: Duration::from_millis(1)..Duration::from_millis(5),
             timer: |_, kind, _| panic!("the timer {kind:?} has no duration: add `.timers(…)`"),
-            is_fifo: world.scope().is_fifo(),
+            is_fifo: world.is_fifo(),
         };
         Timed {
             ignored: ignored::bounds(&world),
-            requested_faults: faults::requested(world.scope()),
+            requested_faults: faults::requested(&world),
             model: world.for_timed_runs(),
             world: |world| world,
             gaps: |_| Vec::new(),
@@ -113,8 +113,8 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
     /// Takes the claims from a model around the world.
     pub(crate) fn wrapped<S>(
         self,
-        wrap: impl FnOnce(WorldModel<M, G>) -> S,
-        world: fn(&S) -> &WorldModel<M, G>,
+        wrap: impl FnOnce(Scope<M, G>) -> S,
+        world: fn(&S) -> &Scope<M, G>,
         gaps: fn(&S) -> Vec<String>,
         check_tick: CheckTick<M, G, S>,
     ) -> Timed<M, G, S> {
@@ -233,7 +233,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     /// # Panics
     /// If the plan names a node that the world does not have.
     pub fn describe(&self, plan: &Plan<M>) -> Vec<String> {
-        let scope = (self.world)(&self.model).scope();
+        let scope = (self.world)(&self.model);
         plan.lines(&|node| {
             assert!(
                 node.0 < scope.replicas,
@@ -263,7 +263,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let world = (self.world)(&self.model);
         let about = CheckInfo {
             kind: TRACE_KIND.to_owned(),
-            model: world.scope().name.to_owned(),
+            model: world.name.to_owned(),
             says: self.describe(plan).join("; "),
             engine: "quorate timed run".to_owned(),
             expect: "holds".to_owned(),
@@ -275,7 +275,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let mut trace =
             Recording { frames, actors, claims: report.claims, failure: report.failures.pop() }.trace(about);
         if let Some(harness) = &mut trace.harness {
-            let spans = plan.spans(report.simulated, &|node| world.scope().name_of(node));
+            let spans = plan.spans(report.simulated, &|node| world.name_of(node));
             harness.extra.insert(INCIDENTS.to_owned(), spans);
             if harness.check.panic.is_some() {
                 Panic::of(&mut || drop(self.run_recording(plan, None))).add_to(harness);

@@ -31,7 +31,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         self.describe(plan);
 
         let world = (self.world)(&self.model);
-        let scope = world.scope();
+        let scope = world;
         let mut run = Run {
             timed: self,
             scheduler: Scheduler::new(world, &self.durations, plan),
@@ -148,9 +148,13 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             }
 
             let before = check_tick.map(|_| self.scheduler.world.clone());
-            let ghost = self.scheduler.world.ghost.make_mut();
+            let World { ghost, follower, .. } = &mut self.scheduler.world;
+            let ghost = ghost.make_mut();
             for (node, reading) in &self.readings {
                 ghost.observe_tick(*node, *reading);
+                if let Some(follower) = follower {
+                    follower.make_mut().observe_tick(*node, *reading);
+                }
             }
 
             if let Some((check, before)) = check_tick.zip(before) {
@@ -176,7 +180,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     fn limit_caches(&mut self) {
         self.states += 1;
         if self.states.is_multiple_of(FORGET_INTERVAL) {
-            self.timed.model.forget();
+            self.timed.model.hooks().forget();
         }
     }
 
@@ -253,7 +257,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     }
 
     fn record_incident(&mut self, index: usize, kind: &'static str, prefix: &str) {
-        let scope = (self.timed.world)(&self.timed.model).scope();
+        let scope = (self.timed.world)(&self.timed.model);
         let (_, incident) = &self.scheduler.plan.incidents[index];
         let label = format!("{prefix}: {}", incident.describe(&|node| scope.name_of(node)));
         self.record(
@@ -284,7 +288,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         if is_kept {
             tape.push(frame(kind, diagram, weight == Weight::Idle, logs));
         } else if tape.keeps_next() {
-            let scope = (self.timed.world)(&self.timed.model).scope();
+            let scope = (self.timed.world)(&self.timed.model);
             let on_connections = world.connections().into_iter().flat_map(|open| open.messages());
             let in_flight = world.network.messages().iter().chain(on_connections);
 

@@ -5,7 +5,7 @@ use super::in_place::{self, Sent};
 use super::plan::{Incident, Plan};
 use crate::random::Random;
 use crate::world::state::node::earlier_disks::{DiskPast, SharedDisk};
-use crate::world::{Checkable, Event, Ghost, World, WorldModel};
+use crate::world::{Checkable, Event, Ghost, Scope, World};
 use quorate_machine::{Connection, Machine, NodeId, RequestId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -70,7 +70,7 @@ struct NodeTimes<M: Machine> {
 }
 
 pub(super) struct Scheduler<'r, M: Checkable, G: Ghost<M>> {
-    model: &'r WorldModel<M, G>,
+    model: &'r Scope<M, G>,
     durations: &'r Durations<M>,
     pub(super) plan: &'r Plan<M>,
     pub(super) world: World<M, G>,
@@ -90,7 +90,7 @@ pub(super) struct Scheduler<'r, M: Checkable, G: Ghost<M>> {
 }
 
 impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
-    pub(super) fn new(model: &'r WorldModel<M, G>, durations: &'r Durations<M>, plan: &'r Plan<M>) -> Self {
+    pub(super) fn new(model: &'r Scope<M, G>, durations: &'r Durations<M>, plan: &'r Plan<M>) -> Self {
         // The inverted seed keeps these numbers apart from those with which the plan was drawn.
         let mut seeds = Random::new(!plan.seed);
         let times = |_| NodeTimes {
@@ -222,7 +222,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
     /// Decides the fate of a message that is due, since a fault may have begun while it was in flight.
     fn arrive(&mut self, number: u64, lane: Lane, event: Event<M>) -> Option<Event<M>> {
         let datagram = match &event {
-            Event::Deliver(sent) if !self.model.scope().is_on_stream(&sent.message) => Some(sent),
+            Event::Deliver(sent) if !self.model.is_on_stream(&sent.message) => Some(sent),
             _ => None,
         };
 
@@ -272,8 +272,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
                 true
             }
             Event::Deliver(sent) => {
-                let connection =
-                    self.model.scope().streams.and_then(|streams| (streams.connection)(&sent.message));
+                let connection = self.model.streams.and_then(|streams| (streams.connection)(&sent.message));
                 let has_crashed_since = number <= self.nodes[usize::from(node.0)].crashed_after;
                 if connection.is_none() && self.durations.is_fifo && has_crashed_since {
                     return Some(Event::Drop(sent.clone()));
@@ -316,11 +315,13 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
                 let disk = self.copies.remove(&index)?;
                 let past = &mut self.world.nodes[usize::from(node.0)].make_mut().past;
                 let mut after: DiskPast<M> = past.clone();
-                after.edit(&self.model.interner, &|past| {
+                after.edit(&self.model.cache.interner, &|past| {
                     past.reverts = past.reverts.saturating_add(1);
                     past.log_base = Some(disk.clone());
                 });
-                past.edit(&self.model.interner, &|past| past.pending = Some((disk.clone(), after.clone())));
+                past.edit(&self.model.cache.interner, &|past| {
+                    past.pending = Some((disk.clone(), after.clone()))
+                });
                 Event::Crash { node, keep: 0 }
             }
             Incident::Drift(node, _) => {
@@ -390,7 +391,7 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
     }
 
     fn send(&mut self, sent: Sent<M>) {
-        let is_on_stream = self.model.scope().is_on_stream(&sent.message);
+        let is_on_stream = self.model.is_on_stream(&sent.message);
         let lane = self.lane(sent.from, sent.to, M::byte_stream(&sent.message));
         match self.arrival(lane, is_on_stream) {
             Some(due) => self.schedule(due, Task::Arrive(lane, Event::Deliver(sent))),

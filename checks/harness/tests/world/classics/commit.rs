@@ -122,7 +122,7 @@ pub(super) fn role(_: &Config, id: NodeId) -> Role {
     Role { is_asked: id == COORDINATOR, ..Role::REPLICA }
 }
 
-pub(super) fn with_claim(world: WorldModel<Node, Decisions>) -> WorldModel<Node, Decisions> {
+pub(super) fn with_claim(world: Scope<Node, Decisions>) -> Scope<Node, Decisions> {
     world.claim(|claims| {
         claims.always("atomic", "all nodes decide alike", |_, world| {
             property::agreement("transaction", world.ghost().0.iter().copied())
@@ -136,7 +136,7 @@ pub(super) fn small(has_guard: bool) -> Scope<Node, Decisions> {
     Scope::<Node>::new("commit", NODES, config).ghost().requests([(); 2]).timer((), 1)
 }
 
-pub(super) fn world(has_defect: bool) -> WorldModel<Node, Decisions> {
+pub(super) fn world(has_defect: bool) -> Scope<Node, Decisions> {
     let scope = Scope::<Node>::new("commit", NODES, Config { has_defect, has_guard: false }).ghost();
-    with_claim(scope.roles(role).requests([(); 3]).timer((), 2).crashes(2).slow_disk().lossy(0, 0).world())
+    with_claim(scope.roles(role).requests([(); 3]).timer((), 2).crashes(2).slow_disk().lossy(0, 0))
 }

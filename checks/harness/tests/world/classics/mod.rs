@@ -52,13 +52,13 @@ fn a_commit_without_a_barrier_is_decided_both_ways() {
 
 #[test]
 fn the_graph_of_dead_messages_asks_only_the_coordinator() {
-    let graph = |world: WorldModel<commit::Node, commit::Decisions>| {
+    let graph = |world: Scope<commit::Node, commit::Decisions>| {
         let report = search(&world, &Options::single());
         assert!(report.is_green(), "{report:?}");
         let (graph, _drops) = report.remarks.reductions[0].split_once(';').unwrap();
         graph.to_owned()
     };
-    let by_role = |has_guard| commit::with_claim(commit::small(has_guard).roles(commit::role).world());
+    let by_role = |has_guard| commit::with_claim(commit::small(has_guard).roles(commit::role));
     let by_filter = |has_guard| {
         commit::with_claim(commit::small(has_guard).asking(|_, id, ()| id == commit::COORDINATOR))
     };

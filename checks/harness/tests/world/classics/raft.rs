@@ -142,7 +142,7 @@ impl Ghost<Node> for Committed {
     }
 }
 
-pub(super) fn world(has_defect: bool) -> WorldModel<Node, Committed> {
+pub(super) fn world(has_defect: bool) -> Scope<Node, Committed> {
     let scope = Scope::<Node>::new("raft", NODES, has_defect).ghost::<Committed>();
     let scope = scope.requests([1, 2]).timer((), 2).crashes(1).slow_disk().lossy(0, 0);
     scope.asking(|world, id, _| world.machine(id).unwrap().standing == Standing::Leader).claim(|claims| {

@@ -142,7 +142,7 @@ impl Ghost<Node> for Replies {
     }
 }
 
-pub(super) fn world(has_defect: bool) -> WorldModel<Node, Replies> {
+pub(super) fn world(has_defect: bool) -> Scope<Node, Replies> {
     let scope = Scope::<Node>::new("register", NODES, has_defect).ghost::<Replies>();
     let scope = scope.requests([Request::Write(1), Request::Read, Request::Read]);
     scope.timer((), 1).crashes(1).slow_disk().lossy(0, 0).claim(|claims| {

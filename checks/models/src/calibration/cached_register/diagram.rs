@@ -43,7 +43,7 @@ pub(crate) fn marks(
 ) -> Vec<Mark> {
     let Some(node) = event.node() else { return Vec::new() };
     let Some(Member::Client(client)) = after.machine(node) else { return Vec::new() };
-    let actor = format!("client{}", node.0 - model.concrete().scope().config.servers);
+    let actor = format!("client{}", node.0 - model.concrete().config.servers);
     let what = client.cached().map(|value| format!("cached: {}", value_label(value)));
     vec![Mark::Becomes { actor, what }]
 }

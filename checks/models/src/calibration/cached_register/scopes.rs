@@ -9,7 +9,7 @@ use super::{
 };
 use quorate::{
     refine::{OnWorld, Refinement, Waiver},
-    world::{Member, Members, Scope, Streams, WorldModel, sequencer},
+    world::{Member, Members, Scope, Streams, sequencer},
 };
 use quorate_spec::Spec;
 
@@ -28,7 +28,7 @@ fn scope(name: &'static str, plans: &[&'static [Operation]], cuts: u8) -> InScop
     let client = client::Config { servers: SERVERS, plans: plans.to_vec(), keeps_for_ever: false };
     let mut scope =
         Scope::new(name, SERVERS + clients, Members { servers: SERVERS, server, client }).no_other_timers();
-    scope.role = Members::role;
+    scope = scope.roles(Members::role);
     scope.call = Some(diagram::label);
     (scope.streams, scope.cuts) = (Some(Streams::of()), cuts);
     scope.timers = [(Member::Client(Next), u8::MAX)].into();
@@ -69,5 +69,5 @@ pub fn refining(scope: InScope) -> Refining {
     let unread = register.kinds().into_iter().filter(|kind| kind.0 == "read" && !reads);
     let waived = unread.map(|kind| Waiver { kind, reason: "no client reads" }).collect();
     let servers = scope.config.servers;
-    Refinement::new(WorldModel::new(scope), OnWorld(RefinesRegister { register, servers, waived }))
+    Refinement::new(scope, OnWorld(RefinesRegister { register, servers, waived }))
 }

@@ -23,7 +23,7 @@ use quorate::{
     refine::{OnWorld, Refinement, Refines, Waiver},
     registry::{Expect, Registry, Search},
     trace::{Form, Mark},
-    world::{Event, Observation, Scope, World, WorldModel},
+    world::{Event, Observation, Scope, World},
 };
 use quorate_spec::{Spec, Tier};
 use serde::Serialize;
@@ -55,7 +55,7 @@ pub fn register(registry: &mut Registry) {
 /// The claim that the log implementation `R::Log` refines the agreed log within `scope`.
 pub fn refining<R: LogReader>(scope: Scope<R::Log, History<R>>, waived: &[Waiver]) -> Refining<R> {
     let servers = u8::try_from(scope.replicas).expect("a scope must have fewer than 256 servers");
-    Refinement::new(WorldModel::new(scope), OnWorld(RefinesAgreed::new(servers, waived)))
+    Refinement::new(scope, OnWorld(RefinesAgreed::new(servers, waived)))
 }
 
 /// The complete search of a log that must refine the model.

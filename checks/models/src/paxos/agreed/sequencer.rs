@@ -87,7 +87,7 @@ pub(super) fn scope() -> Named<Snapshots> {
         .no_other_timers()
         .atomic_writes();
     scope.timers = Map::from([(Timer::Lose, 1), (Timer::Snapshot, 1), (Timer::Evict(0), 1)]);
-    scope.clients = Some((3, client_requests));
+    scope = scope.clients(3, client_requests);
     scope.crashes = 1;
     scope.ask = Some(|request| match request {
         Request::Propose { stamp, .. } => format!("execute the command of client {}", stamp.client),

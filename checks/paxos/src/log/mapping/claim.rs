@@ -4,7 +4,7 @@
 use super::RefinesLog;
 use crate::log::{
     diagram,
-    history::{Model, Scope, World},
+    history::{Scope, World},
     machine::Event,
     property::{self, keeps_execution},
 };
@@ -26,7 +26,7 @@ pub fn refining(scope: Scope) -> Refining {
 
 /// Like [`refining_by`], for random runs. They also end with a bare quorum.
 pub(in crate::log) fn sampled(scope: Scope, mapping: RefinesLog) -> Refining {
-    let model = property::claims(Model::new(scope)).claim(property::bare_quorum::after_some_requests);
+    let model = property::claims(scope).claim(property::bare_quorum::after_some_requests);
     Refinement::new(model, OnWorld(mapping))
 }
 
@@ -47,7 +47,7 @@ pub fn refining_with_a_defect(scope: Scope) -> Refining {
 
 /// Like [`refining`], with a given refinement mapping.
 pub fn refining_by(scope: Scope, mapping: RefinesLog) -> Refining {
-    Refinement::new(property::claims(Model::new(scope)), OnWorld(mapping))
+    Refinement::new(property::claims(scope), OnWorld(mapping))
 }
 
 /// Extends `mapping` to executed slots, and to the observers, snapshots and reads that `scope` has.

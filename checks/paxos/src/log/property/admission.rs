@@ -34,7 +34,7 @@ fn a_disk_is_lost(_: &Model, world: &World) -> bool {
 
 fn one_was_admitted(model: &Model, world: &World) -> Result<(), String> {
     model.ids().try_for_each(|id| {
-        let first = (model.scope().disk)(id, 0);
+        let first = (model.disk)(id, 0);
         let later = world.ghost().disks.admitted.get(&id).into_iter().flatten();
         let others = later.filter(|epoch| !first.admitted || **epoch != first.epoch).count();
         match others + usize::from(first.admitted) {

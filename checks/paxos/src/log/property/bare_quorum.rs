@@ -26,7 +26,7 @@ fn seed(step: &Step) -> Option<u64> {
 
 fn ends_well(step: &Step) -> Result<(), String> {
     let Some(seed) = seed(step) else { return Ok(()) };
-    commits(step.model, step.after, &healing(&step.model.scope().config.core, seed))
+    commits(step.model, step.after, &healing(&step.model.config.core, seed))
 }
 
 /// Draws a bare quorum among all voters.

@@ -10,7 +10,7 @@ use quorate_spec::words::{list, named, plural};
 
 /// Adds the claims that apply to the model's scope.
 pub(in crate::log) fn claims(mut model: Model) -> Model {
-    let scope = model.scope();
+    let scope = &model;
     let submits = scope.requests.iter().any(|request| matches!(request, Request::Submit(_)));
     let has_new_disks = (0..scope.replicas).any(|id| !(scope.disk)(NodeId(id), 0).may_vote());
     let wanted: [(bool, AddClaims); 7] = [

@@ -31,7 +31,7 @@ fn is_granted(step: &Step) -> Result<(), String> {
     // A grant counts only if its sender had lost its leader. The history clears that flag when it sees the
     // sender promise or vote. With asynchronous disks it sees promises late, so the flag is
     // unreliable and every grant counts.
-    let is_late = step.model.scope().persistence == Persistence::Asynchronous;
+    let is_late = step.model.persistence == Persistence::Asynchronous;
     let counts = |(node, misses): &(&NodeId, &bool)| is_late || **misses || may_have_stopped(step, **node);
     let grants =
         1 + execution.granted.get(&ballot).map_or(0, |granted| granted.iter().filter(counts).count());
@@ -49,7 +49,7 @@ fn is_granted(step: &Step) -> Result<(), String> {
 /// Whether the replica is stopped, or has crashed in a run in which some replica was asked to stop.
 fn may_have_stopped(step: &Step, node: NodeId) -> bool {
     let sent = usize::from(step.after.left().next_request);
-    let has_stop = step.model.scope().requests.iter().take(sent).any(|request| *request == Request::Stop);
+    let has_stop = step.model.requests.iter().take(sent).any(|request| *request == Request::Stop);
     let (_, starts) = step.after.ghost().life(node);
     has_stop && replica(step.after, node).is_none_or(|core| core.is_stopped() || starts > 1)
 }

@@ -100,12 +100,12 @@ fn is_answered(model: &Model, world: &World) -> bool {
 
 /// Whether request `id` in the scope's fixed list of requests is a leadership transfer.
 pub(super) fn is_transfer(model: &Model, id: u64) -> bool {
-    let request = usize::try_from(id).ok().and_then(|id| model.scope().requests.get(id));
+    let request = usize::try_from(id).ok().and_then(|id| model.requests.get(id));
     matches!(request, Some(Request::Transfer { .. }))
 }
 
 fn may_fire(model: &Model, world: &World, kind: TimerKind) -> bool {
-    let index = model.scope().timers.keys().position(|known| *known == kind);
+    let index = model.timers.keys().position(|known| *known == kind);
     index.is_some_and(|index| world.left().timers[index] > 0)
 }
 
@@ -114,7 +114,7 @@ fn may_fire(model: &Model, world: &World, kind: TimerKind) -> bool {
 fn is_deserted(model: &Model, world: &World, ballot: Ballot) -> bool {
     let voters = (0..VOTERS).map(NodeId).filter_map(|node| replica(world, node));
     let followers = voters.filter(|core| core.promised() <= ballot).count();
-    followers < QUORUM && !model.scope().config.core.rejects
+    followers < QUORUM && !model.config.core.rejects
 }
 
 fn why_not_answered(run: &Violation<Model>) -> Option<String> {

@@ -44,7 +44,7 @@ fn sent(step: &Step) -> Vec<Message<u8, Part>> {
 }
 
 fn bound(model: &Model) -> u64 {
-    model.scope().config.core.message_bytes.into()
+    model.config.core.message_bytes.into()
 }
 
 /// Whether this step sends a message that reaches the size limit.
@@ -99,7 +99,7 @@ fn is_overtaken_or_begins_anew(step: &Step) -> bool {
 /// The largest pinned log of any replica, in bytes. The pinned log consists of the slots below the newest
 /// snapshot, except the last `retain` slots, which are always kept.
 fn kept(model: &Model, world: &World) -> u64 {
-    let retain = u64::from(model.scope().config.core.retain);
+    let retain = u64::from(model.config.core.retain);
     let kept = world.nodes().iter().map(|node| {
         let disk = node.durable();
         let slots = disk.log.offset()..disk.snapshot_upto().0.saturating_sub(retain);
@@ -113,7 +113,7 @@ fn a_snapshot_exists(_: &Model, world: &World) -> bool {
 }
 
 fn keeps_within(model: &Model, world: &World) -> bool {
-    kept(model, world) <= u64::from(model.scope().config.core.pin_bytes)
+    kept(model, world) <= u64::from(model.config.core.pin_bytes)
 }
 
 fn why_heavy(run: &Violation<Model>) -> Option<String> {
@@ -138,6 +138,6 @@ fn why_too_much(run: &Violation<Model>) -> Option<String> {
     Some(format!(
         "a replica pins {} bytes of its log, but the limit is {}",
         kept(model, world),
-        model.scope().config.core.pin_bytes
+        model.config.core.pin_bytes
     ))
 }

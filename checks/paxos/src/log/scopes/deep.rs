@@ -24,29 +24,20 @@ pub fn deep() -> Vec<Named> {
             properties: &WITH_NOOP,
         },
         Named {
-            scope: Scope {
-                name: "crash-of-3-ballots",
-                bound: Some((ONE_SLOT, two_candidates::<1>)),
-                ..campaigns(crash(), 3)
-            },
+            scope: Scope { name: "crash-of-3-ballots", ..campaigns(crash(), 3) }
+                .bound(ONE_SLOT, two_candidates::<1>),
             says: "three campaigns for one slot, and a crash that loses unsynced writes",
             properties: &WITH_CRASH,
         },
         Named {
-            scope: Scope {
-                name: "duel-of-4-ballots",
-                bound: Some((ONE_SLOT, two_candidates::<1>)),
-                ..campaigns(duel(), 4)
-            },
+            scope: Scope { name: "duel-of-4-ballots", ..campaigns(duel(), 4) }
+                .bound(ONE_SLOT, two_candidates::<1>),
             says: "four ballots for one slot",
             properties: &SAFETY,
         },
         Named {
-            scope: Scope {
-                name: "holes-of-3-ballots",
-                bound: Some((TWO_SLOTS, two_candidates::<2>)),
-                ..campaigns(holes(), 3)
-            },
+            scope: Scope { name: "holes-of-3-ballots", ..campaigns(holes(), 3) }
+                .bound(TWO_SLOTS, two_candidates::<2>),
             says: "three campaigns and two slots in flight",
             properties: &WITH_NOOP,
         },

@@ -58,7 +58,6 @@ fn loses_one(world: &World) -> bool {
 /// admitted. The other two replicas lead, one after the other.
 pub fn lost_disk() -> Scope {
     Scope {
-        bound: Some(("1 slot, only replica 1 has a new disk, may lose it, and never campaigns", loses_one)),
         crashes: 1,
         crash_takes: CrashLoss::Disk,
         persistence: Persistence::Atomic,
@@ -66,6 +65,7 @@ pub fn lost_disk() -> Scope {
         dead: Some(dead),
         ..scope("lost-disk", 1, 2, 2)
     }
+    .bound("1 slot, only replica 1 has a new disk, may lose it, and never campaigns", loses_one)
 }
 
 /// Like [`lost_disk`], in a cluster of two. A crash of replica 0 may erase its unsynced record of replica 1's
@@ -77,19 +77,19 @@ pub fn lost_record() -> Scope {
         name: "lost-record",
         replicas: 2,
         config: Setup::of(Config::bare(2, 1)),
-        bound: Some((words, loses_one)),
+
         crashes: 2,
         crash_takes: CrashLoss::Either,
         persistence: Persistence::Asynchronous,
         ..lost_disk()
     }
+    .bound(words, loses_one)
 }
 
 /// Three replicas start with new disks and admit each other. One replica may lose its disk, and one becomes
 /// leader.
 pub fn new_disks() -> Scope {
     Scope {
-        bound: Some(("1 slot", slots::<1>)),
         crashes: 1,
         crash_takes: CrashLoss::Disk,
         persistence: Persistence::Atomic,
@@ -97,4 +97,5 @@ pub fn new_disks() -> Scope {
         dead: Some(dead),
         ..scope("new-disks", 1, 1, 1)
     }
+    .bound("1 slot", slots::<1>)
 }

@@ -7,9 +7,9 @@ use super::{Named, message_label, slots};
 use crate::log::{
     dead::dead,
     history::{History, Scope, World},
-    machine::{Setup, Wrapped},
+    machine::Setup,
 };
-use quorate::world::{BoundFn, NetworkKind, Persistence, Postcard};
+use quorate::world::{NetworkKind, Persistence, Postcard};
 use quorate_core::paxos::{Config, Request, TimerKind};
 use quorate_flat::Map;
 use quorate_machine::NodeId;
@@ -22,7 +22,7 @@ fn scope(name: &'static str, window: u32, campaigns: u8, commands: u8) -> Scope 
 }
 
 fn bound<const SLOTS: u64>(words: &'static str, scope: Scope) -> Scope {
-    Scope { bound: Some((words, slots::<SLOTS>)), ..scope }
+    scope.bound(words, slots::<SLOTS>)
 }
 
 /// A leader compacts its log. Another replica, which lacks the compacted slots, campaigns and installs the
@@ -101,7 +101,7 @@ pub fn polite_quorum_check() -> Scope {
 pub fn one_way_links() -> Scope {
     let words = "5 messages in flight, only replica 0 campaigns, replica 2 requests no pre-votes, requests come after the \
                  first campaign, links heal once both have failed";
-    let mut scope = Scope { bound: Some((words, one_way_links_bound)), ..scope("one-way-links", 1, 2, 1) };
+    let mut scope = scope("one-way-links", 1, 2, 1).bound(words, one_way_links_bound);
     scope.timers.extend([(TimerKind::Heartbeat, 0), (TimerKind::Resend, 0)]);
     (scope.network, scope.links) = (NetworkKind::Lossy { drops: 0, duplicates: 0 }, 2);
     let config = &mut scope.config.core;
@@ -136,7 +136,7 @@ fn overtakes(world: &World) -> bool {
 /// A leader that takes a new snapshot while another replica still receives an older one.
 pub fn overtaken() -> Scope {
     let words = "2 slots, only replica 0 leads and compacts, replica 2 only learns";
-    let mut scope = Scope { bound: Some((words, overtakes)), ..scope("overtaken", 1, 1, 2) };
+    let mut scope = scope("overtaken", 1, 1, 2).bound(words, overtakes);
     scope.config.chunks = 2;
     scope.timers.insert(TimerKind::Capture, 4);
     let config = &mut scope.config.core;
@@ -148,8 +148,8 @@ pub fn overtaken() -> Scope {
 /// Like [`overtaken`], with one lost message, such as a snapshot chunk or a `Fetch`.
 pub fn lost_chunk() -> Scope {
     let words = "2 slots, 4 messages in flight, only replica 0 leads and compacts, replica 2 only learns";
-    let few: BoundFn<Wrapped, History> = |world| world.network().len() <= 4 && overtakes(world);
-    let mut scope = Scope { name: "lost-chunk", bound: Some((words, few)), ..overtaken() };
+    let few = |world: &World| world.network().len() <= 4 && overtakes(world);
+    let mut scope = Scope { name: "lost-chunk", ..overtaken() }.bound(words, few);
     scope.network = NetworkKind::Lossy { drops: 1, duplicates: 0 };
     scope.timers.insert(TimerKind::Heartbeat, 0);
     scope.config.core.heartbeats = true;

@@ -56,7 +56,7 @@ fn server(name: &'static str, window: u32, campaigns: u8) -> Bounds {
 /// A retried command and a read, while the leader changes.
 fn retry() -> Named<Notes> {
     Named {
-        scope: Scope { clients: Some((3, ask_again_and_read)), ..server("agreed-retry", 2, 2) },
+        scope: server("agreed-retry", 2, 2).clients(3, ask_again_and_read),
         says: "a leader change loses an answer, and the retry is answered from the client table",
         waived: [
             waive(&["Install"], "covered by the scope `agreed-snapshot`"),
@@ -71,7 +71,7 @@ fn retry() -> Named<Notes> {
 /// A leader compacts its log right after a command, and a server that missed the command catches up by
 /// snapshot.
 fn snapshot() -> Named<Notes> {
-    let mut scope = Scope { clients: Some((1, ask_again_and_read)), ..server("agreed-snapshot", 1, 1) };
+    let mut scope = server("agreed-snapshot", 1, 1).clients(1, ask_again_and_read);
     scope.timers.insert(TimerKind::Capture, 2);
     scope.config.server.compact_every = 1;
     (scope.config.server.log.commit_messages, scope.config.server.log.chunks) = (true, 2);
@@ -91,15 +91,15 @@ fn snapshot() -> Named<Notes> {
 fn retry_after_snapshot() -> Named<Notes> {
     let mut named = snapshot();
     named.scope.name = "agreed-late-retry";
-    named.scope.clients = Some((2, |_, asks| asks.push(execute(0))));
+    named.scope = named.scope.clients(2, |_, asks| asks.push(execute(0)));
     named.says = "a retry is answered from a client table that was restored from a snapshot";
     named
 }
 
 /// A new session evicts an older one, whose client then sends a command.
 fn evictions() -> Named<Notes> {
-    let mut scope = Scope { clients: Some((4, ask_in_sessions)), ..server("agreed-evictions", 1, 1) };
-    scope.bound = Some(("only replica 0 leads", led_by_the_first));
+    let mut scope = server("agreed-evictions", 1, 1).clients(4, ask_in_sessions);
+    scope = scope.bound("only replica 0 leads", led_by_the_first);
     Named {
         scope,
         says: "an evicted client is refused, even if its command is already in the log",

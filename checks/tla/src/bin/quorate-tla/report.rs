@@ -96,7 +96,7 @@ fn steps(trace: &Trace, spec: &Tla) -> Vec<String> {
     for (index, shown) in spec.show_run(&states).into_iter().enumerate() {
         let title = index.checked_sub(1).map_or("the initial state".to_owned(), |before| {
             let (action, _) = &run.steps[before];
-            format!("{action:?}, at {}", spec.place(states[before], action).unwrap_or_default())
+            format!("{action:?}, at {}", spec.hooks().place(states[before], action).unwrap_or_default())
         });
         lines.push(format!("{index:>4}  {title}"));
         lines.extend(shown.iter().map(|line| format!("        {line}")));

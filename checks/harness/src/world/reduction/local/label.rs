@@ -9,8 +9,8 @@
 //! which are fixed for a run and 0 while unknown: the crashes *foretold* for each replica (assigned in advance, its
 //! *prophecy*), and the receiver of each request.
 
-use crate::world::{MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
-use quorate_machine::{Machine, NodeId};
+use crate::world::{Checkable, Ghost, MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
+use quorate_machine::NodeId;
 
 /// The number of fields in a label. If a scope needs more, the dead-message reduction is disabled.
 const FIELDS: usize = 64;
@@ -40,7 +40,7 @@ pub(crate) struct Budgets {
 impl Budgets {
     /// The budgets of `scope`, in which clients send `requests` requests in total; `None` if they do not fit
     /// into a label.
-    pub(crate) fn of<M: Machine, G>(scope: &Scope<M, G>, requests: usize) -> Option<Budgets> {
+    pub(crate) fn of<M: Checkable, G: Ghost<M>>(scope: &Scope<M, G>, requests: usize) -> Option<Budgets> {
         let timers: Vec<u32> = scope.timer_totals().values().copied().collect();
         let replicas = usize::from(scope.replicas);
         let mut budgets =

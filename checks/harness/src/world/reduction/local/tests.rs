@@ -3,7 +3,7 @@
 
 use super::MessageStatus;
 use crate::engine::{Options, Report, search};
-use crate::world::{Scope, World, WorldModel};
+use crate::world::{Scope, World};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
@@ -49,7 +49,7 @@ impl Machine for Receiver {
     }
 }
 
-type Receivers = WorldModel<Receiver, ()>;
+type Receivers = Scope<Receiver, ()>;
 
 /// Two nodes, three numbered messages and one crash, after which the receiver counts a message
 /// twice. If `reduced`, dead messages are dropped by a local graph of at most about `max_steps`
@@ -60,12 +60,12 @@ fn receivers(reduced: bool, max_steps: usize) -> Receivers {
     scope.crashes = 1;
     scope.reduced = reduced;
 
-    let mut model = WorldModel::new(scope).claim(|claims: &mut Claims<Receivers>| {
+    let mut model = scope.claim(|claims: &mut Claims<Receivers>| {
         claims.always("once", "no message is counted twice", |_, world: &World<Receiver, ()>| {
             **world.node(NodeId(1)).durable() <= 3
         });
     });
-    model.max_local_steps = max_steps;
+    model.settings.max_local_steps = max_steps;
     model
 }
 

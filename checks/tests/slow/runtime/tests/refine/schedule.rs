@@ -177,8 +177,7 @@ impl State {
 
 impl Schedule {
     pub(crate) fn new(faults: Faults) -> Schedule {
-        let refining =
-            Refinement::new(WorldModel::new(world::scope(faults.crashes)), OnWorld(Mapping::new()));
+        let refining = Refinement::new(world::scope(faults.crashes), OnWorld(Mapping::new()));
         let mut claims = Claims::default();
         refining.claims(&mut claims);
         Schedule { refining, claims, faults }

@@ -104,7 +104,7 @@ pub(crate) fn request(node: NodeId, number: u16) -> Propose<Entry> {
     Propose { name: node.0.into(), sequence: number.into(), command: Entry::Append(number.into()) }
 }
 
-pub(crate) fn scope<G: Default>(crashes: u8) -> Scope<Member, G> {
+pub(crate) fn scope<G: Ghost<Member>>(crashes: u8) -> Scope<Member, G> {
     let log = paxos::Config { retain: 0, pre_vote: false, quorum_check: false, ..paxos::Config::new(3) };
     let clients = Limits { residents: 0, sessions: 16, pipeline: 16 };
 

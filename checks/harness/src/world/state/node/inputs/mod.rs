@@ -73,10 +73,6 @@ impl Hash for NodeInputs {
 }
 
 impl NodeInputs {
-    pub(crate) fn is_extended(&self) -> bool {
-        self.0.is_some()
-    }
-
     #[inline]
     pub(crate) fn is_timed(&self) -> bool {
         self.0.as_ref().is_some_and(|inputs| inputs.timed.0.is_some())
@@ -161,7 +157,7 @@ impl Environment for Script {
     #[inline]
     fn now(&self) -> Duration {
         let now = self.progress().inputs.now();
-        now.expect("the machine reads the clock, but the scope has none: replace `.choices()` by `.clock(…)`")
+        now.expect("the machine reads the clock, but the scope has none: add `.clock(…)`")
     }
 
     /// A missing or impossible answer counts as 0. The caller learns of it from [`Supply::asked`].
