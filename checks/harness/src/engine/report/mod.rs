@@ -290,9 +290,9 @@ impl<M: Model> Report<M> {
         }
     }
 
-    /// Whether no test of the model's determinism, its `Hash` or its symmetry has failed.
+    /// Whether the tests of the model's determinism and `Hash` have passed, and the model itself reports no failure.
     pub(super) fn has_sound_premises(&self) -> bool {
-        self.impure.is_empty() && self.sample.failures().is_empty() && self.asymmetries.is_empty()
+        self.impure.is_empty() && self.sample.failures().is_empty() && self.remarks.failures.is_empty()
     }
 
     /// The reason to give if the claim of `finding` is vacuous, unless that is the usual one.

@@ -66,6 +66,7 @@ where
         let mut searches = 1;
         let mut stage = 0;
         let mut unreduced = None;
+        let mut cut_covered = None;
         let mut covers_after = subject.covers_after(model, options);
         loop {
             let _limit = GraphLimit::set(STAGES[stage]);
@@ -83,7 +84,13 @@ where
                 let Some(Some(covered)) = covered else { continue };
                 cpu_seconds += covered.cpu_seconds;
                 wall_seconds += covered.wall_seconds;
-                return covered;
+                if !covered.is_too_large() || !needs_reduction(&covered, options, began) {
+                    return covered;
+                }
+
+                // Dropping dead messages can merge states of which neither covers the other.
+                cut_covered = Some(covered);
+                continue;
             }
 
             if search.unprepared.get().is_some() && !report.remarks.again {
@@ -99,7 +106,12 @@ where
                 report.remarks.lines.push(POSTPONED.to_owned());
             }
             if !report.remarks.again {
-                return report;
+                return match cut_covered {
+                    Some(covered) if report.is_too_large() && decided(&report) <= decided(&covered) => {
+                        covered
+                    }
+                    _ => report,
+                };
             }
             if searches == MAX_SEARCHES {
                 let unsettled = format!("the reduction was still unsound after {MAX_SEARCHES} searches");
@@ -129,6 +141,11 @@ fn needs_reduction<M: Model>(report: &Report<M>, options: &Options, began: Insta
         (Ended::Stopped, Stop::Exhausted) => true,
         _ => report.is_too_large() && resources::overdue(options, began).is_none(),
     }
+}
+
+/// The number of claims that are violated or reached.
+fn decided<M: Model>(report: &Report<M>) -> usize {
+    report.findings.iter().filter(|finding| finding.verdict.run().is_some()).count()
 }
 
 /// The report of a search whose graph has met a limit. That limit may have cut the `last` attempt at once, and an
