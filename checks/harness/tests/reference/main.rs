@@ -4,6 +4,7 @@
 
 mod case;
 mod checkers;
+mod covering;
 mod delays;
 mod deviations;
 mod expected;
