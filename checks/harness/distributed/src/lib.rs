@@ -11,7 +11,26 @@
 //! ```
 //!
 //! Connections are neither authenticated nor encrypted, so use a trusted network. In the repository,
-//! `docs/check/distributed.md` is the manual.
+//! `docs/check/large-searches.md` is the manual.
+//!
+//! # What is not split
+//!
+//! Some checks run in the coordinator alone, and the line `not distributed:` gives the reason. This applies to liveness
+//! claims, `--audit`, searches with a bound on deviations, checks with an `after` callback, and every kind of check
+//! other than searches and `Sampling`. It also applies if a model's `Hash` or order of actions differs between
+//! processes, as it does when the model iterates over a `HashSet`.
+//!
+//! Each process has its own copy of the model. If a model collects data for the hook `Spec::after_search`, see the
+//! module `quorate::distributed`.
+//!
+//! Each process stores a share of the state fingerprints, but has its own caches, and its own graph for finding dead
+//! messages. If those take most of a search's memory, distribution helps little.
+//!
+//! A distributed search does not count the states from which no run can end, and it may overshoot a limit on states by
+//! part of one breadth-first level. When it spot-checks `Hash`, symmetry and determinism, it never compares states from
+//! different processes. The statistics that it labels `counted in the coordinator only` omit the workers.
+//!
+//! # Design
 //!
 //! Every process runs the same program. Process 0, the coordinator, announces each check and reports its results.
 //!

@@ -1,4 +1,14 @@
 //! Copies a part of a foreign system whose type cannot be cloned, by replaying its inputs.
+//!
+//! Use this for a cluster whose nodes hide their state. Implement `Part` for a node, and `Foreign` for the whole
+//! cluster, which holds the messages in flight and wraps each node in a `Rebuilt`:
+//!
+//! * `Foreign::project` returns the nodes' views, and a fingerprint of each `Rebuilt::identity`. That identity hashes
+//!   the `Debug` text of the node's inputs, so the text must show every field.
+//! * `Foreign::snapshot` calls `Rebuilt::copy` for each node. A copy replays its inputs only when that node is needed.
+//!
+//! If the links lose nothing, the inputs of the nodes determine which messages are in flight. Otherwise add those
+//! messages to the projection. In the repository, `checks/tokio/crates/iroh-gossip/tests` has a whole check.
 
 use super::state::History;
 use crate::engine::fingerprint;

@@ -16,6 +16,23 @@
 //!
 //! [`crate::cli::main`] turns a registry into a command line.
 //!
+//! `Registry::add` and `test::check` accept a `Search`, `Sampling`, `TimedRuns`, `LockstepTest`, `ProptestCheck`,
+//! `Inductive` or `Demonstration`. These are their most common options:
+//!
+//! | method | meaning |
+//! |---|---|
+//! | `.scope(name, text)` | Names the scope. Two checks of the same type on the same code need different scope names. |
+//! | `.in_tier(Tier::Full)` | Sets the tier. The default is quick. `test::main` runs the tiers up to `QUORATE_TIER`. |
+//! | `.planted(id)` | Declares a planted defect, which the check must find. |
+//! | `.planted_at(file, text)` | Links the traces to that defect: to the last line of `file` that contains `text`. |
+//! | `.violated(id, steps)` | Expects a search to violate this claim in `steps` steps, or in any number with `None`. Name every claim that the defect violates. |
+//! | `.only(&[id])` | Makes a search report only these claims and those with an expectation, for example because the defect keeps the others from being triggered. |
+//! | `.waive(kind, reason)` | Lets a search pass although it never takes this kind of action. |
+//! | `.may_be_cut(reason)` | Lets a search pass if its claims hold in the states before a limit. |
+//! | `.uncompared(&[field])` | Tells `--audit` that `Hash` and `Eq` omit these fields on purpose. |
+//!
+//! # Files
+//!
 //! | file | contents |
 //! |---|---|
 //! | `check.rs`, `identity.rs`, `naming.rs` | a check of any kind, its identity, and the setters that all builders share |

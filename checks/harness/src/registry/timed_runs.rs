@@ -28,7 +28,7 @@ use std::time::Instant;
 /// let prompt = Deadline::<Tickets, Issued>::new("prompt", "a ticket is issued within 1 s", SECOND, |at| {
 ///     if at.world.ghost().0.is_empty() { Err("there is no ticket".to_owned()) } else { Ok(()) }
 /// });
-/// let timed = Timed::new(World::of::<Tickets>(1).ghost::<Issued>().world()).deadline(prompt);
+/// let timed = Timed::new(World::of::<Tickets>(1).ghost::<Issued>()).deadline(prompt);
 ///
 /// quorate::test::check(TimedRuns::new("tickets", "server", timed, |seed| {
 ///     let mut plan = Plan::new(seed, 5 * SECOND);

@@ -2,6 +2,12 @@
 //!
 //! No fixed choice suits every protocol. Frequent timeouts keep a leader from being elected, and rare ones hide the
 //! races between two elections. So each run gets its own choice, as in swarm testing.
+//!
+//! | share of the runs | rare besides faults | finds |
+//! |---|---|---|
+//! | a third | nothing | races between timeouts, requests and messages |
+//! | a third | timers and requests, and syncs in half of these | defects that need a leader, or a service that is ready |
+//! | a third | a random subset of the kinds | defects that need a slow disk or a slow network |
 
 use super::Random;
 use crate::faults::FAULTS;

@@ -1,4 +1,4 @@
-//! "Rules of a timed run" in `docs/check/time.md`, applied one millisecond at a time.
+//! "Rules of a timed run" in the module `world::timed`, applied one millisecond at a time.
 //!
 //! This file shares no code with the harness. Change it only to follow a rule of the manual.
 

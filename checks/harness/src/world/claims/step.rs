@@ -48,7 +48,7 @@ use quorate_spec::Observable;
 ///     if before == after { Ok(()) } else { Err(format!("the count goes from {before} to {after}")) }
 /// }
 ///
-/// let world = Scope::<Dispenser>::new("one-crash", 1, ()).requests([()]).crashes(1).world().claim(|claims| {
+/// let world = Scope::<Dispenser>::new("one-crash", 1, ()).requests([()]).crashes(1).claim(|claims| {
 ///     claims.every_step("count", "a restart keeps the count", keeps_count).on(restarts);
 /// });
 /// let report = search(&world, &Options::single());

@@ -8,6 +8,27 @@
 //!   message. The graph omits steps whose labels exceed the scope's budgets.
 //! * A step is *missing* if the search meets it but the graph lacks it. The search then restarts with a graph that has
 //!   *learned* the step. It also restarts if the `dead` predicate is *refuted*: a dropped message has an effect.
+//!
+//! # When it applies
+//!
+//! A large search on the default network skips covered states instead, where it can (`engine/covering`). This reduction
+//! is off in scopes that use `.connections`, `.outlasts`, `.choices`, `.clock`, `.disk_faults`, timers without a
+//! budget, liveness claims, or a mapping that sees inputs. `reduction/local` says why dead messages are derived, and
+//! not declared by hand.
+//!
+//! A sample of the dropped messages is put back, to test that no claim depends on them. These are the drops that a
+//! result calls checked. If the graph becomes too large, no message is dropped. A scope can then name its dead messages
+//! with `Scope::dead`, and the search verifies that each dropped message has no effect.
+//!
+//! # On the default network
+//!
+//! A large graph waits until the unreduced search has taken enough steps to justify it. The largest is also built once
+//! the search has used a share of its time or memory, or is cut. The search then starts again. If it ends sooner, the
+//! result says "dead messages kept". So it does if a limit or an interruption stops the building of the graph. A
+//! distributed search builds the whole graph first, and so does `engine::search_resumable`, whatever its limits.
+//!
+//! A reduced search fails if a claim, or a function passed to `.bound` or `.clients`, calls `World::network()`.
+//! `omitted_deliveries.rs` has the rules of the other networks.
 
 use super::node_input::step_of;
 use crate::engine::OMITTED;

@@ -24,6 +24,9 @@
 //!
 //! In the last two cases the search starts again. It also compares the claims before and after a sample of the delays,
 //! which finds a claim that sees the network in another way, such as by a hash of the world.
+//!
+//! The result names the omitted kinds of step, and each counts as taken if it was enabled. Replays, random runs and the
+//! explorer have every step.
 
 use super::dead_messages::EARLY_DROPS;
 use crate::expansion::Judging;

@@ -3,6 +3,16 @@
 //! Such a step changes only the network, and at most uses up a budget for losses. So a search that omits it reaches the
 //! same nodes and histories, and the same ends. That is enough unless a claim is about steps or cycles, or user code
 //! reads the network or those budgets. A message that marks a crash on a FIFO link is kept.
+//!
+//! A reduced search says "deliveries of dead messages omitted". These rules apply:
+//!
+//! * A search begins unreduced. It stays so if the scope has a claim on steps, or the search has a depth limit, several
+//!   processes or async nodes. A refinement is reduced if it uses `Describes` or `Refines`, but not with a general
+//!   `Mapping`, which can see every event. `Scope::dead` is not used.
+//! * It starts again unreduced if user code calls `World::network()`, or `World::left()` in a scope with a budget for
+//!   losses.
+//! * Every trace includes the dead deliveries that it needs. If they lengthen a counterexample, an unreduced search
+//!   looks for the shortest. If that search is cut, the result says "may not be the shortest".
 
 use crate::stated;
 use crate::world::reduction::local::Reduction;

@@ -3,7 +3,7 @@
 //! Time only decides which event of the world comes next, so the world's claims and mappings apply as they are. A
 //! [`Deadline`] adds a claim about time. The plan takes the place of the scope's requests, budgets and bound.
 //! Each kind of fault that the scope has must be in some plan.
-//! The manual's page `docs/check/time.md` has the exact rules.
+//! The exact rules follow the example.
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -16,7 +16,7 @@
 //! let prompt = Deadline::<Tickets, Issued>::new("prompt", "a ticket is issued within 1 s", second, |at| {
 //!     if at.world.ghost().0.is_empty() { Err("there is no ticket".to_owned()) } else { Ok(()) }
 //! });
-//! let timed = Timed::new(World::of::<Tickets>(1).ghost::<Issued>().world()).deadline(prompt);
+//! let timed = Timed::new(World::of::<Tickets>(1).ghost::<Issued>()).deadline(prompt);
 //!
 //! let mut plan = Plan::new(0, 5 * second);
 //! plan.request(second / 2, NodeId(0), Take);
@@ -25,6 +25,55 @@
 //! plan.add(Duration::ZERO, 3 * second, Incident::SlowDisks(vec![NodeId(0)], 2 * second));
 //! assert_eq!(timed.run(&plan).failures[0].at, second);
 //! ```
+//!
+//! # Rules of a timed run
+//!
+//! **Scope.** Requests and faults come only from the plan, and no message is duplicated. The result names the bounds
+//! that it ignored, such as budgets of timers and the losses of the default network. If the scope has requests and no
+//! run gets one, the check fails. It also fails if the scope has a kind of fault that no plan contains:
+//!
+//! | the scope has | some plan needs |
+//! |---|---|
+//! | crashes | a `Crash` or a `Restore`; a `Wipe` if they lose the disk |
+//! | losses, on a lossy or FIFO network | a `Loss` |
+//! | link failures | a `Loss` or a `Stall` |
+//! | partitions | a `Loss` or a `Stall`, in both directions |
+//! | duplicates, cuts of connections, or crashes between outputs | no plan has these, so remove them from the scope |
+//!
+//! **Ties.** Events of one instant happen in the order in which they were first scheduled. A run first schedules the
+//! nodes' starts, by id, and then the start and the end of each incident, in plan order. A request is scheduled when
+//! its incident starts. A step schedules its messages, its timers, and then a sync unless one is running. A sync
+//! releases the barriers from before its start; if no barrier waits, it covers all writes. A `Drift` reschedules timers
+//! in the order of their kinds.
+//!
+//! **Messages.** A message that is sent during a `Loss` is lost at once. Any other departs when the active `Stall`s
+//! end. It is due after its latency plus the `SlowLinks` at its sending, and on a FIFO link not before its predecessor.
+//! Then:
+//!
+//! 1. It is lost if it is due during a `Loss`. If it is due during a `Stall`, it is due again when that ends, and on a
+//!    FIFO link the messages behind it wait as long.
+//! 2. While its receiver is up and paused, it waits there, as do timers, syncs and requests.
+//! 3. It is lost if the receiver is down, whereas a request waits. On a FIFO link, it is also lost if a crash of the
+//!    receiver has started since its sending, and it does not delay the messages sent after that start.
+//!
+//! **Ticks.** Time jumps to the next step (losing a message is one), start or end of an incident, expiry of a wait, or
+//! *poll*. Polls are at each multiple of 10 ms, and at the run's end. Each jump is a *tick*, which precedes the events
+//! of its instant, and calls `witness_tick` and `observe_tick` for every node. With `.ticks(period)`, they are called
+//! once for each multiple of `period` that a clock has reached, as in a search.
+//!
+//! **Claims.** Once all nodes have started, claims and then deadlines are evaluated after each tick, step, and start or
+//! end of an incident. Step claims see only steps, and `at_end` and liveness claims are not evaluated. The first
+//! violation ends the run.
+//!
+//! **Deadlines.** A *wait* starts when an evaluation finds the `when` condition true and the goal unmet, and lasts
+//! until one does not. It expires after the deadline's limit, and is a violation if it is still open after all events
+//! of that instant. With a limit of zero, any wait is a violation at once. The result notes waits that are open at the
+//! end, and deadlines that never waited. If every wait of a deadline is open at the end, the check fails: the plans are
+//! too short.
+//!
+//! **Polling.** `.polling(period)` replaces the 10 ms. Deadlines are then evaluated only at polls, after the events of
+//! that instant, and expiries cause no tick. A wait is measured up to the last poll that finds it open, and is a
+//! violation once that length reaches the limit.
 
 mod clock;
 mod deadline;
