@@ -31,10 +31,6 @@ struct AsyncProcesses;
 struct AsyncNodes;
 
 #[cfg(doctest)]
-#[doc = include_str!("check/distributed.md")]
-struct Distributed;
-
-#[cfg(doctest)]
 #[doc = include_str!("check/existing-code.md")]
 struct ExistingCode;
 
@@ -43,32 +39,16 @@ struct ExistingCode;
 struct LargeSearches;
 
 #[cfg(doctest)]
-#[doc = include_str!("check/liveness.md")]
-struct Liveness;
+#[doc = include_str!("check/claims.md")]
+struct Claims;
 
 #[cfg(doctest)]
 #[doc = include_str!("check/mappings.md")]
 struct Mappings;
 
 #[cfg(doctest)]
-#[doc = include_str!("check/model-to-bench.md")]
-struct ModelToBench;
-
-#[cfg(doctest)]
-#[doc = include_str!("check/properties.md")]
-struct Properties;
-
-#[cfg(doctest)]
-#[doc = include_str!("check/refines.md")]
-struct Refines;
-
-#[cfg(doctest)]
 #[doc = include_str!("check/time.md")]
 struct Time;
-
-#[cfg(doctest)]
-#[doc = include_str!("check/tutorial-part-2.md")]
-struct TutorialPart2;
 
 #[cfg(doctest)]
 #[doc = include_str!("check/tutorial.md")]
@@ -121,11 +101,10 @@ mod tests {
         }
     }
 
-    /// The tests of the harness find the planted defects in these files.
+    /// The tests of the harness find the planted defects in this file.
     #[test]
-    fn the_manual_shows_the_election_and_the_lease_that_are_tested() {
+    fn the_manual_shows_the_lease_that_is_tested() {
         let page = include_str!("check/time.md");
-        assert!(page.contains(include_str!("../checks/harness/snippets/election.rs")));
         assert!(page.contains(include_str!("../checks/harness/snippets/timed_lease.rs")));
     }
 
@@ -153,23 +132,23 @@ mod tests {
     }
 
     #[test]
-    fn the_guide_to_all_five_stages_shows_the_code_that_its_examples_include() {
-        let page = include_str!("check/model-to-bench.md");
-        assert!(page.contains(include_str!("../checks/harness/snippets/seats.rs")));
-        assert!(page.contains(include_str!("../checks/harness/snippets/seats_model.rs")));
+    fn the_guide_to_mappings_shows_the_mappings_that_are_tested() {
+        let page = include_str!("check/mappings.md");
+        let backup = include_str!("../checks/harness/snippets/backup.rs");
+        assert!(page.contains(&backup[backup.find("/// The mapping.").unwrap()..]));
+        assert!(page.contains(include_str!("../checks/harness/snippets/mapping.rs")));
     }
 
-    /// The tutorial prints the server, the guide to `Refines` prints the ghost, and later listings include the file.
+    /// The tutorial prints the server, the guide to claims prints the ghost, and later listings include the file.
     #[test]
-    fn the_tutorial_and_the_guide_to_refines_show_the_code_that_their_examples_include() {
+    fn the_tutorial_and_the_guide_to_claims_show_the_code_that_their_examples_include() {
         let tutorial = include_str!("check/tutorial.md");
-        let guide = include_str!("check/refines.md");
+        let guide = include_str!("check/claims.md");
         let tickets = include_str!("../checks/harness/snippets/tickets.rs");
         let (server, ghost) = tickets.split_at(tickets.find("/// Ghost state").unwrap());
 
         assert!(tutorial.contains(server));
         assert!(tutorial.contains(include_str!("../checks/harness/snippets/tickets_model.rs")));
         assert!(guide.contains(ghost));
-        assert!(guide.contains(include_str!("../checks/harness/snippets/mapping.rs")));
     }
 }

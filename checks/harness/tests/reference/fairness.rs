@@ -1,4 +1,4 @@
-//! The fairness of `docs/check/liveness.md`, evaluated on the graph of the reference simulator.
+//! The fairness of `docs/check/claims.md`, evaluated on the graph of the reference simulator.
 //!
 //! A *duty* is an event that a fair run must not put off forever.
 

@@ -104,17 +104,3 @@ fn quitting_one_topic_disconnects_the_neighbour_in_another() {
     assert_eq!(counterexample(swarm(stays_open)), [Command(1, Quit(1))]);
     assert_eq!(counterexample(swarm(connected)).len(), 5);
 }
-
-/// The manual's own tests cannot compile these excerpts, because they lack iroh-gossip.
-#[test]
-fn the_manual_quotes_this_code() {
-    let manual = include_str!("../../../../../docs/check/existing-code.md");
-    let code = concat!(include_str!("peer.rs"), include_str!("swarm.rs"));
-    let excerpts =
-        Vec::from_iter(manual.split("```rs\n").skip(1).filter_map(|rest| rest.split("```").next()));
-
-    assert_eq!(excerpts.len(), 2);
-    for excerpt in excerpts {
-        assert!(code.contains(excerpt), "out of date:\n{excerpt}");
-    }
-}

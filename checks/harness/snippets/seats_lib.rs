@@ -1,4 +1,0 @@
-use quorate::prelude::*;
-
-include!("seats.rs");
-include!("seats_model.rs");
