@@ -81,8 +81,16 @@ impl Fault {
             Fault::Loss => ("losses", "a UDP datagram"),
             Fault::Duplicate => ("duplicates", "a UDP datagram"),
             Fault::Partition => ("partitions", "a TCP or UDP packet between two hosts"),
-            Fault::Kill => ("kills", "a server, since a client never crashes"),
-            Fault::PowerCut => ("power_cuts", "a server, since a client never crashes"),
+            Fault::Kill => (
+                "kills",
+                "a running server, but either the program has only clients, which never crash, or its \
+                 servers have already ended",
+            ),
+            Fault::PowerCut => (
+                "power_cuts",
+                "a running server, but either the program has only clients, which never crash, or its \
+                 servers have already ended and left nothing unsynced",
+            ),
             Fault::Pause => ("pauses", "a host that waits for something"),
             Fault::DiskError => ("disk_errors", "a server that writes or syncs a file"),
             Fault::FullDisk => ("full_disks", "a server that writes a file"),

@@ -69,7 +69,8 @@ fn a_store_inside_a_client_stops_the_check() {
     let write = |host: &'static str| async move { fs::write(folder(host).join("store"), [7]).unwrap() };
     let why =
         assert_stops(alone(move || write("app")).deviations(1).power_cuts(1), "store in the folder of app");
-    assert!(why.contains("`.power_cuts(1)` strikes in no run: it needs a server"), "{why}");
+    assert!(why.contains("`.power_cuts(1)` strikes in no run: it needs a running server"), "{why}");
+    assert!(why.contains("only clients, which never crash, or its servers have already ended"), "{why}");
 
     for host in ["app", "db"] {
         let simulation = Simulation::new(move |sim| {
