@@ -15,16 +15,8 @@ use {
 struct Readme;
 
 #[cfg(all(doctest, target_os = "linux"))]
-#[doc = include_str!("check/async.md")]
-struct Async;
-
-#[cfg(all(doctest, target_os = "linux"))]
-#[doc = include_str!("check/async-threads.md")]
-struct AsyncThreads;
-
-#[cfg(all(doctest, target_os = "linux"))]
-#[doc = include_str!("check/async-processes.md")]
-struct AsyncProcesses;
+#[doc = include_str!("check/simulation.md")]
+struct Simulation;
 
 #[cfg(doctest)]
 #[doc = include_str!("check/async-nodes.md")]
@@ -73,10 +65,6 @@ struct TutorialPart2;
 #[cfg(doctest)]
 #[doc = include_str!("check/tutorial.md")]
 struct Tutorial;
-
-#[cfg(doctest)]
-#[doc = include_str!("check/validation.md")]
-struct Validation;
 
 #[cfg(doctest)]
 #[doc = include_str!("libraries/balancing.md")]
@@ -136,13 +124,6 @@ mod tests {
         );
         let wrapper = include_str!("../checks/harness/snippets/by_debug.rs");
         assert!(include_str!("check/existing-code.md").contains(wrapper));
-    }
-
-    #[test]
-    fn the_manual_shows_the_example_of_validation() {
-        assert!(
-            include_str!("check/validation.md").contains(include_str!("../checks/harness/examples/lease.rs"))
-        );
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Model-checks ordinary async Rust on unpatched tokio.
 //!
 //! Start with [`Simulation`]. It runs a program as it is, with its own sockets, files and threads, and tries every
-//! run near the default one. `docs/check/async.md` has a tutorial.
+//! run near the default one. `docs/check/simulation.md` has a tutorial.
 //!
 //! # Complete searches
 //!

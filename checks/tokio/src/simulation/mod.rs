@@ -108,7 +108,7 @@ use std::time::{Duration, SystemTime};
 /// ```
 ///
 /// The test's own statics are not shared with its hosts either, so share a value through an `Arc`. No other
-/// thread may run beside a check. `docs/check/async-processes.md` has the details.
+/// thread may run beside a check. `docs/reference/simulation.md` has the details.
 ///
 /// # Safety
 ///

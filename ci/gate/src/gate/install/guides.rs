@@ -40,23 +40,19 @@ const ASYNC: Guide = Guide {
     is_test: true,
     ..Guide::new(
         "async",
-        "docs/check/async.md",
-        &[Outcome::Finds("app panics at 1 s"), Outcome::Finds("the model refuses `Issue(1)`")],
+        "docs/check/simulation.md",
+        &[
+            Outcome::Finds("app panics at 1 s"),
+            Outcome::Finds("a lost write"),
+            Outcome::Finds("the model refuses `Issue(1)`"),
+        ],
     )
 };
 
-const ASYNC_THREADS: Guide = Guide {
-    continues: Some(ASYNC.page),
-    is_test: true,
-    ..Guide::new("async-threads", "docs/check/async-threads.md", &[Outcome::Finds("a lost write")])
-};
-
-pub(super) const GUIDES: [Guide; 10] = [
+pub(super) const GUIDES: [Guide; 8] = [
     Guide::new("readme", "README.md", &[Outcome::Finds("ticket 1 occurs twice")]),
     ASYNC,
-    ASYNC_THREADS,
     Guide { name: "oldest-tokio/async", has_oldest_tokio: true, ..ASYNC },
-    Guide { name: "oldest-tokio/async-threads", has_oldest_tokio: true, ..ASYNC_THREADS },
     Guide {
         continues: Some("docs/check/tutorial.md"),
         ..Guide::new("runtime", "docs/libraries/runtime.md", &[Outcome::Succeeds])
