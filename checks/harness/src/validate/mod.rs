@@ -14,7 +14,7 @@
 //! quorate::test::validates(&Validator::new(Count).unlogged(kinds), [&file]);
 //! ```
 //!
-//! Each process writes one file, with a JSON object on each line. In the repository, `docs/check/validation.md` describes them.
+//! Each process writes one file, with a JSON object on each line. In the repository, `docs/check/logs.md` describes them.
 //!
 //! | file | contents |
 //! |---|---|
