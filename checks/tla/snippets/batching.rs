@@ -1,3 +1,9 @@
+// Holds the server of `docs/check/tla.md` to the liveness property `Served` of `tests/specs/Serving.tla`.
+//
+// The test passes, because the ids suffice for its three requests. With `check(true)`, a request that is
+// alone in its batch waits for a second one. Every step is still a step of the specification, so only
+// `Served` fails, with a loop in which the timer fires forever.
+
 use blocks::{Allocator, Config};
 use quorate::prelude::*;
 use quorate::refine::Exchange;

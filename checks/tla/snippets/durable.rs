@@ -1,3 +1,10 @@
+// A store that follows `tests/specs/Register.tla`. TLC cannot search that specification, because `Nat` is
+// infinite. Code can follow it, since each step names its argument.
+//
+// A crash may keep a write whose reply was never sent. A later read then returns a value that no reply has
+// announced, and a mapping of replies alone would refuse correct code. So this mapping takes the action when
+// the write becomes durable, and maps each reply to a read, which is a formula without a prime.
+
 use quorate::prelude::*;
 use quorate_tla::{Formula, Mapped, Tla, mapping, step};
 

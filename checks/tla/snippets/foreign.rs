@@ -1,3 +1,12 @@
+// A system that cannot be cloned, and follows `tests/specs/Register.tla`.
+//
+// A search of a `Foreign` system replays its events. The specification's state is kept beside the system, and
+// each formula is taken through `Rules`, which checks the invariants and the properties too. Calling
+// `next_state` would check neither. One `sometimes` claim for each action fails the search if the code never
+// performs it.
+//
+// This search does not print the specification's caveats. `spec.unevaluated()` lists them.
+
 use quorate::foreign::{Foreign, Replayed};
 use quorate::prelude::*;
 use quorate::validate::{Objection, Rules, Taken};

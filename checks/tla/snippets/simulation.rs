@@ -1,3 +1,9 @@
+// A tokio program that is checked against `tests/specs/Register.tla`. Set the package up as in
+// `docs/check/simulation.md`.
+//
+// The oracle takes `spec.mapped()` as its model, and each client reports its calls as formulas. The oracle
+// checks the invariants and the safety of each `PROPERTY`, and prints the actions that no run has taken.
+
 use quorate::prelude::*;
 use quorate_tla::{Tla, step};
 use quorate_tokio::Simulation;

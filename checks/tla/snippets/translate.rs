@@ -1,3 +1,6 @@
+// Validates a log whose lines were not written for the specification. The package needs `serde` with the
+// feature `derive`.
+
 use quorate_tla::{Formula, State, Tla, step};
 
 #[derive(serde::Deserialize)]

@@ -1,20 +1,21 @@
-//! Runs the listings of `docs/check/tla.md` and of the pages that continue it.
+//! Runs the listings of `docs/check/tla.md` and the examples that the manual links to.
 
 use std::fs;
 
+/// The snippets that the manual links to, and does not print.
+const LINKED: [&str; 5] = ["batching.rs", "durable.rs", "foreign.rs", "simulation.rs", "translate.rs"];
+
 #[test]
 fn the_guide_shows_the_files_that_are_tested() {
-    let pages = ["tla", "tla-liveness", "tla-logs", "tla-systems"]
-        .map(|name| fs::read_to_string(format!("../../docs/check/{name}.md")));
-    let page = pages.map(Result::unwrap).concat();
+    let page = fs::read_to_string("../../docs/check/tla.md").unwrap();
     let mut files = Vec::from_iter(fs::read_dir("snippets").unwrap().map(|entry| entry.unwrap().path()));
+    files.retain(|file| !LINKED.iter().any(|name| file.ends_with(name)));
     assert_eq!(page.matches("```rust").count(), files.len());
 
     files.extend(
-        ["Blocks.tla", "Blocks.cfg", "Register.tla", "Register.cfg", "Serving.tla", "Serving.cfg"]
+        ["Blocks.tla", "Blocks.cfg", "Serving.tla", "Serving.cfg"]
             .map(|name| format!("tests/specs/{name}").into()),
     );
-    files.push("tests/logs/granted.jsonl".into());
     for file in files {
         assert!(
             page.contains(&fs::read_to_string(&file).unwrap()),
