@@ -1,7 +1,7 @@
 //! The production `HostAgent` with three production nodes, and the properties of the model `balance::hosts`.
 //!
 //! These properties hold only if clocks run alike and messages are prompt, and their timers take dozens of ticks. So a search tries every
-//! sequence of faults and waits up to a length, with one order of the messages in between.
+//! sequence of four or five faults and waits, with one order of the messages in between.
 //!
 //! | file | what it holds |
 //! |---|---|

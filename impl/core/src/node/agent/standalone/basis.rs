@@ -3,6 +3,9 @@
 //! An update builds on records that the cluster has confirmed. One whose reply is lost may still be executed at any time, so the
 //! next inventory asks for a *fence*, after which it is refused. A server of an earlier release ignores that request, and
 //! takes no updates. So an agent sends none unless the reply to its inventory shows that the server takes them.
+//!
+//! An agent sends its whole inventory when it starts, after a failed call or a write by somebody else, and
+//! for a service with `EnableTagOverride`. A fence raises the `ModifyIndex` of the check `serfHealth`.
 
 use crate::catalog::{HostChanges, Record};
 
