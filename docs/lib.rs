@@ -94,10 +94,6 @@ struct Paxos;
 #[doc = include_str!("libraries/replicas.md")]
 struct Replicas;
 
-#[cfg(doctest)]
-#[doc = include_str!("libraries/runtime.md")]
-struct Runtime;
-
 #[cfg(test)]
 mod tests {
     use std::{fs, path::Path};

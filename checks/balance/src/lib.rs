@@ -38,6 +38,9 @@
 //! `handles` searches reloads of the policy and the limit, loom races a reload with a request, and
 //! `impl/core/tests/shipped/tests/core/balance/reload.rs` tests the other settings.
 //!
+//! `checks/tokio/tests/balancer` searches the timers and the cancellation of the tower layer. The handicaps
+//! for errors and latency have no model; the benchmarks compare them with least connections.
+//!
 //! # Which known defects are planted where
 //!
 //! Known defects of balancers are planted in the models, in wrappers of the production code, and in the state

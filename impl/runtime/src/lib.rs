@@ -8,6 +8,10 @@
 //!
 //! # Tests
 //!
+//! TLS, disk errors and flipped bits are only tested, and not model-checked. `tests/soak` kills, pauses,
+//! wipes and reverts real processes, runs them on small and full volumes, checks that their disk and memory
+//! level off, and upgrades a loaded cluster from the last release.
+//!
 //! To test this crate, run `cargo test --workspace --test runtime --test runtime-simulation
 //! --test runtime-refinement` in the repository.
 

@@ -3,6 +3,11 @@
 //! Ballots grow with each campaign, so these searches are finite only because the core stops campaigning. Where a scope
 //! has a *stable leader*, only replica 0 campaigns, at most once. In the other scopes, every election timer fires without
 //! limit, but only when no message can arrive.
+//!
+//! These scopes, whose names begin with `fair-`, have three replicas, at most one request, and at most one
+//! crash or failed link. They assume that election timeouts exceed message delays. For `Server`, and for
+//! requests during a leader change, other checks show only that the cluster recovers within a fixed number of
+//! rounds after faults stop. The code is not shown to refine the liveness models.
 
 use super::{
     diagram,

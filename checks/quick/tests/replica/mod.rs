@@ -1,5 +1,10 @@
 //! The machine that `quorate_runtime::Replica` runs refines the model `agreed`.
 //!
+//! The three complete searches have a voter and an observer, with three requests, or with two and a retry or
+//! a crash. The property test bootstraps clusters of up to four replicas, with snapshots, evicted sessions,
+//! drains and a lost disk. Its runs end with a bare quorum, which must commit a command. No replica may stop
+//! for its history, ignore a peer, or send what a member of the last release cannot decode.
+//!
 //! These checks are a part of the test program, so that `cargo run` does not compile them. The program `quorate` lacks them.
 //!
 //! | file | what it holds |

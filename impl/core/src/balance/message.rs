@@ -86,6 +86,7 @@ pub enum Policy {
     ///
     /// If the weights differ, a small difference in load only makes a host more likely to be picked. That keeps
     /// the shares near the weights when few requests are in flight. The next two policies do the same.
+    /// A host is preferred for certain if, even with the new request, it has no more requests for its weight.
     LeastRequests,
     /// Power of two choices: of two random hosts, the one with fewer requests in flight relative to its weight.
     TwoChoices,

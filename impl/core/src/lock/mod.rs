@@ -25,6 +25,16 @@
 //! 4. The client deletes its child, or `session.rs` removes the child when the session ends: by
 //!    [`Command::Close`] from the client, or by [`Command::Expire`] from a leader that got no heartbeat.
 //!
+//! # Embedding the service
+//!
+//! `Service` has no connections and no clock. `node::Node` adds both, but only for the tree, and
+//! `node::LockClient` adapts `client::Client` to its messages. A server of your own exchanges the messages of
+//! `protocol` with that client.
+//!
+//! By default, `Limits` allows paths of up to 4,096 bytes, and data and replies of up to 1 MiB. It allows 10
+//! million nodes, 100,000 sessions, and 100,000 ephemeral nodes for each session. `Tree::due`, which finds
+//! the expired TTL nodes, scans all of them on each call.
+//!
 //! # Files
 //!
 //! | file | what it holds |

@@ -31,6 +31,23 @@
 //!   [`TimerKind::Capture`] produces one chunk. All replicas take a snapshot after every `compact_every` slots. So a
 //!   replica can resume its capture after a crash, and can complete a snapshot that another replica began to send.
 //!   Large commands trigger a snapshot sooner, and then neither is guaranteed.
+//!
+//! # Running a server without the runtime
+//!
+//! The documentation of quorate-machine states what a shell must do. A shell of this machine has three more
+//! duties:
+//!
+//! * Store a random `Write::Epoch` first on each empty disk, or a lost disk goes undetected.
+//! * Give the timer `Election` jitter, and several `Heartbeat` periods.
+//! * Call `Config::validate`, since the server does not.
+//!
+//! A client first opens a session with `Request::Open`. It then retries each command with the same
+//! `CommandId`, at any replica, until the response is neither `NotLeader` nor `Full`. At the limit of
+//! sessions, a new one evicts a session that has never sent a command, or the least recently active one. An
+//! evicted client gets `NoSession`, and cannot find out whether its pending commands were executed.
+//!
+//! `Request::Transfer` hands leadership to another replica, and `Request::Stop` finishes the commands in
+//! flight before a shutdown.
 
 pub mod clients;
 mod command;

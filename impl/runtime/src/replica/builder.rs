@@ -72,7 +72,10 @@ impl<A: Replicated> ReplicaBuilder<A> {
     /// Every founding member needs the same file. Without a usable one, an empty directory joins the cluster once
     /// that works. So keep this setting after you delete the file, or turn [`may_found`](Self::may_found) off. A directory
     /// of that cluster restarts with or without the setting, and ignores a file that the cluster has exported itself.
-    /// Any other that holds data is refused.
+    /// Any other that holds data is refused: with `Mismatch`, or with `Invalid` under the old cluster's name.
+    ///
+    /// A sole member has no cluster to join. So its empty directory fails with `Damaged` for a truncated or
+    /// altered export, and with `Invalid` for the old name or another kind of file.
     pub fn found_from(mut self, file: impl Into<PathBuf>) -> Self {
         self.export = Some(file.into());
         self

@@ -102,7 +102,8 @@ impl<A: Replicated> Replica<A> {
     ///
     /// **The answer may be stale**, without any bound if the replica is cut off. A restart after [`Replica::stop`]
     /// finds the last state. After a crash, the answer may go back to that of a moment earlier, until a leader has
-    /// confirmed the end of the log. Use [`Replica::query`] where that matters.
+    /// confirmed the end of the log. Use [`Replica::query`] where that matters. An observer that restarts during its
+    /// first catch-up answers from the part that it has.
     ///
     /// # Errors
     /// [`ErrorKind::Unavailable`] if the directory is new and has neither founded the cluster nor caught up with it, or

@@ -2,6 +2,10 @@
 //! and the history of the calls must be linearizable.
 //!
 //! A client is a task in the process of its node, as in a real program. After a crash, it repeats its unanswered call.
+//!
+//! In the full tier, one node and three replicas each pass every single deviation, and 50 random runs with up
+//! to nine. The quick tier gives three replicas only a few random runs. Further random runs replace a lost
+//! disk.
 
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 

@@ -59,7 +59,7 @@ pub(super) const GUIDES: [Guide; 10] = [
     Guide { name: "oldest-tokio/async-threads", has_oldest_tokio: true, ..ASYNC_THREADS },
     Guide {
         continues: Some("docs/check/tutorial.md"),
-        ..Guide::new("runtime", "docs/libraries/runtime.md", &[Outcome::Succeeds])
+        ..Guide::new("runtime", "docs/libraries/replicas.md", &[Outcome::Succeeds])
     },
     Guide::new("tla", "docs/check/tla.md", &[Outcome::Finds("Blocks does not allow `Allocate(c2, 1)")]),
     Guide::new("paxos", "docs/libraries/paxos.md", &[Outcome::Builds]),

@@ -3,6 +3,17 @@
 //!
 //! Only what exceeds the noise of the samples counts, so equal hosts are picked by their loads alone. A handicap also
 //! hides a recovery. So after a pause, a host with errors is *on trial*: it gets its share until its next error.
+//!
+//! * **Errors.** The usual error rate is measured on all hosts, but only on attempts that follow a success
+//!   there, so broken hosts do not excuse each other. If a host has more than four recent errors beyond that
+//!   rate, each of them adds one request, up to 256. By default, a connection that is refused quickly costs
+//!   nothing.
+//! * **Latency.** Under `Policy::ADAPTIVE`, a host that takes *n* times as long as the median adds *n* − 1
+//!   requests, up to four.
+//! * **Trials** begin 1 to 24 ticks after the last error, and sooner under load. A 4xx status other than 429
+//!   does not end one, because it may be the right answer.
+//!
+//! Policies that ignore loads have no handicaps.
 
 use crate::balance::ending::Ending;
 use crate::balance::message::{Ejection, HostId, Strategy};

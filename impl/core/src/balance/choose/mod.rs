@@ -61,6 +61,11 @@ impl Discipline for Sound {
 /// Creates a balancer without hosts, and returns its publisher and first picker. Clone the picker for each
 /// thread.
 ///
+/// Without a `Dispatcher`, the latencies and failure rates of hosts are not compared. `Policy::ADAPTIVE` then
+/// behaves like `LeastRequests`, and `Ejection::OUTLIERS` means five consecutive failures. The publisher
+/// ejects a host only in `tick` or `eject_failing`. A host that has reached the threshold since the previous
+/// call is ejected even if its later requests succeeded.
+///
 /// # Errors
 /// If the configuration is invalid.
 pub fn open(config: Config) -> Result<(Publisher, Picker), Invalid> {

@@ -1,4 +1,8 @@
 //! Scripted runs of whole clusters in virtual time, in which minutes of waiting cost nothing.
+//!
+//! They test upgrades, slow links, and the rules for when a disk gets a vote. No search or property test
+//! covers `may_found`, bootstrapping from an export, `query_local` or the leader in `Status`. Only these runs
+//! guard those rules in full, and plain `cargo test` omits them.
 
 mod founding;
 mod histories;

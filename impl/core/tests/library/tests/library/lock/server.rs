@@ -1,4 +1,7 @@
 //! A small server for the lock client. Unlike `Node`, it also has native locks, and its log is in the test's hands.
+//!
+//! The property tests in `lock_properties` run both kinds of lock against it, with up to five clients, while
+//! connections break, servers lag and restart, and sessions expire.
 
 use quorate_core::lock::{
     Answer, Caller, Command, Entry, Error, Operations, Output, ReadRequest, Service, ServiceEvent,
