@@ -1,4 +1,8 @@
 //! Writes with slow syncs beside ZooKeeper, and four kinds of failover beside the `quorated` that `QUORATE_BASELINE` names.
+//!
+//! Each run has three servers, with one writing client at each. With every sync delayed, it counts the writes
+//! and times the opening of a session. A failover follows SIGKILL, SIGSTOP, a hung disk, or a *black hole*, in
+//! which the leader's packets are dropped. It lasts until a client has written under a new leader.
 
 use crate::cluster::SERVERS;
 use crate::system::{Addresses, System, quorated};
