@@ -1,7 +1,7 @@
 //! Checks of [`quorate_core::node::Node`], the machine that `quorated` runs.
 //!
 //! A history executes the chosen entries, judges every reply by them, and maps each step to the actions of the node's models.
-//! `docs/assurance/node.md` lists the scopes and the properties.
+//! This package's `README.md` describes the scopes, the random runs and their limits.
 //!
 //! The registry's blocking queries and health checks are checked here, in `agent/`, and so are the membership changes of
 //! Paxos, in `members/`. Two packages build on this world: `checks/lock` checks the lock, and `checks/server` all protocols at once.

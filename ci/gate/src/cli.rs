@@ -55,7 +55,7 @@ pub(crate) enum Command {
         #[arg(long)]
         http: bool,
     },
-    /// Measure which lines and branches of the core the checks of plain `cargo test` execute, and write the table into docs/assurance/overview.md.
+    /// Measure which lines and branches of the core the checks of plain `cargo test` execute, and write the table into docs/assurance/checked.md.
     Coverage {
         /// Report the last measurement again, if the core has not changed since.
         #[arg(long)]

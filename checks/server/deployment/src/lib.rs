@@ -1,5 +1,5 @@
 //! Timed runs of `quorated` as it is deployed: three or five servers, two hosts with agents, two lock clients, and clients of
-//! both protocols, all with the default settings. `docs/assurance/availability.md` describes the properties.
+//! both protocols, all with the default settings. This package's `README.md` describes the properties.
 //!
 //! | file | what it holds |
 //! |---|---|

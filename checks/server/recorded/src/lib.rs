@@ -11,7 +11,10 @@
 //! | `tree.rs`, `versions.rs` | the model of the tree, and its past states |
 //! | `clients.rs` | requests and replies |
 //!
-//! To test this crate, run `cargo test --workspace --test server chaos::` in the repository.
+//! To test this crate, run `cargo test --workspace --test server chaos::` in the repository. It validates runs with
+//! kills, pauses, partitions and membership changes. The deep CI step `shell-defects` shows that validation detects three
+//! planted defects: a vote that is sent before its sync, a recovery that ignores the end of the log, and a stale cached
+//! list of a znode's children.
 //!
 //! # Events
 //!

@@ -1,5 +1,5 @@
 //! Measures which lines and branches of the shipped core the checks of plain `cargo test` execute.
-//! docs/contributing/coverage.md has the method.
+//! docs/contributing/testing.md has the method.
 //!
 //! | module | job |
 //! |---|---|
@@ -25,7 +25,7 @@ use tools::Tools;
 /// The measured source.
 const CORE: &str = "impl/core/src/";
 
-const PAGE: &str = "docs/assurance/overview.md";
+const PAGE: &str = "docs/assurance/checked.md";
 const REPORT: &str = "target/quorate/coverage.md";
 
 /// The command `coverage`.

@@ -69,11 +69,11 @@ fn the_manual_may_not_claim_more_than_is_measured() {
     assert_eq!(losses("60.0", "61.0"), "");
     assert!(
         losses("60.0", "61.1")
-            .contains("60 % of the lines of lock, but docs/assurance/overview.md says 61.1 %")
+            .contains("60 % of the lines of lock, but docs/assurance/checked.md says 61.1 %")
     );
     assert!(losses("50.0", "52.0").contains("50 % of the branches of lock"));
     assert!(
-        report::losses("no table", &table)[0].contains("overview.md has no figure for the lines of Paxos")
+        report::losses("no table", &table)[0].contains("checked.md has no figure for the lines of Paxos")
     );
     assert!(report::losses(&table, &report::table(&coverage()))[0].contains("the measurement has no figure"));
 }

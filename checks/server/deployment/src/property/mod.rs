@@ -1,4 +1,4 @@
-//! The properties of availability. `docs/assurance/availability.md` explains their terms.
+//! The properties of availability. The package's `README.md` explains their terms.
 
 mod disk_space;
 
