@@ -2,7 +2,7 @@
 //!
 //! Each crate has a folder with the same files: `server` drives one node according to its documentation,
 //! `system` connects the nodes by a network and limits events by budgets, `claims` has the properties, and
-//! `scopes` the searches and random runs. `docs/assurance/findings.md` reports the results, and `docs/check/existing-code.md`
+//! `scopes` the searches and random runs. `tests/README.md` reports the results, and `docs/check/existing-code.md`
 //! explains how to check another version of a crate.
 //!
 //! | crate | content |

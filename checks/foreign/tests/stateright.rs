@@ -9,7 +9,7 @@ use stateright::{Checker, Model, Property};
 fn changed(finding: &str, what: &str) -> String {
     format!(
         "finding {finding}: {what}. stateright behaves differently from the version in the report. Read its entry in \
-         docs/assurance/findings.md, then change the entry and this test"
+         checks/foreign/tests/README.md, then change the entry and this test"
     )
 }
 

@@ -1,4 +1,4 @@
-//! One test for each defect found in a published crate, with the minimal run reported in `docs/assurance/findings.md`.
+//! One test for each defect found in a published crate, with the minimal run reported in `checks/foreign/tests/README.md`.
 //!
 //! A test fails, with an explanation, when a new version behaves differently.
 

@@ -72,6 +72,6 @@ impl<F: Foreign> Run<F> {
 pub(crate) fn changed(finding: &str, what: &str) -> String {
     format!(
         "finding {finding}: {what}. The crate behaves differently from the version in the report. Read its entry in \
-         docs/assurance/findings.md, then change the entry, this test, and what the check in scopes.rs expects"
+         checks/foreign/tests/README.md, then change the entry, this test, and what the check in scopes.rs expects"
     )
 }

@@ -1,4 +1,4 @@
-//! Searches the sans-IO core of iroh-gossip. `docs/assurance/findings.md` explains the violations that these tests expect.
+//! Searches the sans-IO core of iroh-gossip. The workspace's `README.md` explains the violations that these tests expect.
 
 mod peer;
 mod swarm;
