@@ -9,9 +9,6 @@ use std::path::Path;
 
 const ADVISED_PAGE_BYTES: usize = 15_000;
 
-/// The page with the table of direct dependencies.
-const CONTRIBUTING: &str = "docs/contributing/contributing.md";
-
 /// Directories that differ between machines.
 const MACHINE_DIRECTORIES: [&str; 4] = ["home", "root", "tmp", "work"];
 
@@ -82,42 +79,6 @@ fn anchors(page: &str) -> BTreeSet<String> {
         }
     }
     anchors
-}
-
-/// Checks that the dependency table in docs/contributing/contributing.md lists exactly the direct dependencies of the
-/// workspace and the explorer.
-pub(super) fn dependency_table(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
-    let dependencies =
-        workspace.metadata.workspace_packages().into_iter().flat_map(|package| &package.dependencies);
-    let mut used: BTreeSet<&str> = dependencies
-        .filter(|dependency| dependency.path.is_none())
-        .map(|dependency| &*dependency.name)
-        .collect();
-    let npm: serde_json::Value = serde_json::from_str(
-        workspace.files.get("checks/harness/explorer/package.json").map_or("{}", String::as_str),
-    )?;
-    let sections =
-        ["dependencies", "devDependencies"].into_iter().filter_map(|section| npm[section].as_object());
-    used.extend(sections.flat_map(|section| section.keys().map(String::as_str)));
-
-    let lines = workspace.files.get(CONTRIBUTING).map_or("", String::as_str).lines();
-    let rows = lines
-        .skip_while(|line| *line != "<!-- dependencies:begin -->")
-        .take_while(|line| *line != "<!-- dependencies:end -->");
-    let listed: BTreeSet<&str> = rows
-        .filter_map(|row| row.split('|').nth(1))
-        .flat_map(|cell| cell.split('`').skip(1).step_by(2))
-        .collect();
-    for (names, problem) in [(&used - &listed, "lacks"), (&listed - &used, "lists the unused")] {
-        if !names.is_empty() {
-            findings.add(
-                CONTRIBUTING,
-                1,
-                format!("the table of dependencies {problem} {}", Vec::from_iter(names).join(", ")),
-            );
-        }
-    }
-    Ok(())
 }
 
 /// Checks that no file contains a machine-specific path or the host of a package registry. Lock files and

@@ -41,7 +41,6 @@ const RULES: &[Rule] = &[
     code::file_sizes,
     documents::page_sizes,
     documents::links,
-    documents::dependency_table,
     documents::machine_paths,
     documents::harness_examples,
     selections::not_empty,

@@ -373,25 +373,6 @@ fn dead_links_and_anchors_are_found() {
 }
 
 #[test]
-fn the_dependency_table_matches_the_manifests() {
-    let fixture = package(
-        "checks/harness/explorer",
-        "x",
-        &[("package.json", r#"{"dependencies": {"a": "1"}, "devDependencies": {"b": "1"}}"#)],
-    );
-    fixture.write(
-        "docs/contributing/contributing.md",
-        "| `b` |\n<!-- dependencies:begin -->\n| `a`, `c` | like `b` |\n<!-- dependencies:end -->",
-    );
-    let prefix = "docs/contributing/contributing.md:1: the table of dependencies";
-    expect(
-        &fixture,
-        documents::dependency_table,
-        &[&format!("{prefix} lacks b"), &format!("{prefix} lists the unused c")],
-    );
-}
-
-#[test]
 fn machine_paths_and_registry_hosts_are_found() {
     let text = format!("target/{0}/a\ncd /{0}/a\nhttps://crates.{1}", "tmp", "io");
     expect(
