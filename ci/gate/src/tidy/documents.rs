@@ -7,7 +7,7 @@ use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-const ADVISED_PAGE_BYTES: usize = 15_000;
+const ADVISED_PAGE_BYTES: usize = 24_000;
 
 /// Directories that differ between machines.
 const MACHINE_DIRECTORIES: [&str; 4] = ["home", "root", "tmp", "work"];
