@@ -7,6 +7,7 @@ use quorate::test::complete;
 use quorate::world::{Clock, DiskFaults, Event};
 use std::time::Duration;
 
+#[expect(unreachable_pub, reason = "the listings are those of the manual")]
 mod seats {
     use quorate::prelude::*;
     include!("../../snippets/seats.rs");

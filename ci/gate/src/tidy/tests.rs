@@ -351,7 +351,7 @@ fn long_files_and_pages_get_advice_and_fail_nothing() {
         &[("src/a.rs", &short), ("src/b.ts", &long), ("tests/c.rs", &long), ("tests/d.rs", &long.repeat(2))],
     );
     expect(&fixture, code::file_sizes, &[]);
-    fixture.write("docs/a.md", &"a".repeat(15_000)).write("docs/b.md", &"b".repeat(15_001));
+    fixture.write("docs/a.md", &"a".repeat(24_000)).write("docs/b.md", &"b".repeat(24_001));
     expect(&fixture, documents::page_sizes, &[]);
 
     let advice = findings(&fixture.root, &[code::file_sizes, documents::page_sizes]).unwrap().advice;
