@@ -6,7 +6,7 @@
 //! |---|---|
 //! | nothing | criterion's measurements; `-- --test` runs each once |
 //! | `-- --brief` | the picks among 1,000 hosts |
-//! | `-- --summary` | the tables of `docs/reference/performance-http.md` |
+//! | `-- --summary` | the tables of `docs/reference/performance.md` |
 //! | `-- --scenarios` | the simulation of overload and faults on the same page |
 
 mod peer;

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | nothing | criterion's measurements; `-- --test` runs each once |
 //! | `-- --brief` | the figures of hand-overs |
-//! | `-- --summary` | the tables of `docs/reference/performance.md`, including memory per znode |
+//! | `-- --summary` | tables of the operations on the tree, with the memory per znode |
 
 mod cycles;
 mod timing;

@@ -51,9 +51,6 @@ pub(crate) enum Command {
         /// Measure first. Use an idle machine.
         #[arg(long)]
         measure: bool,
-        /// Write docs/reference/performance-http.md instead: Consul's API, the proxy and the balancer.
-        #[arg(long)]
-        http: bool,
     },
     /// Measure which lines and branches of the core the checks of plain `cargo test` execute, and write the table into docs/assurance/checked.md.
     Coverage {

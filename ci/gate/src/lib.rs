@@ -71,10 +71,7 @@ fn run(root: &Path, command: Command) -> Result<()> {
         Command::Draw(draw) => mutants::drawn::run(root, &draw),
         Command::Claims { checks, write } => mutants::claims::run(&Job::new(root, "claims"), &checks, write),
         Command::Pin { results } => gate::pin(root, results.as_deref()),
-        Command::Performance { measure, http } => {
-            let page = if http { docs::performance::HTTP } else { docs::performance::MAIN };
-            docs::performance::write(root, &page, measure)
-        }
+        Command::Performance { measure } => docs::performance::write(root, measure),
         Command::Coverage { resume, plain } => coverage::command(root, resume, !plain),
     }
 }

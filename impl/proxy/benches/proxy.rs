@@ -1,4 +1,4 @@
-//! The proxy beside HAProxy and nginx, on the same three backends. `docs/contributing/benchmarks.md` describes the method.
+//! The proxy beside HAProxy and nginx, on the same three backends. `docs/reference/performance.md` describes the method.
 //!
 //! With `--summary` it measures for about two minutes, and otherwise runs each part briefly.
 //! `QUORATE_PROGRAM` names another `quorated` to measure.

@@ -6,77 +6,51 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-/// A page whose figures are all from one run.
-pub(crate) struct Page {
-    name: &'static str,
-    /// The flags of the command that measures it.
-    flags: &'static str,
-    /// The name of each generated section, and the command that prints it.
-    benches: &'static [(&'static str, &'static str)],
-}
+const PAGE: &str = "docs/reference/performance.md";
 
-pub(crate) const MAIN: Page = Page {
-    name: "performance",
-    flags: "--measure",
-    benches: &[
-        ("shipped", "cargo bench --bench paxos --bench lock --bench balance -- --brief"),
-        ("server", "cargo bench --bench peers -- --summary"),
-        ("data", "cargo bench --bench peers -- --summary data"),
-        ("large", "cargo bench --bench peers -- --summary large"),
-        ("memory", "cargo bench --bench peers -- memory"),
-        ("engine", "cargo run --release --bin engine_peers"),
-        ("unreduced", "cargo run --release --bin engine_peers -- unreduced"),
-        ("liveness", "cargo run --release --bin engine_peers -- liveness"),
-        ("paxos", "cargo bench --bench paxos -- --summary"),
-        ("lock", "cargo bench --bench lock -- --summary"),
-    ],
-};
+/// The file that stores each bench's output, by section name. It is written only after all benches have
+/// succeeded, so all figures of the page are from one run.
+const SAVED: &str = "target/quorate/performance.json";
 
-pub(crate) const HTTP: Page = Page {
-    name: "performance-http",
-    flags: "--measure --http",
-    benches: &[
-        ("consul", "cargo bench --bench peers -- consul"),
-        ("proxy", "cargo bench --bench proxy -- --summary"),
-        ("balance", "cargo bench --bench balance -- --summary"),
-    ],
-};
+/// The name of each generated section, and the command that prints it.
+const BENCHES: &[(&str, &str)] = &[
+    ("shipped", "cargo bench --bench paxos --bench lock --bench balance -- --brief"),
+    ("paxos", "cargo bench --bench paxos -- --summary"),
+    ("balance", "cargo bench --bench balance -- --summary"),
+    ("server", "cargo bench --bench peers -- --summary"),
+    ("data", "cargo bench --bench peers -- --summary data"),
+    ("large", "cargo bench --bench peers -- --summary large"),
+    ("memory", "cargo bench --bench peers -- memory"),
+    ("consul", "cargo bench --bench peers -- consul"),
+    ("proxy", "cargo bench --bench proxy -- --summary"),
+    ("engine", "cargo run --release --bin engine_peers"),
+    ("unreduced", "cargo run --release --bin engine_peers -- unreduced"),
+    ("liveness", "cargo run --release --bin engine_peers -- liveness"),
+];
 
 /// The sections that show only one table of their bench, with the beginnings of the rows that they keep.
 const EXCERPTS: &[(&str, &[&str])] = &[
     ("shipped", &["paxos: ", "lock: ", "balance: "]),
     ("data", &["small tree: writes/s, 3 ", "contended lock", "large tree"]),
     ("paxos", &["quorate |", "omnipaxos |", "raft-rs |"]),
-    ("lock", &["1000 |", "1000000 |"]),
     ("balance", &["adaptive", "least requests |", "two choices |", "hash with", "`tower`", "publishing"]),
 ];
 
-impl Page {
-    fn path(&self) -> String {
-        format!("docs/reference/{}.md", self.name)
-    }
-
-    /// The file that stores each bench's output, by section name. It is written only after all benches have succeeded.
-    fn saved(&self) -> String {
-        format!("target/quorate/{}.json", self.name)
-    }
-}
-
 /// Writes the figures of the last measurement into the manual. If `measure` is set, runs the benches
 /// first.
-pub(crate) fn write(root: &Path, page: &Page, measure: bool) -> Result<()> {
+pub(crate) fn write(root: &Path, measure: bool) -> Result<()> {
     if measure {
-        run_benches(root, page, page.benches)?;
+        run_benches(root, BENCHES)?;
     }
-    let saved = fs::read_to_string(root.join(page.saved()));
+    let saved = fs::read_to_string(root.join(SAVED));
     let parts: BTreeMap<String, String> =
         serde_json::from_str(&saved.context("there is no measurement: use --measure")?)?;
-    super::replace(root, &page.path(), parts.iter().map(|(name, part)| (name.as_str(), part.as_str())))
+    super::replace(root, PAGE, parts.iter().map(|(name, part)| (name.as_str(), part.as_str())))
 }
 
-fn run_benches(root: &Path, page: &Page, benches: &[(&str, &str)]) -> Result<()> {
+fn run_benches(root: &Path, benches: &[(&str, &str)]) -> Result<()> {
     let mut job = Job::new(root, "performance");
-    let mut parts = BTreeMap::from([("setup", setup(&mut job, page.flags)?)]);
+    let mut parts = BTreeMap::from([("setup", setup(&mut job)?)]);
     for (name, command) in benches {
         print(command);
         let file = format!("target/quorate/gate/performance-{name}.md");
@@ -91,7 +65,7 @@ fn run_benches(root: &Path, page: &Page, benches: &[(&str, &str)]) -> Result<()>
         };
         parts.insert(name, format!("From `{command}`:\n\n{}", tables.trim()));
     }
-    Ok(fs::write(root.join(page.saved()), serde_json::to_string_pretty(&parts)?)?)
+    Ok(fs::write(root.join(SAVED), serde_json::to_string_pretty(&parts)?)?)
 }
 
 /// The header of the first table in `lines`, and the rows under that header that begin with one of `wanted`. The header
@@ -116,27 +90,22 @@ fn excerpt(lines: &[&str], wanted: &[&str]) -> String {
 }
 
 /// The sentence that names the command, the processor and the compiler.
-fn setup(job: &mut Job<'_>, flags: &str) -> Result<String> {
+fn setup(job: &mut Job<'_>) -> Result<String> {
     let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name")?.split_once(':'));
     let processor = model.map_or(std::env::consts::ARCH, |(_, name)| name.trim());
     let (cores, compiler) = (std::thread::available_parallelism()?, job.run("rustc --version")?);
     Ok(format!(
         "Processor: {processor}, {cores} cores. Compiler: {}.\n\
-         `cargo run --bin quorate-ci -- performance {flags}` measures again each table that begins with \"From\".",
+         `cargo run --bin quorate-ci -- performance --measure` measures again each table that begins with \"From\".",
         compiler.trim()
     ))
 }
 
 #[cfg(all(test, unix))]
 mod tests {
-    use super::{HTTP, MAIN, Page, excerpt, run_benches, write};
+    use super::{BENCHES, PAGE, excerpt, run_benches, write};
     use crate::fixture::{Fixture, assert_fails, repository};
-
-    #[test]
-    fn the_page_gets_the_figures_of_the_last_complete_run() {
-        [MAIN, HTTP].iter().for_each(measure_twice);
-    }
 
     #[test]
     fn an_excerpt_has_the_wanted_rows_of_the_first_table() {
@@ -151,24 +120,23 @@ mod tests {
         assert_eq!(excerpt(&lines, &["b"]), "| x |\n|---|\n| b 1 |\n| b 3 |");
     }
 
-    fn measure_twice(target: &Page) {
+    #[test]
+    fn the_page_gets_the_figures_of_the_last_complete_run() {
         let fixture = Fixture::new();
-        fixture.write(&target.path(), &std::fs::read_to_string(repository().join(target.path())).unwrap());
-        assert_fails(write(&fixture.root, target, false), "there is no measurement");
+        fixture.write(PAGE, &std::fs::read_to_string(repository().join(PAGE)).unwrap());
+        assert_fails(write(&fixture.root, false), "there is no measurement");
+
         let command = "(echo Compiling >&2; echo \"| p50 | $((6 * 7)) ns |\"; echo \"$PWD/plot.svg\")";
-        run_benches(
-            &fixture.root,
-            target,
-            &target.benches.iter().map(|(name, _)| (*name, command)).collect::<Vec<_>>(),
-        )
-        .unwrap();
+        let benches = Vec::from_iter(BENCHES.iter().map(|(name, _)| (*name, command)));
+        run_benches(&fixture.root, &benches).unwrap();
         assert_fails(
-            run_benches(&fixture.root, target, &[("engine", "echo partial"), ("paxos", "false")]),
+            run_benches(&fixture.root, &[("engine", "echo partial"), ("paxos", "false")]),
             "reproduce: false",
         );
-        write(&fixture.root, target, false).unwrap();
-        let page = fixture.read(&target.path());
-        assert_eq!(page.matches(":\n\n| p50 | 42 ns |\n<!--").count(), target.benches.len(), "{page}");
+
+        write(&fixture.root, false).unwrap();
+        let page = fixture.read(PAGE);
+        assert_eq!(page.matches(":\n\n| p50 | 42 ns |\n<!--").count(), BENCHES.len(), "{page}");
         assert!(page.contains("Compiler: rustc 1."), "{page}");
     }
 }

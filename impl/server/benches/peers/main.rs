@@ -9,14 +9,14 @@
 //! | `--summary large` | only its writes of 100 kB beside the large tree, in three minutes; without `--summary`, `quorated` alone |
 //! | `memory` | the memory of `quorated` while its values are rewritten and grow, in a minute |
 //! | `restart` | the table of growing trees, with a single snapshot cycle for each size |
-//! | `consul` | Consul's API beside three servers of Consul, for `docs/reference/performance-http.md`, in two minutes |
+//! | `consul` | Consul's API beside three servers of Consul, for `docs/reference/performance.md`, in two minutes |
 //! | `agents` | a host's agent beside Consul's, and 100 to 1,000 simulated agents, for `docs/server/consul.md`, in two minutes |
 //! | `changes` | the CPU time of a change at an agent with 100 or 1,000 services, beside Consul's, for `docs/server/consul.md` |
 //! | `stress` | slow syncs beside ZooKeeper, and four kinds of failover, in five minutes |
 //! | none | `quorated` alone with a smaller tree, in half a minute |
 //! | `--test` | every step with every system, too briefly to measure anything |
 //!
-//! The words `load`, `failover` and `scale` select parts. Progress goes to standard error. `docs/contributing/benchmarks.md` describes the method.
+//! The words `load`, `failover` and `scale` select parts. Progress goes to standard error. `docs/reference/performance.md` describes the method.
 //! `QUORATE_PROGRAM` names another `quorated` to measure.
 
 mod cluster;
