@@ -19,7 +19,8 @@ use std::fs;
 /// The files of the release. Its listings include some of them, and open others.
 const RELEASE: &str = "target/quorate/release/manual";
 
-const UPGRADING: &str = "docs/reference/upgrading.md";
+/// The page with the upgrade steps.
+const UPGRADING: &str = "CHANGELOG.md";
 
 /// Unpacks the release, and returns its pages that have a listing.
 pub(super) fn pages(job: &mut Job<'_>) -> Result<Vec<String>> {
