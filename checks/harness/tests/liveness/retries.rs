@@ -223,7 +223,7 @@ fn progress_must_not_depend_on_what_is_not_assumed() {
         let message = panic_of(|| quorate::test::complete(world));
         assert!(message.contains("acked: violated") && message.contains(why), "{message}");
     }
-    let message = panic_of(|| acknowledged(scope()).not_assuming("crash"));
+    let message = panic_of(|| acknowledged(scope()).not_assuming("crash").init_states());
     assert_eq!(message, "pair: crash is not among the kinds that are assumed fair: deliver, timer");
 }
 

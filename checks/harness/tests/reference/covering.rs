@@ -150,9 +150,13 @@ fn scope<G: Ghost<Tabled>>(drawn: &Drawn, reduced: bool, visited: &Visited) -> S
                 assert!(!is_rare(core_of(world) + 1, 100), "the planted panic");
                 true
             }),
-            Extra::NetworkClaim => claim.always(move |_, world| !is_single(world) || !is_rare(core_of(world), 3)),
+            Extra::NetworkClaim => {
+                claim.always(move |_, world| !is_single(world) || !is_rare(core_of(world), 3))
+            }
             Extra::HashesWorld => claim.always(move |_, world| !is_rare(fingerprint(world), 100)),
-            Extra::PrintsWorld => claim.always(move |_, world| !is_rare(format!("{world:?}").len() as u128, 40)),
+            Extra::PrintsWorld => {
+                claim.always(move |_, world| !is_rare(format!("{world:?}").len() as u128, 40))
+            }
             Extra::ComparesWorlds => claim.every_step(|step| step.before != step.after),
             Extra::LooksAhead => claim.always(move |model, world| {
                 let mut events = Vec::new();
@@ -196,7 +200,9 @@ impl Model for Disks {
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let (mut disks, mut sent) = *state;
         match action {
-            Action::Write(node, _) if fingerprint(&(state, node, self.salt)).is_multiple_of(12) => return None,
+            Action::Write(node, _) if fingerprint(&(state, node, self.salt)).is_multiple_of(12) => {
+                return None;
+            }
             Action::Write(node, write) => disks[node] = written(disks[node], write),
             Action::Wipe(node) => disks[node] = 0,
             Action::Send(message) => sent = Some(message),
@@ -295,7 +301,8 @@ fn summed_up<M: Spec>(report: &Report<M>, visited: &Visited) -> Searched {
 fn searched<G: Ghost<Tabled>>(drawn: &Drawn, reduced: bool, stop: Stop) -> Searched {
     let depth = (drawn.extra == Extra::DepthLimit).then_some(4);
     let states = Some(if reduced { 3 * MAX_STATES } else { MAX_STATES });
-    let options = Options { limits: Limits { states, depth, ..Limits::default() }, stop, ..Options::single() };
+    let options =
+        Options { limits: Limits { states, depth, ..Limits::default() }, stop, ..Options::single() };
 
     let visited = Visited::default();
     let model = Disks { salt: drawn.salt, visited: Arc::clone(&visited) };
@@ -328,13 +335,22 @@ fn agrees<G: Ghost<Tabled>>(drawn: &Drawn) -> Result<Option<Extra>, TestCaseErro
         return Ok(None);
     }
     prop_assert_eq!(&reduced.outcome.failures, &whole.outcome.failures);
-    prop_assert!(reduced.outcome == whole.outcome, "the searches reach different cores");
+    if reduced.has_covered {
+        prop_assert!(reduced.outcome == whole.outcome, "the searches reach different cores");
+    } else {
+        // An attempt that was given up has visited cores too.
+        prop_assert!(reduced.outcome.visited.is_superset(&whole.outcome.visited), "a core was missed");
+    }
 
     if drawn.stop == Stop::FirstViolation && drawn.extra != Extra::Panic {
         let shortest = |reduced| {
             let failures = searched::<G>(drawn, reduced, drawn.stop).outcome.failures;
             let lengths = failures.iter().filter(|failure| failure.contains("violat"));
-            lengths.filter_map(|failure| failure.split(|c: char| !c.is_ascii_digit()).find_map(|word| word.parse::<u32>().ok())).min()
+            lengths
+                .filter_map(|failure| {
+                    failure.split(|c: char| !c.is_ascii_digit()).find_map(|word| word.parse::<u32>().ok())
+                })
+                .min()
         };
         prop_assert_eq!(shortest(true), shortest(false), "the length of the first counterexample");
     }

@@ -108,7 +108,10 @@ fn the_verdict_names_the_reduction_and_no_count_depends_on_the_threads() {
     let [one, four] = [1, 4].map(|threads| search(&poll(6, 3), &Options { threads, ..Options::single() }));
     assert!(one.is_green() && has_covered(&one), "{one:?}");
     assert!(one.unique_states * 5 < whole.unique_states, "{one:?}");
-    assert_eq!((one.unique_states, one.transitions, one.depth), (four.unique_states, four.transitions, four.depth));
+    assert_eq!(
+        (one.unique_states, one.transitions, one.depth),
+        (four.unique_states, four.transitions, four.depth)
+    );
 }
 
 #[test]
@@ -133,7 +136,10 @@ fn a_counterexample_beyond_the_breadth_first_pass_is_shrunk_and_says_so() {
     let report = search(&poll(6, 3).claim(never_in_round_two), &Options { limits, ..Options::single() });
 
     assert_eq!(length(&report, "early"), Some(20), "{report:?}");
-    assert!(report.remarks.lines.contains(&"early: its run may not be the shortest".to_owned()), "{report:?}");
+    assert!(
+        report.remarks.lines.contains(&"early: its run may not be the shortest".to_owned()),
+        "{report:?}"
+    );
 }
 
 #[test]

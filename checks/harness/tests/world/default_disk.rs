@@ -101,7 +101,7 @@ fn a_scope_that_gets_its_crashes_by_struct_update_has_a_slow_disk() {
     let crashing = Scope { crashes: 2, ..calm.clone() };
     complete(calm);
 
-    assert_contains(&failure(|| complete(crashing.claim(unique))), "ticket 1 occurs twice");
+    assert_contains(&failure(|| complete(crashing)), "ticket 1 occurs twice");
 }
 
 #[test]
@@ -196,7 +196,7 @@ fn the_default_disk_has_exactly_the_states_of_a_slow_disk_within_the_bound() {
 #[test]
 #[should_panic(expected = "add `.slow_disk()` for one that may stall")]
 fn a_disk_that_stalls_must_be_slow_on_purpose() {
-    drop(scope(Variant::Correct).not_assuming("sync"));
+    scope(Variant::Correct).not_assuming("sync").init_states();
 }
 
 /// A scope with twelve requests, and a limit that only a search with atomic writes stays within.

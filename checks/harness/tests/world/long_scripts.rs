@@ -50,7 +50,7 @@ fn a_script_of_hundreds_of_requests_runs() {
 #[test]
 #[should_panic(expected = "a script can have at most 65535 requests, got 65536")]
 fn a_script_that_cannot_be_counted_is_refused() {
-    drop(World::of::<Echo>(1).requests(vec![(); 65_536]));
+    World::of::<Echo>(1).requests(vec![(); 65_536]).init_states();
 }
 
 #[test]

@@ -47,7 +47,10 @@ fn a_model_is_followed_after_any_other_method() {
 
     let unscripted = office().requests([]).clients(3, |_, requests| requests.push(1));
     assert_eq!(counts(&complete(unscripted.following(SEATS))), plain);
-    assert!(complete(office().clock(Clock::new(1, Duration::from_secs(1))).following(SEATS)).unique_states > states);
+    assert!(
+        complete(office().clock(Clock::new(1, Duration::from_secs(1))).following(SEATS)).unique_states
+            > states
+    );
 }
 
 #[test]
@@ -90,7 +93,9 @@ fn a_ghost_that_is_the_models_shadow_lets_claims_read_the_model() {
 fn what_was_added_before_the_ghost_still_takes_effect() {
     let crashes_lose_nothing = |claims: &mut Claims<Scope<BoxOffice>>| {
         claims
-            .every_step("kept", "a crash finds nothing unsynced", |step| step.before.node(NodeId(0)).unsynced().is_empty())
+            .every_step("kept", "a crash finds nothing unsynced", |step| {
+                step.before.node(NodeId(0)).unsynced().is_empty()
+            })
             .on(|step| step.seen().contains(&Observation::Crashed));
     };
     let scope = office().claim(crashes_lose_nothing).ghost::<Replies>().crashes(1);
@@ -99,7 +104,8 @@ fn what_was_added_before_the_ghost_still_takes_effect() {
     complete(scope.atomic_writes());
 
     let is_first = |world: &World<BoxOffice>| disk(world) < 2;
-    let bounded = office().requests([]).clients(9, |_, requests| requests.push(1)).bound("one seat", is_first);
+    let bounded =
+        office().requests([]).clients(9, |_, requests| requests.push(1)).bound("one seat", is_first);
     assert_eq!(complete(bounded.ghost::<Replies>()).unique_states, 2);
 
     let filtered = office().asking(move |world, _, _| is_first(world)).ghost::<Replies>();
@@ -110,7 +116,8 @@ fn what_was_added_before_the_ghost_still_takes_effect() {
 #[test]
 fn bounds_may_follow_a_filter_and_functions_may_capture() {
     let asked = NodeId(1);
-    let scope = World::of::<BoxOffice>(2).asking(move |_, id, _| id == asked).config(2).requests([1]).crashes(1);
+    let scope =
+        World::of::<BoxOffice>(2).asking(move |_, id, _| id == asked).config(2).requests([1]).crashes(1);
     let by_role = World::of::<BoxOffice>(2).config(2).requests([1]).crashes(1);
     let by_role = by_role.roles(move |_, id| Role { is_asked: id == asked, ..Role::REPLICA });
 

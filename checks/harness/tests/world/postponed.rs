@@ -114,7 +114,9 @@ fn an_interruption_ends_the_graph_and_the_report_keeps_the_earlier_search() {
     let flag = Arc::new(AtomicBool::new(false));
     INTERRUPT.set(Some((INPUTS, Arc::clone(&flag))));
 
-    let report = search(&endless(), &Options { interrupt: Some(flag), ..Options::single() });
+    // With a limit on the depth, the search builds the graph instead of skipping covered states.
+    let limits = Limits { depth: Some(1_000_000), ..Limits::default() };
+    let report = search(&endless(), &Options { limits, interrupt: Some(flag), ..Options::single() });
     assert_eq!(cut_at(&report), "interrupted");
     assert!(matches!(&report.findings[0].verdict, Verdict::Bounded { limit, .. } if limit == "interrupted"));
     assert!(report.transitions >= 20_000 && report.summary().contains("a limit was reached"), "{report:?}");

@@ -46,9 +46,9 @@ fn a_request_that_the_bound_excludes_is_reported_and_fails_the_search() {
 
 #[test]
 fn the_failure_names_the_first_unsent_request_and_counts_the_rest() {
-    let mut scope = world(true).clone();
+    let mut scope = world(true);
     scope.requests = vec![2, 1, 2, 1];
-    let report = search(&scope.claim(claims), &Options::single());
+    let report = search(&scope, &Options::single());
     let never = "request 1 of the script, 1, is never sent within the bound `one request`";
     assert_eq!(report.failures(), [format!("{never}, nor the 2 requests after it")]);
 }

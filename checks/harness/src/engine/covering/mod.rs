@@ -69,6 +69,9 @@ pub(crate) const COVERED: &str = "states skipped that one with more messages cov
 /// The greedy pass takes this many steps for each step of the breadth-first one.
 const GREEDY_SHARE: u64 = 8;
 
+/// The greedy pass waits while its runs are this many times as long as those of the breadth-first one.
+const GREEDY_LEAD: usize = 12;
+
 /// A pass expands this many states between two looks at the limits.
 const SLICE: usize = 64;
 
@@ -136,7 +139,8 @@ impl<'m> Search<'_, 'm> {
     fn run(&mut self, control: &Control<'_>) -> Ended<Erased<'m>> {
         let max_states = self.options.limits.states.unwrap_or(u64::MAX);
         loop {
-            let wants_greedy = self.greedy.can_go_on(max_states) && !self.may_stop();
+            let wants_greedy =
+                self.greedy.can_go_on(max_states) && !self.is_greedy_astray() && !self.may_stop();
             let can_broad = self.broad.can_go_on(max_states);
 
             let is_final = self.greedy.is_complete() || self.greedy.panic.is_some() || self.may_stop();
@@ -169,6 +173,11 @@ impl<'m> Search<'_, 'm> {
             let limit = control.reason().unwrap_or_else(|| plural(max_states, "state"));
             Ended::Bounded { limit, frontier: self.main_pass().open() }
         }
+    }
+
+    /// Whether the greedy pass may be on an endless run, whose states grow and cost more with each step.
+    fn is_greedy_astray(&self) -> bool {
+        self.greedy.levels.len() > GREEDY_LEAD * self.broad.levels.len().max(GREEDY_LEAD)
     }
 
     fn is_goal(&self, claim: usize) -> bool {
