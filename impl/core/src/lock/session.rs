@@ -59,6 +59,13 @@ impl Tree {
         Output::Done
     }
 
+    pub(crate) fn erase_passwords(&mut self) {
+        let ids: Vec<SessionId> = self.sessions.iter().map(|(id, _)| *id).collect();
+        for id in ids {
+            self.sessions.update(&id, |session| session.password = Password::default());
+        }
+    }
+
     /// Starts a leader term. A term that is not newer than the current one has no effect.
     pub(super) fn lead(&mut self, reign: u64, leader: NodeId) -> Output {
         if reign <= self.reign {

@@ -53,6 +53,12 @@ impl AclEntry {
         Some(Grant { to, permissions: self.permissions })
     }
 
+    /// Whether a stored entry holds the digest of a password.
+    #[doc(hidden)]
+    pub fn is_password_digest(grant: &Grant) -> bool {
+        matches!(&grant.to, Holder::Digest(id) if untagged(id).is_none() && id.contains(':'))
+    }
+
     /// Converts a stored entry to the form that clients see. If `is_masked`, a password digest is replaced by
     /// `x`, because a digest allows the password to be guessed offline.
     pub(super) fn of(grant: &Grant, is_masked: bool) -> AclEntry {

@@ -171,6 +171,12 @@ impl State {
     pub fn from_snapshot(snapshot: &Snapshot<Chunk>) -> Option<State> {
         State::restore(snapshot)
     }
+
+    /// Replaces the password of every session by zeros. A backup needs none, because a [`Seed`] has no sessions.
+    #[doc(hidden)]
+    pub fn erase_passwords(&mut self) {
+        self.tree.erase_passwords();
+    }
 }
 
 impl AclEntry {

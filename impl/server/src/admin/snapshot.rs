@@ -12,8 +12,10 @@ use axum::response::IntoResponse;
 use axum::{Router, extract::State, routing::get};
 use bytes::Bytes;
 use hyper::body::{Body, Frame};
-use quorate_core::node::{ClientRequest, ConnectRequest, ConnectResponse, Message};
-use quorate_machine::Connection;
+use quorate_core::catalog::{Check, Definition, Query};
+use quorate_core::lock::{self, Grant, Holder, Permissions};
+use quorate_core::node::{self, AclEntry, ClientRequest, ConnectRequest, ConnectResponse, Message};
+use quorate_machine::{Connection, Replicated};
 use std::io;
 use std::path::Path;
 use std::pin::Pin;
@@ -22,7 +24,7 @@ use std::time::{Duration, SystemTime};
 
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(30);
 
-const PROTECTED: &str = "some znodes are not readable by everybody, so a backup needs the admin token. Put a token into a file, \
+const NEEDS_TOKEN: &str = "so a backup needs the admin token. Put a token into a file, \
     start the server with --admin-token-file FILE, and pass --token-file FILE to this command";
 
 pub(super) fn routes(access: Access) -> Router<Handle> {
@@ -39,21 +41,50 @@ async fn stream_backup(engine: Handle, uri: Uri, has_token: bool) -> Reply {
         confirm_up_to_date(&engine).await?;
     }
 
-    let state = match engine.state().await {
+    let mut state = match engine.state().await {
         Some(state) if state.applied().0 > 0 => state,
         _ => return Err(ApiError::unavailable("this server has no data")),
     };
 
-    // The schemes `digest` and `ip` need no setting, so only a backup's own state shows whether it is protected.
-    if !has_token && !state.skips_acl() && !state.tree().nodes().all(|(_, node)| is_public(node)) {
-        return Err(ApiError::new(StatusCode::FORBIDDEN, PROTECTED));
+    // Secrets need no setting, so only a backup's own state shows whether it has any.
+    if !has_token && let Some(secret) = find_secret(&state) {
+        return Err(ApiError::new(StatusCode::FORBIDDEN, format!("{secret}, {NEEDS_TOKEN}")));
     }
+    state.erase_passwords();
 
     let unix_time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
     let generation = engine.links().generation();
     let pieces = Backup { unix_time, server: engine.status().id, is_stale, generation, state }.encode();
     let body = axum::body::Body::new(Pieces { pieces, must_yield: false });
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], body).into_response())
+}
+
+/// Describes a part of the state that a restore needs, and that no client without credentials can read.
+fn find_secret(state: &node::State) -> Option<&'static str> {
+    let nodes = || state.tree().nodes().filter(|_| !state.skips_acl()).map(|(_, node)| node);
+    if !nodes().all(is_public) {
+        return Some("some znodes are not readable by everybody");
+    }
+    if nodes().any(hides_a_digest) {
+        return Some("some access lists hold the digests of passwords");
+    }
+
+    let checks = state.catalog().query(&Query::Checks).checks;
+    let has_credentials = checks.iter().any(|(_, check)| hides_credentials(check));
+    has_credentials.then_some("some health checks send headers, a body or a password")
+}
+
+/// Only a caller with the permission `ADMIN` sees the digests in an access list.
+fn hides_a_digest(node: &lock::Node) -> bool {
+    let shows_all =
+        |grant: &Grant| grant.to == Holder::Anyone && grant.permissions.0 & Permissions::ADMIN.0 != 0;
+    node.acl.iter().any(AclEntry::is_password_digest) && !node.acl.iter().any(shows_all)
+}
+
+/// Consul's API does not show the definition of a check that a server runs.
+fn hides_credentials(check: &Check) -> bool {
+    let Definition { headers, body, http, .. } = &*check.definition;
+    check.defined.is_some() && (!headers.is_empty() || !body.is_empty() || http.contains('@'))
 }
 
 /// Fails unless this server executes every acknowledged write within [`QUORUM_TIMEOUT`].

@@ -12,7 +12,8 @@ use std::time::SystemTime;
 pub(crate) fn save(data_dir: &Path, path: &Path) -> Result<String> {
     let mut output = Output::create(path)?;
     let (identity, durable) = Storage::read(data_dir)?;
-    let Replayed { state, unconfirmed, left_out } = replay(&durable)?;
+    let Replayed { mut state, unconfirmed, left_out } = replay(&durable)?;
+    state.erase_passwords();
     let fault = durable.fault();
     drop(durable);
     if state.applied().0 == 0 {

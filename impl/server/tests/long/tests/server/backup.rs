@@ -76,7 +76,7 @@ fn a_backup_of_protected_znodes_needs_the_admin_token() {
     owner.ok(Operation::Auth { scheme: "digest", credentials: Some(b"owner:password") });
     owner.ok(create("/secret", b"classified", PERSISTENT));
 
-    let readable = [acl(31, "auth", ""), acl(1, "world", "anyone")].concat();
+    let readable = [acl(31, "ip", "127.0.0.1"), acl(1, "world", "anyone")].concat();
     let writable = [acl(31, "auth", ""), acl(30, "world", "anyone")].concat();
     for (acl, is_public) in [(readable, true), (writable, false), (acl(31, "auth", ""), false)] {
         owner.ok(Operation::SetAcl { path: "/secret", acl, version: -1 });
@@ -98,6 +98,60 @@ fn a_backup_of_protected_znodes_needs_the_admin_token() {
     server.start();
     assert_fails(save(server, "file"), "the admin token is required");
     save(server, "file --token-file token").unwrap();
+}
+
+#[test]
+fn a_backup_has_no_password_of_a_session() {
+    let server = &mut Cluster::start(1)[0];
+    let mut client = Client::connect(server.zk_addr());
+    client.ok(create("/lock", b"", EPHEMERAL));
+    let password = client.session.password.clone();
+    let has_password = |bytes: &[u8]| bytes.windows(password.len()).any(|window| *window == password[..]);
+
+    let summary = save(server, "online").unwrap();
+    assert!(summary.contains("\nsessions: 1\n"), "{summary}");
+    Client::connect_with(server.zk_addr(), &client.resumption()).ok(exists("/lock"));
+
+    server.kill();
+    assert!(files(&server.data_dir()).values().any(|bytes| has_password(bytes)));
+    quorated(server.dir(), &format!("snapshot save offline --data-dir {}", server.data_dir().display()))
+        .unwrap();
+    for name in ["online", "offline"] {
+        assert!(!has_password(&fs::read(server.dir().join(name)).unwrap()), "the {name} backup has it");
+    }
+}
+
+#[test]
+fn a_backup_of_credentials_that_clients_cannot_read_needs_the_admin_token() {
+    let server = &Cluster::start(1)[0];
+    let mut owner = Client::connect(server.zk_addr());
+    owner.ok(Operation::Auth { scheme: "digest", credentials: Some(b"owner:password") });
+    owner.ok(create("/readable", b"", PERSISTENT));
+
+    let mut allow_anyone = |permissions| {
+        let acl = [acl(31, "auth", ""), acl(permissions, "world", "anyone")].concat();
+        owner.ok(Operation::SetAcl { path: "/readable", acl, version: -1 });
+    };
+    allow_anyone(1);
+    assert_fails(save(server, "masked"), "the digests of passwords");
+    allow_anyone(17);
+    save(server, "unmasked").unwrap();
+
+    let mut rest = Rest::new(server.http_addr());
+    let address = server.http_addr();
+    let url = format!("http://{address}/healthz");
+    for mut check in [
+        json!({"HTTP": url, "Header": {"Authorization": ["Bearer secret"]}}),
+        json!({"HTTP": url, "Method": "POST", "Body": "secret"}),
+        json!({"HTTP": format!("http://user:secret@{address}/healthz")}),
+    ] {
+        check["Name"] = json!("probe");
+        check["Interval"] = json!("1h");
+        rest.put("agent/check/register", check);
+        assert_fails(save(server, "hidden"), "some health checks");
+    }
+    rest.put("agent/check/register", json!({"Name": "probe", "HTTP": url, "Interval": "1h"}));
+    save(server, "plain").unwrap();
 }
 
 #[test]
