@@ -229,6 +229,10 @@ impl Node {
         let incoming = if self.is_receiving() { self.needed_bytes() } else { 0 };
         let fits = weight + incoming + self.config.disk_floor_bytes() <= space.free;
         if !fits {
+            // After a sudden fill, the reserves of the other voters may still hold a command that has its number.
+            if self.room.capacity.is_some_and(|capacity| weight / 2 <= capacity.delete) {
+                self.hand_over_for_room();
+            }
             self.starve();
         }
         fits

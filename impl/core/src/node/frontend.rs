@@ -362,22 +362,20 @@ impl Node {
         self.forget(connection);
     }
 
-    /// Handles a disconnect by the client. If the client's last queued request closes the session, the
-    /// connection's state is kept, so that the queued requests are still executed.
+    /// Handles a disconnect by the client. If its request to close the session is still queued, or waits for disk
+    /// space, the connection's state is kept, so that the requests before that one are still executed.
     pub(super) fn client_disconnected(&mut self, connection: Connection) {
         let last = self.frontend.clients.get(&connection).and_then(|client| client.held.back());
-        if !matches!(last, Some((_, ClientRequest::Close))) {
+        let is_close_held = matches!(last, Some((_, ClientRequest::Close)));
+        if !is_close_held && !self.proposer.has_waiting_close(connection) {
             self.forget(connection);
         }
     }
 
-    /// Removes the state of a connection. Its commands that are already proposed still execute, except a handshake or
-    /// a catalog transaction that still waits for disk space.
+    /// Removes the state of a connection. Its commands that have a sequence number still execute.
     fn forget(&mut self, connection: Connection) {
-        // The writes of a session need no such care, because they fail once its client has reconnected.
-        if self.frontend.clients.get(&connection).is_none_or(|client| client.caller().is_none()) {
-            self.proposer.withdraw(connection);
-        }
+        // Nobody could be told that a waiting write is refused, so the next one would leave a gap in the client's order.
+        self.proposer.withdraw(connection);
 
         if let Some(client) = self.frontend.clients.remove(&connection)
             && let Some(caller) = client.caller()

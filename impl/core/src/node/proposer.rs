@@ -119,9 +119,13 @@ impl Proposer {
         self.waiting.pop_front();
     }
 
-    /// Drops the waiting commands of a connection.
+    /// Drops the waiting commands of a connection, except the close of its session, which releases its locks.
     pub(super) fn withdraw(&mut self, connection: Connection) {
-        self.waiting.retain(|(sender, _)| *sender != connection);
+        self.waiting.retain(|(sender, command)| *sender != connection || is_close(command));
+    }
+
+    pub(super) fn has_waiting_close(&self, connection: Connection) -> bool {
+        self.waiting.iter().any(|(sender, command)| *sender == connection && is_close(command))
     }
 
     /// The weight of the command that must execute before any other of this node; 0 if there is none.
@@ -212,4 +216,8 @@ impl Proposer {
             self.rewind();
         }
     }
+}
+
+fn is_close(command: &Command) -> bool {
+    matches!(command, Command::Close { .. })
 }

@@ -16,7 +16,7 @@ use super::Node;
 use super::disk_space::{DiskSpace, SpaceReport};
 use super::message::Peer;
 use crate::paxos::{self, ReplicaRole};
-use quorate_machine::{Effects, NodeId};
+use quorate_machine::{Effects, NodeId, Weigh};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -191,8 +191,11 @@ impl Node {
             self.room.capacity = is_known.then_some(Capacity { write, delete });
         }
 
-        // A command that has its number already may take all of the space, which is twice the capacity.
-        let next = DELETE_BYTES.max(self.proposer.oldest_weight() / 2);
+        // A delete waits behind this node's numbered commands, and behind the entries in the log. Each of those may take
+        // all of the space, which is twice the capacity.
+        let logged =
+            self.replica.durable().log.get(self.state.applied().0).map_or(0, |(_, value)| value.weight());
+        let next = DELETE_BYTES.max(self.proposer.oldest_weight().max(logged) / 2);
         self.room.is_blocked = self.room.capacity.is_some_and(|capacity| capacity.delete < next);
     }
 

@@ -44,10 +44,11 @@ pub(super) struct Disk {
 
 impl Disk {
     /// Starts the storage thread. Returns its queue, and the receiver of its results.
-    pub(super) fn spawn(storage: Storage, events: Option<EventFile>) -> io::Result<(Disk, Commits)> {
+    pub(super) fn spawn(mut storage: Storage, events: Option<EventFile>) -> io::Result<(Disk, Commits)> {
         let (queue, batches) = mpsc::channel();
         let (done, commits) = unbounded_channel();
         let clock = storage.clock();
+        storage.wait_when_full();
         thread::Builder::new()
             .name("storage".to_owned())
             .spawn(move || commit_all(storage, &batches, &done, events.as_ref()))?;

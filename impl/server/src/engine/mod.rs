@@ -36,7 +36,7 @@ use periods::Period;
 use quorate_core::catalog::Member;
 use quorate_core::node::timed::Timers;
 use quorate_core::node::{
-    self, CatalogRequest, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
+    self, CatalogRequest, DiskSpace, Durable, MembershipRequest, Message, Node, Probe, Request, Timer,
 };
 use quorate_machine::{Driver, NodeId, RequestId};
 use recorder::Recorder;
@@ -382,6 +382,15 @@ impl Engine {
         }
     }
 
+    /// A storage thread that waits for space measures nothing. The node must still refuse writes, and warn its peers.
+    fn report_exhausted_disk(&mut self) {
+        if self.outputs.status.waits_for_space
+            && let Some(space) = self.outputs.status.disk.space
+        {
+            self.request(Request::DiskSpace(DiskSpace::new(space.used, 0)));
+        }
+    }
+
     /// Delivers a peer's messages.
     fn receive(&mut self, from: NodeId, messages: Vec<Message>) {
         self.outputs.timers.before_messages();
@@ -407,6 +416,7 @@ impl Engine {
             self.outputs.links.observe(self.driver.machine());
             self.outputs.status.observe_members(&self.outputs.links);
             self.outputs.status.observe_disk(&self.outputs.disk.clock);
+            self.report_exhausted_disk();
             self.report.tick(&self.outputs.status, &self.handle.health(), self.outputs.now);
         }
     }

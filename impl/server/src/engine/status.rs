@@ -87,6 +87,8 @@ pub(crate) struct Status {
     /// The recent duration of one sync, and the age of an unfinished one.
     pub(super) sync_time: Duration,
     pub(super) pending_sync: Duration,
+    /// Whether a write waits for space on the disk.
+    pub(super) waits_for_space: bool,
     pub(crate) fsyncs: u64,
     pub(crate) written_bytes: u64,
     /// The newest snapshot covers the log up to this slot.
@@ -176,6 +178,7 @@ impl Status {
         let now = Instant::now();
         self.sync_time = clock.sync_time(now);
         self.pending_sync = clock.pending(now);
+        self.waits_for_space = clock.waits_for_space();
     }
 
     /// Copies the node's role, progress and sizes. It runs after every batch, and takes constant
@@ -214,6 +217,7 @@ impl Status {
         self.data_bytes = state.weight();
         self.quota = state.quota();
         self.disk = DiskStatus::of(node.id(), node);
+        self.disk.is_full |= self.waits_for_space;
         self.disk_limit = node.disk_limit();
         self.stored_bytes = state.stored_bytes();
         self.sessions = state.tree().session_count() as u64;

@@ -15,6 +15,7 @@ struct Times {
     pending_since: Option<Instant>,
     /// The start and the end of the last sync.
     last_sync: Option<(Instant, Instant)>,
+    waits_for_space: bool,
 }
 
 impl DiskClock {
@@ -34,6 +35,18 @@ impl DiskClock {
         let result = self.time(sync);
         self.times().last_sync = Some((start, Instant::now()));
         result
+    }
+
+    pub(super) fn wait_for_space<T>(&self, wait: impl FnOnce() -> T) -> T {
+        self.times().waits_for_space = true;
+        let result = wait();
+        self.times().waits_for_space = false;
+        result
+    }
+
+    /// Whether a write has found the disk full, even without the reserve, and is being repeated.
+    pub(crate) fn waits_for_space(&self) -> bool {
+        self.times().waits_for_space
     }
 
     /// The age of the unfinished write or sync; zero without one.

@@ -9,9 +9,14 @@ use std::cell::Cell;
 use std::fmt::Display;
 use std::io::{self, Read, SeekFrom};
 use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::Duration;
 
 /// Zeros are written a page at a time. A larger write gets a larger unit of the page cache, and each small batch then dirties all of it.
 const PAGE: usize = 4096;
+
+/// The pause before a call that has found the disk full is repeated.
+const FULL_RETRY: Duration = Duration::from_millis(100);
 
 /// The work that storage has done.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -30,6 +35,8 @@ pub(super) struct Disk {
     /// Whether a call has found the disk full since the last measurement.
     pub(super) was_full: Cell<bool>,
     pub(super) unfinished_snapshot: Cell<Need>,
+    /// Whether a call waits for space on a full disk, instead of failing.
+    pub(super) waits_when_full: bool,
 }
 
 /// Whether an unfinished snapshot may give its space to other writes.
@@ -80,6 +87,7 @@ impl Disk {
             clock: DiskClock::default(),
             was_full: Cell::new(false),
             unfinished_snapshot: Cell::new(Need::Needed),
+            waits_when_full: false,
         }
     }
 
@@ -129,6 +137,24 @@ impl Disk {
         }
     }
 
+    /// Repeats a call until another program has freed enough space for it. A sync must never be repeated.
+    fn until_it_fits<T>(&self, mut call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+        let mut result = call();
+        if !self.waits_when_full || !result.as_ref().is_err_and(is_full) {
+            return result;
+        }
+
+        tracing::error!(dir = %self.path.display(), "the disk is full, and the reserve is used up; waiting for space");
+        self.was_full.set(true);
+        self.clock.wait_for_space(|| {
+            while result.as_ref().is_err_and(is_full) {
+                thread::sleep(FULL_RETRY);
+                result = call();
+            }
+        });
+        result.inspect(|_| tracing::info!(dir = %self.path.display(), "the disk has space again"))
+    }
+
     fn free_space(&self) -> bool {
         self.directory.free_space()
             || (self.unfinished_snapshot.get() == Need::Expendable && self.drop_snapshot())
@@ -137,10 +163,10 @@ impl Disk {
     /// Creates an empty file, if need be with the reserve's inode.
     fn create_file(&self, name: impl Display) -> Result<Box<dyn File>, StorageError> {
         let create = || self.directory.create(&name.to_string());
-        let file = match self.with_reserve(create) {
+        let file = self.until_it_fits(|| match self.with_reserve(create) {
             Err(error) if is_full(&error) && self.directory.remove(RESERVE).is_ok() => create(),
             file => file,
-        };
+        });
         self.with_context(&name, "create the file", file)
     }
 
@@ -249,11 +275,13 @@ impl Disk {
         bytes: &[u8],
     ) -> Result<(), StorageError> {
         self.stats.bytes_written += bytes.len() as u64;
-        self.with_context(
-            file.name,
-            "write",
-            self.clock.time(|| self.with_reserve(|| file.file.write_at(offset, bytes))),
-        )
+        let is_snapshot = file.header.kind == Kind::Snapshot;
+        let result = self.until_it_fits(|| {
+            let result = self.clock.time(|| self.with_reserve(|| file.file.write_at(offset, bytes)));
+            // The write may have dropped its own file, which nobody will read.
+            if is_snapshot && self.unfinished_snapshot.get() == Need::Dropped { Ok(()) } else { result }
+        });
+        self.with_context(file.name, "write", result)
     }
 
     /// Writes the batch, and empties its buffer.
@@ -306,11 +334,8 @@ impl Disk {
         self.sync(file)?;
         let from = file.name;
         let to = file.header.name();
-        self.with_context(
-            from,
-            "rename the file",
-            self.directory.rename(&from.to_string(), &to.to_string()),
-        )?;
+        let renamed = self.until_it_fits(|| self.directory.rename(&from.to_string(), &to.to_string()));
+        self.with_context(from, "rename the file", renamed)?;
         file.name = to;
         self.sync_directory()
     }

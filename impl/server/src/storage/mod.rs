@@ -281,6 +281,11 @@ impl Storage {
         self.disk.clock.clone()
     }
 
+    /// From now on, a write that finds no space blocks until there is some. [`DiskClock`] shows that to other threads.
+    pub(crate) fn wait_when_full(&mut self) {
+        self.disk.waits_when_full = true;
+    }
+
     /// The work done since [`Storage::open`] was called.
     pub(crate) fn stats(&self) -> Stats {
         self.disk.stats()
@@ -386,9 +391,9 @@ impl Storage {
         }
 
         partial.buffer.push(write);
-        let result = self.disk.append(&mut partial.file, &mut partial.buffer);
+        self.disk.append(&mut partial.file, &mut partial.buffer)?;
         if self.disk.unfinished_snapshot.get() != Need::Dropped {
-            return result;
+            return Ok(());
         }
 
         // The write was repeated in the emptied file. The reserve must get that space before another program does.

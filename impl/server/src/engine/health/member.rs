@@ -144,7 +144,7 @@ impl MemberHealth {
                     "low disk space: the volume is nearly full, and writes are refused once most disks are; free space on it"
                 }
                 Shortage::Inodes => {
-                    "low disk space: the volume has few inodes left, and the server stops if it cannot create a file; \
+                    "low disk space: the volume has few inodes left, and the server takes no writes if it cannot create a file; \
                      delete other files on it"
                 }
             };

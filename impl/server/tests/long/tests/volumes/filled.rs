@@ -2,11 +2,13 @@
 
 use crate::volume::{MIB, Site, Volume};
 use crate::{LARGE_BYTES, QUOTA_EXCEEDED};
-use quorate_server_fixtures::client::{Client, PERSISTENT, create, delete, set};
+use quorate_server_fixtures::client::{Client, PERSISTENT, create, delete, exists, set};
 use quorate_server_fixtures::cluster::{Server, wait_until};
 use quorate_server_fixtures::rest::Rest;
 use std::fs::File;
 use std::io::ErrorKind;
+use std::thread;
+use std::time::Duration;
 
 const WARNING: &str = "quorate_problem{cause=\"disk_space\"}";
 const NO_NODE: i32 = -101;
@@ -43,9 +45,12 @@ fn fill_all(site: &Site, left: u64) {
 fn fill_one(site: &Site, index: usize) {
     wait_until("the server to report its disk", || {
         site.volumes[index].fill();
-        let answer = site.cluster[index].get("/readyz");
-        answer.is_some_and(|(status, body)| status == 503 && body.contains("full disk"))
+        reports_full_disk(&site.cluster[index])
     });
+}
+
+fn reports_full_disk(server: &Server) -> bool {
+    server.get("/readyz").is_some_and(|(status, body)| status == 503 && body.contains("full disk"))
 }
 
 fn wait_until_writable(server: &Server) {
@@ -130,6 +135,53 @@ pub(crate) fn one_full_disk_blocks_nothing_and_its_failed_put_replaces_no_newer_
     wait_until_writable(&site.cluster[full]);
     assert_eq!(here.call("GET", "kv/key?raw", "").body, "newer");
     site.assert_all_run();
+}
+
+/// More is in flight than the reserve holds, so the servers may have to wait for space.
+pub(crate) fn a_fill_during_a_burst_stops_no_server_and_is_reported(mut site: Site) {
+    let mut observer = store_values(&site);
+    let servers = &site.cluster.servers;
+    let probes = Vec::from_iter(servers.iter().map(|server| Client::connect(server.zk_addr()).resumption()));
+
+    let clients = servers.iter().cycle().take(12).map(|server| Client::connect(server.zk_addr()));
+    let writers: Vec<_> = clients.map(|client| thread::spawn(|| overwrite_until_refused(client))).collect();
+    wait_until("the burst", || observer.ok(exists("/0")).stat().version > 20);
+
+    for (server, handshake) in servers.iter().zip(&probes) {
+        let commits_a_delete = || {
+            let mut client = Client::try_connect(server.zk_addr(), handshake).ok()?;
+            client.stream.get_ref().set_read_timeout(Some(Duration::from_secs(1))).unwrap();
+            (client.try_call(delete("/missing")).ok()?.error() == NO_NODE).then_some(())
+        };
+        wait_until("a server to report its disk, or to go on", || {
+            site.volumes.iter().for_each(Volume::fill);
+            let has_burst_ended = writers.iter().all(|writer| writer.is_finished());
+            reports_full_disk(server)
+                || ((has_burst_ended || servers.iter().any(reports_full_disk))
+                    && commits_a_delete().is_some())
+        });
+    }
+    site.assert_all_run();
+
+    site.volumes.iter().for_each(Volume::clear);
+    let confirmed = writers.into_iter().map(|writer| writer.join().unwrap()).max().unwrap();
+    site.cluster.servers.iter().for_each(wait_until_writable);
+    site.assert_all_run();
+
+    site.cluster.servers.iter_mut().for_each(Server::kill);
+    site.cluster.start_all();
+    for server in &site.cluster.servers {
+        assert!(Client::connect(server.zk_addr()).ok(exists("/0")).stat().version > confirmed);
+    }
+}
+
+/// Returns the last version that was confirmed. It also ends with the connection, and after 30 overwrites.
+fn overwrite_until_refused(mut client: Client) -> i32 {
+    let overwrite = |_| {
+        let answer = client.try_call(set("/0", &vec![1; LARGE_BYTES])).ok()?;
+        (answer.error() == 0).then(|| answer.stat().version)
+    };
+    (0..30).map_while(overwrite).last().unwrap_or(0)
 }
 
 pub(crate) fn a_full_follower_of_an_idle_cluster_lets_its_client_go(mut site: Site) {

@@ -17,11 +17,12 @@ const QUOTA_EXCEEDED: i32 = -125;
 /// A name, the sizes of the clusters, and the test.
 type Trial = (&'static str, &'static [usize], fn(Site));
 
-const TRIALS: [Trial; 7] = [
+const TRIALS: [Trial; 8] = [
     ("overwrites", &[1, 3], filled::overwrites_are_refused_while_deletes_and_elections_go_on),
     ("deletes", &[1, 3], filled::deletes_pass_a_write_that_does_not_fit),
     ("refused-put", &[1, 3], filled::a_refused_put_never_takes_effect),
     ("one-full", &[3], filled::one_full_disk_blocks_nothing_and_its_failed_put_replaces_no_newer_value),
+    ("sudden", &[1, 3], filled::a_fill_during_a_burst_stops_no_server_and_is_reported),
     ("idle", &[3], filled::a_full_follower_of_an_idle_cluster_lets_its_client_go),
     ("used-up", &[1], filled::a_server_is_unready_once_deletes_have_used_up_the_reserve),
     ("inodes", &[1], filled::a_lack_of_inodes_raises_the_warning),

@@ -4,7 +4,7 @@ use crate::node::cluster::{create_with, data, delete, set};
 use crate::node::fleet::Fleet;
 use crate::node::policy::{login, restart, restrict};
 use quorate_core::lock::{self, Lifetime};
-use quorate_core::node::{Body, ClientRequest, DiskSpace, FORMAT, Request};
+use quorate_core::node::{Body, ClientRequest, DiskSpace, FORMAT, Message, Request};
 use quorate_machine::NodeId;
 
 /// It has room for 15,000 bytes of data.
@@ -270,4 +270,74 @@ fn a_leader_hands_over_if_only_the_others_have_room_for_a_write() {
     fleet.run(10);
     assert!(matches!(fleet.replies(client)[..], [Body::Written(_)]));
     assert!(fleet.node(leader).is_disk_full(NodeId(leader)));
+}
+
+#[test]
+fn the_waiting_writes_of_a_closed_connection_never_take_effect() {
+    let mut fleet = filled_fleet([LARGE; 3]);
+    let (client, _) = fleet.connect(1);
+    measure(&mut fleet, [LARGE, 500, LARGE]);
+    fleet.send(client, set("/a", data(&[1; 9000])));
+    fleet.send(client, delete("/b"));
+    fleet.transmit(client, Message::Closed(client.on));
+
+    // The overwrite would now be refused unseen, and the delete would execute without it.
+    measure(&mut fleet, [RESERVE; 3]);
+    fleet.run(20);
+    assert_eq!(fleet.node(1).pending(), 0);
+    assert!(fleet.has(0, "/b"));
+}
+
+#[test]
+fn the_waiting_writes_before_a_close_execute_although_the_client_has_left() {
+    let mut fleet = filled_fleet([LARGE; 3]);
+    let (client, session) = fleet.connect(1);
+    measure(&mut fleet, [LARGE, 500, LARGE]);
+    fleet.send(client, delete("/b"));
+    fleet.send(client, ClientRequest::Close);
+    fleet.transmit(client, Message::Closed(client.on));
+    assert_eq!(fleet.node(1).pending(), 2);
+
+    measure(&mut fleet, [LARGE; 3]);
+    fleet.run(10);
+    assert!(!fleet.has(0, "/b"));
+    assert_eq!(fleet.node(0).state().session(session), None);
+}
+
+#[test]
+fn a_leader_reports_a_full_disk_while_its_next_entry_fits_on_no_majority() {
+    let mut fleet = filled_fleet([LARGE; 3]);
+    let NodeId(leader) = fleet.node(0).leader().unwrap();
+    let (client, _) = fleet.connect((leader + 1) % 3);
+
+    // The followers' disks fill just after the write has got its sequence number.
+    fleet.send(client, set("/a", data(&[1; 9000])));
+    measure(&mut fleet, [0, 1, 2].map(|node| if node == leader { LARGE } else { 5_000 }));
+    assert_eq!(fleet.replies(client), []);
+    assert!(fleet.node(leader).is_disk_full(NodeId(leader)));
+
+    measure(&mut fleet, [LARGE; 3]);
+    fleet.run(20);
+    assert_eq!(fleet.node((leader + 1) % 3).pending(), 0);
+    assert!(!fleet.node(leader).is_disk_full(NodeId(leader)));
+}
+
+#[test]
+fn a_leader_hands_over_if_a_numbered_write_fits_only_the_reserves_of_the_others() {
+    let mut fleet = filled_fleet([LARGE; 3]);
+    let NodeId(leader) = fleet.node(0).leader().unwrap();
+    let (client, _) = fleet.connect((leader + 1) % 3);
+
+    // The leader learns of the fill before the write arrives, and the client's node only after it has numbered it.
+    let free = [0, 1, 2].map(|node| if node == leader { 5_000 } else { RESERVE });
+    fleet.isolated = Some(client.node);
+    for node in [(leader + 2) % 3, leader] {
+        fleet.inner.ask(node, Request::DiskSpace(DiskSpace::new(20_000, free[usize::from(node)])));
+        fleet.settle();
+    }
+    fleet.isolated = None;
+    fleet.send(client, set("/a", data(&[1; 9000])));
+    measure(&mut fleet, free);
+    fleet.run(10);
+    assert!(matches!(fleet.replies(client)[..], [Body::Written(_)]));
 }

@@ -2,7 +2,7 @@
 
 use crate::forgetting::{rest, wait_for_metric};
 use crate::members::wait_for_list;
-use quorate_server_fixtures::client::{Client, PERSISTENT, create, delete, exists, set};
+use quorate_server_fixtures::client::{Client, PERSISTENT, create, delete, exists, get, set};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
 use quorate_server_fixtures::host::Host;
 use std::fs;
@@ -169,4 +169,31 @@ fn a_volume_that_another_program_fills_raises_the_warning() {
         wait_for_metric(&cluster[0], "quorate_problem{cause=\"disk_space\"}", warnings);
         rest(&cluster[0]).put("kv/served", "");
     }
+}
+
+#[test]
+fn a_write_that_meets_a_sudden_fill_waits_for_space_and_its_server_says_so() {
+    let host = Host::new();
+    host.set_volume(64 * MIB);
+    let mut cluster = Cluster::configure(1, 0, "");
+    start_on(&host, &mut cluster);
+    let server = &mut cluster[0];
+    let mut client = Client::connect(server.zk_addr());
+    client.ok(create("/kept", &VALUE, PERSISTENT));
+
+    // Not even the reserve frees anything. If a measurement comes first, the write is refused, and the seal of the log waits.
+    host.set_volume(0);
+    client.send(set("/kept", &VALUE.repeat(16)));
+    client.flush().unwrap();
+    server.wait_for_log("waiting for space");
+    server.wait_until_unready_with("full disk");
+
+    host.set_volume(64 * MIB);
+    server.wait_until_ready();
+    let mut client = Client::connect(server.zk_addr());
+    wait_until("a write", || client.call(set("/kept", &VALUE)).error() == 0);
+
+    server.kill();
+    server.start();
+    assert_eq!(Client::connect(server.zk_addr()).ok(get("/kept")).data(), Some(&VALUE[..]));
 }
