@@ -20,7 +20,7 @@ struct Progress {
 }
 
 pub(super) struct Disk {
-    latest: watch::Sender<(u64, Snapshot)>,
+    latest: watch::Sender<(u64, Arc<Snapshot>)>,
     progress: watch::Receiver<Progress>,
     /// Whether the disk has been behind since a wait for it timed out.
     is_slow: bool,
@@ -43,7 +43,7 @@ impl Disk {
     pub(super) async fn save(&mut self, snapshot: Snapshot) {
         self.is_slow &= self.outcome(self.submitted()).is_none();
         let number = self.submitted() + 1;
-        self.latest.send_replace((number, snapshot));
+        self.latest.send_replace((number, Arc::new(snapshot)));
 
         if !self.is_slow && self.failure().is_none() {
             // With a copy of the receiver, `changed` still reports this write.
@@ -70,14 +70,14 @@ impl Disk {
 
 async fn keep_writing(
     store: Arc<Store>,
-    mut snapshots: watch::Receiver<(u64, Snapshot)>,
+    mut snapshots: watch::Receiver<(u64, Arc<Snapshot>)>,
     progress: watch::Sender<Progress>,
 ) {
     let mut durable = None;
     while snapshots.changed().await.is_ok() {
         let (number, snapshot) = snapshots.borrow_and_update().clone();
         let is_durable = durable.as_ref() == Some(&snapshot);
-        let outcome = if is_durable { Ok(()) } else { write(&store, snapshot.clone(), &progress).await };
+        let outcome = if is_durable { Ok(()) } else { write(&store, Arc::clone(&snapshot), &progress).await };
 
         durable = outcome.is_ok().then_some(snapshot);
         report(&progress, number, outcome.err().map(|error| format!("{error:#}")));
@@ -90,7 +90,7 @@ async fn keep_writing(
 
 async fn write(
     store: &Arc<Store>,
-    snapshot: Snapshot,
+    snapshot: Arc<Snapshot>,
     progress: &watch::Sender<Progress>,
 ) -> anyhow::Result<()> {
     let store = Arc::clone(store);

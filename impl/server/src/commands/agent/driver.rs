@@ -9,7 +9,9 @@ use crate::consul::uplink::{Answered, Receipt, TokenRefused, Uplink};
 use crate::engine::{Command, Handle};
 use anyhow::Result;
 use quorate_core::catalog::Refusal;
-use quorate_core::node::{CatalogReply, CatalogRequest, HostAgent, HostEffect, Message, Probe, SyncStatus};
+use quorate_core::node::{
+    CatalogReply, CatalogRequest, HostAgent, HostEffect, Message, Probe, Registrations, SyncStatus,
+};
 use quorate_machine::Connection;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -176,6 +178,10 @@ impl Driver {
         }
 
         let registrations = future.registrations();
+        self.store(registrations).await;
+    }
+
+    async fn store(&mut self, registrations: Registrations) {
         let tokens = self.service_tokens.retain(&registrations);
         self.must_save = false;
         self.disk
@@ -297,6 +303,7 @@ impl Driver {
         }
         for effect in self.agent.effects() {
             match effect {
+                HostEffect::Store(present) if self.arriving.is_empty() => self.store(present).await,
                 HostEffect::Store(_) => self.save().await,
                 HostEffect::Reply(connection, reply) => self.reply(connection, reply),
                 HostEffect::Probe(probe) => self.probes.send(probe)?,

@@ -12,7 +12,7 @@ use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 const FILE: &str = "agent.json";
 /// An empty file that exists while the servers have no scopes.
@@ -44,7 +44,7 @@ pub(super) struct Snapshot {
 
 /// What a large file holds, and the bytes that may still be appended to it.
 struct Appendable {
-    snapshot: Snapshot,
+    snapshot: Arc<Snapshot>,
     room: usize,
 }
 
@@ -113,7 +113,7 @@ impl Store {
     }
 
     /// A crash leaves the old snapshot or the new one.
-    pub(super) fn save(&self, snapshot: Snapshot) -> Result<()> {
+    pub(super) fn save(&self, snapshot: Arc<Snapshot>) -> Result<()> {
         let mut appendable = self.appendable.lock().expect("no write has panicked");
 
         if let Some(Appendable { snapshot: old, room }) = appendable.take()
@@ -127,7 +127,7 @@ impl Store {
             return Ok(());
         }
 
-        let bytes = self.replace(snapshot.clone())?;
+        let bytes = self.replace(Snapshot::clone(&snapshot))?;
         *appendable = (bytes >= LARGE_BYTES).then_some(Appendable { snapshot, room: bytes });
         Ok(())
     }
