@@ -56,8 +56,9 @@ pub(super) fn cases() -> impl Strategy<Value = Case> {
         1 => Just(Incident::HeardSurvivor),
         1 => Just(Incident::Twin),
         1 => Just(Incident::MovedAddress),
+        1 => Just(Incident::LateWitnesses),
     ];
-    let incident = option::weighted(0.8, incidents);
+    let incident = option::weighted(0.89, incidents);
 
     let parts = (select(vec![3, 3, 1]), weighted(0.3), faults, incident, option::weighted(0.8, sizes()));
     parts.prop_map(|(voters, has_observer, faults, incident, sizes)| {
@@ -91,6 +92,11 @@ impl Case {
                 self.has_observer = true;
             }
             Some(Incident::LostDisk) => self.voters = 3,
+            // With an observer, the quorums of configuration 0 need every voter.
+            Some(Incident::LateWitnesses) => {
+                self.voters = 3;
+                self.has_observer = false;
+            }
             Some(Incident::LateLostDisk) => {
                 self.voters = 3;
                 self.sizes.get_or_insert(ROOMY).compact_every = 3;

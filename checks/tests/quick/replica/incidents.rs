@@ -1,4 +1,4 @@
-//! The faults of disks and processes that a case may have. Each begins once every voter is admitted.
+//! The faults of disks and processes that a case may have. Each loss of a disk waits until every voter is admitted.
 
 use super::machine::{Config, Replica, TWINNED};
 use super::mapping::World;
@@ -25,6 +25,8 @@ pub(super) enum Incident {
     Twin,
     /// Likewise, but the first process no longer hears its peers.
     MovedAddress,
+    /// The last voter hears from its witnesses only once the others have founded the cluster and have data.
+    LateWitnesses,
 }
 
 fn voters(config: &Config) -> impl Iterator<Item = NodeId> + use<> {
@@ -75,6 +77,29 @@ fn is_straggler(world: &World, sent: &Envelope) -> bool {
     };
     let asks_for_a_vote = matches!(message, paxos::Message::Prepare { .. } | paxos::Message::Accept { .. });
     asks_for_a_vote && awaits_a_vote(world, sent.to)
+}
+
+/// Whether a message to the last voter must wait, so that its witnesses find its disk empty beside a report of data.
+fn delays_witnesses(config: &Config, world: &World, sent: &Envelope) -> bool {
+    let last = NodeId(config.settings.server.log.replicas - 1);
+    let Some(member) = world.machine(last).map(Replica::member) else { return false };
+    if sent.to != last || member.server().replica().is_admitted() {
+        return false;
+    }
+
+    let is_witness = |sent: &Envelope| {
+        sent.to == last && matches!(sent.message, Message::Log(paxos::Message::Known { .. }))
+    };
+    match sent.message {
+        Message::Log(paxos::Message::Known { .. }) => {
+            !voters(config).filter_map(|peer| member.report_of(peer)).any(|report| report.has_data)
+        }
+        Message::Log(paxos::Message::Introduce { .. }) => false,
+        Message::Log(_) | Message::Tagged { .. } | Message::Compared { .. } => {
+            world.network().messages().iter().any(|sent| is_witness(sent))
+        }
+        _ => false,
+    }
 }
 
 /// Whether the node has lost a disk, and the new one has no vote yet.
@@ -150,6 +175,9 @@ impl Incident {
     /// Whether the message must wait. After a lost majority, empty voters found no cluster once they have heard from a
     /// member with data, and only a leader can be misled by a stranger's request.
     pub(super) fn holds_back(self, config: &Config, world: &World, sent: &Envelope) -> bool {
+        if self == Incident::LateWitnesses {
+            return delays_witnesses(config, world, sent);
+        }
         if !self.loses_majority() {
             return is_straggler(world, sent);
         }
