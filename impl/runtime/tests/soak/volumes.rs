@@ -1,4 +1,4 @@
-//! Replicas on real small and full volumes. Each volume is a tmpfs, so these tests need the right to mount one.
+//! Replicas on real small and full volumes. These tests need the right to mount a tmpfs, and ext4 on a loop device.
 
 use super::console::Console;
 use super::incidents::addresses;
@@ -7,37 +7,66 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::process::Command;
 use std::thread;
+use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 const MEGABYTE: usize = 1_000_000;
 const REFUSED: &str = "Unavailable: the command is refused, because no quorum of the replicas has disk space";
 
+/// The time in which every replica answers a write after a burst. The writes of the burst that are still queued get a
+/// second each in addition.
+const RECOVERY: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Copy, Debug)]
+enum FileSystem {
+    Tmpfs,
+    Ext4,
+}
+
 pub(super) fn run() {
-    if !quorate_skip::require(Volume::mount(1).is_some(), "the right to mount a tmpfs") {
-        return;
+    for file_system in [FileSystem::Tmpfs, FileSystem::Ext4] {
+        let right = format!("the right to mount {file_system:?}");
+        if quorate_skip::require(Volume::mount(file_system, 8).is_some(), &right) {
+            run_on(file_system);
+        }
     }
+}
+
+fn run_on(file_system: FileSystem) {
+    let start = |members, mebibytes| Cluster::start(file_system, members, mebibytes);
 
     // The manual allows 10 MB of state in 64 MiB.
     for (members, mebibytes, keys, clients) in
         [(1, 64, 10, 6), (3, 64, 10, 2), (3, 64, 14, 10), (3, 128, 23, 4)]
     {
-        a_burst_of_overwrites_stops_nobody(members, mebibytes, keys, clients);
+        print!("{members} on {mebibytes} MiB with {keys} MB: ");
+        a_burst_of_overwrites_stops_nobody(start(members, mebibytes), keys, clients);
     }
-    full_volumes_refuse_commands_until_space_returns();
-    a_command_that_does_not_fit_holds_up_no_smaller_one();
-    one_full_replica_blocks_nothing_and_can_stop();
-    a_state_that_fills_its_volume_can_shrink_again();
-    println!("volumes: all passed");
+    full_volumes_refuse_commands_until_space_returns(start(3, 64));
+    a_command_that_does_not_fit_holds_up_no_smaller_one(start(3, 64));
+    one_full_replica_blocks_nothing_and_can_stop(start(3, 64));
+    a_state_that_fills_its_volume_can_shrink_again(start(1, 32));
+    println!("volumes: all passed on {file_system:?}");
 }
 
+/// The mount point. It hides the image of an ext4 volume.
 struct Volume(TempDir);
 
 impl Volume {
-    fn mount(mebibytes: u32) -> Option<Volume> {
+    fn mount(file_system: FileSystem, mebibytes: u32) -> Option<Volume> {
+        let script = match file_system {
+            FileSystem::Tmpfs => format!("mount -t tmpfs -o size={mebibytes}m tmpfs \"$PWD\""),
+            // No blocks are kept for root, so that a replica that runs as root has no hidden reserve.
+            FileSystem::Ext4 => {
+                format!(
+                    "truncate -s {mebibytes}M image && mkfs.ext4 -q -m 0 image && mount -o loop image \"$PWD\""
+                )
+            }
+        };
+
         let point = TempDir::new().unwrap();
-        let mut mount = Command::new("mount");
-        mount.args(["-t", "tmpfs", "-o", &format!("size={mebibytes}m"), "tmpfs"]).arg(point.path());
-        mount.output().is_ok_and(|output| output.status.success()).then(|| Volume(point))
+        let output = Command::new("sh").args(["-c", &script]).current_dir(&point).output();
+        output.is_ok_and(|output| output.status.success()).then(|| Volume(point))
     }
 
     /// Takes all but this many bytes, as another program would.
@@ -66,9 +95,9 @@ struct Cluster {
 }
 
 impl Cluster {
-    fn start(members: usize, mebibytes: u32) -> Cluster {
+    fn start(file_system: FileSystem, members: usize, mebibytes: u32) -> Cluster {
         let (addresses, _ports) = addresses::<3>();
-        let volumes = Vec::from_iter((0..members).map(|_| Volume::mount(mebibytes).unwrap()));
+        let volumes = Vec::from_iter((0..members).map(|_| Volume::mount(file_system, mebibytes).unwrap()));
         let start =
             |(id, volume): (usize, &Volume)| Console::on_volume(id, &addresses[..members], volume.0.path());
         let mut replicas = Vec::from_iter(volumes.iter().enumerate().map(start));
@@ -109,7 +138,7 @@ fn set_when_possible(replica: &mut Console, key: usize, bytes: usize) {
 }
 
 /// Repeats a write that times out, as long as the replica executes others meanwhile. Returns the number of timeouts.
-fn set_while_progressing(replica: &mut Console, keys: usize) -> usize {
+fn set_while_progressing(replica: &mut Console, keys: usize, deadline: Instant) -> usize {
     let question = format!("local-writes {keys}");
     let mut timeouts = 0;
     loop {
@@ -122,13 +151,14 @@ fn set_while_progressing(replica: &mut Console, keys: usize) -> usize {
             }
             Err(error) => assert_ne!(replica.ask(&question), before, "the replica has stalled: {error}"),
         }
+        assert!(Instant::now() < deadline, "the replica executes less than one queued write a second");
         timeouts += 1;
     }
 }
 
 /// At each replica, `clients` each send eight overwrites of 1 MB at once.
-fn a_burst_of_overwrites_stops_nobody(members: usize, mebibytes: u32, keys: usize, clients: usize) {
-    let mut cluster = Cluster::start(members, mebibytes);
+fn a_burst_of_overwrites_stops_nobody(mut cluster: Cluster, keys: usize, clients: usize) {
+    let members = cluster.replicas.len();
     for key in 0..keys {
         set_when_possible(&mut cluster.replicas[0], key, MEGABYTE);
     }
@@ -140,13 +170,12 @@ fn a_burst_of_overwrites_stops_nobody(members: usize, mebibytes: u32, keys: usiz
         String::from_iter(bursts.into_iter().map(|burst| burst.join().unwrap()))
     });
     let [confirmed, refused, mut unknown] = ['+', '-', '?'].map(|kind| outcomes.matches(kind).count());
-    println!(
-        "{members} on {mebibytes} MiB with {keys} MB: {confirmed} confirmed, {refused} refused, {unknown} unknown"
-    );
+    println!("{confirmed} confirmed, {refused} refused, {unknown} unknown");
 
     // On a busy machine a call may time out behind the others. These writes wait for all of those.
+    let deadline = Instant::now() + RECOVERY + Duration::from_secs(unknown as u64);
     for replica in &mut cluster.replicas {
-        unknown += set_while_progressing(replica, keys);
+        unknown += set_while_progressing(replica, keys, deadline);
     }
 
     cluster.restart();
@@ -154,8 +183,7 @@ fn a_burst_of_overwrites_stops_nobody(members: usize, mebibytes: u32, keys: usiz
     assert!((confirmed..=confirmed + unknown).contains(&executed), "{executed} were executed");
 }
 
-fn full_volumes_refuse_commands_until_space_returns() {
-    let mut cluster = Cluster::start(3, 64);
+fn full_volumes_refuse_commands_until_space_returns(mut cluster: Cluster) {
     for volume in &cluster.volumes {
         volume.fill(2 * MEGABYTE);
     }
@@ -186,8 +214,7 @@ fn full_volumes_refuse_commands_until_space_returns() {
     assert_eq!(cluster.version(0), confirmed + 1);
 }
 
-fn a_command_that_does_not_fit_holds_up_no_smaller_one() {
-    let mut cluster = Cluster::start(3, 64);
+fn a_command_that_does_not_fit_holds_up_no_smaller_one(mut cluster: Cluster) {
     for volume in &cluster.volumes {
         volume.fill(1_400_000);
     }
@@ -207,8 +234,7 @@ fn a_command_that_does_not_fit_holds_up_no_smaller_one() {
     assert_eq!(cluster.version(0), 3);
 }
 
-fn one_full_replica_blocks_nothing_and_can_stop() {
-    let mut cluster = Cluster::start(3, 64);
+fn one_full_replica_blocks_nothing_and_can_stop(mut cluster: Cluster) {
     let mut executed = 0;
 
     // Each replica in turn has no byte left, so one of them leads at that time.
@@ -232,8 +258,7 @@ fn one_full_replica_blocks_nothing_and_can_stop() {
     }
 }
 
-fn a_state_that_fills_its_volume_can_shrink_again() {
-    let mut cluster = Cluster::start(1, 32);
+fn a_state_that_fills_its_volume_can_shrink_again(mut cluster: Cluster) {
     let mut keys = 0;
     let error = loop {
         match set(&mut cluster.replicas[0], keys, MEGABYTE) {
