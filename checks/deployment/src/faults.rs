@@ -164,7 +164,8 @@ pub(crate) fn strained_disks(setup: Setup, random: Random, length: Duration) -> 
                 !matches!(incident, Incident::Request(..) | Incident::Toggle(_, Order::FillVolume, _));
             is_fault && span.start < at + FOUNDING && at < span.end + 2 * FOUNDING
         });
-        for server in filled.iter().filter(|_| !is_troubled) {
+        // Without a fill near the end, AV-9 can tell whether the cluster comes to rest after a burst.
+        for server in filled.iter().filter(|_| !is_troubled && at < draw.ending) {
             draw.plan.add(at, lasting, Incident::Toggle(*server, Order::FillVolume, Order::ClearVolume));
         }
 

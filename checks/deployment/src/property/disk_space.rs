@@ -14,7 +14,7 @@ const NEWS: Duration = Duration::from_secs(3);
 /// The longest time for which a disk is filled, and the time to get over a fault before that.
 const EPISODE: Duration = Duration::from_secs(60);
 
-pub(super) fn all(setup: Setup) -> [Property; 4] {
+pub(super) fn all(setup: Setup) -> [Property; 5] {
     [
         Property::new(
             "AV-22",
@@ -43,6 +43,14 @@ pub(super) fn all(setup: Setup) -> [Property; 4] {
         Property::new("AV-25", "a refused write never takes effect", AT_ONCE, has_no_refused_value)
             .when(|at| overwriters(at).iter().any(|overwriter| !overwriter.refused.is_empty()))
             .for_each(setup.servers()),
+        Property::new(
+            "AV-26",
+            "a measurement of the free space counts the writes that wait for the disk",
+            AT_ONCE,
+            counts_queued_writes,
+        )
+        .when(is_tried)
+        .for_each(setup.servers()),
     ]
 }
 
@@ -83,6 +91,13 @@ fn has_room_for_snapshot(at: &At) -> Verdict {
 
     let stored = node.state().stored_bytes();
     require(stored <= free, || format!("server {} has {free} free bytes for {stored} bytes of data", at.node))
+}
+
+fn counts_queued_writes(at: &At) -> Verdict {
+    let excess = view::server(at.world, at.node).map_or(0, |server| server.overrated_bytes());
+    require(excess == 0, || {
+        format!("server {} has counted on {excess} bytes that its queued writes take", at.node)
+    })
 }
 
 fn answers(at: &At) -> Verdict {

@@ -69,6 +69,11 @@ impl Server {
         self.volume.as_ref().map(Volume::free_bytes)
     }
 
+    /// The most free space that the node was told of in vain, because its queued records would take it.
+    pub(crate) fn overrated_bytes(&self) -> u64 {
+        self.volume.as_ref().map_or(0, |volume| volume.overrated)
+    }
+
     fn start(&mut self, io: &mut Io) {
         if self.files.log().epoch == 0 {
             io.records.push(Record::Server(Write::Log(paxos::Write::Epoch(io.random.bits().max(1)))));

@@ -22,6 +22,8 @@ pub(super) struct Volume {
     backlog: Backlog,
     /// The time of the last measurement that the node has got, and its free bytes.
     measured: (u64, u64),
+    /// The most by which a measurement has exceeded the space that the issued records leave.
+    pub(super) overrated: u64,
 }
 
 impl Volume {
@@ -36,6 +38,7 @@ impl Volume {
             unsynced: VecDeque::new(),
             backlog: Backlog::default(),
             measured: (0, 0),
+            overrated: 0,
         }
     }
 
@@ -54,6 +57,7 @@ impl Volume {
 
         let left = self.backlog.deduct_from(space)?;
         self.measured = (now, space.free);
+        self.overrated = self.overrated.max(left.free.saturating_sub(self.free_bytes()));
         Some(left)
     }
 
