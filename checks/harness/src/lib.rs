@@ -103,6 +103,7 @@ pub mod linear;
 pub mod lockstep;
 #[doc(hidden)]
 pub mod logs;
+mod minimise;
 pub mod oracle;
 mod plural;
 pub mod prelude;

@@ -1,7 +1,7 @@
 //! The public functions that start a search.
 
+use super::covering::search_or_skip;
 use super::erased::deviations::Deviations;
-use super::erased::instance::search_erased;
 use super::erased::{Casts, Typed, Watch};
 use super::expand::representation::{Exact, Packed};
 use super::options::Options;
@@ -68,7 +68,7 @@ where
 {
     let mut model = Typed::new(model, BySpec);
     model.deviations = deviations.map(Deviations::from);
-    model.report(search_erased, options, (identity, identity), model.claims())
+    model.report(search_or_skip, options, (identity, identity), model.claims())
 }
 
 /// Like [`search`], but converts the report to the types of model `N`, using `to` for states and actions.
@@ -92,7 +92,7 @@ where
     let mut model = Typed::new(model, BySpec);
     model.watch = watch;
     model.deviations = deviations;
-    model.report(search_erased, options, to, claims)
+    model.report(search_or_skip, options, to, claims)
 }
 
 /// Searches a plain stateright model, and checks its `properties()`.
@@ -106,7 +106,7 @@ where
     M::Action: Clone + Send + Sync + 'static,
 {
     let model = Typed::new(model, ByProperties);
-    model.report(search_erased, options, (identity, identity), model.claims())
+    model.report(search_or_skip, options, (identity, identity), model.claims())
 }
 
 /// Searches a model whose states pack into 16 bytes. States are compared exactly, so fingerprints cannot collide, and
@@ -119,7 +119,7 @@ where
     M::State: Packed + Clone + Eq + Send + Sync,
     M::Action: Clone + Send + Sync,
 {
-    conclude(model, &Exact, BySpec, options)
+    conclude(model, &Exact, BySpec, options, None)
 }
 
 /// Searches a symmetric model with symmetry reduction: it visits one state of each class of symmetric states
@@ -134,7 +134,7 @@ where
     M::Action: Clone + Send + Sync,
     C: Hash,
 {
-    reduced(conclude(model, &Quotient::new(model, symmetry, false), BySpec, options))
+    reduced(conclude(model, &Quotient::new(model, symmetry, false), BySpec, options, None))
 }
 
 /// Names the symmetry reduction in the report.
@@ -162,6 +162,6 @@ where
 {
     let recast = Recast { state: Box::new(state), action: Box::new(action) };
     let quotient = Quotient::new(model, symmetry, has_ties);
-    let report = conclude_together(model, &quotient, BySpec, options);
+    let report = conclude_together(model, &quotient, BySpec, options, None);
     recast.report(reduced(report), claims)
 }

@@ -1,4 +1,4 @@
-//! What every mapping of a world does with a step. `on_world.rs` defines the terms.
+//! What every mapping of a world does with a step. `refines.rs` defines the terms.
 
 use super::{Mapping, Refines, Walk};
 use crate::guard::quietly;

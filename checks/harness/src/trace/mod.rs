@@ -35,7 +35,7 @@
 //! | `write.rs`, `read.rs`, `json.rs`, `states.rs` | write and read files |
 //! | `tlc.rs`, `apalache.rs`, `plain.rs` | traces of other tools |
 //! | `verify.rs`, `tokens.rs` | replay a file, and compare all of it |
-//! | `minimise.rs`, `signature.rs` | shorten runs, and group equal failures |
+//! | `signature.rs` | groups equal failures |
 //! | `notation.rs`, `diff.rs` | the meaning of values, and the differences between two states |
 //! | `export.rs`, `markdown.rs`, `listing.rs`, `unrecorded.rs` | tests in Rust, Markdown, and the steps in a terminal |
 //!
@@ -65,7 +65,6 @@ mod listing;
 mod markdown;
 mod marks;
 mod messages;
-mod minimise;
 mod notation;
 mod origin;
 pub(crate) mod panic;
@@ -84,6 +83,7 @@ mod unrecorded;
 mod verify;
 mod write;
 
+pub use crate::minimise::minimise;
 pub(crate) use builder::shape_name;
 pub use captured::CaptureError;
 pub use debug::{from_debug, parse as parse_debug};
@@ -102,7 +102,6 @@ pub(crate) use listing::{Listing, Row, indented};
 pub(crate) use markdown::markdown;
 pub(crate) use marks::Arrival;
 pub use marks::{Mark, MarksFn};
-pub use minimise::minimise;
 pub(crate) use origin::Origin;
 pub(crate) use plain::PlainRun;
 pub(crate) use read::parse_as_itf;

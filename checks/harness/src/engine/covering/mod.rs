@@ -21,7 +21,7 @@
 //! | a timer is idle | it waits until no message has an effect | the same |
 //! | timers outlast each other | their order is a further part of the state | the same |
 //! | the mapping is a general `Mapping` | it may read anything | `Refinement::covering` |
-//! | a claim is about ends or liveness | with more messages, a run may go on or loop | [`applies`] |
+//! | a claim is about ends or liveness | with more messages, a run may go on or loop | `applies` |
 //! | the depth or the deviations are limited | an echo would spend them | the same |
 //! | the search is an audit, symmetric, resumable or distributed | those identify whole states | not asked |
 //! | user code reads the network, or compares, hashes or prints a world | it can tell the two states apart | during the search |
@@ -46,10 +46,10 @@ mod rows;
 mod runs;
 
 use super::erased::Erased;
-use super::erased::instance::ByObject;
+use super::erased::instance::{ByObject, search_erased};
 use super::options::{Limits, Options, Stop, Store};
 use super::report::{Ended, Finding, Report};
-use super::search::conclude::{Facts, undecided};
+use super::search::conclude::{Facts, Shortcut, undecided};
 use super::search::control::Control;
 use super::search::resources::Stopwatch;
 use super::subject::Subject;
@@ -75,8 +75,18 @@ const GREEDY_LEAD: usize = 12;
 /// A pass expands this many states between two looks at the limits.
 const SLICE: usize = 64;
 
+/// Searches `model`, and skips covered states once the search is large, if the argument above holds.
+pub(super) fn search_or_skip<'m>(model: &Erased<'m>, options: &Options) -> Report<Erased<'m>> {
+    let complete = |began, begun| search(model, options, began, begun);
+    let after_steps = model.0.covering().map(|covering| covering.after_steps);
+    let shortcut = after_steps
+        .filter(|_| model.bound().is_none() && applies(&ByObject.claims(model), options))
+        .map(|after_steps| Shortcut { after_steps, complete: &complete });
+    search_erased(model, options, shortcut)
+}
+
 /// Whether a search with these claims and options may skip covered states.
-pub(super) fn applies<M: Model>(claims: &[Claim<M>], options: &Options) -> bool {
+fn applies<M: Model>(claims: &[Claim<M>], options: &Options) -> bool {
     let is_about_runs =
         |claim: &Claim<M>| claim.liveness().is_some() || matches!(claim.shape(), Shape::AtEnd(_));
     options.store == Store::Fingerprint && options.limits.depth.is_none() && !claims.iter().any(is_about_runs)
@@ -84,7 +94,7 @@ pub(super) fn applies<M: Model>(claims: &[Claim<M>], options: &Options) -> bool 
 
 /// Searches `model` again, after the plain search `begun` has outgrown its share. That one has tested the model's `Hash`
 /// and its determinism, and its findings stay. Returns `None` if user code could notice the reduction.
-pub(super) fn search<'m>(
+fn search<'m>(
     model: &Erased<'m>,
     options: &Options,
     began: Instant,

@@ -10,7 +10,7 @@ use crate::engine::report::Ended;
 use crate::engine::search::omitted_steps::first_panic;
 use crate::engine::search::replay::shows;
 use crate::guard::quietly;
-use crate::trace::minimise;
+use crate::minimise::minimise;
 use crate::verdict::Run;
 use quorate_spec::Claim;
 use stateright::Model;

@@ -4,12 +4,12 @@
 
 use super::boxed::{Action, AnyState, State, States};
 use super::{Comparison, Erased};
-use crate::engine::covering;
 use crate::engine::expand::representation::{Flaws, Keep, Plain};
 use crate::engine::expand::{Buffers, Notes, Rules, Visit};
 use crate::engine::hash_audit::Audit;
 use crate::engine::options::{Options, Store};
 use crate::engine::report::Report;
+use crate::engine::search::conclude::Shortcut;
 use crate::engine::split::conclude_together;
 use crate::engine::store::frontier::{Chunk, Queue};
 use crate::engine::store::visited::Seen;
@@ -19,12 +19,15 @@ use crate::expansion::Expansion;
 use crate::unreduced::Unreduced;
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Fairness, Kind, Remarks};
-use std::time::Instant;
 
 /// Searches the type-erased model, identifying states by hash.
-pub(crate) fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report<Erased<'m>> {
+pub(crate) fn search_erased<'m>(
+    model: &Erased<'m>,
+    options: &Options,
+    shortcut: Option<Shortcut<'_, Erased<'m>>>,
+) -> Report<Erased<'m>> {
     let keep = ByModel(Plain::new(options.store == Store::Audit, State::fingerprint));
-    let mut report = conclude_together(model, &keep, ByObject, options);
+    let mut report = conclude_together(model, &keep, ByObject, options, shortcut);
     report.audit = keep.0.into_audit().map(|audit| Audit { of: ByObject.state_name(model), ..audit });
     if let Some(bound) = model.bound() {
         bound.qualify(&mut report);
@@ -209,21 +212,6 @@ impl<'m> Subject<Erased<'m>> for ByObject {
 
     fn omitted(self, model: &Erased<'m>, state: &State, next: Option<&Action>) -> Option<Action> {
         model.0.omitted(state, next)
-    }
-
-    fn covers_after(self, model: &Erased<'m>, options: &Options) -> Option<u64> {
-        let covering = model.0.covering().filter(|_| model.bound().is_none())?;
-        covering::applies(&self.claims(model), options).then_some(covering.after_steps)
-    }
-
-    fn skip_covered(
-        self,
-        model: &Erased<'m>,
-        options: &Options,
-        began: Instant,
-        begun: Report<Erased<'m>>,
-    ) -> Option<Report<Erased<'m>>> {
-        covering::search(model, options, began, begun)
     }
 
     fn is_fault(self, model: &Erased<'m>, action: &Action) -> bool {

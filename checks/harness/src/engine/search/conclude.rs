@@ -46,9 +46,22 @@ pub(crate) const STOPPED: &str = "stopped on purpose";
 /// How a world begins the name of its one reduction that adds runs. It preserves cycles.
 pub(crate) const MERGED: &str = "equal messages in flight merged";
 
+/// Another way to complete a search that has become large.
+pub(crate) struct Shortcut<'a, M: Model> {
+    pub(crate) after_steps: u64,
+    /// Gets the start time and the report so far. Returns `None` if the shortcut turns out not to apply.
+    pub(crate) complete: &'a dyn Fn(Instant, Report<M>) -> Option<Report<M>>,
+}
+
 /// Searches from the initial states. Restarts the search whenever the model reports that its reduction was
 /// unsound.
-pub(crate) fn conclude<M, K, S>(model: &M, keep: &K, subject: S, options: &Options) -> Report<M>
+pub(crate) fn conclude<M, K, S>(
+    model: &M,
+    keep: &K,
+    subject: S,
+    options: &Options,
+    mut shortcut: Option<Shortcut<'_, M>>,
+) -> Report<M>
 where
     M: Model + Sync,
     M::State: Clone + Send + Sync,
@@ -67,9 +80,9 @@ where
         let mut stage = 0;
         let mut unreduced = None;
         let mut cut_covered = None;
-        let mut covers_after = subject.covers_after(model, options);
         loop {
             let _limit = GraphLimit::set(STAGES[stage]);
+            let covers_after = shortcut.as_ref().map(|shortcut| shortcut.after_steps);
             // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
             // sample.
             let search = Search { began, covers_after, ..Search::new(model, keep, subject, options) };
@@ -77,10 +90,10 @@ where
             cpu_seconds += report.cpu_seconds;
             wall_seconds += report.wall_seconds;
 
-            if covers_after.is_some() && !report.remarks.again && needs_reduction(&report, options, began) {
-                covers_after = None;
-                let covered =
-                    report.has_sound_premises().then(|| subject.skip_covered(model, options, began, report));
+            if !report.remarks.again
+                && let Some(shortcut) = shortcut.take_if(|_| needs_reduction(&report, options, began))
+            {
+                let covered = report.has_sound_premises().then(|| (shortcut.complete)(began, report));
                 let Some(Some(covered)) = covered else { continue };
                 cpu_seconds += covered.cpu_seconds;
                 wall_seconds += covered.wall_seconds;

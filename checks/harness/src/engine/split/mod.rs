@@ -23,6 +23,7 @@ use super::expand::retrace;
 use super::expand::retrace::ROOT;
 use super::options::{Options, Store};
 use super::report::{Ended, Report};
+use super::search::conclude::Shortcut;
 use super::search::conclude::{conclude, report};
 use super::store::frontier::link;
 use super::store::visited::{Ids, LinkRule, Table};
@@ -35,13 +36,19 @@ use stateright::Model;
 use summary::End;
 
 /// Like [`conclude`], together with other processes if the check was offered any.
-pub(super) fn conclude_together<M, K, S>(model: &M, keep: &K, subject: S, options: &Options) -> Report<M>
+pub(super) fn conclude_together<M, K, S>(
+    model: &M,
+    keep: &K,
+    subject: S,
+    options: &Options,
+    shortcut: Option<Shortcut<'_, M>>,
+) -> Report<M>
 where
     M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
     K: Keep<M, Kept = M::State>,
     S: Subject<M> + Send,
 {
-    let Some(peers) = take_peers() else { return conclude(model, keep, subject, options) };
+    let Some(peers) = take_peers() else { return conclude(model, keep, subject, options, shortcut) };
     if options.store == Store::Audit {
         peers.decline("an audit compares whole states");
     } else if subject.claims(model).iter().any(|claim| claim.liveness().is_some()) {
@@ -66,7 +73,7 @@ where
         // The local search below must not inherit the samples of this one.
         keep.take_flaws();
     }
-    conclude(model, keep, subject, options)
+    conclude(model, keep, subject, options, shortcut)
 }
 
 /// Builds the coordinator's report; `None` if a path cannot be replayed.

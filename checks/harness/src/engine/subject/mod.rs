@@ -2,13 +2,11 @@
 
 pub(super) mod step_label;
 
-use super::{Options, Report};
 use crate::{atomic_writes, stated};
 use quorate_spec::hooks::{Covering, Previews};
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Fairness, Kind, Remarks, Spec};
 use stateright::Model;
-use std::time::Instant;
 use step_label::{Class, Label};
 
 /// Supplies a search with a model's claims and kinds of action.
@@ -80,22 +78,6 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
 
     /// The means to skip covered states, if the model has them.
     fn covering(self, _model: &M) -> Option<Covering<'_, M::State, M::Action>> {
-        None
-    }
-
-    /// The number of steps after which a search with these options goes on with [`Subject::skip_covered`], if it does.
-    fn covers_after(self, _model: &M, _options: &Options) -> Option<u64> {
-        None
-    }
-
-    /// Completes the search `begun` by skipping covered states; `None` if that has turned out not to apply.
-    fn skip_covered(
-        self,
-        _model: &M,
-        _options: &Options,
-        _began: Instant,
-        _begun: Report<M>,
-    ) -> Option<Report<M>> {
         None
     }
 

@@ -17,7 +17,7 @@ const MAX_OUTCOMES: usize = 1_024;
 
 /// Lists every sequence of answers of one step. `asked` runs the step with some answers, followed by zeros, and
 /// returns the number of options of each of its choices.
-pub(super) fn enumerate(asked: &dyn Fn(&[usize]) -> Vec<usize>) -> Vec<Vec<usize>> {
+pub(in crate::world) fn enumerate(asked: &dyn Fn(&[usize]) -> Vec<usize>) -> Vec<Vec<usize>> {
     let mut outcomes = Vec::new();
     let mut choices = Vec::new();
     let mut options = Vec::new();
@@ -62,7 +62,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     }
 
     /// The number of options of each choice in `event`, given the answers in `world`.
-    pub(super) fn asked(&self, world: &World<M, G>, event: &Event<M>) -> Vec<usize> {
+    pub(in crate::world) fn asked(&self, world: &World<M, G>, event: &Event<M>) -> Vec<usize> {
         self.transition(world, event).map_or_else(Vec::new, |step| step.asked.clone())
     }
 

@@ -10,7 +10,7 @@ use quorate_machine::{Machine, NodeId};
 use quorate_spec::Kind;
 use std::time::Duration;
 
-pub(super) const TICK: Kind = Kind("tick");
+pub(in crate::world) const TICK: Kind = Kind("tick");
 
 impl<M: Machine, G> World<M, G> {
     /// What the clock of the node `id` reads.

@@ -3,15 +3,15 @@
 //! A *rollback* is a crash after which the node has an earlier disk. The scope computes that disk, and leaves
 //! it *pending* in the node. An ordinary crash then installs the disk.
 
-use super::{DiskFaults, clones::CLONE};
+use super::{DiskFaults, Rollback};
 use crate::world::cache::interner::Part;
 use crate::world::state::node::earlier_disks::{DiskCopy, Past};
 use crate::world::{Checkable, Event, Ghost, Node, Scope, Shared, World};
 use quorate_machine::NodeId;
 use quorate_spec::Kind;
-use serde::{Deserialize, Serialize};
 
-pub(super) const COPY_DISK: Kind = Kind("copy-disk");
+pub(in crate::world) const CLONE: Kind = Kind("clone");
+pub(in crate::world) const COPY_DISK: Kind = Kind("copy-disk");
 const TRUNCATE: Kind = Kind("truncate");
 const REVERT: Kind = Kind("revert");
 
@@ -27,22 +27,6 @@ impl DiskFaults {
             kinds.push(CLONE);
         }
     }
-}
-
-/// The way in which a disk goes back to earlier contents.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum Rollback {
-    /// The disk loses its newest synced writes.
-    Truncate {
-        /// How many it loses.
-        writes: usize,
-    },
-    /// The disk is replaced by a copy.
-    Revert {
-        /// The index among the copies of this node's disk, oldest first.
-        copy: usize,
-    },
 }
 
 impl Rollback {
@@ -199,7 +183,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         Some(next)
     }
 
-    pub(super) fn with_past(
+    pub(in crate::world) fn with_past(
         &self,
         world: &World<M, G>,
         id: NodeId,

@@ -16,16 +16,14 @@
 //! outcomes of an event, the scope runs it with the answer 0 to every choice, sees what was asked, and counts up.
 //! A first start that chooses or has outputs is always a step of the run.
 
-mod choices;
-mod clock;
+pub(super) mod choices;
+pub(super) mod clock;
 mod clock_effect;
-mod clones;
-mod diagram;
-mod disks;
+pub(super) mod disks;
 
+pub use super::state::event::Rollback;
 pub use super::state::node::inputs::{Clock, DiskFaults};
 pub(crate) use clock_effect::ClockEffect;
-pub use disks::Rollback;
 
 use super::cache::interner::Part;
 use super::state::node::inputs::{Inputs, NodeInputs};
@@ -210,7 +208,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     }
 
     /// `next`, unless the scope's custom bound excludes it. The result then lists the `kind` of the step.
-    fn within_bound(&self, next: World<M, G>, kind: Kind) -> Option<World<M, G>> {
+    pub(super) fn within_bound(&self, next: World<M, G>, kind: Kind) -> Option<World<M, G>> {
         if !self.is_within_bound(&next) {
             self.cache.excluded.note(kind);
             return None;

@@ -1,7 +1,7 @@
 //! The events that can happen in a world, and their externally visible effects (observations).
 
 use super::network::Envelope;
-use crate::world::{Partition, Rollback, Shared};
+use crate::world::{Partition, Shared};
 use quorate_machine::{Connection, Machine, NodeId, RequestId};
 use serde::{Deserialize, Serialize};
 
@@ -212,4 +212,20 @@ pub enum Observation<M: Machine> {
     DiskLost(M::Durable),
     /// The replica recovered and started.
     Restarted,
+}
+
+/// The way in which a disk goes back to earlier contents.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Rollback {
+    /// The disk loses its newest synced writes.
+    Truncate {
+        /// How many it loses.
+        writes: usize,
+    },
+    /// The disk is replaced by a copy.
+    Revert {
+        /// The index among the copies of this node's disk, oldest first.
+        copy: usize,
+    },
 }

@@ -6,6 +6,7 @@
 //! leaves out `dead_messages`, and too many `equal_messages`. After a search, `determinism` repeats steps to detect a machine that is not a pure function.
 
 pub(super) mod cached_steps;
+mod clones;
 pub(super) mod dead_messages;
 pub(super) mod determinism;
 pub(super) mod enabled_events;

@@ -1,7 +1,8 @@
 //! How the explorer draws choices, ticks and disk faults.
 
-use super::{Rollback, clock::TICK, clones::CLONE, disks::COPY_DISK};
 use crate::plural::plural;
+use crate::world::extended::disks::{CLONE, COPY_DISK};
+use crate::world::extended::{Rollback, clock::TICK};
 use crate::world::report::diagram::diagram;
 use crate::world::scope::labels::{actor_id, diagram_message, label};
 use crate::world::{Checkable, Event, Ghost, Scope, World};

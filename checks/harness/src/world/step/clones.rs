@@ -2,16 +2,14 @@
 //!
 //! It sends under the node's id, and receives nothing. Only the messages of its start enter the world, and no ghost observes them.
 
-use super::choices::enumerate;
 use crate::world::cache::interner::Part;
+use crate::world::extended::choices::enumerate;
+use crate::world::extended::disks::CLONE;
 use crate::world::state::node::{Step, Transition, Writes};
 use crate::world::step::network_change::Change;
 use crate::world::step::node_step;
 use crate::world::{Checkable, Event, Ghost, Node, Scope, World};
 use quorate_machine::NodeId;
-use quorate_spec::Kind;
-
-pub(super) const CLONE: Kind = Kind("clone");
 
 impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     fn may_clone(&self, world: &World<M, G>, id: NodeId) -> bool {
@@ -23,7 +21,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             && self.may_crash(id)
     }
 
-    pub(super) fn push_clones(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
+    pub(in crate::world) fn push_clones(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         for node in self.ids().filter(|id| self.may_clone(world, *id)) {
             for choices in enumerate(&|choices| self.start_clone(world, node, choices).asked.clone()) {
                 events.push(Event::StartClone { node, choices: choices.into() });
@@ -31,7 +29,12 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         }
     }
 
-    pub(super) fn start_clone(&self, world: &World<M, G>, id: NodeId, choices: &[usize]) -> Transition<M> {
+    pub(in crate::world) fn start_clone(
+        &self,
+        world: &World<M, G>,
+        id: NodeId,
+        choices: &[usize],
+    ) -> Transition<M> {
         let interner = &self.cache.interner;
         let original = world.node(id);
 
@@ -48,7 +51,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         node_step::perform(self, interner, id, clone, &Step::Restart, Writes::ATOMIC, None).finish(original)
     }
 
-    pub(super) fn after_clone(
+    pub(in crate::world) fn after_clone(
         &self,
         world: &World<M, G>,
         id: NodeId,
