@@ -5,8 +5,9 @@ use super::draw;
 use super::subject::{Tabled, scope_with_ghost};
 use proptest::prelude::*;
 use proptest::sample::select;
-use quorate::engine::{Limits, Options, Report, Stop, fingerprint, search};
+use quorate::engine::{Limits, Options, Report, Stop, fingerprint, search, search_within_deviations};
 use quorate::prelude::*;
+use quorate::refine::{Mapping, Refinement};
 use quorate::world::{Clock, DiskFaults, Event, Persistence};
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -37,6 +38,8 @@ enum Extra {
     EndClaim,
     Liveness,
     DepthLimit,
+    Deviations,
+    MapsEvents,
 }
 
 #[derive(Clone, Debug)]
@@ -55,7 +58,7 @@ fn drawn() -> impl Strategy<Value = Drawn> {
     use Extra::*;
     let blind = select(&[Nothing, StepClaim, Filter, Panic, FollowsSends, RefinesByDisks][..]);
     let readers = [NetworkClaim, NetworkBound, NetworkFilter, HashesWorld, PrintsWorld, ComparesWorlds];
-    let others = [LooksAhead, EndClaim, Liveness, DepthLimit];
+    let others = [LooksAhead, EndClaim, Liveness, DepthLimit, Deviations, MapsEvents];
     let extras = prop_oneof![3 => blind, 1 => select([&readers[..], &others].concat())];
     let stops = select(&[Stop::Exhausted, Stop::Exhausted, Stop::FirstViolation][..]);
 
@@ -260,6 +263,39 @@ impl Refines for ByDisks {
     }
 }
 
+/// A general mapping, which is wrong at some steps, whatever their outputs are.
+struct ByEvents(Disks);
+
+impl Mapping for ByEvents {
+    type Concrete = Scope<Tabled>;
+    type Abstract = Disks;
+
+    fn specification(&self) -> &Disks {
+        &self.0
+    }
+
+    fn abstraction(&self, _: &Scope<Tabled>, _: &World<Tabled>) -> State {
+        State::default()
+    }
+
+    fn view(&self, _: &Scope<Tabled>, _: &World<Tabled>) -> u128 {
+        0
+    }
+
+    fn witness(
+        &self,
+        _: &Scope<Tabled>,
+        before: &World<Tabled>,
+        _: &Event<Tabled>,
+        _: &World<Tabled>,
+        walk: &mut Walk<'_, Disks>,
+    ) {
+        if fingerprint(&(core_of(before), self.0.salt)).is_multiple_of(20) {
+            walk.take(Action::Send(0));
+        }
+    }
+}
+
 /// All that the two searches must agree on.
 #[derive(PartialEq, Debug)]
 struct Outcome {
@@ -314,6 +350,13 @@ fn searched<G: Ghost<Tabled>>(drawn: &Drawn, reduced: bool, stop: Stop) -> Searc
         Extra::RefinesByDisks => {
             let scope = scope::<()>(drawn, reduced, &visited).refining(ByDisks(model));
             summed_up(&search(&scope, &options), &visited)
+        }
+        Extra::MapsEvents => {
+            let refinement = Refinement::new(scope::<()>(drawn, reduced, &visited), ByEvents(model));
+            summed_up(&search(&refinement, &options), &visited)
+        }
+        Extra::Deviations => {
+            summed_up(&search_within_deviations(&scope::<G>(drawn, reduced, &visited), 1, &options), &visited)
         }
         _ => summed_up(&search(&scope::<G>(drawn, reduced, &visited), &options), &visited),
     }
