@@ -130,6 +130,7 @@ fn limits_on_time_and_memory_end_the_graph() {
 
     for (limits, name) in [(by_time, "seconds"), (by_memory, "memory")] {
         HANDLED.set(0);
+        let limits = Limits { depth: Some(1_000_000), ..limits };
         let report = search(&endless(), &Options { limits, ..Options::single() });
         assert!(cut_at(&report).contains(name), "{report:?}");
         // The first graph alone would take 20,000 steps.

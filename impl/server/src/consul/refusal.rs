@@ -28,7 +28,8 @@ pub(super) fn text(refusal: &Refusal) -> String {
         }
         Refusal::Quota(bytes) => {
             format!(
-                "The cluster has reached its quota of {bytes} bytes: delete data, or raise --quota-bytes, or enlarge the disks if `quorated status` warns of them"
+                "The cluster has reached its quota of {bytes} bytes, or its disks hold no more than that. If `quorated status` \
+                 warns of the disks, free space on them; otherwise raise --quota-bytes, or delete data"
             )
         }
         other => format!("Refused: {other:?}"),

@@ -99,7 +99,7 @@ fn report(arguments: &Arguments, error: &Error, elapsed: Duration) -> i32 {
             failed(": pass --user and --password-file with its --auth-scheme, or --cert-file")
         }
         Error::Refused(QuotaExceeded) => {
-            failed("; `quorated status` shows whether the cluster has reached its quota")
+            failed("; the cluster may have reached its quota, and `quorated status` warns if its disks are full")
         }
         _ => failed(""),
     }

@@ -133,8 +133,8 @@ impl MemberHealth {
         } else if self.problem.is_none()
             && disk.space.is_some_and(|space| stored_bytes >= space.limit() / 4 * 3)
         {
-            let text = "low disk space: the data takes 75 % or more of what the disk can hold, and growth is refused once most disks \
-                        are full; enlarge the disk, free space on it, or delete data";
+            let text = "low disk space: the data takes 75 % or more of what the disk can hold beside its other files, and \
+                        growth is refused once most disks are full; free space on it, enlarge it, or delete data";
             self.problem = Some(Problem::new(Cause::DiskSpace, text));
         } else if self.problem.is_none()
             && let Some(shortage) = shortage
