@@ -9,11 +9,10 @@ use std::cell::Cell;
 /// The number of local steps after which the graph of the last stage is truncated. A truncated graph drops no message.
 pub(crate) const MAX_GRAPH_STEPS: usize = 2_000_000;
 
-/// The limits of each stage. The last graph often fails, and one of its steps costs about ten transitions, so it waits
-/// for a search of that cost.
+/// The limits of each stage. The last graph often fails, at a high cost, so it waits for a search of its own size.
 pub(crate) const STAGES: [Option<Stage>; 3] = [
     Some(Stage { graph_steps: 20_000, search_steps: 20_000 }),
-    Some(Stage { graph_steps: 200_000, search_steps: 10 * MAX_GRAPH_STEPS as u64 }),
+    Some(Stage { graph_steps: 200_000, search_steps: MAX_GRAPH_STEPS as u64 }),
     None,
 ];
 
