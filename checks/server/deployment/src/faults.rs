@@ -110,6 +110,25 @@ pub(crate) fn staggered_slowdowns(setup: Setup, random: Random, length: Duration
     draw.plan
 }
 
+/// A plan in which a server is added and another is removed, each while one disk takes about 5 s for each sync.
+pub(crate) fn changes_beside_a_slow_disk(setup: Setup, random: Random, length: Duration) -> Plan<Computer> {
+    let mut draw = Draw::new(setup, random, length);
+    let founder = |draw: &mut Draw| NodeId(draw.random.below(setup.founders.into()) as u16);
+    let changes = [Order::AddServer(NodeId(setup.founders)), Order::RemoveServer(founder(&mut draw))];
+
+    let mut at = SINGLE_FAULT_PERIOD + FOUNDING;
+    for change in changes {
+        let lead = draw.around(&[5_000]);
+        let lasting = lead + draw.around(&[20_000]);
+        let slow = Incident::SlowDisks(vec![founder(&mut draw)], draw.around(&[5_000]));
+        draw.plan.add(at, lasting, slow);
+        draw.plan.request(at + lead, setup.client(), change);
+
+        at += lasting + SINGLE_FAULT_PERIOD;
+    }
+    draw.plan
+}
+
 /// A plan in which one disk takes about 5 s for each sync, and in every second episode the others become slow a moment
 /// later. The servers take turns at being the first, so it is mostly a follower.
 pub(crate) fn one_slowest_disk(setup: Setup, random: Random, length: Duration) -> Plan<Computer> {

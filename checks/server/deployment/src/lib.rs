@@ -58,6 +58,9 @@ impl Deployment {
         } else if seed % 16 == 5 {
             setup = setup.plain();
             faults::staggered_slowdowns(setup, random, length)
+        } else if seed % 32 == 3 {
+            setup = Setup { has_spare: true, ..setup.plain() };
+            faults::changes_beside_a_slow_disk(setup, random, length)
         } else if seed % 16 == 3 {
             setup = setup.plain();
             faults::one_slowest_disk(setup, random, length)

@@ -166,7 +166,8 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
         }),
         Property::new(
             "AV-19",
-            "a holder keeps its lock while disks are slow, unless the members change or a hand-over meets the slowdown",
+            "a holder keeps its lock while disks are slow, unless the members change while a majority is slow, \
+             or a hand-over meets the slowdown",
             AT_ONCE,
             keeps_lock,
         )
@@ -211,8 +212,8 @@ fn has_only_slow_disks(at: &At, node: NodeId, period: Duration) -> bool {
         && Health::allowing_syncs(at, period, SLOWEST_MINORITY_SYNC).is_calm_for(at, node)
         && Health::allowing_syncs(at, period, SLOWEST_SYNC).has_majority()
         && !premise::has_slowed_a_hand_over(at, period)
-        // Each configuration begins with an election, which takes several syncs in a row.
-        && !at.world.ghost().has_reconfigured(period)
+        // Each configuration begins with an election, which takes several syncs of a majority in a row.
+        && (!at.world.ghost().has_reconfigured(period) || Health::over(at, period).has_majority())
 }
 
 fn has_the_only_slow_disk(at: &At) -> bool {
