@@ -4,8 +4,9 @@
 //! for example. A third healthy replica hides such a defect, because the leader commits without the stalled one. So in
 //! every scope the [`OUTSIDER`] may leave at any time, and never votes again.
 //!
-//! [`MECHANISMS`] says what each mechanism adds to a scope, and every pair of them is searched. The replicas have the
-//! settings of production, except for the thresholds that a mechanism must cross. Each link keeps its messages in order.
+//! [`MECHANISMS`] says what each mechanism adds to a scope, and every pair of them is searched. A [`SLOW_DISK`] changes
+//! the order of votes in all of them, so it is added to each mechanism, and to each pair. The replicas have the settings
+//! of production, except for the thresholds that a mechanism must cross. Each link keeps its messages in order.
 
 use super::history::{History, Model, Scope, World};
 use super::labels::{message_label, request_label};
@@ -21,6 +22,7 @@ use quorate_core::paxos::{Config, ReplicaRole, Request, TimerKind};
 use quorate_machine::NodeId;
 use quorate_model_checks::ending::Healing;
 use quorate_spec::Tier;
+use quorate_spec::words::list;
 
 /// The first leader, unless the scope has a failover.
 const FIRST: NodeId = NodeId(0);
@@ -148,25 +150,50 @@ const LOST_DISK: Mechanism = Mechanism {
     },
 };
 
+/// Each sync is a step of its own, so a leader's own vote may come last, and its own disk may hold the window.
+const SLOW_DISK: Mechanism = Mechanism {
+    name: "slow-disk",
+    has_elections: false,
+    add_to: Scope::slow_disk,
+    reached: |claims| {
+        claims.sometimes(
+            "syncs-last",
+            "only a leader's disk is behind, and the outsider leaves",
+            |model, world| {
+                let mut behind = model.ids().filter(|id| !world.node(*id).unsynced().is_empty()).peekable();
+                has_left(world) && behind.peek().is_some() && behind.all(|id| leads(world, id))
+            },
+        );
+    },
+};
+
 const MECHANISMS: [Mechanism; 8] = [LOSS, SNAPSHOTS, WINDOW, FAILOVER, HAND_OVER, READS, RESTARTS, LOST_DISK];
 
-/// The pairs that have too many states for a complete search. Theirs keeps within [`DEVIATIONS`].
-const TOO_LARGE: [Pair; 7] = [
-    [LOSS, RESTARTS],
-    [SNAPSHOTS, HAND_OVER],
-    [SNAPSHOTS, RESTARTS],
-    [WINDOW, RESTARTS],
-    [HAND_OVER, RESTARTS],
-    [READS, RESTARTS],
-    [RESTARTS, LOST_DISK],
+/// A search that has all mechanisms of a row has too many states to be complete. It keeps within [`DEVIATIONS`].
+const TOO_LARGE: &[&[Mechanism]] = &[
+    &[LOSS, RESTARTS],
+    &[SNAPSHOTS, HAND_OVER],
+    &[SNAPSHOTS, RESTARTS],
+    &[WINDOW, RESTARTS],
+    &[HAND_OVER, RESTARTS],
+    &[READS, RESTARTS],
+    &[RESTARTS, LOST_DISK],
+    &[RESTARTS, SLOW_DISK],
 ];
 
 const DEVIATIONS: u8 = 5;
 
-type Pair = [Mechanism; 2];
+/// The bound with a slow disk. Each sync is one more point at which a run can deviate.
+const DEVIATIONS_WITH_SYNCS: u8 = 3;
 
-fn has(pair: Pair, wanted: Mechanism) -> bool {
-    pair.iter().any(|mechanism| mechanism.name == wanted.name)
+/// The only pair whose search stays complete with a slow disk.
+const COMPLETE_WITH_SYNCS: &str = "bare-loss-window-slow-disk";
+
+/// The searches that plain `cargo test` runs.
+const QUICK: [&str; 2] = ["bare-loss-snapshots", "bare-window-slow-disk"];
+
+fn has(mix: &[Mechanism], wanted: Mechanism) -> bool {
+    mix.iter().any(|mechanism| mechanism.name == wanted.name)
 }
 
 fn cuts(scope: &Scope) -> u8 {
@@ -213,8 +240,8 @@ fn has_scheduled_faults<const CUTS: u8>(world: &World) -> bool {
 }
 
 /// Two commands, of which the second may find the mechanisms at work.
-fn scope(name: &'static str, pair: Pair) -> Scope {
-    let has_elections = pair.iter().any(|mechanism| mechanism.has_elections);
+fn scope(name: &'static str, mix: &[Mechanism]) -> Scope {
+    let has_elections = mix.iter().any(|mechanism| mechanism.has_elections);
     let config = Config { pre_vote: has_elections, quorum_check: has_elections, ..Config::new(3) };
 
     let scope = Scope::new(name, 3, Setup::of(config))
@@ -234,7 +261,7 @@ fn scope(name: &'static str, pair: Pair) -> Scope {
     };
 
     let scope = Scope { call: Some(message_label), ask: Some(request_label), ..scope };
-    let scope = pair.iter().fold(scope, |scope, mechanism| (mechanism.add_to)(scope));
+    let scope = mix.iter().fold(scope, |scope, mechanism| (mechanism.add_to)(scope));
 
     let bounds = [has_scheduled_faults::<0>, has_scheduled_faults::<1>, has_scheduled_faults::<2>];
     let bound = bounds[usize::from(cuts(&scope))];
@@ -242,15 +269,15 @@ fn scope(name: &'static str, pair: Pair) -> Scope {
 }
 
 /// Requests go to leaders. The first goes to a fixed one, and only in a failover is that the outsider.
-fn model(scope: Scope, pair: Pair) -> Model {
-    let first = if has(pair, FAILOVER) { OUTSIDER } else { FIRST };
+fn model(scope: Scope, mix: &[Mechanism]) -> Model {
+    let first = if has(mix, FAILOVER) { OUTSIDER } else { FIRST };
     let model = scope.asking(move |world, node, _| {
         let is_first_request = world.left().next_request == 0;
         leads(world, node) && (node == first || (!is_first_request && node != OUTSIDER))
     });
 
-    let model = if is_too_large(pair) { model.claim(commits_from_every_state) } else { fair::claims(model) };
-    pair.iter().fold(model, |model, mechanism| model.claim(mechanism.reached))
+    let model = if is_too_large(mix) { model.claim(commits_from_every_state) } else { fair::claims(model) };
+    mix.iter().fold(model, |model, mechanism| model.claim(mechanism.reached))
 }
 
 /// A search within a bound on deviations sees no cycles, so each state is continued on one schedule instead.
@@ -263,42 +290,58 @@ fn commits_from_every_state(claims: &mut Claims<Model>) {
     });
 }
 
-fn is_too_large(pair: Pair) -> bool {
-    TOO_LARGE.iter().any(|large| large.iter().all(|mechanism| has(pair, *mechanism)))
+fn is_too_large(mix: &[Mechanism]) -> bool {
+    let is_triple = mix.len() > 2 && name(mix) != COMPLETE_WITH_SYNCS;
+    is_triple || TOO_LARGE.iter().any(|large| large.iter().all(|mechanism| has(mix, *mechanism)))
 }
 
-fn name(pair: Pair) -> &'static str {
-    format!("bare-{}-{}", pair[0].name, pair[1].name).leak()
+fn names(mix: &[Mechanism]) -> Vec<&'static str> {
+    mix.iter().map(|mechanism| mechanism.name).collect()
+}
+
+fn name(mix: &[Mechanism]) -> &'static str {
+    format!("bare-{}", names(mix).join("-")).leak()
+}
+
+/// Each pair of mechanisms, and each mechanism and each pair with a slow disk.
+fn mixes() -> Vec<Vec<Mechanism>> {
+    let mut mixes = Vec::new();
+    for (index, first) in MECHANISMS.into_iter().enumerate() {
+        mixes.push(vec![first, SLOW_DISK]);
+        for second in MECHANISMS.into_iter().skip(index + 1) {
+            mixes.extend([vec![first, second], vec![first, second, SLOW_DISK]]);
+        }
+    }
+    mixes
 }
 
 #[inline]
-fn search(pair: Pair) -> Search<Model> {
-    let name = name(pair);
-    let says = format!("a bare quorum makes progress with {} and {}", pair[0].name, pair[1].name);
-    let search = livelocks::search_of(model(scope(name, pair), pair)).scope(name, &says);
-    let search = if is_too_large(pair) { search.deviations(DEVIATIONS) } else { search };
+fn search(mix: &[Mechanism]) -> Search<Model> {
+    let name = name(mix);
+    let says = format!("a bare quorum makes progress with {}", list(names(mix)));
+    let search = livelocks::search_of(model(scope(name, mix), mix)).scope(name, &says);
+    let deviations = if has(mix, SLOW_DISK) { DEVIATIONS_WITH_SYNCS } else { DEVIATIONS };
+    let search = if is_too_large(mix) { search.deviations(deviations) } else { search };
 
-    if has(pair, RESTARTS) {
+    if has(mix, RESTARTS) {
         search
-    } else if has(pair, LOST_DISK) {
+    } else if has(mix, LOST_DISK) {
         search.waive("crash", "the only crash takes the disk")
     } else {
         search.waive("restart", "the crashed replica stays down")
     }
 }
 
-/// Adds the search of each pair, and of the livelock that is planted in one.
+/// Adds the search of each mix, and of the livelock that is planted in one.
 #[inline]
 pub(super) fn register(registry: &mut Registry) {
-    for (index, first) in MECHANISMS.into_iter().enumerate() {
-        for second in MECHANISMS.into_iter().skip(index + 1) {
-            let is_quick = (first.name, second.name) == (LOSS.name, SNAPSHOTS.name);
-            registry.add(search([first, second]).in_tier(if is_quick { Tier::Quick } else { Tier::Deep }));
-        }
+    for mix in mixes() {
+        let tier = if QUICK.contains(&name(&mix)) { Tier::Quick } else { Tier::Deep };
+        registry.add(search(&mix).in_tier(tier));
     }
 
-    let pair = [LOSS, SNAPSHOTS];
-    let stalling = livelocks::search_of(model(planted(&P45, scope(name(pair), pair)), pair));
+    let mix = &[LOSS, SNAPSHOTS];
+    let stalling = livelocks::search_of(model(planted(&P45, scope(name(mix), mix)), mix));
     let (file, text) = P45.source();
     let stalling = stalling.planted("P45").planted_at(file, &text);
     let stalling = stalling.scope("p45-bare-loss-snapshots", P45::WHAT).only(&["PX-L1-fair"]);
