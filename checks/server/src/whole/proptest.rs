@@ -18,6 +18,7 @@ use quorate_checks_node::{BALLOT, PROTOCOL, agent, random, sessions};
 use quorate_core::node::{Config, timed};
 use quorate_model_checks::steered::Steered;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 /// The events among which a step is chosen. Some may be ticks that the bound on drift forbids.
 const PROPOSALS: usize = 32;
@@ -79,7 +80,10 @@ fn cases(subject: Subject) -> impl Strategy<Value = Case> {
     let has_observer =
         if subject == Subject::Members { any::<bool>().sboxed() } else { Just(false).sboxed() };
 
-    (subsequence(features, 0..=3), subsequence(faults, 2..=6), settings(), has_observer).prop_map(
+    // A stalled disk soon fills a small window, and then no write is proposed during the leader's trial.
+    let settings = settings(if subject == Subject::StalledDisk { 2..=10 } else { 2..=4 });
+
+    (subsequence(features, 0..=3), subsequence(faults, 2..=6), settings, has_observer).prop_map(
         move |(features, faults, settings, has_observer)| Case {
             subject,
             features,
@@ -90,8 +94,8 @@ fn cases(subject: Subject) -> impl Strategy<Value = Case> {
     )
 }
 
-fn settings() -> impl Strategy<Value = Settings> {
-    let counts = (2..=4_u32, 1..=3_u32, 0..=4_u32, 1..=2_u32, 1..=2_u32);
+fn settings(windows: RangeInclusive<u32>) -> impl Strategy<Value = Settings> {
+    let counts = (windows, 1..=3_u32, 0..=4_u32, 1..=2_u32, 1..=2_u32);
     let limits = (
         select(vec![None, Some(500), Some(2_000)]),
         select(vec![None, Some(600)]),
@@ -255,7 +259,14 @@ fn propose(mix: Mix, model: &Refining, world: &State, random: &mut Random) -> Ve
 }
 
 fn weight(mix: Mix, world: &State, event: &Event<Party>) -> usize {
-    mix.weight(event, || factor(world, event) * super::weight(mix, world, event))
+    mix.weight(event, || {
+        let usual = factor(world, event) * super::weight(mix, world, event);
+        if mix.has(Ingredient::StalledDisk) {
+            stalls::weight_during_trial(world, event, usual)
+        } else {
+            usual
+        }
+    })
 }
 
 fn factor(world: &State, event: &Event<Party>) -> usize {

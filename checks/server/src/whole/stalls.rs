@@ -1,17 +1,18 @@
 //! A leader whose disk stalls hands over, and one whose disk has caught up stays.
 //!
 //! The rule sends `TimeoutNow` ahead of the disk's barriers. Random runs stall one disk at a time, so that the models'
-//! claims see that happen. Two continuations of a settled cluster test when the rule must apply, and when it must not.
+//! claims see that happen. Three continuations of a settled cluster test when the rule must apply, when it must not,
+//! and what the leader announces.
 
 use quorate::world::{Event, Member, Observation, Step};
-use quorate_checks_node::client::Action;
+use quorate_checks_node::client::{Action, Client};
 use quorate_checks_node::history::{History, Party};
 use quorate_checks_node::members::recovery::{ELECTION_TICKS, Lasting, TICKS};
 use quorate_checks_node::random::FOUNDERS;
 use quorate_checks_node::server::Server;
 use quorate_checks_node::sessions::on_settled_cluster;
 use quorate_checks_node::start::{Model, State};
-use quorate_core::node::{Body, Node, Timer, Write, inspect};
+use quorate_core::node::{Body, Message, Node, Timer, Write, inspect};
 use quorate_core::paxos::{self, ReplicaRole, TimerKind};
 use quorate_machine::{NodeId, cluster::Cluster};
 use quorate_spec::Claims;
@@ -44,10 +45,48 @@ pub(super) fn leads_behind_its_disk(world: &State, server: NodeId) -> bool {
     node(world, server).is_some_and(|node| leads(node) && lacks(world, server, node.replica().chosen()))
 }
 
+/// Lets a write overtake the votes that end a leader's trial, so that it is in flight when the leader hands over.
+pub(super) fn weight_during_trial(world: &State, event: &Event<Party>, usual: usize) -> usize {
+    let is_in_trial = || stalled(world).is_some_and(|server| awaits_noop(world, server));
+    match event {
+        Event::Request { request: Member::Client(Action::Write), .. } if is_in_trial() => usual * 100,
+        Event::Deliver(sent) if is_vote(&sent.message) && is_in_trial() => usual.div_ceil(100),
+        // A leader does not hand over to followers that take many ticks.
+        Event::Timer { .. } if is_in_trial() => usual.div_ceil(20),
+        Event::Timer { node, kind: Member::Server(ELECTION) } if leads_behind_its_disk(world, *node) => {
+            usual * 4
+        }
+        _ => usual,
+    }
+}
+
+fn is_vote(message: &Message) -> bool {
+    matches!(message.paxos(), Some((_, paxos::Message::Accepted { .. })))
+}
+
+/// Whether the server's newest proposal is an open no-op, by which it tests its followers.
+fn awaits_noop(world: &State, server: NodeId) -> bool {
+    let Some(replica) = node(world, server).map(Node::replica) else { return false };
+    let newest_vote = world.node(server).unsynced().iter().rev().find_map(|write| match write {
+        Member::Server(Write::Log(paxos::Write::Accept { first, values, .. })) => Some((*first, values)),
+        _ => None,
+    });
+
+    leads_behind_its_disk(world, server)
+        && newest_vote.is_some_and(|(first, values)| {
+            first >= replica.chosen() && matches!(values[..], [paxos::Value::Noop])
+        })
+}
+
 pub(super) fn claims(claims: &mut Claims<Model>) {
     let text =
         "a leader hands over without a request only while its disk lacks an entry that was chosen earlier";
     claims.every_step("ND-S96", text, lacks_an_entry).on(|step| yielding_leader(step).is_some());
+
+    let text = "a leader that hands over with proposals in flight does not announce them as chosen";
+    claims
+        .every_step("ND-S97", text, keeps_open_slots)
+        .on(|step| yields_with_open_slots(step) || continues(step));
 
     let text =
         "on one continuation: a leader whose disk hangs is replaced, even if that disk has filled the window";
@@ -117,6 +156,42 @@ fn lacks_an_entry(step: &Step<Party, History>) -> Result<(), String> {
     Err(format!("server {} hands over, although its disk has caught up", leader.id()))
 }
 
+fn continues(step: &Step<Party, History>) -> bool {
+    is_due(step.model, step.before, step.event, step.after)
+}
+
+/// A run has few such hand-overs, so a continuation adds one.
+fn keeps_open_slots(step: &Step<Party, History>) -> Result<(), String> {
+    announces_only_chosen(step)?;
+    if continues(step) { on_settled_cluster(step.model, step.after, yield_in_flight) } else { Ok(()) }
+}
+
+fn yields_with_open_slots(step: &Step<Party, History>) -> bool {
+    yielding_leader(step).is_some_and(|leader| {
+        let proposed = node(step.before, leader.id()).and_then(|before| before.replica().proposed());
+        proposed.is_some_and(|(_, next)| next > leader.replica().chosen())
+    })
+}
+
+/// A follower would execute such a slot, and confirm a write that the next leader can overwrite.
+fn announces_only_chosen(step: &Step<Party, History>) -> Result<(), String> {
+    let Some(leader) = yielding_leader(step) else { return Ok(()) };
+    let known = leader.replica().chosen();
+
+    for seen in step.seen() {
+        if let Observation::Sent { message, .. } = seen
+            && let Some((_, paxos::Message::Commit { chosen, .. })) = message.paxos()
+            && *chosen > known
+        {
+            return Err(format!(
+                "server {} announces {chosen} slots, but only {known} are chosen",
+                leader.id()
+            ));
+        }
+    }
+    Ok(())
+}
+
 /// The leader and one of its followers, if the followers are a quorum by themselves.
 fn leader_and_follower(cluster: &Cluster<Server>) -> Option<(u16, NodeId)> {
     let nodes = || cluster.nodes().map(|server| cluster.machine(server).node());
@@ -153,10 +228,9 @@ fn hang(cluster: &mut Cluster<Server>) -> Result<(), String> {
     ))
 }
 
-fn catch_up(cluster: &mut Cluster<Server>) -> Result<(), String> {
-    let Some((leader, follower)) = leader_and_follower(cluster) else { return Ok(()) };
+/// Hangs the leader's disk, until the leader has proposed the no-op of its trial.
+fn begin_trial(cluster: &mut Cluster<Server>, leader: u16, follower: NodeId) {
     let lasting = Lasting { hung: Some(leader), deaf: Vec::new() };
-    let ballot = cluster.machine(leader).node().replica().promised();
     cluster.sync_at_once = false;
     lasting.reply_to(cluster, follower, 0, Action::Write);
 
@@ -166,6 +240,40 @@ fn catch_up(cluster: &mut Cluster<Server>) -> Result<(), String> {
         lasting.settle(cluster);
         cluster.timer(leader, ELECTION);
     }
+}
+
+/// The leader proposes a new session just before the votes for its no-op arrive. No disk syncs that proposal.
+fn yield_in_flight(cluster: &mut Cluster<Server>) -> Result<(), String> {
+    let Some((leader, follower)) = leader_and_follower(cluster) else { return Ok(()) };
+    begin_trial(cluster, leader, follower);
+
+    cluster.deliver_where(|(_, to, _)| to.0 != leader);
+    for server in cluster.nodes().filter(|server| *server != leader) {
+        if cluster.is_up(server) && cluster.unsynced(server) > 0 {
+            cluster.sync(server, cluster.unsynced(server));
+        }
+    }
+
+    let client = NodeId(200);
+    if let Some((to, message)) = Client::new(client, 0).act(Action::Connect(NodeId(leader))) {
+        cluster.deliver((client, to, message));
+    }
+    cluster.deliver_all();
+
+    let chosen = |server: u16| cluster.machine(server).node().replica().chosen();
+    match cluster.nodes().find(|server| cluster.is_up(*server) && chosen(*server) > chosen(leader)) {
+        Some(server) => {
+            Err(format!("server {server} executes a slot that was open when server {leader} handed over"))
+        }
+        None => Ok(()),
+    }
+}
+
+fn catch_up(cluster: &mut Cluster<Server>) -> Result<(), String> {
+    let Some((leader, follower)) = leader_and_follower(cluster) else { return Ok(()) };
+    let ballot = cluster.machine(leader).node().replica().promised();
+    begin_trial(cluster, leader, follower);
+
     cluster.sync(leader, cluster.unsynced(leader));
     Lasting::default().settle(cluster);
 

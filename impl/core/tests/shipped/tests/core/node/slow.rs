@@ -197,6 +197,35 @@ fn a_leader_whose_disk_alone_hangs_yields_within_two_unadapted_periods() {
 }
 
 #[test]
+fn a_leader_that_yields_does_not_announce_its_open_proposals_as_chosen() {
+    let mut cluster = cluster();
+    let [leader, follower, other] = cluster.roles();
+    let client = cluster.connect(leader, 10_000);
+    let chosen = |cluster: &Timed, node: u16| cluster.node(node).replica().chosen();
+    let proposed = |cluster: &Timed| cluster.node(leader).replica().proposed().expect("it still leads").1;
+
+    cluster.host(leader).sync_ms = HUNG;
+    cluster.host(follower).sync_ms = 100;
+    cluster.host(other).sync_ms = 100;
+    cluster.send(client, set("/", data(b"first")));
+    cluster.run_until(|cluster| cluster.writes == 1);
+
+    // The second write arrives while the followers sync the no-op that tests them.
+    cluster.run_until(|cluster| proposed(cluster) > chosen(cluster, leader));
+    cluster.run(50);
+    cluster.send(client, set("/", data(b"second")));
+    cluster.run(10);
+    let end = proposed(&cluster);
+
+    cluster.run_until(|cluster| !cluster.leads(leader));
+    cluster.run(20);
+    assert!(chosen(&cluster, leader) < end, "expected an open proposal at the hand-over");
+    for node in [follower, other] {
+        assert!(chosen(&cluster, node) < end, "server {node} executes a slot that no quorum has synced");
+    }
+}
+
+#[test]
 fn a_follower_whose_disk_is_slow_keeps_up_and_serves_its_clients() {
     for (others_ms, longest_pause_ms) in [(0, 100), (2_000, 7_000)] {
         let mut cluster = cluster();
