@@ -1,7 +1,7 @@
 //! A property test of three servers and their lock clients against the model `recipe`.
 //!
-//! * **Drawn:** four to six clients, each with a server and a plan, and whether there is an election. Then a run of
-//!   hundreds of steps: deliveries, ticks and cut connections.
+//! * **Drawn:** four to six clients, each with a server and a plan, and whether there are an election and
+//!   crashes. Then a run of hundreds of steps: deliveries, ticks, cut connections, syncs and crashes.
 //! * **Must hold:** each step is a step of the model (`refining`), and at most one client with an open session holds the
 //!   lock. The `PROPERTIES` hold too: for example, tokens grow and waiters are served in order. A run that fails is shrunk.
 //! * **Catches**, for example, a client that takes the lock when it is the last in the queue instead of the first (the
@@ -14,10 +14,16 @@ use quorate::proptest::prelude::{Strategy, any};
 use quorate::proptest::sample::select;
 use quorate::registry::{ProptestCheck, Registry};
 use quorate::trace::Form;
+use quorate::world::Member;
 use quorate_checks_node::client::locker::Plan;
 use quorate_checks_node::refine::{Refining, refining};
-use quorate_checks_node::scopes::{LEADER, settings, with_election, with_quiet_audit, with_ticks};
+use quorate_checks_node::scopes::{
+    CANDIDATE, FOLLOWER, LEADER, settings, with_election, with_quiet_audit, with_ticks,
+};
+use quorate_checks_node::start::Bounds;
 use quorate_checks_node::{BALLOT, PROTOCOL};
+use quorate_core::node::Timer;
+use quorate_core::paxos::TimerKind;
 use quorate_machine::NodeId;
 
 const VOTERS: u16 = 3;
@@ -29,17 +35,17 @@ pub(super) fn register(registry: &mut Registry) {
 
 #[inline]
 fn clients_refine_the_model() -> ProptestCheck<Refining> {
-    let says = "4 to 6 clients of three voters take, give up or keep the lock, with cut connections, expiries and an election";
-    let cases = (contenders(), any::<bool>());
+    let says = "4 to 6 clients of three voters take, give up or keep the lock, with cut connections, expiries, crashes and an election";
+    let cases = (contenders(), any::<bool>(), any::<bool>());
     // How a failing run is written: a ballot as `round.node.incarnation`, and the model's state beside the code's.
     let form = Form::serde().dotted(BALLOT).beside_specification();
 
     ProptestCheck::drawn(PROTOCOL, "locks", cases, cluster, form)
         .scope("lock-clients", says)
-        .cases(50)
-        .steps(400)
-        // Frequent timeouts and cuts would crowd out the messages.
-        .rare(&["timer", "cut"])
+        .cases(60)
+        .steps(500)
+        // Frequent timeouts and faults would crowd out the messages.
+        .rare(&["timer", "timer", "cut", "crash"])
 }
 
 /// A client that wants the lock.
@@ -56,7 +62,7 @@ fn contenders() -> impl Strategy<Value = Vec<Contender>> {
 }
 
 /// The production servers and clients of one case, with the claim that they refine the model.
-fn cluster((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
+fn cluster((contenders, has_election, has_crashes): (Vec<Contender>, bool, bool)) -> Refining {
     // Three voters and no observer. The leader needs room for a command of every client.
     let mut nodes = settings(VOTERS, 0);
     for config in &mut nodes {
@@ -83,6 +89,7 @@ fn cluster((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
     // Only the first leader's clock ticks, 24 times, so sessions expire mostly in the cases without an election.
     let scope = with_ticks(scope, &[(LEADER, 24)]);
     let scope = if has_election { with_election(scope) } else { scope };
+    let scope = if has_crashes { with_crashes(scope, has_election) } else { scope };
 
     // `forgetting` turns off the checker's cache of steps, because random runs seldom meet a state twice.
     let mut world = scope.forgetting();
@@ -92,4 +99,15 @@ fn cluster((contenders, has_election): (Vec<Contender>, bool)) -> Refining {
 
     // The only layer is the mapping to `recipe`, with that model's claims, such as mutual exclusion.
     refining(world, layers())
+}
+
+/// Two crashes, in each of which a server loses its connections and its unsynced writes.
+fn with_crashes(mut scope: Bounds, has_election: bool) -> Bounds {
+    // Without an election, the leader's crash would end the run.
+    let crashing: &[NodeId] =
+        if has_election { &[LEADER, FOLLOWER, CANDIDATE] } else { &[FOLLOWER, CANDIDATE] };
+    scope.config.server.crashing = crashing.to_vec();
+
+    // A restarted server serves again once it has heard from the leader.
+    scope.crashes(2).slow_disk().timer(Member::Server(Timer::Log(TimerKind::Heartbeat)), 6)
 }

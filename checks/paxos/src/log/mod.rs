@@ -14,7 +14,7 @@
 //! | `planted/` | known defects, injected by a wrapper of the core |
 //! | `defects.rs` | which scope catches which planted defect, in how many steps |
 //! | `livelocks.rs` | liveness under fairness: scopes whose timers fire without limit, and their planted livelocks |
-//! | `pairs.rs` | liveness of a bare quorum, for each pair of mechanisms |
+//! | `pairs.rs` | liveness of a bare quorum, for each pair of mechanisms, also with slow disks |
 //! | `random.rs` | random runs, and the core in lockstep with its specification |
 //! | `proptest.rs` | property tests |
 //! | `diagram.rs`, `labels.rs` | the intervals of a run and the words for its steps, for the explorer |
@@ -30,6 +30,7 @@ mod labels;
 pub mod livelocks;
 pub mod machine;
 pub mod mapping;
+mod outage;
 mod pairs;
 pub mod planted;
 pub mod property;

@@ -1,6 +1,7 @@
 //! Property tests of the Paxos replica against the model `log`.
 //!
 //! * **Drawn:** a cluster, and then a run of hundreds of steps: deliveries, timeouts, requests, losses and crashes.
+//!   In some cases a replica is cut off for so long that it must install a snapshot.
 //! * **Must hold:** each step of the replicas is a step of the model (`sampled`), and the model's claims hold in every
 //!   state. For example, no two values are chosen for one slot. From some states a bare quorum must go on to commit a
 //!   command. A run that fails is shrunk.
@@ -10,13 +11,12 @@
 use super::history::Scope;
 use super::mapping::RefinesLog;
 use super::mapping::claim::{Refining, executing, form, mapping, sampled};
+use super::outage::with_outage;
 use super::scopes;
 use crate::PROTOCOL;
 use crate::cases::{Case, cases};
 use quorate::proptest::prelude::{Strategy, any};
-use quorate::refine::Waiver;
 use quorate::registry::{ProptestCheck, Registry};
-use quorate::spec::Kind;
 use quorate_core::paxos::{Config, Request, TimerKind};
 
 #[inline]
@@ -81,9 +81,11 @@ fn with_mechanisms(case: Case) -> Refining {
     let mut scope = scopes::wild_mechanisms(1);
     scope.config.core = case.config(scope.config.core);
     scope.replicas = scope.config.core.replicas + scope.config.core.observers;
-    // A replica needs a snapshot only after it has missed many messages.
-    scope = scope.partitions(if case.has_long_outages { 6 } else { 2 }).lossy(120, 12);
+    scope = scope.partitions(2).lossy(120, 12);
     case.limit_faults(&mut scope);
+    if case.has_long_outages {
+        scope = with_outage(scope);
+    }
 
     scope.requests.retain(|request| match request {
         Request::Submit(_) => true,
@@ -96,7 +98,7 @@ fn with_mechanisms(case: Case) -> Refining {
     }
 
     let mapping = executing(&scope, RefinesLog::new(scope.replicas, scope.crashes)).without_clients();
-    sampled(scope, mapping.waive(Waiver { kind: Kind("Install"), reason: INSTALLS }))
+    sampled(scope, mapping)
 }
 
 /// These steps are drawn rarely, because frequent ones would leave a leader no time to decide anything.
@@ -126,11 +128,8 @@ const UNTESTED: &[(&str, &str)] = &[
 ];
 
 const UNTESTED_MECHANISMS: &[(&str, &str)] = &[
-    ("PX-R6", INSTALLS),
     ("PX-R5", "too rare for proptest's runs; larger checks reach it"),
     ("full", "too rare for proptest's runs; the scope `wild-mechanisms` reaches it"),
     ("suffix-lost", "few cases crash with unsynced writes; the scope `paxos-voters` requires it"),
     ("gives-up", "too rare for proptest's runs; the scope `transfer` reaches it"),
 ];
-
-const INSTALLS: &str = "only a few cases install a snapshot; the scope `paxos-server` requires that";
