@@ -5,6 +5,7 @@
 //!
 //! The tutorial's trait, `Describes`, maps a `Machine` that exchanges messages. The balancer is shared memory instead,
 //! whose steps `system.rs` interleaves. So this mapping implements `Mapping`, which relates any two models.
+//! `picker.rs` maps whole calls of the `Picker`, with the same abstraction.
 
 use super::{
     decision::CHANCE,
@@ -38,29 +39,7 @@ impl Mapping for RefinesChoose {
     }
 
     fn abstraction(&self, _: &System, state: &system::State) -> State {
-        let standings = |members: &quorate_core::balance::Members| {
-            let standing = |member: &quorate_core::balance::Member| HostStatus {
-                is_healthy: member.is_healthy,
-                is_draining: member.is_draining,
-                ejected: member.ejected as u8,
-                warmth: member.warmth as u8,
-            };
-            members.iter().map(|(_, member)| standing(member)).collect()
-        };
-        State {
-            newest: standings(&state.newest),
-            previous: standings(&state.previous),
-            is_announced: state.is_announced,
-            in_flight: state.counters.iter().map(|(in_flight, _)| *in_flight as i8).collect(),
-            failures: state
-                .counters
-                .iter()
-                .map(|(_, failures)| (*failures).min(self.0.failures.into()) as u8)
-                .collect(),
-            requests: state.requests.iter().map(request).collect(),
-            changes: state.changes,
-            ticks: state.ticks,
-        }
+        abstraction(&self.0, state)
     }
 
     fn view(&self, _: &System, state: &system::State) -> u128 {
@@ -84,12 +63,7 @@ impl Mapping for RefinesChoose {
             Event::Read(request) => Action::Read { request },
             Event::Decide(request) => Action::Decide { request },
             Event::Count(request) => Action::Count { request },
-            Event::End(request, outcome) => match outcome {
-                Outcome::Answered => Action::Finish { request },
-                Outcome::Failed | Outcome::Late => Action::Fail { request },
-                Outcome::Abandoned => Action::Abandon { request },
-                Outcome::Cancelled => Action::Cancel { request },
-            },
+            Event::End(request, outcome) => end(request, outcome),
             Event::Health(id) => Action::Health { host: host(id) },
             Event::Drain(id) => Action::Drain { host: host(id) },
             Event::Tick => Action::Tick,
@@ -120,6 +94,33 @@ impl Mapping for RefinesChoose {
             }
             (Event::Announce, _) => None,
         }
+    }
+}
+
+/// The state of the model that the snapshots, counters and requests stand for.
+pub(super) fn abstraction(model: &Choose, state: &system::State) -> State {
+    let standings = |members: &quorate_core::balance::Members| {
+        let standing = |member: &quorate_core::balance::Member| HostStatus {
+            is_healthy: member.is_healthy,
+            is_draining: member.is_draining,
+            ejected: member.ejected as u8,
+            warmth: member.warmth as u8,
+        };
+        members.iter().map(|(_, member)| standing(member)).collect()
+    };
+    State {
+        newest: standings(&state.newest),
+        previous: standings(&state.previous),
+        is_announced: state.is_announced,
+        in_flight: state.counters.iter().map(|(in_flight, _)| *in_flight as i8).collect(),
+        failures: state
+            .counters
+            .iter()
+            .map(|(_, failures)| (*failures).min(model.failures.into()) as u8)
+            .collect(),
+        requests: state.requests.iter().map(request).collect(),
+        changes: state.changes,
+        ticks: state.ticks,
     }
 }
 
@@ -156,8 +157,18 @@ pub(crate) fn refining_with(policy: Policy, model: Choose, planted: Option<plant
     Refinement::new(System { config, weights, requests, changes, ticks, planted }, RefinesChoose(model))
 }
 
+/// The model's action for a request that ends with this outcome.
+pub(super) fn end(request: u8, outcome: Outcome) -> Action {
+    match outcome {
+        Outcome::Answered => Action::Finish { request },
+        Outcome::Failed | Outcome::Late => Action::Fail { request },
+        Outcome::Abandoned => Action::Abandon { request },
+        Outcome::Cancelled => Action::Cancel { request },
+    }
+}
+
 /// Converts a production host id to the model's host. Both are numbered from 0.
-fn host(id: HostId) -> Host {
+pub(super) fn host(id: HostId) -> Host {
     Host(id.0 as u8)
 }
 

@@ -6,6 +6,7 @@
 //! | `decision.rs` | one decision of that system, a load at a time |
 //! | `planted.rs` | known defects, injected by a wrapper of that system |
 //! | `mapping.rs` | that system refines the model `choose` |
+//! | `picker.rs` | the production `Picker` refines that model too, a call at a time |
 //! | `handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
 //! | `choice.rs` | what each policy promises about one of these picks |
 //! | `proptest.rs` | the property tests of picks, health checks, retries, the dispatcher and the catalog |
@@ -14,6 +15,7 @@ mod choice;
 mod decision;
 pub mod handles;
 pub mod mapping;
+mod picker;
 pub mod planted;
 pub(crate) mod proptest;
 pub mod system;
@@ -26,13 +28,14 @@ use quorate::{
     registry::{Expect, Registry, Search},
     trace::Form,
 };
-use quorate_model::balance::choose::{self, Choose};
+use quorate_model::balance::choose::{self, Choose, Policy};
 use quorate_spec::Spec;
 
 /// Registers the exhaustive searches and the planted defects of the production balancer.
 #[inline]
 pub fn register(registry: &mut Registry) {
     register_picks(registry);
+    register_picker(registry);
     for (name, policy) in handles::POLICIES {
         let search = Search::new(PROTOCOL, "handles", Handles(policy), Form::serde());
         let search = search.scope(name, "a publisher and a picker, in every short sequence of calls");
@@ -53,6 +56,27 @@ pub fn register_picks(registry: &mut Registry) {
             search.planted(planted.id).planted_at(system::FILE, &format!("Defect::{:?}", planted.defect));
         let search = search.only(&["refines"]).expect("refines", expect);
         registry.add(search.stop(Stop::FirstViolation));
+    }
+}
+
+#[inline]
+fn register_picker(registry: &mut Registry) {
+    let says =
+        "a picker and its publisher, in every order of three picks, their ends and two changes of health";
+    let scopes = [
+        ("picker-two-choices", Choose { threshold: 60, ..Choose::new(Policy::TwoChoices, &[1, 2], 3) }),
+        (
+            "picker-least-requests",
+            Choose { threshold: 0, ..Choose::new(Policy::LeastRequests, &[1, 1, 2], 3) },
+        ),
+    ];
+
+    for (name, model) in scopes {
+        let model = Choose { changes: 2, ..model };
+        let hosts = model.weights.len() as u64;
+        let search =
+            Search::new(PROTOCOL, "picks", picker::refining(model), Form::serde().beside_specification());
+        registry.add(search.kind("refinement").scope(name, says).bound("hosts", hosts).bound("requests", 3));
     }
 }
 

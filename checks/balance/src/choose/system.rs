@@ -110,7 +110,7 @@ pub enum Event {
     Announce,
 }
 
-const OUTCOMES: [Outcome; 5] =
+pub(super) const OUTCOMES: [Outcome; 5] =
     [Outcome::Answered, Outcome::Failed, Outcome::Late, Outcome::Abandoned, Outcome::Cancelled];
 
 /// Builds a production `Load` with these counters, by running requests through it. Also returns the requests
@@ -130,7 +130,7 @@ impl System {
         Snapshot::of(members, |_| ())
     }
 
-    fn ids(&self) -> impl Iterator<Item = HostId> + use<> {
+    pub(super) fn ids(&self) -> impl Iterator<Item = HostId> + use<> {
         (0..self.weights.len() as u64).map(HostId)
     }
 
