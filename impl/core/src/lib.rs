@@ -55,3 +55,6 @@ pub mod paxos;
 mod sync;
 #[cfg(not(feature = "loom"))]
 mod work;
+
+#[cfg(feature = "loom")]
+pub use sync::{Defect, PLANTED};

@@ -1,13 +1,13 @@
 //! loom tests of the balancer's state that threads share.
 //!
 //! loom runs each scenario once for every order in which its threads can interact, and for every value that a
-//! load may return. Each test asserts a minimum number of interleavings. The deliberately wrong `Discipline`
-//! implementations must fail the scenarios that the correct one passes.
+//! load may return. Each test asserts a minimum number of interleavings. With a planted defect, the same
+//! scenarios must fail.
 
+use crate::planted::failure_message;
 use loom::{model::Builder, thread};
-use quorate_core_loom::balance::choose::{Discipline, Sound, open_under};
-use quorate_core_loom::balance::{Change, Config, Host, HostId, Outcome, Policy, Retries};
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use quorate_core_loom::Defect;
+use quorate_core_loom::balance::{Change, Config, Host, HostId, Outcome, Policy, Retries, open};
 use std::sync::{
     Arc,
     atomic::{AtomicUsize, Ordering},
@@ -24,15 +24,6 @@ fn interleavings(scenario: impl Fn() + Send + Sync + 'static) -> usize {
     count.load(Ordering::Relaxed)
 }
 
-/// The message with which loom fails a scenario.
-fn failure_message(scenario: impl Fn() + Send + Sync + 'static) -> String {
-    let failed = catch_unwind(AssertUnwindSafe(|| interleavings(scenario)));
-    let panic = failed.expect_err("expected some interleaving to fail");
-    let text = panic.downcast_ref::<String>().cloned();
-    text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string))
-        .expect("expected the panic to have a message")
-}
-
 fn config() -> Config {
     Config { policy: Policy::Random, panic_threshold: 0, ..Config::default() }
 }
@@ -42,8 +33,8 @@ fn drain(host: u64, is_draining: bool) -> Change {
 }
 
 /// A thread publishes that host 2 replaces host 1, while another picks twice.
-fn publish_and_pick<D: Discipline>() {
-    let (mut publisher, mut picker) = open_under::<D>(config()).expect("expected a valid configuration");
+fn publish_and_pick() {
+    let (mut publisher, mut picker) = open(config()).expect("expected a valid configuration");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)]), drain(2, true)]);
     let publishing = thread::spawn(move || {
         publisher.publish(&[drain(1, true), drain(2, false)]);
@@ -69,9 +60,9 @@ const WRONG_PERMITS: &str = "the host has the wrong number of free permits";
 
 /// Two threads each send a request to one host with a limit of two. One request is answered, and the other is
 /// dropped.
-fn answer_and_drop<D: Discipline>() {
+fn answer_and_drop() {
     let (mut publisher, mut picker) =
-        open_under::<D>(Config { limit: 2, ..config() }).expect("expected a valid configuration");
+        open(Config { limit: 2, ..config() }).expect("expected a valid configuration");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1)])]);
     let dropping = {
         let mut picker = picker.clone();
@@ -87,9 +78,9 @@ fn answer_and_drop<D: Discipline>() {
 }
 
 /// Two threads each retry a request, and the budget has one retry left.
-fn retry_at_once<D: Discipline>() {
+fn retry_at_once() {
     let config = Config { retries: Retries { burst: 1, percent: 0 }, ..config() };
-    let (mut publisher, mut picker) = open_under::<D>(config).expect("expected a valid configuration");
+    let (mut publisher, mut picker) = open(config).expect("expected a valid configuration");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
     let other = {
         let mut picker = picker.clone();
@@ -101,9 +92,9 @@ fn retry_at_once<D: Discipline>() {
 }
 
 /// Two threads each send a request to the only host, which has a limit of one.
-fn fill_at_once<D: Discipline>() {
+fn fill_at_once() {
     let (mut publisher, mut picker) =
-        open_under::<D>(Config { limit: 1, ..config() }).expect("expected a valid configuration");
+        open(Config { limit: 1, ..config() }).expect("expected a valid configuration");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1)])]);
     let other = {
         let mut picker = picker.clone();
@@ -120,7 +111,7 @@ fn fill_at_once<D: Discipline>() {
 /// One thread reloads the configuration to a hash ring with a limit of one request, while another thread
 /// sends a request.
 fn reload_and_pick() {
-    let (mut publisher, mut picker) = open_under::<Sound>(config()).expect("expected a valid configuration");
+    let (mut publisher, mut picker) = open(config()).expect("expected a valid configuration");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1)])]);
     let ring = Config { policy: Policy::Hash { points: 1, bound: 100 }, limit: 1, ..config() };
     let reloading = thread::spawn(move || publisher.reload(ring));
@@ -142,7 +133,7 @@ fn a_request_that_begins_during_a_config_reload_counts_towards_the_new_in_flight
 fn reload_and_count(was_ring: bool) {
     let ring = Config { policy: Policy::Hash { points: 1, bound: 125 }, ..config() };
     let (old, new) = if was_ring { (ring, config()) } else { (config(), ring) };
-    let (mut publisher, mut picker) = open_under::<Sound>(old).expect("expected a valid configuration");
+    let (mut publisher, mut picker) = open(old).expect("expected a valid configuration");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
     let reloading = thread::spawn(move || publisher.reload(new).map(|()| publisher));
     picker.pick(0).expect(WRONG_PERMITS).end(Outcome::Answered);
@@ -168,92 +159,52 @@ fn the_hash_rings_in_flight_count_is_exact_after_a_concurrent_config_reload() {
 
 #[test]
 fn only_one_thread_gets_a_hosts_last_permit() {
-    let count = interleavings(fill_at_once::<Sound>);
+    let count = interleavings(fill_at_once);
     assert!(count >= 2, "exhaustive at 2 threads, 2 picks: {count} interleavings");
-    let message = failure_message(fill_at_once::<ReadThenWritten>);
+    let message = failure_message(Defect::UpdatesInTwoSteps, fill_at_once);
     assert!(message.contains("exactly one request"), "{message}");
 }
 
 #[test]
 fn only_one_thread_gets_the_last_retry() {
-    let count = interleavings(retry_at_once::<Sound>);
+    let count = interleavings(retry_at_once);
     assert!(count >= 2, "exhaustive at 2 threads, 2 retries: {count} interleavings");
-    let message = failure_message(retry_at_once::<ReadThenWritten>);
+    let message = failure_message(Defect::UpdatesInTwoSteps, retry_at_once);
     assert!(message.contains("exactly one retry"), "{message}");
 }
 
 #[test]
 fn a_pick_after_a_publish_uses_the_new_snapshot() {
-    let count = interleavings(publish_and_pick::<Sound>);
+    let count = interleavings(publish_and_pick);
     assert!(count >= 10, "exhaustive at 2 threads, 2 picks, 1 publish: {count} interleavings");
 }
 
 #[test]
 fn requests_are_counted_until_they_end_or_are_dropped() {
-    let count = interleavings(answer_and_drop::<Sound>);
+    let count = interleavings(answer_and_drop);
     assert!(count >= 10, "exhaustive at 2 threads, 2 requests: {count} interleavings");
-}
-
-/// Planted defect C01: the publisher increments the version before it has stored the new snapshot.
-struct AnnouncedFirst;
-
-impl Discipline for AnnouncedFirst {
-    const SWAPS_FIRST: bool = false;
-    const IS_ATOMIC: bool = Sound::IS_ATOMIC;
-    const RETURNS: u64 = Sound::RETURNS;
-    const ENDS_WHEN_DROPPED: bool = Sound::ENDS_WHEN_DROPPED;
-}
-
-/// Planted: a counter is updated by a load and a store, not atomically.
-struct ReadThenWritten;
-
-impl Discipline for ReadThenWritten {
-    const SWAPS_FIRST: bool = Sound::SWAPS_FIRST;
-    const IS_ATOMIC: bool = false;
-    const RETURNS: u64 = Sound::RETURNS;
-    const ENDS_WHEN_DROPPED: bool = Sound::ENDS_WHEN_DROPPED;
-}
-
-/// Planted C05: the end of a request is counted twice, and returns two permits.
-struct EndedTwice;
-
-impl Discipline for EndedTwice {
-    const SWAPS_FIRST: bool = Sound::SWAPS_FIRST;
-    const IS_ATOMIC: bool = Sound::IS_ATOMIC;
-    const RETURNS: u64 = 2;
-    const ENDS_WHEN_DROPPED: bool = Sound::ENDS_WHEN_DROPPED;
-}
-
-/// Planted defect B11: a dropped request still counts as in flight.
-struct Leaking;
-
-impl Discipline for Leaking {
-    const SWAPS_FIRST: bool = Sound::SWAPS_FIRST;
-    const IS_ATOMIC: bool = Sound::IS_ATOMIC;
-    const RETURNS: u64 = Sound::RETURNS;
-    const ENDS_WHEN_DROPPED: bool = false;
 }
 
 #[test]
 fn planted_c01_a_version_announced_before_its_snapshot_is_caught() {
-    let message = failure_message(publish_and_pick::<AnnouncedFirst>);
+    let message = failure_message(Defect::AnnouncesFirst, publish_and_pick);
     assert!(message.contains("a replaced snapshot is used"), "{message}");
 }
 
 #[test]
 fn a_planted_non_atomic_in_flight_counter_is_caught() {
-    let message = failure_message(answer_and_drop::<ReadThenWritten>);
+    let message = failure_message(Defect::UpdatesInTwoSteps, answer_and_drop);
     assert!(message.contains("the in-flight count is wrong"), "{message}");
 }
 
 #[test]
 fn planted_c05_a_request_that_ends_twice_is_caught() {
-    let message = failure_message(answer_and_drop::<EndedTwice>);
+    let message = failure_message(Defect::ReleasesTwice, answer_and_drop);
     assert!(message.contains(WRONG_PERMITS), "{message}");
 }
 
 #[test]
 fn planted_b11_a_dropped_request_that_stays_counted_is_caught() {
-    let message = failure_message(answer_and_drop::<Leaking>);
+    let message = failure_message(Defect::DroppedStaysCounted, answer_and_drop);
     assert!(message.contains("the in-flight count is wrong"), "{message}");
 }

@@ -2,18 +2,19 @@
 //!
 //! loom runs each scenario once for every order in which its threads can reach a lock or an atomic, and for
 //! every value that a load may return under the memory model. Each test states its bound, and asserts a
-//! minimum number of interleavings, so that a scenario that has become trivial fails. The deliberately wrong
-//! `Discipline` implementations at the end must fail the same scenarios that the correct one passes.
+//! minimum number of interleavings, so that a scenario that has become trivial fails. The last tests plant
+//! defects, with which the same scenarios must fail.
 
+use crate::planted::failure_message;
+use crate::task::block_on;
 use loom::sync::atomic::{AtomicUsize, Ordering};
 use loom::{model::Builder, thread};
-use quorate_core_loom::channel::{Discipline, Outcome, Sound, SubmitError, Window, board, open};
+use quorate_core_loom::Defect;
+use quorate_core_loom::channel::{Outcome, SubmitError, Window, open, seqlock};
 use quorate_core_loom::paxos::{Ballot, ReplicaRole, Slot, Status};
 use quorate_machine::NodeId;
 use std::collections::BTreeSet;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, atomic::AtomicUsize as Counter};
-use std::task::{Context, Poll, Wake, Waker};
 
 /// Runs `scenario` in every interleaving with at most `preemptions` pre-emptions. Returns the number of
 /// interleavings.
@@ -29,15 +30,6 @@ fn interleavings(preemptions: Option<usize>, scenario: impl Fn() + Send + Sync +
     count.load(Ordering::Relaxed)
 }
 
-/// The message with which loom fails a scenario.
-fn failure_message(scenario: impl Fn() + Send + Sync + 'static) -> String {
-    let failed = catch_unwind(AssertUnwindSafe(|| interleavings(None, scenario)));
-    let panic = failed.expect_err("expected some interleaving to fail");
-    let text = panic.downcast_ref::<String>().cloned();
-    text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string))
-        .expect("expected the panic to have a message")
-}
-
 /// A status with `number` in every field, so that a torn read is recognisable.
 fn numbered(number: u16) -> Status {
     let promised = Ballot { round: number.into(), node: NodeId(number), incarnation: number.into() };
@@ -47,8 +39,8 @@ fn numbered(number: u16) -> Status {
 
 /// One thread publishes the statuses up to `last`, while another reads the status `reads` times. No read may
 /// be torn, or older than the previous read.
-fn publish_and_read<D: Discipline>(last: u16, reads: usize) {
-    let (mut publisher, reader) = board::<Status, D>(numbered(0));
+fn publish_and_read(last: u16, reads: usize) {
+    let (mut publisher, reader) = seqlock(numbered(0));
     let publisher = thread::spawn(move || (1..=last).for_each(|number| publisher.publish(numbered(number))));
     let mut newest = 0;
     for _ in 0..reads {
@@ -63,10 +55,10 @@ fn publish_and_read<D: Discipline>(last: u16, reads: usize) {
 
 /// Two threads acquire the only permit twice each. They must never hold it together, and it must be free at
 /// the end.
-fn contend_for_permit<D: Discipline>() {
-    let window = Window::<D>::new(1);
+fn contend_for_permit() {
+    let window = Window::new(1);
     let inside = Arc::new(AtomicUsize::new(0));
-    let work = |window: Window<D>, inside: Arc<AtomicUsize>| {
+    let work = |window: Window, inside: Arc<AtomicUsize>| {
         for _ in 0..2 {
             let permit = window.acquire().expect("expected an open window");
             let others = inside.fetch_add(1, Ordering::Relaxed);
@@ -86,33 +78,33 @@ fn contend_for_permit<D: Discipline>() {
 
 #[test]
 fn a_status_read_is_never_torn() {
-    let count = interleavings(None, || publish_and_read::<Sound>(1, 1));
+    let count = interleavings(None, || publish_and_read(1, 1));
     assert!(count >= 15, "exhaustive at 2 threads, 1 status: {count} interleavings");
 }
 
 /// The second status is written to the buffer that the reader may still be reading.
 #[test]
 fn a_status_read_is_not_torn_when_its_buffer_is_reused() {
-    let count = interleavings(None, || publish_and_read::<Sound>(2, 1));
+    let count = interleavings(None, || publish_and_read(2, 1));
     assert!(count >= 20_000, "exhaustive at 2 threads, 2 statuses: {count} interleavings");
 }
 
 #[test]
 fn status_reads_are_monotonic() {
-    let count = interleavings(None, || publish_and_read::<Sound>(1, 2));
+    let count = interleavings(None, || publish_and_read(1, 2));
     assert!(count >= 50, "exhaustive at 2 threads, 2 reads: {count} interleavings");
 }
 
 #[test]
 fn a_permit_is_exclusive_and_is_returned() {
-    let count = interleavings(None, contend_for_permit::<Sound>);
+    let count = interleavings(None, contend_for_permit);
     assert!(count >= 500, "exhaustive at 2 threads: {count} interleavings");
 }
 
 #[test]
 fn closing_wakes_every_thread_that_waits_for_a_permit() {
     let count = interleavings(None, || {
-        let window = Window::<Sound>::new(0);
+        let window = Window::new(0);
         let waiting = |window: Window| thread::spawn(move || window.acquire().map(drop));
         let (first, second) = (waiting(window.clone()), waiting(window.clone()));
         window.close();
@@ -124,31 +116,11 @@ fn closing_wakes_every_thread_that_waits_for_a_permit() {
     assert!(count >= 20, "exhaustive at 3 threads: {count} interleavings");
 }
 
-/// Polls like an executor: again only after a wake-up, so that a lost one is a deadlock.
-fn block_on<T>(mut poll: impl FnMut(&mut Context<'_>) -> Poll<T>) -> T {
-    struct Signal(loom::sync::Notify);
-
-    impl Wake for Signal {
-        fn wake(self: Arc<Self>) {
-            self.0.notify();
-        }
-    }
-
-    let signal = Arc::new(Signal(loom::sync::Notify::new()));
-    let waker = Waker::from(Arc::clone(&signal));
-    loop {
-        match poll(&mut Context::from_waker(&waker)) {
-            Poll::Ready(value) => return value,
-            Poll::Pending => signal.0.wait(),
-        }
-    }
-}
-
 /// The calls of `quorate-runtime`. The first request is answered, and the node stops before it answers the second.
 #[test]
 fn tasks_are_woken_by_a_request_a_response_a_close_and_a_stop() {
     let count = interleavings(Some(3), || {
-        let (mut receiver, handle) = open::<Status, u16, u16, Sound>(numbered(0), 1);
+        let (mut receiver, handle) = open::<Status, u16, u16>(numbered(0), 1);
         let client = thread::spawn(move || {
             for (request, outcome) in [(1, Outcome::Answered(10)), (2, Outcome::Closed)] {
                 let mut ticket = handle.try_submit(request).expect("expected a free permit");
@@ -175,7 +147,7 @@ fn tasks_are_woken_by_a_request_a_response_a_close_and_a_stop() {
 #[test]
 fn every_client_gets_the_outcome_of_its_command() {
     let count = interleavings(Some(3), || {
-        let (mut receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let (mut receiver, handle) = open::<Status, u16, Slot>(numbered(0), 1);
         let submit = |command: u16| {
             let handle = handle.clone();
             thread::spawn(move || {
@@ -206,7 +178,7 @@ fn every_client_gets_the_outcome_of_its_command() {
 #[test]
 fn a_client_gets_closed_when_the_receiver_is_dropped() {
     let count = interleavings(None, || {
-        let (receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let (receiver, handle) = open::<Status, u16, Slot>(numbered(0), 1);
         let client = thread::spawn(move || handle.submit(1).map(|ticket| ticket.wait()));
         drop(receiver);
         let outcome = client.join().expect("expected the client thread to end");
@@ -218,7 +190,7 @@ fn a_client_gets_closed_when_the_receiver_is_dropped() {
 #[test]
 fn closing_wakes_the_receiver_and_lets_it_answer_queued_requests() {
     let count = interleavings(None, || {
-        let (mut receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let (mut receiver, handle) = open::<Status, u16, Slot>(numbered(0), 1);
         let client = thread::spawn(move || {
             let ticket = handle.try_submit(7).expect("expected a free permit");
             handle.close();
@@ -238,8 +210,8 @@ fn closing_wakes_the_receiver_and_lets_it_answer_queued_requests() {
 
 /// The channel has a single in-flight permit. The first client cancels its request by dropping the ticket,
 /// while a second client waits for the permit. The receiver must see only the second request.
-fn cancel<D: Discipline>() {
-    let (mut receiver, handle) = open::<Status, u16, Slot, D>(numbered(0), 1);
+fn cancel() {
+    let (mut receiver, handle) = open::<Status, u16, Slot>(numbered(0), 1);
     let given_up = handle.submit(1).expect("expected an open channel");
     let client = thread::spawn(move || handle.submit(2).expect("expected the permit to be released").wait());
     drop(given_up);
@@ -256,7 +228,7 @@ fn cancel<D: Discipline>() {
 
 #[test]
 fn a_cancelled_request_frees_its_permit_and_never_reaches_the_receiver() {
-    let count = interleavings(None, cancel::<Sound>);
+    let count = interleavings(None, cancel);
     assert!(count >= 40, "exhaustive at 2 threads: {count} interleavings");
 }
 
@@ -265,7 +237,7 @@ fn a_cancelled_request_frees_its_permit_and_never_reaches_the_receiver() {
 #[test]
 fn cancelling_a_request_while_it_is_answered_leaks_neither_request_nor_permit() {
     let count = interleavings(None, || {
-        let (mut receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let (mut receiver, handle) = open::<Status, u16, Slot>(numbered(0), 1);
         let ticket = handle.submit(1).expect("expected an open channel");
         let client = thread::spawn(move || {
             drop(ticket);
@@ -285,8 +257,8 @@ fn cancelling_a_request_while_it_is_answered_leaks_neither_request_nor_permit() 
 }
 
 /// Two clients each have a request in flight, and are answered in reverse order. Each gets its own answer.
-fn answer_in_reverse_order<D: Discipline>() {
-    let (mut receiver, handle) = open::<Status, u16, Slot, D>(numbered(0), 2);
+fn answer_in_reverse_order() {
+    let (mut receiver, handle) = open::<Status, u16, Slot>(numbered(0), 2);
     let tickets = [1, 2].map(|command| handle.submit(command).expect("expected a free permit"));
     let clients = tickets.map(|ticket| thread::spawn(move || ticket.wait()));
     for (id, command) in receiver.take().into_iter().rev() {
@@ -298,7 +270,7 @@ fn answer_in_reverse_order<D: Discipline>() {
 
 #[test]
 fn an_answer_wakes_its_client() {
-    let count = interleavings(None, answer_in_reverse_order::<Sound>);
+    let count = interleavings(None, answer_in_reverse_order);
     assert!(count >= 1000, "exhaustive at 3 threads: {count} interleavings");
 }
 
@@ -309,7 +281,7 @@ fn a_request_submitted_while_the_channel_closes_is_answered_or_refused() {
     let (answered, refused) = (Arc::new(Counter::new(0)), Arc::new(Counter::new(0)));
     let seen = (Arc::clone(&answered), Arc::clone(&refused));
     let count = interleavings(None, move || {
-        let (mut receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let (mut receiver, handle) = open::<Status, u16, Slot>(numbered(0), 1);
         let client = {
             let handle = handle.clone();
             thread::spawn(move || handle.submit(7).map(|ticket| ticket.wait()))
@@ -335,113 +307,41 @@ fn a_request_submitted_while_the_channel_closes_is_answered_or_refused() {
     assert!(both.0 > 0 && both.1 > 0, "expected both outcomes, got (answered, refused) = {both:?}");
 }
 
-/// Planted C01: the version is stored with relaxed ordering, so it can become visible before the status.
-struct RelaxedPublish;
-
-impl Discipline for RelaxedPublish {
-    const PUBLISH: Ordering = Ordering::Relaxed;
-    const READ: Ordering = Sound::READ;
-    const RETURNS: usize = Sound::RETURNS;
-    const WAKES: bool = Sound::WAKES;
-    const TELLS: bool = Sound::TELLS;
-    const WITHDRAWS: bool = Sound::WITHDRAWS;
-}
-
-/// Planted C01, on the reader's side: the version is loaded with relaxed ordering.
-struct RelaxedRead;
-
-impl Discipline for RelaxedRead {
-    const PUBLISH: Ordering = Sound::PUBLISH;
-    const READ: Ordering = Ordering::Relaxed;
-    const RETURNS: usize = Sound::RETURNS;
-    const WAKES: bool = Sound::WAKES;
-    const TELLS: bool = Sound::TELLS;
-    const WITHDRAWS: bool = Sound::WITHDRAWS;
-}
-
-/// Planted C05: dropping one permit returns two, as an explicit release followed by a drop would.
-struct ReleasedTwice;
-
-impl Discipline for ReleasedTwice {
-    const PUBLISH: Ordering = Sound::PUBLISH;
-    const READ: Ordering = Sound::READ;
-    const RETURNS: usize = 2;
-    const WAKES: bool = Sound::WAKES;
-    const TELLS: bool = Sound::TELLS;
-    const WITHDRAWS: bool = Sound::WITHDRAWS;
-}
-
-/// A lost wake-up: a permit is returned, but the thread that waits for it is not woken.
-struct NoPermitWakeUp;
-
-impl Discipline for NoPermitWakeUp {
-    const PUBLISH: Ordering = Sound::PUBLISH;
-    const READ: Ordering = Sound::READ;
-    const RETURNS: usize = Sound::RETURNS;
-    const WAKES: bool = false;
-    const TELLS: bool = Sound::TELLS;
-    const WITHDRAWS: bool = Sound::WITHDRAWS;
-}
-
 #[test]
 fn planted_c01_a_relaxed_publish_is_caught() {
-    let message = failure_message(|| publish_and_read::<RelaxedPublish>(1, 1));
+    let message = failure_message(Defect::RelaxedPublish, || publish_and_read(1, 1));
     assert!(message.contains("a status is torn"), "{message}");
 }
 
 #[test]
 fn planted_c01_a_relaxed_read_is_caught() {
-    let message = failure_message(|| publish_and_read::<RelaxedRead>(1, 1));
+    let message = failure_message(Defect::RelaxedRead, || publish_and_read(1, 1));
     assert!(message.contains("a status is torn"), "{message}");
 }
 
 #[test]
 fn planted_c05_a_permit_released_twice_is_caught() {
-    let message = failure_message(contend_for_permit::<ReleasedTwice>);
+    let message = failure_message(Defect::ReleasesTwice, contend_for_permit);
     assert!(
         message.contains("two threads hold the only permit") || message.contains("number of permits"),
         "{message}"
     );
 }
 
-/// A lost wake-up: an answer is stored, but the client that waits for it is not woken.
-struct NoAnswerWakeUp;
-
-impl Discipline for NoAnswerWakeUp {
-    const PUBLISH: Ordering = Sound::PUBLISH;
-    const READ: Ordering = Sound::READ;
-    const RETURNS: usize = Sound::RETURNS;
-    const WAKES: bool = Sound::WAKES;
-    const TELLS: bool = false;
-    const WITHDRAWS: bool = Sound::WITHDRAWS;
-}
-
-/// A cancelled request stays in the queue, although its permit goes to another request.
-struct CancelledStaysQueued;
-
-impl Discipline for CancelledStaysQueued {
-    const PUBLISH: Ordering = Sound::PUBLISH;
-    const READ: Ordering = Sound::READ;
-    const RETURNS: usize = Sound::RETURNS;
-    const WAKES: bool = Sound::WAKES;
-    const TELLS: bool = Sound::TELLS;
-    const WITHDRAWS: bool = false;
-}
-
 #[test]
 fn a_planted_lost_wake_up_after_an_answer_is_caught() {
-    let message = failure_message(answer_in_reverse_order::<NoAnswerWakeUp>);
+    let message = failure_message(Defect::ReplyWakesNobody, answer_in_reverse_order);
     assert!(message.contains("deadlock"), "{message}");
 }
 
 #[test]
 fn a_planted_defect_that_delivers_a_cancelled_request_is_caught() {
-    let message = failure_message(cancel::<CancelledStaysQueued>);
+    let message = failure_message(Defect::CancelledStaysQueued, cancel);
     assert!(message.contains("the receiver took a cancelled request"), "{message}");
 }
 
 #[test]
 fn a_planted_lost_wake_up_after_a_permit_is_returned_is_caught() {
-    let message = failure_message(contend_for_permit::<NoPermitWakeUp>);
+    let message = failure_message(Defect::PermitWakesNobody, contend_for_permit);
     assert!(message.contains("deadlock"), "{message}");
 }

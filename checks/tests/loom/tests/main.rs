@@ -3,5 +3,7 @@
 mod balance;
 mod channel;
 mod manifest;
+mod planted;
 mod primitives;
 mod refine;
+mod task;

@@ -12,6 +12,9 @@ use std::path::Path;
 /// A failed test prints this before the path of its trace's page.
 const PAGE: &str = "look at it in a browser: ";
 
+/// Loom finds a deadlock by itself. The model refuses no step then, so there is no trace.
+const DEADLOCK: &str = "deadlock; threads";
+
 /// Where tests store their last results, below the target directory.
 const RESULTS: &str = "quorate/traces.results";
 
@@ -57,7 +60,8 @@ pub(crate) fn run(job: &mut Job<'_>) -> Result<()> {
 fn reason<'t>(has_passed: bool, text: &'t str, expected: &str) -> Result<&'t str> {
     ensure!(!has_passed, "passes");
     let mut pages = text.lines().filter_map(|line| line.split_once(PAGE));
-    ensure!(pages.any(|(_, page)| Path::new(page).exists()), "fails without a trace");
+    let has_trace = pages.any(|(_, page)| Path::new(page).exists());
+    ensure!(has_trace || expected == DEADLOCK, "fails without a trace");
 
     let line = text.lines().find(|line| line.contains(expected));
     line.map(str::trim).with_context(|| format!("does not report {expected:?}"))

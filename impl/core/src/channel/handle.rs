@@ -1,9 +1,9 @@
 //! The two ends of a request channel: many threads submit and wait, and one thread receives and replies.
 
-use super::seqlock::{Publisher, Reader, Status, board};
+use super::seqlock::{Publisher, Reader, Status, seqlock};
 use super::window::{Permit, Window};
-use super::{Discipline, Outcome, Sound, SubmitError, UNPOISONED, lock};
-use crate::sync::{Arc, Condvar, Mutex};
+use super::{Outcome, SubmitError, UNPOISONED, lock};
+use crate::sync::{Arc, Condvar, Defect, Mutex, is_planted};
 use quorate_machine::RequestId;
 use std::collections::{BTreeMap, VecDeque};
 use std::task::{Context, Poll, Waker};
@@ -30,13 +30,13 @@ fn wake(waker: Option<Waker>) {
 }
 
 impl<R> ReplySlot<R> {
-    fn settle(&self, outcome: Outcome<R>, wakes: bool) {
+    fn settle(&self, outcome: Outcome<R>) {
         let mut reply = lock(&self.reply);
         reply.outcome = Some(outcome);
         let waker = reply.waker.take();
         drop(reply);
 
-        if wakes {
+        if !is_planted(Defect::ReplyWakesNobody) {
             self.ready.notify_one();
             wake(waker);
         }
@@ -57,8 +57,8 @@ struct Queue<Q, R> {
 }
 
 #[derive(Debug)]
-struct Shared<Q, R, D: Discipline> {
-    window: Window<D>,
+struct Shared<Q, R> {
+    window: Window,
     queue: Mutex<Queue<Q, R>>,
     /// Signalled on submit and on close.
     work: Condvar,
@@ -67,37 +67,37 @@ struct Shared<Q, R, D: Discipline> {
 /// The client end of the channel, for a machine with status `S`, requests `Q` and responses `R`. Clone it for
 /// each thread; all clones use the same channel.
 #[derive(Debug)]
-pub struct Handle<S, Q, R, D: Discipline = Sound> {
-    reader: Reader<S, D>,
-    shared: Arc<Shared<Q, R, D>>,
+pub struct Handle<S, Q, R> {
+    reader: Reader<S>,
+    shared: Arc<Shared<Q, R>>,
 }
 
 /// The end of the channel that belongs to the driver's thread. When it is dropped, every waiting ticket gets
 /// [`Outcome::Closed`].
 #[derive(Debug)]
-pub struct Receiver<S, Q, R, D: Discipline = Sound> {
-    publisher: Publisher<S, D>,
-    shared: Arc<Shared<Q, R, D>>,
+pub struct Receiver<S, Q, R> {
+    publisher: Publisher<S>,
+    shared: Arc<Shared<Q, R>>,
 }
 
 /// A request in flight. Dropping it discards the response, and cancels the request if that is still queued.
 #[derive(Debug)]
-pub struct Ticket<Q, R, D: Discipline = Sound> {
+pub struct Ticket<Q, R> {
     id: RequestId,
-    shared: Arc<Shared<Q, R, D>>,
+    shared: Arc<Shared<Q, R>>,
     slot: Arc<ReplySlot<R>>,
     /// Whether the caller has taken the outcome. If so, dropping the ticket needs no clean-up.
     is_finished: bool,
-    _permit: Permit<D>,
+    _permit: Permit,
 }
 
 /// Both ends of one channel.
-pub type Endpoints<S, Q, R, D> = (Receiver<S, Q, R, D>, Handle<S, Q, R, D>);
+pub type Endpoints<S, Q, R> = (Receiver<S, Q, R>, Handle<S, Q, R>);
 
 /// Creates a channel with the initial `status`. At most `window` tickets may exist at a time. Dropping a
 /// ticket frees its permit, although the machine may still be working on the request.
-pub fn open<S: Status, Q, R, D: Discipline>(status: S, window: usize) -> Endpoints<S, Q, R, D> {
-    let (publisher, reader) = board(status);
+pub fn open<S: Status, Q, R>(status: S, window: usize) -> Endpoints<S, Q, R> {
+    let (publisher, reader) = seqlock(status);
     let queue =
         Queue { open: true, next: 0, submitted: VecDeque::new(), waiting: BTreeMap::new(), waker: None };
     let shared =
@@ -105,13 +105,13 @@ pub fn open<S: Status, Q, R, D: Discipline>(status: S, window: usize) -> Endpoin
     (Receiver { publisher, shared: Arc::clone(&shared) }, Handle { reader, shared })
 }
 
-impl<S, Q, R, D: Discipline> Clone for Handle<S, Q, R, D> {
+impl<S, Q, R> Clone for Handle<S, Q, R> {
     fn clone(&self) -> Self {
         Handle { reader: self.reader.clone(), shared: Arc::clone(&self.shared) }
     }
 }
 
-impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
+impl<S: Status, Q, R> Handle<S, Q, R> {
     /// The status that was published last. Takes no lock.
     pub fn status(&self) -> S {
         self.reader.read()
@@ -121,7 +121,7 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
     ///
     /// # Errors
     /// [`SubmitError::Closed`] after [`Handle::close`], or if the receiver was dropped.
-    pub fn submit(&self, request: Q) -> Result<Ticket<Q, R, D>, SubmitError> {
+    pub fn submit(&self, request: Q) -> Result<Ticket<Q, R>, SubmitError> {
         self.enqueue(self.shared.window.acquire()?, request)
     }
 
@@ -129,7 +129,7 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
     ///
     /// # Errors
     /// [`SubmitError::Full`] if the window is full, [`SubmitError::Closed`] after [`Handle::close`].
-    pub fn try_submit(&self, request: Q) -> Result<Ticket<Q, R, D>, SubmitError> {
+    pub fn try_submit(&self, request: Q) -> Result<Ticket<Q, R>, SubmitError> {
         self.enqueue(self.shared.window.try_acquire()?, request)
     }
 
@@ -145,7 +145,7 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
         self.shared.window.close();
     }
 
-    fn enqueue(&self, permit: Permit<D>, request: Q) -> Result<Ticket<Q, R, D>, SubmitError> {
+    fn enqueue(&self, permit: Permit, request: Q) -> Result<Ticket<Q, R>, SubmitError> {
         let reply = Mutex::new(Reply { outcome: None, waker: None });
         let slot = Arc::new(ReplySlot { reply, ready: Condvar::new() });
         let mut queue = lock(&self.shared.queue);
@@ -165,7 +165,7 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
     }
 }
 
-impl<Q, R, D: Discipline> Ticket<Q, R, D> {
+impl<Q, R> Ticket<Q, R> {
     /// Blocks until the request has an outcome.
     pub fn wait(mut self) -> Outcome<R> {
         let mut reply = lock(&self.slot.reply);
@@ -202,14 +202,14 @@ impl<Q, R, D: Discipline> Ticket<Q, R, D> {
     }
 }
 
-impl<Q, R, D: Discipline> Drop for Ticket<Q, R, D> {
+impl<Q, R> Drop for Ticket<Q, R> {
     fn drop(&mut self) {
         if self.is_finished {
             return;
         }
         let mut queue = lock(&self.shared.queue);
         queue.waiting.remove(&self.id);
-        if D::WITHDRAWS
+        if !is_planted(Defect::CancelledStaysQueued)
             && let Ok(at) = queue.submitted.binary_search_by_key(&self.id, |(id, _)| *id)
         {
             queue.submitted.remove(at);
@@ -217,7 +217,7 @@ impl<Q, R, D: Discipline> Drop for Ticket<Q, R, D> {
     }
 }
 
-impl<S: Status, Q, R, D: Discipline> Receiver<S, Q, R, D> {
+impl<S: Status, Q, R> Receiver<S, Q, R> {
     /// Publishes `status` to every handle. Call this before responding to the same step's requests with
     /// [`Receiver::settle`]. A client that has its response then sees a status that reflects its request.
     pub fn publish(&mut self, status: S) {
@@ -259,7 +259,7 @@ impl<S: Status, Q, R, D: Discipline> Receiver<S, Q, R, D> {
     pub fn settle(&mut self, id: RequestId, response: R) {
         let slot = lock(&self.shared.queue).waiting.remove(&id);
         if let Some(slot) = slot {
-            slot.settle(Outcome::Answered(response), D::TELLS);
+            slot.settle(Outcome::Answered(response));
         }
     }
 
@@ -269,14 +269,14 @@ impl<S: Status, Q, R, D: Discipline> Receiver<S, Q, R, D> {
     }
 }
 
-impl<S, Q, R, D: Discipline> Drop for Receiver<S, Q, R, D> {
+impl<S, Q, R> Drop for Receiver<S, Q, R> {
     fn drop(&mut self) {
         let mut queue = lock(&self.shared.queue);
         queue.open = false;
         queue.submitted.clear();
         let waiting = std::mem::take(&mut queue.waiting);
         drop(queue);
-        waiting.into_values().for_each(|slot| slot.settle(Outcome::Closed, true));
+        waiting.into_values().for_each(|slot| slot.settle(Outcome::Closed));
         self.shared.window.close();
     }
 }

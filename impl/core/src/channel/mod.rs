@@ -51,11 +51,8 @@
 //! Dropping a ticket cancels its request. If the request is still queued, the machine never sees it, so a client
 //! that repeatedly submits and cancels cannot fill the queue. If the receiver has taken the request, the machine
 //! completes it, and the response is discarded.
-//!
-//! The synchronisation choices that make this correct are constants of [`Discipline`]. Tests plant a wrong value
-//! for each, to show that the checks catch it.
 
-use crate::sync::{Mutex, MutexGuard, Ordering};
+use crate::sync::{Mutex, MutexGuard};
 use thiserror::Error;
 
 mod handle;
@@ -63,38 +60,8 @@ mod seqlock;
 mod window;
 
 pub use handle::{Endpoints, Handle, Receiver, Ticket, open};
-pub use seqlock::{Publisher, Reader, Status, board};
+pub use seqlock::{Publisher, Reader, Status, seqlock};
 pub use window::{Permit, Window};
-
-/// The synchronisation choices on which the channel's correctness depends. Production uses [`Sound`]; tests
-/// use other implementations to plant defects.
-pub trait Discipline: Send + Sync + 'static {
-    /// The memory ordering of the store that publishes a status.
-    const PUBLISH: Ordering;
-    /// The memory ordering of the load that begins a read of the status.
-    const READ: Ordering;
-    /// How many permits are returned when one [`Permit`] is dropped.
-    const RETURNS: usize;
-    /// Whether returning a permit wakes a thread that waits for one.
-    const WAKES: bool;
-    /// Whether a response wakes the thread that waits for it.
-    const TELLS: bool;
-    /// Whether dropping a ticket cancels a request that is still queued.
-    const WITHDRAWS: bool;
-}
-
-/// The correct [`Discipline`], and the default.
-#[derive(Debug)]
-pub struct Sound;
-
-impl Discipline for Sound {
-    const PUBLISH: Ordering = Ordering::Release;
-    const READ: Ordering = Ordering::Acquire;
-    const RETURNS: usize = 1;
-    const WAKES: bool = true;
-    const TELLS: bool = true;
-    const WITHDRAWS: bool = true;
-}
 
 /// Why a request was rejected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]

@@ -1,7 +1,6 @@
 //! A seqlock: one thread publishes a status, and others read it without a lock.
 
-use super::{Discipline, Sound};
-use crate::sync::{Arc, AtomicU64, Ordering, fence};
+use crate::sync::{Arc, AtomicU64, Defect, Ordering, fence, is_planted};
 use std::marker::PhantomData;
 
 /// A machine's status for other threads: a value of a few 64-bit words, published and read without a lock.
@@ -52,24 +51,24 @@ struct Seqlock {
 
 /// The seqlock's writer. It cannot be cloned, so only one thread changes the version.
 #[derive(Debug)]
-pub struct Publisher<S, D = Sound> {
+pub struct Publisher<S> {
     seqlock: Arc<Seqlock>,
     version: u64,
-    of: PhantomData<(S, D)>,
+    of: PhantomData<S>,
 }
 
 /// Reads the newest status, without a lock. All clones read the same seqlock.
 #[derive(Debug)]
-pub struct Reader<S, D = Sound> {
+pub struct Reader<S> {
     seqlock: Arc<Seqlock>,
-    of: PhantomData<(S, D)>,
+    of: PhantomData<S>,
 }
 
 /// Creates a seqlock with the initial `status`, and returns its publisher and a reader.
 ///
 /// # Panics
 /// If [`Status::Words`] is not an array. The default of a `Vec` is empty, so it could hold no status.
-pub fn board<S: Status, D: Discipline>(status: S) -> (Publisher<S, D>, Reader<S, D>) {
+pub fn seqlock<S: Status>(status: S) -> (Publisher<S>, Reader<S>) {
     let buffer = |words: S::Words| words.as_ref().iter().map(|word| AtomicU64::new(*word)).collect();
     let buffers: [Box<[AtomicU64]>; 2] = [buffer(status.to_words()), buffer(S::Words::default())];
     assert_eq!(buffers[0].len(), buffers[1].len(), "`Status::Words` must be a fixed-size array");
@@ -80,7 +79,7 @@ pub fn board<S: Status, D: Discipline>(status: S) -> (Publisher<S, D>, Reader<S,
     )
 }
 
-impl<S: Status, D: Discipline> Publisher<S, D> {
+impl<S: Status> Publisher<S> {
     /// Replaces the status that readers see.
     pub fn publish(&mut self, status: S) {
         self.version += 1;
@@ -91,21 +90,24 @@ impl<S: Status, D: Discipline> Publisher<S, D> {
         for (word, value) in buffer.iter().zip(status.to_words().as_ref()) {
             word.store(*value, Ordering::Relaxed);
         }
-        self.seqlock.version.store(self.version, D::PUBLISH);
+
+        let release = if is_planted(Defect::RelaxedPublish) { Ordering::Relaxed } else { Ordering::Release };
+        self.seqlock.version.store(self.version, release);
     }
 }
 
-impl<S, D> Clone for Reader<S, D> {
+impl<S> Clone for Reader<S> {
     fn clone(&self) -> Self {
         Reader { seqlock: Arc::clone(&self.seqlock), of: PhantomData }
     }
 }
 
-impl<S: Status, D: Discipline> Reader<S, D> {
+impl<S: Status> Reader<S> {
     /// The newest status. The result is never torn.
     pub fn read(&self) -> S {
+        let acquire = if is_planted(Defect::RelaxedRead) { Ordering::Relaxed } else { Ordering::Acquire };
         loop {
-            let version = self.seqlock.version.load(D::READ);
+            let version = self.seqlock.version.load(acquire);
             let mut words = S::Words::default();
             for (value, word) in words.as_mut().iter_mut().zip(&self.seqlock.buffers[(version % 2) as usize])
             {

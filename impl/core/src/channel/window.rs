@@ -1,14 +1,12 @@
 //! A closable semaphore, which limits the number of requests in flight.
 
-use super::{Discipline, Sound, SubmitError, UNPOISONED, lock};
-use crate::sync::{Arc, Condvar, Mutex};
-use std::marker::PhantomData;
+use super::{SubmitError, UNPOISONED, lock};
+use crate::sync::{Arc, Condvar, Defect, Mutex, is_planted};
 
 /// A semaphore that limits the number of requests in flight. Clones share the same permits.
-#[derive(Debug)]
-pub struct Window<D = Sound> {
+#[derive(Clone, Debug)]
+pub struct Window {
     semaphore: Arc<Semaphore>,
-    discipline: PhantomData<D>,
 }
 
 #[derive(Debug)]
@@ -20,28 +18,22 @@ struct Semaphore {
 
 /// The right to have one request in flight. Dropping it returns it to the window.
 #[derive(Debug)]
-pub struct Permit<D: Discipline = Sound> {
-    window: Window<D>,
+pub struct Permit {
+    window: Window,
 }
 
-impl<D> Clone for Window<D> {
-    fn clone(&self) -> Self {
-        Window { semaphore: Arc::clone(&self.semaphore), discipline: PhantomData }
-    }
-}
-
-impl<D: Discipline> Window<D> {
+impl Window {
     /// Creates a window with this many permits.
     pub fn new(permits: usize) -> Self {
         let semaphore = Semaphore { left: Mutex::new(Some(permits)), returned: Condvar::new() };
-        Window { semaphore: Arc::new(semaphore), discipline: PhantomData }
+        Window { semaphore: Arc::new(semaphore) }
     }
 
     /// Takes a permit if there is one.
     ///
     /// # Errors
     /// [`SubmitError::Full`] if no permit is free, [`SubmitError::Closed`] after [`Window::close`].
-    pub fn try_acquire(&self) -> Result<Permit<D>, SubmitError> {
+    pub fn try_acquire(&self) -> Result<Permit, SubmitError> {
         let mut left = lock(&self.semaphore.left);
         let permits = left.as_mut().ok_or(SubmitError::Closed)?;
         *permits = permits.checked_sub(1).ok_or(SubmitError::Full)?;
@@ -52,7 +44,7 @@ impl<D: Discipline> Window<D> {
     ///
     /// # Errors
     /// [`SubmitError::Closed`] after [`Window::close`].
-    pub fn acquire(&self) -> Result<Permit<D>, SubmitError> {
+    pub fn acquire(&self) -> Result<Permit, SubmitError> {
         let mut left = lock(&self.semaphore.left);
         loop {
             match left.as_mut() {
@@ -78,13 +70,13 @@ impl<D: Discipline> Window<D> {
     }
 }
 
-impl<D: Discipline> Drop for Permit<D> {
+impl Drop for Permit {
     fn drop(&mut self) {
         let semaphore = &self.window.semaphore;
         if let Some(permits) = lock(&semaphore.left).as_mut() {
-            *permits += D::RETURNS;
+            *permits += if is_planted(Defect::ReleasesTwice) { 2 } else { 1 };
         }
-        if D::WAKES {
+        if !is_planted(Defect::PermitWakesNobody) {
             semaphore.returned.notify_one();
         }
     }

@@ -1,4 +1,4 @@
-//! Threads submit, cancel and read through the channel to a Paxos server.
+//! Tasks on several threads submit, cancel and read through the channel to a Paxos server.
 //!
 //! Each interleaving must be a run of the model `agreed`, which describes what clients see of the log. One server is enough,
 //! because the threads share only the channel. The model `log` covers the replicas behind it.
@@ -62,11 +62,11 @@ impl Client {
         (request, CommandId { client: state::Client(self.id), sequence: 0 })
     }
 
-    /// Submits the command, and drops its ticket. The server may have taken it already.
+    /// Submits the command, and drops its ticket, as a call that times out does. The server may have taken it already.
     fn cancel(&self) {
         let (request, stamp) = self.command();
         let call = self.run.call(format!("client {}", self.id));
-        drop(self.handle.submit(request).unwrap());
+        drop(self.handle.try_submit(request).unwrap());
 
         let lost = [Action::Ask { stamp }, Action::Lose { stamp }];
         let executed = [Action::Order { stamp }, Action::Apply { server: LEADER }];

@@ -1,7 +1,11 @@
-//! A thread that serves a request channel from the leader of three servers.
+//! A task that serves a request channel from the leader of three servers.
+//!
+//! Both ends make the calls of `quorate-runtime`. A client calls `try_submit` and `poll_wait`, as `Node::call` does
+//! there. The server calls `poll_take` and `settle`, as a node's task does.
 //!
 //! The channel is compiled against loom. The servers share nothing, so they are those of the ordinary core.
 
+use crate::task::block_on;
 use loom::thread::{Builder, JoinHandle};
 use quorate_core::paxos::TimerKind;
 use quorate_core::paxos::server::clients::{ClientId, CommandId, Sequence};
@@ -39,7 +43,7 @@ pub(super) fn stamp(client: u64, sequence: u64) -> CommandId {
     CommandId { client: ClientId(client), sequence: Sequence(sequence), acknowledged: Sequence(0) }
 }
 
-/// Starts the thread, which executes the `first` commands, and then serves until the channel is closed.
+/// Starts the task, which executes the `first` commands, and then serves until the channel is closed.
 pub(super) fn serve<A: Replicated>(first: Vec<A::Command>) -> (Handle<A>, JoinHandle<()>) {
     let (mut receiver, handle) = channel::open(NoStatus, 2);
 
@@ -50,7 +54,7 @@ pub(super) fn serve<A: Replicated>(first: Vec<A::Command>) -> (Handle<A>, JoinHa
         }
 
         // The requests of one batch are in flight together.
-        while let Some(batch) = receiver.take_some() {
+        while let Some(batch) = block_on(|context| receiver.poll_take(context)) {
             let asked =
                 Vec::from_iter(batch.into_iter().map(|(id, request)| (id, cluster.ask(LEADER, request))));
             cluster.deliver_all();
@@ -78,7 +82,8 @@ fn elected<A: Replicated>() -> Cluster<Server<A>> {
 
 /// Submits a request, and waits for its response.
 pub(super) fn ask<A: Replicated>(handle: &Handle<A>, request: RequestOf<A>) -> ResponseOf<A> {
-    match handle.submit(request).unwrap().wait() {
+    let mut ticket = handle.try_submit(request).unwrap();
+    match block_on(|context| ticket.poll_wait(context)) {
         Outcome::Answered(response) => response,
         Outcome::Closed => panic!("the server stopped before it answered"),
     }

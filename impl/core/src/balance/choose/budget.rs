@@ -1,30 +1,20 @@
 //! The retry budget that all threads share.
-//!
-//! `left` is the unspent budget. The type parameter `D` selects the correct synchronisation, or a planted defect
-//! that the checks must find.
 
-use super::{Discipline, Sound};
 use crate::balance::message::Retries;
-use crate::sync::{AtomicU64, Ordering};
-use std::marker::PhantomData;
+use crate::sync::{AtomicU64, Ordering, try_update};
 
 /// The remaining retry budget. Requests only read it while it is full, and write it only to refill it after a retry.
 #[derive(Debug)]
-pub(super) struct RetryBudget<D = Sound> {
+pub(super) struct RetryBudget {
     /// The remaining budget, in hundredths of a retry.
     left: AtomicU64,
     /// The [`Retries`] settings packed into one atomic, so that a reload changes `burst` and `percent` at once.
     retries: AtomicU64,
-    of: PhantomData<D>,
 }
 
-impl<D: Discipline> RetryBudget<D> {
+impl RetryBudget {
     pub(super) fn new(retries: Retries) -> Self {
-        RetryBudget {
-            left: AtomicU64::new(retries.first()),
-            retries: AtomicU64::new(to_word(retries)),
-            of: PhantomData,
-        }
+        RetryBudget { left: AtomicU64::new(retries.first()), retries: AtomicU64::new(to_word(retries)) }
     }
 
     /// Applies new settings. The budget is not refilled, and is capped if the burst shrinks.
@@ -68,14 +58,8 @@ impl<D: Discipline> RetryBudget<D> {
             rest
         };
 
-        if D::IS_ATOMIC {
-            // This cannot fail, because the closure always returns `Some`.
-            let _ = self.left.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| Some(spend(left)));
-        } else {
-            // A planted defect: another thread can write between the load and the store.
-            let before = self.left.load(Ordering::Relaxed);
-            self.left.store(spend(before), Ordering::Relaxed);
-        }
+        // This cannot fail, because the closure always returns `Some`.
+        try_update(&self.left, |left| Some(spend(left)));
         is_allowed
     }
 }

@@ -1,19 +1,14 @@
 //! A snapshot cell: one thread replaces the value while others read it.
-//!
-//! The type parameter `D` selects the correct synchronisation, or a planted defect that the checks must find.
 
-use super::Discipline;
-use crate::sync::{Arc, AtomicU64, Mutex, Ordering};
-use std::marker::PhantomData;
+use crate::sync::{Arc, AtomicU64, Defect, Mutex, Ordering, is_planted};
 
 const UNPOISONED: &str = "no thread panics while it holds the lock";
 
 /// The newest value with a version counter, so that readers take the lock only after a change.
 #[derive(Debug)]
-pub(super) struct SnapshotCell<T, D> {
+pub(super) struct SnapshotCell<T> {
     version: AtomicU64,
     slot: Mutex<Arc<T>>,
-    of: PhantomData<D>,
 }
 
 /// A reader's cached reference to the value, and the version at which it was read.
@@ -23,21 +18,20 @@ pub(super) struct Held<T> {
     version: u64,
 }
 
-impl<T, D: Discipline> SnapshotCell<T, D> {
+impl<T> SnapshotCell<T> {
     pub(super) fn new(value: T) -> Self {
-        SnapshotCell { version: AtomicU64::new(0), slot: Mutex::new(Arc::new(value)), of: PhantomData }
+        SnapshotCell { version: AtomicU64::new(0), slot: Mutex::new(Arc::new(value)) }
     }
 
     /// Replaces the value, then increments the version. So a reader that sees the new version also sees the new value.
     pub(super) fn publish(&self, value: T) {
         let announce = || self.version.fetch_add(1, Ordering::Release);
-        if !D::SWAPS_FIRST {
-            // A planted defect: readers can see the new version with the old value.
+        if is_planted(Defect::AnnouncesFirst) {
             announce();
         }
 
         let old = std::mem::replace(&mut *self.slot.lock().expect(UNPOISONED), Arc::new(value));
-        if D::SWAPS_FIRST {
+        if !is_planted(Defect::AnnouncesFirst) {
             announce();
         }
 

@@ -6,7 +6,7 @@
 
 use super::blame::Run;
 use super::load::LiveSnapshot;
-use super::{InFlight, PickRequest, Picker, Publisher, Sound};
+use super::{InFlight, PickRequest, Picker, Publisher};
 use crate::balance::condition::{Condition, Conditions};
 use crate::balance::ending::Ending;
 use crate::balance::error::{Invalid, Refused};
@@ -522,7 +522,7 @@ fn is_tried(failed: &[(HostId, Ending)], host: HostId) -> bool {
 }
 
 /// The hosts of all zones that take new requests, each with its number of requests in flight.
-fn eligible(near: &LiveSnapshot<Sound>) -> impl Iterator<Item = (HostId, u64)> {
+fn eligible(near: &LiveSnapshot) -> impl Iterator<Item = (HostId, u64)> {
     let hosts = near.hosts.iter().chain(near.far.iter().flat_map(|far| &far.hosts));
     hosts.map(|host| (host.id, host.load.in_flight()))
 }

@@ -1,18 +1,14 @@
 //! The load counters of one host. They outlive the snapshots that refer to them, so a reconfiguration keeps them.
-//!
-//! The type parameter `D` selects the correct synchronisation, or a planted defect that the checks must find.
 
-use super::{Discipline, Sound};
 use crate::balance::latency::{Decay, Latency};
 use crate::balance::message::{Config, Outcome, Policy};
 use crate::balance::policy::Timing;
 use crate::balance::snapshot::Snapshot;
-use crate::sync::{Arc, AtomicU64, Ordering};
+use crate::sync::{Arc, AtomicU64, Defect, Ordering, is_planted, try_update};
 use std::hint::cold_path;
-use std::marker::PhantomData;
 
 /// A snapshot of the hosts in which each host has its shared [`Load`] counters. Pickers use this type.
-pub(super) type LiveSnapshot<D> = Snapshot<Arc<Load<D>>>;
+pub(super) type LiveSnapshot = Snapshot<Arc<Load>>;
 
 /// The requests, failures and latency of one host.
 ///
@@ -20,7 +16,7 @@ pub(super) type LiveSnapshot<D> = Snapshot<Arc<Load<D>>>;
 #[derive(Debug)]
 // Comparing hosts reads the first two fields, so these fields should share a cache line.
 #[repr(C)]
-pub struct Load<D = Sound> {
+pub struct Load {
     /// The low 32 bits count the requests in flight. The high bits hold the [`IN_TOTAL`] flag.
     in_flight: AtomicU64,
     latency: AtomicU64,
@@ -36,7 +32,6 @@ pub struct Load<D = Sound> {
     handicap: AtomicU64,
     /// The longest run of failures that a success has ended since the publisher last looked for failing hosts.
     ended_run: AtomicU64,
-    of: PhantomData<D>,
 }
 
 /// The latency that is assumed for a busy host which has never answered. No measured latency is higher.
@@ -48,7 +43,7 @@ const UNKNOWN: u64 = 1 << u32::BITS;
 /// help: the ring's load bound needs the exact total, so each pick would read every shard.
 const IN_TOTAL: u64 = 1 << u32::BITS;
 
-impl<D: Discipline> Load<D> {
+impl Load {
     /// The counters of a new host. `all` is the total over all hosts, which only some policies maintain.
     pub(super) fn new(config: &Config, all: Arc<AtomicU64>) -> Self {
         Load {
@@ -60,7 +55,6 @@ impl<D: Discipline> Load<D> {
             all,
             handicap: AtomicU64::new(0),
             ended_run: AtomicU64::new(0),
-            of: PhantomData,
         }
     }
 
@@ -158,12 +152,12 @@ impl<D: Discipline> Load<D> {
 
     /// Counts a new request for the host. Returns `None` if the host is at its limit.
     #[inline]
-    pub fn begin(self: &Arc<Self>) -> Option<InFlight<D>> {
+    pub fn begin(self: &Arc<Self>) -> Option<InFlight> {
         let all = &*self.all;
         let before = match self.limit.load(Ordering::Relaxed) {
             // A limit of 0 means no limit.
             0 => self.in_flight.fetch_add(1, Ordering::Relaxed),
-            limit => try_increment::<D>(&self.in_flight, limit)?,
+            limit => try_increment(&self.in_flight, limit)?,
         };
         // The flag `IN_TOTAL` lies above the count, and says that the request also counts in the total of all hosts.
         if before >= IN_TOTAL {
@@ -195,7 +189,7 @@ impl<D: Discipline> Load<D> {
     }
 }
 
-impl<D: Discipline> Default for Load<D> {
+impl Default for Load {
     /// The counters of a new host without a request limit.
     fn default() -> Self {
         Load::new(&Config::default(), Arc::default())
@@ -212,24 +206,17 @@ fn decay(config: &Config) -> u64 {
 }
 
 /// Increments the request count if it is below `limit`, and returns the previous value of the atomic.
-fn try_increment<D: Discipline>(counter: &AtomicU64, limit: u64) -> Option<u64> {
+fn try_increment(counter: &AtomicU64, limit: u64) -> Option<u64> {
     // The remainder strips the flag `IN_TOTAL` from the count.
     let next = |taken: u64| (taken % IN_TOTAL < limit).then(|| taken + 1);
-    if D::IS_ATOMIC {
-        return counter.try_update(Ordering::Relaxed, Ordering::Relaxed, next).ok();
-    }
-
-    // A planted defect: another thread can write between the load and the store.
-    let before = counter.load(Ordering::Relaxed);
-    counter.store(next(before)?, Ordering::Relaxed);
-    Some(before)
+    try_update(counter, next)
 }
 
 /// A guard for a request in flight. The request counts towards its host's load until the guard is dropped.
 #[derive(Debug)]
-pub struct InFlight<D: Discipline = Sound>(pub(super) Arc<Load<D>>);
+pub struct InFlight(pub(super) Arc<Load>);
 
-impl<D: Discipline> InFlight<D> {
+impl InFlight {
     /// Ends the request and records its outcome.
     #[inline]
     pub fn end(self, outcome: Outcome) {
@@ -248,8 +235,7 @@ impl<D: Discipline> InFlight<D> {
     /// Ends a request that was dropped without an outcome.
     #[cold]
     pub(super) fn abandon(self) {
-        if !D::ENDS_WHEN_DROPPED {
-            // A planted defect: the request stays counted.
+        if is_planted(Defect::DroppedStaysCounted) {
             std::mem::forget(self);
         } else if std::thread::panicking() {
             self.end(Outcome::Cancelled);
@@ -269,13 +255,14 @@ impl<D: Discipline> InFlight<D> {
     }
 }
 
-impl<D: Discipline> Drop for InFlight<D> {
+impl Drop for InFlight {
     /// Takes the request out of its host's count, and out of the total if the host has the flag `IN_TOTAL`.
     #[inline]
     fn drop(&mut self) {
         let in_flight = &self.0.in_flight;
         let all = &*self.0.all;
-        let before = in_flight.fetch_sub(D::RETURNS, Ordering::Relaxed);
+        let ended = if is_planted(Defect::ReleasesTwice) { 2 } else { 1 };
+        let before = in_flight.fetch_sub(ended, Ordering::Relaxed);
         if before >= IN_TOTAL {
             all.fetch_sub(1, Ordering::Relaxed);
         }

@@ -34,44 +34,12 @@ pub use publisher::Publisher;
 use super::error::Invalid;
 use super::message::Config;
 
-/// Switches for planting concurrency defects in the balancer. Production uses [`Sound`]. The loom tests must
-/// fail if any switch differs from its value in [`Sound`].
-pub trait Discipline: Send + Sync + 'static {
-    /// Whether the new snapshot is stored before the version counter is incremented.
-    const SWAPS_FIRST: bool;
-    /// Whether counters are updated with one atomic read-modify-write.
-    const IS_ATOMIC: bool;
-    /// The amount by which a host's count of requests in flight is decremented when a request ends.
-    const RETURNS: u64;
-    /// Whether dropping a request's guard ends the request.
-    const ENDS_WHEN_DROPPED: bool;
-}
-
-/// The correct [`Discipline`], without planted defects.
-#[derive(Debug)]
-pub struct Sound;
-
-impl Discipline for Sound {
-    const SWAPS_FIRST: bool = true;
-    const IS_ATOMIC: bool = true;
-    const RETURNS: u64 = 1;
-    const ENDS_WHEN_DROPPED: bool = true;
-}
-
 /// Creates a balancer without hosts, and returns its publisher and first picker. Clone the picker for each
 /// thread.
 ///
 /// # Errors
 /// If the configuration is invalid.
 pub fn open(config: Config) -> Result<(Publisher, Picker), Invalid> {
-    open_under(config)
-}
-
-/// Like [`open`], with a custom [`Discipline`]. For tests that plant a defect.
-///
-/// # Errors
-/// If the configuration is invalid.
-pub fn open_under<D: Discipline>(config: Config) -> Result<(Publisher<D>, Picker<D>), Invalid> {
     config.validate()?;
     let publisher = Publisher::new(config);
     let picker = publisher.picker();

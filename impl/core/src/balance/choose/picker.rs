@@ -7,7 +7,7 @@
 use super::budget::RetryBudget;
 use super::cell::{Held, SnapshotCell};
 use super::load::LiveSnapshot;
-use super::{Discipline, InFlight, Load, Sound};
+use super::{InFlight, Load};
 use crate::balance::error::Refused;
 use crate::balance::latency::Decay;
 use crate::balance::message::{HostId, Outcome};
@@ -19,16 +19,16 @@ use crate::sync::{Arc, AtomicU64, Ordering};
 use std::fmt;
 
 /// Picks hosts for the requests of one thread.
-pub struct Picker<D: Discipline = Sound> {
-    cell: Arc<SnapshotCell<LiveSnapshot<D>, D>>,
-    held: Held<LiveSnapshot<D>>,
+pub struct Picker {
+    cell: Arc<SnapshotCell<LiveSnapshot>>,
+    held: Held<LiveSnapshot>,
     /// The position in the round-robin schedule. Each picker starts at a random position in each new
     /// snapshot. So pickers do not all hit the same host at once, and frequent snapshots favour no host.
     turn: Option<u64>,
     /// The total number of requests in flight, if the policy needs it.
     all: Arc<AtomicU64>,
     /// The retry budget that all pickers share.
-    pub(super) budget: Arc<RetryBudget<D>>,
+    pub(super) budget: Arc<RetryBudget>,
 }
 
 /// The inputs of a pick. Most policies need only the random number, so a plain `u64` converts into this type.
@@ -49,11 +49,11 @@ impl From<u64> for PickRequest {
     }
 }
 
-impl<D: Discipline> Picker<D> {
+impl Picker {
     pub(super) fn new(
-        cell: Arc<SnapshotCell<LiveSnapshot<D>, D>>,
+        cell: Arc<SnapshotCell<LiveSnapshot>>,
         all: Arc<AtomicU64>,
-        budget: Arc<RetryBudget<D>>,
+        budget: Arc<RetryBudget>,
     ) -> Self {
         Picker { held: cell.hold(), cell, turn: None, all, budget }
     }
@@ -64,7 +64,7 @@ impl<D: Discipline> Picker<D> {
     /// If no host takes new requests.
     // Inlining keeps the result in registers. Returning the result through memory doubles the time of a pick.
     #[inline(always)]
-    pub fn pick(&mut self, request: impl Into<PickRequest>) -> Result<Pick<D>, Refused> {
+    pub fn pick(&mut self, request: impl Into<PickRequest>) -> Result<Pick, Refused> {
         let request = request.into();
         let Scored { index, score } = self.choose(request);
         let snapshot = &*self.held.value;
@@ -95,7 +95,7 @@ impl<D: Discipline> Picker<D> {
     ///
     /// # Errors
     /// If the request has failed on every host that takes new requests, or if the budget is spent.
-    pub fn retry(&mut self, request: impl Into<PickRequest>, tried: &[HostId]) -> Result<Pick<D>, Refused> {
+    pub fn retry(&mut self, request: impl Into<PickRequest>, tried: &[HostId]) -> Result<Pick, Refused> {
         let pick = self.redirect(request, tried)?;
         if !self.budget.take() {
             pick.end(Outcome::Cancelled);
@@ -109,11 +109,7 @@ impl<D: Discipline> Picker<D> {
     ///
     /// # Errors
     /// If no host outside `tried` takes the request.
-    pub fn redirect(
-        &mut self,
-        request: impl Into<PickRequest>,
-        tried: &[HostId],
-    ) -> Result<Pick<D>, Refused> {
+    pub fn redirect(&mut self, request: impl Into<PickRequest>, tried: &[HostId]) -> Result<Pick, Refused> {
         let request = request.into();
         self.refresh();
         let snapshot = &*self.held.value;
@@ -123,7 +119,7 @@ impl<D: Discipline> Picker<D> {
         let turn = below(request.random, snapshot.cycle());
         let all = self.all.load(Ordering::Relaxed);
         let draw = Draw { random: request.random, turn, key: request.key, all };
-        let cost = |host: &Candidate<Arc<Load<D>>>| host.load.cost(request.now_ms);
+        let cost = |host: &Candidate<Arc<Load>>| host.load.cost(request.now_ms);
         if let Some(decision) = decide_again(snapshot, &draw, tried, cost) {
             return self.begin(snapshot, decision, request.random, tried);
         }
@@ -141,11 +137,11 @@ impl<D: Discipline> Picker<D> {
     /// Adds the request to the load of the chosen host, or of another host if the chosen one is at its request limit.
     fn begin(
         &self,
-        snapshot: &LiveSnapshot<D>,
+        snapshot: &LiveSnapshot,
         Decision { index, why }: Decision,
         random: u64,
         tried: &[HostId],
-    ) -> Result<Pick<D>, Refused> {
+    ) -> Result<Pick, Refused> {
         let host = &snapshot.hosts[index];
         let Some(running) = host.load.begin() else { return self.find_capacity(random, tried) };
         Ok(Pick { host: host.id, reason: why.into(), running: Some(running) })
@@ -153,7 +149,7 @@ impl<D: Discipline> Picker<D> {
 
     /// Adds the request to the load of an untried host that is below its request limit. Tries the preferred zone first.
     #[cold]
-    fn find_capacity(&self, random: u64, tried: &[HostId]) -> Result<Pick<D>, Refused> {
+    fn find_capacity(&self, random: u64, tried: &[HostId]) -> Result<Pick, Refused> {
         let near = &*self.held.value;
         let zones = [Some(near), near.far.as_deref()];
 
@@ -188,7 +184,7 @@ impl<D: Discipline> Picker<D> {
 
     /// The newest snapshot. [`Snapshot::explain`](crate::balance::Snapshot::explain) says why a host gets no
     /// requests.
-    pub fn snapshot(&mut self) -> &LiveSnapshot<D> {
+    pub fn snapshot(&mut self) -> &LiveSnapshot {
         self.refresh();
         &self.held.value
     }
@@ -221,10 +217,10 @@ struct Live<'a> {
     all: &'a Arc<AtomicU64>,
 }
 
-impl<D: Discipline> Inputs<Arc<Load<D>>> for Live<'_> {
+impl Inputs<Arc<Load>> for Live<'_> {
     /// Advances the picker's position in the round-robin schedule. The first position in a snapshot is random.
     #[inline(always)]
-    fn turn(self, snapshot: &LiveSnapshot<D>) -> u64 {
+    fn turn(self, snapshot: &LiveSnapshot) -> u64 {
         let turn = match *self.turn {
             Some(previous) => snapshot.after(previous),
             None => below(self.request.random, snapshot.cycle()),
@@ -244,19 +240,19 @@ impl<D: Discipline> Inputs<Arc<Load<D>>> for Live<'_> {
     }
 
     #[inline(always)]
-    fn requests(self) -> impl FnMut(&Candidate<Arc<Load<D>>>) -> u64 {
+    fn requests(self) -> impl FnMut(&Candidate<Arc<Load>>) -> u64 {
         |host| host.load.in_flight()
     }
 
     #[inline(always)]
-    fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<Arc<Load<D>>>) -> Timing {
+    fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<Arc<Load>>) -> Timing {
         let now_ms = self.request.now_ms;
         #[inline(always)]
         move |host| host.load.timing(now_ms, decay)
     }
 }
 
-impl<D: Discipline> Clone for Picker<D> {
+impl Clone for Picker {
     /// A picker for another thread, with its own position in the round-robin schedule.
     fn clone(&self) -> Self {
         Picker {
@@ -269,7 +265,7 @@ impl<D: Discipline> Clone for Picker<D> {
     }
 }
 
-impl<D: Discipline> fmt::Debug for Picker<D> {
+impl fmt::Debug for Picker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Picker").field("turn", &self.turn).finish_non_exhaustive()
     }
@@ -280,20 +276,20 @@ impl<D: Discipline> fmt::Debug for Picker<D> {
 /// Report the outcome with [`Pick::end`]. A dropped pick counts as [`Outcome::Abandoned`], because a client
 /// that times out drops its request. A pick that is dropped during a panic counts as [`Outcome::Cancelled`].
 #[must_use = "a pick that is dropped at once counts as an abandoned request"]
-pub struct Pick<D: Discipline = Sound> {
+pub struct Pick {
     host: HostId,
     reason: LazyReason,
-    running: Option<InFlight<D>>,
+    running: Option<InFlight>,
 }
 
-impl<D: Discipline> Pick<D> {
+impl Pick {
     /// The host.
     pub fn host(&self) -> HostId {
         self.host
     }
 
     /// The request's guard, which records no outcome when it is dropped.
-    pub(super) fn into_guard(mut self) -> InFlight<D> {
+    pub(super) fn into_guard(mut self) -> InFlight {
         self.running.take().expect("a pick has its guard until it ends")
     }
 
@@ -319,7 +315,7 @@ impl<D: Discipline> Pick<D> {
     }
 }
 
-impl<D: Discipline> Drop for Pick<D> {
+impl Drop for Pick {
     #[inline]
     fn drop(&mut self) {
         if let Some(running) = self.running.take() {
@@ -328,7 +324,7 @@ impl<D: Discipline> Drop for Pick<D> {
     }
 }
 
-impl<D: Discipline> fmt::Debug for Pick<D> {
+impl fmt::Debug for Pick {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Pick").field("host", &self.host).field("why", &self.why()).finish_non_exhaustive()
     }

@@ -6,7 +6,7 @@ use super::budget::RetryBudget;
 use super::cell::SnapshotCell;
 use super::costs::Costs;
 use super::load::{LiveSnapshot, needs_total};
-use super::{Discipline, Load, Picker, Sound};
+use super::{Load, Picker};
 use crate::balance::error::Invalid;
 use crate::balance::message::{Change, Config, Ejection, HostId, Policy};
 use crate::balance::snapshot::Snapshot;
@@ -16,13 +16,13 @@ use std::collections::BTreeMap;
 
 /// Applies changes to the hosts and publishes the result to all pickers.
 #[derive(Debug)]
-pub struct Publisher<D = Sound> {
+pub struct Publisher {
     pub(super) members: Members,
-    loads: BTreeMap<HostId, Arc<Load<D>>>,
+    loads: BTreeMap<HostId, Arc<Load>>,
     /// The total number of requests in flight, if the policy needs it.
     all: Arc<AtomicU64>,
-    cell: Arc<SnapshotCell<LiveSnapshot<D>, D>>,
-    budget: Arc<RetryBudget<D>>,
+    cell: Arc<SnapshotCell<LiveSnapshot>>,
+    budget: Arc<RetryBudget>,
     backoff: Backoff,
     /// A dispatcher's evidence, which follows the ticks and the list of hosts.
     pub(super) blame: Blame,
@@ -31,7 +31,7 @@ pub struct Publisher<D = Sound> {
     exact: usize,
 }
 
-impl<D: Discipline> Publisher<D> {
+impl Publisher {
     /// A publisher without hosts. `config` must be valid.
     pub(super) fn new(config: Config) -> Self {
         let members = Members::new(config);
@@ -240,7 +240,7 @@ impl<D: Discipline> Publisher<D> {
     }
 
     /// Whether a host has reached the threshold of consecutive failures.
-    pub(super) fn is_failing(&self, load: &Load<D>) -> bool {
+    pub(super) fn is_failing(&self, load: &Load) -> bool {
         self.members.config().ejection.is_some_and(|ejection| load.failures() >= ejection.threshold())
     }
 
@@ -261,12 +261,12 @@ impl<D: Discipline> Publisher<D> {
     }
 
     /// The counters of a host. A draining host can be shut down once it has no requests in flight.
-    pub fn load(&self, host: HostId) -> Option<&Arc<Load<D>>> {
+    pub fn load(&self, host: HostId) -> Option<&Arc<Load>> {
         self.loads.get(&host)
     }
 
     /// Creates another picker.
-    pub fn picker(&self) -> Picker<D> {
+    pub fn picker(&self) -> Picker {
         Picker::new(Arc::clone(&self.cell), Arc::clone(&self.all), Arc::clone(&self.budget))
     }
 

@@ -1,6 +1,6 @@
 //! The request channel agrees with a sequential model. Loom explores the interleavings of its threads.
 
-use quorate_core::channel::{Handle, Outcome, Receiver, Sound, Status, SubmitError, Ticket, Window, open};
+use quorate_core::channel::{Handle, Outcome, Receiver, Status, SubmitError, Ticket, Window, open};
 use quorate_core_tests::runner::{Draw, Record, check, variant, words};
 use quorate_machine::RequestId;
 use std::collections::BTreeMap;
@@ -165,7 +165,7 @@ fn the_channel_agrees_with_its_model() {
 fn a_window_counts_its_permits() {
     check(20, 0, &[], |_, draw, _| {
         let (spare, taken) = (draw.below(4), draw.below(4));
-        let window = Window::<Sound>::new(spare + taken);
+        let window = Window::new(spare + taken);
         let permits: Vec<_> = (0..taken).map(|_| window.try_acquire()).collect();
         assert_eq!(window.left(), Some(spare));
         drop(permits);
@@ -179,7 +179,7 @@ fn a_window_counts_its_permits() {
 #[test]
 fn each_blocked_thread_gets_its_own_response() {
     check(5, 0, &[], |_, draw, _| {
-        let (mut receiver, handle) = open::<_, u64, u64, Sound>(Words([0; 2]), 1 + draw.below(3));
+        let (mut receiver, handle) = open::<_, u64, u64>(Words([0; 2]), 1 + draw.below(3));
         let server = std::thread::spawn(move || {
             while let Some(requests) = receiver.take_some() {
                 requests.into_iter().for_each(|(id, request)| receiver.settle(id, !request));

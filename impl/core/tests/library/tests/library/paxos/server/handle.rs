@@ -2,14 +2,14 @@
 
 use crate::paxos::ledger::Ledger;
 use crate::paxos::servers::{Answer, LedgerRequest, add, done, small, stamp};
-use quorate_core::channel::{Handle, Outcome, Receiver, Sound, SubmitError, Ticket, open};
+use quorate_core::channel::{Handle, Outcome, Receiver, SubmitError, Ticket, open};
 use quorate_core::paxos::server::{Config, Request, Response, Server};
 use quorate_core::paxos::{self, Durable, Status, TimerKind};
 use quorate_machine::{Driver, NodeId, Output};
 use std::collections::BTreeSet;
 use std::thread;
 
-type Requests = Receiver<Status, LedgerRequest, Answer, Sound>;
+type Requests = Receiver<Status, LedgerRequest, Answer>;
 
 /// The server of a single-node cluster, already elected as leader.
 fn alone() -> Driver<Server<Ledger>> {
@@ -56,7 +56,7 @@ fn serve(mut driver: Driver<Server<Ledger>>, mut receiver: Requests) -> Server<L
 }
 
 /// Closes the channel on drop, so that the serving thread ends even if the test fails.
-struct CloseOnDrop(Handle<Status, LedgerRequest, Answer, Sound>);
+struct CloseOnDrop(Handle<Status, LedgerRequest, Answer>);
 
 impl Drop for CloseOnDrop {
     fn drop(&mut self) {
@@ -165,7 +165,7 @@ fn try_wait_returns_a_ready_response_and_frees_the_permit() {
 fn cancelled_requests_do_not_accumulate() {
     let driver = alone();
     let (mut receiver, handle) =
-        open::<Status, LedgerRequest, Answer, Sound>(Status::of(driver.machine().replica()), 1);
+        open::<Status, LedgerRequest, Answer>(Status::of(driver.machine().replica()), 1);
     for sequence in 0..1000 {
         drop(handle.submit(add(0, sequence, 1)).expect("expected the permit to be released"));
     }
