@@ -109,7 +109,7 @@ fn through_servers(clients: usize, cycles: usize) -> f64 {
 /// The log entry for a session's request to a lock.
 fn lock_entry(session: SessionId, lock: u32, request: LockRequest) -> Entry {
     let caller = Caller { session, connection: 0, identities: Vec::new() };
-    Entry::Lock { caller, name: format!("lock-{lock}"), ask: request }
+    Entry::Lock { caller, name: format!("lock-{lock}"), request }
 }
 
 fn acquire() -> LockRequest {

@@ -92,8 +92,8 @@ fn main() {
     println!("the first client has the lock, with token {}, and is paused", early.0);
 
     // An expiry names the leader's term, and the number of entries that the session has sent: here, its one create.
-    log.append(Command::Lead { reign: 1, leader: NodeId(0) });
-    log.append(Command::Expire { session: first, reign: 1, touches: 1, at_ms: 0 });
+    log.append(Command::Lead { term: 1, leader: NodeId(0) });
+    log.append(Command::Expire { session: first, term: 1, touches: 1, at_ms: 0 });
     assert_eq!(log.holder(), Some(late));
     println!("its session ends, and the second client has the lock, with token {}", late.0);
 

@@ -37,14 +37,14 @@ pub fn all() -> Vec<Planted> {
 
 /// Lets any client that knows the token release the lock.
 fn release_in_any_case(service: &mut Service, index: u64, entry: &Entry) -> ServiceOutput {
-    let Entry::Lock { caller, name, ask: LockRequest::Release(token) } = entry else {
+    let Entry::Lock { caller, name, request: LockRequest::Release(token) } = entry else {
         return service.apply(index, entry);
     };
     let holders = service.locks.get(name).into_iter().flat_map(|lock| &lock.holders);
     let holder = holders.into_iter().find(|hold| hold.token == *token).map(|hold| hold.session);
     let mut caller = caller.clone();
     caller.session = holder.unwrap_or(caller.session);
-    service.apply(index, &Entry::Lock { caller, name: name.clone(), ask: LockRequest::Release(*token) })
+    service.apply(index, &Entry::Lock { caller, name: name.clone(), request: LockRequest::Release(*token) })
 }
 
 /// Closes a session in the data tree but not in the lock table, so the session keeps its locks.

@@ -30,9 +30,9 @@ pub fn requests(longest: u64) -> Sequences {
 
 fn kind(entry: &Entry) -> Kind {
     Kind(match entry {
-        Entry::Lock { ask: LockRequest::Acquire(_), .. } => "Acquire",
-        Entry::Lock { ask: LockRequest::Release(_), .. } => "Release",
-        Entry::Lock { ask: LockRequest::Cancel, .. } => "Cancel",
+        Entry::Lock { request: LockRequest::Acquire(_), .. } => "Acquire",
+        Entry::Lock { request: LockRequest::Release(_), .. } => "Release",
+        Entry::Lock { request: LockRequest::Cancel, .. } => "Cancel",
         Entry::Elapsed { .. } => "Elapsed",
         Entry::Tree(Command::Expire { .. }) => "Expire",
         Entry::Tree(_) => "Close",
@@ -59,10 +59,14 @@ fn offer(applied: &Applied<Service>) -> Vec<Entry> {
         asks.extend(
             lock.into_iter().flat_map(|lock| &lock.holders).map(|hold| LockRequest::Release(hold.token)),
         );
-        entries.extend(asks.into_iter().map(|ask| Entry::Lock { caller: caller(), name: name(), ask }));
+        entries.extend(asks.into_iter().map(|request| Entry::Lock {
+            caller: caller(),
+            name: name(),
+            request,
+        }));
         entries.push(Entry::Tree(Command::Close { session }));
         let tree = &applied.machine.tree;
-        let expire = |touches| Command::Expire { session, reign: tree.reign(), touches, at_ms: 0 };
+        let expire = |touches| Command::Expire { session, term: tree.term(), touches, at_ms: 0 };
         entries.extend(tree.session(session).map(|open| Entry::Tree(expire(open.touches))));
     }
     entries

@@ -98,9 +98,9 @@ fn token(zxid: Zxid) -> Token {
 
 fn action(entry: &Entry) -> Action {
     match entry {
-        Entry::Lock { caller, ask, .. } => {
+        Entry::Lock { caller, request, .. } => {
             let client = client(caller.session);
-            match ask {
+            match request {
                 LockRequest::Acquire(Demand { share, until_ms, delay_ms, .. }) => {
                     let patience = match until_ms {
                         None => Patience::Endless,

@@ -44,7 +44,7 @@ impl Mapping for RefinesTree {
             now: Point(applied.index),
             nodes: tree.nodes().map(|(path, found)| (path.as_str().to_owned(), node(found))).collect(),
             sessions: tree.sessions().map(|(id, open)| (session(id), open.touches)).collect(),
-            reign: tree.reign(),
+            term: tree.term(),
             reply: applied.output.as_ref().map(reply),
         }
     }
@@ -112,9 +112,9 @@ fn action(command: &Command) -> Action {
             Action::Write { session: session(caller.session), operations }
         }
         Command::Reap { path, .. } => Action::Reap { path: path.clone() },
-        Command::Lead { reign, .. } => Action::Lead { reign: *reign },
-        Command::Expire { session: id, reign, touches, .. } => {
-            Action::Expire { session: session(*id), reign: *reign, known: *touches }
+        Command::Lead { term, .. } => Action::Lead { term: *term },
+        Command::Expire { session: id, term, touches, .. } => {
+            Action::Expire { session: session(*id), term: *term, known: *touches }
         }
         Command::Attach { .. } | Command::Limit(_) => {
             panic!("unexpected command {command:?}: not in the model")

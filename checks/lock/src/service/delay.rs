@@ -29,8 +29,8 @@ pub fn delay() -> Sequences {
 fn offer(applied: &Applied) -> Vec<Entry> {
     let clocks = [EXPIRED_MS - 5_000, UNTIL_MS - 1, UNTIL_MS, UNTIL_MS + 1];
     let mut entries: Vec<Entry> = clocks.map(|at_ms| Entry::Elapsed { name: NAME.to_owned(), at_ms }).into();
-    let reign = applied.machine.tree.reign() + 1;
-    entries.push(Entry::Tree(Command::Lead { reign, leader: NodeId((reign % 2) as u16) }));
+    let term = applied.machine.tree.term() + 1;
+    entries.push(Entry::Tree(Command::Lead { term, leader: NodeId((term % 2) as u16) }));
     entries.push(acquire(SESSIONS[1], NAME, DEMAND));
     entries.extend(SESSIONS.into_iter().filter_map(|session| expire(applied, session, EXPIRED_MS)));
     entries

@@ -15,9 +15,9 @@ pub(super) const MUTEX: Demand = Demand { share: 1, capacity: 1, until_ms: None,
 
 pub(super) fn kind(entry: &Entry) -> Kind {
     Kind(match entry {
-        Entry::Lock { ask: LockRequest::Acquire(_), .. } => "Acquire",
-        Entry::Lock { ask: LockRequest::Release(_), .. } => "Release",
-        Entry::Lock { ask: LockRequest::Cancel, .. } => "Cancel",
+        Entry::Lock { request: LockRequest::Acquire(_), .. } => "Acquire",
+        Entry::Lock { request: LockRequest::Release(_), .. } => "Release",
+        Entry::Lock { request: LockRequest::Cancel, .. } => "Cancel",
         Entry::Guarded { .. } => "Guarded",
         Entry::Elapsed { .. } => "Elapsed",
         Entry::Tree(command) => crate::tree::scopes::kind(command).0,
@@ -33,20 +33,20 @@ pub(super) fn caller(session: SessionId) -> Caller {
 }
 
 pub(super) fn acquire(session: SessionId, name: &str, demand: Demand) -> Entry {
-    Entry::Lock { caller: caller(session), name: name.to_owned(), ask: LockRequest::Acquire(demand) }
+    Entry::Lock { caller: caller(session), name: name.to_owned(), request: LockRequest::Acquire(demand) }
 }
 
 /// The release of a lock, if the session holds it.
 pub(super) fn release(applied: &Applied, session: SessionId, name: &str) -> Option<Entry> {
-    let ask = LockRequest::Release(applied.machine.locks.holds(session, name)?);
-    Some(Entry::Lock { caller: caller(session), name: name.to_owned(), ask })
+    let request = LockRequest::Release(applied.machine.locks.holds(session, name)?);
+    Some(Entry::Lock { caller: caller(session), name: name.to_owned(), request })
 }
 
 /// The expiry of a session by the current leader, if the session is open.
 pub(super) fn expire(applied: &Applied, session: SessionId, at_ms: u64) -> Option<Entry> {
     let tree = &applied.machine.tree;
     let touches = tree.session(session)?.touches;
-    Some(Entry::Tree(Command::Expire { session, reign: tree.reign(), touches, at_ms }))
+    Some(Entry::Tree(Command::Expire { session, term: tree.term(), touches, at_ms }))
 }
 
 pub(super) fn write(caller: Caller, operation: Operation) -> Entry {

@@ -39,9 +39,9 @@ pub fn all() -> Vec<Planted> {
 /// Expires a session even if it has written since the expiry was proposed.
 fn expire_in_any_case(tree: &mut Tree, index: u64, command: &Command) -> Output {
     match command {
-        Command::Expire { session, reign, at_ms, .. } => {
+        Command::Expire { session, term, at_ms, .. } => {
             let touches = tree.session(*session).map_or(0, |session| session.touches);
-            tree.apply(index, &Command::Expire { session: *session, reign: *reign, touches, at_ms: *at_ms })
+            tree.apply(index, &Command::Expire { session: *session, term: *term, touches, at_ms: *at_ms })
         }
         _ => tree.apply(index, command),
     }

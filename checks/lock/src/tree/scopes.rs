@@ -37,7 +37,7 @@ pub fn unused() -> &'static [Waiver] {
 /// The initial commands: two sessions are opened, and a leader begins its term.
 fn begin() -> Vec<Command> {
     let open = Command::Open { timeout_ms: 1, password: [0; 16] };
-    vec![open.clone(), open, Command::Lead { reign: 1, leader: NodeId(0) }]
+    vec![open.clone(), open, Command::Lead { term: 1, leader: NodeId(0) }]
 }
 
 pub(crate) fn kind(command: &Command) -> Kind {
@@ -85,7 +85,7 @@ fn some_writes(applied: &Applied<Tree>) -> Vec<Command> {
         write(two, Operations::Many(both)),
         Command::Close { session: one },
         Command::Reap { path: path(), at_ms: 0 },
-        Command::Lead { reign: tree.reign() + 1, leader: NodeId(0) },
+        Command::Lead { term: tree.term() + 1, leader: NodeId(0) },
     ];
     writes.extend(expiries(tree, one));
     writes
@@ -95,10 +95,10 @@ fn some_writes(applied: &Applied<Tree>) -> Vec<Command> {
 /// before the session's last write.
 fn expiries(tree: &Tree, session: SessionId) -> Vec<Command> {
     let Some(touches) = tree.session(session).map(|session| session.touches) else { return Vec::new() };
-    let reign = tree.reign();
-    let known = [(reign, Some(touches)), (reign - 1, Some(touches)), (reign, touches.checked_sub(1))];
-    let expire = |(reign, touches): (u64, Option<u64>)| {
-        touches.map(|touches| Command::Expire { session, reign, touches, at_ms: 0 })
+    let term = tree.term();
+    let known = [(term, Some(touches)), (term - 1, Some(touches)), (term, touches.checked_sub(1))];
+    let expire = |(term, touches): (u64, Option<u64>)| {
+        touches.map(|touches| Command::Expire { session, term, touches, at_ms: 0 })
     };
     known.into_iter().filter_map(expire).collect()
 }
@@ -108,8 +108,8 @@ fn all_writes(applied: &Applied<Tree>) -> Vec<Command> {
     let tree = &applied.machine;
     let mut writes = vec![
         Command::Open { timeout_ms: 1, password: [0; 16] },
-        Command::Lead { reign: tree.reign() + 1, leader: NodeId(0) },
-        Command::Lead { reign: tree.reign(), leader: NodeId(0) },
+        Command::Lead { term: tree.term() + 1, leader: NodeId(0) },
+        Command::Lead { term: tree.term(), leader: NodeId(0) },
     ];
     // Also write from session 9, which may have ended or never existed.
     let sessions: Vec<SessionId> = tree.sessions().map(|(id, _)| id).take(3).chain([SessionId(9)]).collect();

@@ -107,7 +107,7 @@ impl Instance {
     }
 
     pub(crate) fn send_promise(&self, acceptor: Acceptor, ballot: Ballot) -> Result<(), Objection> {
-        if self.state.told_promise(acceptor) >= ballot {
+        if self.state.sent_promise(acceptor) >= ballot {
             return Ok(());
         }
 
@@ -128,7 +128,7 @@ impl Instance {
 
         for slot in earlier.max(executed)..upto {
             let slot = self.focus_on(slot);
-            if !self.state.told_vote(acceptor, slot, ballot) {
+            if !self.state.has_sent_vote(acceptor, slot, ballot) {
                 let reason = format!(
                     "acceptor {} sends its vote in slot {} before its sync has completed",
                     acceptor.0, slot.0

@@ -85,15 +85,15 @@ impl LockService {
 
     /// Whether an expiry is due depends on clocks, which are not recorded. So it gets the conditions that make it valid.
     pub(crate) fn action(&self, step: &Step) -> Option<Action> {
-        let reign = self.state.reign;
+        let term = self.state.term;
         Some(match step {
             Step::Nothing => return None,
             Step::Open => Action::Open,
-            Step::Lead => Action::Lead { reign: reign + 1 },
+            Step::Lead => Action::Lead { term: term + 1 },
             Step::Close(session) => Action::Close { session: *session },
             Step::Expire(session) => {
                 let known = self.state.sessions.get(session).copied().unwrap_or_default();
-                Action::Expire { session: *session, reign, known }
+                Action::Expire { session: *session, term, known }
             }
             Step::Reap(path) => Action::Reap { path: path.clone() },
             Step::Write(write) => {

@@ -226,9 +226,9 @@ fn a_ttl_node_is_reaped_when_its_ttl_has_passed() {
 fn expiry_deletes_the_sessions_ephemeral_nodes() {
     let mut log = Log::new();
     log.create("/a", Lifetime::Ephemeral);
-    log.apply(Command::Lead { reign: 1, leader: NodeId(0) });
+    log.apply(Command::Lead { term: 1, leader: NodeId(0) });
     assert_eq!(
-        log.apply(Command::Expire { session: SessionId(1), reign: 1, touches: 1, at_ms: 0 }),
+        log.apply(Command::Expire { session: SessionId(1), term: 1, touches: 1, at_ms: 0 }),
         Output::Done
     );
     assert!(log.tree.node("/a").is_none());
@@ -240,15 +240,15 @@ fn expiry_deletes_the_sessions_ephemeral_nodes() {
 #[test]
 fn an_outdated_session_expiry_command_has_no_effect() {
     let mut log = Log::new();
-    log.apply(Command::Lead { reign: 1, leader: NodeId(0) });
+    log.apply(Command::Lead { term: 1, leader: NodeId(0) });
     log.create("/a", Lifetime::Ephemeral);
     assert_eq!(
-        log.apply(Command::Expire { session: SessionId(1), reign: 1, touches: 0, at_ms: 0 }),
+        log.apply(Command::Expire { session: SessionId(1), term: 1, touches: 0, at_ms: 0 }),
         Output::Void
     );
-    log.apply(Command::Lead { reign: 2, leader: NodeId(0) });
+    log.apply(Command::Lead { term: 2, leader: NodeId(0) });
     assert_eq!(
-        log.apply(Command::Expire { session: SessionId(1), reign: 1, touches: 1, at_ms: 0 }),
+        log.apply(Command::Expire { session: SessionId(1), term: 1, touches: 1, at_ms: 0 }),
         Output::Void
     );
     assert!(log.tree.node("/a").is_some());

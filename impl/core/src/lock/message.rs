@@ -77,7 +77,8 @@ pub enum Command {
     /// A leader starts its term, which must be greater than every earlier term.
     Lead {
         /// The leader term.
-        reign: u64,
+        #[serde(rename = "reign")]
+        term: u64,
         /// The leader.
         leader: NodeId,
     },
@@ -86,7 +87,8 @@ pub enum Command {
         /// The session.
         session: SessionId,
         /// The proposer's leader term. In any other term the entry has no effect.
-        reign: u64,
+        #[serde(rename = "reign")]
+        term: u64,
         /// How many log entries of the session the leader had seen ([`super::Session::touches`]). If the
         /// session has sent more by the time this command is applied, the command has no effect.
         touches: u64,

@@ -198,11 +198,11 @@ impl Locks {
         now: Zxid,
         session: SessionId,
         name: &str,
-        ask: &LockRequest,
+        request: &LockRequest,
         settled: &mut Vec<WaitOutcome>,
     ) -> LockReply {
         let status = self.status(session, name);
-        match (ask, status) {
+        match (request, status) {
             (LockRequest::Acquire(demand), LockReply::Free) => self.acquire(now, session, name, *demand),
             // Refuse a repeated acquire with a different share. Otherwise a reader that now asks for write
             // access would be told that it holds the lock.

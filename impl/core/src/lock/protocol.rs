@@ -80,7 +80,8 @@ pub struct Call {
     /// The client's id for the request, echoed in the reply.
     pub xid: i32,
     /// The request.
-    pub wish: ClientRequest,
+    #[serde(rename = "wish")]
+    pub request: ClientRequest,
 }
 
 /// A request of a client.
@@ -100,7 +101,8 @@ pub enum ClientRequest {
         /// The name of the lock.
         name: String,
         /// The request to the lock.
-        ask: LockRequest,
+        #[serde(rename = "ask")]
+        request: LockRequest,
     },
     /// Writes to the tree only if the client holds the lock with this token.
     Guarded {

@@ -33,7 +33,8 @@ pub enum Entry {
         /// The name of the lock.
         name: String,
         /// The request.
-        ask: LockRequest,
+        #[serde(rename = "ask")]
+        request: LockRequest,
     },
     /// A write to the tree that takes effect only if the client holds the lock with this token.
     Guarded {
@@ -116,11 +117,11 @@ impl Service {
                 }
                 ServiceOutput::Tree(output)
             }
-            Entry::Lock { caller, name, ask } => match self.tree.admit(caller) {
-                Ok(()) if self.exceeds_limits(caller.session, name, ask) => {
+            Entry::Lock { caller, name, request } => match self.tree.admit(caller) {
+                Ok(()) if self.exceeds_limits(caller.session, name, request) => {
                     ServiceOutput::Lock(LockReply::Unfit)
                 }
-                Ok(()) => ServiceOutput::Lock(self.locks.ask(now, caller.session, name, ask, settled)),
+                Ok(()) => ServiceOutput::Lock(self.locks.ask(now, caller.session, name, request, settled)),
                 Err(error) => refused(error),
             },
             Entry::Guarded { caller, name, token, at_ms, operations } => {

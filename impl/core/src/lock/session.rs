@@ -60,12 +60,12 @@ impl Tree {
     }
 
     /// Starts a leader term. A term that is not newer than the current one has no effect.
-    pub(super) fn lead(&mut self, reign: u64, leader: NodeId) -> Output {
-        if reign <= self.reign {
+    pub(super) fn lead(&mut self, term: u64, leader: NodeId) -> Output {
+        if term <= self.term {
             return Output::Void;
         }
 
-        self.reign = reign;
+        self.term = term;
         self.leader = Some(leader);
         Output::Done
     }
@@ -76,12 +76,12 @@ impl Tree {
         &mut self,
         now: Zxid,
         id: SessionId,
-        reign: u64,
+        term: u64,
         touches: u64,
         changes: &mut Vec<Noted>,
     ) -> Output {
         let is_silent = self.session(id).is_some_and(|session| session.touches == touches);
-        if reign != self.reign || !is_silent {
+        if term != self.term || !is_silent {
             return Output::Void;
         }
         self.end(now, id, changes)

@@ -15,7 +15,8 @@ pub enum Chunk {
     /// The first chunk.
     Head {
         /// The leader term.
-        reign: u64,
+        #[serde(rename = "reign")]
+        term: u64,
         /// The leader; `None` before the first one.
         leader: Option<NodeId>,
         /// The current limits.
@@ -72,13 +73,13 @@ impl Tree {
             }
         }
 
-        Chunk::Head { reign: self.reign, leader: self.leader, limits: self.limits }
+        Chunk::Head { term: self.term, leader: self.leader, limits: self.limits }
     }
 
     /// Rebuilds a tree and its indexes from chunks. The result is validated, because the chunks may come from a
     /// damaged disk.
     pub(super) fn from_chunks(chunks: &[Chunk]) -> Option<Tree> {
-        let Some((Chunk::Head { reign, leader, limits }, rest)) = chunks.split_first() else { return None };
+        let Some((Chunk::Head { term, leader, limits }, rest)) = chunks.split_first() else { return None };
 
         let mut sessions = Vec::new();
         let mut nodes = Vec::new();
@@ -106,7 +107,7 @@ impl Tree {
         }
 
         let tree =
-            Tree { nodes, sessions, ephemerals, reapable, reign: *reign, leader: *leader, limits: *limits };
+            Tree { nodes, sessions, ephemerals, reapable, term: *term, leader: *leader, limits: *limits };
         tree.consistent().is_ok().then_some(tree)
     }
 }

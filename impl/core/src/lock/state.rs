@@ -67,7 +67,8 @@ pub struct Tree {
     #[serde(rename = "passing")]
     pub(super) reapable: Pages<Path, ()>,
     /// The term of the leader that proposed the newest entries.
-    pub(super) reign: u64,
+    #[serde(rename = "reign")]
+    pub(super) term: u64,
     /// The leader that proposed the newest entries; `None` before the first leader.
     pub(super) leader: Option<NodeId>,
     pub(super) limits: Limits,
@@ -84,7 +85,7 @@ impl Default for Tree {
             sessions: Pages::default(),
             ephemerals: Pages::default(),
             reapable: Pages::default(),
-            reign: 0,
+            term: 0,
             leader: None,
             limits: Limits::default(),
         }
@@ -162,8 +163,8 @@ impl Tree {
     }
 
     /// The term of the leader that proposed the newest entries.
-    pub fn reign(&self) -> u64 {
-        self.reign
+    pub fn term(&self) -> u64 {
+        self.term
     }
 
     /// The leader that proposed the newest entries; `None` before the first one.

@@ -95,9 +95,9 @@ impl Tree {
                 Err(error) => Output::Refused(error),
             },
             Command::Reap { path, at_ms } => self.reap(Moment { zxid: now, ms: *at_ms }, path, changes),
-            Command::Lead { reign, leader } => self.lead(*reign, *leader),
-            Command::Expire { session, reign, touches, .. } => {
-                self.expire(now, *session, *reign, *touches, changes)
+            Command::Lead { term, leader } => self.lead(*term, *leader),
+            Command::Expire { session, term, touches, .. } => {
+                self.expire(now, *session, *term, *touches, changes)
             }
             Command::Limit(limits) => {
                 self.limits = *limits;

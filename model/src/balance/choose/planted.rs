@@ -1,67 +1,112 @@
-//! Planted defects. Each names the property that it violates, and the length of the shortest counterexample.
+//! Planted defects: what each does to a step, the property that it violates, and the length of the shortest
+//! counterexample.
 
+use super::state::Host;
 use super::{Choose, Policy};
+use crate::guard::require;
 use crate::{Expectation, Scope};
 
-/// A planted defect. The ids are those of the table in [`crate::balance`].
+/// A planted defect.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
     /// A pick may take the previous snapshot after the newest was announced.
-    B03,
+    UsesReplacedSnapshot,
     /// In panic mode, hosts of weight zero are used too.
-    B05,
+    PanicUsesWeightZero,
     /// Panic mode begins at the threshold instead of below it, so even a threshold of 0 enables it.
-    B09,
+    PanicsAtThreshold,
     /// A cancelled request stays counted.
-    B11,
+    CancelledStaysCounted,
     /// A request is not counted as in flight until its host has answered.
-    B13,
+    StartNotCounted,
     /// A host's ejection time never runs out.
-    B19,
+    EjectsForever,
     /// Requests from before a host's ejection fail later, and these failures count against the readmitted
     /// host.
-    Grudge,
+    CountsOldFailures,
     /// Slow start is timed from a host's first admission, so a readmitted host skips it.
-    B25,
+    SkipsSlowStart,
     /// A pick sees the new version number with the contents of the previous snapshot.
-    C01,
+    NewestHasOldContents,
     /// A finished request is subtracted from the in-flight counter twice.
-    C05,
+    EndCountedTwice,
     /// A pick combines the hosts of one snapshot with the weights of the previous one.
-    Torn,
+    MixesSnapshots,
     /// Hosts are used whether they are up or not.
-    Blind,
+    IgnoresHealth,
     /// Power of two choices picks nothing if there is only one host.
-    Lonely,
+    RefusesSingleHost,
     /// Power of two choices may pick the same host twice.
-    Alike,
+    DrawsHostTwice,
     /// The comparison of loads leaves out the weights.
-    Unweighted,
+    IgnoresWeights,
     /// The limit on the number of ejected hosts is rounded up instead of down.
-    Rounded,
+    EjectionLimitRoundsUp,
     /// The last available host may be ejected.
-    Last,
+    EjectsLastHost,
 }
 
-// The steps use these names, which say what each defect does.
 impl Defect {
-    pub(super) const USES_REPLACED_SNAPSHOT: Defect = Defect::B03;
-    pub(super) const PANIC_USES_WEIGHT_ZERO: Defect = Defect::B05;
-    pub(super) const PANICS_AT_THRESHOLD: Defect = Defect::B09;
-    pub(super) const CANCELLED_STAYS_COUNTED: Defect = Defect::B11;
-    pub(super) const START_NOT_COUNTED: Defect = Defect::B13;
-    pub(super) const EJECTS_FOREVER: Defect = Defect::B19;
-    pub(super) const COUNTS_OLD_FAILURES: Defect = Defect::Grudge;
-    pub(super) const SKIPS_SLOW_START: Defect = Defect::B25;
-    pub(super) const NEWEST_HAS_OLD_CONTENTS: Defect = Defect::C01;
-    pub(super) const END_COUNTED_TWICE: Defect = Defect::C05;
-    pub(super) const MIXES_SNAPSHOTS: Defect = Defect::Torn;
-    pub(super) const IGNORES_HEALTH: Defect = Defect::Blind;
-    pub(super) const REFUSES_SINGLE_HOST: Defect = Defect::Lonely;
-    pub(super) const DRAWS_HOST_TWICE: Defect = Defect::Alike;
-    pub(super) const IGNORES_WEIGHTS: Defect = Defect::Unweighted;
-    pub(super) const EJECTION_LIMIT_ROUNDS_UP: Defect = Defect::Rounded;
-    pub(super) const EJECTS_LAST_HOST: Defect = Defect::Last;
+    /// Its id in traces, and in the table in [`crate::balance`].
+    pub fn id(self) -> &'static str {
+        match self {
+            Defect::UsesReplacedSnapshot => "B03",
+            Defect::PanicUsesWeightZero => "B05-panic",
+            Defect::PanicsAtThreshold => "B09",
+            Defect::CancelledStaysCounted => "B11",
+            Defect::StartNotCounted => "B13",
+            Defect::EjectsForever => "B19",
+            Defect::CountsOldFailures => "B19-again",
+            Defect::SkipsSlowStart => "B25",
+            Defect::NewestHasOldContents => "C01",
+            Defect::EndCountedTwice => "C05",
+            Defect::MixesSnapshots => "torn",
+            Defect::IgnoresHealth => "down-and-used",
+            Defect::RefusesSingleHost => "one-host",
+            Defect::DrawsHostTwice => "alike",
+            Defect::IgnoresWeights => "unweighted",
+            Defect::EjectionLimitRoundsUp => "ejection-rounded",
+            Defect::EjectsLastHost => "last-ejected",
+        }
+    }
+}
+
+impl Choose {
+    /// A guard of a step, which is waived if that defect is planted.
+    #[must_use]
+    pub(super) fn require(&self, condition: bool, waived_by: Defect) -> Option<()> {
+        require(condition || self.has(waived_by))
+    }
+
+    /// Whether this defect is planted.
+    pub(super) fn has(&self, defect: Defect) -> bool {
+        self.planted == Some(defect)
+    }
+
+    /// The candidates that two choices can draw, if the planted defect draws others.
+    pub(super) fn planted_draws(&self, eligible: &[Host]) -> Option<Vec<Vec<Host>>> {
+        require(self.policy == Policy::TwoChoices)?;
+        match self.planted? {
+            Defect::RefusesSingleHost if eligible.len() == 1 => Some(vec![Vec::new()]),
+            Defect::DrawsHostTwice => Some(eligible.iter().map(|host| vec![*host; 2]).collect()),
+            _ => None,
+        }
+    }
+
+    /// What the end of a request subtracts from its host's counter, if the planted defect subtracts other than 1.
+    pub(super) fn planted_decrement(&self, is_cancelled: bool) -> Option<i8> {
+        match self.planted? {
+            Defect::CancelledStaysCounted if is_cancelled => Some(0),
+            Defect::EndCountedTwice => Some(2),
+            _ => None,
+        }
+    }
+
+    /// The number of hosts that may be ejected, if the planted defect computes another.
+    pub(super) fn planted_ejection_limit(&self) -> Option<usize> {
+        self.has(Defect::EjectionLimitRoundsUp)
+            .then(|| (self.weights.len() * usize::from(self.ejected)).div_ceil(100))
+    }
 }
 
 /// One defect, in the smallest scope that exposes it.
@@ -94,25 +139,23 @@ fn snapshots() -> Vec<Planted> {
     let blind = "a host is used although it has been down for a while";
 
     vec![
-        plant("B03", Defect::B03, replaced, ("RB-S1", 3), changing(&[1, 1])),
+        plant(Defect::UsesReplacedSnapshot, replaced, ("RB-S1", 3), changing(&[1, 1])),
         plant(
-            "B05-panic",
-            Defect::B05,
+            Defect::PanicUsesWeightZero,
             "a host of weight zero is picked in panic mode",
             ("RB-S6", 2),
             panicking,
         ),
-        plant("B09", Defect::B09, disabled, ("RB-S4", 2), changing(&[1])),
+        plant(Defect::PanicsAtThreshold, disabled, ("RB-S4", 2), changing(&[1])),
         plant(
-            "C01",
-            Defect::C01,
+            Defect::NewestHasOldContents,
             "a pick sees the new version with the old contents",
             ("RB-S18", 2),
             changing(&[1, 1]),
         ),
-        plant("torn", Defect::Torn, torn, ("RB-S18", 2), Choose { threshold: 60, ..warming.clone() }),
-        plant("B25", Defect::B25, at_once, ("RB-S11", 3), warming),
-        plant("down-and-used", Defect::Blind, blind, ("RB-S2", 4), changing(&[1, 1, 1])),
+        plant(Defect::MixesSnapshots, torn, ("RB-S18", 2), Choose { threshold: 60, ..warming.clone() }),
+        plant(Defect::SkipsSlowStart, at_once, ("RB-S11", 3), warming),
+        plant(Defect::IgnoresHealth, blind, ("RB-S2", 4), changing(&[1, 1, 1])),
     ]
 }
 
@@ -128,30 +171,27 @@ fn loads() -> Vec<Planted> {
         "loads are compared without weights, so a small host gets as many requests as a large one";
 
     vec![
-        plant("B11", Defect::B11, "a cancelled request stays counted", ("RB-S9", 4), one_host()),
-        plant("B13", Defect::B13, unanswered, ("RB-S9", 3), one_host()),
+        plant(Defect::CancelledStaysCounted, "a cancelled request stays counted", ("RB-S9", 4), one_host()),
+        plant(Defect::StartNotCounted, unanswered, ("RB-S9", 3), one_host()),
         plant(
-            "C05",
-            Defect::C05,
+            Defect::EndCountedTwice,
             "a finished request is subtracted from the counter twice",
             ("RB-S9", 4),
             one_host(),
         ),
         plant(
-            "one-host",
-            Defect::Lonely,
+            Defect::RefusesSingleHost,
             "the only host gets no requests",
             ("RB-S3", 1),
             two_choices(&[1], 1),
         ),
         plant(
-            "alike",
-            Defect::Alike,
+            Defect::DrawsHostTwice,
             "a host is compared with itself",
             ("RB-S8", 4),
             two_choices(&[1, 1], 1),
         ),
-        plant("unweighted", Defect::Unweighted, unweighted, ("RB-S8", 14), two_choices(&[1, 2], 3)),
+        plant(Defect::IgnoresWeights, unweighted, ("RB-S8", 14), two_choices(&[1, 2], 3)),
     ]
 }
 
@@ -171,22 +211,22 @@ fn ejections() -> Vec<Planted> {
     let again = "a host is ejected again for a request that began before its ejection";
     let rounded = "more hosts are ejected than the bound allows";
     vec![
-        plant("B19", Defect::B19, "an ejected host never returns", ("RB-L2", 7), ejecting(&[1, 1], 50, 1)),
-        plant("B19-again", Defect::Grudge, again, ("RB-L2", 11), ejecting(&[1, 1], 50, 2)),
-        plant("ejection-rounded", Defect::Rounded, rounded, ("RB-S5", 5), ejecting(&[1, 1], 40, 1)),
-        plant("last-ejected", Defect::Last, "the last host is ejected", ("RB-S5", 5), ejecting(&[1], 100, 1)),
+        plant(Defect::EjectsForever, "an ejected host never returns", ("RB-L2", 7), ejecting(&[1, 1], 50, 1)),
+        plant(Defect::CountsOldFailures, again, ("RB-L2", 11), ejecting(&[1, 1], 50, 2)),
+        plant(Defect::EjectionLimitRoundsUp, rounded, ("RB-S5", 5), ejecting(&[1, 1], 40, 1)),
+        plant(Defect::EjectsLastHost, "the last host is ejected", ("RB-S5", 5), ejecting(&[1], 100, 1)),
     ]
 }
 
 /// The scope in which `defect` must violate `property`, with a shortest counterexample of `steps` steps.
 /// `says` describes the defect.
 fn plant(
-    id: &'static str,
     defect: Defect,
     says: &'static str,
     (property, steps): (&'static str, u32),
     model: Choose,
 ) -> Planted {
+    let id = defect.id();
     let model = Choose { planted: Some(defect), ..model };
     let expect = vec![(property, Expectation::Violated { steps })];
     Planted { id, property, scope: Scope { name: id, says, model, depth: Some(steps), expect } }

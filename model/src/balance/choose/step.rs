@@ -2,10 +2,14 @@
 //!
 //! A pick takes several steps, so that other picks and changes of health can come between them. It draws candidates
 //! from a snapshot (`Look`), reads their loads (`Read`), chooses one (`Decide`), and counts itself as in flight
-//! (`Count`). A condition on `self.planted` is a deliberate defect, which a search must find; read it as false.
-//! `mod.rs` explains what is modelled.
+//! (`Count`).
+//!
+//! A `Defect` is a deliberate mistake, which a search must find. `self.require(condition, defect)` is a guard that the
+//! defect waives. Without a defect, `self.has(..)` is false, and the calls named `plant…` do nothing. `mod.rs` explains
+//! what is modelled.
 
 mod compare;
+mod possible;
 mod publish;
 
 use super::action::Action;
@@ -13,7 +17,7 @@ use super::planted::Defect;
 use super::state::{Candidate, Host, HostStatus, Request, State};
 use super::{Choose, Panic, Policy};
 use crate::guard::require;
-use compare::{is_close, read_load, unread};
+use compare::read_load;
 
 /// This file, to which traces link.
 pub(super) const FILE: &str = file!();
@@ -36,8 +40,10 @@ impl Choose {
             Action::Health { .. } | Action::Drain { .. } | Action::Tick => {
                 self.publish(&mut next, action)?;
             }
-            Action::Announce if state.is_announced => return None,
-            Action::Announce => next.is_announced = true,
+            Action::Announce => {
+                require(!state.is_announced)?;
+                next.is_announced = true;
+            }
         }
         Some(next)
     }
@@ -49,9 +55,7 @@ impl Choose {
         require(*state.requests.get(request)? == Request::Waiting)?;
         require(self.draws(&self.eligible(snapshot)).iter().any(|draw| draw == hosts))?;
 
-        // The defect mixes two versions: the hosts of one snapshot with the weights of the previous one.
-        let weights_from =
-            if self.planted == Some(Defect::MIXES_SNAPSHOTS) { &state.previous } else { snapshot };
+        let weights_from = if self.has(Defect::MixesSnapshots) { &state.previous } else { snapshot };
         let candidate = |host: &Host| Candidate {
             host: *host,
             weight: self.effective_weight(weights_from, *host),
@@ -70,9 +74,7 @@ impl Choose {
         match (self.is_panic(snapshot), self.panic) {
             (false, _) => available,
             (true, Panic::Refuse) => Vec::new(),
-            (true, Panic::Spread) if self.planted == Some(Defect::PANIC_USES_WEIGHT_ZERO) => {
-                self.hosts().collect()
-            }
+            (true, Panic::Spread) if self.has(Defect::PanicUsesWeightZero) => self.hosts().collect(),
             (true, Panic::Spread) => members,
         }
     }
@@ -83,61 +85,10 @@ impl Choose {
         let Request::Chosen(host) = *request else { return None };
 
         *request = Request::Running(host);
-        if self.planted != Some(Defect::START_NOT_COUNTED) {
+        if !self.has(Defect::StartNotCounted) {
             state.in_flight[host.index()] += 1;
         }
         Some(())
-    }
-
-    /// The actions that are enabled in `state`.
-    pub(super) fn offer(&self, state: &State, actions: &mut Vec<Action>) {
-        for (request, progress) in (0..).zip(&state.requests) {
-            match progress {
-                Request::Waiting => self.offer_looks(state, request, actions),
-                Request::Comparing(candidates) if unread(candidates).is_some() => {
-                    actions.push(Action::Read { request });
-                }
-                Request::Comparing(candidates) => {
-                    actions.push(Action::Decide { request });
-                    // All loads are read. One more `Read` stands for the random draw that settles a near tie.
-                    if is_close(candidates) {
-                        actions.push(Action::Read { request });
-                    }
-                }
-                Request::Chosen(_) => actions.push(Action::Count { request }),
-                Request::Running(_) => actions.extend([
-                    Action::Finish { request },
-                    Action::Fail { request },
-                    Action::Abandon { request },
-                    Action::Cancel { request },
-                ]),
-                Request::Refused | Request::Over | Request::Cancelled => {}
-            }
-        }
-
-        // The publisher announces each snapshot before it makes the next change.
-        if !state.is_announced {
-            actions.push(Action::Announce);
-            return;
-        }
-
-        if state.changes > 0 {
-            actions.extend(self.hosts().map(|host| Action::Health { host }));
-            let drainable = self.hosts().filter(|host| !state.newest[host.index()].is_draining);
-            actions.extend(drainable.map(|host| Action::Drain { host }));
-        }
-        if state.ticks > 0 {
-            actions.push(Action::Tick);
-        }
-    }
-
-    /// Lists every way to begin a pick: each snapshot that it may take, with each draw of candidates.
-    fn offer_looks(&self, state: &State, request: u8, actions: &mut Vec<Action>) {
-        for is_behind in [false, true] {
-            let Some(snapshot) = self.snapshot(state, is_behind) else { continue };
-            let draws = self.draws(&self.eligible(snapshot));
-            actions.extend(draws.into_iter().map(|hosts| Action::Look { request, is_behind, hosts }));
-        }
     }
 
     fn hosts(&self) -> impl Iterator<Item = Host> + use<> {
@@ -147,23 +98,23 @@ impl Choose {
     /// The newest snapshot, or the previous one if `is_behind`. `None` if the previous one is requested after
     /// the newest was announced.
     pub(super) fn snapshot<'s>(&self, state: &'s State, is_behind: bool) -> Option<&'s [HostStatus]> {
-        let is_replaced =
-            self.planted == Some(Defect::USES_REPLACED_SNAPSHOT) && state.previous != state.newest;
-        let may_be_behind = !state.is_announced || is_replaced;
-        if is_behind {
-            may_be_behind.then_some(&state.previous)
-        } else if self.planted == Some(Defect::NEWEST_HAS_OLD_CONTENTS) {
-            Some(&state.previous)
-        } else {
-            Some(&state.newest)
+        if !is_behind {
+            return Some(if self.has(Defect::NewestHasOldContents) {
+                &state.previous
+            } else {
+                &state.newest
+            });
         }
+
+        require(!state.is_announced || state.previous != state.newest)?;
+        self.require(!state.is_announced, Defect::UsesReplacedSnapshot)?;
+        Some(&state.previous)
     }
 
     /// Returns two lists: all members of the snapshot, and the members that are available.
     pub(super) fn members(&self, snapshot: &[HostStatus]) -> (Vec<Host>, Vec<Host>) {
         let members: Vec<Host> = self.hosts().filter(|host| self.is_member(snapshot, *host)).collect();
-        let is_used =
-            |host: &Host| snapshot[host.index()].is_up() || self.planted == Some(Defect::IGNORES_HEALTH);
+        let is_used = |host: &Host| snapshot[host.index()].is_up() || self.has(Defect::IgnoresHealth);
         let available = members.iter().copied().filter(is_used).collect();
         (members, available)
     }
@@ -175,10 +126,8 @@ impl Choose {
         // This compares `available / members` with `threshold / 100`, without a division.
         let scaled_available = available.len() * 100;
         let scaled_threshold = members.len() * usize::from(self.threshold);
-        match self.planted {
-            Some(Defect::PANICS_AT_THRESHOLD) => scaled_available <= scaled_threshold,
-            _ => scaled_available < scaled_threshold,
-        }
+        scaled_available < scaled_threshold
+            || (scaled_available == scaled_threshold && self.has(Defect::PanicsAtThreshold))
     }
 
     fn is_member(&self, snapshot: &[HostStatus], host: Host) -> bool {
@@ -193,13 +142,11 @@ impl Choose {
             return vec![Vec::new()];
         }
 
+        if let Some(draws) = self.planted_draws(eligible) {
+            return draws;
+        }
+
         match self.policy {
-            Policy::TwoChoices if self.planted == Some(Defect::REFUSES_SINGLE_HOST) && count == 1 => {
-                vec![Vec::new()]
-            }
-            Policy::TwoChoices if self.planted == Some(Defect::DRAWS_HOST_TWICE) => {
-                eligible.iter().map(|host| vec![*host; 2]).collect()
-            }
             Policy::TwoChoices if count > 1 => ordered_pairs(eligible),
             Policy::LeastRequests => rotations(eligible),
             Policy::Random | Policy::TwoChoices => eligible.iter().map(|host| vec![*host]).collect(),
@@ -219,11 +166,7 @@ impl Choose {
 
         let is_cancelled = matches!(action, Action::Cancel { .. });
         *request = if is_cancelled { Request::Cancelled } else { Request::Over };
-        next.in_flight[host.index()] -= match self.planted {
-            Some(Defect::CANCELLED_STAYS_COUNTED) if is_cancelled => 0,
-            Some(Defect::END_COUNTED_TWICE) => 2,
-            _ => 1,
-        };
+        next.in_flight[host.index()] -= self.planted_decrement(is_cancelled).unwrap_or(1);
 
         // A client that gives up counts against the host, but a cancellation says nothing about it. The count
         // is capped at the ejection threshold.

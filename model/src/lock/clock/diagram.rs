@@ -30,7 +30,7 @@ fn ordered(entry: Entry) -> String {
         Entry::Open => "the session begins".to_owned(),
         Entry::Write => "the session writes".to_owned(),
         Entry::Lead(server) => format!("server {} becomes leader", server.0),
-        Entry::Expire { reign, .. } => format!("appends the expiry that was proposed in term {reign}"),
+        Entry::Expire { term, .. } => format!("appends the expiry that was proposed in term {term}"),
     }
 }
 

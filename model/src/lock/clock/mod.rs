@@ -63,7 +63,7 @@ pub struct Sessions {
     /// How often each clock may tick between two heartbeats.
     pub ticks: u8,
     /// The maximum number of leader terms.
-    pub reigns: u8,
+    pub terms: u8,
     /// How often the session may write.
     pub writes: u8,
     /// The planted defect, if any.
@@ -73,7 +73,7 @@ pub struct Sessions {
 impl Sessions {
     /// Two servers, two leader terms, a timeout of two ticks, and one write.
     pub fn new() -> Self {
-        Sessions { servers: 2, timeout: 2, ticks: 5, reigns: 2, writes: 1, planted: None }
+        Sessions { servers: 2, timeout: 2, ticks: 5, terms: 2, writes: 1, planted: None }
     }
 }
 
@@ -101,7 +101,7 @@ impl Model for Sessions {
         }
 
         for server in (0..self.servers).map(Server) {
-            if state.reigns(end).count() < usize::from(self.reigns) {
+            if state.terms(end).count() < usize::from(self.terms) {
                 actions.push(Action::Order(Entry::Lead(server)));
             }
             if state.servers[usize::from(server.0)].quiet < self.ticks {

@@ -49,7 +49,7 @@ pub fn overruled(_: &Sessions, state: &State) -> bool {
 
 /// LK-R8: the session has expired, and two terms have begun.
 pub fn ended_later(_: &Sessions, state: &State) -> bool {
-    has_ended(&Sessions::new(), state) && state.reigns(state.log.len() as u8).count() == 2
+    has_ended(&Sessions::new(), state) && state.terms(state.log.len() as u8).count() == 2
 }
 
 fn has_ended(_: &Sessions, state: &State) -> bool {

@@ -18,7 +18,8 @@ pub enum Entry {
     /// A leader's proposal to expire the session.
     Expire {
         /// The proposing leader's term, given as the number of terms that had begun by then.
-        reign: u8,
+        #[serde(rename = "reign")]
+        term: u8,
         /// How many writes of the session the leader had applied.
         known: u8,
     },
@@ -53,7 +54,7 @@ pub struct State {
 
 impl State {
     /// The leaders of the terms that began in the first `upto` entries, in order.
-    pub fn reigns(&self, upto: u8) -> impl Iterator<Item = Server> {
+    pub fn terms(&self, upto: u8) -> impl Iterator<Item = Server> {
         self.log[..usize::from(upto)].iter().filter_map(|entry| match entry {
             Entry::Lead(server) => Some(*server),
             _ => None,
@@ -70,8 +71,8 @@ impl State {
         // An expiry takes effect only if no term has begun, and no write was ordered, that its proposer had
         // not applied.
         let expires_session = |index: u8| match self.log[usize::from(index)] {
-            Entry::Expire { reign, known } => {
-                self.reigns(index).count() == usize::from(reign) && self.writes(index) == known
+            Entry::Expire { term, known } => {
+                self.terms(index).count() == usize::from(term) && self.writes(index) == known
             }
             _ => false,
         };
@@ -80,6 +81,6 @@ impl State {
 
     /// Whether the server is the leader, according to the entries that it has applied.
     pub fn leads(&self, server: Server) -> bool {
-        self.reigns(self.servers[usize::from(server.0)].applied).last() == Some(server)
+        self.terms(self.servers[usize::from(server.0)].applied).last() == Some(server)
     }
 }

@@ -1,8 +1,8 @@
 //! Guard and effect of every step.
 //!
 //! The model has one session. A step returns `None` if it is not enabled, which is what a failed `require` causes.
-//! A `Watch` is one server's position in the log and its timer for the session. A *reign* is a leader's term.
-//! `is_open(n)`, `reigns(n)` and `writes(n)` look at the first `n` log entries.
+//! A `Watch` is one server's position in the log and its timer for the session.
+//! `is_open(n)`, `terms(n)` and `writes(n)` look at the first `n` log entries.
 
 use super::Sessions;
 use super::action::Action;
@@ -56,9 +56,9 @@ impl Sessions {
         watch.closing = true;
 
         let applied = watch.applied;
-        let term = state.reigns(applied).count() as u8;
+        let term = state.terms(applied).count() as u8;
         let writes = state.writes(applied);
-        state.proposed.push(Entry::Expire { reign: term, known: writes });
+        state.proposed.push(Entry::Expire { term, known: writes });
         Some(())
     }
 
@@ -101,7 +101,7 @@ impl Sessions {
     fn record_silence(&self, state: &mut State, entry: Entry) {
         let end = state.log.len() as u8;
         // The leader of the newest term in the log.
-        let leader = state.reigns(end).last();
+        let leader = state.terms(end).last();
         // Try the entry on a copy: an expiry is void after a term or write that its proposer had not applied.
         let mut after = state.clone();
         after.log.push(entry);

@@ -57,7 +57,7 @@ pub enum Action {
 impl DeadSession {
     /// The model with this planted defect, if any.
     pub fn new(planted: Option<Defect>) -> Self {
-        DeadSession { clock: Sessions { reigns: 3, ticks: u8::MAX, ..Sessions::new() }, planted }
+        DeadSession { clock: Sessions { terms: 3, ticks: u8::MAX, ..Sessions::new() }, planted }
     }
 
     /// Takes a step of [`Sessions`], and caps its counters so that the state space stays finite.

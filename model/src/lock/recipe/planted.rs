@@ -1,47 +1,82 @@
-//! Planted defects. Each names the property that it violates, and the length of the shortest counterexample.
+//! Planted defects: what each does to a step, the property that it violates, and the length of the shortest
+//! counterexample.
 
 use super::Recipe;
+use super::state::{Member, Phase, Token};
+use crate::guard::require;
 use crate::{Expectation, Scope};
 
-/// A planted defect. The ids are those of the table in [`crate::lock`].
+/// A planted defect.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
     /// A client whose predecessor is deleted takes the lock without listing the queue again. The predecessor
     /// may have been a waiter, not the holder.
-    L01,
+    HoldsWithoutListing,
     /// A client that got no reply creates another node.
-    L03,
+    CreatesSecondNode,
     /// A client that got no reply looks for its node at a lagging server, misses it, and creates a second
     /// node.
-    L03Sync,
+    LooksWithoutSync,
     /// A client considers the lock released although the deletion of its node failed, so the node remains.
-    L05,
+    ReleaseLeavesNode,
     /// A client takes the lock because no lower node exists, although its own node has been deleted.
-    L09,
+    HoldsWithoutNode,
     /// The token is a counter that wraps around.
-    L11,
+    TokenWrapsAround,
     /// The client library silently replaces a session that has ended with a new one.
-    L17,
+    HidesExpiry,
     /// A client that connects to another server does not register its watches there.
-    L19,
+    MoveLosesWatch,
     /// A lagging server accepts a client that has already seen a later state.
-    Behind,
+    MovesToLaggingServer,
     /// The guarded resource accepts any token.
-    Unfenced,
+    AcceptsAnyToken,
 }
 
-// The steps use these names, which say what each defect does.
 impl Defect {
-    pub(super) const HOLDS_WITHOUT_LISTING: Defect = Defect::L01;
-    pub(super) const CREATES_SECOND_NODE: Defect = Defect::L03;
-    pub(super) const LOOKS_WITHOUT_SYNC: Defect = Defect::L03Sync;
-    pub(super) const RELEASE_LEAVES_NODE: Defect = Defect::L05;
-    pub(super) const HOLDS_WITHOUT_NODE: Defect = Defect::L09;
-    pub(super) const TOKEN_WRAPS_AROUND: Defect = Defect::L11;
-    pub(super) const HIDES_EXPIRY: Defect = Defect::L17;
-    pub(super) const MOVE_LOSES_WATCH: Defect = Defect::L19;
-    pub(super) const MOVES_TO_LAGGING_SERVER: Defect = Defect::Behind;
-    pub(super) const ACCEPTS_ANY_TOKEN: Defect = Defect::Unfenced;
+    /// Its id in traces, and in the table in [`crate::lock`].
+    pub fn id(self) -> &'static str {
+        match self {
+            Defect::HoldsWithoutListing => "L01",
+            Defect::CreatesSecondNode => "L03",
+            Defect::LooksWithoutSync => "L03-sync",
+            Defect::ReleaseLeavesNode => "L05",
+            Defect::HoldsWithoutNode => "L09",
+            Defect::TokenWrapsAround => "L11",
+            Defect::HidesExpiry => "L17",
+            Defect::MoveLosesWatch => "L19",
+            Defect::MovesToLaggingServer => "L19-behind",
+            Defect::AcceptsAnyToken => "unfenced",
+        }
+    }
+}
+
+impl Recipe {
+    /// A guard of a step, which is waived if that defect is planted.
+    #[must_use]
+    pub(super) fn require(&self, condition: bool, waived_by: Defect) -> Option<()> {
+        require(condition || self.has(waived_by))
+    }
+
+    /// Whether this defect is planted.
+    pub(super) fn has(&self, defect: Defect) -> bool {
+        self.planted == Some(defect)
+    }
+
+    /// The fencing token of `node`, if the planted defect computes another.
+    pub(super) fn planted_token(&self, node: Token) -> Option<Token> {
+        self.has(Defect::TokenWrapsAround).then_some(Token(node.0 % 2))
+    }
+
+    /// Removes the watch of a client that has moved, if the planted defect does.
+    pub(super) fn plant_in_move(&self, member: &mut Member) {
+        if self.has(Defect::MoveLosesWatch)
+            && let Phase::Waiting { node, .. } = member.phase
+        {
+            // Without a watch, the client waits forever: here for its own node, which no other client deletes.
+            member.phase = Phase::Waiting { node, before: node };
+        }
+    }
 }
 
 /// One defect, in the smallest scope that exposes it.
@@ -64,53 +99,46 @@ pub fn all() -> Vec<Planted> {
     let moving = Recipe { moves: 1, servers: 2, ..Recipe::new(2) };
     vec![
         plant(
-            "L01",
-            Defect::L01,
+            Defect::HoldsWithoutListing,
             "a client takes the lock without listing the queue again",
             expiry(3),
             ("LK-S1", 7),
         ),
-        plant("L03", Defect::L03, "a lost reply leaves an orphan node", loss.clone(), ("LK-S7", 3)),
+        plant(Defect::CreatesSecondNode, "a lost reply leaves an orphan node", loss.clone(), ("LK-S7", 3)),
         plant(
-            "L03-sync",
-            Defect::L03Sync,
+            Defect::LooksWithoutSync,
             "a server that lags does not show the client's node",
             Recipe { moves: 1, servers: 2, ..loss },
             ("LK-S7", 4),
         ),
         plant(
-            "L05",
-            Defect::L05,
+            Defect::ReleaseLeavesNode,
             "a client releases the lock, but its node is not deleted",
             Recipe::new(2),
             ("LK-S7", 3),
         ),
-        plant("L09", Defect::L09, "a session that has ended gets the lock", expiry(2), ("LK-S4", 3)),
-        plant("L11", Defect::L11, "a later token is not greater", Recipe::new(2), ("LK-S3", 5)),
+        plant(Defect::HoldsWithoutNode, "a session that has ended gets the lock", expiry(2), ("LK-S4", 3)),
+        plant(Defect::TokenWrapsAround, "a later token is not greater", Recipe::new(2), ("LK-S3", 5)),
         plant(
-            "L17",
-            Defect::L17,
+            Defect::HidesExpiry,
             "a client never learns that its session has ended",
             expiry(2),
             ("LK-S12", 4),
         ),
         plant(
-            "L19",
-            Defect::L19,
+            Defect::MoveLosesWatch,
             "a watch is lost when its client changes servers",
             moving.clone(),
             ("LK-L1", 9),
         ),
         plant(
-            "L19-behind",
-            Defect::Behind,
+            Defect::MovesToLaggingServer,
             "a client connects to a server that is behind what it has seen",
             moving,
             ("LK-S17", 3),
         ),
         plant(
-            "unfenced",
-            Defect::Unfenced,
+            Defect::AcceptsAnyToken,
             "the resource accepts a paused holder's late write",
             expiry(2),
             ("LK-S2", 7),
@@ -122,12 +150,12 @@ pub fn all() -> Vec<Planted> {
 /// `says` describes the defect. The search goes one step deeper, so that it can tell that a state has no
 /// successor.
 fn plant(
-    id: &'static str,
     defect: Defect,
     says: &'static str,
     model: Recipe,
     (property, steps): (&'static str, u32),
 ) -> Planted {
+    let id = defect.id();
     let model = Recipe { planted: Some(defect), ..model };
     let expect = vec![(property, Expectation::Violated { steps })];
     Planted { id, property, scope: Scope { name: id, says, model, depth: Some(steps + 1), expect } }

@@ -1,8 +1,13 @@
 //! The steps of the lock recipe's model. Each action has a guard and an effect, and any enabled action may come next.
 //!
 //! A client appends a node to the queue (`create`), and lists the queue (`list`). If its node is the first, it holds the
-//! lock. Otherwise it waits until its predecessor is gone (`notify`), and lists again. A condition on `self.planted` is
-//! a deliberate defect, which a search must find; read it as false. `mod.rs` explains what is modelled.
+//! lock. Otherwise it waits until its predecessor is gone (`notify`), and lists again.
+//!
+//! A `Defect` is a deliberate mistake, which a search must find. `self.require(condition, defect)` is a guard that the
+//! defect waives. Without a defect, `self.has(..)` is false, and the calls named `plant…` do nothing. `mod.rs` explains
+//! what is modelled.
+
+mod possible;
 
 use super::Recipe;
 use super::action::Action;
@@ -17,14 +22,13 @@ impl Recipe {
     /// The state after `action`, or `None` if the action is not enabled.
     pub fn apply(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
-        let phase = |client: Client| state.clients[usize::from(client.0)].phase;
         match action {
-            Action::Create(client) if phase(client) == Phase::Idle => self.create(&mut next, client),
-            Action::Lose(client) if matches!(phase(client), Phase::Asked(_)) => {
-                self.lose(&mut next, client)?
+            Action::Create(client) => {
+                require(phase(state, client) == Phase::Idle)?;
+                self.create(&mut next, client);
             }
-            Action::Retry(client) if phase(client) == Phase::Unsure => self.retry(&mut next, client),
-            Action::Create(_) | Action::Lose(_) | Action::Retry(_) => return None,
+            Action::Lose(client) => self.lose(&mut next, client)?,
+            Action::Retry(client) => self.retry(&mut next, client)?,
             Action::List(client) => self.list(&mut next, client)?,
             Action::Notify(client) => self.notify(&mut next, client)?,
             Action::Write(client) => self.write(&mut next, client)?,
@@ -50,7 +54,7 @@ impl Recipe {
 
     /// Lists the queue and watches the predecessor in one step: ZooKeeper sets the watch with the read.
     fn list(&self, state: &mut State, client: Client) -> Option<()> {
-        let node = match state.clients[usize::from(client.0)].phase {
+        let node = match phase(state, client) {
             // A server sends the reply only after it has applied the node's creation.
             Phase::Asked(node) if state.view(client) > node.0 => node,
             Phase::Queued(node) => node,
@@ -62,7 +66,7 @@ impl Recipe {
         state.clients[usize::from(client.0)].seen = upto;
 
         let predecessor = queue.iter().copied().filter(|other| *other < node).max();
-        let exists = queue.contains(&node) || self.planted == Some(Defect::HOLDS_WITHOUT_NODE);
+        let exists = queue.contains(&node) || self.has(Defect::HoldsWithoutNode);
         // The client has not deleted its node, so a missing node means that its session has ended.
         if !exists {
             set_phase(state, client, Phase::Lost);
@@ -82,49 +86,20 @@ impl Recipe {
     /// Delivers the watch event, after which the client must list the queue again. The deleted node may have
     /// belonged to an expired waiter rather than to the holder.
     fn notify(&self, state: &mut State, client: Client) -> Option<()> {
-        let Phase::Waiting { node, before } = state.clients[usize::from(client.0)].phase else { return None };
+        let Phase::Waiting { node, before } = phase(state, client) else { return None };
         require(!state.exists(before, state.view(client)))?;
 
-        match self.planted {
-            Some(Defect::HOLDS_WITHOUT_LISTING) => self.grant(state, client, node),
-            _ => set_phase(state, client, Phase::Queued(node)),
+        if self.has(Defect::HoldsWithoutListing) {
+            self.grant(state, client, node);
+        } else {
+            set_phase(state, client, Phase::Queued(node));
         }
         Some(())
     }
 
-    /// Every action worth trying, in a fixed order.
-    pub(super) fn possible(&self, state: &State, actions: &mut Vec<Action>) {
-        for (client, member) in state.members() {
-            actions.extend(match member.phase {
-                Phase::Idle => vec![Action::Create(client)],
-                Phase::Asked(_) if self.losses > 0 => vec![Action::List(client), Action::Lose(client)],
-                Phase::Asked(_) => vec![Action::List(client)],
-                Phase::Unsure => vec![Action::Retry(client)],
-                Phase::Queued(_) => vec![Action::List(client)],
-                Phase::Waiting { .. } => vec![Action::Notify(client)],
-                Phase::Holding(_) => vec![Action::Write(client), Action::Release(client)],
-                Phase::Done | Phase::Lost => Vec::new(),
-            });
-            if self.expiries > 0 {
-                actions.extend([Action::Expire(client), Action::Learn(client)]);
-            }
-
-            if self.moves > 0 {
-                let others = (0..self.servers).map(Server).filter(|server| *server != member.server);
-                actions.extend(others.map(|server| Action::Move(client, server)));
-            }
-        }
-
-        if self.servers > 1 {
-            actions.extend((0..self.servers).map(|server| Action::Apply(Server(server))));
-        }
-        if self.failovers > 0 {
-            actions.push(Action::Failover);
-        }
-    }
-
     /// Loses the reply to the client's create request.
     fn lose(&self, state: &mut State, client: Client) -> Option<()> {
+        require(matches!(phase(state, client), Phase::Asked(_)))?;
         state.losses = state.losses.checked_sub(1)?;
         set_phase(state, client, Phase::Unsure);
         Some(())
@@ -133,16 +108,14 @@ impl Recipe {
     /// Looks for the client's node after a lost reply; a node's name identifies its owner. The client first
     /// makes its server catch up with the leader (`sync`). Otherwise a lagging server might not show the node
     /// yet.
-    fn retry(&self, state: &mut State, client: Client) {
-        if self.planted == Some(Defect::CREATES_SECOND_NODE) {
+    fn retry(&self, state: &mut State, client: Client) -> Option<()> {
+        require(phase(state, client) == Phase::Unsure)?;
+        if self.has(Defect::CreatesSecondNode) {
             self.create(state, client);
-            return;
+            return Some(());
         }
 
-        let upto = match self.planted {
-            Some(Defect::LOOKS_WITHOUT_SYNC) => state.view(client),
-            _ => sync(state, client),
-        };
+        let upto = if self.has(Defect::LooksWithoutSync) { state.view(client) } else { sync(state, client) };
         let node = state.queue(upto).find(|(_, owner)| *owner == client);
 
         match node {
@@ -150,22 +123,19 @@ impl Recipe {
             None if state.has_ended(client, upto) => set_phase(state, client, Phase::Lost),
             None => self.create(state, client),
         }
+        Some(())
     }
 
     /// The fencing token of a client that holds the lock through `node`.
     pub(super) fn token(&self, node: Token) -> Token {
-        match self.planted {
-            Some(Defect::TOKEN_WRAPS_AROUND) => Token(node.0 % 2),
-            _ => node,
-        }
+        self.planted_token(node).unwrap_or(node)
     }
 
     /// Writes to the guarded resource, which refuses a token smaller than one that it has already accepted.
     fn write(&self, state: &mut State, client: Client) -> Option<()> {
-        let Phase::Holding(node) = state.clients[usize::from(client.0)].phase else { return None };
+        let Phase::Holding(node) = phase(state, client) else { return None };
         let token = self.token(node);
-        let is_current = state.accepted.is_none_or(|accepted| accepted <= token);
-        require(is_current || self.planted == Some(Defect::ACCEPTS_ANY_TOKEN))?;
+        self.require(state.accepted.is_none_or(|accepted| accepted <= token), Defect::AcceptsAnyToken)?;
 
         state.accepted = Some(token);
         Some(())
@@ -174,21 +144,20 @@ impl Recipe {
     /// Releases the lock. A holder whose session has ended gets an error, and so knows that others may have
     /// held the lock since.
     fn release(&self, state: &mut State, client: Client) -> Option<()> {
-        let Phase::Holding(node) = state.clients[usize::from(client.0)].phase else { return None };
+        let Phase::Holding(node) = phase(state, client) else { return None };
         let has_ended = state.has_ended(client, state.end());
-        if !has_ended && self.planted != Some(Defect::RELEASE_LEAVES_NODE) {
+        if !has_ended && !self.has(Defect::ReleaseLeavesNode) {
             append(state, Entry::Delete(node));
         }
 
-        // With the defect, the client library has silently opened another session.
-        let is_notified = has_ended && self.planted != Some(Defect::HIDES_EXPIRY);
+        let is_notified = has_ended && !self.has(Defect::HidesExpiry);
         set_phase(state, client, if is_notified { Phase::Lost } else { Phase::Done });
         Some(())
     }
 
     /// The client learns from its server that its session has ended.
     fn learn(&self, state: &mut State, client: Client) -> Option<()> {
-        let is_over = matches!(state.clients[usize::from(client.0)].phase, Phase::Done | Phase::Lost);
+        let is_over = matches!(phase(state, client), Phase::Done | Phase::Lost);
         require(!is_over && state.has_ended(client, state.view(client)))?;
 
         set_phase(state, client, Phase::Lost);
@@ -200,19 +169,17 @@ impl Recipe {
     /// missed.
     fn relocate(&self, state: &mut State, client: Client, server: Server) -> Option<()> {
         let member = &mut state.clients[usize::from(client.0)];
-        let is_behind = state.servers[usize::from(server.0)] < member.seen;
-        require(!is_behind || self.planted == Some(Defect::MOVES_TO_LAGGING_SERVER))?;
+        self.require(state.servers[usize::from(server.0)] >= member.seen, Defect::MovesToLaggingServer)?;
 
         state.moves = state.moves.checked_sub(1)?;
         member.server = server;
-        if self.planted == Some(Defect::MOVE_LOSES_WATCH)
-            && let Phase::Waiting { node, .. } = member.phase
-        {
-            // Without a watch, the client waits forever: here for its own node, which no other client deletes.
-            member.phase = Phase::Waiting { node, before: node };
-        }
+        self.plant_in_move(member);
         Some(())
     }
+}
+
+fn phase(state: &State, client: Client) -> Phase {
+    state.clients[usize::from(client.0)].phase
 }
 
 pub(super) fn set_phase(state: &mut State, client: Client, phase: Phase) {

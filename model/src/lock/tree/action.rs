@@ -74,14 +74,16 @@ pub enum Action {
     /// A leader begins its term.
     Lead {
         /// The number of the term.
-        reign: u64,
+        #[serde(rename = "reign")]
+        term: u64,
     },
     /// The leader expires a session that has sent no heartbeat for its whole timeout.
     Expire {
         /// The session.
         session: Session,
         /// The term in which the leader timed the session out.
-        reign: u64,
+        #[serde(rename = "reign")]
+        term: u64,
         /// How many writes of the session the leader had applied.
         known: u64,
     },

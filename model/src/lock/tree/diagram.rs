@@ -21,7 +21,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
             (lane(*session), operations.iter().map(operation).collect::<Vec<_>>().join(", "))
         }
         Action::Reap { path } => ("leader".to_owned(), format!("removes {path} if it is empty")),
-        Action::Lead { reign } => ("leader".to_owned(), format!("begins term {reign}")),
+        Action::Lead { term } => ("leader".to_owned(), format!("begins term {term}")),
         Action::Expire { session, .. } => {
             ("leader".to_owned(), format!("expires the session of client {}", session.client()))
         }

@@ -108,15 +108,15 @@ impl Tree {
             },
             Action::Close { session: one },
             Action::Reap { path: "/l".to_owned() },
-            Action::Lead { reign: state.reign + 1 },
+            Action::Lead { term: state.term + 1 },
         ];
 
         // A valid expiry, one from an earlier term, and one that has missed a write.
         if let Some(known) = state.sessions.get(&one) {
-            writes.push(Action::Expire { session: one, reign: state.reign, known: *known });
-            writes.push(Action::Expire { session: one, reign: state.reign - 1, known: *known });
+            writes.push(Action::Expire { session: one, term: state.term, known: *known });
+            writes.push(Action::Expire { session: one, term: state.term - 1, known: *known });
             if *known > 0 {
-                writes.push(Action::Expire { session: one, reign: state.reign, known: known - 1 });
+                writes.push(Action::Expire { session: one, term: state.term, known: known - 1 });
             }
         }
         writes
@@ -130,7 +130,7 @@ impl Model for Tree {
     /// The initial state, in which two sessions are open and the first leader term has begun.
     fn init_states(&self) -> Vec<State> {
         let mut state = State::new();
-        for action in [Action::Open, Action::Open, Action::Lead { reign: 1 }] {
+        for action in [Action::Open, Action::Open, Action::Lead { term: 1 }] {
             state = self.apply(&state, &action);
         }
         vec![State { reply: None, ..state }]

@@ -72,9 +72,9 @@ pub fn numbers_grow(_: &Tree, state: &State) -> bool {
 /// LK-S10: an expiry has no effect after a leader change or a later write of the session. The cluster may
 /// only expire a client that it has not heard from (ZooKeeper's programmer's guide, *ZooKeeper Sessions*).
 pub fn expiry_is_due(_: &Tree, before: &State, action: &Action, after: &State) -> bool {
-    let Action::Expire { session, reign, known } = action else { return true };
+    let Action::Expire { session, term, known } = action else { return true };
     let has_ended = before.sessions.contains_key(session) && !after.sessions.contains_key(session);
-    !has_ended || (*reign == before.reign && before.sessions.get(session) == Some(known))
+    !has_ended || (*term == before.term && before.sessions.get(session) == Some(known))
 }
 
 /// LK-S11: every write of an ended session is refused. The session is checked when the write takes effect,

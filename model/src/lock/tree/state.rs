@@ -102,7 +102,8 @@ pub struct State {
     /// The open sessions, each with the number of writes that came from it.
     pub sessions: Map<Session, u64>,
     /// The current leader term.
-    pub reign: u64,
+    #[serde(rename = "reign")]
+    pub term: u64,
     /// The reply to the last write.
     pub reply: Option<Reply>,
 }
@@ -119,7 +120,7 @@ impl State {
             births: 0,
         };
         let nodes = Map::from([("/".to_owned(), root)]);
-        State { now: Point(0), nodes, sessions: Map::new(), reign: 0, reply: None }
+        State { now: Point(0), nodes, sessions: Map::new(), term: 0, reply: None }
     }
 
     /// The children of a node: path and node.

@@ -21,14 +21,14 @@ impl Tree {
             Action::Close { session } => self.end_session(&mut next, *session),
             Action::Write { session, operations } => self.write(&mut next, *session, operations),
             Action::Reap { path } => self.reap(&mut next, path),
-            Action::Lead { reign } if *reign > next.reign => {
-                next.reign = *reign;
+            Action::Lead { term } if *term > next.term => {
+                next.term = *term;
                 Reply::Over
             }
             Action::Lead { .. } => Reply::Void,
             // An expiry is void if a term has begun, or the session has written, since it was proposed.
-            Action::Expire { session, reign, known } => {
-                let is_current_term = *reign == next.reign || self.planted == Some(Defect::L15Reign);
+            Action::Expire { session, term, known } => {
+                let is_current_term = *term == next.term || self.planted == Some(Defect::L15Reign);
                 let is_silent =
                     next.sessions.get(session) == Some(known) || self.planted == Some(Defect::L15Touch);
                 if is_current_term && is_silent { self.end_session(&mut next, *session) } else { Reply::Void }

@@ -241,8 +241,7 @@ impl Log {
     /// The initial state. If `submitted_at_start` is set, every command is already submitted in it.
     pub fn start(&self) -> State {
         // An observer has no promises and votes, unless the planted defect treats it as an acceptor.
-        let taken_for_acceptors =
-            if self.planted == Some(Defect::COUNTS_OBSERVERS) { self.observers } else { 0 };
+        let taken_for_acceptors = if self.has(Defect::CountsObservers) { self.observers } else { 0 };
         let observers = self.acceptors..self.acceptors + self.observers;
         let mut start = State::new(self.acceptors + taken_for_acceptors, self.learners)
             .with_replicas((0..self.replicas).chain(observers).map(Replica));

@@ -1,72 +1,152 @@
-//! Planted defects. Each names the property that it violates, and the length of the shortest counterexample.
+//! Planted defects: what each does to a step, the property that it violates, and the length of the shortest
+//! counterexample.
 
 use super::Log;
+use super::state::{Acceptor, Ballot, Object, Slot, Snapshot, State, Value};
+use crate::guard::require;
 use crate::{Expectation, Scope};
 use quorate_spec::Tier::{self, Full, Quick};
 
-/// A planted defect. The ids are those of the table in [`crate::paxos`].
+/// A planted defect.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
     /// A new leader ignores the reports in the promises, and proposes any value. *Paxos Made Simple* §2.2, P2c.
-    P01,
+    IgnoresReportedVotes,
     /// An acceptor sends promises and votes that are not synced yet.
-    P05Early,
+    SendsBeforeSync,
     /// An acceptor answers every prepare, even if that lowers its promise.
-    P07,
+    LowersPromise,
     /// A leader counts observers among the acceptors that promised or voted.
-    P09Observer,
+    CountsObservers,
     /// A learner counts votes for a value across ballots. *Paxos Made Simple* §2.3.
-    P15,
+    CountsAcrossBallots,
     /// A new leader re-proposes reported values and continues after them, but does not fill the holes. *Paxos Made
     /// Simple* §3.
-    P17,
+    LeavesHoles,
     /// A replica executes a decided slot without waiting for the slots below.
-    P17Skip,
-    /// A command that is decided in two slots is executed twice, because there is no client table. In the
-    /// other P19 variants a client table exists, but loses the command.
-    P19,
+    SkipsSlots,
+    /// A command that is decided in two slots is executed twice, because there is no client table. With
+    /// the next two defects a client table exists, but loses the command.
+    ExecutesDuplicates,
     /// The client table only remembers the last command, not the last command of every client.
-    P19Last,
+    RemembersOneCommand,
     /// A snapshot leaves out the client table, so that a command is executed again after it.
-    P19Table,
+    SnapshotOmitsTable,
     /// An acceptor that has compacted a slot reports that it never voted there.
-    P21,
+    CompactedMeansNoVote,
     /// A snapshot is labelled with its last slot instead of the first slot after it.
-    P21Label,
+    SnapshotOffByOne,
     /// A replica installs any snapshot, even one that is behind its own state.
-    P21Older,
+    InstallsOlderSnapshot,
     /// An acceptor forgets votes that its own snapshot does not cover.
-    P21Unsaved,
+    CompactsPastSnapshot,
     /// A leader answers reads without confirming that it still leads.
-    P23,
+    ReadsUnconfirmed,
     /// A replica answers a read before it has executed up to the read index.
-    P23Early,
+    ReadsBeforeExecuting,
     /// A new leader assigns a read index before it knows which slots earlier ballots have decided.
-    P23Index,
+    ReadIndexTooLow,
     /// An acknowledgement of one slot is treated as an acknowledgement of all lower slots too.
-    P27,
+    CountsLaterSlots,
 }
 
-// The steps use these names, which say what each defect does.
 impl Defect {
-    pub(super) const IGNORES_REPORTED_VOTES: Defect = Defect::P01;
-    pub(super) const SENDS_BEFORE_SYNC: Defect = Defect::P05Early;
-    pub(super) const LOWERS_PROMISE: Defect = Defect::P07;
-    pub(super) const COUNTS_OBSERVERS: Defect = Defect::P09Observer;
-    pub(super) const COUNTS_ACROSS_BALLOTS: Defect = Defect::P15;
-    pub(super) const LEAVES_HOLES: Defect = Defect::P17;
-    pub(super) const SKIPS_SLOTS: Defect = Defect::P17Skip;
-    pub(super) const EXECUTES_DUPLICATES: Defect = Defect::P19;
-    pub(super) const REMEMBERS_ONE_COMMAND: Defect = Defect::P19Last;
-    pub(super) const SNAPSHOT_OMITS_TABLE: Defect = Defect::P19Table;
-    pub(super) const COMPACTED_MEANS_NO_VOTE: Defect = Defect::P21;
-    pub(super) const SNAPSHOT_OFF_BY_ONE: Defect = Defect::P21Label;
-    pub(super) const INSTALLS_OLDER_SNAPSHOT: Defect = Defect::P21Older;
-    pub(super) const COMPACTS_PAST_SNAPSHOT: Defect = Defect::P21Unsaved;
-    pub(super) const READS_UNCONFIRMED: Defect = Defect::P23;
-    pub(super) const READS_BEFORE_EXECUTING: Defect = Defect::P23Early;
-    pub(super) const READ_INDEX_TOO_LOW: Defect = Defect::P23Index;
-    pub(super) const COUNTS_LATER_SLOTS: Defect = Defect::P27;
+    /// Its id in traces, and in the table in [`crate::paxos`].
+    pub fn id(self) -> &'static str {
+        match self {
+            Defect::IgnoresReportedVotes => "P01",
+            Defect::SendsBeforeSync => "P05-early",
+            Defect::LowersPromise => "P07",
+            Defect::CountsObservers => "P09-observer",
+            Defect::CountsAcrossBallots => "P15",
+            Defect::LeavesHoles => "P17",
+            Defect::SkipsSlots => "P17-skip",
+            Defect::ExecutesDuplicates => "P19",
+            Defect::RemembersOneCommand => "P19-last",
+            Defect::SnapshotOmitsTable => "P19-table",
+            Defect::CompactedMeansNoVote => "P21",
+            Defect::SnapshotOffByOne => "P21-label",
+            Defect::InstallsOlderSnapshot => "P21-older",
+            Defect::CompactsPastSnapshot => "P21-unsaved",
+            Defect::ReadsUnconfirmed => "P23",
+            Defect::ReadsBeforeExecuting => "P23-early",
+            Defect::ReadIndexTooLow => "P23-index",
+            Defect::CountsLaterSlots => "P27",
+        }
+    }
+}
+
+impl Log {
+    /// A guard of a step, which is waived if that defect is planted.
+    #[must_use]
+    pub(super) fn require(&self, condition: bool, waived_by: Defect) -> Option<()> {
+        require(condition || self.has(waived_by))
+    }
+
+    /// Whether this defect is planted.
+    pub(super) fn has(&self, defect: Defect) -> bool {
+        self.planted == Some(defect)
+    }
+
+    /// Whether a proposal passes for safe, if the planted defect replaces that rule.
+    pub(super) fn planted_safety(
+        &self,
+        state: &State,
+        ballot: Ballot,
+        slot: Slot,
+        value: Value,
+    ) -> Option<bool> {
+        match self.planted? {
+            Defect::IgnoresReportedVotes => {
+                Some(state.may_introduce(value) && state.promisers(ballot).count() >= self.phase1 as usize)
+            }
+            Defect::LeavesHoles if is_hole(state, ballot, slot) => Some(false),
+            _ => None,
+        }
+    }
+
+    /// Whether a value passes for chosen, if the planted defect replaces that rule.
+    pub(super) fn planted_choice(&self, state: &State, slot: Slot, value: Value) -> Option<bool> {
+        let has_voted = |acceptor: &Acceptor| {
+            let votes = &state.votes[acceptor.0 as usize];
+            votes.iter().any(|((voted_in, _), voted_for)| *voted_in == slot && *voted_for == value)
+        };
+        self.has(Defect::CountsAcrossBallots)
+            .then(|| state.acceptors().filter(has_voted).count() >= self.phase2 as usize)
+    }
+
+    /// Whether the planted defect takes another vote of `acceptor` for one in `slot`.
+    pub(super) fn planted_vote(&self, state: &State, acceptor: Acceptor, ballot: Ballot, slot: Slot) -> bool {
+        self.has(Defect::CountsLaterSlots) && {
+            let later = state.proposed.range((ballot, slot)..).map(|(key, _)| *key);
+            let mut of_ballot = later.take_while(|(proposed_at, _)| *proposed_at == ballot);
+            of_ballot.any(|(_, other_slot)| state.has_sent_vote(acceptor, other_slot, ballot))
+        }
+    }
+
+    /// Damages the client table before a command is entered, if the planted defect does.
+    pub(super) fn plant_in_table(&self, object: &mut Object) {
+        if self.has(Defect::RemembersOneCommand) {
+            object.table.clear();
+        }
+    }
+
+    /// Damages a new snapshot, if the planted defect does.
+    pub(super) fn plant_in_snapshot(&self, snapshot: &mut Snapshot) {
+        match self.planted {
+            Some(Defect::SnapshotOmitsTable) => snapshot.object.table.clear(),
+            Some(Defect::SnapshotOffByOne) => snapshot.upto = Slot(snapshot.upto.0 - 1),
+            _ => {}
+        }
+    }
+}
+
+/// Whether no promise reports a vote in `slot`, but some promise reports one in a later slot.
+fn is_hole(state: &State, ballot: Ballot, slot: Slot) -> bool {
+    let reports =
+        |slot| state.promisers(ballot).any(|acceptor| state.report(acceptor, slot, ballot).is_some());
+    let mut later = state.proposed.keys().filter(|(_, other)| *other > slot);
+    !reports(slot) && later.any(|(_, other)| reports(*other))
 }
 
 /// One defect, in the smallest scope that shows it.
@@ -97,7 +177,7 @@ pub fn tiered() -> Vec<(Tier, Planted)> {
 
 /// A scope in which `model` must violate `property`. `expect` lists each violated claim with the number of
 /// steps in its shortest counterexample.
-fn plant(
+fn violating(
     id: &'static str,
     property: &'static str,
     says: &'static str,
@@ -110,8 +190,15 @@ fn plant(
     Planted { id, property, scope: Scope { name: id, says, model, depth, expect: expect.collect() } }
 }
 
-fn broken(defect: Defect, model: Log) -> Log {
-    Log { planted: Some(defect), ..model }
+/// Like [`violating`], for `model` with this defect.
+fn plant(
+    defect: Defect,
+    property: &'static str,
+    says: &'static str,
+    model: Log,
+    expect: &[(&'static str, u32)],
+) -> Planted {
+    violating(defect.id(), property, says, Log { planted: Some(defect), ..model }, expect)
 }
 
 /// The defects in choosing and learning values.
@@ -123,26 +210,26 @@ fn agreement() -> Vec<(Tier, Planted)> {
         (
             Quick,
             plant(
-                "P01",
+                Defect::IgnoresReportedVotes,
                 "PX-S10",
                 "a leader that ignores reported votes overwrites a chosen value",
-                broken(Defect::P01, Log::one_slot()),
+                Log::one_slot(),
                 &[("PX-S10", 9), ("PX-S1", 12), ("PX-S4", 14)],
             ),
         ),
         (
             Quick,
             plant(
-                "P07",
+                Defect::LowersPromise,
                 "PX-S7",
                 "an acceptor that lowers its promise votes at a ballot that it promised to ignore",
-                broken(Defect::P07, Log::one_slot()),
+                Log::one_slot(),
                 &[("PX-S7", 4), ("PX-S10", 6), ("PX-S9", 9), ("PX-S1", 12), ("PX-S4", 14)],
             ),
         ),
         (
             Quick,
-            plant(
+            violating(
                 "P09",
                 "PX-S1",
                 "two quorums of one need not intersect",
@@ -153,20 +240,20 @@ fn agreement() -> Vec<(Tier, Planted)> {
         (
             Quick,
             plant(
-                "P15",
+                Defect::CountsAcrossBallots,
                 "PX-S3",
                 "a learner counts votes at different ballots as one quorum",
-                broken(Defect::P15, Log::one_slot()),
+                Log::one_slot(),
                 &[("PX-S3", 9), ("PX-S12", 9)],
             ),
         ),
         (
             Quick,
             plant(
-                "P17",
+                Defect::LeavesHoles,
                 "PX-L2",
                 "a hole that is never filled stops execution forever",
-                broken(Defect::P17, Log::holes()),
+                Log::holes(),
                 &[("PX-L2", 12)],
             ),
         ),
@@ -182,20 +269,20 @@ fn durability() -> Vec<(Tier, Planted)> {
         (
             Quick,
             plant(
-                "P05-early",
+                Defect::SendsBeforeSync,
                 "PX-S19",
                 "a message sent before its write is synced reveals state that a crash undoes",
-                broken(Defect::P05Early, Log::durability()),
+                Log::durability(),
                 &[("PX-S19", 3), ("PX-S12", 6), ("PX-S10", 7), ("PX-S3", 11), ("PX-S16", 11)],
             ),
         ),
         (
             Quick,
             plant(
-                "P27",
+                Defect::CountsLaterSlots,
                 "PX-S16",
                 "a vote above a gap acknowledges slots that no acceptor has voted for",
-                broken(Defect::P27, Log::acknowledgements()),
+                Log::acknowledgements(),
                 &[("PX-S16", 16), ("PX-S3", 16), ("PX-S12", 16)],
             ),
         ),
@@ -211,40 +298,40 @@ fn execution() -> Vec<(Tier, Planted)> {
         (
             Quick,
             plant(
-                "P09-observer",
+                Defect::CountsObservers,
                 "PX-S12",
                 "counting an observer makes a quorum of too few acceptors",
-                broken(Defect::P09Observer, Log::observer()),
+                Log::observer(),
                 &[("PX-S12", 4), ("PX-S3", 7), ("PX-S16", 7), ("PX-S13", 8)],
             ),
         ),
         (
             Quick,
             plant(
-                "P17-skip",
+                Defect::SkipsSlots,
                 "PX-S13",
                 "a replica that skips a hole executes a different log",
-                broken(Defect::P17Skip, Log::exactly_once()),
+                Log::exactly_once(),
                 &[("PX-S13", 8)],
             ),
         ),
         (
             Quick,
             plant(
-                "P19",
+                Defect::ExecutesDuplicates,
                 "PX-S14",
                 "a command that is decided in two slots takes effect twice",
-                broken(Defect::P19, Log::exactly_once()),
+                Log::exactly_once(),
                 &[("PX-S14", 14), ("PX-S17", 16)],
             ),
         ),
         (
             Full,
             plant(
-                "P19-last",
+                Defect::RemembersOneCommand,
                 "PX-S14",
                 "a client table that forgets clients lets their retries take effect again",
-                broken(Defect::P19Last, Log::retries()),
+                Log::retries(),
                 &[("PX-S14", 18), ("PX-S17", 20)],
             ),
         ),
@@ -260,50 +347,50 @@ fn snapshots() -> Vec<(Tier, Planted)> {
         (
             Quick,
             plant(
-                "P19-table",
+                Defect::SnapshotOmitsTable,
                 "PX-S15",
                 "after a snapshot without the client table a retry takes effect again",
-                broken(Defect::P19Table, Log::snapshots()),
+                Log::snapshots(),
                 &[("PX-S15", 9), ("PX-S14", 15)],
             ),
         ),
         (
             Quick,
             plant(
-                "P21",
+                Defect::CompactedMeansNoVote,
                 "PX-S1",
                 "a leader treats the silence of an acceptor that compacted a slot as a report of no vote",
-                broken(Defect::P21, Log::compaction()),
+                Log::compaction(),
                 &[("PX-S10", 13), ("PX-S1", 15), ("PX-S13", 15)],
             ),
         ),
         (
             Quick,
             plant(
-                "P21-label",
+                Defect::SnapshotOffByOne,
                 "PX-S15",
                 "a snapshot holds one slot more than its index says",
-                broken(Defect::P21Label, Log::snapshots()),
+                Log::snapshots(),
                 &[("PX-S15", 9), ("PX-S13", 10)],
             ),
         ),
         (
             Full,
             plant(
-                "P21-older",
+                Defect::InstallsOlderSnapshot,
                 "PX-S16",
                 "an older snapshot, installed over a newer one, loses the slots compacted in between",
-                broken(Defect::P21Older, Log::snapshots()),
+                Log::snapshots(),
                 &[("PX-S16", 17)],
             ),
         ),
         (
             Quick,
             plant(
-                "P21-unsaved",
+                Defect::CompactsPastSnapshot,
                 "PX-S16",
                 "an acceptor compacts a vote that no snapshot covers yet, so the vote is not durable",
-                broken(Defect::P21Unsaved, Log::compaction()),
+                Log::compaction(),
                 &[("PX-S16", 9)],
             ),
         ),
@@ -319,30 +406,30 @@ fn reads() -> Vec<(Tier, Planted)> {
         (
             Quick,
             plant(
-                "P23",
+                Defect::ReadsUnconfirmed,
                 "PX-S17",
                 "a deposed leader answers a read from its outdated state",
-                broken(Defect::P23, Log::reads()),
+                Log::reads(),
                 &[("PX-S17", 13)],
             ),
         ),
         (
             Full,
             plant(
-                "P23-early",
+                Defect::ReadsBeforeExecuting,
                 "PX-S17",
                 "a slow replica answers a read before it has executed up to the index",
-                broken(Defect::P23Early, Log::reads()),
+                Log::reads(),
                 &[("PX-S17", 14)],
             ),
         ),
         (
             Full,
             plant(
-                "P23-index",
+                Defect::ReadIndexTooLow,
                 "PX-S17",
                 "a new leader that has decided nothing yet picks a read index that is too low",
-                broken(Defect::P23Index, Log::reads()),
+                Log::reads(),
                 &[("PX-S17", 16)],
             ),
         ),

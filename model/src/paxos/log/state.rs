@@ -126,10 +126,18 @@ impl State {
         usize::from(acceptor.0) < self.promised.len()
     }
 
+    /// Whether a leader that is free to choose may propose `value`: a no-op, or a submitted command.
+    pub(super) fn may_introduce(&self, value: Value) -> bool {
+        match value {
+            Value::Noop => true,
+            Value::Command(command) => self.submitted.contains(&command),
+        }
+    }
+
     /// The acceptors that have sent a promise of `ballot` or a higher one, in order. They never again vote
     /// below `ballot`.
     pub fn promisers(&self, ballot: Ballot) -> impl Iterator<Item = Acceptor> + '_ {
-        self.acceptors().filter(move |acceptor| self.told_promise(*acceptor) >= ballot)
+        self.acceptors().filter(move |acceptor| self.sent_promise(*acceptor) >= ballot)
     }
 
     /// The ballot that `acceptor` has promised durably.

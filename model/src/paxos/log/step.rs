@@ -1,8 +1,11 @@
 //! The steps of the Multi-Paxos model. Each action has a guard and an effect, and any enabled action may come next.
 //!
 //! The algorithm is the five functions after `apply`: `prepare`, `promise`, `propose`, `accept` and `learn`. The
-//! submodules add disks, execution, snapshots and reads. A condition on `self.planted` is a deliberate defect, which a
-//! search must find; read it as false. `mod.rs` explains what is modelled.
+//! submodules add disks, execution, snapshots and reads.
+//!
+//! A `Defect` is a deliberate mistake, which a search must find. `self.require(condition, defect)` is a guard that the
+//! defect waives. Without a defect, `self.has(..)` is false, and the calls named `plant…` do nothing. `mod.rs` explains
+//! what is modelled.
 
 mod disk;
 mod execute;
@@ -50,9 +53,8 @@ impl Log {
 
     /// Phase 1a: `owner` starts a ballot that no proposer has started.
     fn prepare(&self, state: &State, ballot: Ballot, owner: Incarnation) -> Option<State> {
-        if ballot == Ballot::NONE || state.owner.contains_key(&ballot) {
-            return None;
-        }
+        require(ballot != Ballot::NONE)?;
+        require(!state.owner.contains_key(&ballot))?;
 
         let mut next = state.clone();
         next.owner.insert(ballot, owner);
@@ -62,12 +64,12 @@ impl Log {
     /// Phase 1b: `acceptor` promises a started ballot that is higher than its last promise, synced or not.
     fn promise(&self, state: &State, acceptor: Acceptor, ballot: Ballot) -> Option<State> {
         require(state.has_acceptor(acceptor))?;
+        require(state.owner.contains_key(&ballot))?;
+
         let promised = state.believed(acceptor);
-        let high_enough =
-            ballot > promised || (ballot < promised && self.planted == Some(Defect::LOWERS_PROMISE));
-        if !high_enough || !state.owner.contains_key(&ballot) {
-            return None;
-        }
+        self.require(ballot >= promised, Defect::LowersPromise)?;
+        // A repeated promise would change nothing.
+        require(ballot != promised)?;
 
         let mut next = state.clone();
         write_promise(&mut next, acceptor, ballot);
@@ -77,10 +79,9 @@ impl Log {
     /// Phase 2a: a started ballot proposes at most one value in a slot, and only one that its promises show
     /// to be safe.
     fn propose(&self, state: &State, ballot: Ballot, slot: Slot, value: Value) -> Option<State> {
-        let is_first = state.owner.contains_key(&ballot) && !state.proposed.contains_key(&(ballot, slot));
-        if !is_first || !self.shown_safe(state, ballot, slot, value) {
-            return None;
-        }
+        require(state.owner.contains_key(&ballot))?;
+        require(!state.proposed.contains_key(&(ballot, slot)))?;
+        require(self.is_safe(state, ballot, slot, value))?;
 
         let mut next = state.clone();
         next.proposed.insert((ballot, slot), value);
@@ -92,9 +93,8 @@ impl Log {
     fn accept(&self, state: &State, acceptor: Acceptor, ballot: Ballot, slot: Slot) -> Option<State> {
         require(state.has_acceptor(acceptor))?;
         let value = *state.proposed.get(&(ballot, slot))?;
-        if ballot < state.believed(acceptor) || state.has_voted(acceptor, slot, ballot) {
-            return None;
-        }
+        require(ballot >= state.believed(acceptor))?;
+        require(!state.has_voted(acceptor, slot, ballot))?;
 
         let mut next = state.clone();
         write_promise(&mut next, acceptor, ballot);
@@ -104,10 +104,8 @@ impl Log {
 
     /// `learner` learns a value that is new to it, once a quorum has sent votes for that value.
     fn learn(&self, state: &State, learner: Learner, slot: Slot, value: Value) -> Option<State> {
-        let is_known = state.learned.get(learner.0 as usize)?.get(&slot) == Some(&value);
-        if is_known || !self.looks_chosen(state, slot, value) {
-            return None;
-        }
+        require(state.learned.get(learner.0 as usize)?.get(&slot) != Some(&value))?;
+        require(self.looks_chosen(state, slot, value))?;
 
         let mut next = state.clone();
         next.learned[learner.0 as usize].insert(slot, value);
@@ -116,46 +114,32 @@ impl Log {
 
     /// Whether `value` may be proposed in `slot` at `ballot`. Some phase-1 quorum must either report no vote
     /// in the slot, or report `value` as its vote with the highest ballot.
-    fn shown_safe(&self, state: &State, ballot: Ballot, slot: Slot, value: Value) -> bool {
-        let submitted = match value {
-            Value::Noop => true,
-            Value::Command(command) => state.submitted.contains(&command),
-        };
+    fn is_safe(&self, state: &State, ballot: Ballot, slot: Slot, value: Value) -> bool {
+        if let Some(is_safe) = self.planted_safety(state, ballot, slot, value) {
+            return is_safe;
+        }
 
-        // An acceptor that has compacted the slot reports nothing about it. That must not be read as "no
-        // vote".
-        let has_compacted = |acceptor: &Acceptor| slot < state.reports_from(*acceptor, ballot);
-        let report =
-            |acceptor| if has_compacted(&acceptor) { None } else { state.report(acceptor, slot, ballot) };
-        let counts = |acceptor: &Acceptor| {
-            !has_compacted(acceptor) || self.planted == Some(Defect::COMPACTED_MEANS_NO_VOTE)
-        };
+        // An acceptor that has compacted the slot reports nothing about it. That must not be read as "no vote".
+        let has_slot = |acceptor| slot >= state.reports_from(acceptor, ballot);
+        let counts = |acceptor| has_slot(acceptor) || self.has(Defect::CompactedMeansNoVote);
+        let report = |acceptor| if has_slot(acceptor) { state.report(acceptor, slot, ballot) } else { None };
 
         // Whether enough acceptors for a quorum have promised `ballot` and report no vote above `highest`.
         let quorum_up_to = |highest: Option<Ballot>| {
             let reported = |acceptor| report(acceptor).map(|(ballot, _)| ballot);
-            let fitting = |acceptor: &Acceptor| counts(acceptor) && reported(*acceptor) <= highest;
-            state.promisers(ballot).filter(fitting).count() >= self.phase1 as usize
+            let fits = |acceptor: &Acceptor| counts(*acceptor) && reported(*acceptor) <= highest;
+            state.promisers(ballot).filter(fits).count() >= self.phase1 as usize
         };
 
-        if self.planted == Some(Defect::IGNORES_REPORTED_VOTES) {
-            return submitted && state.promisers(ballot).count() >= self.phase1 as usize;
-        }
-        if self.planted == Some(Defect::LEAVES_HOLES) && below_a_reported_slot(state, ballot, slot) {
-            return false;
-        }
-
         let mut reports = state.promisers(ballot).filter_map(report);
-        let adopted = |(highest, reported)| reported == value && quorum_up_to(Some(highest));
+        let is_adopted = |(highest, reported)| reported == value && quorum_up_to(Some(highest));
         // `None` is below every ballot, so it asks for a quorum that reports no vote at all.
-        (submitted && quorum_up_to(None)) || reports.any(adopted)
+        (state.may_introduce(value) && quorum_up_to(None)) || reports.any(is_adopted)
     }
 
     /// A client submits a new command.
     fn submit(&self, state: &State, command: u8) -> Option<State> {
-        if state.submitted.contains(&command) {
-            return None;
-        }
+        require(!state.submitted.contains(&command))?;
 
         let mut next = state.clone();
         next.submitted.insert(command);
@@ -169,13 +153,8 @@ impl Log {
 
     /// Whether the votes allow a learner to learn that `value` was chosen in `slot`.
     fn looks_chosen(&self, state: &State, slot: Slot, value: Value) -> bool {
-        let quorum = self.phase2 as usize;
-        if self.planted == Some(Defect::COUNTS_ACROSS_BALLOTS) {
-            let voted = |acceptor: &Acceptor| {
-                let votes = &state.votes[acceptor.0 as usize];
-                votes.iter().any(|((voted_in, _), voted_for)| *voted_in == slot && *voted_for == value)
-            };
-            return state.acceptors().filter(voted).count() >= quorum;
+        if let Some(is_chosen) = self.planted_choice(state, slot, value) {
+            return is_chosen;
         }
 
         let mut proposals = state.proposed.iter().filter(|((_, other_slot), _)| *other_slot == slot);
@@ -186,25 +165,9 @@ impl Log {
     /// Whether a phase-2 quorum has sent votes in `slot` at `ballot`. At one ballot there is only one value to vote
     /// for.
     fn has_vote_quorum(&self, state: &State, ballot: Ballot, slot: Slot) -> bool {
-        let has_sent_vote = |acceptor: &Acceptor| match self.planted {
-            // The defect counts a vote in any later slot of the ballot as a vote in this one.
-            Some(Defect::COUNTS_LATER_SLOTS) => {
-                let mut later = state
-                    .proposed
-                    .range((ballot, slot)..)
-                    .take_while(|((proposed_at, _), _)| *proposed_at == ballot);
-                later.any(|((_, other_slot), _)| state.told_vote(*acceptor, *other_slot, ballot))
-            }
-            _ => state.told_vote(*acceptor, slot, ballot),
+        let counts = |acceptor: &Acceptor| {
+            state.has_sent_vote(*acceptor, slot, ballot) || self.planted_vote(state, *acceptor, ballot, slot)
         };
-        state.acceptors().filter(has_sent_vote).count() >= self.phase2 as usize
+        state.acceptors().filter(counts).count() >= self.phase2 as usize
     }
-}
-
-/// Whether `slot` is a hole: no promise reports a vote in it, but some promise reports one in a later slot.
-fn below_a_reported_slot(state: &State, ballot: Ballot, slot: Slot) -> bool {
-    let promisers = || state.promisers(ballot);
-    let reports = |slot| promisers().any(|acceptor| state.report(acceptor, slot, ballot).is_some());
-    let mut later = state.proposed.keys().filter(|(_, other)| *other > slot);
-    !reports(slot) && later.any(|(_, other)| reports(*other))
 }

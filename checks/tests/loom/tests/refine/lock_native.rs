@@ -39,7 +39,7 @@ impl Contender {
     fn call(&mut self, request: LockRequest, action: Action) -> Reply {
         let number = u64::from(self.client.0);
         let caller = Caller { session: SessionId(number + 1), connection: 0, identities: Vec::new() };
-        let command = Entry::Lock { caller, name: "printer".to_owned(), ask: request };
+        let command = Entry::Lock { caller, name: "printer".to_owned(), request };
         let stamp = stamp(number, self.replies.len() as u64);
 
         let call = self.run.call(format!("client {number}"));

@@ -299,7 +299,7 @@ impl<M: Plain + Ord> Client<M> {
 
         self.awaits_pong = true;
         self.send(
-            FrontendMessage::Call(self.connection, Call { xid: PING, wish: ClientRequest::Ping }),
+            FrontendMessage::Call(self.connection, Call { xid: PING, request: ClientRequest::Ping }),
             effects,
         );
         effects.set_timer(Timer::Ping);
@@ -448,6 +448,6 @@ impl<M: Plain + Ord> Client<M> {
     fn call(&mut self, request: ClientRequest, effects: &mut Effects<Self>) {
         // After an overflow, restart at 1, because negative xids are reserved.
         self.xid = self.xid.checked_add(1).unwrap_or(1);
-        self.send(FrontendMessage::Call(self.connection, Call { xid: self.xid, wish: request }), effects);
+        self.send(FrontendMessage::Call(self.connection, Call { xid: self.xid, request }), effects);
     }
 }

@@ -99,13 +99,13 @@ impl Share {
     /// Enters a phase, and returns the request that the client must send in that phase.
     fn enter(&mut self, phase: Phase) -> Step {
         self.phase = phase;
-        let ask = match phase {
+        let request = match phase {
             Phase::Idle | Phase::Holding(_) => return Step::Nothing,
             Phase::Asking | Phase::Waiting => LockRequest::Acquire(self.demand),
             Phase::Leaving => LockRequest::Cancel,
             Phase::Releasing(token) => LockRequest::Release(token),
         };
-        Step::Call(ClientRequest::Lock { name: self.name.clone(), ask })
+        Step::Call(ClientRequest::Lock { name: self.name.clone(), request })
     }
 
     /// Handles the reply to the last request.

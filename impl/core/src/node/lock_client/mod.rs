@@ -111,7 +111,7 @@ impl LockClient {
                 request.seen = self.client.seen();
                 Message::Connect(connection, request)
             }
-            FrontendMessage::Call(on, Call { xid, wish: request }) => {
+            FrontendMessage::Call(on, Call { xid, request }) => {
                 if matches!(request, protocol::ClientRequest::Write(_)) {
                     self.writes.insert((on, xid));
                 }

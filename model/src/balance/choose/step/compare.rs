@@ -22,9 +22,10 @@ impl Choose {
         let first = candidates.first()?;
         let rival = rival(candidates).unwrap_or(first);
         // The loads per weight are compared by cross-multiplication.
-        let is_less = match self.planted {
-            Some(Defect::IGNORES_WEIGHTS) => load(rival) < load(first),
-            _ => load(rival) * weight(first) < load(first) * weight(rival),
+        let is_less = if self.has(Defect::IgnoresWeights) {
+            load(rival) < load(first)
+        } else {
+            load(rival) * weight(first) < load(first) * weight(rival)
         };
         Some(if is_less { rival.host } else { first.host })
     }

@@ -4,15 +4,14 @@ use crate::balance::choose::Choose;
 use crate::balance::choose::action::Action;
 use crate::balance::choose::planted::Defect;
 use crate::balance::choose::state::{Host, HostStatus, State};
+use crate::guard::require;
 
 impl Choose {
     /// Applies a tick, a change of health or a drain, and installs a new snapshot if a host's status changes.
     /// Returns `None` if the last snapshot is not announced yet, or the search's budget for the action is
     /// spent.
     pub(super) fn publish(&self, next: &mut State, action: &Action) -> Option<()> {
-        if !next.is_announced {
-            return None;
-        }
+        require(next.is_announced)?;
 
         let before = next.newest.clone();
         match action {
@@ -28,7 +27,7 @@ impl Choose {
                 let status = &mut next.newest[host.index()];
                 status.is_healthy = !status.is_healthy;
                 // Slow start begins again when the host recovers.
-                if self.planted != Some(Defect::SKIPS_SLOW_START) {
+                if !self.has(Defect::SkipsSlowStart) {
                     status.warmth = 0;
                 }
             }
@@ -52,7 +51,7 @@ impl Choose {
     pub(in crate::balance::choose) fn age(&self, status: &mut HostStatus) {
         if status.is_up() {
             status.warmth = (status.warmth + 1).min(self.slow_start);
-        } else if self.planted != Some(Defect::EJECTS_FOREVER) {
+        } else if !self.has(Defect::EjectsForever) {
             status.ejected = status.ejected.saturating_sub(1);
         }
     }
@@ -63,10 +62,8 @@ impl Choose {
         for (failures, (before, now)) in next.failures.iter_mut().zip(before.iter().zip(&next.newest)) {
             let was_up = before.is_up();
             let is_up = now.is_up();
-            let is_reset = match self.planted {
-                Some(Defect::COUNTS_OLD_FAILURES) => was_up && !is_up,
-                _ => !was_up || !is_up,
-            };
+            let is_reset =
+                if self.has(Defect::CountsOldFailures) { was_up && !is_up } else { !was_up || !is_up };
             if is_reset {
                 *failures = 0;
             }
@@ -76,7 +73,7 @@ impl Choose {
     /// Readmits all ejected hosts at once if no other host is available.
     fn readmit_if_none_left(&self, newest: &mut [HostStatus]) {
         let is_available = |host: Host| self.is_member(newest, host) && newest[host.index()].is_up();
-        if self.planted == Some(Defect::EJECTS_LAST_HOST) || self.hosts().any(is_available) {
+        if self.has(Defect::EjectsLastHost) || self.hosts().any(is_available) {
             return;
         }
         for status in newest {
@@ -87,18 +84,13 @@ impl Choose {
     /// Ejects the hosts that have reached the failure threshold, up to the ejection limit. The last available
     /// host is never ejected.
     fn eject(&self, next: &mut State, before: &[HostStatus]) {
-        let max_ejected = match self.planted {
-            Some(Defect::EJECTION_LIMIT_ROUNDS_UP) => {
-                (self.weights.len() * usize::from(self.ejected)).div_ceil(100)
-            }
-            _ => self.weights.len() * usize::from(self.ejected) / 100,
-        };
+        let share = self.weights.len() * usize::from(self.ejected) / 100;
+        let max_ejected = self.planted_ejection_limit().unwrap_or(share);
 
         for host in self.hosts() {
             // Do not eject a host that is readmitted in this tick: its failures date from before its
             // ejection.
-            let is_returning =
-                !before[host.index()].is_up() && self.planted != Some(Defect::COUNTS_OLD_FAILURES);
+            let is_returning = !before[host.index()].is_up() && !self.has(Defect::CountsOldFailures);
             let is_failing =
                 self.failures > 0 && next.failures[host.index()] >= self.failures && !is_returning;
 
@@ -106,7 +98,7 @@ impl Choose {
             let is_available =
                 |host: &Host| self.is_member(&next.newest, *host) && next.newest[host.index()].is_up();
             let others = self.hosts().filter(|other| *other != host && is_available(other)).count();
-            let is_last = others == 0 && self.planted != Some(Defect::EJECTS_LAST_HOST);
+            let is_last = others == 0 && !self.has(Defect::EjectsLastHost);
 
             if is_failing && next.newest[host.index()].is_up() && ejected < max_ejected && !is_last {
                 next.newest[host.index()].ejected = Choose::EJECTION;

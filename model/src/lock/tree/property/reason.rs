@@ -53,14 +53,14 @@ pub(super) fn numbers_grow(run: &Violation<Tree>) -> Option<String> {
 /// Explains a violation of LK-S10 (an expiry is void after a leader change or a later write of the session).
 pub(super) fn expiry_is_due(run: &Violation<Tree>) -> Option<String> {
     let Step { before, event, .. } = run.step()?;
-    let Action::Expire { session, reign, known } = event else { return None };
-    let objection = if *reign == before.reign {
+    let Action::Expire { session, term, known } = event else { return None };
+    let objection = if *term == before.term {
         format!(
             "when the leader had seen {known} of its writes, but the session has made {} by now",
             before.sessions.get(session)?
         )
     } else {
-        format!("in term {reign}, but the current term is {}", before.reign)
+        format!("in term {term}, but the current term is {}", before.term)
     };
     Some(format!(
         "the session of client {} ends by an expiry that was proposed {objection}",

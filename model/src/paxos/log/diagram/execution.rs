@@ -85,10 +85,10 @@ fn newly_sent(model: &Log, before: &State, acceptor: Acceptor, after: &State) ->
     let mut sent = Vec::new();
     let (Some(old), Some(new)) = (before.disk(acceptor), after.disk(acceptor)) else { return sent };
 
-    if new.told.promised > old.told.promised {
-        sent.push(promise(model, before, acceptor, new.told.promised));
+    if new.sent.promised > old.sent.promised {
+        sent.push(promise(model, before, acceptor, new.sent.promised));
     }
-    for &(slot, ballot) in new.told.votes.difference(&old.told.votes) {
+    for &(slot, ballot) in new.sent.votes.difference(&old.sent.votes) {
         let what = proposal(before, ballot, slot);
         for to in 0..before.learned.len() {
             sent.push(message("Accepted", ballot, &what, acceptor_id(acceptor), format!("l{to}")));

@@ -64,7 +64,7 @@ pub fn told_is_synced(_: &Log, state: &State) -> bool {
     state.acceptors().all(|acceptor| {
         let Some(disk) = state.disk(acceptor) else { return true };
         let is_synced = |&(slot, ballot): &(Slot, Ballot)| state.vote(acceptor, slot, ballot).is_some();
-        disk.told.promised <= state.promised(acceptor) && disk.told.votes.iter().all(is_synced)
+        disk.sent.promised <= state.promised(acceptor) && disk.sent.votes.iter().all(is_synced)
     })
 }
 
@@ -82,7 +82,7 @@ fn something_is_acknowledged(model: &Log, state: &State) -> bool {
 
 fn something_is_sent_and_more_is_unsynced(_: &Log, state: &State) -> bool {
     state.disks.iter().zip(&state.promised).any(|(disk, promised)| {
-        let has_sent = disk.told.promised > Ballot::NONE;
+        let has_sent = disk.sent.promised > Ballot::NONE;
         has_sent && (disk.promised > *promised || !disk.unsynced.is_empty())
     })
 }
@@ -115,7 +115,7 @@ fn why_not_durable(run: &Violation<Log>) -> Option<String> {
 fn why_not_synced(run: &Violation<Log>) -> Option<String> {
     let state = run.last;
     state.acceptors().find_map(|acceptor| {
-        let sent = &state.disk(acceptor)?.told;
+        let sent = &state.disk(acceptor)?.sent;
         let unsynced_vote =
             sent.votes.iter().find(|(slot, ballot)| state.vote(acceptor, *slot, *ballot).is_none());
         let what = match unsynced_vote {

@@ -13,7 +13,8 @@ pub struct Disk {
     /// The votes that the acceptor has written but not synced.
     pub unsynced: Map<(Slot, Ballot), Value>,
     /// The promises and votes that the acceptor has sent.
-    pub told: Revealed,
+    #[serde(rename = "told")]
+    pub sent: Revealed,
     /// The ballot promised on disk at the acceptor's last restart, unless the acceptor had already voted at
     /// that ballot. Only the claim PX-R4 uses this field.
     pub promised_at_restart: Ballot,
@@ -63,17 +64,17 @@ impl State {
     ///
     /// # Panics
     /// If there is no such acceptor.
-    pub fn told_promise(&self, acceptor: Acceptor) -> Ballot {
-        self.disk(acceptor).map_or(self.promised(acceptor), |disk| disk.told.promised)
+    pub fn sent_promise(&self, acceptor: Acceptor) -> Ballot {
+        self.disk(acceptor).map_or(self.promised(acceptor), |disk| disk.sent.promised)
     }
 
     /// Whether `acceptor` has sent a vote in `slot` at `ballot`.
     ///
     /// # Panics
     /// If there is no such acceptor.
-    pub fn told_vote(&self, acceptor: Acceptor, slot: Slot, ballot: Ballot) -> bool {
+    pub fn has_sent_vote(&self, acceptor: Acceptor, slot: Slot, ballot: Ballot) -> bool {
         match self.disk(acceptor) {
-            Some(disk) => disk.told.votes.contains(&(slot, ballot)),
+            Some(disk) => disk.sent.votes.contains(&(slot, ballot)),
             None => self.vote(acceptor, slot, ballot).is_some(),
         }
     }

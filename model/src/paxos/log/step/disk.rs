@@ -1,5 +1,6 @@
 //! Slow disks: writing, syncing, sending, and the loss of unsynced writes in a crash.
 
+use crate::guard::require;
 use crate::paxos::log::Log;
 use crate::paxos::log::planted::Defect;
 use crate::paxos::log::state::{Acceptor, Ballot, Replica, Slot, State, Value};
@@ -24,9 +25,7 @@ pub(super) fn write_vote(state: &mut State, acceptor: Acceptor, key: (Slot, Ball
 /// the same effect.
 pub(super) fn sync(state: &State, acceptor: Acceptor) -> Option<State> {
     let disk = state.disk(acceptor)?;
-    if disk.promised == state.promised(acceptor) && disk.unsynced.is_empty() {
-        return None;
-    }
+    require(disk.promised != state.promised(acceptor) || !disk.unsynced.is_empty())?;
 
     let mut next = state.clone();
     let index = acceptor.0 as usize;
@@ -70,21 +69,17 @@ impl Log {
     /// `acceptor` sends all promises and votes on its disk. Receivers may ignore those that they do not need.
     pub(super) fn tell(&self, state: &State, acceptor: Acceptor) -> Option<State> {
         let disk = state.disk(acceptor)?;
-        let mut sent = disk.told.clone();
+        let mut sent = disk.sent.clone();
         sent.promised = sent.promised.max(state.promised(acceptor));
         sent.votes.extend(state.votes[acceptor.0 as usize].keys());
-        // The defect also sends what is not synced yet.
-        if self.planted == Some(Defect::SENDS_BEFORE_SYNC) {
+        if self.has(Defect::SendsBeforeSync) {
             sent.promised = sent.promised.max(disk.promised);
             sent.votes.extend(disk.unsynced.keys());
         }
-
-        if sent == disk.told {
-            return None;
-        }
+        require(sent != disk.sent)?;
 
         let mut next = state.clone();
-        next.disks[acceptor.0 as usize].told = sent;
+        next.disks[acceptor.0 as usize].sent = sent;
         Some(next)
     }
 }

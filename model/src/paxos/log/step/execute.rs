@@ -1,5 +1,6 @@
 //! The steps that decide a slot, execute it, and answer its client.
 
+use crate::guard::require;
 use crate::paxos::log::Log;
 use crate::paxos::log::planted::Defect;
 use crate::paxos::log::state::{Ballot, Decision, Object, Operation, Replica, Slot, State, Value};
@@ -8,9 +9,8 @@ impl Log {
     /// Marks `slot` as decided, if the leader of `ballot` has received a quorum of votes for it.
     pub(super) fn decide(&self, state: &State, ballot: Ballot, slot: Slot) -> Option<State> {
         let value = *state.proposed.get(&(ballot, slot))?;
-        if state.decided.contains_key(&slot) || !self.has_vote_quorum(state, ballot, slot) {
-            return None;
-        }
+        require(!state.decided.contains_key(&slot))?;
+        require(self.has_vote_quorum(state, ballot, slot))?;
 
         let mut next = state.clone();
         next.decided.insert(slot, Decision { ballot, value });
@@ -21,10 +21,8 @@ impl Log {
     pub(super) fn execute(&self, state: &State, replica: Replica, slot: Slot) -> Option<State> {
         let executed = state.replicas.get(&replica)?.executed;
         let decision = state.decided.get(&slot)?;
-        let is_next = slot == executed || (slot > executed && self.planted == Some(Defect::SKIPS_SLOTS));
-        if !is_next {
-            return None;
-        }
+        require(slot >= executed)?;
+        self.require(slot == executed, Defect::SkipsSlots)?;
 
         let mut next = state.clone();
         let execution = next.replicas.get_mut(&replica)?;
@@ -37,13 +35,10 @@ impl Log {
 
     /// Executes `command`, unless the client table shows that it has already been executed.
     fn run(&self, object: &mut Object, command: u8) {
-        if object.table.contains_key(&command) && self.planted != Some(Defect::EXECUTES_DUPLICATES) {
+        if object.table.contains_key(&command) && !self.has(Defect::ExecutesDuplicates) {
             return;
         }
-        // The defect remembers only the last command.
-        if self.planted == Some(Defect::REMEMBERS_ONE_COMMAND) {
-            object.table.clear();
-        }
+        self.plant_in_table(object);
 
         // The reply to a command is the number of commands before it.
         object.table.insert(command, object.applied.len() as u64);
@@ -57,9 +52,8 @@ pub(super) fn answer(state: &State, replica: Replica, slot: Slot) -> Option<Stat
     let Value::Command(command) = state.decided.get(&slot)?.value else { return None };
     let operation = Operation::Command(command);
     let call = state.calls.get(&operation)?;
-    if slot >= execution.executed || call.answers.contains_key(&slot) {
-        return None;
-    }
+    require(slot < execution.executed)?;
+    require(!call.answers.contains_key(&slot))?;
 
     let reply = *execution.object.table.get(&command)?;
     let mut next = state.clone();

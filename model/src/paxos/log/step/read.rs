@@ -13,17 +13,15 @@ impl Log {
     /// The leader does not know of slots decided at a higher ballot. But if there are any, too few acceptors
     /// will confirm the read.
     pub(super) fn read_index(&self, state: &State, read: u8, ballot: Ballot, index: Slot) -> Option<State> {
-        if state.reads.contains_key(&read) || state.promisers(ballot).count() < self.phase1 as usize {
-            return None;
-        }
+        require(!state.reads.contains_key(&read))?;
+        require(state.promisers(ballot).count() >= self.phase1 as usize)?;
 
         let mut decided_by_leader = state.decided.iter().filter(|(_, decision)| decision.ballot == ballot);
-        let covers_decisions = decided_by_leader.all(|(slot, _)| *slot < index);
-        let covered = |acceptor: &Acceptor| reported_end(state, *acceptor, ballot) <= index;
-        let covers_reports = state.promisers(ballot).filter(covered).count() >= self.phase1 as usize;
-        if !covers_decisions || !(covers_reports || self.planted == Some(Defect::READ_INDEX_TOO_LOW)) {
-            return None;
-        }
+        require(decided_by_leader.all(|(slot, _)| *slot < index))?;
+
+        let is_covered = |acceptor: &Acceptor| reported_end(state, *acceptor, ballot) <= index;
+        let covered = state.promisers(ballot).filter(is_covered).count();
+        self.require(covered >= self.phase1 as usize, Defect::ReadIndexTooLow)?;
 
         let mut next = state.clone();
         next.reads.insert(read, Read { ballot, index, confirmed: Default::default() });
@@ -40,14 +38,9 @@ impl Log {
         let begun = state.reads.get(&read)?;
         let execution = state.replicas.get(&replica)?;
         let operation = Operation::Read(read);
-        // Each planted defect skips one of these conditions.
-        let is_confirmed =
-            begun.confirmed.len() >= self.phase1 as usize || self.planted == Some(Defect::READS_UNCONFIRMED);
-        let has_caught_up =
-            execution.executed >= begun.index || self.planted == Some(Defect::READS_BEFORE_EXECUTING);
-        if !is_confirmed || !has_caught_up || !state.calls.get(&operation)?.answers.is_empty() {
-            return None;
-        }
+        self.require(begun.confirmed.len() >= self.phase1 as usize, Defect::ReadsUnconfirmed)?;
+        self.require(execution.executed >= begun.index, Defect::ReadsBeforeExecuting)?;
+        require(state.calls.get(&operation)?.answers.is_empty())?;
 
         // The replicated object is a counter, so a read returns the number of executed commands. The answer
         // is recorded under the read index.
@@ -69,9 +62,8 @@ fn reported_end(state: &State, acceptor: Acceptor, ballot: Ballot) -> Slot {
 pub(super) fn confirm(state: &State, read: u8, acceptor: Acceptor) -> Option<State> {
     let begun = state.reads.get(&read)?;
     require(state.has_acceptor(acceptor))?;
-    if state.believed(acceptor) > begun.ballot || begun.confirmed.contains(&acceptor) {
-        return None;
-    }
+    require(state.believed(acceptor) <= begun.ballot)?;
+    require(!begun.confirmed.contains(&acceptor))?;
 
     let mut next = state.clone();
     next.reads.get_mut(&read)?.confirmed.insert(acceptor);

@@ -9,17 +9,10 @@ impl Log {
     /// `replica` takes a snapshot of its current state, if that is ahead of its newest snapshot.
     pub(super) fn capture(&self, state: &State, replica: Replica) -> Option<State> {
         let execution = state.replicas.get(&replica)?;
-        let mut snapshot = Snapshot { upto: execution.executed, object: execution.object.clone() };
-        if execution.snapshot.as_ref().map_or(Slot(0), |newest| newest.upto) >= snapshot.upto {
-            return None;
-        }
+        require(execution.executed > execution.snapshot.as_ref().map_or(Slot(0), |newest| newest.upto))?;
 
-        // The defects omit the client table, or label the snapshot with one slot too few.
-        match self.planted {
-            Some(Defect::SNAPSHOT_OMITS_TABLE) => snapshot.object.table.clear(),
-            Some(Defect::SNAPSHOT_OFF_BY_ONE) => snapshot.upto = Slot(snapshot.upto.0 - 1),
-            _ => {}
-        }
+        let mut snapshot = Snapshot { upto: execution.executed, object: execution.object.clone() };
+        self.plant_in_snapshot(&mut snapshot);
 
         let mut next = state.clone();
         next.snapshots.insert(snapshot.clone());
@@ -33,14 +26,11 @@ impl Log {
         let acceptor = Acceptor(replica.0);
         require(state.has_acceptor(acceptor))?;
 
-        let covered = match self.planted {
-            Some(Defect::COMPACTS_PAST_SNAPSHOT) => execution.executed,
-            _ => execution.snapshot.as_ref()?.upto,
-        };
         let first_kept = execution.compacted.last_key_value().map_or(Slot(0), |(first_kept, _)| *first_kept);
-        if upto > covered || upto <= first_kept {
-            return None;
-        }
+        require(first_kept < upto && upto <= execution.executed)?;
+
+        let is_covered = execution.snapshot.as_ref().is_some_and(|snapshot| upto <= snapshot.upto);
+        self.require(is_covered, Defect::CompactsPastSnapshot)?;
 
         let mut next = state.clone();
         // The votes stay in the state as history. The current promise is recorded, because only higher
@@ -53,11 +43,8 @@ impl Log {
     pub(super) fn install(&self, state: &State, replica: Replica, upto: Slot) -> Option<State> {
         let executed = state.replicas.get(&replica)?.executed;
         let snapshot = state.snapshots.iter().find(|snapshot| snapshot.upto == upto)?;
-        let ahead =
-            upto > executed || (upto < executed && self.planted == Some(Defect::INSTALLS_OLDER_SNAPSHOT));
-        if !ahead {
-            return None;
-        }
+        self.require(upto >= executed, Defect::InstallsOlderSnapshot)?;
+        require(upto != executed)?;
 
         let mut next = state.clone();
         let execution = next.replicas.get_mut(&replica)?;

@@ -157,7 +157,8 @@ fn a_promise_counts_towards_a_slots_quorum_only_if_made_before_that_slot_was_com
     let promised_after = after(&model, everything(), &late);
     assert_eq!(model.apply(&promised_after, proposal), None, "only one acceptor has reported");
     assert_eq!(model.apply(&promised_after, noop), None);
-    let defective = Log { planted: Some(quorate_model::paxos::log::planted::Defect::P21), ..model };
+    let defective =
+        Log { planted: Some(quorate_model::paxos::log::planted::Defect::CompactedMeansNoVote), ..model };
     assert!(defective.apply(&promised_after, noop).is_some(), "with the defect, silence counts as a report");
 }
 

@@ -53,7 +53,7 @@ impl Generator<'_, '_> {
             }),
             (mix.locks * 6, |this| {
                 let (caller, name) = (this.caller(), this.lock_name());
-                Entry::Lock { ask: this.lock_request(caller.session, &name), caller, name }
+                Entry::Lock { request: this.lock_request(caller.session, &name), caller, name }
             }),
             (mix.locks, Self::guarded),
             (mix.locks, Self::elapsed),
@@ -90,13 +90,13 @@ impl Generator<'_, '_> {
     fn expire(&mut self) -> Entry {
         let session = self.session();
         let touches = self.model.sessions.get(&session).map_or(0, |open| open.touches);
-        let (reign, touches) = (self.mostly(self.model.term), self.mostly(touches));
-        Entry::Tree(Command::Expire { session, reign, touches, at_ms: self.time_ms() })
+        let (term, touches) = (self.mostly(self.model.term), self.mostly(touches));
+        Entry::Tree(Command::Expire { session, term, touches, at_ms: self.time_ms() })
     }
 
     fn lead(&mut self) -> Entry {
-        let reign = (self.model.term + self.draw.pick(&[2, 2, 8, 1, 0])).saturating_sub(1);
-        Entry::Tree(Command::Lead { reign, leader: NodeId(self.draw.pick(&[0, 0, 1, 2])) })
+        let term = (self.model.term + self.draw.pick(&[2, 2, 8, 1, 0])).saturating_sub(1);
+        Entry::Tree(Command::Lead { term, leader: NodeId(self.draw.pick(&[0, 0, 1, 2])) })
     }
 
     /// The default limits, of which about two are replaced by values that the run is about to cross.

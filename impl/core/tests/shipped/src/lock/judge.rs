@@ -84,7 +84,7 @@ impl Pair {
             let quorate_core::lock::Session { timeout_ms, password, connection, touches, .. } = *open;
             same(sessions, (&id, &Session { timeout_ms, password, connection, touches }), expected)?;
         }
-        let settings = (tree.limits(), tree.reign(), tree.leader());
+        let settings = (tree.limits(), tree.term(), tree.leader());
         same(
             "settings: the last limits and the newest leader apply",
             settings,
@@ -143,7 +143,7 @@ fn reply_property(entry: &Entry, found: &ServiceOutput, expected: &ServiceOutput
         {
             LIMITS
         }
-        Entry::Lock { ask: LockRequest::Release(_) | LockRequest::Cancel, .. } => RELEASE,
+        Entry::Lock { request: LockRequest::Release(_) | LockRequest::Cancel, .. } => RELEASE,
         Entry::Lock { .. } if holds(found) && holds(expected) => TOKENS,
         Entry::Lock { .. } => {
             "LK-S1, LK-S5 a request is granted exactly if nobody waits and its share is free"

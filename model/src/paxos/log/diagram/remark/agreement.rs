@@ -61,7 +61,7 @@ impl Step<'_> {
         let mut later_votes = Vec::new();
 
         for (&(ballot, proposed_in), &proposed) in &self.before.proposed {
-            let has_voted = |acceptor: &Acceptor| self.before.told_vote(*acceptor, proposed_in, ballot);
+            let has_voted = |acceptor: &Acceptor| self.before.has_sent_vote(*acceptor, proposed_in, ballot);
             let voters = Vec::from_iter(self.before.acceptors().filter(has_voted));
             let names = list(voters.iter().map(|acceptor| voter(self.model, *acceptor)));
 

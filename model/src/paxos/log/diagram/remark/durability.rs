@@ -6,7 +6,7 @@ use quorate_spec::words::list;
 
 impl Step<'_> {
     pub(super) fn sent_unsynced(&self, acceptor: Acceptor) -> Option<String> {
-        let sent = &self.after.disk(acceptor)?.told;
+        let sent = &self.after.disk(acceptor)?.sent;
         let votes =
             sent.votes.iter().filter(|(slot, ballot)| self.after.vote(acceptor, *slot, *ballot).is_none());
 

@@ -139,7 +139,7 @@ impl World {
             }));
         }
         for (session, open) in self.server.service.tree.sessions().filter(|_| self.expiries > 0) {
-            let expire = Command::Expire { session, reign: 0, touches: open.touches, at_ms: 0 };
+            let expire = Command::Expire { session, term: 0, touches: open.touches, at_ms: 0 };
             all.push(self.after(|next| {
                 next.server.apply(&Proposal { entry: Entry::Tree(expire), origin: None });
                 next.expiries -= 1;

@@ -151,7 +151,7 @@ impl Server {
     fn enqueue(&mut self, on: Connection, call: Call) {
         let Some(peer) = self.peers.get_mut(&on) else { return };
         // A ping does not wait behind a write.
-        if call.wish == ClientRequest::Ping {
+        if call.request == ClientRequest::Ping {
             return self.reply(on, call.xid, Body::Done);
         }
 
@@ -173,7 +173,7 @@ impl Server {
     /// Answers a connection's reads, and proposes the write that follows them.
     fn serve(&mut self, on: Connection) {
         while let Some(Peer { caller: Some(caller), calls }) = self.peers.get_mut(&on)
-            && let Some(Call { xid, wish: request }) = calls.front().cloned()
+            && let Some(Call { xid, request }) = calls.front().cloned()
         {
             if let Some(entry) = entry(caller.clone(), request.clone()) {
                 return self.proposed.push(Proposal { entry, origin: Some(on) });
@@ -221,7 +221,7 @@ fn entry(caller: Caller, request: ClientRequest) -> Option<Entry> {
     Some(match request {
         ClientRequest::Write(operations) => write(caller, operations),
         ClientRequest::Sync => write(caller, Operations::Many(Vec::new())),
-        ClientRequest::Lock { name, ask } => Entry::Lock { caller, name, ask },
+        ClientRequest::Lock { name, request } => Entry::Lock { caller, name, request },
         ClientRequest::Guarded { name, token, operations } => {
             Entry::Guarded { caller, name, token, at_ms: 0, operations }
         }

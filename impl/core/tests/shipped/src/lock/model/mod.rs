@@ -69,9 +69,9 @@ impl Model {
     fn execute(&mut self, entry: &Entry) -> Result<ServiceOutput, Error> {
         Ok(match entry {
             Entry::Tree(command) => ServiceOutput::Tree(self.command(command)?),
-            Entry::Lock { caller, name, ask } => {
+            Entry::Lock { caller, name, request } => {
                 self.hear(caller)?;
-                ServiceOutput::Lock(self.request(caller.session, name, *ask))
+                ServiceOutput::Lock(self.request(caller.session, name, *request))
             }
             Entry::Guarded { caller, name, token, at_ms, operations } => {
                 self.hear(caller)?;
@@ -101,15 +101,14 @@ impl Model {
                 return Ok(self.write(caller, at_ms, operations));
             }
             Command::Close { session } if self.sessions.contains_key(&session) => self.end(session, None),
-            Command::Expire { session, reign, touches, at_ms }
-                if reign == self.term
-                    && self.sessions.get(&session).is_some_and(|s| s.touches == touches) =>
+            Command::Expire { session, term, touches, at_ms }
+                if term == self.term && self.sessions.get(&session).is_some_and(|s| s.touches == touches) =>
             {
                 self.end(session, Some(at_ms));
             }
             Command::Reap { ref path, at_ms } if self.is_expired(path, at_ms) => self.unlink(path),
-            Command::Lead { reign, leader } if reign > self.term => {
-                (self.term, self.leader) = (reign, Some(leader))
+            Command::Lead { term, leader } if term > self.term => {
+                (self.term, self.leader) = (term, Some(leader))
             }
             Command::Limit(limits) => self.limits = limits,
             Command::Close { .. } | Command::Expire { .. } | Command::Reap { .. } | Command::Lead { .. } => {

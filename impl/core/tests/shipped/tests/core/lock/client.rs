@@ -84,7 +84,7 @@ fn observed(out: &[Output<User>]) -> (Vec<Notice>, Option<&ClientRequest>) {
         _ => None,
     });
     let request = out.iter().rev().find_map(|output| match output {
-        Output::Send { message: FrontendMessage::Call(_, Call { wish, .. }), .. } => Some(wish),
+        Output::Send { message: FrontendMessage::Call(_, Call { request, .. }), .. } => Some(request),
         _ => None,
     });
     (notices.collect(), request)

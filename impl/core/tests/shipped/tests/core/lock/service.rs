@@ -26,8 +26,8 @@ impl Log {
         output
     }
 
-    fn ask(&mut self, session: u64, ask: LockRequest) -> ServiceOutput {
-        self.apply(Entry::Lock { caller: caller(session), name: "printer".to_owned(), ask })
+    fn ask(&mut self, session: u64, request: LockRequest) -> ServiceOutput {
+        self.apply(Entry::Lock { caller: caller(session), name: "printer".to_owned(), request })
     }
 
     fn write(&mut self, operation: Operation) -> Output {
@@ -87,12 +87,12 @@ fn waiters_that_time_out_together_all_leave_the_queue() {
 #[test]
 fn a_lock_delay_lasts_its_full_time_and_survives_a_snapshot() {
     let mut log = Log::new();
-    log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
+    log.apply(Entry::Tree(Command::Lead { term: 1, leader: NodeId(0) }));
     log.ask(
         1,
         LockRequest::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 10, asked_ms: 0 }),
     );
-    log.apply(Entry::Tree(Command::Expire { session: SessionId(1), reign: 1, touches: 1, at_ms: 5 }));
+    log.apply(Entry::Tree(Command::Expire { session: SessionId(1), term: 1, touches: 1, at_ms: 5 }));
     assert_eq!(log.0.locks.due(14).count(), 0);
 
     let parts: Vec<_> = (0..Service::chunks(&log.0)).map(|at| Service::chunk(&log.0, at)).collect();
@@ -109,7 +109,7 @@ fn a_lock_delay_lasts_its_full_time_and_survives_a_snapshot() {
 #[test]
 fn a_refused_guarded_write_counts_as_a_heartbeat() {
     let mut log = Log::new();
-    log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
+    log.apply(Entry::Tree(Command::Lead { term: 1, leader: NodeId(0) }));
     let operations = Operations::Many(Vec::new());
     let guarded = Entry::Guarded {
         caller: caller(1),
@@ -119,7 +119,7 @@ fn a_refused_guarded_write_counts_as_a_heartbeat() {
         operations,
     };
     assert_eq!(log.apply(guarded), ServiceOutput::NotHeld);
-    let expire = Command::Expire { session: SessionId(1), reign: 1, touches: 0, at_ms: 0 };
+    let expire = Command::Expire { session: SessionId(1), term: 1, touches: 0, at_ms: 0 };
     assert_eq!(log.apply(Entry::Tree(expire)), ServiceOutput::Tree(Output::Void));
 }
 
@@ -156,9 +156,9 @@ fn a_slightly_slow_clock_does_not_end_a_lock_delay() {
         LockRequest::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 60_000, asked_ms: 0 });
     assert!(matches!(log.ask(1, held), ServiceOutput::Lock(LockReply::Holds(_))));
     log.ask(2, acquire(None));
-    log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
+    log.apply(Entry::Tree(Command::Lead { term: 1, leader: NodeId(0) }));
     let touches = log.0.tree.session(SessionId(1)).expect("expected an open session").touches;
-    let expire = Command::Expire { session: SessionId(1), reign: 1, touches, at_ms: 100_000 };
+    let expire = Command::Expire { session: SessionId(1), term: 1, touches, at_ms: 100_000 };
     log.apply(Entry::Tree(expire));
     assert_eq!(log.0.locks.due(98_000).count(), 0);
     log.apply(Entry::Elapsed { name: "printer".to_owned(), at_ms: 98_000 });

@@ -75,7 +75,7 @@ fn populate(record: &Record, draw: &mut Draw<'_>) -> Pair {
     let acquires = (0..locks + 40).map(|at| {
         let demand = Demand { share: 2, capacity: 2, until_ms: None, delay_ms: at as u32 % 3, asked_ms: at };
         let name = (at % locks * 7_919 % 1_000).to_string();
-        Entry::Lock { caller: caller(at + at / locks), name, ask: LockRequest::Acquire(demand) }
+        Entry::Lock { caller: caller(at + at / locks), name, request: LockRequest::Acquire(demand) }
     });
     let mut pair = Pair::new();
     for entry in opens.chain(creates).chain(acquires) {
@@ -251,7 +251,7 @@ fn note_entry(record: &Record, entry: &Entry, model: &Model) {
     record.saw(entry);
     match entry {
         Entry::Tree(command) => record.saw(command),
-        Entry::Lock { ask, .. } => record.saw(ask),
+        Entry::Lock { request, .. } => record.saw(request),
         Entry::Guarded { .. } | Entry::Elapsed { .. } => {}
     }
     match entry {
@@ -261,8 +261,8 @@ fn note_entry(record: &Record, entry: &Entry, model: &Model) {
             record.reach("a session ends with several locks", held.count() > 1);
             record.reach("a session ends with several nodes", model.ephemerals(*session).len() > 1);
         }
-        Entry::Tree(Command::Lead { reign, .. }) => {
-            record.reach("a leader change during a lock-delay", *reign > model.term && has_delay(model));
+        Entry::Tree(Command::Lead { term, .. }) => {
+            record.reach("a leader change during a lock-delay", *term > model.term && has_delay(model));
         }
         Entry::Elapsed { name, at_ms } => {
             let frees = model.locks.get(name).is_some_and(|lock| {

@@ -28,7 +28,7 @@ fn welcome(run: &mut Run) -> (Connection, i32) {
             ..,
             FrontendMessage::Call(
                 _,
-                Call { xid, wish: ClientRequest::Lock { ask: LockRequest::Acquire(_), .. } },
+                Call { xid, request: ClientRequest::Lock { request: LockRequest::Acquire(_), .. } },
             ),
         )) => (on, xid),
         other => panic!("a client keeps its place in the queue by asking again, got {other:?}"),
@@ -100,11 +100,11 @@ fn each_attempt_of_the_recipe_names_its_node_differently() {
     );
     for _ in 0..3 {
         run.ask(0, Request::Acquire);
-        let Some((.., FrontendMessage::Call(_, Call { xid, wish }))) = run.network.pop_back() else {
+        let Some((.., FrontendMessage::Call(_, Call { xid, request }))) = run.network.pop_back() else {
             panic!("expected a create")
         };
-        assert!(!creates.contains(&wish), "{wish:?}");
-        creates.push(wish);
+        assert!(!creates.contains(&request), "{request:?}");
+        creates.push(request);
         let body = Body::Said(ServiceOutput::Tree(Output::Refused(Error::NoNode)));
         deliver(run, FrontendMessage::Reply(on, Reply { xid, zxid: Zxid(1), body }));
     }

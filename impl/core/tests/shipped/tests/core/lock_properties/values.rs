@@ -20,7 +20,8 @@ fn write(operations: Operations) -> Entry {
 
 /// A service in which so many sessions ask for one of three permits, and the first has an ephemeral node.
 fn service(sessions: u64, path: &str, asked_ms: u64) -> Service {
-    let ask = LockRequest::Acquire(Demand { share: 1, capacity: 3, until_ms: None, delay_ms: 0, asked_ms });
+    let request =
+        LockRequest::Acquire(Demand { share: 1, capacity: 3, until_ms: None, delay_ms: 0, asked_ms });
     let create = Create {
         path: path.to_owned(),
         data: vec![0; 5].into(),
@@ -29,8 +30,11 @@ fn service(sessions: u64, path: &str, asked_ms: u64) -> Service {
         sequential: false,
     };
     let opens = (0..sessions).map(|_| Entry::Tree(Command::Open { timeout_ms: 9, password: [0; 16] }));
-    let acquires =
-        (1..=sessions).map(|session| Entry::Lock { caller: caller(session), name: "pool".to_owned(), ask });
+    let acquires = (1..=sessions).map(|session| Entry::Lock {
+        caller: caller(session),
+        name: "pool".to_owned(),
+        request,
+    });
     let (mut service, entries) = (
         Service::default(),
         opens.chain(acquires).chain([write(Operations::One(Operation::Create(create)))]),
@@ -70,7 +74,7 @@ fn weights_count_every_text_and_all_data() {
             let entries = [
                 write(Operations::One(operation)),
                 Entry::Guarded { caller: caller(1), name: name(), token: Zxid(0), at_ms: 0, operations },
-                Entry::Lock { caller: caller(1), name: name(), ask: LockRequest::Cancel },
+                Entry::Lock { caller: caller(1), name: name(), request: LockRequest::Cancel },
                 Entry::Elapsed { name: name(), at_ms: 0 },
                 Entry::Tree(Command::Reap { path: name(), at_ms: 0 }),
             ];
@@ -156,12 +160,13 @@ fn holders_and_waiters_count_towards_the_size_of_a_page() {
     check(12, 0, &[], |_, draw, _| {
         let (mut service, waiters, bytes) =
             (Service::default(), draw.below(4) as u64, draw.around(256 << 10));
-        let ask =
+        let request =
             LockRequest::Acquire(Demand { share: 1, capacity: 3, until_ms: None, delay_ms: 0, asked_ms: 0 });
         let (names, before) = (bytes - 2 * (16 + 3 * 24 + 32 * waiters), Service::chunks(&service));
         for name in ["a".to_owned(), "b".repeat(names as usize - 1)] {
-            (0..3 + waiters)
-                .for_each(|id| _ = service.locks.ask(Zxid(1), SessionId(id), &name, &ask, &mut Vec::new()));
+            (0..3 + waiters).for_each(|id| {
+                _ = service.locks.ask(Zxid(1), SessionId(id), &name, &request, &mut Vec::new())
+            });
         }
         assert_eq!(Service::chunks(&service) - before, 1 + u32::from(bytes > 256 << 10));
         Ok(())

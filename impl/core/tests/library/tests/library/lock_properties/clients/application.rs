@@ -138,7 +138,7 @@ impl<'r> Application<'r> {
             if let Some(expected) = &expected {
                 same(
                     if matches!(expected, ClientRequest::Guarded { .. }) { FENCING } else { RESPONSES },
-                    &call.wish,
+                    &call.request,
                     expected,
                 )?;
             }
@@ -291,10 +291,10 @@ impl<'r> Application<'r> {
                 same(SETTINGS, (to, *hello), (servers[on.number as usize % servers.len()], expected))?;
             }
             Message::Closed(_) => self.on = None,
-            Message::Call(_, Call { xid, wish }) => match (wish, lock) {
+            Message::Call(_, Call { xid, request }) => match (request, lock) {
                 (ClientRequest::Ping, _) => self.ping = Some(*xid),
                 (
-                    ClientRequest::Lock { ask: LockRequest::Acquire(asked), .. },
+                    ClientRequest::Lock { request: LockRequest::Acquire(asked), .. },
                     Lock::Share { share, capacity, delay_ms, .. },
                 ) => {
                     same(

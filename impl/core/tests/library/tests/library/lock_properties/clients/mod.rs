@@ -205,10 +205,10 @@ impl<'r> Run<'r> {
             draw.among(model.locks.keys()),
         ) {
             (0 | 1, Some((&session, open)), _) => {
-                Entry::Tree(Command::Expire { session, reign: model.term, touches: open.touches, at_ms })
+                Entry::Tree(Command::Expire { session, term: model.term, touches: open.touches, at_ms })
             }
             (2, _, Some(name)) => Entry::Elapsed { name: name.clone(), at_ms },
-            _ => Entry::Tree(Command::Lead { reign: model.term + 1, leader: NodeId(draw.below(3) as u16) }),
+            _ => Entry::Tree(Command::Lead { term: model.term + 1, leader: NodeId(draw.below(3) as u16) }),
         };
         self.cluster.append(entry)
     }
