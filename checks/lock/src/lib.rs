@@ -24,7 +24,8 @@
 //! | `native` | replicated | `locks` in results: locks, read/write locks and semaphores that take one round trip; refines the model `native` |
 //! | `service` | replicated | the tree and the locks together: guarded writes, several locks, lock-delays, access lists, limits and rollbacks |
 //!
-//! The client of the native locks is tested in `impl/core/tests/library`, against a small server.
+//! `shared` checks the lock client beside those of Curator and Kazoo. The client of the native locks is tested
+//! in `impl/core/tests/library`, against a small server.
 //!
 //! `recipe/mapping.rs` and the modules `refine` map the production code to the models, and no other module uses both. The package in
 //! `checks/models` checks the models alone.
@@ -51,6 +52,7 @@ pub mod native;
 pub mod recipe;
 pub mod refine;
 pub mod service;
+mod shared;
 pub mod tree;
 
 pub use quorate_model_checks::lock::PROTOCOL;
@@ -66,9 +68,11 @@ pub fn register(registry: &mut Registry) {
     service::register(registry);
 }
 
-/// Registers only the checks of the shipped data tree. `checks/server` lists those of [`recipe`] among the node's.
+/// Registers only the checks of the shipped data tree, and of the names of the client's nodes. `checks/server` lists
+/// those of [`recipe`] among the node's.
 #[inline]
 pub fn register_shipped(registry: &mut Registry) {
     tree::register(registry);
     tree::register_drawn(registry);
+    shared::register(registry);
 }

@@ -36,6 +36,7 @@ const SHIPPED: &[Summary] = &[
     Summary::code("node", "watches", "the server's one-time and persistent watches").also_in("lock"),
     Summary::code("paxos", "server", "the runtime's replicated state machine; it refines `agreed`"),
     Summary::code("lock", "client", "the runtime's lock client; it refines `recipe`"),
+    Summary::code("lock", "shared-lock", "the lock client, beside those of Curator and Kazoo"),
     Summary::code("balance", "picks", "the proxy's choice of a host; it refines `choose`"),
     Summary::code("balance", "schedule", "the proxy's weighted round robin; it refines `round-robin`"),
     Summary::code("balance", "handles", "the balancer's publisher and pickers, under each policy"),

@@ -120,11 +120,11 @@ fn native_lock(scope: Scope<native::Native>) -> Search<native::Native> {
 
 #[inline]
 fn session_clock(scope: Scope<clock::Sessions>) -> Search<clock::Sessions> {
-    let clock::Sessions { servers, timeout, ticks, reigns, writes, .. } = scope.model;
+    let clock::Sessions { servers, timeout, ticks, terms, writes, .. } = scope.model;
     scoped(PROTOCOL, "clock", scope, "use quorate_model::lock::clock::{Sessions, planted::Defect::*};")
         .bound("servers", servers)
         .bound("timeout", timeout)
         .bound("ticks", ticks)
-        .bound("reigns", reigns)
+        .bound("terms", terms)
         .bound("writes", writes)
 }

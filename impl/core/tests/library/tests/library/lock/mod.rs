@@ -2,4 +2,3 @@
 
 mod native_lock;
 pub(crate) mod server;
-mod shared_lock;
