@@ -210,16 +210,18 @@ fn a_leader_that_yields_does_not_announce_its_open_proposals_as_chosen() {
     cluster.send(client, set("/", data(b"first")));
     cluster.run_until(|cluster| cluster.writes == 1);
 
-    // The second write arrives while the followers sync the no-op that tests them.
+    // These writes arrive while the followers sync the no-op that tests them. Fewer would wait to share a batch.
     cluster.run_until(|cluster| proposed(cluster) > chosen(cluster, leader));
     cluster.run(50);
-    cluster.send(client, set("/", data(b"second")));
+    for _ in 0..301 {
+        cluster.send(client, set("/", data(b"later")));
+    }
     cluster.run(10);
     let end = proposed(&cluster);
 
     cluster.run_until(|cluster| !cluster.leads(leader));
     cluster.run(20);
-    assert!(chosen(&cluster, leader) < end, "expected an open proposal at the hand-over");
+    assert!(chosen(&cluster, leader) < end, "expected an open proposal before slot {end} at the hand-over");
     for node in [follower, other] {
         assert!(chosen(&cluster, node) < end, "server {node} executes a slot that no quorum has synced");
     }
