@@ -183,12 +183,6 @@ const TOO_LARGE: &[&[Mechanism]] = &[
 
 const DEVIATIONS: u8 = 5;
 
-/// The bound with a slow disk. Each sync is one more point at which a run can deviate.
-const DEVIATIONS_WITH_SYNCS: u8 = 3;
-
-/// The only pair whose search stays complete with a slow disk.
-const COMPLETE_WITH_SYNCS: &str = "bare-loss-window-slow-disk";
-
 /// The searches that plain `cargo test` runs.
 const QUICK: [&str; 2] = ["bare-loss-snapshots", "bare-window-slow-disk"];
 
@@ -291,8 +285,9 @@ fn commits_from_every_state(claims: &mut Claims<Model>) {
 }
 
 fn is_too_large(mix: &[Mechanism]) -> bool {
-    let is_triple = mix.len() > 2 && name(mix) != COMPLETE_WITH_SYNCS;
-    is_triple || TOO_LARGE.iter().any(|large| large.iter().all(|mechanism| has(mix, *mechanism)))
+    // Endless election timers are what makes a triple too large.
+    let is_large_triple = mix.len() > 2 && mix.iter().any(|mechanism| mechanism.has_elections);
+    is_large_triple || TOO_LARGE.iter().any(|large| large.iter().all(|mechanism| has(mix, *mechanism)))
 }
 
 fn names(mix: &[Mechanism]) -> Vec<&'static str> {
@@ -320,8 +315,7 @@ fn search(mix: &[Mechanism]) -> Search<Model> {
     let name = name(mix);
     let says = format!("a bare quorum makes progress with {}", list(names(mix)));
     let search = livelocks::search_of(model(scope(name, mix), mix)).scope(name, &says);
-    let deviations = if has(mix, SLOW_DISK) { DEVIATIONS_WITH_SYNCS } else { DEVIATIONS };
-    let search = if is_too_large(mix) { search.deviations(deviations) } else { search };
+    let search = if is_too_large(mix) { search.deviations(DEVIATIONS) } else { search };
 
     if has(mix, RESTARTS) {
         search

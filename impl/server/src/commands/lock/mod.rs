@@ -98,9 +98,9 @@ fn report(arguments: &Arguments, error: &Error, elapsed: Duration) -> i32 {
         Error::AuthenticationRequired => {
             failed(": pass --user and --password-file with its --auth-scheme, or --cert-file")
         }
-        Error::Refused(QuotaExceeded) => {
-            failed("; the cluster may have reached its quota, and `quorated status` warns if its disks are full")
-        }
+        Error::Refused(QuotaExceeded) => failed(
+            "; the cluster may have reached its quota, and `quorated status` warns if its disks are full",
+        ),
         _ => failed(""),
     }
 }
