@@ -69,6 +69,7 @@ const MODELS: &[Summary] = &[
     Summary::model("paxos", "replication", "liveness of a command, while messages are lost"),
     Summary::model("paxos", "catch-up", "liveness of a follower, while the leader compacts its log"),
     Summary::model("lock", "recipe", "ZooKeeper's lock recipe, with fencing tokens").start_at("L01", "LK-S1"),
+    Summary::model("lock", "shared-lock", "the lock clients of Curator and Kazoo, without ours"),
     Summary::model("lock", "tree", "znodes, sessions and atomic writes of several znodes"),
     Summary::model("lock", "clock", "the expiry of one session across leader terms"),
     Summary::model("node", "timers", "the expiry of several sessions with unequal timeouts").also_in("lock"),
