@@ -47,7 +47,7 @@ pub(crate) const RACE: Plan = Plan {
 
 /// The same comparison for a search that keeps its dead messages, as it must if the local graph is too large.
 pub(crate) const UNREDUCED: Plan = Plan {
-    subjects: &["paxos-3-3-repeating", "paxos-3-3-once", "2pc-7-3-once", "abd-3-3-fifo"],
+    subjects: &["paxos-3-3-once", "2pc-7-3-once", "abd-3-3-fifo"],
     engines: &[("stateright", 1), ("quorate-unreduced", 1), ("stateright", 2), ("quorate-unreduced", 2)],
     ..RACE
 };
