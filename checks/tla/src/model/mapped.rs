@@ -1,6 +1,5 @@
 //! [`Mapped`]: a specification that takes the steps which a mapping names.
 
-use quorate::spec::hooks::Hooks;
 use crate::error::{Error, Result, or_stop};
 use crate::liveness::Liveness;
 use crate::program::{self, Program, Refusal, Unjudged};
@@ -9,6 +8,7 @@ use crate::state::{self, State};
 use crate::value::Sequence;
 use quick_cache::sync::Cache;
 use quorate::prelude::{Claims, Kind, Model, Spec};
+use quorate::spec::hooks::Hooks;
 use quorate::spec::temporal::Atoms;
 use std::fmt;
 use std::sync::Arc;

@@ -1,6 +1,5 @@
 //! [`Tla`]: a specification as a model, which is searched as TLC searches it.
 
-use quorate::spec::hooks::Hooks;
 use super::mapped::{Formula, Mapped};
 use super::transition::{Expansion, Step, Transition};
 use crate::compile::Resolver;
@@ -13,6 +12,7 @@ use crate::stack::on_large_stack;
 use crate::state::{self, Extras, Standing, State};
 use crate::value::{Sequence, Value};
 use quorate::prelude::{Claims, Fairness, Kind, Model, Spec};
+use quorate::spec::hooks::Hooks;
 use quorate::spec::temporal::Atoms;
 use quorate::spec::{Diagram, Remarks};
 use quorate::validate::Validator;
