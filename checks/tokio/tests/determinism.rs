@@ -85,7 +85,9 @@ fn liveness_and_a_monotone_network_are_refused_with_the_reason() {
             claims.eventually("speaks", "there is a notice", |_, world| !world.ghost().0.is_empty());
         })
     });
-    assert_panics(&["monotone", ".lossy"], || Scope { network: NetworkKind::Monotone, ..scope(1, idle()) });
+    assert_panics(&["monotone", ".lossy"], || {
+        Scope { network: NetworkKind::Monotone, ..scope(1, idle()) }.init_states()
+    });
 }
 
 #[test]

@@ -9,6 +9,7 @@ use crate::program::{Program, UNNAMED};
 use crate::state::{self, State};
 use crate::value::{Sequence, Value};
 use quorate::prelude::{Claims, Kind, Model, Spec};
+use quorate::spec::hooks::Hooks;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt;
 use std::sync::Arc;
@@ -116,6 +117,12 @@ impl Spec for Logged {
         state::add_claims(&self.program, claims);
     }
 
+    fn hooks(&self) -> &dyn Hooks<State, Move> {
+        self
+    }
+}
+
+impl Hooks<State, Move> for Logged {
     fn place(&self, _: &State, action: &Move) -> Option<String> {
         self.program.place_of(action.kind)
     }

@@ -67,7 +67,7 @@ fn equal_volumes_refuse_growth_and_serve_everything_else() {
     let paths = fill(&mut client, 9);
     assert_eq!(paths.len(), 59, "15/64 of the volume hold data");
     let refusal = rest(&cluster[0]).call("PUT", "kv/large", &"x".repeat(VALUE.len()));
-    assert!(refusal.status == 500 && refusal.body.contains("enlarge the disks"), "{}", refusal.body);
+    assert!(refusal.status == 500 && refusal.body.contains("warns of the disks"), "{}", refusal.body);
     wait_for_metric(&cluster[1], "quorate_problem{cause=\"disk_space\"}", 1);
     wait_for_list(&cluster[2], "low disk space");
 
