@@ -1,6 +1,6 @@
 //! Temporal formulas, for a model that is read from a language such as TLA+.
 //!
-//! A formula is made of numbered *atoms*, which [`Spec::atoms`](crate::Spec::atoms) evaluates on a step. An atom about
+//! A formula is made of numbered *atoms*, which the hook `atoms` evaluates on a step. An atom about
 //! one state reads the state before the step. Every state may also *stutter*, by a step to itself, and a formula must
 //! not depend on how often a run stutters before its next step.
 

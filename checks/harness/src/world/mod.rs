@@ -179,7 +179,7 @@ pub struct Scope<M: Checkable, G: Ghost<M> = ()> {
     /// The initial contents of a disk. A replica gets a new disk at its first start, and after each crash
     /// that destroys its disk.
     pub disk: Disk<M>,
-    /// Applies a write to a disk: [`Machine::persist`], unless a disk defect is planted.
+    /// Applies a write to a disk: [`Machine::persist`](quorate_machine::Machine::persist), unless a disk defect is planted.
     pub persist: fn(&mut M::Durable, &M::Write),
     /// Creates the initial ghost history. Different scopes of one machine can use this function to choose how
     /// much history is recorded.
@@ -212,10 +212,10 @@ pub struct Scope<M: Checkable, G: Ghost<M> = ()> {
     /// If set, every message and every log record is encoded and decoded with this codec.
     pub codec: Option<Arc<dyn Codec<M>>>,
     /// The label of a message in diagrams, usually its kind and its most relevant field. Defaults to
-    /// [`Machine::trace_label`].
+    /// [`Machine::trace_label`](quorate_machine::Machine::trace_label).
     pub call: Option<fn(&M::Message) -> String>,
     /// The label of a request in diagrams, worded to follow the phrase "is asked to". Defaults to
-    /// [`Machine::trace_label`].
+    /// [`Machine::trace_label`](quorate_machine::Machine::trace_label).
     pub ask: Option<fn(&M::Request) -> String>,
     /// A custom bound: its description and its predicate.
     pub bound: Option<(&'static str, BoundFn<M, G>)>,
