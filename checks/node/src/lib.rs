@@ -81,7 +81,8 @@ pub fn register_quick_faults(registry: &mut Registry) {
 /// The complete search of a scope.
 #[inline]
 pub fn search(checked: Checked) -> Search<Model> {
-    let (name, bounds) = (checked.model.name, checked.bounds());
+    let name = checked.model.name;
+    let bounds = checked.bounds();
     let search = Search::new(PROTOCOL, "cluster", checked.model, Form::serde().dotted(BALLOT));
     search.scope(name, checked.says).bound("scope", bounds)
 }

@@ -154,7 +154,8 @@ fn disks<'w>(model: &Model, world: &'w State) -> impl Iterator<Item = (NodeId, &
 
 /// The quorum is one of the configuration that decided the slot. A disk that was lost since then counts.
 fn is_on_a_quorum(model: &Model, world: &State) -> Result<(), String> {
-    let (history, config) = (world.ghost(), &model.config.server.nodes[0].log);
+    let history = world.ghost();
+    let config = &model.config.server.nodes[0].log;
     let first = disks(model, world).map(|(_, disk)| disk.kept.log().snapshot_upto().0).min().unwrap_or(0);
     for slot in (first..history.connections.acknowledged.0).map(Slot) {
         let holds = |(server, named): &(NodeId, u8)| {

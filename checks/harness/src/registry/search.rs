@@ -218,7 +218,8 @@ where
     /// check takes its scope from the world.
     #[track_caller]
     pub fn refinement(protocol: &str, name: &str, world: Scope<R::Machine, R::Ghost>, mapping: R) -> Self {
-        let (scope, bounds) = (world.name, world.to_string());
+        let scope = world.name;
+        let bounds = world.to_string();
         let form = Form::serde().beside_specification();
         Search::new(protocol, name, Refinement::new(world, OnWorld(mapping)), form)
             .kind("refinement")

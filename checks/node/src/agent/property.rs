@@ -177,7 +177,8 @@ fn is_stored_by_consent(model: &Model, world: &State) -> Result<(), String> {
     let Agents { first_writer: Some(server), is_requested, supporting, .. } = agents(world) else {
         return Ok(());
     };
-    let (known, peers) = (supporting.len(), usize::from(model.config.servers - 1));
+    let known = supporting.len();
+    let peers = usize::from(model.config.servers - 1);
     match is_requested {
         false => Err(format!("server {server} stores the catalog, but no client has asked for it")),
         true if known < peers => {

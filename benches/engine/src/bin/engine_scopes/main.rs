@@ -47,7 +47,8 @@ fn compare() {
         let [states, seconds, memory] = apart(name, "reduced");
         let [all_states, all_seconds, all_memory] = apart(name, "unreduced");
 
-        let (speed, size) = (all_seconds / seconds, memory / all_memory);
+        let speed = all_seconds / seconds;
+        let size = memory / all_memory;
         println!("| {name} | {states} | {all_states} | {seconds:.2} | {speed:.1} | {size:.2} |");
     }
 }

@@ -29,7 +29,8 @@ pub(super) fn panic<'m>(pass: &Pass, moves: &mut Moves<'_, 'm>) -> Option<Ended<
 
     // It is unknown which messages the panic needs, so the run keeps all echoes.
     let mut run = quietly(|| run(pass, moves, *link, true)).ok()??;
-    let (model, claims) = (moves.model, moves.claims);
+    let model = moves.model;
+    let claims = moves.claims;
     for _ in 0..2 {
         if let Some((during, message)) = first_panic(model, ByObject, claims, run.last()) {
             return Some(Ended::Panicked { message, run, during });

@@ -39,7 +39,8 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
 
     /// Whether a tick would keep the clocks within their drift.
     pub(super) fn is_within_drift(&self, world: &World<M, G>, target: Option<NodeId>) -> bool {
-        let (Some(clock), Some(id)) = (self.settings.clock, target) else { return true };
+        let Some(clock) = self.settings.clock else { return true };
+        let Some(id) = target else { return true };
         let own = world.node(id).inputs.ticks();
         world.nodes.iter().all(|other| own.saturating_sub(other.inputs.ticks()) < clock.drift)
     }

@@ -42,7 +42,8 @@ impl ClockEffect {
 impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Repeats the step at later readings, until some step has depended on the clock.
     pub(crate) fn watch_clock(&self, world: &World<M, G>, event: &Event<M>) {
-        let (Some(clock), Some(id)) = (self.settings.clock, event.node()) else { return };
+        let Some(clock) = self.settings.clock else { return };
+        let Some(id) = event.node() else { return };
         let Some(node) = world.nodes.get(usize::from(id.0)) else { return };
         let effect = &self.cache.clock_effect;
         if effect.is_seen.load(Relaxed) || world.is_starting() || !effect.is_new(fingerprint(&(node, event)))
