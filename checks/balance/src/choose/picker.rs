@@ -169,6 +169,10 @@ impl Spec for Calls {
 
     /// The refinement brings the claims of the model.
     fn claims(&self, _: &mut Claims<Self>) {}
+
+    fn step_files(&self) -> Vec<[&'static str; 2]> {
+        vec![["the code's steps", file!()]]
+    }
 }
 
 /// The mapping from the calls to the model `choose`.
