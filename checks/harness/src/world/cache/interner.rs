@@ -92,9 +92,13 @@ impl Interner {
     }
 
     /// Wraps `value`, or returns the allocation of an equal value.
+    ///
+    /// A random run interns only its messages. A monotone network offers them all at each step, and their numbers let a
+    /// node remember which ones it ignores.
     pub(crate) fn share<T: Eq + Hash + Any + Send + Sync>(&self, part: Part, value: T) -> Shared<T> {
         let mut new = Shared::wrap(value, self.is_digested);
-        if !self.is_active() {
+        let is_interned = if part == Part::Message { self.is_digested } else { self.is_active() };
+        if !is_interned {
             return new;
         }
 

@@ -167,6 +167,11 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let stage = node_step::perform(self, &self.cache.interner, id, copy, &step, writes, None);
         let is_idle = stage.is_idle(node);
 
+        // A random run takes only one of the deliveries with an effect, so it would not use their results.
+        if !is_idle && !self.cache.interner.is_active() {
+            return false;
+        }
+
         // A delivery with an effect is about to be taken, so its result goes into the step cache.
         let result = if is_idle {
             *spare = Some((id, stage.node));
