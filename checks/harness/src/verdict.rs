@@ -103,6 +103,9 @@ pub(crate) const PANIC: &str = "a panic";
 /// The `limit` of a check that a signal or `--time` has stopped. No tier accepts such a cut.
 pub(crate) const INTERRUPTED: &str = "interrupted";
 
+/// The limit of an undecided claim, if the search has stopped early on purpose.
+pub(crate) const STOPPED: &str = "stopped on purpose";
+
 /// A model that is read from files stops a check by a panic with this text, if those files have an error. The reader has
 /// written no Rust, so reports do not call that a panic.
 #[doc(hidden)]

@@ -7,7 +7,7 @@ use crate::escape::abridged;
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Expect, Judgement, PropertyResult};
 use crate::sorting::inserted;
-use crate::verdict::INTERRUPTED;
+use crate::verdict::{INTERRUPTED, STOPPED};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -101,9 +101,13 @@ fn first(reason: &str) -> &str {
     reason.lines().next().unwrap_or_default()
 }
 
-/// Why a result is undecided: a limit has cut its check, or its property was left out.
+/// Why a result is undecided: its property was left out, its search stopped at another finding, or a limit cut its check.
 fn undecided(limit: &str) -> String {
-    if limit.starts_with(NOT_EVALUATED) { format!("UNDECIDED, {limit}") } else { format!("CUT at {limit}") }
+    match limit {
+        STOPPED => "UNDECIDED, the search stopped at another result".to_owned(),
+        _ if limit.starts_with(NOT_EVALUATED) => format!("UNDECIDED, {limit}"),
+        _ => format!("CUT at {limit}"),
+    }
 }
 
 /// The verdict as text.

@@ -6,9 +6,8 @@
 use super::{Erased, Object, Search};
 use crate::engine::options::{Limits, Options, Stop};
 use crate::engine::report::{Ended, Finding, Report};
-use crate::engine::search::conclude::STOPPED;
 use crate::plural::plural;
-use crate::verdict::{INTERRUPTED, Run, Verdict};
+use crate::verdict::{INTERRUPTED, Run, STOPPED, Verdict};
 use stateright::Model;
 
 /// The claims of `whole` are only the liveness claims. Their findings come last.

@@ -11,7 +11,7 @@ use super::soundness::determinism::Impurity;
 use crate::guard::culprit;
 use crate::plural::plural;
 use crate::stated;
-use crate::verdict::{Run, Verdict};
+use crate::verdict::{Run, STOPPED, Verdict};
 use quorate_spec::{Claim, Kind, Remarks, Shape};
 use stateright::Model;
 use std::fmt;
@@ -251,7 +251,7 @@ impl<M: Model> Report<M> {
             }
             Ended::Panicked { .. } => "ended by a panic".to_owned(),
             Ended::Stopped if self.violations().is_some() => "stopped there".to_owned(),
-            Ended::Stopped => "stopped on purpose".to_owned(),
+            Ended::Stopped => STOPPED.to_owned(),
             Ended::Empty => "no initial state".to_owned(),
         };
 

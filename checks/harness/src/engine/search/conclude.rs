@@ -30,7 +30,7 @@ use crate::expansion::Expansion;
 use crate::graph_limit::{ABANDONED, GraphLimit, POSTPONED, STAGES};
 use crate::guard::culprit;
 use crate::unreduced::Unreduced;
-use crate::verdict::{PANIC, Run, Verdict};
+use crate::verdict::{PANIC, Run, STOPPED, Verdict};
 use quorate_spec::{Claim, Remarks, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -39,9 +39,6 @@ use std::time::Instant;
 /// The maximum number of attempts at a search. A search restarts whenever the model reports that its reduction
 /// was unsound.
 pub(crate) const MAX_SEARCHES: usize = 20;
-
-/// The limit of an undecided claim, if the search has stopped early on purpose.
-pub(crate) const STOPPED: &str = "stopped on purpose";
 
 /// How a world begins the name of its one reduction that adds runs. It preserves cycles.
 pub(crate) const MERGED: &str = "equal messages in flight merged";

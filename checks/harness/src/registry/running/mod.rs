@@ -19,7 +19,7 @@ use crate::caveats::{ALSO_ASSUMES, NOT_EVALUATED};
 use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, assumptions};
 use crate::guard::{caught, quietly};
 use crate::trace::{CheckInfo, NO_PANIC, explain_growth};
-use crate::verdict::{INTERRUPTED, PANIC, Run, Verdict};
+use crate::verdict::{INTERRUPTED, PANIC, Run, STOPPED, Verdict};
 use quorate_spec::{Claims, Fairness, Kind, Spec};
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -362,7 +362,7 @@ impl Running<'_> {
             _ if !audit.is_clean() => Conclusion::Violated,
             Ended::Complete => Conclusion::Complete,
             Ended::Bounded { limit, frontier } => cut(limit, *frontier),
-            Ended::Stopped => cut("stopped on purpose", 0),
+            Ended::Stopped => cut(STOPPED, 0),
             Ended::Panicked { .. } => cut(PANIC, 0),
             Ended::Empty => Conclusion::Vacuous,
         };
