@@ -1,4 +1,4 @@
-//! Load balancing: which host serves the next request, and which hosts are up.
+//! Load balancing: which host serves the next request, and which hosts are up. Begin with [`choose`], the main model.
 //!
 //! | model | content | what it shows |
 //! |---|---|---|

@@ -1,4 +1,4 @@
-//! Locks and coordination, in the style of ZooKeeper.
+//! Locks and coordination, in the style of ZooKeeper. Begin with [`recipe`], the main model.
 //!
 //! | model | content | what it shows |
 //! |---|---|---|

@@ -1,6 +1,6 @@
 //! Consensus: models of Paxos, from a broken tutorial version to a replicated log.
 //!
-//! Read in this order:
+//! The main model is [`log`]. To see how it comes about, read in this order:
 //!
 //! | model | content | what it shows |
 //! |---|---|---|

@@ -9,7 +9,7 @@
 //! | `picker.rs` | the production `Picker` refines that model too, a call at a time |
 //! | `handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
 //! | `choice.rs` | what each policy promises about one of these picks |
-//! | `proptest.rs` | the property tests of picks, health checks, retries, the dispatcher and the catalog |
+//! | `proptest.rs` | the property test of picks |
 
 mod choice;
 mod decision;

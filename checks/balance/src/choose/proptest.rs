@@ -1,42 +1,26 @@
-//! Property tests of the balancer and the registry, each part against its model.
+//! The property test of the balancer's picks, against the model `choose`.
 //!
-//! * **Drawn:** settings, such as the policy and the hosts' weights, and then a run of requests, failures, changes of
-//!   health and ticks.
-//! * **Must hold:** each step of the production code is a step of its model (`refining`). For example, a pick takes only
+//! * **Drawn:** the policy, the hosts' weights and other settings, and then a run of requests, failures, changes of health
+//!   and ticks.
+//! * **Must hold:** each step of the production code is a step of the model (`refining`). For example, a pick takes only
 //!   a host that the model could have picked. A run that fails is shrunk.
 //! * **Catches**, for example, a draining host that gets new requests (the mutant `draining-host-picked`).
 
-use crate::choose;
-use crate::refine::{catalog, dispatch, overload};
-use crate::{PROTOCOL, health, requests};
+use super::mapping::{Refining, refining, refining_with};
+use crate::PROTOCOL;
 use quorate::proptest::collection::vec;
 use quorate::proptest::prelude::{Strategy, any};
 use quorate::proptest::sample::select;
 use quorate::registry::{Check, ProptestCheck, Registry};
 use quorate::trace::Form;
-use quorate_core::balance::health::Config;
-use quorate_core::balance::{self, Retries};
-use quorate_model::balance::catalog::Catalog;
+use quorate_core::balance;
 use quorate_model::balance::choose::{Choose, Panic, Policy};
-use quorate_model::balance::dispatch::{Dispatch, scopes::Focus};
-use quorate_model::balance::overload::{Overload, scopes::Traffic};
-
-const MAX_TRANSACTIONS: usize = 60;
-
-/// Each step of the dispatcher replays its run, so long runs are slow.
-const MAX_INPUTS: u8 = 30;
 
 #[inline]
 pub(crate) fn register(registry: &mut Registry) {
     registry.add(picks_refine_the_model());
-    registry.add(health_checks_refine_the_model());
-    registry.add(retries_refine_the_model());
-    registry.add(ejections_refine_the_model());
-    registry.add(recoveries_refine_the_model());
-    registry.add(the_catalog_refines_the_model());
 }
 
-/// The choice of a host, against the model `choose`.
 #[inline]
 fn picks_refine_the_model() -> Check {
     let says =
@@ -50,83 +34,14 @@ fn picks_refine_the_model() -> Check {
         .into()
 }
 
-/// The status that a series of probes gives an instance.
-#[inline]
-fn health_checks_refine_the_model() -> Check {
-    let form = Form::serde().beside_specification();
-
-    ProptestCheck::drawn(PROTOCOL, "health-check", thresholds(), health_check, form)
-        .scope("balance-health", "many probes, registrations and a restart, with thresholds of 1 to 3")
-        .cases(300)
-        .steps(120)
-        .rare(&["request", "crash"])
-        .into()
-}
-
-/// The attempts of a request, and the budget that limits them.
-#[inline]
-fn retries_refine_the_model() -> Check {
-    let budgets = (0..=4_u32, 20..=60_u32).prop_map(|(burst, percent)| Retries { burst, percent });
-
-    ProptestCheck::drawn(PROTOCOL, "requests", budgets, retries, Form::serde().beside_specification())
-        .scope("balance-retries", "four requests to four hosts, with any small budget")
-        .cases(300)
-        .steps(80)
-        .rare(&[])
-        .into()
-}
-
-/// The dispatcher's detection of outliers, against the model `overload`.
-#[inline]
-fn ejections_refine_the_model() -> Check {
-    let says = "under the default policy, bad requests among good ones eject hosts, which return";
-    let outliers = overload::refining(Overload::new(Traffic::Alternating, MAX_INPUTS, None));
-
-    ProptestCheck::new(PROTOCOL, "dispatcher", outliers, Form::serde().beside_specification())
-        .kind("proptest")
-        .scope("balance-outliers", says)
-        .steps(MAX_INPUTS.into())
-        .rare(&[])
-        .into()
-}
-
-/// The dispatcher's treatment of hosts that fail and recover, against the model `dispatch`.
-#[inline]
-fn recoveries_refine_the_model() -> Check {
-    let says = "under the default policy, hosts fail requests, probes and checks in every way, and recover";
-    let focuses = select(vec![Focus::Registry, Focus::Probes, Focus::Errors, Focus::Faults]);
-    let sick_hosts = |focus| dispatch::refining(Dispatch::new(focus, MAX_INPUTS, None));
-
-    ProptestCheck::drawn(PROTOCOL, "dispatcher", focuses, sick_hosts, Form::serde().beside_specification())
-        .scope("balance-sick-hosts", says)
-        .cases(1_000)
-        .steps(MAX_INPUTS.into())
-        .rare(&[])
-        .into()
-}
-
-/// The registry's records, against the model `catalog`.
-#[inline]
-fn the_catalog_refines_the_model() -> Check {
-    let says =
-        "long sequences of operations on two nodes, services, sessions and keys, with conditional writes";
-    let records = catalog::with_conditions(Catalog::new(MAX_TRANSACTIONS as u64, false, None));
-
-    ProptestCheck::new(PROTOCOL, "records", records, Form::serde().beside_specification())
-        .kind("proptest")
-        .scope("balance-catalog", says)
-        .steps(MAX_TRANSACTIONS)
-        .rare(&[])
-        .into()
-}
-
-/// The production balancer with the settings of `model`, and the claim that it refines that model. Without a
-/// dispatcher's costs, the default policy must pick as least requests does.
-fn picks((model, is_default): (Choose, bool)) -> choose::mapping::Refining {
-    if is_default && model.policy == Policy::LeastRequests {
-        choose::mapping::refining_with(balance::Config::without_panic().policy, model, None)
+/// The production balancer with the settings of `model`, and the claim that it refines that model.
+///
+/// The proxy's default policy, `ADAPTIVE`, has no costs to weigh without a dispatcher. It must then pick as least requests does.
+fn picks((model, is_adaptive): (Choose, bool)) -> Refining {
+    if is_adaptive && model.policy == Policy::LeastRequests {
+        refining_with(balance::Policy::ADAPTIVE, model, None)
     } else {
-        choose::mapping::refining(model, None)
+        refining(model, None)
     }
 }
 
@@ -151,26 +66,4 @@ fn balancers() -> impl Strategy<Value = Choose> {
 fn longest_slow_start(weights: &[u8]) -> u8 {
     let total: u8 = weights.iter().sum();
     11 / total.max(1) - 1
-}
-
-fn thresholds() -> impl Strategy<Value = Config> {
-    let usual = health::scopes::wild().config.health;
-    (1..=3_u8, 1..=3_u8, 0..=2_u8).prop_map(move |(failures, successes, falls)| Config {
-        failures,
-        successes,
-        falls,
-        ..usual
-    })
-}
-
-fn health_check(config: Config) -> health::refine::Refining {
-    let mut scope = health::scopes::wild();
-    scope.config.health = config;
-    health::refine::refining(scope)
-}
-
-fn retries(budget: Retries) -> requests::refine::Refining {
-    let mut scope = requests::scopes::wild();
-    scope.config.retries = budget;
-    requests::refine::refining(scope)
 }

@@ -2,7 +2,8 @@
 //!
 //! Each attempt to take the lock is a client of its own in the model, and begins when its znode is created. The
 //! abstraction takes the model's log from the executed tree, and each client's phase, token and predecessor from what
-//! the production client says and sends.
+//! the production client says and sends. The model's form for such an open set of clients is `OpenRecipe`, in
+//! `model/src/lock/recipe/open.rs`. It adds the actions `Join`, `Withdraw` and `Find` to those of `step.rs`.
 //!
 //! | observation | actions |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! The refinement mappings from production code to the models.
+//! The further refinement mappings of the lock service. The main one, to the model `recipe`, is `recipe/mapping.rs`.
 //!
 //! | file | what refines what |
 //! |---|---|

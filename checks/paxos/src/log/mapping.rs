@@ -15,7 +15,7 @@
 //! | a promise becomes durable | `Promise`; if it is the candidate's own, `Prepare` first |
 //! | an acceptance becomes durable | `Accept`, slot by slot |
 //! | the first `Accept` message of a ballot for a slot, or the leader's own vote | `Propose` |
-//! | a notice that slots are chosen | `Learn`, slot by slot; in scopes with execution see `log/execution.rs` |
+//! | a notice that slots are chosen | `Learn`, slot by slot; in scopes with execution see `mapping/execution.rs` |
 //!
 //! The message `Accept` is phase 2a, the model's `Propose`. The model's action `Accept` is phase 2b, a vote.
 //!

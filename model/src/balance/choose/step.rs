@@ -2,7 +2,8 @@
 //!
 //! A pick takes several steps, so that other picks and changes of health can come between them. It draws candidates
 //! from a snapshot (`Look`), reads their loads (`Read`), chooses one (`Decide`), and counts itself as in flight
-//! (`Count`).
+//! (`Count`). The first candidate wins, unless a rival has a lower load per weight. If that lead is small, a further
+//! `Read` stands for the random draw that lets the first win anyway. `step/compare.rs` has those two steps.
 //!
 //! A `Defect` is a deliberate mistake, which a search must find. `self.require(condition, defect)` is a guard that the
 //! defect waives. Without a defect, `self.has(..)` is false, and the calls named `plant…` do nothing. `mod.rs` explains
@@ -106,6 +107,7 @@ impl Choose {
             });
         }
 
+        // A defect that waives the second guard adds a step only where the two snapshots differ.
         require(!state.is_announced || state.previous != state.newest)?;
         self.require(!state.is_announced, Defect::UsesReplacedSnapshot)?;
         Some(&state.previous)
@@ -170,11 +172,12 @@ impl Choose {
 
         // A client that gives up counts against the host, but a cancellation says nothing about it. The count
         // is capped at the ejection threshold.
+        let threshold = self.failures;
         let failures = &mut next.failures[host.index()];
         match action {
             Action::Finish { .. } => *failures = 0,
             Action::Cancel { .. } => {}
-            _ => *failures = (*failures + 1).min(self.failures),
+            _ => *failures = (*failures + 1).min(threshold),
         }
         Some(())
     }

@@ -119,22 +119,29 @@ impl Log {
             return is_safe;
         }
 
-        // An acceptor that has compacted the slot reports nothing about it. That must not be read as "no vote".
-        let has_slot = |acceptor| slot >= state.reports_from(acceptor, ballot);
-        let counts = |acceptor| has_slot(acceptor) || self.has(Defect::CompactedMeansNoVote);
-        let report = |acceptor| if has_slot(acceptor) { state.report(acceptor, slot, ballot) } else { None };
-
-        // Whether enough acceptors for a quorum have promised `ballot` and report no vote above `highest`.
-        let quorum_up_to = |highest: Option<Ballot>| {
-            let reported = |acceptor| report(acceptor).map(|(ballot, _)| ballot);
-            let fits = |acceptor: &Acceptor| counts(*acceptor) && reported(*acceptor) <= highest;
-            state.promisers(ballot).filter(fits).count() >= self.phase1 as usize
+        let votes = self.reported_votes(state, ballot, slot);
+        // `None` is below every ballot, so it asks for a quorum that reports no vote at all.
+        let has_quorum_up_to = |highest: Option<Ballot>| {
+            let not_higher = votes.iter().filter(|vote| vote.map(|(voted_at, _)| voted_at) <= highest);
+            not_higher.count() >= self.phase1 as usize
         };
 
-        let mut reports = state.promisers(ballot).filter_map(report);
-        let is_adopted = |(highest, reported)| reported == value && quorum_up_to(Some(highest));
-        // `None` is below every ballot, so it asks for a quorum that reports no vote at all.
-        (state.may_introduce(value) && quorum_up_to(None)) || reports.any(is_adopted)
+        let is_free = state.may_introduce(value) && has_quorum_up_to(None);
+        is_free || votes.iter().flatten().any(|(at, voted)| *voted == value && has_quorum_up_to(Some(*at)))
+    }
+
+    /// What each acceptor that has promised `ballot` reports about `slot`: its last vote there, if it has one.
+    fn reported_votes(&self, state: &State, ballot: Ballot, slot: Slot) -> Vec<Option<(Ballot, Value)>> {
+        let mut votes = Vec::new();
+        for acceptor in state.promisers(ballot) {
+            // An acceptor that has compacted the slot reports nothing about it. That must not be read as "no vote".
+            if slot >= state.reports_from(acceptor, ballot) {
+                votes.push(state.report(acceptor, slot, ballot));
+            } else if self.has(Defect::CompactedMeansNoVote) {
+                votes.push(None);
+            }
+        }
+        votes
     }
 
     /// A client submits a new command.
