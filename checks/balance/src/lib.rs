@@ -54,7 +54,6 @@ pub mod choose;
 pub mod fleets;
 pub mod health;
 pub mod outages;
-mod property_tests;
 pub mod refine;
 pub mod requests;
 mod sickness;
@@ -87,6 +86,6 @@ pub fn register_shipped(registry: &mut Registry) {
     health::register(registry);
     requests::register(registry);
     choose::proptest::register(registry);
-    property_tests::register(registry);
+    refine::proptest::register(registry);
     sickness::register(registry);
 }

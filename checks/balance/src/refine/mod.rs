@@ -6,9 +6,11 @@
 //! | `catalog.rs` | the catalog (`records` in results) refines the model `catalog` |
 //! | `dispatch.rs` | the dispatcher refines the model `dispatch` |
 //! | `overload.rs` | the dispatcher refines the model `overload` |
+//! | `proptest.rs` | the property tests of the health checks, the retries, the dispatcher and the catalog |
 //! | `schedule/claim.rs` | the schedule of smooth round robin refines the model `schedule` |
 
 pub(crate) mod catalog;
 pub(crate) mod dispatch;
 pub(crate) mod overload;
+pub(crate) mod proptest;
 pub mod schedule;

@@ -3,7 +3,7 @@
 //! They draw settings and a run of inputs, and each step of the production code must be a step of its model. The property
 //! test of picks is in `choose/proptest.rs`.
 
-use crate::refine::{catalog, dispatch, overload};
+use super::{catalog, dispatch, overload};
 use crate::{PROTOCOL, health, requests};
 use quorate::proptest::prelude::Strategy;
 use quorate::proptest::sample::select;
