@@ -5,6 +5,12 @@
 //! counts the idle threads.
 //!
 //! `std` instantiates its thread code for each closure type. Boxing the closures gives one instance for all models.
+//!
+//! If the code behaves alike on every thread, the verdicts and the counterexamples do not depend on the number of
+//! threads. Neither do the states on which a search tests `Hash` and determinism. To ensure that, a search uses one
+//! thread for its first 10,000 steps, and for a level in which it expects to reach a limit on states. These tests are
+//! samples: if a `Hash` merges two states outside the sample, the threads decide which of them is searched. In a search
+//! that stops at a violation or a panic, other threads may also report a faulty `Hash` in the rest of that level.
 
 use std::{
     panic::resume_unwind,

@@ -43,6 +43,11 @@
 //! | `search.rs`, `visited.rs`, `paths.rs` | the levels of a search; a shard of its fingerprints; its frontier |
 //!
 //! To test this crate, run `cargo test --workspace --test distributed` in the repository.
+//!
+//! # Results
+//!
+//! A distributed search gives the same verdicts as a single process. Its state counts may be higher, because it skips
+//! no covered states, and keeps dead messages on lossy and FIFO networks. Random runs are split by seed.
 
 mod coordinator;
 mod handshake;

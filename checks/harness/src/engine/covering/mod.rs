@@ -38,6 +38,18 @@
 //! also finds a shallow violation in an infinite scope. After a violation or a cut of the greedy pass, it goes on alone.
 //!
 //! Both run on one thread, and count work in steps, so no result depends on a clock or on the number of threads.
+//!
+//! # When it begins
+//!
+//! A search begins breadth first. After about 100,000 steps, or when a limit on states or memory cuts it, it starts
+//! again and skips covered states. It does so after about 20,000 steps if it has postponed the graph that finds dead
+//! messages, because that graph is large.
+//!
+//! The verdict then says `states skipped that one with more messages covers`. The run that reaches a `sometimes` claim
+//! need not be a shortest one, unless the check expects a length with `.reached(id, steps)`.
+//!
+//! If a limit on states or memory cuts this search too, it is repeated and drops dead messages instead, where the scope
+//! allows that. Dropping them can merge states of which neither covers the other.
 
 mod bits;
 mod moves;

@@ -3,6 +3,16 @@
 //! The *default step* of a state is the first in the default order that leads to another state. Faults and all later
 //! steps are *deviations*. A boxed state carries the number of deviations that led to it, and that number is part of its
 //! identity. So a state that is reached again with fewer deviations is expanded again.
+//!
+//! # The default order of a world
+//!
+//! * First come disk syncs.
+//! * Then deliveries: datagrams, sorted by receiver, sender and value, and then the messages on connections, including
+//!   the close of an intact connection.
+//! * Then notices that a connection was cut, requests, restarts, and the healing of the network.
+//! * Last come timers, and then clock ticks.
+//!
+//! Within each group, lower node ids come first. A random choice (`effects.choose`) defaults to its lowest value.
 
 use super::boxed::{Action, State};
 use crate::engine::report::{Ended, Report};

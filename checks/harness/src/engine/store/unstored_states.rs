@@ -10,6 +10,9 @@
 //!
 //! * A *level* is the set of states at one distance from the initial states.
 //! * A state's *link* packs its parent and the index of the action taken there into one number.
+//!
+//! Memory counts as scarce once the process uses a quarter of its limit. Rebuilding costs two to four extra transitions
+//! for each state.
 
 use stateright::Model;
 
