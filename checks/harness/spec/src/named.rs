@@ -1,4 +1,12 @@
 //! Claims with computed ids, whose predicates may capture variables.
+//!
+//! # Ids
+//!
+//! Each claim of a scope or a model needs an id of its own, or the check panics with "two claims have the id …". A
+//! scope may share an id with the model that it follows. If the model's claim is an `always` or a `sometimes`, both are
+//! evaluated, and the result shows the scope's as `id#2`. If it is an `at_end` or a liveness claim, the scope's
+//! replaces it, and the result says so. A stateright property whose name is taken also gets a number, unless it repeats
+//! a claim of the same form.
 
 use crate::claim::{Claims, Liveness, Shape, Trigger};
 use crate::closure::{Closure, ClosureAnswer};

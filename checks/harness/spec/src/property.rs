@@ -17,6 +17,10 @@
 //! ```
 //!
 //! Nothing is formatted unless the property is violated.
+//!
+//! These functions print their keys, values and holders, so all of those need `Display`. The keys of `agreement`, and
+//! the values of `uniqueness` and `monotonicity`, also need `Ord`. If a value has only `Debug`, pass
+//! `format!("{value:?}")` to `agreement` or `uniqueness`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;

@@ -14,6 +14,12 @@
 //! | `formula.rs`, `tableau.rs`, `product.rs` | turn a temporal formula and the graph into another graph, with constraints |
 //! | `verdict.rs` | decides each claim, and replays its lasso in the model |
 //! | `run.rs`, `word.rs` | judge a single run without the graph; traces, exported tests and random runs use this too |
+//!
+//! For a TLA+ formula, each step also records which of the formula's predicates and actions are true of it. The same
+//! search for components then runs on the product of the graph with an automaton for the formula's negation.
+//!
+//! The algorithm is tested against a brute-force evaluation on 10,000 random graphs. It also reproduces the published
+//! verdicts for EWD840, the simple allocator and the dining philosophers.
 
 mod components;
 mod constraints;

@@ -6,6 +6,9 @@
 //!
 //! A timer misses its turn if a more frequent one has restarted it since its last turn, directly or through messages. So a
 //! heartbeat holds off an election timer here, as it does in a real cluster.
+//!
+//! This is only one schedule, and the result says so. A livelock that needs other timing, such as a heartbeat at every
+//! third tick, goes unseen.
 
 use crate::caveats::NOTE;
 use crate::plural::plural;

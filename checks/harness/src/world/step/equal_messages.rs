@@ -9,6 +9,9 @@
 //!
 //! A *retry* is the firing of an *endless* timer, one without a budget. The copies beyond the threshold are *merged*, and
 //! form a *pile*. An event that takes one names the *remainder* that it leaves: `Nothing`, or `More` copies.
+//!
+//! The result of such a search says `equal messages in flight merged`. After four attempts without a real
+//! counterexample, the search gives up, and the liveness claim is only bounded.
 
 use crate::guard::quietly;
 use crate::unreduced::Unreduced;
