@@ -2,6 +2,9 @@
 //!
 //! Every run with atomic writes is also a run of the slow disk, with a sync after each write. There are far fewer of
 //! them, so a search of those may reach a violation that a cut has hidden.
+//!
+//! That search runs on one thread and within the same limits. It can add a counterexample, but never makes the check
+//! pass.
 
 use crate::atomic_writes::{AtomicWrites, SYNC};
 use crate::engine::{Ended, Options, Report};

@@ -1,5 +1,9 @@
 //! A check that makes seeded random runs, for scopes that are too large to search. A run that violates a claim
 //! is shortened, and saved as a replayable trace that records its seed.
+//!
+//! The seed of a violation is printed at once, before the run is shortened. Only a search finds a loop, so the result
+//! still lists a liveness claim that was judged where runs end. A run whose seed has drawn rare kinds of step need not
+//! end, since it may only have put off the steps that end it.
 
 mod counts;
 mod runs;

@@ -1,4 +1,10 @@
 //! The filter that says which node may get a request now.
+//!
+//! Searches, random runs, property tests, replays and the explorer follow the filter. A timed run follows its plan
+//! instead. With symmetry, the filter must treat interchangeable nodes alike, or the check fails.
+//!
+//! Prefer `.clients` to a script, which fixes the order. In `[Ask, Ask, Release, Release]` nobody asks after a release,
+//! so a server passes that drops a request which has overtaken its sender's release.
 
 use crate::world::{Checkable, Ghost, Scope, World};
 use quorate_machine::NodeId;

@@ -8,6 +8,8 @@
 //! * The starts are *shown* if runs also begin before them. Each is then a `Restart` event of an *unstarted* node.
 //! * In an *after-start* scope, the starts only prepare the initial state, and no node counts as acting.
 //! * In an *extended* world, a machine may ask for choices, which the search answers in every way.
+//!
+//! If more than five nodes are acting, a search tries only the rotations of one order.
 
 use super::node_step;
 use crate::guard::quietly;

@@ -2,6 +2,9 @@
 //!
 //! A step is *unsynced* if it has changed the node, and a write of that step or an earlier one is not durable yet. Without a
 //! bound on those steps, code that writes at each redelivery of a message would have infinitely many states.
+//!
+//! When a fourth step would be unsynced, that step ends with the sync of the oldest. An input that leaves the node
+//! unchanged does not count.
 
 use std::hash::{Hash, Hasher};
 
