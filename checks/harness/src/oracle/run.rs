@@ -1,4 +1,8 @@
 //! Records what the code does in one run.
+//!
+//! An `Input::Start` is a node's first start if nothing was reported of that node before. As in a search, the model
+//! must allow what `map_input` names for it, while an action for `Observation::Restarted` is skipped if the model
+//! refuses it.
 
 use super::ends::Ends;
 use super::judge::{Entry, Log, Timing, judge};
