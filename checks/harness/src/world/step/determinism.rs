@@ -4,6 +4,9 @@
 //! such code in many steps, and a small one in few. So the steps share one budget of repeats.
 //!
 //! A *local step* is one node's handling of one input. A machine is *impure* if the result depends on anything else.
+//!
+//! A complete search spreads 4,000 extra executions over its first 1,000 distinct steps. `.repeats(40_000)` on the
+//! scope multiplies both numbers by ten.
 
 use super::node_step;
 use super::wall_clock::TimestampFinder;
