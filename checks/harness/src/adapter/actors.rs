@@ -1,4 +1,12 @@
 //! The kinds, faults and diagrams of stateright's actor models.
+//!
+//! Two rules of stateright's actor models matter for liveness. First, a message stays in flight while its receiver is
+//! down. On an unordered network, it also stays in flight while its receiver ignores it. The message arrives later, so
+//! a sender that never retries still passes, unless you set `LossyNetwork::Yes`.
+//!
+//! Second, `max_crashes` limits how many actors are down at once, not how often they crash. An actor that keeps
+//! crashing violates most `eventually` properties. To exclude such runs, keep a capped count of restarts in the actor's
+//! storage, and make the property's condition true once the count reaches the cap.
 
 use super::{Adapter, text};
 use crate::engine::fingerprint;

@@ -32,6 +32,12 @@
 //! | `actors.rs` | the kinds, faults and diagrams of an actor model |
 //! | `text.rs` | names and labels, taken from `Debug` output |
 //! | `run.rs` | the adapter as a check, a test and a program |
+//!
+//! # Comparing state counts with stateright
+//!
+//! The two checkers stop at different points after a violation. Compare their state counts only if at least one
+//! `always` property holds, which makes both search all states. With symmetry, the counts are equal only if all
+//! permutations of a state have the same representative.
 
 mod actors;
 mod run;
