@@ -8,6 +8,18 @@
 //! let lines = quorate::logs::capture(&mut || tracing::info!("a ticket is issued"));
 //! assert_eq!(lines.len(), 1);
 //! ```
+//!
+//! # What a step shows
+//!
+//! A search records no lines: the steps of a counterexample are repeated to find them.
+//!
+//! * Timed runs have no callers.
+//! * A machine that embeds another should forward its effects with `Effects::push`, which keeps the inner line. Under a
+//!   `Wrapper`, the list has only the effects that the layer lets through.
+//! * An effect that waits behind a barrier is listed at the step that made it, and not at the sync that releases it.
+//! * Crates outside the workspace contribute only events of the level `INFO` and above.
+//! * During a check, the user's own subscriber gets no events from the checked code.
+//! * An `Oracle` does not rerun the code, so its steps have no logs.
 
 mod callers;
 mod collector;

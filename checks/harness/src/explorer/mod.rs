@@ -13,6 +13,13 @@
 //! use quorate::prelude::*;
 //! use quorate::{explorer, trace::{CheckInfo, Recorder}};
 //!
+//!
+//! The `Host` of a request must be `localhost`, `127.0.0.1` or `[::1]`. The server serves only those Rust and TLA+
+//! files of the workspace that a check or a trace refers to. Outside a workspace, it serves such TLA+ files from below
+//! the current folder.
+//!
+//! The page contacts no other server, and never interprets a trace's text as HTML. Control characters and bidirectional
+//! overrides appear as escapes such as `\u{1b}`.
 #![doc = include_str!("../../snippets/count.rs")]
 //!
 //! let steps: Vec<(u8, u8)> = (1..=7).map(|number| (1, number)).collect(); // each action, with the state after it

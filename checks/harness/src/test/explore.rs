@@ -1,4 +1,6 @@
 //! `QUORATE_EXPLORE`: a test program serves the explorer with its models.
+//!
+//! If the default port is taken, the program prints another one.
 
 use super::{Written, folder, profile_folder};
 use crate::explorer::{Server, Start};

@@ -1,5 +1,8 @@
 //! Copies the source around each step, effect, log line, panic and planted defect into a trace, so that an exported page
 //! can show it.
+//!
+//! An excerpt has up to 40 lines before each place, and five after it, or up to 40 if it begins a function or an
+//! `impl`.
 
 use super::format::{DEFECT, EFFECTS, EXCERPTS, LOGS, PANIC, PLACE, Trace};
 use crate::source;

@@ -1,4 +1,7 @@
 //! Lists the steps of a run for a terminal. Failing tests and `replay` both print this listing.
+//!
+//! Control characters appear as escapes, a text of more than 1,000 characters loses its middle, and a timed run lists
+//! its last 40 steps.
 
 use super::diff::{Change, step_changes};
 use super::format::{EFFECTS, Harness, LOGS, PANIC, Step, Trace};

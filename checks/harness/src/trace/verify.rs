@@ -1,4 +1,7 @@
 //! Verifies a trace: replays it in the model and compares all of its contents.
+//!
+//! The explorer's badge "replayed" adds "but described differently" if the states and the violation agree, and the
+//! labels or the messages do not.
 
 use super::diff::changes;
 use super::form::{Form, model_hash, text_or_panic, variables_of_text};

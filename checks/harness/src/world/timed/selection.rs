@@ -1,4 +1,7 @@
 //! Selects the frames that the trace of a long run keeps. A first run of the plan weighs each frame.
+//!
+//! The trace keeps up to 10,000 steps. It first omits idle steps, which only send messages, and then those furthest
+//! from a fault and from the end, and says where.
 
 use std::time::Duration;
 
