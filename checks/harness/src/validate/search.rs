@@ -4,6 +4,10 @@
 //! concurrent events each give a candidate several successors. The search always extends the candidate that explains
 //! most events, so it accepts a correct run without trying every order. It rejects only when no candidate is
 //! left. If the orders are too many, it gives up early at an event to which they appear to make no difference.
+//!
+//! The search stops early, as unknown, if thousands of orders of concurrent events fail at one event, and the budget
+//! may not cover the rest. The event must fail alike when each process in turn runs as early as it can. It may still
+//! fit another order, so setting a `budget` turns this shortcut off. A TLA+ specification has no such shortcut.
 
 use super::arguments::Arguments;
 use super::independence::Independence;
