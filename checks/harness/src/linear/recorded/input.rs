@@ -1,4 +1,6 @@
 //! Reads the text of a history from a file, a pipe or a folder of Jepsen's store.
+//!
+//! The text may be UTF-8, or UTF-16 with a byte order mark.
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};

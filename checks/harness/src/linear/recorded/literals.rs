@@ -1,4 +1,7 @@
 //! Rewrites the EDN literals that Clojure prints and the parser lacks. Every line keeps its number.
+//!
+//! Decimals such as `1.5M`, integers beyond 128 bits, `##Inf` and `##NaN` are allowed only in fields that the checker
+//! ignores.
 
 /// The tag of a number that is handed on as text, such as `12N`, `1.5M` or `##Inf`.
 pub(super) const NUMBER_TAG: &str = "quorate/number";

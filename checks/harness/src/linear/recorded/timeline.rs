@@ -1,5 +1,9 @@
 //! The field `history` of a trace: operations and faults on a time axis, and the result for each key. The explorer
 //! reads it in `checks/harness/explorer/src/core/history.ts`.
+//!
+//! In EDN, `time` is read as nanoseconds. The events of the process `nemesis` are drawn as faults, by pairing `start`
+//! with `stop` or `heal`, `kill` with `start` or `restart`, `pause` with `resume`, and `partition` with `heal`. These
+//! words also match within longer names such as `start-partition`.
 
 use super::recording::Recording;
 use super::value::Value;
