@@ -1,4 +1,8 @@
 //! Reports cases in which the `Hash` and `Eq` implementations of a state type disagree.
+//!
+//! `check --audit` compares all states. The audit also finds a field that both traits omit: it serialises states that
+//! compare as equal, and compares the results. The audit misses such a field if it is not serialised, if it is a list
+//! that differs only in order, or if the search uses symmetry.
 
 pub(super) mod exact_store;
 pub(super) mod sample;
