@@ -9,17 +9,17 @@
 //! which a cross-origin page cannot send without CORS permission. Request sizes are limited before they are read,
 //! so one request costs at most a little memory and one thread for a few seconds.
 //!
+//! The `Host` may be `localhost`, `127.0.0.1` or `[::1]`. The server serves only those Rust and TLA+ files of the
+//! workspace that a check or a trace refers to. Outside a workspace, it serves such TLA+ files from below the current
+//! folder.
+//!
+//! The page contacts no other server, and never interprets a trace's text as HTML. Control characters and bidirectional
+//! overrides appear as escapes such as `\u{1b}`.
+//!
 //! ```
 //! use quorate::prelude::*;
 //! use quorate::{explorer, trace::{CheckInfo, Recorder}};
 //!
-//!
-//! The `Host` of a request must be `localhost`, `127.0.0.1` or `[::1]`. The server serves only those Rust and TLA+
-//! files of the workspace that a check or a trace refers to. Outside a workspace, it serves such TLA+ files from below
-//! the current folder.
-//!
-//! The page contacts no other server, and never interprets a trace's text as HTML. Control characters and bidirectional
-//! overrides appear as escapes such as `\u{1b}`.
 #![doc = include_str!("../../snippets/count.rs")]
 //!
 //! let steps: Vec<(u8, u8)> = (1..=7).map(|number| (1, number)).collect(); // each action, with the state after it
