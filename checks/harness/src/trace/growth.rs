@@ -3,6 +3,8 @@
 //! An infinite state space has arbitrarily long runs that repeat no state. A randomised depth-first search looks for
 //! one. A number or a length that reaches a new maximum in every part of that run is reported. This is a hint: the
 //! field may have a bound beyond the run.
+//!
+//! The heuristic misses a field that grows less than once in 40 steps.
 
 use super::Form;
 use super::notation::{Form as Structure, Notation};

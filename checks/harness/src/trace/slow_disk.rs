@@ -1,7 +1,4 @@
 //! Tells whether a violation needs the default slow disk.
-//!
-//! If a failing run would pass with each write synced at once, either a `barrier` is missing, or the mapping assumes
-//! atomic writes.
 
 use super::format::REFINES;
 use super::record::Recorder;

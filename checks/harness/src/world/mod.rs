@@ -175,6 +175,9 @@ pub struct Scope<M: Checkable, G: Ghost<M> = ()> {
     pub crash_within: bool,
     /// The data that a crash destroys. A crash between two outputs destroys only the memory, so with
     /// `crash_within`, [`CrashLoss::Disk`] acts like [`CrashLoss::Either`].
+    ///
+    /// `Scope { crash_takes: CrashLoss::Disk, ..scope }` makes a crash destroy the disk too. Adding
+    /// `.crashes_between_outputs()` then adds crashes that keep the disk, both within and between steps.
     pub crash_takes: CrashLoss,
     /// The initial contents of a disk. A replica gets a new disk at its first start, and after each crash
     /// that destroys its disk.

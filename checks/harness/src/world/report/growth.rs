@@ -1,7 +1,5 @@
 //! Diagnoses the usual cause of an unbounded state space: on a monotone network, a message has a new effect
 //! on every delivery.
-//!
-//! The heuristic misses a field that grows less than once in 40 steps.
 
 use crate::world::{Checkable, Event, Ghost, NetworkKind, Scope, World, digest};
 use quorate_spec::short;

@@ -1,8 +1,4 @@
 //! A scope: everything that bounds a world, in one place, so that every result can print it.
-//!
-//! Some options are only public fields. For example, `Scope { crash_takes: CrashLoss::Disk, ..scope }` makes a crash
-//! destroy the disk too. Adding `.crashes_between_outputs()` then adds crashes that keep the disk, both within and
-//! between steps.
 
 pub(super) mod budgets;
 mod display;
