@@ -3,9 +3,8 @@
 //! These searches share a budget of as many steps as the cut one has taken. They run on one thread, so that the place
 //! where the budget ends depends on no clock and no core. They can only add a counterexample: the check never passes.
 //!
-//! The searches within a bound on deviations take at most as many steps as the first, on one thread, so their result
-//! depends on no clock and no core. The limit on states applies to each of them, and those on time and memory to all
-//! together. They end at a run of 10,000 steps.
+//! The limit on states applies to each of them, and those on time and memory to all together. They end at a run of
+//! 10,000 steps.
 
 use super::untyped::Untyped;
 use crate::engine::{
