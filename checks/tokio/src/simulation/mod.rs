@@ -110,6 +110,27 @@ use std::time::{Duration, SystemTime};
 /// The test's own statics are not shared with its hosts either, so share a value through an `Arc`. No other
 /// thread may run beside a check. `docs/reference/simulation.md` has the details.
 ///
+/// # Shared statics
+///
+/// Without `fresh_statics`, all runs share the statics too. A global thread pool or runtime then loses its threads at
+/// the end of the first run.
+///
+/// * If nobody waits for the lost threads, as with a background logger, the check goes on, and its verdict names them.
+///   To a later check in the same test program, a lost pool may look like a slow server.
+/// * A pool that has started before the check is not simulated. If a host wakes it, the verdict says so.
+/// * A run that initialises a lazy static may differ from its replay, so such a random run starts again. The check
+///   stops if the difference recurs, or if the program has failed in that replay.
+/// * What later runs write to a file that a static keeps open is discarded. Of such files whose names differ only in
+///   numbers, a check keeps up to 16. Beyond that, it keeps the first, the latest, and any that a later run has written
+///   to. A write to another one fails with "Bad file descriptor", so give each static a file with a name of its own.
+/// * The macro sets `RUST_TEST_THREADS=1`; nextest still runs tests in parallel, each in its own process. You may ask
+///   for more threads, but the tests then share their statics too. A lock that they hold only briefly does no harm, but
+///   a lazy static that takes milliseconds to initialise can fail a correct test. The message of a check that stops or
+///   hangs names the other threads.
+/// * If a simulation has only async hosts and no threads, a host may block until a thread outside wakes it. So a guard
+///   of `std` that is held across an `await` counts as a deadlock only once all outside threads are blocked too, or
+///   after the `stall_limit`.
+///
 /// # Safety
 ///
 /// With `fresh_statics`, no reference into a static may pass between the test and a host, between hosts, or
@@ -192,6 +213,9 @@ impl Simulation {
     /// Unless [`Simulation::seed`] is set, each seed then gets a second run, in which the program's own random
     /// numbers differ too. A fault whose budget no run has used gets up to three runs of its own. Neither kind of
     /// run counts towards [`Simulation::max_runs`].
+    ///
+    /// The second run has one of 1,000 other seeds, which a counterexample shows as its first deviation. If a shrunk
+    /// run is still long and has many deviations, the message lists its last steps, and there is no trace.
     ///
     /// The environment variable `QUORATE_SEED` replaces the start of `seeds`, except with
     /// [`Simulation::fails_with`], in a [replay](Simulation::replay) and in an exported test.
@@ -304,6 +328,8 @@ impl Simulation {
     }
 
     /// Sets the number of runs after which the check is cut, and so does not pass. The default is a million.
+    ///
+    /// On a terminal, a check prints its number of runs and of deviations every ten seconds.
     pub fn max_runs(mut self, runs: u64) -> Self {
         self.subject.settings.max_runs = runs;
         self

@@ -2,6 +2,8 @@
 //!
 //! The first handler runs on the thread's small stack for signals, so that `std` can still report an overflow of the
 //! ordinary one. It raises the signal again for the second handler, which has room to give up the thread's turn.
+//!
+//! A store that maps a file beyond its end gets SIGBUS, as LMDB does without its syncs.
 
 #![allow(unsafe_code, reason = "installs signal handlers")]
 

@@ -1,5 +1,15 @@
 //! The clocks. Computation and packets take no simulated time, but programs rely on two readings of the wall clock
 //! being different, and on the end of a loop that waits for a clock.
+//!
+//! So time also passes in these ways:
+//!
+//! * After 1,000 steps without a pause, each step takes 4 µs, and a refused connection a millisecond.
+//! * After 100,000 such steps, each takes a millisecond, and a failure says so.
+//! * After a thread has read `Instant` 1,000 times, or the wall clock 10,000 times, without a wait or a poll, each
+//!   further reading takes a microsecond.
+//! * After the first reading of the wall clock since time has moved, each further reading, on any host, is a
+//!   microsecond later, and after 500 readings a nanosecond. That lead stays below a millisecond. `Instant` and timers
+//!   have no lead.
 
 use super::Kernel;
 use super::net::Errno;

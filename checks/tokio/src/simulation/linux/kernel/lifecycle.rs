@@ -1,4 +1,11 @@
 //! How processes end and start again, and the faults that a client causes.
+//!
+//! In a crash, threads stop where they are, and an interrupted call never returns. If the host was between two polls,
+//! its tasks are dropped. The writes of their destructors seem to succeed, but have no effect. Thread-local values are
+//! lost, because each start of a host has a new thread.
+//!
+//! After a run, the idle threads of async hosts may wake up and end. They can still change memory, but cannot change a
+//! file or send a packet.
 
 use super::Kernel;
 use super::delay::Delay;

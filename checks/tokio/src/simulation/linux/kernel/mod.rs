@@ -6,6 +6,18 @@
 //! `lifecycle` how a process ends. `waiters` names those who wait when a run does not finish, and `dials` the
 //! servers that nobody reaches. `clock`, `environment`, `listings` and `process_ids` hide the real machine, and
 //! `origins` finds the program's code behind a call. `writers` says whose changes a power cut reaches.
+//!
+//! A host sees these simulated values:
+//!
+//! * A directory lists its newest entry first. The opposite order is a deviation, if two or more entries have changed
+//!   since the last listing.
+//! * The times of a file are those of the simulated wall clock, which `gettimeofday` and `time` read too. Changes in
+//!   quick succession may have the same time, and reading sets none.
+//! * Each start has a new process id above 5,000,000, which `/proc/sys/kernel/pid_max` admits. `exec` keeps it, and no
+//!   id is used again.
+//! * `kill(id, 0)`, `getpgid`, `getsid` and `/proc/ID` find a process if it is the current one of any host.
+//! * The host name is the one that the test has given.
+//! * There are at most two processors, so pools have the same size on most machines.
 
 mod clock;
 mod delay;

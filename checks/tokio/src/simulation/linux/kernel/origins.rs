@@ -6,6 +6,10 @@
 //! tokio has no hook for such a spawn, and any thread of the pool may take the job. But the spawn draws the
 //! job's task id, and then starts or wakes a thread. So each such call draws an id too: the first one above a
 //! job's is that of its spawn.
+//!
+//! A counterexample names the functions that make each change of a file, each send and each blocking wait. A blocking
+//! job shows the function that has spawned it, unless it had to queue for a full pool. A send from a library's own task
+//! shows where your code has opened or accepted the socket.
 
 use super::Kernel;
 use super::net::SocketId;

@@ -1,4 +1,14 @@
 //! The threads of a run, and what they wait for. One runs at a time, and its next turn is an event like any other.
+//!
+//! By default, packets arrive first, and then the ready threads run in the order in which they became ready. Each of
+//! these is a deviation:
+//!
+//! * Another ready thread goes first.
+//! * A thread that has just been started or woken by another is delayed, for up to `max_delay`.
+//! * A thread waits for all other events just before it changes a file, or just after it starts or wakes a thread.
+//! * A thread waits likewise before it reads or seeks in a file that it has just used. This is tried only if another
+//!   thread of the host then changes that file, or moves the position of the same open file.
+//! * `notify_one` or an unlock wakes another thread than the one that has waited longest.
 
 use super::Kernel;
 use super::delay::Delay;

@@ -1,4 +1,7 @@
 //! Says where threads wait, and names everyone who does when a run does not finish: clients, tasks and threads.
+//!
+//! After a deadlock, the last step lists where each thread waits and was spawned, and counts the live tasks. With
+//! `--cfg tokio_unstable`, it shows where each task was spawned.
 
 use super::Kernel;
 use super::host::Host;

@@ -1,5 +1,18 @@
 //! Follows who writes to which folder. A folder is the disk of one machine, so a power cut stops all servers that write
 //! there. A client never stops, so it keeps what it has written.
+//!
+//! Hosts that use the same folder are like processes on one machine:
+//!
+//! * A power cut of the folder's owner also stops the other servers that have written there, and they restart with it.
+//!   A server that only reads runs on, even if it opens a file for writing.
+//! * A client never stops, so each file that it changes counts as synced, with its name.
+//! * Before each change of a file, a host may wait for all others, even for one that is about to start. So one
+//!   deviation finds a race for a lock file. No host is interrupted between two reads or lookups of paths.
+//! * `File::lock`, `flock` and the locks of `fcntl` exclude other hosts, and wait in simulated time. A crash releases
+//!   them. `fcntl` never reports a deadlock, so the waiting client never finishes.
+//! * `SQLite` lists its locks by inode, in a static that all hosts share. So a call of `fcntl` from C code that holds a
+//!   mutex locks for all hosts together. After a crash, a file that the host has locked with `fcntl` has a new inode,
+//!   unless another host has it open for writing.
 
 use super::Kernel;
 use super::host::Death;

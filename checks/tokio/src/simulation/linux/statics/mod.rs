@@ -3,6 +3,8 @@
 //! `initial` has their values from before `main`, and `symbols` finds those that are swapped. Only the thread
 //! whose turn it is may touch them, which `exclusion` ensures. `parked` keeps apart the waiters of
 //! parking_lot's locks in statics.
+//!
+//! A thread that exceeds the `stall_limit` cannot give its statics back, so it ends the test program.
 
 #![allow(unsafe_code, reason = "overwrites the program's statics, if it has asked for that")]
 
