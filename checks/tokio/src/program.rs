@@ -48,6 +48,8 @@ pub trait Program: Clone + Debug + Send + Sync + 'static {
     /// The seed of `select!` under `--cfg tokio_unstable`, and of the random numbers of
     /// [`intercept_system!`](crate::intercept_system). The default is `QUORATE_TOKIO_SEED`, or 0.
     ///
+    /// A trace replays only with its own seed.
+    ///
     /// # Panics
     /// If that variable is not an integer.
     fn seed(&self) -> u64 {
