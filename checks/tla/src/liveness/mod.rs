@@ -7,6 +7,13 @@
 //! | `atoms.rs` | evaluates the atoms on a step |
 //!
 //! The harness records the atoms of each step of a search, and looks for fair loops among them.
+//!
+//! Each counterexample is replayed against the formula and the fairness before it is shown. It has one of three
+//! endings:
+//!
+//! * It stutters forever in its last state.
+//! * It is a shortest run into a fair loop, followed by a short such loop.
+//! * Its steps refute the property however the run goes on, as they can for `[](P => []Q)`.
 
 mod atoms;
 mod scope;
