@@ -6,6 +6,9 @@
 //!
 //! Whether an expression gains from that shows only in the run. Each is tried, and put to sleep for a while if it saves
 //! less than its look-ups cost. Time is counted in *work*: about one unit for each expression that is evaluated.
+//!
+//! Each thread has its own cache. An expression that prints is never cached. Digests have 128 bits, like the hashes of
+//! the search.
 
 use super::context::{Context, Variables};
 use super::fault::{MAX_HEIGHT, Outcome};

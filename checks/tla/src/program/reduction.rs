@@ -1,6 +1,8 @@
 //! `SYMMETRY` and `VIEW`: which states a search takes for one.
 //!
 //! They give each state an *identity*. The search keeps the state itself, so each of its runs is a real one.
+//!
+//! `SYMMETRY` compares hashes of 128 bits, like the search itself.
 
 use super::load::{Predicate, Program};
 use super::orbit::{Orbits, Permutation};

@@ -1,4 +1,6 @@
 //! `-simulate`: the harness's random runs, until one fails, enough are made, or the user stops them.
+//!
+//! The first line of the output names the first seed, and each further run takes the next one.
 
 use crate::arguments::Arguments;
 use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome};
