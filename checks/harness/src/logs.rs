@@ -11,9 +11,9 @@
 //!
 //! # What a step shows
 //!
-//! A search records no lines: the steps of a counterexample are repeated to find them.
+//! A search records no source lines: the steps of a counterexample are repeated to find them.
 //!
-//! * Timed runs have no callers.
+//! * A timed run does not list the functions that lead to an effect.
 //! * A machine that embeds another should forward its effects with `Effects::push`, which keeps the inner line. Under a
 //!   `Wrapper`, the list has only the effects that the layer lets through.
 //! * An effect that waits behind a barrier is listed at the step that made it, and not at the sync that releases it.
