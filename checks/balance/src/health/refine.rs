@@ -21,6 +21,7 @@ pub type Refining = Refinement<OnWorld<RefinesCheck>>;
 pub struct RefinesCheck(Check);
 
 /// The claim that the health check refines the model `health` within `scope`.
+#[inline]
 pub fn refining(scope: Scope<Party, History>) -> Refining {
     let config = scope.config.health;
     let reports = config.source == Source::Reports;

@@ -87,6 +87,7 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
 }
 
 /// The model of the check and its instance within `scope`, with its claims.
+#[inline]
 pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
     let model = match scope.config.health.source {
         Source::Probes => scope.claim(property::of_probes),

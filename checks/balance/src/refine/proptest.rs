@@ -109,12 +109,14 @@ fn thresholds() -> impl Strategy<Value = Config> {
     })
 }
 
+#[inline]
 fn health_check(config: Config) -> health::refine::Refining {
     let mut scope = health::scopes::wild();
     scope.config.health = config;
     health::refine::refining(scope)
 }
 
+#[inline]
 fn retries(budget: Retries) -> requests::refine::Refining {
     let mut scope = requests::scopes::wild();
     scope.config.retries = budget;

@@ -28,6 +28,7 @@ pub type Refining = Refinement<OnWorld<RefinesRequests>>;
 pub struct RefinesRequests(Requests);
 
 /// The claim that the requests of `scope` refine the model.
+#[inline]
 pub fn refining(scope: Scope<Party, History>) -> Refining {
     let setup = scope.config;
     let specification = Requests {

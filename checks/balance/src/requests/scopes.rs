@@ -69,6 +69,7 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<(u8, ClientInput)>) {
 }
 
 /// The model of the proxy and its hosts within `scope`, with its claims.
+#[inline]
 pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
     scope.claim(property::claims)
 }

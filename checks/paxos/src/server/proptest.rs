@@ -26,6 +26,7 @@ const OUTAGE: Range<u16> = 5..40;
 
 const ABSENT: NodeId = NodeId(2);
 
+#[inline]
 fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Steered<Model> {
     let mut scope = scopes::wild();
     let server = &mut scope.config.server;

@@ -188,6 +188,7 @@ pub fn planted(defect: Defect, mut scope: Scope) -> Scope {
 }
 
 /// The model of the servers within `scope`, with every claim.
+#[inline]
 pub fn model(scope: Scope) -> Model {
     let may_heal = scope.partitions > 0;
     let model = scope.claim(claims);

@@ -58,6 +58,7 @@ pub fn hoarding(mut scope: InScope) -> InScope {
 }
 
 /// The claim that the servers and clients of `scope` refine the register.
+#[inline]
 pub fn refining(scope: InScope) -> Refining {
     let plans = &scope.config.client.plans;
     let count = |plan: &&[Operation], operation| plan.iter().filter(|other| **other == operation).count();
