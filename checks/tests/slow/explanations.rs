@@ -139,20 +139,26 @@ fn a_run_of_each_check_in_the_matrix_links_the_files_of_its_steps() {
     let site = Site { registry: &registry, library: Library::new(folder.path()).into(), defects: None };
 
     let choose = "model/src/balance/choose/step.rs";
-    let subjects: [(&str, &[&str]); 6] = [
+    let subjects: [(&str, &[&str]); 7] = [
         ("log", &["model/src/paxos/log/step.rs"]),
         ("core", &["model/src/paxos/log/step.rs"]),
         ("recipe", &["model/src/lock/recipe/step.rs"]),
         ("locks", &["model/src/lock/recipe/step.rs"]),
         ("choose", &[choose]),
         ("picks", &["checks/balance/src/choose/system.rs", choose]),
+        ("picker", &["checks/balance/src/choose/picker.rs", choose]),
     ];
 
+    // The scopes of `picks` that call the `Picker` have steps of their own.
+    let subject_of = |Identity { model, scope, .. }: &Identity| {
+        if scope.starts_with("picker-") { "picker".to_owned() } else { model.to_string() }
+    };
+
     for (subject, files) in subjects {
-        let models = Vec::from_iter(registry.models().filter(|live| live.identity().model == subject));
+        let models = Vec::from_iter(registry.models().filter(|live| subject_of(live.identity()) == subject));
         assert!(!models.is_empty(), "{subject}");
 
-        for live in models {
+        for live in &models {
             let Identity { kind, scope, .. } = live.identity();
             let trace = live.walk(&[]).trace;
             let links = trace.harness.as_ref().unwrap().extra.get("step_files").and_then(Value::as_array);
@@ -165,8 +171,7 @@ fn a_run_of_each_check_in_the_matrix_links_the_files_of_its_steps() {
             );
         }
 
-        let live = registry.models().find(|live| live.identity().model == subject).unwrap();
-        let opened = respond(&site, "/api/open", Some(live.walk(&[]).trace.to_json()));
+        let opened = respond(&site, "/api/open", Some(models[0].walk(&[]).trace.to_json()));
         for file in files {
             let url =
                 format!("/api/t/{}/source/{}:1", opened["id"].as_str().unwrap(), file.replace('/', "%2F"));

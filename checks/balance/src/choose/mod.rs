@@ -35,7 +35,6 @@ use quorate_spec::Spec;
 #[inline]
 pub fn register(registry: &mut Registry) {
     register_picks(registry);
-    register_picker(registry);
     for (name, policy) in handles::POLICIES {
         let search = Search::new(PROTOCOL, "handles", Handles(policy), Form::serde());
         let search = search.scope(name, "a publisher and a picker, in every short sequence of calls");
@@ -43,7 +42,7 @@ pub fn register(registry: &mut Registry) {
     }
 }
 
-/// Registers only the refinements of `choose` by concurrent picks, with their planted defects.
+/// Registers only the refinements of `choose`, with their planted defects.
 #[inline]
 pub fn register_picks(registry: &mut Registry) {
     for (tier, scope) in choose::scopes::tiered() {
@@ -57,6 +56,7 @@ pub fn register_picks(registry: &mut Registry) {
         let search = search.only(&["refines"]).expect("refines", expect);
         registry.add(search.stop(Stop::FirstViolation));
     }
+    register_picker(registry);
 }
 
 #[inline]
