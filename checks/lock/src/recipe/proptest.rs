@@ -5,7 +5,7 @@
 //! * **Must hold:** each step is a step of the model (`refining`), and at most one client with an open session holds the
 //!   lock. The `PROPERTIES` hold too: for example, tokens grow and waiters are served in order. A run that fails is shrunk.
 //! * **Catches**, for example, a client that takes the lock when it is the last in the queue instead of the first (the
-//!   mutant `last-in-the-queue-holds`).
+//!   mutant `last-in-the-queue-holds`), and a server that recovers wrongly (`restart-takes-votes-as-chosen`).
 
 use super::prelude::{InFlight, Prelude};
 use super::runs::{PROPERTIES, layers};
