@@ -43,7 +43,7 @@ pub(crate) fn register(registry: &mut Registry) {
         (Tier::Full, "whole", three, 3, 0..7),
         (Tier::Full, "whole-members", four, 4, 100..107),
         (Tier::Deep, "whole-long", three, 3, 1_000..1_400),
-        (Tier::Deep, "whole-members-long", four, 4, 2_000..2_050),
+        (Tier::Deep, "whole-members-long", four, 4, 2_000..2_150),
     ];
 
     for (tier, name, says, servers, seeds) in batches {
