@@ -15,6 +15,9 @@ const PAGE: &str = "look at it in a browser: ";
 /// Loom finds a deadlock by itself. The model refuses no step then, so there is no trace.
 const DEADLOCK: &str = "deadlock; threads";
 
+/// No model allows the reverted disks of these tests, so they judge their runs by assertions, and write no trace.
+const WITHOUT_MODEL: &str = "runtime-refinement histories";
+
 /// Where tests store their last results, below the target directory.
 const RESULTS: &str = "quorate/traces.results";
 
@@ -46,7 +49,8 @@ pub(crate) fn run(job: &mut Job<'_>) -> Result<()> {
     for Mutant { id, test, first_seed, reports, .. } in &mutants {
         ensure!(schema.ids.contains(id), "{id} names a test, so it may change only the bodies of functions");
         let (has_passed, text) = run_test(test, *first_seed, id)?;
-        match reason(has_passed, &text, reports) {
+        let needs_trace = reports != DEADLOCK && test != WITHOUT_MODEL;
+        match reason(has_passed, &text, reports, needs_trace) {
             Ok(reason) => notes.push(format!("{id}: {reason}")),
             Err(error) => problems.push(format!("{text}\n{id}: `{test}` {error}")),
         }
@@ -57,11 +61,11 @@ pub(crate) fn run(job: &mut Job<'_>) -> Result<()> {
     fail_on(&problems)
 }
 
-fn reason<'t>(has_passed: bool, text: &'t str, expected: &str) -> Result<&'t str> {
+fn reason<'t>(has_passed: bool, text: &'t str, expected: &str, needs_trace: bool) -> Result<&'t str> {
     ensure!(!has_passed, "passes");
     let mut pages = text.lines().filter_map(|line| line.split_once(PAGE));
     let has_trace = pages.any(|(_, page)| Path::new(page).exists());
-    ensure!(has_trace || expected == DEADLOCK, "fails without a trace");
+    ensure!(has_trace || !needs_trace, "fails without a trace");
 
     let line = text.lines().find(|line| line.contains(expected));
     line.map(str::trim).with_context(|| format!("does not report {expected:?}"))
