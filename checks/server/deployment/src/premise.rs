@@ -230,6 +230,27 @@ pub(crate) fn filled(at: &At, period: Duration) -> Nodes {
     at.incidents(period).filter(|incident| is_filling(incident)).fold(0, |nodes, fill| nodes | impaired(fill))
 }
 
+/// Whether another program has begun to fill a volume within the period.
+pub(crate) fn has_begun_to_fill(at: &At, period: Duration) -> bool {
+    let mut fills = at.plan.incidents.iter().filter(|(_, incident)| is_filling(incident));
+    fills.any(|(span, _)| is_within(at, period, span.start))
+}
+
+/// For each time that the server's volume was filled within the period, the servers that were filled together with it.
+pub(crate) fn filled_with(at: &At, server: NodeId, period: Duration) -> Vec<Nodes> {
+    let begun = at.plan.incidents.iter().filter(|(span, _)| span.start <= at.now);
+    let fills = Vec::from_iter(begun.filter(|(_, incident)| is_filling(incident)));
+
+    let mut groups = Vec::new();
+    for (own, incident) in &fills {
+        if impaired(incident) == bit(server) && own.end + period >= at.now {
+            let overlapping = fills.iter().filter(|(span, _)| span.start < own.end && own.start < span.end);
+            groups.push(overlapping.fold(0, |nodes, (_, fill)| nodes | impaired(fill)));
+        }
+    }
+    groups
+}
+
 /// Whether the servers have had no fault within the period, except for filled volumes.
 pub(crate) fn has_only_full_disks(at: &At, period: Duration) -> bool {
     at.incidents(period).all(|incident| is_filling(incident) || troubled_servers(at, incident) == 0)

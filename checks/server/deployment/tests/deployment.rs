@@ -39,6 +39,25 @@ fn a_small_volume_survives_a_burst_of_entries_when_the_quorum_needs_it_again() {
 }
 
 #[test]
+fn a_small_volume_catches_up_although_a_burst_arrives_behind_its_gap() {
+    for seed in [50_765, 51_421] {
+        assert_passes(seed);
+    }
+}
+
+#[test]
+fn deletes_go_on_if_writes_or_snapshots_are_in_flight_at_a_sudden_fill() {
+    for seed in [50_509, 50_989] {
+        assert_passes(seed);
+    }
+}
+
+#[test]
+fn a_new_key_may_be_refused_at_the_limit_of_a_small_volume() {
+    assert_passes(3_007_869);
+}
+
+#[test]
 fn a_leader_on_a_small_volume_leaves_room_for_its_queued_commands() {
     assert_passes(270_297_257);
 }

@@ -5,6 +5,9 @@
 //! written only while three times its size is spare. Otherwise the node drops it and begins a snapshot, and the
 //! entry's sender repeats it.
 //!
+//! A vote behind a gap in the log cannot execute, so no snapshot frees it. Such votes may take only a quarter of the room.
+//! The rest is for the entries that fill the gap.
+//!
 //! The rule has two exceptions, without which a node could wait for ever:
 //!
 //! * The *next* entry, without which no other can execute, is written whenever it fits and no snapshot would help.
@@ -120,6 +123,11 @@ impl Node {
         }
 
         match message {
+            paxos::Message::Accept { ballot, first, values, .. }
+                if self.would_crowd_out_gap(*ballot, *first, values) =>
+            {
+                false
+            }
             paxos::Message::Accept { ballot, first, values, chosen, .. } => {
                 let proposed = values.len();
                 let fits = self.has_voted(*ballot, *first, proposed)
@@ -144,6 +152,17 @@ impl Node {
             }
             _ => true,
         }
+    }
+
+    /// Whether a proposal lies behind a gap, and would take the room that the missing entries need.
+    fn would_crowd_out_gap(&self, ballot: Ballot, first: Slot, values: &[impl Weigh]) -> bool {
+        let Some(room) = self.lasting_room() else { return false };
+
+        // An entry needs three times its size, so this is three quarters of what fits after a snapshot.
+        let needed = room / 4 + values.iter().map(Weigh::weight).sum::<u64>();
+        self.budget.allowance < needed
+            && self.replica.durable().voted_upto(ballot, self.replica.chosen()) < first
+            && self.count_allowance() < needed
     }
 
     /// Whether a proposal is a retransmission, which needs no write.

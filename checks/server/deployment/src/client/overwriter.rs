@@ -2,8 +2,8 @@
 
 use crate::io::{Http, Io, Packet, Socket};
 use crate::setup::SMALL_VOLUME_BYTES;
-use quorate_core::catalog::{Entry, Operation};
-use quorate_core::node::{CatalogReply, CatalogRequest, Consistency};
+use quorate_core::catalog::{Entry, Operation, Refusal};
+use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, DiskSpace};
 use quorate_machine::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -64,10 +64,15 @@ impl Overwriter {
 
         match (request, outcome) {
             (Some(_), Ok(_)) => self.answered_at = io.now,
-            (Some(number), Err(_)) => {
+            (Some(number), Err(refusals)) => {
                 self.answered_at = io.now;
-                self.refused_at = Some(io.now);
                 self.refused.insert(number);
+
+                // The first write of a key adds data, which even a volume that nobody has filled takes only up to its limit.
+                let limit = DiskSpace::new(0, SMALL_VOLUME_BYTES).limit();
+                if refusals[..] != [(0, Refusal::Quota(limit))] {
+                    self.refused_at = Some(io.now);
+                }
             }
             (None, Ok(_)) => self.deleted_at = io.now,
             (None, Err(_)) => {}

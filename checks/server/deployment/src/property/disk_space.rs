@@ -3,13 +3,15 @@
 use super::{AT_ONCE, Property, RECOVERY, Verdict, require};
 use crate::client::Overwriter;
 use crate::premise::{self, At, Nodes, bit};
+use crate::server::Server;
 use crate::setup::{Disks, Setup};
 use crate::view;
+use quorate_machine::NodeId;
 use std::time::Duration;
 
 /// The time in which a server answers a write on a full disk. It includes a second between two writes.
 const ANSWER: Duration = Duration::from_secs(5);
-/// The time in which all servers learn that space has returned.
+/// The time in which all servers learn that space has gone or returned.
 const NEWS: Duration = Duration::from_secs(3);
 /// The longest time for which a disk is filled, and the time to get over a fault before that.
 const EPISODE: Duration = Duration::from_secs(60);
@@ -77,8 +79,14 @@ fn is_minority(at: &At, servers: Nodes) -> bool {
 
 /// Whether the server's disk was lately full while a majority went on without it.
 fn is_left_behind(at: &At) -> bool {
-    let filled = premise::filled(at, RECOVERY);
-    filled & bit(at.node) != 0 && is_minority(at, filled)
+    let has_escaped = |id: &NodeId| view::server(at.world, *id).is_some_and(Server::has_escaped_fill);
+    let servers = view::client(at.world).setup.servers();
+    let escaped: Nodes = servers.into_iter().filter(has_escaped).map(bit).sum();
+
+    let has_own_room = escaped & bit(at.node) != 0;
+
+    let groups = premise::filled_with(at, at.node, RECOVERY);
+    groups.into_iter().any(|filled| is_minority(at, if has_own_room { filled } else { filled & !escaped }))
 }
 
 fn has_majority_room(at: &At) -> bool {
@@ -107,8 +115,10 @@ fn answers(at: &At) -> Verdict {
     require(overwriter.answered_at > since, || format!("server {} answers no overwrite", at.node))?;
     require(overwriter.deleted_at > since, || format!("server {} commits no delete", at.node))?;
 
+    // The first server to notice a fill takes itself for the only one, and rightly leaves the log to the others.
+    let is_news = premise::has_begun_to_fill(at, NEWS);
     let is_full = view::node(at.world, at.node).is_some_and(|node| node.is_disk_full(at.node));
-    require(!is_full, || format!("server {} commits deletes, but reports a full disk", at.node))
+    require(!is_full || is_news, || format!("server {} commits deletes, but reports a full disk", at.node))
 }
 
 fn refuses_nothing(at: &At) -> Verdict {

@@ -69,6 +69,10 @@ impl Server {
         self.volume.as_ref().map(Volume::free_bytes)
     }
 
+    pub(crate) fn has_escaped_fill(&self) -> bool {
+        self.volume.as_ref().is_some_and(|volume| volume.has_escaped_fill)
+    }
+
     /// The most free space that the node was told of in vain, because its queued records would take it.
     pub(crate) fn overrated_bytes(&self) -> u64 {
         self.volume.as_ref().map_or(0, |volume| volume.overrated)

@@ -14,6 +14,8 @@ pub(super) struct Volume {
     size: u64,
     /// The bytes that another program has taken.
     foreign: u64,
+    /// Whether a snapshot that ended after the last fill has freed the room for another, so that the volume was not full.
+    pub(super) has_escaped_fill: bool,
     used: u64,
     unfinished_snapshot: u64,
     /// The value of `used` as of the last sync, and after each later record.
@@ -32,6 +34,7 @@ impl Volume {
         Volume {
             size,
             foreign: 0,
+            has_escaped_fill: false,
             used,
             unfinished_snapshot: 0,
             synced: used,
@@ -69,6 +72,7 @@ impl Volume {
     /// Lets another program take all free space except the server's reserve.
     pub(super) fn fill(&mut self, reserve: u64) {
         self.foreign += self.free_bytes().saturating_sub(self.unfinished_snapshot + reserve);
+        self.has_escaped_fill = false;
     }
 
     pub(super) fn clear(&mut self) {
@@ -89,6 +93,7 @@ impl Volume {
         let fits = self.foreign + self.used + self.unfinished_snapshot <= self.size;
         if let Write::Checkpoint(_) = write {
             self.used = std::mem::take(&mut self.unfinished_snapshot);
+            self.has_escaped_fill |= self.foreign > 0 && self.free_bytes() > self.used;
         }
 
         let mut record = Backlog::default();
