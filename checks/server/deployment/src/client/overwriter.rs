@@ -12,11 +12,22 @@ const VALUE_BYTES: u64 = SMALL_VOLUME_BYTES / 64;
 /// With the other clients' data, this many values come close to the limit of a small volume.
 const KEYS: usize = 11;
 
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+struct Overwrite {
+    key: usize,
+    /// A random number, which is stored in the key's flags.
+    number: u64,
+    /// Whether no earlier write of this client to the key was acknowledged, so that this one may add data.
+    may_be_first: bool,
+}
+
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Overwriter {
     server: NodeId,
-    /// The unanswered requests. An overwrite has a random number, which it stores in the key's flags.
-    requests: BTreeMap<Socket, Option<u64>>,
+    /// The unanswered requests; `None` stands for a delete.
+    requests: BTreeMap<Socket, Option<Overwrite>>,
+    /// The keys of the acknowledged overwrites.
+    written: BTreeSet<usize>,
     /// The numbers of the overwrites that were refused.
     pub(crate) refused: BTreeSet<u64>,
     pub(crate) refused_at: Option<u64>,
@@ -32,6 +43,7 @@ impl Overwriter {
         Overwriter {
             server,
             requests: BTreeMap::new(),
+            written: BTreeSet::new(),
             refused: BTreeSet::new(),
             refused_at: None,
             answered_at: 0,
@@ -40,11 +52,13 @@ impl Overwriter {
     }
 
     pub(super) fn overwrite(&mut self, io: &mut Io) {
-        let key = format!("{}{}", Overwriter::PREFIX, io.random.below(KEYS));
+        let key = io.random.below(KEYS);
         let number = io.random.bits();
-        let mut entry = Entry::new(&key, &[0; VALUE_BYTES as usize]);
+        let overwrite = Overwrite { key, number, may_be_first: !self.written.contains(&key) };
+
+        let mut entry = Entry::new(&format!("{}{key}", Overwriter::PREFIX), &[0; VALUE_BYTES as usize]);
         entry.flags = number;
-        self.send(Operation::put(entry), Some(number), io);
+        self.send(Operation::put(entry), Some(overwrite), io);
     }
 
     /// The delete frees nothing, so that a full disk stays full.
@@ -52,9 +66,9 @@ impl Overwriter {
         self.send(Operation::DeleteTree("missing/".into()), None, io);
     }
 
-    fn send(&mut self, operation: Operation, number: Option<u64>, io: &mut Io) {
+    fn send(&mut self, operation: Operation, overwrite: Option<Overwrite>, io: &mut Io) {
         let request = CatalogRequest::Execute(vec![operation].into(), Consistency::Default);
-        self.requests.insert(io.request(self.server, Http::Call(request)), number);
+        self.requests.insert(io.request(self.server, Http::Call(request)), overwrite);
     }
 
     pub(super) fn receive(&mut self, packet: &Packet, io: &Io) {
@@ -63,14 +77,18 @@ impl Overwriter {
         let Packet::Response(_, Some(CatalogReply::Executed(outcome))) = packet else { return };
 
         match (request, outcome) {
-            (Some(_), Ok(_)) => self.answered_at = io.now,
-            (Some(number), Err(refusals)) => {
+            (Some(Overwrite { key, .. }), Ok(_)) => {
+                self.answered_at = io.now;
+                self.written.insert(key);
+            }
+            (Some(Overwrite { number, may_be_first, .. }), Err(refusals)) => {
                 self.answered_at = io.now;
                 self.refused.insert(number);
 
                 // The first write of a key adds data, which even a volume that nobody has filled takes only up to its limit.
                 let limit = DiskSpace::new(0, SMALL_VOLUME_BYTES).limit();
-                if refusals[..] != [(0, Refusal::Quota(limit))] {
+                let is_at_limit = may_be_first && refusals[..] == [(0, Refusal::Quota(limit))];
+                if !is_at_limit {
                     self.refused_at = Some(io.now);
                 }
             }

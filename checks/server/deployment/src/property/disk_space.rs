@@ -82,7 +82,6 @@ fn is_left_behind(at: &At) -> bool {
     let has_escaped = |id: &NodeId| view::server(at.world, *id).is_some_and(Server::has_escaped_fill);
     let servers = view::client(at.world).setup.servers();
     let escaped: Nodes = servers.into_iter().filter(has_escaped).map(bit).sum();
-
     let has_own_room = escaped & bit(at.node) != 0;
 
     let groups = premise::filled_with(at, at.node, RECOVERY);
