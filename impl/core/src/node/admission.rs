@@ -49,6 +49,16 @@ impl Node {
         }
     }
 
+    /// Proposes a handshake. It follows no command of its connection, so it overtakes the writes that wait for their
+    /// share of the disks. Behind them it could time out again and again, and its client would lose the session.
+    pub(super) fn admit_handshake(&mut self, connection: Connection, command: Command) {
+        if self.room.capacity.is_some() && self.takes_entries() {
+            self.proposer.propose_at_once(connection, command);
+        } else {
+            self.proposer.propose(connection, command);
+        }
+    }
+
     fn admission(&self, connection: Connection, command: &Command) -> Admission {
         // A node that takes no entries would miss a change of the leader, and resend the command much later.
         let begin = if self.takes_entries() { Admission::Begin } else { Admission::Wait };

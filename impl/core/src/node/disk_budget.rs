@@ -2,8 +2,8 @@
 //!
 //! Only a snapshot frees the space of the log. It needs room for the state, and for a second copy of the entries
 //! after it, which its checkpoint repeats. An election may write the unexecuted entries once more. So an entry is
-//! written only while three times its size is spare. Otherwise the node drops it and begins a snapshot, and the
-//! entry's sender repeats it.
+//! written only while three times its size is spare. Otherwise the node begins a snapshot, and
+//! [holds the entry](super::overflow) or drops it. The sender repeats what is dropped.
 //!
 //! A vote behind a gap in the log cannot execute, so no snapshot frees it. Such votes may take only a quarter of the room.
 //! The rest is for the entries that fill the gap.
@@ -45,6 +45,10 @@ impl DiskBudget {
     pub(super) fn note_measurement(&mut self, space: DiskSpace) {
         self.space = Some(space);
         self.allowance = 0;
+    }
+
+    pub(super) fn end_starvation(&mut self) {
+        self.starved_until = 0;
     }
 
     /// Counts the entries in `write` as used space.
@@ -102,7 +106,7 @@ impl Node {
         self.budget.space.is_some_and(|space| space.free < self.config.disk_floor_bytes())
     }
 
-    /// Reserves space for a command that this leader is about to propose. Returns false if it must be dropped.
+    /// Reserves space for a command that this leader is about to propose. Returns false if it must wait.
     pub(super) fn take_space(&mut self, command: &impl Weigh) -> bool {
         if self.budget.space.is_none() {
             return true;

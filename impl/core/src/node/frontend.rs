@@ -156,8 +156,8 @@ impl Node {
             Some(session) => Command::Attach { session, password, timeout_ms },
         };
 
-        self.proposer.propose(connection, command);
         client.phase = Phase::Proposed(request.clone(), self.now);
+        self.admit_handshake(connection, command);
     }
 
     /// Notifies the affected clients of an executed entry's result. `origin` is the connection that sent the

@@ -15,6 +15,7 @@ use super::disk_trial::DiskTrial;
 use super::entry::{EntryKind, Proposal, ProposerId};
 use super::inspect::Leadership;
 use super::message::{Peer, Remaining, RoundId};
+use super::overflow::HeldCommands;
 use super::pacing::Pacing;
 use super::state::Applied;
 use crate::lock::{Kind, Noted, SessionId};
@@ -53,6 +54,8 @@ pub(super) struct Term {
     pub(super) pacing: Pacing,
     #[serde(default)]
     pub(super) disk_trial: Option<DiskTrial>,
+    #[serde(default)]
+    pub(super) held_commands: HeldCommands,
 }
 
 /// The progress of the `Lead` entry, which is the first entry that a new leader proposes.
@@ -79,6 +82,7 @@ impl Term {
             newest_rounds: BTreeMap::new(),
             pacing: Pacing::default(),
             disk_trial: None,
+            held_commands: HeldCommands::default(),
         }
     }
 
@@ -127,7 +131,8 @@ impl Node {
 
     /// Proposes a forwarded command if it has the next sequence number expected from its proposer. Duplicates
     /// and out-of-order commands are dropped, so that they take no space in the log. A command is also
-    /// dropped if the replica's queue or the disk is full. The proposer retries dropped commands.
+    /// dropped if the replica's queue is full. The proposer retries dropped commands. If the disk has no room, the
+    /// command [is held](super::overflow).
     pub(super) fn admit_forwarded(&mut self, proposal: Proposal) {
         let Proposal { proposer, sequence, .. } = proposal;
         let next_to_execute = self.state.next_sequence(proposer);
@@ -135,9 +140,13 @@ impl Node {
 
         let expected = term.next_commands.get(&proposer).copied().or(next_to_execute);
         if expected != Some(sequence) {
+            term.held_commands.hold_successor(proposal);
             return;
         }
         if !self.take_space(&*proposal.command) {
+            if let Some(term) = &mut self.term {
+                term.held_commands.hold(proposal);
+            }
             return;
         }
 

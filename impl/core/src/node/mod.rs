@@ -55,7 +55,7 @@
 //! | `state.rs`, `read.rs`, `access.rs`, `identity.rs` | the replicated state: executing entries, answering reads, access control |
 //! | `policy.rs`, `settings.rs`, `quota.rs`, `fit.rs` | the settings that go through the log; the quota on stored bytes |
 //! | `disk_space.rs`, `room.rs` | how much data the disks can hold, and what a node does before they fill |
-//! | `admission.rs`, `disk_budget.rs` | which commands wait or are refused for lack of space; which entries a node's own disk takes |
+//! | `admission.rs`, `disk_budget.rs`, `overflow.rs` | which commands wait or are refused for lack of space; which entries a node's own disk takes; what waits in memory meanwhile |
 //! | `seed.rs`, `survivor.rs` | the first state of a restored, recovered or imported cluster |
 //! | `callers.rs` | distinguishes a member from processes that run on a copy of its disk |
 //! | `log.rs`, `compaction.rs` | drives the Paxos replica, executes what it chooses, and takes snapshots |
@@ -109,6 +109,7 @@ mod message;
 mod monitor;
 mod names;
 mod operation;
+mod overflow;
 mod pacing;
 mod policy;
 mod proposer;

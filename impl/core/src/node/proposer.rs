@@ -103,6 +103,12 @@ impl Proposer {
         self.waiting.push_back((connection, Arc::new(command)));
     }
 
+    /// Numbers a command ahead of the waiting ones.
+    pub(super) fn propose_at_once(&mut self, connection: Connection, command: Command) {
+        self.waiting.push_front((connection, Arc::new(command)));
+        self.number_next();
+    }
+
     pub(super) fn next_waiting(&self) -> Option<(Connection, &Command)> {
         self.waiting.front().map(|(connection, command)| (*connection, &**command))
     }

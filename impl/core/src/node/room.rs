@@ -8,13 +8,14 @@
 //! * A node whose disk cannot hold the data becomes *full*, provided that a majority of the voters has room.
 //!   A full node ignores Paxos messages as if it were partitioned, so it writes no more entries and keeps the
 //!   free space that it will need to catch up later.
-//! * A burst of entries is written only [as far as it fits](super::disk_budget). Their sender repeats the others.
+//! * A burst of entries is written only [as far as it fits](super::disk_budget). The others [wait in memory](super::overflow).
 //! * On a small disk, snapshots are taken earlier than usual. A snapshot that would not fit on the disk is
 //!   postponed.
 
 use super::Node;
 use super::disk_space::{DiskSpace, SpaceReport};
 use super::message::Peer;
+use super::overflow::HeldAccept;
 use crate::paxos::{self, ReplicaRole};
 use quorate_machine::{Effects, NodeId, Weigh};
 use serde::{Deserialize, Serialize};
@@ -46,6 +47,8 @@ pub(super) struct Room {
     /// The number of ticks for which commands have waited because this node takes no entries.
     #[serde(default)]
     waited: u64,
+    #[serde(default)]
+    pub(super) held_accept: Option<Box<HeldAccept>>,
 }
 
 /// The weights of the largest commands that a majority of the voters can store.
@@ -123,6 +126,7 @@ impl Node {
 
         self.review_room();
         self.capture_if_due();
+        self.retry_overflow(effects);
 
         // In an idle cluster a full node does not fall behind, so nothing else would make its clients try another node.
         let holds_commands = !self.takes_entries() && self.proposer.next_waiting().is_some();
@@ -260,6 +264,11 @@ impl Node {
     pub(super) fn receive_measurement(&mut self, space: DiskSpace, effects: &mut Effects<Node>) {
         let earlier = self.config.disk_space.replace(space);
         self.budget.note_measurement(space);
+
+        // If the returned space is not enough, the next entry starves the node again.
+        if earlier.is_some_and(|earlier| earlier.total() < space.total() / 8 * 7) {
+            self.budget.end_starvation();
+        }
         self.review_room();
 
         // Until the peers know that another program has taken the space, their writes use up the reserve.

@@ -250,7 +250,7 @@ impl Node {
         if !self.trusts(sender) || self.abstains_from(sender, &message) {
             return;
         }
-        if !self.take_space_for(sender, &mut message) {
+        if !self.take_space_or_hold(sender, configuration, &mut message) {
             return;
         }
 

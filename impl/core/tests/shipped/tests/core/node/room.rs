@@ -273,6 +273,21 @@ fn a_leader_hands_over_if_only_the_others_have_room_for_a_write() {
 }
 
 #[test]
+fn a_node_that_lacked_room_for_an_entry_serves_as_soon_as_space_returns() {
+    let mut fleet = fleet_with(&[LARGE; 3]);
+    let NodeId(leader) = fleet.node(0).leader().unwrap();
+    let small = (leader + 1) % 3;
+    let (client, _) = fleet.connect(leader);
+
+    fleet.inner.ask(small, Request::DiskSpace(DiskSpace::new(0, 8_000)));
+    fleet.write_all(client, [create("/a")]);
+    assert!(fleet.node(small).is_disk_full(NodeId(small)));
+
+    fleet.inner.ask(small, Request::DiskSpace(DiskSpace::new(0, LARGE)));
+    assert!(!fleet.node(small).is_disk_full(NodeId(small)));
+}
+
+#[test]
 fn the_waiting_writes_of_a_closed_connection_never_take_effect() {
     let mut fleet = filled_fleet([LARGE; 3]);
     let (client, _) = fleet.connect(1);
