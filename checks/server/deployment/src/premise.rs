@@ -184,11 +184,10 @@ pub(crate) fn ended_stalls(at: &At, period: Duration) -> Duration {
 
 /// Whether, within the period, a disk has become slower just as a leader handed over. No leader can foresee that.
 pub(crate) fn has_slowed_a_hand_over(at: &At, period: Duration) -> bool {
-    let hand_overs = || members(servers(at)).filter_map(|id| view::server(at.world, id)?.handed_over_ms());
     at.plan.incidents.iter().any(|(span, incident)| {
         matches!(incident, Incident::SlowDisks(..))
             && is_within(at, period, span.start)
-            && hand_overs().any(|ms| span.start.abs_diff(Duration::from_millis(ms)) <= HAND_OVER)
+            && has_handed_over(at, span.start, HAND_OVER)
     })
 }
 
@@ -234,6 +233,22 @@ pub(crate) fn filled(at: &At, period: Duration) -> Nodes {
 pub(crate) fn has_begun_to_fill(at: &At, period: Duration) -> bool {
     let mut fills = at.plan.incidents.iter().filter(|(_, incident)| is_filling(incident));
     fills.any(|(span, _)| is_within(at, period, span.start))
+}
+
+/// The beginnings of the fills of the server's volume that have lasted into the period.
+pub(crate) fn fill_times(at: &At, server: NodeId, period: Duration) -> Vec<Duration> {
+    let is_own = |incident| is_filling(incident) && impaired(incident) == bit(server);
+    let fills =
+        at.plan.incidents.iter().filter(|(span, incident)| {
+            is_own(incident) && span.start <= at.now && at.now <= span.end + period
+        });
+    fills.map(|(span, _)| span.start).collect()
+}
+
+/// Whether a leader has handed over within the margin around this time.
+pub(crate) fn has_handed_over(at: &At, around: Duration, margin: Duration) -> bool {
+    let mut times = members(servers(at)).filter_map(|id| view::server(at.world, id)?.handed_over_ms());
+    times.any(|ms| around.abs_diff(Duration::from_millis(ms)) <= margin)
 }
 
 /// For each time that the server's volume was filled within the period, the servers that were filled together with it.

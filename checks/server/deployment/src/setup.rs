@@ -11,6 +11,8 @@ pub(crate) const LARGE_METADATA_BYTES: usize = 22_000;
 pub(crate) const SMALL_VOLUME_BYTES: u64 = 2 * QUOTA_BYTES;
 /// The reserve takes the same share of it as of the smallest supported volume.
 pub(crate) const SMALL_RESERVE_BYTES: u64 = SMALL_VOLUME_BYTES / 16;
+/// The overwrites at the beginning of each second are in flight for at most this long.
+pub(crate) const FLIGHT_MS: u64 = 30;
 
 /// The session timeouts of the stock ZooKeeper clients.
 pub(crate) const SHORT_SESSION_MS: u64 = 10_000;

@@ -53,6 +53,29 @@ fn deletes_go_on_if_writes_or_snapshots_are_in_flight_at_a_sudden_fill() {
 }
 
 #[test]
+fn deletes_may_wait_if_the_writes_in_flight_at_a_fill_exceed_the_reserve() {
+    // In the second run, a new leader would have to write them again.
+    for seed in [1_007_005, 8_002_957] {
+        assert_passes(seed);
+    }
+}
+
+#[test]
+fn all_servers_keep_writing_although_each_write_needs_a_snapshot() {
+    assert_passes(3_003_389);
+}
+
+#[test]
+fn a_handshake_overtakes_the_writes_that_wait_for_small_and_slow_disks() {
+    assert_passes(3_007_309);
+}
+
+#[test]
+fn a_holder_may_lose_its_lock_when_small_and_slow_disks_get_a_burst() {
+    assert_passes(8_003_133);
+}
+
+#[test]
 fn a_new_key_may_be_refused_at_the_limit_of_a_small_volume() {
     assert_passes(3_007_869);
 }
@@ -114,7 +137,7 @@ fn the_handshakes_of_a_long_stall_may_arrive_at_once() {
 
 #[test]
 fn the_sessions_that_clients_abandon_during_an_outage_may_expire_together() {
-    assert_passes(50_238);
+    assert_passes(54_126);
 }
 
 #[test]
@@ -150,7 +173,7 @@ fn a_holder_at_a_slow_follower_keeps_its_lock_when_the_other_disks_slow_down() {
 
 #[test]
 fn a_holder_keeps_its_lock_although_a_write_of_the_leader_waits_for_two_slow_syncs() {
-    assert_passes(211);
+    assert_passes(15_443);
 }
 
 #[test]

@@ -7,8 +7,6 @@ use quorate_core::node::{CatalogReply, CatalogRequest, Consistency, DiskSpace};
 use quorate_machine::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A value takes the same share of a small volume as one of 1 MiB takes of the smallest supported volume.
-const VALUE_BYTES: u64 = SMALL_VOLUME_BYTES / 64;
 /// With the other clients' data, this many values come close to the limit of a small volume.
 const KEYS: usize = 11;
 
@@ -38,6 +36,8 @@ pub(crate) struct Overwriter {
 
 impl Overwriter {
     pub(crate) const PREFIX: &str = "large/";
+    /// A value takes the same share of a small volume as one of 1 MiB takes of the smallest supported volume.
+    pub(crate) const VALUE_BYTES: u64 = SMALL_VOLUME_BYTES / 64;
 
     pub(super) fn new(server: NodeId) -> Overwriter {
         Overwriter {
@@ -56,7 +56,8 @@ impl Overwriter {
         let number = io.random.bits();
         let overwrite = Overwrite { key, number, may_be_first: !self.written.contains(&key) };
 
-        let mut entry = Entry::new(&format!("{}{key}", Overwriter::PREFIX), &[0; VALUE_BYTES as usize]);
+        let value = [0; Overwriter::VALUE_BYTES as usize];
+        let mut entry = Entry::new(&format!("{}{key}", Overwriter::PREFIX), &value);
         entry.flags = number;
         self.send(Operation::put(entry), Some(overwrite), io);
     }

@@ -4,7 +4,7 @@ use super::{AT_ONCE, Property, RECOVERY, Verdict, require};
 use crate::client::Overwriter;
 use crate::premise::{self, At, Nodes, bit};
 use crate::server::Server;
-use crate::setup::{Disks, Setup};
+use crate::setup::{Disks, FLIGHT_MS, SMALL_RESERVE_BYTES, Setup};
 use crate::view;
 use quorate_machine::NodeId;
 use std::time::Duration;
@@ -28,11 +28,14 @@ pub(super) fn all(setup: Setup) -> [Property; 5] {
         .for_each(setup.servers()),
         Property::new(
             "AV-23",
-            "in a burst and on full disks, a server answers each kind of write within 5 s, and commits deletes",
+            "in a burst and on full disks, a server answers each kind of write within 5 s, and commits deletes, \
+             unless the writes in flight at a fill have exceeded the reserve",
             AT_ONCE,
             answers,
         )
-        .when(|at| is_tried(at) && at.now > RECOVERY && is_spared(at) && !is_left_behind(at))
+        .when(|at| {
+            is_tried(at) && at.now > RECOVERY && is_spared(at) && !is_left_behind(at) && !lacks_reserve(at)
+        })
         .for_each(setup.servers()),
         Property::new(
             "AV-24",
@@ -86,6 +89,31 @@ fn is_left_behind(at: &At) -> bool {
 
     let groups = premise::filled_with(at, at.node, RECOVERY);
     groups.into_iter().any(|filled| is_minority(at, if has_own_room { filled } else { filled & !escaped }))
+}
+
+/// Whether writes in flight have lately used up the reserve of this server, or those of a majority.
+fn lacks_reserve(at: &At) -> bool {
+    let servers = view::client(at.world).setup.servers();
+    let spent: Nodes = servers.filter(|server| has_spent_reserve(at, *server)).map(bit).sum();
+    spent & bit(at.node) != 0 || !is_minority(at, spent)
+}
+
+/// Whether a recent fill has met more writes in flight than the reserve holds, and has left no room for the next.
+fn has_spent_reserve(at: &At, server: NodeId) -> bool {
+    let Some(least_free) = view::server(at.world, server).and_then(Server::least_free_bytes) else {
+        return false;
+    };
+    let in_flight = overwriters(at).len() as u64 * Overwriter::VALUE_BYTES;
+
+    premise::fill_times(at, server, ANSWER).into_iter().any(|begin| {
+        // A new leader writes all entries that are not yet chosen once more, and at once.
+        let (total, next) = if premise::has_handed_over(at, begin, NEWS) {
+            (2 * in_flight, in_flight)
+        } else {
+            (in_flight, Overwriter::VALUE_BYTES)
+        };
+        u64::from(begin.subsec_millis()) < FLIGHT_MS && total > SMALL_RESERVE_BYTES && least_free < next
+    })
 }
 
 fn has_majority_room(at: &At) -> bool {

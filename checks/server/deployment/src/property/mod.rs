@@ -167,7 +167,7 @@ pub(crate) fn all(setup: Setup) -> Vec<Property> {
         Property::new(
             "AV-19",
             "a holder keeps its lock while disks are slow, unless the members change while a majority is slow, \
-             or a hand-over meets the slowdown",
+             a hand-over meets the slowdown, or small disks get a burst",
             AT_ONCE,
             keeps_lock,
         )
@@ -212,6 +212,8 @@ fn has_only_slow_disks(at: &At, node: NodeId, period: Duration) -> bool {
         && Health::allowing_syncs(at, period, SLOWEST_MINORITY_SYNC).is_calm_for(at, node)
         && Health::allowing_syncs(at, period, SLOWEST_SYNC).has_majority()
         && !premise::has_slowed_a_hand_over(at, period)
+        // A follower on a small volume takes no large entries until its slow snapshot ends.
+        && !has_had_a_burst(at)
         // Each configuration begins with an election, which takes several syncs of a majority in a row.
         && (!at.world.ghost().has_reconfigured(period) || Health::over(at, period).has_majority())
 }

@@ -73,6 +73,11 @@ impl Server {
         self.volume.as_ref().is_some_and(|volume| volume.has_escaped_fill)
     }
 
+    /// The lowest free space of a small volume since another program last filled it.
+    pub(crate) fn least_free_bytes(&self) -> Option<u64> {
+        self.volume.as_ref().map(|volume| volume.least_free)
+    }
+
     /// The most free space that the node was told of in vain, because its queued records would take it.
     pub(crate) fn overrated_bytes(&self) -> u64 {
         self.volume.as_ref().map_or(0, |volume| volume.overrated)
@@ -176,7 +181,7 @@ impl Program for Server {
                 self.in_clone(io, |clone, io| *clone = Some(Engine::start(&config, &files, io)));
             }
             Order::KillClone => self.clone = None,
-            Order::FillVolume => self.volume.as_mut().expect("it is small").fill(SMALL_RESERVE_BYTES),
+            Order::FillVolume => self.volume.as_mut().expect("it is small").fill(SMALL_RESERVE_BYTES, io.now),
             Order::ClearVolume => self.volume.as_mut().expect("it is small").clear(),
             other => unreachable!("a server cannot {other:?}"),
         }
@@ -206,7 +211,7 @@ impl Program for Server {
         for record in &io.records {
             if let Record::Server(write) = record {
                 Node::persist(&mut self.files, write);
-                self.has_failed |= self.volume.as_mut().is_some_and(|volume| !volume.write(write));
+                self.has_failed |= self.volume.as_mut().is_some_and(|volume| !volume.write(write, io.now));
             }
         }
 

@@ -1,5 +1,6 @@
 //! A small volume, which counts the encoded bytes of a server's records.
 
+use crate::setup::{FLIGHT_MS, SMALL_RESERVE_BYTES};
 use quorate_core::node::timed::Backlog;
 use quorate_core::node::{DiskSpace, Durable, Write};
 use quorate_core::paxos;
@@ -14,8 +15,11 @@ pub(super) struct Volume {
     size: u64,
     /// The bytes that another program has taken.
     foreign: u64,
+    filled_at: u64,
     /// Whether a snapshot that ended after the last fill has freed the room for another, so that the volume was not full.
     pub(super) has_escaped_fill: bool,
+    /// The lowest free space since the last fill.
+    pub(super) least_free: u64,
     used: u64,
     unfinished_snapshot: u64,
     /// The value of `used` as of the last sync, and after each later record.
@@ -34,7 +38,9 @@ impl Volume {
         Volume {
             size,
             foreign: 0,
+            filled_at: 0,
             has_escaped_fill: false,
+            least_free: size,
             used,
             unfinished_snapshot: 0,
             synced: used,
@@ -70,9 +76,11 @@ impl Volume {
     }
 
     /// Lets another program take all free space except the server's reserve.
-    pub(super) fn fill(&mut self, reserve: u64) {
+    pub(super) fn fill(&mut self, reserve: u64, now: u64) {
+        self.filled_at = now;
         self.foreign += self.free_bytes().saturating_sub(self.unfinished_snapshot + reserve);
         self.has_escaped_fill = false;
+        self.least_free = self.free_bytes();
     }
 
     pub(super) fn clear(&mut self) {
@@ -80,7 +88,7 @@ impl Volume {
     }
 
     /// Returns whether the record fits.
-    pub(super) fn write(&mut self, write: &Write) -> bool {
+    pub(super) fn write(&mut self, write: &Write, now: u64) -> bool {
         let bytes = encoded_bytes(write);
         match write {
             Write::Log(paxos::Write::Chunk { at: 0, .. }) => self.unfinished_snapshot = bytes,
@@ -90,7 +98,14 @@ impl Volume {
             _ => self.used += bytes,
         }
 
-        let fits = self.foreign + self.used + self.unfinished_snapshot <= self.size;
+        // The server cannot withdraw what it began before the fill, so that wins the race for the space.
+        let own = self.used + self.unfinished_snapshot;
+        if now < self.filled_at + FLIGHT_MS && self.foreign + own > self.size {
+            self.foreign = self.size.saturating_sub(own + SMALL_RESERVE_BYTES / 8);
+        }
+
+        self.least_free = self.least_free.min(self.free_bytes());
+        let fits = self.foreign + own <= self.size;
         if let Write::Checkpoint(_) = write {
             self.used = std::mem::take(&mut self.unfinished_snapshot);
             self.has_escaped_fill |= self.foreign > 0 && self.free_bytes() > self.used;
