@@ -103,6 +103,12 @@ impl Host {
         self.restarts().map(|fault| self.instant(fault.from_ms)..self.instant(fault.until_ms)).collect()
     }
 
+    /// What is wrong with the host at this time.
+    pub(crate) fn symptom(&self, now: u64) -> Option<Symptom> {
+        let fault = self.faults.iter().find(|fault| (fault.from_ms..fault.until_ms).contains(&now));
+        fault.map(|fault| fault.symptom)
+    }
+
     /// Gives the status of the response.
     pub fn serve(&self, path: &str) -> impl Future<Output = io::Result<u16>> + use<> {
         let now = self.started.elapsed().as_millis() as u64;
@@ -133,8 +139,7 @@ impl Host {
             arrivals.push(now);
         }
 
-        let fault = self.faults.iter().find(|fault| (fault.from_ms..fault.until_ms).contains(&now));
-        let slowness = match fault.map(|fault| fault.symptom) {
+        let slowness = match self.symptom(now) {
             Some(Symptom::Restarts) => return (now, Err(ErrorKind::ConnectionRefused)),
             Some(Symptom::Hangs(share)) if is_probe || random.f64() < share => return (NEVER_MS, Ok(504)),
             Some(Symptom::Flaps) if now % 8_000 >= 4_000 => return (now, Ok(500)),

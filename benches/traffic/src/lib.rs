@@ -13,6 +13,6 @@ mod simulation;
 
 pub use clients::{Results, offer};
 pub use host::Host;
-pub use reference::least_connections;
+pub use reference::{least_connections, perfect_health_checks};
 pub use scenarios::Scenario;
 pub use simulation::{Simulated, simulate};

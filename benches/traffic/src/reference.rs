@@ -49,6 +49,7 @@ struct Run {
     requests: Vec<Request>,
     events: BinaryHeap<Reverse<(u64, Event)>>,
     outcomes: Vec<Outcome>,
+    knows_faults: bool,
 }
 
 /// Runs a scenario through plain least-connections balancers.
@@ -56,7 +57,16 @@ pub fn least_connections(scenario: &Scenario, seed: u64) -> Results {
     Results::of(scenario, &outcomes(scenario, seed))
 }
 
+/// Like [`least_connections`], but a host is out of use for exactly as long as it has a fault.
+pub fn perfect_health_checks(scenario: &Scenario, seed: u64) -> Results {
+    Results::of(scenario, &run(scenario, seed, true))
+}
+
 pub(crate) fn outcomes(scenario: &Scenario, seed: u64) -> Vec<Outcome> {
+    run(scenario, seed, false)
+}
+
+fn run(scenario: &Scenario, seed: u64, knows_faults: bool) -> Vec<Outcome> {
     let request = |arrival| Request { arrival, tried: Vec::new(), executions: 0 };
     let mut run = Run {
         hosts: Host::all(scenario, seed),
@@ -65,6 +75,7 @@ pub(crate) fn outcomes(scenario: &Scenario, seed: u64) -> Vec<Outcome> {
         requests: arrivals(scenario, seed).into_iter().map(request).collect(),
         events: BinaryHeap::new(),
         outcomes: Vec::new(),
+        knows_faults,
     };
 
     let mut random = Rng::with_seed(!seed);
@@ -134,6 +145,12 @@ impl Run {
     fn attempt(&mut self, now: u64, request: usize) {
         let Request { arrival, ref mut tried, .. } = self.requests[request];
         let views = &mut self.views[arrival.balancer];
+        if self.knows_faults {
+            for (view, host) in views.iter_mut().zip(&self.hosts) {
+                view.is_down = host.symptom(now).is_some();
+            }
+        }
+
         let Some(host) = pick(views, tried) else { return self.outcomes.push((arrival, None)) };
         views[host].in_flight += 1;
         tried.push(host);

@@ -1,7 +1,9 @@
 //! The balancer's defaults in each scenario, in simulated time.
 
 use quorate_tower::{Policy, core::Config};
-use quorate_traffic::{Scenario, Simulated, finder, least_connections, scenarios, simulate};
+use quorate_traffic::{
+    Scenario, Simulated, finder, least_connections, perfect_health_checks, scenarios, simulate,
+};
 
 const PEAK_EWMA: Policy = Policy::PeakEwma { decay_ms: 10_000 };
 
@@ -140,6 +142,14 @@ fn no_request_fails_once_hosts_have_recovered_or_their_checks_have_failed() {
     for scenario in [RESTART, STAGGERED_RECOVERY, ROLLING_ERRORS, PARTLY_HUNG] {
         assert_eq!(by_default(scenario).results.failed, 0, "{}", scenario.name);
     }
+}
+
+/// The first hosts to recover cannot carry the load, so requests queue there. Plain least connections has no such
+/// backlog, because it sends the excess to the broken hosts, where it fails.
+#[test]
+fn the_backlog_of_a_staggered_recovery_is_no_longer_than_with_perfect_health_checks() {
+    let perfect = perfect_health_checks(&scenarios::STAGGERED_RECOVERY, seed()).p99_ms();
+    assert!(by_default(scenarios::STAGGERED_RECOVERY).results.p99_ms() <= perfect, "{perfect} ms");
 }
 
 #[test]
