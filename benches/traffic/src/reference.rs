@@ -49,6 +49,7 @@ struct Run {
     requests: Vec<Request>,
     events: BinaryHeap<Reverse<(u64, Event)>>,
     outcomes: Vec<Outcome>,
+    /// Whether a host is down exactly while it has a fault, whatever its probes say.
     knows_faults: bool,
 }
 

@@ -148,8 +148,11 @@ fn no_request_fails_once_hosts_have_recovered_or_their_checks_have_failed() {
 /// backlog, because it sends the excess to the broken hosts, where it fails.
 #[test]
 fn the_backlog_of_a_staggered_recovery_is_no_longer_than_with_perfect_health_checks() {
-    let perfect = perfect_health_checks(&scenarios::STAGGERED_RECOVERY, seed()).p99_ms();
-    assert!(by_default(scenarios::STAGGERED_RECOVERY).results.p99_ms() <= perfect, "{perfect} ms");
+    let perfect = perfect_health_checks(&scenarios::STAGGERED_RECOVERY, seed());
+    assert_eq!(perfect.failed, 0);
+
+    let bound = perfect.p99_ms();
+    assert!(by_default(scenarios::STAGGERED_RECOVERY).results.p99_ms() <= bound, "{bound} ms");
 }
 
 #[test]
