@@ -17,7 +17,7 @@ use models::Published;
 use process::{Finished, Outcome};
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 /// That of the program.
@@ -39,7 +39,7 @@ struct Arguments {
     only: String,
     #[arg(long, default_value_t = 1)]
     threads: usize,
-    /// Also runs the TLC of this Java class path, with one worker
+    /// Also runs the TLC of this Java class path, with one worker. Give absolute paths
     #[arg(long, value_name = "CLASSPATH")]
     tlc: Option<String>,
     /// Cargo passes this
@@ -57,10 +57,16 @@ fn main() -> ExitCode {
         return ExitCode::SUCCESS;
     };
 
+    let source = fs::canonicalize(source).expect("expected the path of a checkout or of a .tla file");
+    if source.is_dir() {
+        // A model may read a file by its path from the root of the checkout.
+        std::env::set_current_dir(&source).unwrap();
+    }
+
     let mut counts = BTreeMap::<&str, usize>::new();
-    for model in models::find(source) {
+    for model in models::find(&source) {
         if model.config.to_string_lossy().contains(&arguments.only) {
-            for label in measure(&model, &arguments) {
+            for label in measure(&model, &source, &arguments) {
                 *counts.entry(label).or_default() += 1;
             }
         }
@@ -71,7 +77,7 @@ fn main() -> ExitCode {
 }
 
 /// Prints the line of a model, and returns the labels under which it is counted.
-fn measure(model: &Published, arguments: &Arguments) -> Vec<&'static str> {
+fn measure(model: &Published, source: &Path, arguments: &Arguments) -> Vec<&'static str> {
     let search =
         process::run(child::search(model, arguments.seconds, arguments.threads), arguments.seconds + 5.0);
     let outcome = Outcome::of(&search);
@@ -90,7 +96,7 @@ fn measure(model: &Published, arguments: &Arguments) -> Vec<&'static str> {
     };
     let serving = if serves { "serves" } else { "does not serve" };
 
-    let name = model.config.strip_prefix(arguments.source.as_ref().unwrap()).unwrap_or(&model.config);
+    let name = model.config.strip_prefix(source).unwrap_or(&model.config);
     println!("{}: {serving}, {agreement}: {outcome:?}, {}", name.display(), search.usage());
     if let (Some(class_path), Outcome::Passed(states)) = (&arguments.tlc, &outcome) {
         compare(model, class_path, *states, &search, 20.0 * arguments.seconds);
