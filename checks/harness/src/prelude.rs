@@ -46,9 +46,7 @@ pub use crate::oracle::Oracle;
 pub use crate::refine::{Describes, OnWorld, Refinement, Refines, Waiver, Walk};
 pub use crate::registry::{LockstepTest, ProptestCheck, Registry, Sampling, Search};
 pub use crate::trace::Form;
-pub use crate::world::{
-    Calls, ExtendedWorld, Ghost, Linearizable, Observation, Role, Scope, Step, World, WorldModel,
-};
+pub use crate::world::{Calls, Ghost, Linearizable, Observation, Role, Scope, Step, World};
 pub use quorate_machine::{Driver, Effects, Input, Machine, NodeId, RequestId};
 pub use quorate_spec::{Claims, Fairness, Kind, Spec, Tier, kinds, property};
 pub use stateright::Model;

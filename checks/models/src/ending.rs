@@ -6,7 +6,7 @@
 //! Source: the liveness mode of TigerBeetle's simulator.
 
 use quorate::simulate::Random;
-use quorate::world::{Checkable, Ghost, World, WorldModel};
+use quorate::world::{Checkable, Ghost, Scope, World};
 use quorate_machine::{Driver, Machine, NodeId, Output, RequestId};
 use std::collections::VecDeque;
 use std::fmt;
@@ -76,7 +76,7 @@ pub struct Ending<M: Machine> {
 impl<M: Checkable> Ending<M> {
     /// Heals the quorum. A member that is down restarts from its disk, and so does one that `has_stopped`.
     pub fn new<G: Ghost<M>>(
-        model: &WorldModel<M, G>,
+        model: &Scope<M, G>,
         world: &World<M, G>,
         healing: &Healing,
         election: M::TimerKind,

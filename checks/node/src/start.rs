@@ -6,13 +6,13 @@ use crate::client::{Action, Client};
 use crate::disk::Disk;
 use crate::history::{History, Party};
 use crate::server::{Notice, Server, Setup, Wiring};
-use quorate::world::{Member, Members, Scope, World, WorldModel};
+use quorate::world::{Member, Members, Scope, World};
 use quorate_core::node::{self, Timer};
 use quorate_core::paxos::TimerKind;
 use quorate_machine::{Effect, NodeId, cluster::Cluster};
 
 /// A world of servers and clients. All checks of the node share this type, because each type of world takes long to compile.
-pub type Model = WorldModel<Party, History>;
+pub type Model = Scope<Party, History>;
 pub type State = World<Party, History>;
 pub type Bounds = Scope<Party, History>;
 

@@ -7,13 +7,13 @@ use super::{
 };
 use quorate::{
     trace::Mark,
-    world::{Event, World, WorldModel},
+    world::{Event, Scope, World},
 };
 use quorate_core::balance::health::{HealthRequest, ProbeMessage, Status};
 
 /// The intervals on the explorer's timeline that begin or end with this step.
 pub fn marks(
-    _: &WorldModel<Party, History>,
+    _: &Scope<Party, History>,
     _: &World<Party, History>,
     _: &Event<Party>,
     after: &World<Party, History>,

@@ -4,12 +4,12 @@
 
 use super::history::History;
 use super::machine::{CHECK, Party, Timer::Check};
-use quorate::world::{World, WorldModel};
+use quorate::world::{Scope, World};
 use quorate_core::balance::health::{HealthRequest, Notice, Status, Timer};
 use quorate_machine::{Output, RequestId};
 use quorate_spec::Claims;
 
-type Model = WorldModel<Party, History>;
+type Model = Scope<Party, History>;
 type State = World<Party, History>;
 
 const STATUSES: [Status; 3] = [Status::Passing, Status::Warning, Status::Critical];

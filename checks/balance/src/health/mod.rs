@@ -34,7 +34,7 @@ use quorate::{
     registry::{Check, Expect, Registry, Sampling, Search},
     simulate::Plan,
     trace::{Form, Mark},
-    world::{Event, Scope, World, WorldModel},
+    world::{Event, Scope, World},
 };
 use quorate_spec::Tier;
 use refine::{Refining, refining};
@@ -90,7 +90,7 @@ pub fn random(plan: Plan) -> Check {
 
 /// Three requests let an instance register, fail and recover.
 #[inline]
-fn repetitions() -> Search<WorldModel<Party, History>> {
+fn repetitions() -> Search<Scope<Party, History>> {
     let mut scope = Scope { name: "repetitions", ..scopes::reports() };
     scope.clients = scope.clients.map(|(_, ask)| (3, ask));
     let bounds = scope.to_string();
@@ -103,7 +103,7 @@ fn repetitions() -> Search<WorldModel<Party, History>> {
 
 /// A search that checks only the claims about timers, without refinement of the specification.
 #[inline]
-fn timers(scope: Scope<Party, History>, says: &str) -> Search<WorldModel<Party, History>> {
+fn timers(scope: Scope<Party, History>, says: &str) -> Search<Scope<Party, History>> {
     let (name, bounds) = (scope.name, scope.to_string());
     Search::new(PROTOCOL, "health-check", scopes::model(scope), Form::serde().marked(diagram::marks))
         .scope(name, says)

@@ -4,11 +4,11 @@ use super::{
     history::History,
     machine::{CHECK, Party, Timer},
 };
-use quorate::world::{World, WorldModel};
+use quorate::world::{Scope, World};
 use quorate_core::balance::health::{self, Source, Status};
 use quorate_spec::{Claims, Violation};
 
-type Model = WorldModel<Party, History>;
+type Model = Scope<Party, History>;
 
 /// Adds the claim about the probe timers, which a check that awaits reports does not have.
 pub(super) fn of_probes(claims: &mut Claims<Model>) {

@@ -7,7 +7,7 @@ use super::{
     planted::{Defect, Setup},
     property,
 };
-use quorate::world::{Scope, World, WorldModel};
+use quorate::world::{Scope, World};
 use quorate_core::balance::health::{Config, HealthRequest, Incarnation, Source, Status, Timer::*};
 
 /// The check's configuration in all scopes. Two failures or two passing results change the status. Flap
@@ -88,7 +88,7 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
 
 /// The model of the check and its instance within `scope`, with its claims.
 #[inline]
-pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
+pub fn model(scope: Scope<Party, History>) -> Scope<Party, History> {
     let model = match scope.config.health.source {
         Source::Probes => scope.claim(property::of_probes),
         Source::Reports => scope,

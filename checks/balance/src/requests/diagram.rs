@@ -6,13 +6,13 @@ use super::{
 };
 use quorate::{
     trace::Mark,
-    world::{Event, World, WorldModel},
+    world::{Event, Scope, World},
 };
 use quorate_core::balance::requests::{ClientInput, Failure, Repeat};
 
 /// The intervals on the explorer's timeline that begin or end with this step.
 pub fn marks(
-    _: &WorldModel<Party, History>,
+    _: &Scope<Party, History>,
     _: &World<Party, History>,
     _: &Event<Party>,
     after: &World<Party, History>,

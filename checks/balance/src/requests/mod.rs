@@ -26,7 +26,7 @@ use quorate::{
     registry::{Check, Expect, Registry, Sampling, Search},
     simulate::Plan,
     trace::{Form, Mark},
-    world::{Event, Scope, World, WorldModel},
+    world::{Event, Scope, World},
 };
 use refine::{Refining, refining};
 
@@ -73,7 +73,7 @@ pub fn random(plan: Plan) -> Check {
 
 /// A search that checks only the claims about timers, without refinement of the specification.
 #[inline]
-fn timers(scope: Scope<Party, History>, says: &str) -> Search<WorldModel<Party, History>> {
+fn timers(scope: Scope<Party, History>, says: &str) -> Search<Scope<Party, History>> {
     let (name, bounds) = (scope.name, scope.to_string());
     Search::new(PROTOCOL, "requests", scopes::model(scope), Form::serde().marked(diagram::marks))
         .scope(name, says)

@@ -4,11 +4,11 @@ use super::{
     history::{Client, History},
     machine::{PROXY, Party, Timer},
 };
-use quorate::world::{World, WorldModel};
+use quorate::world::{Scope, World};
 use quorate_core::balance::requests;
 use quorate_spec::{Claims, Violation};
 
-type Model = WorldModel<Party, History>;
+type Model = Scope<Party, History>;
 
 /// Adds the claims about the deadline of each attempt and the total deadline of each request.
 pub(super) fn claims(claims: &mut Claims<Model>) {

@@ -7,7 +7,7 @@ use super::{
     planted::{Defect, Setup},
     property,
 };
-use quorate::world::{Role, Scope, World, WorldModel};
+use quorate::world::{Role, Scope, World};
 use quorate_core::balance::{
     Retries,
     requests::{self, ClientInput, Config, Repeat},
@@ -70,6 +70,6 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<(u8, ClientInput)>) {
 
 /// The model of the proxy and its hosts within `scope`, with its claims.
 #[inline]
-pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
+pub fn model(scope: Scope<Party, History>) -> Scope<Party, History> {
     scope.claim(property::claims)
 }

@@ -53,9 +53,7 @@ pub use claims::{Linearizable, suffix_lost};
 pub use extended::{Clock, DiskFaults, Rollback};
 pub use member::{Member, Members};
 pub use scope::role::Role;
-pub use scope::{
-    BoundFn, CrashLoss, Dead, Disk, ExtendedWorld, RequestsFn, RestartPolicy, RoleFn, WorldModel,
-};
+pub use scope::{BoundFn, CrashLoss, Dead, Disk, RequestsFn, RestartPolicy, RoleFn};
 pub use sequencer::Sequencer;
 pub use state::World;
 pub use state::connections::{Connections, Stream, Streams};

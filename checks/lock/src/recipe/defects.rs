@@ -30,7 +30,7 @@ pub(super) fn register(registry: &mut Registry) {
     {
         let layer = mapping::layer().only(&[property]).waive_all_but(&[], "a defect is planted");
         let search =
-            quorate_checks_node::refine::search("locks", Checked { says, model: scope.world() }, vec![layer]);
+            quorate_checks_node::refine::search("locks", Checked { says, model: scope }, vec![layer]);
 
         let (file, text) = defect.source();
         let search = search.planted(id).planted_at(file, text).only(&[property, "refines"]);

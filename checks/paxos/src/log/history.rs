@@ -7,7 +7,7 @@ pub use execution::{Asked, Call, Execution, QUORUM, Read, Replica, VOTERS, Waiti
 
 use crate::log::core::Part;
 use crate::log::machine::{Observation, Wrapped};
-use quorate::world::{Ghost, WorldModel};
+use quorate::world::Ghost;
 use quorate_core::paxos::{Ballot, Message, Notice, Request, Slot, Value, Write};
 use quorate_flat::{Map, Set};
 use quorate_machine::NodeId;
@@ -23,7 +23,7 @@ pub type Step<'a> = quorate::world::Step<'a, Wrapped, History>;
 pub type Scope = quorate::world::Scope<Wrapped, History>;
 
 /// The model whose states are [`World`]s.
-pub type Model = WorldModel<Wrapped, History>;
+pub type Model = Scope;
 
 /// One incarnation of a replica, from a start to the next crash: the replica's id and its number of starts so
 /// far.

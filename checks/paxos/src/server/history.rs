@@ -19,7 +19,7 @@ use super::{
 };
 use counts::{Counts, Mechanism};
 use quorate::linear::Ledger;
-use quorate::world::{Ghost, Shared, WorldModel};
+use quorate::world::{Ghost, Shared};
 use quorate_core::{
     paxos::server::clients::{ClientId, CommandId, Refusal, Sequence},
     paxos::{
@@ -42,7 +42,7 @@ pub type Step<'a, A = Ledger> = quorate::world::Step<'a, Wrapped<A>, History<A>>
 pub type Scope<A = Ledger> = quorate::world::Scope<Wrapped<A>, History<A>>;
 
 /// The model whose states are [`World`]s.
-pub type Model<A = Ledger> = WorldModel<Wrapped<A>, History<A>>;
+pub type Model<A = Ledger> = Scope<A>;
 
 /// The kind of an unanswered request.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]

@@ -4,12 +4,12 @@ use super::incidents::{has_moved, is_between_clusters};
 use super::machine::{Replica, TWINNED};
 use super::mapping::{Ghost, World};
 use quorate::spec::Claims;
-use quorate::world::{Event, LivenessTimers, Observation, WorldModel};
+use quorate::world::{Event, LivenessTimers, Observation, Scope};
 use quorate_core::paxos::member::Timer;
 use quorate_core::paxos::service::Response;
 use quorate_core::paxos::{ReplicaRole, TimerKind};
 
-pub(super) type Model = WorldModel<Replica, Ghost>;
+pub(super) type Model = Scope<Replica, Ghost>;
 pub(super) type Step<'a> = quorate::world::Step<'a, Replica, Ghost>;
 
 /// Enough for a new disk to wait for its peers, catch up and get a vote.

@@ -60,7 +60,7 @@ fn scope(balancer: Balancer, clients: &[Client], ticks: u8) -> Scope<Hosted<Bala
 }
 
 /// The claims that hold under all settings.
-fn general(claims: &mut Claims<WorldModel<Hosted<Balancer>, Log>>) {
+fn general(claims: &mut Claims<Scope<Hosted<Balancer>, Log>>) {
     claims.always("released", "a request that is over leaves no attempt and no load", |_, world| {
         world.ghost().all(|client, event, running| match event {
             Event::Done { load, .. } => load == running.len() && !running.contains(&client),

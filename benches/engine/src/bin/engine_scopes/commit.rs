@@ -117,7 +117,7 @@ pub(crate) fn bounds(participants: u16, transactions: usize) -> Scope<Node> {
     scope.roles(|_, id| Role { is_asked: id == COORDINATOR, ..Role::REPLICA }).timer((), 1).crashes(1)
 }
 
-pub(crate) fn with_claims(scope: Scope<Node>) -> WorldModel<Node> {
+pub(crate) fn with_claims(scope: Scope<Node>) -> Scope<Node> {
     scope.claim(|claims| {
         claims.always("atomic", "a transaction has one outcome", |_, world| {
             let records = world.nodes().iter().flat_map(|node| node.durable().iter());

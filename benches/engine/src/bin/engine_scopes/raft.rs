@@ -161,7 +161,7 @@ pub(crate) fn bounds<G: Ghost<Node>>(timeouts: u8, requests: usize, ignores_logs
     scope.timer((), timeouts).requests(vec![(); requests]).crashes(1)
 }
 
-pub(crate) fn with_claims(scope: Scope<Node, Committed>) -> WorldModel<Node, Committed> {
+pub(crate) fn with_claims(scope: Scope<Node, Committed>) -> Scope<Node, Committed> {
     scope.asking(|world, id, ()| leads(world, id)).claim(|claims| {
         claims.always("agreement", "an index has one committed entry", |_, world| {
             property::agreement("index", world.ghost().0.iter().copied())
@@ -170,7 +170,7 @@ pub(crate) fn with_claims(scope: Scope<Node, Committed>) -> WorldModel<Node, Com
     })
 }
 
-pub(crate) fn asking_leaders<G: Ghost<Node>>(scope: Scope<Node, G>) -> WorldModel<Node, G> {
+pub(crate) fn asking_leaders<G: Ghost<Node>>(scope: Scope<Node, G>) -> Scope<Node, G> {
     scope.asking(|world, id, ()| leads(world, id))
 }
 

@@ -135,7 +135,7 @@ pub(crate) fn bounds(script: &[Request]) -> Scope<Node, Calls<Request, u8>> {
     World::of::<Node>(NODES).ghost().requests(script.to_vec()).crashes(1)
 }
 
-pub(crate) fn with_claims(scope: Scope<Node, Calls<Request, u8>>) -> WorldModel<Node, Calls<Request, u8>> {
+pub(crate) fn with_claims(scope: Scope<Node, Calls<Request, u8>>) -> Scope<Node, Calls<Request, u8>> {
     scope.claim(|claims| {
         claims.linearizable::<Register>();
     })

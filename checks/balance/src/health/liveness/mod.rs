@@ -17,13 +17,13 @@ use quorate::{
     engine::Stop,
     registry::{Registry, Search},
     trace::Form,
-    world::{Role, Scope, World, WorldModel},
+    world::{Role, Scope, World},
 };
 use quorate_core::balance::health::{Config, INSTANCE, Status, Timer::*};
 use quorate_machine::NodeId;
 use quorate_spec::{Claims, Tier, Violation};
 
-type Model = WorldModel<Party, ()>;
+type Model = Scope<Party, ()>;
 
 const READMISSION: &str = "RB-L1-fair";
 const REAPING: &str = "RB-L4-fair";

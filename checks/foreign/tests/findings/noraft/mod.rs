@@ -11,7 +11,7 @@ use quorate::prelude::*;
 const DEVIATIONS: u8 = 4;
 
 /// Two elections and one command. `may_wait` lets the command's actions wait for the next input, as the crate allows.
-fn world(may_wait: bool) -> WorldModel<Server> {
+fn world(may_wait: bool) -> Scope<Server> {
     let request = if may_wait { Request::ProposeAndWait } else { Request::Propose };
     let scope = World::of::<Server>(NODES).requests([request]).timer((), 2).lossy(0, 0);
 

@@ -227,9 +227,4 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         self.settings.covers_after_steps = steps;
         self
     }
-
-    /// Returns the scope as it is. Every check takes a scope, so this call is optional.
-    pub fn world(self) -> Self {
-        self
-    }
 }

@@ -32,11 +32,6 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         self
     }
 
-    /// The same as [`Scope::claim`].
-    pub fn claim_with(self, claims: impl Fn(&mut Claims<Self>) + Send + Sync + 'static) -> Self {
-        self.claim(claims)
-    }
-
     pub(crate) fn add_claims(&mut self, claims: impl Fn(&mut Claims<Self>) + Send + Sync + 'static) {
         self.readers.claims.push(Arc::new(claims));
         self.claims_changed();

@@ -57,12 +57,6 @@ pub type RoleFn<M> = Arc<dyn Fn(&<M as Machine>::Config, NodeId) -> Role + Send 
 /// The `u8` is the number of crashes that the node may still suffer.
 pub type Dead<M> = fn(&Node<M>, u8, &Envelope<<M as Machine>::Message>) -> bool;
 
-/// Another name of [`Scope`].
-pub type WorldModel<M, G = ()> = Scope<M, G>;
-
-/// Another name of [`Scope`].
-pub type ExtendedWorld<M, G = ()> = Scope<M, G>;
-
 // The user's functions in a scope are pure, so a panic leaves nothing half changed.
 impl<M: Checkable, G: Ghost<M>> UnwindSafe for Scope<M, G> {}
 impl<M: Checkable, G: Ghost<M>> RefUnwindSafe for Scope<M, G> {}

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 quorate_tokio::intercept_system!();
 
-type Cluster = WorldModel<Hosted<Node>, Replicas>;
+type Cluster = Scope<Hosted<Node>, Replicas>;
 
 /// The replicas that each node has had, oldest first.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]

@@ -7,7 +7,7 @@ use quorate_tokio::{Hosted, Tick};
 use std::collections::BTreeSet;
 
 /// A world of three nodes of openraft.
-pub type Cluster = WorldModel<Hosted<Node>, History>;
+pub type Cluster = Scope<Hosted<Node>, History>;
 type State = World<Hosted<Node>, History>;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, serde::Serialize)]

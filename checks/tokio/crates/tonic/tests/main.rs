@@ -11,7 +11,7 @@ use tickets::{SERVER, Tickets};
 quorate_tokio::intercept_system!();
 
 type History = Calls<(), Option<u32>>;
-type Service = WorldModel<Hosted<Tickets>, History>;
+type Service = Scope<Hosted<Tickets>, History>;
 
 fn issued(history: &History) -> impl Iterator<Item = u32> {
     history.iter().filter_map(|(_, response)| *response?)

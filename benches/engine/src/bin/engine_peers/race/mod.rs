@@ -115,7 +115,7 @@ pub(crate) fn ours<P: Protocol>(size: Size, net: Net, threads: usize, has_graph:
         Net::Once => scope.lossy(0, 0),
         Net::Fifo => scope.fifo(0),
     };
-    let world = if has_graph { scope.world() } else { scope.without_local_graph() };
+    let world = if has_graph { scope } else { scope.without_local_graph() };
     let model = world.claim(|claims| {
         claims.always("safe", "the invariant holds", |_, world: &World<Node<P>>| {
             P::is_safe(world.nodes().iter().filter_map(|node| Some(&node.driver()?.machine().state)))

@@ -63,7 +63,7 @@ impl Ghost<Hosted<Election>> for Leaders {
     }
 }
 
-pub(crate) fn search(variant: Election) -> Report<WorldModel<Hosted<Election>, Leaders>> {
+pub(crate) fn search(variant: Election) -> Report<Scope<Hosted<Election>, Leaders>> {
     let scope = Scope::<Hosted<Election>, Leaders>::new("election", NODES, variant)
         .roles(|_, id| Role { is_asked: id.0 < CANDIDATES, ..Role::REPLICA })
         .requests([(); CANDIDATES as usize])
