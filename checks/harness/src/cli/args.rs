@@ -226,9 +226,6 @@ pub(super) struct ExploreArgs {
     /// The port to listen on (loopback only); 0 picks a free port
     #[arg(long, default_value_t = 7777)]
     pub(super) port: u16,
-    /// Open the model, or the trace's model, in stateright's Explorer instead
-    #[arg(long)]
-    pub(super) stateright: bool,
 }
 
 /// The text below the options in `linearize --help`.

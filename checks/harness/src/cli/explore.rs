@@ -6,31 +6,27 @@ use super::names::suggestions;
 use super::out::Out;
 use super::{Failure, fail};
 use crate::explorer::{MAX_PAGE_BYTES, Server, Start, with_test};
-use crate::registry::{LastRun, LiveModel, Registry};
+use crate::registry::{LastRun, Registry};
 use crate::trace::Trace;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 /// The page to open first.
-pub(super) enum Subject<'r> {
+pub(super) enum Subject {
     /// A folder of traces.
     Folder(PathBuf),
     /// One trace file, and its id.
     File(PathBuf, String),
-    /// A registered model, and the name by which the user selected it.
-    Model(&'r Arc<dyn LiveModel>, String),
+    /// The name by which the user selected a registered model.
+    Model(String),
 }
 
 /// Serves the explorer until the process is interrupted.
 pub(super) fn explore(registry: &Registry, args: &ExploreArgs, out: &mut Out<'_>) -> Result<u8, Failure> {
     let subject = subject(registry, args.what.as_deref(), &args.traces)?;
-    if args.stateright {
-        return stateright(registry, &subject, args.port, out);
-    }
     let (place, page) = match &subject {
         Subject::Folder(folder) => (folder.clone(), "#/".to_owned()),
         Subject::File(file, id) => (file.clone(), format!("#/t/{id}")),
-        Subject::Model(_, name) => (args.traces.clone(), format!("#/m/{}/", name.replace('/', "%2F"))),
+        Subject::Model(name) => (args.traces.clone(), format!("#/m/{}/", name.replace('/', "%2F"))),
     };
     let folder = if place.is_file() { place.parent().unwrap_or(Path::new("")) } else { &place };
     let defects = Some(super::defects::file(folder));
@@ -58,18 +54,14 @@ pub(super) fn page(registry: &Registry, trace: &Trace) -> String {
 }
 
 /// Resolves the argument of `explore`. Names and ids of traces are looked up in the folder `traces`.
-pub(super) fn subject<'r>(
-    registry: &'r Registry,
-    what: Option<&str>,
-    traces: &Path,
-) -> Result<Subject<'r>, Failure> {
+pub(super) fn subject(registry: &Registry, what: Option<&str>, traces: &Path) -> Result<Subject, Failure> {
     let Some(what) = what else { return Ok(Subject::Folder(traces.to_owned())) };
     let path = Path::new(what);
     if path.is_dir() {
         return Ok(Subject::Folder(path.to_owned()));
     }
-    if let Some(live) = registry.model_named(what).filter(|_| !path.is_file()) {
-        return Ok(Subject::Model(live, what.to_owned()));
+    if registry.model_named(what).is_some() && !path.is_file() {
+        return Ok(Subject::Model(what.to_owned()));
     }
     if let Some(file) = lookup::locate(path, traces)? {
         let (file, trace) = lookup::find(&file, traces)?;
@@ -79,33 +71,4 @@ pub(super) fn subject<'r>(
     let models = registry.models().flat_map(|live| [&live.identity().protocol, &live.identity().model]);
     let known = suggestions(what, models.chain(&stored).map(String::as_str));
     Err(fail(format!("{what} is not a file, folder, trace, protocol or model; {known}")))
-}
-
-/// Serves stateright's own Explorer for the model.
-fn stateright(
-    registry: &Registry,
-    subject: &Subject<'_>,
-    port: u16,
-    out: &mut Out<'_>,
-) -> Result<u8, Failure> {
-    let (live, name) = match subject {
-        Subject::Model(live, name) => (Some(*live), name.clone()),
-        Subject::File(file, _) => {
-            let trace = Trace::load(file).map_err(|error| fail(format!("{}: {error}", file.display())))?;
-            let live = trace.harness.as_ref().and_then(|harness| registry.model_of(&harness.check));
-            (live, format!("the model of {}", file.display()))
-        }
-        Subject::Folder(_) => (None, String::new()),
-    };
-    let Some(live) = live else {
-        let what = "--stateright expects a protocol, a model, or a trace of a registered model";
-        return Err(fail(what.to_owned()));
-    };
-    // Bind first: stateright panics if the port is in use, and does not report the port that 0 resolves to.
-    let address = std::net::TcpListener::bind(("127.0.0.1", port))
-        .and_then(|free| free.local_addr())
-        .map_err(|error| cannot_listen(port, &error))?;
-    out.line(format!("Open http://{address}/ for stateright's Explorer on {name}. Press Ctrl-C to stop."));
-    live.serve_stateright(address);
-    Ok(0)
 }

@@ -6,7 +6,6 @@ use super::identity::Identity;
 use super::live_model::{ClaimInfo, LiveModel, Walk, claims_of};
 use super::risk::{method, risk};
 use super::small_search::{self, Goal, Graph};
-use super::stateright;
 use super::untyped::Untyped;
 use crate::guard::quietly;
 use crate::source;
@@ -18,7 +17,6 @@ use crate::trace::{
 use crate::validate::Validator;
 use crate::verdict::Run;
 use quorate_spec::{Shape, Spec};
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
@@ -219,10 +217,6 @@ impl LiveModel for AnyLive {
         let mut panics = std::mem::take(&mut *self.panics.lock().unwrap_or_else(PoisonError::into_inner));
         panics.dedup();
         panics
-    }
-
-    fn serve_stateright(&self, address: SocketAddr) {
-        stateright::serve(self.model.clone(), self.form, address);
     }
 }
 

@@ -8,7 +8,6 @@ use crate::trace::export::{ExportError, RustModel, to_rust};
 use crate::trace::{Alternative, Divergence, Trace, Verified, shape_name};
 use crate::validate::Validator;
 use quorate_spec::Spec;
-use std::net::SocketAddr;
 
 /// The description of a claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,9 +116,6 @@ pub trait LiveModel: Send + Sync {
 
     /// The Rust expression that builds the model, if one was registered.
     fn rust(&self) -> Option<&RustModel>;
-
-    /// Serves stateright's own Explorer for the model until the process ends.
-    fn serve_stateright(&self, address: SocketAddr);
 
     /// Generates a Rust regression test that replays the trace.
     ///

@@ -63,7 +63,6 @@
 //! | `untyped.rs` | `Untyped`: the type-erased model on which `AnyLive` is built |
 //! | `live.rs` | `Live<M>`: an `AnyLive` together with the typed model, for custom checks |
 //! | `lent.rs` | `Lent`: an `AnyLive` for the model of a test |
-//! | `stateright.rs` | an adapter that shows any model in stateright's Explorer |
 //! | `small_search.rs`, `risk.rs` | searches and random runs from one state, for the explorer |
 //! | `falsify.rs` | random runs that find out which claims a defect breaks |
 
@@ -100,7 +99,6 @@ mod search;
 mod searched;
 mod shorten;
 mod small_search;
-mod stateright;
 mod stored_names;
 mod summary;
 mod timed_runs;
