@@ -55,7 +55,6 @@ impl Cluster for Coordinator {
         let announcement = Announcement {
             check: index.expect("expected a check of the connected registry"),
             property: context.property.clone(),
-            seeds: context.seeds.clone(),
             memory_bytes: context.limits.process,
         };
         let job = Job::new(&self.mesh, Some(announcement));

@@ -1,4 +1,4 @@
-//! Splits searches and random runs among processes and machines, on timely dataflow.
+//! Splits searches among processes and machines, on timely dataflow.
 //!
 //! ```no_run
 //! use quorate::registry::Registry;
@@ -17,7 +17,7 @@
 //!
 //! Some checks run in the coordinator alone, and the line `not distributed:` gives the reason. This applies to liveness
 //! claims, `--audit`, searches with a bound on deviations, checks with an `after` callback, and every kind of check
-//! other than searches and `Sampling`. It also applies if a model's `Hash` or order of actions differs between
+//! other than searches, such as random runs. It also applies if a model's `Hash` or order of actions differs between
 //! processes, as it does when the model iterates over a `HashSet`.
 //!
 //! Each process has its own copy of the model. If a model collects data for the hook `Spec::after_search`, see the
@@ -47,7 +47,7 @@
 //! # Results
 //!
 //! A distributed search gives the same verdicts as a single process. Its state counts may be higher, because it skips
-//! no covered states, and keeps dead messages on lossy and FIFO networks. Random runs are split by seed.
+//! no covered states, and keeps dead messages on lossy and FIFO networks.
 
 mod coordinator;
 mod handshake;

@@ -38,11 +38,10 @@ pub(crate) fn serve(registry: &Registry, args: &WorkerArgs) -> Result<Infallible
     let mesh = Rc::new(RefCell::new(mesh));
     loop {
         let announced = mesh.borrow_mut().gather(&None).ok().and_then(|mut all| all.swap_remove(0));
-        let Some(Announcement { check, property, seeds, memory_bytes }) = announced else { park_forever() };
+        let Some(Announcement { check, property, memory_bytes }) = announced else { park_forever() };
         let limits = Limits { process: memory_bytes, ..Limits::default() };
         let interrupt = Some(Arc::clone(&links.interrupt));
-        let context =
-            Context { threads: 1, traces: None, property, seeds, limits, interrupt, ..Context::default() };
+        let context = Context { threads: 1, traces: None, property, limits, interrupt, ..Context::default() };
         let (check, job) = (&registry.checks()[check], Job::new(&mesh, None));
         log(&format!("checking {}", registry.stem(check)));
         check.run_with(&context, "", Rc::<Job>::clone(&job));

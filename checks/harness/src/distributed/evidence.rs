@@ -6,9 +6,9 @@ thread_local! {
     static IS_NOTED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Says that the current step is the first to show something that `after_search` or `after_runs` will look for.
+/// Says that the current step is the first to show something that `after_search` will look for.
 ///
-/// Each process of a distributed check has its own copy of the model, and takes only some of the steps. The
+/// Each process of a distributed search has its own copy of the model, and takes only some of the steps. The
 /// coordinator repeats the marked steps, so that its copy does not miss them. In one process this has no effect.
 #[cold]
 pub fn note_evidence() {

@@ -1,4 +1,4 @@
-//! The interface between the harness and the crate `quorate-distributed`, which splits checks among processes.
+//! The interface between the harness and the crate `quorate-distributed`, which splits searches among processes.
 //!
 //! The harness runs the model and draws the conclusions. The other crate starts the processes, stores the visited
 //! states and assigns the work. It sees no type of a model, so it is compiled once.
@@ -22,7 +22,7 @@ mod peers;
 pub use crate::registry::launcher::{Cluster, ClusterArgs, Launcher, WorkerArgs};
 pub use evidence::note_evidence;
 pub(crate) use evidence::take_evidence;
-pub use peers::{Ending, Next, Peers, RunShare, SearchShare};
+pub use peers::{Ending, Next, Peers, SearchShare};
 pub(crate) use peers::{decode, encode, offer_peers, take_peers};
 
 /// Labels those remarks of a model that contain a count. Each process has its own model, so the count is not a total.

@@ -2,7 +2,6 @@
 
 use serde::{Serialize, de::DeserializeOwned};
 use std::cell::Cell;
-use std::ops::Range;
 use std::rc::Rc;
 
 /// The processes that run one check together. Each of them makes the same call.
@@ -11,8 +10,6 @@ pub trait Peers {
     fn index(&self) -> usize;
     /// Takes part in a search.
     fn search(&self, share: &mut dyn SearchShare) -> Ending;
-    /// Takes part in the random runs with these seeds.
-    fn sample(&self, seeds: Range<u64>, share: &mut dyn RunShare) -> Ending;
     /// Records why the coordinator runs the check alone.
     fn decline(&self, reason: &str);
 }
@@ -81,24 +78,12 @@ pub trait SearchShare {
     fn learn(&mut self) -> bool;
 }
 
-/// One process's share of random runs.
-pub trait RunShare {
-    /// Makes the runs with these seeds, and returns their summary.
-    fn run(&mut self, seeds: Range<u64>) -> Vec<u8>;
-    /// Adds the summaries of all processes, in order of their seeds. Returns whether the runs end here.
-    fn merge(&mut self, summaries: &[Vec<u8>]) -> bool;
-    /// After the runs: the failures that the model reports in this process.
-    fn flaws(&mut self) -> Vec<u8>;
-    /// Adds the flaws of all processes.
-    fn merge_flaws(&mut self, flaws: &[Vec<u8>]);
-}
-
 thread_local! {
     // `Context` and `Options` are exhaustive public types, so they cannot carry this.
     static OFFERED: Cell<Option<Rc<dyn Peers>>> = const { Cell::new(None) };
 }
 
-/// Offers `peers` to the next search or random runs on this thread.
+/// Offers `peers` to the next search on this thread.
 pub(crate) fn offer_peers(peers: Rc<dyn Peers>) {
     OFFERED.set(Some(peers));
 }

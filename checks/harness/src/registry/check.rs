@@ -114,7 +114,7 @@ impl Check {
         run: impl Fn(&Context, &str) -> Outcome + Send + Sync + 'static,
     ) -> Self {
         let (covered, run) = (Vec::new(), Box::new(run));
-        let unsplit = Some("only searches and seeded random runs are split");
+        let unsplit = Some("only searches are split");
         Check {
             identity,
             properties,
@@ -166,7 +166,7 @@ impl Check {
         self
     }
 
-    /// Marks a search or random runs as fit for several processes, unless the check has an `after` callback.
+    /// Marks a search as fit for several processes, unless the check has an `after` callback.
     pub(super) fn split(mut self, has_after: bool) -> Self {
         self.unsplit = has_after.then_some("its `after` callback needs a model that has taken every step");
         self

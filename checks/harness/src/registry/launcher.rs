@@ -10,10 +10,10 @@ use std::rc::Rc;
 #[derive(Args, Debug)]
 #[non_exhaustive]
 pub struct ClusterArgs {
-    /// Split each search, and the seeds of random runs, among this many processes on this machine
+    /// Split each search among this many processes on this machine
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=256), conflicts_with = "hosts")]
     pub processes: Option<u16>,
-    /// Split them among this process and the running workers in FILE, which has one HOST:PORT on each line
+    /// Split each search among this process and the running workers in FILE, which has one HOST:PORT on each line
     #[arg(long, value_name = "FILE")]
     pub hosts: Option<PathBuf>,
     /// How long to wait for a process that does not answer

@@ -232,7 +232,7 @@ where
             Runs { live: &live, listed, plan, steering, demands: &demands, context, stem }.run()
         };
         let check = Check::custom(identity, properties, run).replays_in(replays).sampled();
-        Check { tier, covered, ..check.split(after.is_some()) }
+        Check { tier, covered, ..check }
     }
 }
 

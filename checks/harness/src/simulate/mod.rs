@@ -21,7 +21,6 @@
 mod chooser;
 mod mix;
 mod sample;
-mod split;
 mod spread;
 pub mod steer;
 
@@ -31,5 +30,4 @@ pub use chooser::{ONE_IN, Pick};
 pub(crate) use mix::rare_kinds;
 pub(crate) use sample::Panicked;
 pub use sample::{Plan, Sample, Sampled, Steering, Tally, random_runs, steered_runs};
-pub(crate) use split::runs_together;
 pub(crate) use spread::{Spread, runs_on};

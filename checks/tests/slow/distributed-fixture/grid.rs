@@ -80,14 +80,7 @@ impl Model for Grid {
         match self.quirk {
             Quirk::Reorders if self.is_worker => actions.reverse(),
             Quirk::Signals(signal, in_worker) if in_worker == self.is_worker => {
-                // Random runs use counters up to 1, and so always end in the state of all ones.
-                let at = if self.top == 1 {
-                    [1; 6]
-                } else if in_worker {
-                    LAST
-                } else {
-                    FIRST
-                };
+                let at = if in_worker { LAST } else { FIRST };
                 if *counters == at && self.count.fetch_add(1, Relaxed) == 0 {
                     let kill = format!("kill -s {signal} {}", process::id());
                     Command::new("sh").args(["-c", &kill]).status().expect("expected a shell");
@@ -148,9 +141,5 @@ impl Spec for Grid {
             _ => None,
         };
         Remarks { failures: failure.map(str::to_owned).into_iter().collect(), ..Remarks::default() }
-    }
-
-    fn after_runs(&self) -> Remarks {
-        self.after_search(false)
     }
 }

@@ -15,7 +15,6 @@ fn main() -> ExitCode {
     let mut registry = Registry::new("fixture", "Checks for the tests of distributed checks");
     searches(&mut registry);
     worlds(&mut registry);
-    random_runs(&mut registry);
     faults(&mut registry);
     if std::env::var_os("FIXTURE_EXTRA").is_some() {
         registry.add(search("extra", "extra", 1, Quirk::None));
@@ -28,10 +27,6 @@ fn main() -> ExitCode {
 
 fn search(protocol: &str, scope: &str, top: u8, quirk: Quirk) -> Search<Grid> {
     Search::new(protocol, "grid", Grid::new(top, quirk), Form::serde()).scope(scope, "")
-}
-
-fn runs(protocol: &str, scope: &str, top: u8, quirk: Quirk) -> Sampling<Grid> {
-    Sampling::new(protocol, "grid", Grid::new(top, quirk), Form::serde()).scope(scope, "")
 }
 
 fn searches(registry: &mut Registry) {
@@ -61,7 +56,8 @@ fn searches(registry: &mut Registry) {
         .add(search("alone", "after", 2, Quirk::None).after(|_| Remarks::default()))
         .add(search("alone", "reordered", 4, Quirk::Reorders))
         .add(ProptestCheck::new("alone", "grid", Grid::new(1, Quirk::None), Form::serde()))
-        .add(runs("alone", "split-again", 1, Quirk::None));
+        .add(Sampling::new("alone", "grid", Grid::new(1, Quirk::None), Form::serde()).scope("runs", ""))
+        .add(search("alone", "split-again", 4, Quirk::None));
 }
 
 fn worlds(registry: &mut Registry) {
@@ -72,30 +68,17 @@ fn worlds(registry: &mut Registry) {
     }
 }
 
-fn random_runs(registry: &mut Registry) {
-    let world = Refinement::new(lottery::scope("rare", 3).forgetting(), OnWorld(Prize));
-    registry
-        .add(runs("random", "counts", 3, Quirk::None).tally(|_, last| vec![("first", last[0].into())]))
-        .add(runs("random", "expected", 2, Quirk::Breaks([2, 2, 2, 2, 0, 0])).violated("safe"))
-        .add(runs("random", "unexpected", 2, Quirk::Breaks([2, 2, 2, 2, 0, 0])))
-        .add(runs("random", "panics", 2, Quirk::Panics([0, 0, 2, 2, 2, 2])))
-        .add(Sampling::new("random", "lottery", world, Form::serde()).steps(8));
-}
-
 fn faults(registry: &mut Registry) {
     let (killed, none) = (Quirk::Signals("KILL", true), Limits::default());
     registry
         .add(search("flaws", "complains", 4, Quirk::Complains))
-        .add(runs("flaws", "complains", 1, Quirk::Complains))
         .add(search("flaws", "wavers", 4, Quirk::Wavers))
         .add(Search::new("hashes", "mirror", mirror::Mirror, Form::debug()))
         .add(search("limits", "states", 20, Quirk::None).limits(Limits { states: Some(20_000), ..none }))
         .add(search("limits", "interrupted", 20, Quirk::Signals("INT", false)))
         .add(search("killed", "during", 4, killed))
         .add(search("killed", "later", 4, Quirk::None))
-        .add(runs("killed", "later", 1, Quirk::None))
         .add(search("lost", "deep", 4, killed).only(&["safe"]).may_be_cut("it is a fixture").deep())
-        .add(runs("lost", "runs", 1, killed))
         .add(search("lost", "silent", 4, Quirk::Signals("STOP", true)))
         .add(search("lost", "coordinator", 4, Quirk::Signals("KILL", false)));
 }

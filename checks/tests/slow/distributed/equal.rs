@@ -1,7 +1,6 @@
 //! Several processes give the results of one process with one thread.
 
 use crate::program::{Checked, check};
-use std::hash::{BuildHasher, RandomState};
 
 const PARTIAL: &str = "(counted in the coordinator only)";
 
@@ -49,37 +48,13 @@ fn refinement_and_reductions_take_account_of_steps_in_a_worker() {
 }
 
 #[test]
-fn random_runs_split_their_seeds_and_equal_those_of_one_process() {
-    let first = RandomState::new().hash_one(0) >> 8;
-    println!("first seed: {first}");
-    let counts = |checked: &Checked| -> Vec<String> {
-        checked.text.lines().filter_map(|line| Some(line.split_once("per step: ")?.1.to_owned())).collect()
-    };
-    for (arguments, processes) in
-        [("random".to_owned(), 7), (format!("random --seeds {first}..{}", first + 200), 2)]
-    {
-        let alone = check(&arguments);
-        let split = compare(&alone, &arguments, processes, 5);
-        assert_eq!((counts(&split), counts(&alone).len()), (counts(&alone), 5));
-        assert_eq!(split.shares()[0].iter().sum::<u64>(), 200);
-        let performed = split.text.lines().find(|line| line.contains("the code performed: "));
-        assert!(performed.is_some_and(|line| line.ends_with(PARTIAL)), "{}", split.text);
-    }
-}
-
-#[test]
-fn there_may_be_more_processes_than_seeds() {
-    let arguments = format!("random --seeds {}..{}", u64::MAX - 2, u64::MAX);
-    check(&format!("{arguments} --processes 3")).assert_equals(&check(&arguments));
-}
-
-#[test]
 fn a_check_that_cannot_be_split_runs_in_the_coordinator_and_says_why() {
     let split = compare(&check("alone"), "alone", 2, 1);
     for reason in ["liveness needs", "its `after` callback", "replaying the actions", "only searches"] {
         assert!(split.text.contains(&format!("not distributed: {reason}")), "{}", split.text);
     }
     check("models --scope sound --audit --processes 2").assert(0, "not distributed: an audit");
+    check("alone --scope runs --processes 2").assert(0, "not distributed: only searches");
 }
 
 #[test]
@@ -88,7 +63,7 @@ fn a_flaw_that_only_a_worker_sees_fails_the_check() {
     check("flaws --scope wavers --processes 2").assert(1, "the model is not a function of its state");
     let split = check("flaws --scope complains --processes 2");
     split.assert(1, "a worker complains");
-    assert_eq!(split.results.iter().filter(|result| result["met"] == false).count(), 2, "{}", split.text);
+    assert_eq!(split.results.iter().filter(|result| result["met"] == false).count(), 1, "{}", split.text);
 }
 
 #[test]

@@ -23,9 +23,7 @@ fn a_killed_worker_is_named_in_this_check_and_in_the_later_ones() {
     let [mut first, second] = [Worker::start(), Worker::start()];
     let checked = check_on(&format!("{}\n{}", first.address, second.address), "killed");
     assert_lost(&checked, &format!("2 ({})", second.address));
-    assert_eq!(checked.results.iter().filter(|result| result["property"] == "safe").count(), 3);
-    checked.assert(3, "cut before the first run");
-    assert!(!checked.text.contains("per run"), "{}", checked.text);
+    assert_eq!(checked.results.iter().filter(|result| result["property"] == "safe").count(), 2);
     assert_eq!(first.exit_code(), Some(3));
     assert!(first.log().ends_with("stopped, because a process was lost\n"));
 }
@@ -33,14 +31,6 @@ fn a_killed_worker_is_named_in_this_check_and_in_the_later_ones() {
 #[test]
 fn a_loss_does_not_pass_even_if_the_search_may_be_cut() {
     assert_lost(&check("lost --scope deep --deep --processes 2"), "1 (127.0.0.1:");
-}
-
-#[test]
-fn a_loss_cuts_random_runs() {
-    let checked = check("lost --scope runs --processes 2");
-    assert_lost(&checked, "1 (127.0.0.1:");
-    checked.assert(3, ", cut ");
-    assert!(!checked.text.contains("unexplored"), "{}", checked.text);
 }
 
 #[test]

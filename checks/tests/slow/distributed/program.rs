@@ -75,7 +75,7 @@ impl Checked {
         }
     }
 
-    /// For each check that was split, the states or seeds of each process.
+    /// For each check that was split, the states of each process.
     pub(crate) fn shares(&self) -> Vec<Vec<u64>> {
         let lines = self.text.lines().filter_map(|line| line.split_once(" processes: ")?.1.split(',').next());
         lines.map(|line| line.split(' ').filter_map(|word| word.parse().ok()).collect()).collect()

@@ -1,7 +1,6 @@
 //! Runs a [`Sampling`](super::Sampling) check, and turns the sample into results and traces.
 
 use super::counts::{Counts, Exercised};
-use crate::distributed::{label_counts, take_peers};
 use crate::engine::{Limits, full, resident_bytes};
 use crate::escape::visible;
 use crate::guard::{caught, culprit, quietly};
@@ -13,7 +12,7 @@ use crate::registry::live_model::ClaimInfo;
 use crate::registry::obligations::Obligations;
 use crate::registry::result::{Conclusion, Expect, Judgement, PropertyResult};
 use crate::registry::search::Remarks;
-use crate::simulate::{Panicked, Plan, Sample, Sampled, Spread, Steering, runs_on, runs_together};
+use crate::simulate::{Panicked, Plan, Sample, Sampled, Spread, Steering, runs_on};
 use crate::stated;
 use crate::trace::{CheckInfo, NO_PANIC};
 use crate::verdict::{INTERRUPTED, PANIC, Run};
@@ -66,7 +65,7 @@ where
             return Outcome { results: vec![result], ..Outcome::default() };
         }
         self.live.model().before_runs();
-        let (Spread { sample, panicked, cpu_seconds }, remote) = self.sample();
+        let Spread { sample, panicked, cpu_seconds } = self.sample();
         let counts = self.counts(&sample);
         (result.transitions, result.conclusion) = (sample.steps, counts.conclusion());
         self.broken(&mut result, &sample);
@@ -79,10 +78,6 @@ where
         if !is_found && panicked.is_none() {
             self.obligations(&counts).record(&lines, &mut result);
         }
-        if remote.is_some() {
-            label_counts(&mut lines);
-        }
-        let failures = if failures.is_empty() { remote.unwrap_or_default() } else { failures };
         let mut idle = [counts.idle(&self.demands.exercised), failures].concat();
         if idle.is_empty() && result.triggers == 0 && self.context.property.is_some() {
             // An exempt claim that was selected by name must not pass without a trigger.
@@ -125,8 +120,8 @@ where
         Outcome { results, lines, ..Outcome::default() }
     }
 
-    /// Makes the runs. If other processes take part, also returns the failures that the model reported there.
-    fn sample(&self) -> (Spread<M>, Option<Vec<String>>) {
+    /// Makes the runs.
+    fn sample(&self) -> Spread<M> {
         let (model, stop) = (self.live.model(), self.stopper());
         let threads = (self.context.threads, self.context.crew.as_deref());
         let first = Once::new();
@@ -135,14 +130,7 @@ where
                 first.call_once(|| announce(self.stem, seed, run.len(), &violation(model, claim, run)));
             }
         };
-        match take_peers() {
-            Some(peers) => {
-                let (spread, failures) =
-                    runs_together(&*peers, model, &self.plan, &self.steering, &stop, &announce);
-                (spread, Some(failures))
-            }
-            None => (runs_on(threads, model, &self.plan, &self.steering, &stop, &announce), None),
-        }
+        runs_on(threads, model, &self.plan, &self.steering, &stop, &announce)
     }
 
     fn result(&self, id: &str, text: &str, expect: Expect) -> PropertyResult {
