@@ -61,16 +61,6 @@ pub fn fingerprint<T: Hash + ?Sized>(value: &T) -> u128 {
     hasher.both()
 }
 
-/// A bijection on 128-bit values whose high output bits depend on all bits of `packed`. It turns a packed state
-/// into a well-distributed fingerprint without collisions.
-pub(crate) fn scatter(packed: u128) -> u128 {
-    let folded = packed ^ (packed >> 67);
-    let spread = folded.wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
-    let folded = spread ^ (spread >> 71);
-    let spread = folded.wrapping_mul(0xd1b5_4a32_d192_ed03_8cb9_2ba7_2f3d_8dd7);
-    spread ^ (spread >> 64)
-}
-
 /// A hasher with a 128-bit state and a 128-bit result.
 #[derive(Clone)]
 pub(crate) struct Fingerprinter {

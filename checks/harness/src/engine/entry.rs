@@ -3,14 +3,13 @@
 use super::covering::search_or_skip;
 use super::erased::deviations::Deviations;
 use super::erased::{Casts, Typed, Watch};
-use super::expand::representation::{Exact, Packed};
 use super::options::Options;
 use super::report::Report;
 use super::report::convert::Recast;
 use super::search::conclude::conclude;
 use super::soundness::symmetry::{Quotient, Symmetry};
 use super::split::conclude_together;
-use super::subject::{ByProperties, BySpec};
+use super::subject::BySpec;
 use quorate_spec::{Claim, Spec};
 use stateright::Model;
 use std::convert::identity;
@@ -66,7 +65,7 @@ where
     M::State: Clone + Hash + Eq + Send + Sync + 'static,
     M::Action: Clone + Send + Sync + 'static,
 {
-    let mut model = Typed::new(model, BySpec);
+    let mut model = Typed::new(model);
     model.deviations = deviations.map(Deviations::from);
     model.report(search_or_skip, options, (identity, identity), model.claims())
 }
@@ -89,37 +88,10 @@ where
     N::State: 'static,
     N::Action: 'static,
 {
-    let mut model = Typed::new(model, BySpec);
+    let mut model = Typed::new(model);
     model.watch = watch;
     model.deviations = deviations;
     model.report(search_or_skip, options, to, claims)
-}
-
-/// Searches a plain stateright model, and checks its `properties()`.
-///
-/// An `eventually` property must hold in every run that goes on as long as it can, including runs that cycle.
-#[must_use = "the report may hold a violation"]
-pub fn search_model<M>(model: &M, options: &Options) -> Report<M>
-where
-    M: Model + Sync,
-    M::State: Clone + Hash + Eq + Send + Sync + 'static,
-    M::Action: Clone + Send + Sync + 'static,
-{
-    let model = Typed::new(model, ByProperties);
-    model.report(search_or_skip, options, (identity, identity), model.claims())
-}
-
-/// Searches a model whose states pack into 16 bytes. States are compared exactly, so fingerprints cannot collide, and
-/// [`Options::store`] is ignored. A sample of states is unpacked again; a difference is reported as a panic of the
-/// model.
-#[must_use = "the report may hold a violation"]
-pub fn search_packed<M>(model: &M, options: &Options) -> Report<M>
-where
-    M: Spec + Sync,
-    M::State: Packed + Clone + Eq + Send + Sync,
-    M::Action: Clone + Send + Sync,
-{
-    conclude(model, &Exact, BySpec, options, None)
 }
 
 /// Searches a symmetric model with symmetry reduction: it visits one state of each class of symmetric states

@@ -26,8 +26,6 @@
 //!
 //! [`search()`] is the one entry that a tool needs. For symmetry or a bound on deviations, build a
 //! [`Search`](crate::registry::Search), and for a plain stateright model an [`Adapter`](crate::adapter::Adapter).
-//! Variants that store states in other ways, or resume from a checkpoint, are supported but hidden here. Their
-//! documentation is in `engine/entry.rs` and `engine/checkpoint`.
 //!
 //! [`Verdict::Vacuous`]: crate::verdict::Verdict::Vacuous
 //! [`Verdict::Unsound`]: crate::verdict::Verdict::Unsound
@@ -35,7 +33,6 @@
 // From the top down: `entry` makes a model `erased`, and starts a `search`. Its workers `expand` states into the `store`,
 // while `soundness` and `hash_audit` test its premises. `liveness` then examines the graph, and a `report` has the result.
 
-mod checkpoint;
 mod covering;
 mod entry;
 mod erased;
@@ -54,18 +51,12 @@ mod subject;
 pub(crate) use crate::fingerprint::Fingerprinter;
 pub use crate::fingerprint::fingerprint;
 pub use crate::threads::ThreadBudget;
-#[doc(hidden)]
-pub use checkpoint::format::CheckpointError;
-#[doc(hidden)]
-pub use checkpoint::{Checkpoint, search_resumable};
 pub use entry::search;
 pub(crate) use entry::{search_as, search_symmetric_as};
 #[doc(hidden)]
-pub use entry::{search_model, search_packed, search_symmetric, search_within_deviations};
+pub use entry::{search_symmetric, search_within_deviations};
 pub(crate) use erased::Watch;
 pub(crate) use erased::deviations::{Deviations, deviation_limit};
-#[doc(hidden)]
-pub use expand::representation::Packed;
 pub use hash_audit::Audit;
 pub use inductive::{Induction, inductive};
 pub(crate) use liveness::{Refutation, Steps, assumptions, is_about_ends, refutation, truth_at_end};

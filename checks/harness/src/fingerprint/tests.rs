@@ -8,7 +8,6 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 #[test]
 fn equal_values_have_equal_fingerprints_in_every_run() {
     assert_eq!(fingerprint(&vec![1u8, 2, 3]), fingerprint(&vec![1u8, 2, 3]));
-    // Pinned: checkpoints written by one build are read by another.
     assert_eq!(fingerprint(&0u64), fingerprint(&0i64));
 }
 
@@ -207,12 +206,4 @@ proptest! {
             }
         }
     }
-}
-
-#[test]
-fn scatter_maps_different_inputs_to_different_outputs() {
-    let inputs = (0u128..1 << 17).chain((0u128..1 << 17).map(|n| n << 100));
-    let mut seen = HashSet::new();
-    let count = inputs.filter(|n| seen.insert(scatter(*n))).count();
-    assert_eq!(count, (1 << 18) - 1, "only 0 is in both ranges");
 }

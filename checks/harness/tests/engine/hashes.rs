@@ -1,18 +1,15 @@
 //! Every search detects a `Hash` that disagrees with `Eq`, even without an audit.
 
 use crate::engine::toy::{Toy, says};
-use quorate::engine::{Checkpoint, Ended, Limits};
-use quorate::engine::{
-    Options, Packed, Report, Store, search, search_model, search_packed, search_resumable,
-};
+use quorate::adapter::Adapter;
+use quorate::engine::{Limits, Options, Report, Store, search};
 use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome, Search};
 use quorate::trace::Form;
 use quorate::verdict::Verdict;
-use serde::{Deserialize, Serialize};
 use std::hash::{Hash, Hasher};
 
 /// A state whose `Hash` covers the field `seen` and omits the field `left_out`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Holed {
     seen: u8,
     left_out: u8,
@@ -51,50 +48,7 @@ fn a_hash_that_omits_a_field_is_detected_without_an_audit() {
     for threads in [1, 2] {
         let options = Options { threads, ..Options::default() };
         is_found(&search(&holed(), &options));
-        assert!(says(&search_model(&holed(), &options).failures(), &["hash broken", "Holed"]));
-    }
-    let folder = tempfile::tempdir().unwrap();
-    let checkpoint = Checkpoint {
-        path: folder.path().join("search"),
-        every_seconds: 1e9,
-        configuration: "holed".to_owned(),
-    };
-    is_found(&search_resumable(&holed(), &Options::single(), &checkpoint).unwrap());
-}
-
-/// A number that grows, and a flag that `Hash` leaves out.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Flagged(u32, bool);
-
-impl Hash for Flagged {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.0.hash(state);
-    }
-}
-
-/// The hash collision occurs only in the first step, but hides half of all states.
-#[test]
-fn a_resumed_search_reports_a_broken_hash_that_was_detected_before_the_checkpoint() {
-    let grow = |state: &Flagged, flag: u8| Some(Flagged(state.0 + 1, state.1 || flag == 1));
-    let actions = |state: &Flagged| match state.0 {
-        0 => vec![0, 1],
-        1..60_000 => vec![0],
-        _ => vec![],
-    };
-    let toy = Toy {
-        always: |_, state: &Flagged| !(state.1 && state.0 > 1),
-        ..Toy::new(|| vec![Flagged(0, false)], actions, grow)
-    };
-    let folder = tempfile::tempdir().unwrap();
-    let (path, configuration) = (folder.path().join("search"), "flagged".to_owned());
-    let checkpoint = Checkpoint { path, every_seconds: 1e9, configuration };
-    let limits = Limits { states: Some(1_000), ..Limits::default() };
-    let first = search_resumable(&toy, &Options { limits, ..Options::single() }, &checkpoint).unwrap();
-    assert!(matches!(first.ended, Ended::Bounded { .. }), "{:?}", first.ended.is_complete());
-    let second = search_resumable(&toy, &Options::single(), &checkpoint).unwrap();
-    for report in [first, second] {
-        assert!(says(&report.failures(), &["hash broken", "Flagged"]), "{:?}", report.failures());
-        assert!(matches!(report.findings[0].verdict, Verdict::Unsound { .. }));
+        assert!(says(&search(&Adapter::new(holed()), &options).failures(), &["hash broken", "Holed"]));
     }
 }
 
@@ -166,22 +120,6 @@ fn a_hash_that_depends_on_an_address_is_found() {
     let next = |state: &Placed, _| (*state.0 < 9).then(|| Placed(Box::new(*state.0 + 1)));
     let report = search(&Toy::new(|| vec![Placed(Box::new(0))], |_| vec![0], next), &Options::single());
     assert!(says(&report.failures(), &["hash broken", "Hash and Eq", "disagree"]));
-}
-
-impl Packed for Holed {
-    fn pack(&self) -> u128 {
-        self.seen.into()
-    }
-    fn unpack(packed: u128) -> Self {
-        Holed { seen: packed as u8, left_out: 0 }
-    }
-}
-
-#[test]
-fn packing_that_omits_a_field_is_detected() {
-    let report = search_packed(&holed(), &Options::single());
-    let Ended::Panicked { message, .. } = &report.ended else { panic!("expected a panic about `Packed`") };
-    assert!(message.contains("Packed") && message.contains("Holed"), "{message}");
 }
 
 fn outcome(toy: Toy<Holed>, audit: bool, states: Option<u64>) -> Outcome {

@@ -2,14 +2,10 @@
 //! test.
 
 use crate::engine::toy::Toy;
-use quorate::engine::{
-    Checkpoint, Limits, Options, Packed, Report, Symmetry, search, search_packed, search_resumable,
-    search_symmetric,
-};
+use quorate::engine::{Limits, Options, Report, Symmetry, search, search_symmetric};
 use quorate::registry::Search;
 use quorate::test::{LIMITS, complete, complete_within};
 use quorate::trace::Form;
-use serde::{Deserialize, Serialize};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 fn many(init: fn() -> Vec<u32>) -> Toy<u32> {
@@ -33,41 +29,19 @@ fn a_search_accepts_many_initial_states() {
     }
 }
 
-/// A number whose packed form is its own 16 bytes.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-struct Number(u128);
-
-impl Packed for Number {
-    fn pack(&self) -> u128 {
-        self.0
-    }
-
-    fn unpack(packed: u128) -> Self {
-        Number(packed)
-    }
-}
-
 #[test]
 fn every_kind_of_search_accepts_many_initial_states() {
     const COUNT: u64 = 46_656;
-    let all = |report: &Report<Toy<Number>>, how: &str| {
+    let all = |report: &Report<Toy<u32>>, how: &str| {
         assert_eq!(report.failures(), Vec::<String>::new(), "{how}");
         assert_eq!((report.unique_states, report.depth, report.transitions), (COUNT, 1, COUNT), "{how}");
     };
-    let toy = || Toy::new(|| (0..46_656).map(Number).collect(), |_| vec![0], |n, _| Some(Number(n.0 / 2)));
-    let symmetry: Symmetry<Toy<Number>, u128> = Symmetry { canonical: |_, n| n.0, images: |_, _| Vec::new() };
+    let toy = || many(|| (0..46_656).collect());
+    let symmetry: Symmetry<Toy<u32>, u32> = Symmetry { canonical: |_, n| *n, images: |_, _| Vec::new() };
     for threads in [1, 2] {
         let options = Options { threads, ..Options::default() };
         all(&search(&toy(), &options), "search");
-        all(&search_packed(&toy(), &options), "search_packed");
         all(&search_symmetric(&toy(), &symmetry, &options), "search_symmetric");
-        let folder = tempfile::tempdir().unwrap();
-        let checkpoint = Checkpoint {
-            path: folder.path().join("initial"),
-            every_seconds: 0.0,
-            configuration: "many initial states".to_owned(),
-        };
-        all(&search_resumable(&toy(), &options, &checkpoint).unwrap(), "search_resumable");
     }
 }
 

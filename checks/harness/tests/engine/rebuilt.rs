@@ -1,8 +1,9 @@
 //! A search that rebuilds its large levels has the results of one that stores them.
 
-use quorate::engine::{Limits, Options, Report, search_model};
+use quorate::engine::{Limits, Options, Report, search};
 use quorate::verdict::Verdict;
-use stateright::{Model, Property};
+use quorate_spec::{Claims, Kind, Spec};
+use stateright::Model;
 use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
@@ -46,12 +47,20 @@ impl Model for Chains {
             Box::new((chain + u32::from(self.quirk == Quirk::Drifts && chain == 600 && is_late), depth + 1))
         })
     }
+}
 
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![
-            Property::<Self>::always("short", |model, state| state.1 <= model.length),
-            Property::<Self>::always("avoided", |_, state| **state != (20_000, 2)),
-        ]
+impl Spec for Chains {
+    fn kinds(&self) -> Vec<Kind> {
+        vec![Kind("step")]
+    }
+
+    fn kind(&self, _: &bool) -> Kind {
+        Kind("step")
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims.always("short", "no chain is too long", |model, state| state.1 <= model.length);
+        claims.always("avoided", "one state is not reached", |_, state| **state != (20_000, 2));
     }
 }
 
@@ -76,7 +85,7 @@ fn in_own_process(ballast: usize, test: impl FnOnce()) {
 fn searched(length: u32, quirk: Quirk, threads: usize) -> (Report<Chains>, u64) {
     let model = Chains { length, quirk, steps: AtomicU64::new(0) };
     let limits = Limits { process: Some(MEMORY_LIMIT as u64), ..Limits::default() };
-    let report = search_model(&model, &Options { threads, limits, ..Options::default() });
+    let report = search(&model, &Options { threads, limits, ..Options::default() });
     (report, model.steps.into_inner())
 }
 

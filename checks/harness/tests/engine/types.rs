@@ -2,7 +2,7 @@
 //! engine give the same results.
 
 use crate::engine::toy::Toy;
-use quorate::engine::{Checkpoint, Induction, Options, Report, inductive, search, search_resumable};
+use quorate::engine::{Induction, Options, Report, Symmetry, inductive, search, search_symmetric};
 use quorate::lockstep::{Choices, choice_driven_for};
 use quorate::verdict::Verdict;
 
@@ -33,17 +33,12 @@ fn typed_and_erased_engines_give_the_same_report() {
         Toy { step: Some(|_, before, by, after| *by != 5 || after - before != 1_000), ..toy() },
         Toy { end: Some(|_, n| n % 977 != 0), ..toy() },
     ];
-    let folder = tempfile::tempdir().unwrap();
-    let checkpoint = Checkpoint {
-        path: folder.path().join("search"),
-        every_seconds: 1e9,
-        configuration: "toy".to_owned(),
-    };
+    let identity = Symmetry { canonical: |_: &Toy<u32>, n: &u32| *n, images: |_, n| vec![*n] };
     for (at, toy) in toys.iter().enumerate() {
         for threads in [1, 2] {
             let options = Options { threads, ..Options::default() };
-            // A resumable search is monomorphized for its model.
-            let typed = search_resumable(toy, &options, &checkpoint).unwrap();
+            // A symmetric search is monomorphized for its model.
+            let typed = search_symmetric(toy, &identity, &options);
             assert_eq!(outcome(&search(toy, &options)), outcome(&typed), "toy {at}");
         }
     }

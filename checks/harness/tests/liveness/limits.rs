@@ -3,7 +3,7 @@
 use crate::liveness::graph::{Graph, OUTSIDE};
 use crate::liveness::philosophers::{Table, weakly_fair};
 use crate::liveness::{panic_of, searched, words};
-use quorate::engine::{Checkpoint, Limits, Options, Symmetry, search, search_resumable, search_symmetric};
+use quorate::engine::{Limits, Options, Symmetry, search, search_symmetric};
 use quorate::prelude::*;
 use quorate::registry::{Check, Context, Judgement, Outcome};
 use quorate::verdict::Verdict;
@@ -91,21 +91,6 @@ fn a_symmetric_search_is_bounded_and_a_check_turns_the_reduction_off() {
         "{:?}",
         outcome.lines
     );
-}
-
-#[test]
-fn a_resumed_search_is_bounded() {
-    let folder = tempfile::tempdir().unwrap();
-    let checkpoint =
-        Checkpoint { path: folder.path().join("saved"), every_seconds: 1e6, configuration: String::new() };
-    let resume = |states| {
-        let options = Options { limits: Limits { states, ..Limits::default() }, ..Options::single() };
-        search_resumable(&weakly_fair(7), &options, &checkpoint).unwrap()
-    };
-    assert!(!resume(Some(20)).ended.is_complete());
-    let report = resume(None);
-    assert_eq!((report.ended.is_complete(), words(&report)), (true, vec!["bounded"; 2]));
-    assert_eq!(words(&resume(None)), ["complete", "violated"], "a search in one go has the whole graph");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Every kind of check, with a true and a false property of every form.
 
 use crate::properties::graph::{Graph, LINE, Opaque, Stated, failures, panic_of, refinement, run};
-use quorate::engine::{Options, Report, Symmetry, search, search_model, search_symmetric};
+use quorate::engine::{Options, Report, Symmetry, search, search_symmetric};
 use quorate::foreign::Replayed;
 use quorate::lockstep::{Choices, choice_driven_for};
 use quorate::prelude::*;
@@ -40,7 +40,7 @@ const HOLDS_IN_RUNS: &str = "++++++?";
 const TABLE: &[Row] = &[
     ("search", |graph| reported(&search(&graph, &Options::single())), HOLDS, FAILS),
     ("symmetric search", symmetric, "++++++x", FAILS),
-    ("plain search", |graph| reported(&search_model(&graph, &Options::single())), "----+++", "----xxx"),
+    ("adapter", |graph| reported(&search(&Adapter::new(graph), &Options::single())), "----+++", "----xxx"),
     ("registered search", searched, HOLDS, FAILS),
     ("refinement, of the specification", |graph| searched(refinement(LINE, graph)), HOLDS, FAILS),
     ("refinement, of the code", |graph| searched(refinement(graph, LINE)), HOLDS, FAILS),
@@ -61,7 +61,7 @@ const TABLE: &[Row] = &[
     ("demonstration", demonstration, "???????", "???????"),
 ];
 
-fn reported(report: &Report<Graph>) -> Said {
+fn reported<M: Model>(report: &Report<M>) -> Said {
     (report.failures(), report.remarks.lines.clone())
 }
 

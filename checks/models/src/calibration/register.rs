@@ -7,7 +7,8 @@ use super::cached_register::{
 };
 use super::eight_timers::{self, EightTimers};
 use super::two_phase_commit::TwoPhaseCommit;
-use quorate::engine::{Audit, Options, Store, search_model};
+use quorate::adapter::Adapter;
+use quorate::engine::{Audit, Options, Store, search};
 use quorate::registry::{
     Check, Conclusion, Context, Expect, Identity, Outcome, Property, PropertyResult, Registry, Search,
 };
@@ -167,9 +168,10 @@ fn actor_model() -> Check {
 }
 
 fn audit(identity: &Identity, property: &Property, context: &Context) -> Outcome {
-    let model = eight_timers::stateright_version();
+    // `Adapter::actors` would replace the model's `Hash`.
+    let model = Adapter::new(eight_timers::stateright_version());
     let options = Options { store: Store::Audit, ..context.options("eight-timers-actor-model") };
-    let report = search_model(&model, &options);
+    let report = search(&model, &options);
     let failures = report.audit.as_ref().map(Audit::failures).unwrap_or_default();
     let result = PropertyResult {
         conclusion: if failures.is_empty() { Conclusion::Complete } else { Conclusion::Violated },

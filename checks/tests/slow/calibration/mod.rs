@@ -3,7 +3,6 @@
 mod cached_register;
 mod counts;
 mod induction;
-mod resuming;
 mod stores;
 mod toy;
 mod verdicts;

@@ -1,9 +1,8 @@
-//! Tests that a search gives the same results however it stores states: whole or as fingerprints, encoded or
-//! packed, and with or without symmetry reduction.
+//! Tests that a search gives the same results however it stores states: whole or as fingerprints, packed or
+//! not, and with or without symmetry reduction.
 
-use quorate::engine::{
-    Checkpoint, Options, Store, Symmetry, search, search_model, search_resumable, search_symmetric,
-};
+use quorate::adapter::Adapter;
+use quorate::engine::{Options, Store, Symmetry, search, search_symmetric};
 use quorate::verdict::Verdict;
 use quorate_checks::calibration::eight_timers::{EightTimers, stateright_version};
 use quorate_checks::calibration::two_phase_commit::{
@@ -35,7 +34,7 @@ fn a_broken_hash_limits_stateright_to_nine_states_and_is_reported_by_our_audit()
     let theirs = stateright_version().checker().spawn_bfs().join();
     assert_eq!(theirs.unique_state_count(), 9);
     theirs.assert_properties();
-    let report = search_model(&stateright_version(), &audit());
+    let report = search(&Adapter::new(stateright_version()), &audit());
     assert_eq!(report.unique_states, 256);
     let audit = report.audit.as_ref().unwrap();
     assert_eq!(audit.hash_broken, 256 - 9);
@@ -61,22 +60,13 @@ fn an_audit_of_a_sound_hash_passes_with_the_same_state_count() {
 }
 
 #[test]
-fn encoded_and_packed_states_give_the_same_results_as_plain_ones() {
-    let folder = tempfile::tempdir().unwrap();
-    let checkpoint = Checkpoint {
-        path: folder.path().join("search"),
-        every_seconds: 1e9,
-        configuration: "planted".to_owned(),
-    };
+fn packed_states_give_the_same_results_as_plain_ones() {
     for threads in [1, 2] {
         let options = Options { threads, ..Options::default() };
         let plain = search(&TwoPhaseCommit::planted(6), &options);
-        let bytes = search_resumable(&TwoPhaseCommit::planted(6), &options, &checkpoint).unwrap();
         let packed = PackedTwoPhaseCommit(TwoPhaseCommit::planted(6)).search(&options);
-        assert_eq!(plain.levels, bytes.levels);
         assert_eq!(plain.levels, packed.levels);
         assert_eq!((plain.transitions, plain.coverage), (packed.transitions, packed.coverage));
-        assert_eq!(packed.collision_odds, 0.0);
         let (Verdict::Violated(one), Verdict::Violated(other)) =
             (&plain.findings[0].verdict, &packed.findings[0].verdict)
         else {

@@ -23,7 +23,7 @@
 //! | the mapping is a general `Mapping` | it may read anything | `Refinement::covering` |
 //! | a claim is about ends or liveness | with more messages, a run may go on or loop | `applies` |
 //! | the depth or the deviations are limited | an echo would spend them | the same |
-//! | the search is an audit, symmetric, resumable or distributed | those identify whole states | not asked |
+//! | the search is an audit, symmetric or distributed | those identify whole states | not asked |
 //! | user code reads the network, or compares, hashes or prints a world | it can tell the two states apart | during the search |
 //! | a claim looks ahead, by `settles`, `actions` or `next_state` | more messages allow more steps | the same |
 //!

@@ -35,7 +35,7 @@ pub(crate) fn search_erased<'m>(
     report
 }
 
-/// Stores states as [`Plain`] does, and delegates the inner loops to the model, which knows the concrete
+/// Identifies states as [`Plain`] does, and delegates the inner loops to the model, which knows the concrete
 /// types.
 struct ByModel<'m>(Plain<Erased<'m>>);
 
@@ -66,7 +66,6 @@ impl<'m> ByModel<'m> {
 }
 
 impl<'m> Keep<Erased<'m>> for ByModel<'m> {
-    type Kept = State;
     type Queue = States;
 
     fn is_same(one: &State, other: &State) -> bool {
@@ -79,10 +78,6 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
 
     fn keep(&self, state: State) -> State {
         state
-    }
-
-    fn open(&self, kept: State) -> State {
-        kept
     }
 
     fn is_exact(&self) -> bool {
@@ -110,8 +105,8 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
         model.0.follow(depth, path, buffers, queue)
     }
 
-    fn compare_sampled(&self, model: &Erased<'m>, fingerprint: u128, state: &State) {
-        self.0.compare_sampled(model, fingerprint, state);
+    fn compare_sampled(&self, _: &Erased<'m>, fingerprint: u128, state: &State) {
+        self.0.compare_sampled(fingerprint, state);
     }
 
     fn take_flaws(&self) -> Flaws<Erased<'m>> {

@@ -4,7 +4,6 @@
 //! Dynamic dispatch happens once per state (`expand`) and once per batch of successors. Individual states
 //! are boxed only for samples and for reported runs.
 //!
-//! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * An *audit* compares every state by `Eq`. Other searches compare only a sample.
 //! * While an `Expansion` guard lives, the model may answer steps from its caches.
 //! * `typed()` downcasts an erased state, action, queue or buffer to the model's concrete type.
@@ -21,8 +20,8 @@ use super::report::Report;
 use super::report::convert::Recast;
 use super::store::frontier::{Chunk, Queue};
 use super::store::visited::Seen;
-use super::subject::Subject;
 use super::subject::step_label::Label;
+use super::subject::{BySpec, Subject};
 use crate::expansion::Expansion;
 use crate::fingerprint::fingerprint;
 use crate::guard::quietly;
@@ -31,7 +30,7 @@ use boxed::{Action, AnyState, State, States};
 use deviations::{Bound, Deviations};
 use quorate_spec::hooks::Covering;
 use quorate_spec::temporal::Atoms;
-use quorate_spec::{Claim, Claims, Fairness, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
+use quorate_spec::{Claim, Claims, Fairness, Kind, OfState, OfStep, Reason, Remarks, Shape, Spec, Trigger};
 use stateright::Model;
 use std::hash::Hash;
 
@@ -130,9 +129,8 @@ pub(super) trait Object: Sync {
 }
 
 /// A model with its concrete types; implements [`Object`].
-pub(super) struct Typed<'m, M: Model, S> {
+pub(super) struct Typed<'m, M: Model> {
     model: &'m M,
-    subject: S,
     claims: Vec<Claim<M>>,
     pub(super) watch: Option<Watch<'m, M>>,
     /// The bound on deviations.
@@ -149,15 +147,14 @@ type Search = for<'e> fn(&Erased<'e>, &Options) -> Report<Erased<'e>>;
 pub(super) type Casts<M, N> =
     (fn(<M as Model>::State) -> <N as Model>::State, fn(<M as Model>::Action) -> <N as Model>::Action);
 
-impl<'m, M, S> Typed<'m, M, S>
+impl<'m, M> Typed<'m, M>
 where
-    M: Model + Sync,
+    M: Spec + Sync,
     M::State: Clone + Eq + Hash + Send + Sync + 'static,
     M::Action: Clone + Send + Sync + 'static,
-    S: Subject<M>,
 {
-    pub(super) fn new(model: &'m M, subject: S) -> Self {
-        Typed { model, subject, claims: subject.claims(model), watch: None, deviations: None }
+    pub(super) fn new(model: &'m M) -> Self {
+        Typed { model, claims: BySpec.claims(model), watch: None, deviations: None }
     }
 
     /// The claims of the model.
@@ -182,22 +179,21 @@ where
             state: Box::new(move |erased: State| state(erased.into_typed())),
             action: Box::new(move |erased: Action| action(erased.into_typed())),
         };
-        let Some(copy) = self.subject.reduced_copy(self.model).filter(|_| self.deviations.is_none()) else {
+        let Some(copy) = self.model.reduced_copy().filter(|_| self.deviations.is_none()) else {
             return recast.report(search(&Erased::new(self, self.deviations), options), claims);
         };
 
-        let reduced = Typed::new(&copy, self.subject);
+        let reduced = Typed::new(&copy);
         let whole = Typed { claims: self.claims[reduced.claims.len()..].to_vec(), ..*self };
         recast.report(phases::search(search, &reduced, &whole, options), claims)
     }
 }
 
-impl<M, S> Object for Typed<'_, M, S>
+impl<M> Object for Typed<'_, M>
 where
-    M: Model + Sync,
+    M: Spec + Sync,
     M::State: Clone + Eq + Hash + Send + Sync + 'static,
     M::Action: Clone + Send + Sync + 'static,
-    S: Subject<M>,
 {
     /// Pops a state, evaluates its claims and expands it. Returns the state only if the determinism
     /// test must examine it again.
@@ -210,7 +206,7 @@ where
         comparison: &Comparison<'_>,
     ) -> Option<State> {
         let state: M::State = queue.typed().pop()?;
-        let rules = Rules { model: self.model, subject: self.subject, claims: &self.claims };
+        let rules = Rules { model: self.model, subject: BySpec, claims: &self.claims };
         let identify = |notes: &Notes, next: &M::State| {
             let hash = fingerprint(next);
             if comparison.is_audit || notes.is_sampled(hash) {
@@ -309,27 +305,27 @@ where
     }
 
     fn kinds(&self) -> Vec<Kind> {
-        self.subject.kinds(self.model)
+        BySpec.kinds(self.model)
     }
 
     fn optional_kinds(&self) -> &'static [Kind] {
-        self.subject.optional_kinds(self.model)
+        BySpec.optional_kinds(self.model)
     }
 
     fn kind(&self, action: &Action) -> Kind {
-        self.subject.kind(self.model, action.typed())
+        BySpec.kind(self.model, action.typed())
     }
 
     fn state_name(&self) -> &'static str {
-        self.subject.state_name(self.model)
+        BySpec.state_name(self.model)
     }
 
     fn runs_code(&self) -> bool {
-        self.subject.runs_code(self.model)
+        BySpec.runs_code(self.model)
     }
 
     fn needs_one_thread(&self) -> bool {
-        self.subject.needs_one_thread(self.model)
+        BySpec.needs_one_thread(self.model)
     }
 
     fn has_rich_states(&self) -> bool {
@@ -352,59 +348,59 @@ where
     }
 
     fn before(&self) {
-        self.subject.before(self.model);
+        BySpec.before(self.model);
     }
 
     fn after(&self, complete: bool) -> Remarks {
-        self.subject.after(self.model, complete)
+        BySpec.after(self.model, complete)
     }
 
     fn is_void(&self) -> bool {
-        self.subject.is_void(self.model)
+        BySpec.is_void(self.model)
     }
 
     fn sharpen(&self) -> bool {
-        self.subject.sharpen(self.model)
+        BySpec.sharpen(self.model)
     }
 
     fn try_reduction(&self, transitions: u64) -> bool {
-        self.subject.try_reduction(self.model, transitions)
+        BySpec.try_reduction(self.model, transitions)
     }
 
     fn omitted(&self, state: &State, next: Option<&Action>) -> Option<Action> {
-        self.subject.omitted(self.model, state.typed(), next.map(Action::typed)).map(Action::new)
+        BySpec.omitted(self.model, state.typed(), next.map(Action::typed)).map(Action::new)
     }
 
     fn covering(&self) -> Option<Covering<'_, State, Action>> {
-        self.subject.covering(self.model).map(numbering::erased)
+        self.model.hooks().covering().map(numbering::erased)
     }
 
     fn is_fault(&self, action: &Action) -> bool {
-        self.subject.is_fault(self.model, action.typed())
+        BySpec.is_fault(self.model, action.typed())
     }
 
     fn is_stutter(&self, before: &State, after: &State) -> bool {
-        self.subject.is_stutter(self.model, before.typed(), after.typed())
+        BySpec.is_stutter(self.model, before.typed(), after.typed())
     }
 
     fn default_order(&self) -> Vec<Kind> {
-        self.subject.default_order(self.model)
+        self.model.default_order()
     }
 
     fn fairness(&self) -> Vec<Fairness> {
-        self.subject.fairness(self.model)
+        BySpec.fairness(self.model)
     }
 
     fn label(&self, state: &State, action: &Action) -> Label {
-        self.subject.label(self.model, state.typed(), action.typed())
+        BySpec.label(self.model, state.typed(), action.typed())
     }
 
     fn atoms(&self, before: &State, after: &State) -> Atoms {
-        self.subject.atoms(self.model, before.typed(), after.typed())
+        BySpec.atoms(self.model, before.typed(), after.typed())
     }
 
     fn withheld(&self, state: &State) -> Vec<Label> {
-        self.subject.withheld(self.model, state.typed())
+        BySpec.withheld(self.model, state.typed())
     }
 }
 

@@ -1,4 +1,4 @@
-//! How states are identified, and in which form the frontier stores them.
+//! How states are identified, and how they enter and leave the frontier.
 //!
 //! * The *batch* holds a thread's successors until they are inserted into the table together.
 //! * An *audit* compares every state by `Eq`. Other searches compare only a sample.
@@ -9,36 +9,17 @@
 use super::{Buffers, Notes, Rules, Visit};
 use crate::engine::hash_audit::Audit;
 use crate::engine::hash_audit::exact_store::Audited;
-use crate::engine::hash_audit::sample::{Like, Rate, Sample};
+use crate::engine::hash_audit::sample::{Like, Sample};
 use crate::engine::store::frontier::{Chunk, Queue};
 use crate::engine::store::visited::Seen;
 use crate::engine::subject::Subject;
 use crate::expansion::Expansion;
-use crate::fingerprint::{fingerprint, scatter};
-use serde::{Serialize, de::DeserializeOwned};
 use stateright::Model;
-use std::cell::RefCell;
-use std::collections::VecDeque;
-use std::hash::Hash;
-use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
-
-/// A state that packs into 16 bytes. Such states need no fingerprint: they are compared exactly, and the frontier
-/// stores only the bytes.
-///
-/// `unpack(s.pack())` must equal `s`, and different states must pack differently.
-pub trait Packed: Sized {
-    /// The state as 16 bytes.
-    fn pack(&self) -> u128;
-    /// Reconstructs the state from the result of `pack`.
-    fn unpack(packed: u128) -> Self;
-}
 
 /// The strategy by which a search identifies states and stores them in the frontier.
 pub(crate) trait Keep<M: Model>: Sync {
-    /// The stored form of a state in the frontier.
-    type Kept: Send;
     /// The states of one chunk.
-    type Queue: Queue<Item = Self::Kept>;
+    type Queue: Queue<Item = M::State>;
 
     /// Whether two states are equal. Fingerprints cannot tell, because symmetric states share one.
     fn is_same(one: &M::State, other: &M::State) -> bool;
@@ -46,11 +27,8 @@ pub(crate) trait Keep<M: Model>: Sync {
     /// 128 bits that identify the state. Called once for every successor that the model generates.
     fn fingerprint(&self, model: &M, state: &M::State) -> u128;
 
-    /// Converts a state to the form in which the frontier stores it.
-    fn keep(&self, state: M::State) -> Self::Kept;
-
-    /// Restores a state from its stored form.
-    fn open(&self, kept: Self::Kept) -> M::State;
+    /// Called with each state that enters the frontier. Returns it unchanged.
+    fn keep(&self, state: M::State) -> M::State;
 
     /// Whether different states always have different fingerprints.
     fn is_exact(&self) -> bool;
@@ -105,7 +83,7 @@ pub(crate) trait Keep<M: Model>: Sync {
     where
         M::Action: Clone,
     {
-        let state = self.open(queue.pop()?);
+        let state = queue.pop()?;
         let identify = |notes: &Notes, next: &M::State| {
             let fingerprint = self.fingerprint(rules.model, next);
             if notes.is_sampled(fingerprint) {
@@ -147,7 +125,7 @@ impl<M: Model> Default for Flaws<M> {
     }
 }
 
-/// Identifies states by hash and stores them unchanged. In audit mode it also compares them by `Eq`. One type
+/// Identifies states by hash. In audit mode it also compares them by `Eq`. One type
 /// serves both modes, because the whole search is compiled again for each [`Keep`] type.
 pub(crate) struct Plain<M: Model> {
     sample: Sample<M>,
@@ -190,193 +168,25 @@ impl<M: Model> Plain<M> {
     pub(crate) fn into_audit(self) -> Option<Audit<M>> {
         self.audited.map(Audited::result)
     }
-}
 
-impl<M: Model> Keep<M> for Plain<M>
-where
-    M::State: Clone + Eq + Hash + Send,
-{
-    type Kept = M::State;
-    type Queue = VecDeque<Self::Kept>;
-
-    fn is_same(one: &M::State, other: &M::State) -> bool {
-        one == other
-    }
-
-    #[inline]
-    fn fingerprint(&self, _: &M, state: &M::State) -> u128 {
-        self.distinct(fingerprint(state), state)
-    }
-
-    #[inline]
-    fn keep(&self, state: M::State) -> M::State {
-        state
-    }
-
-    #[inline]
-    fn open(&self, kept: M::State) -> M::State {
-        kept
-    }
-
-    fn is_exact(&self) -> bool {
+    /// Whether this is an audit, in which different states never share a fingerprint.
+    pub(crate) fn is_exact(&self) -> bool {
         self.audited.is_some()
     }
 
-    fn compare_sampled(&self, _: &M, hash: u128, state: &M::State) {
+    /// See [`Keep::compare_sampled`].
+    pub(crate) fn compare_sampled(&self, hash: u128, state: &M::State)
+    where
+        M::State: Clone + Eq,
+    {
         // The audit already compares every state.
         if self.audited.is_none() {
             self.sample.compare_sampled(hash, state, self.hash);
         }
     }
 
-    fn take_flaws(&self) -> Flaws<M> {
+    /// See [`Keep::take_flaws`].
+    pub(crate) fn take_flaws(&self) -> Flaws<M> {
         Flaws { audit: self.sample.take(), ..Flaws::default() }
     }
-}
-
-/// Identifies states by their packed bytes.
-pub(crate) struct Exact;
-
-impl<M: Model> Keep<M> for Exact
-where
-    M::State: Packed + Eq,
-{
-    type Kept = u128;
-    type Queue = VecDeque<Self::Kept>;
-
-    fn is_same(one: &M::State, other: &M::State) -> bool {
-        one == other
-    }
-
-    #[inline]
-    fn fingerprint(&self, _: &M, state: &M::State) -> u128 {
-        scatter(state.pack())
-    }
-
-    #[inline]
-    fn keep(&self, state: M::State) -> u128 {
-        state.pack()
-    }
-
-    #[inline]
-    fn open(&self, kept: u128) -> M::State {
-        M::State::unpack(kept)
-    }
-
-    fn is_exact(&self) -> bool {
-        true
-    }
-
-    /// Panics unless packing is lossless for this state. Packed states have no hash that could
-    /// collide.
-    fn compare_sampled(&self, _: &M, _: u128, state: &M::State) {
-        let back = M::State::unpack(state.pack());
-        assert!(
-            back == *state,
-            "a state is not the same after packing and unpacking: `Packed` of {} omits part of the state",
-            std::any::type_name::<M::State>()
-        );
-    }
-
-    fn take_flaws(&self) -> Flaws<M> {
-        Flaws::default()
-    }
-}
-
-/// The first this many states are decoded right after encoding, to test the round trip. Later states are only
-/// sampled.
-const TRIED: u32 = 256;
-
-/// Identifies states by hash and stores them as bytes, which shrinks large states with many small allocations.
-pub(crate) struct Encoded<M: Model> {
-    tried: AtomicU32,
-    sample: Sample<M>,
-}
-
-impl<M: Model> Encoded<M> {
-    pub(crate) fn new() -> Self {
-        Encoded { tried: AtomicU32::new(0), sample: Sample::new() }
-    }
-
-    /// One sentence for each disagreement between `Hash` and `Eq` found so far.
-    pub(crate) fn failures(&self) -> Vec<String> {
-        self.sample.failures()
-    }
-}
-
-thread_local! {
-    static SCRATCH: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
-}
-
-/// Serializes a state with postcard.
-pub(crate) fn encode<S: Serialize>(state: &S) -> Box<[u8]> {
-    SCRATCH.with_borrow_mut(|scratch| {
-        scratch.clear();
-        // Encodes into a reused buffer, so that the result is one allocation of the exact size.
-        postcard::to_extend(state, scratch)
-            .unwrap_or_else(|error| panic!("the state cannot be encoded: {error}"));
-        Box::from(scratch.as_slice())
-    })
-}
-
-/// Decodes a state.
-pub(crate) fn decode<S: DeserializeOwned>(bytes: &[u8]) -> S {
-    postcard::from_bytes(bytes).unwrap_or_else(|error| panic!("an encoded state does not decode: {error}"))
-}
-
-impl<M: Model> Keep<M> for Encoded<M>
-where
-    M::State: Clone + Hash + Eq + Send + Serialize + DeserializeOwned,
-{
-    type Kept = Box<[u8]>;
-    type Queue = VecDeque<Self::Kept>;
-
-    fn is_same(one: &M::State, other: &M::State) -> bool {
-        one == other
-    }
-
-    #[inline]
-    fn fingerprint(&self, _: &M, state: &M::State) -> u128 {
-        fingerprint(state)
-    }
-
-    /// Encodes a state. The first [`TRIED`] states are decoded again, to detect a lossy encoding
-    /// early.
-    fn keep(&self, state: M::State) -> Box<[u8]> {
-        let bytes = encode(&state);
-        if self.tried.load(Relaxed) < TRIED {
-            self.tried.fetch_add(1, Relaxed);
-            assert_round_trip(&state, &bytes);
-        }
-        bytes
-    }
-
-    fn open(&self, kept: Box<[u8]>) -> M::State {
-        decode(&kept)
-    }
-
-    fn is_exact(&self) -> bool {
-        false
-    }
-
-    fn compare_sampled(&self, _: &M, hash: u128, state: &M::State) {
-        self.sample.compare_sampled(hash, state, fingerprint);
-        if Rate::HIGHEST.selects(hash) {
-            assert_round_trip(state, &encode(state));
-        }
-    }
-
-    fn take_flaws(&self) -> Flaws<M> {
-        Flaws { audit: self.sample.take(), ..Flaws::default() }
-    }
-}
-
-/// # Panics
-/// If the bytes do not decode to the state.
-fn assert_round_trip<S: Eq + DeserializeOwned>(state: &S, bytes: &[u8]) {
-    assert!(
-        decode::<S>(bytes) == *state,
-        "a state is not the same after encoding and decoding: serde of {} omits part of the state",
-        std::any::type_name::<S>()
-    );
 }

@@ -2,7 +2,7 @@
 //!
 //! * The *table* maps the fingerprint of each state found to a numeric *id*.
 //! * A state's *link* packs its parent and the index of the action taken there into one number.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 //! * A thread holds the *ancestors* of the state that it rebuilt last. `ids` names them, by depth.
 
 use super::Buffers;

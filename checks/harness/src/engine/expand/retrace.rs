@@ -7,7 +7,7 @@
 //! If it does not, the model is nondeterministic; the run is then followed as far as possible, and the
 //! difference is reported.
 //!
-//! `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 
 use super::representation::Keep;
 use crate::engine::store::frontier::unlink;

@@ -106,11 +106,6 @@ impl<M: Model> Sample<M> {
         }))
     }
 
-    /// One sentence for each disagreement between `Hash` and `Eq` found so far.
-    pub(crate) fn failures(&self) -> Vec<String> {
-        lock(&self.0).result.failures()
-    }
-
     /// Returns the result of the comparisons since the last call, and clears the sample.
     pub(crate) fn take(&self) -> Audit<M> {
         let mut kept = lock(&self.0);

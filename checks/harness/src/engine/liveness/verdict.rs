@@ -5,7 +5,7 @@
 //! * A step's *effect* lists the constraints that it *serves* (they include its action) or postpones.
 //! * A step is *withheld* if only a bound of the model disables it.
 //! * The *table* maps the fingerprint of each state found to a numeric *id*.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 //! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * A *lasso* is a counterexample: a run that ends in a fair loop.
 //! * A state is *pending* if a run can be in it while the claim applies and can still be violated.
@@ -30,7 +30,7 @@ use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The limit of a liveness claim whose search has no usable graph.
-pub(in crate::engine) const UNRECORDED: &str = "a reduction or a checkpoint, which does not preserve cycles";
+pub(in crate::engine) const UNRECORDED: &str = "a reduction that does not preserve cycles";
 
 /// A search that may stop early looks for lassos at this many states, and then whenever they have multiplied by
 /// [`GROWTH`]. So it also finds them in an endless state space.

@@ -17,7 +17,7 @@ use stateright::Model;
 use std::fmt;
 
 /// The message for a nondeterministic model.
-pub(super) const IMPURE: &str = "the model is not a function of its state";
+const IMPURE: &str = "the model is not a function of its state";
 
 /// The result for one claim, whether it holds or not.
 pub struct Finding<M: Model> {
@@ -106,7 +106,7 @@ pub struct Report<M: Model> {
     pub looks: u64,
     /// The number of states that cannot reach a terminal state (one whose only successors are by faults).
     /// `at_end` claims do not cover them. Counted only if there is an `at_end` claim, and the search is
-    /// complete, was not resumed, and took at most 8 million steps.
+    /// complete and took at most 8 million steps.
     pub endless: Option<u64>,
     /// The notes and failures that the model itself reported about the search.
     pub remarks: Remarks,
@@ -304,11 +304,6 @@ impl<M: Model> Report<M> {
     pub(crate) fn is_too_large(&self) -> bool {
         matches!(&self.ended, Ended::Bounded { limit, .. } if !limit.starts_with("depth"))
             && self.deviations.is_none()
-    }
-
-    /// Whether the depth limit stopped the search.
-    pub(super) fn hit_depth_limit(&self) -> bool {
-        matches!(&self.ended, Ended::Bounded { limit, .. } if limit.starts_with("depth "))
     }
 
     /// The failure, if any, that lies in the way the search ended.

@@ -3,7 +3,7 @@
 //! A search may reveal that the model's state-space reduction was unsound. The model then declares the result
 //! *void* (invalid), and the search restarts.
 //!
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 //! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * The *table* maps the fingerprint of each state found to a numeric *id*.
 //! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
@@ -212,30 +212,15 @@ where
         }
     };
 
-    let mut report = continue_search(search, &mut progress, &mut |_| ());
+    let control = search.control(progress.total.found);
+    let cpu_start = resources::thread_nanoseconds();
+    let (ended, worker_seconds) = search.run(&mut progress, &control);
+    control.finish();
+
+    let mut report = report(search, &mut progress, &control, ended, cpu_start, worker_seconds);
     report.cpu_seconds += preparation.cpu_seconds;
     report.wall_seconds += preparation.wall_seconds;
     report
-}
-
-/// Continues a search from `progress`, and builds its report.
-pub(crate) fn continue_search<M, K, S>(
-    search: &Search<'_, M, K, S>,
-    progress: &mut Progress<K::Queue>,
-    after_level: &mut dyn FnMut(&Progress<K::Queue>),
-) -> Report<M>
-where
-    M: Model + Sync,
-    M::State: Clone + Send + Sync,
-    M::Action: Clone + Send + Sync,
-    K: Keep<M>,
-    S: Subject<M> + Send,
-{
-    let control = search.control(progress.total.found);
-    let cpu_start = resources::thread_nanoseconds();
-    let (ended, worker_seconds) = search.run(progress, &control, after_level);
-    control.finish();
-    report(search, progress, &control, ended, cpu_start, worker_seconds)
 }
 
 /// Builds the report of a search that has ended. `cpu_start` is the CPU time of this thread when the search began, and

@@ -5,7 +5,7 @@
 //! * The *table* maps the fingerprint of each state found to a numeric *id*.
 //! * A state's *link* packs its parent and the index of the action taken there into one number.
 //! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 //! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * `control` enforces the limits, and tells all threads when to halt.
 //! * `purity` collects evidence that the model is nondeterministic (`soundness/determinism.rs`).
@@ -68,13 +68,12 @@ pub(super) struct Decision {
     pub(super) at: Position,
 }
 
-/// Everything needed to continue a search, either between two levels or after a halt within a level.
+/// What a search has found so far, and the states that it has yet to examine.
 pub(super) struct Progress<T> {
     pub(super) table: RwLock<Table>,
     /// The level that is being examined.
     pub(super) frontier: Frontier<T>,
-    /// If the search was halted within a level: the chunks of the next level produced so far, and the rule that
-    /// was used to choose their parent links.
+    /// The chunks of the next level until it becomes the frontier, and the rule that chose their parent links.
     pub(super) begun: Option<(Vec<Chunk<T>>, LinkRule)>,
     pub(super) total: Tally,
     pub(super) decisions: Vec<Option<Decision>>,
@@ -234,13 +233,8 @@ where
     }
 
     /// Examines level after level until none is left or a limit stops the search. Returns how the search ended, and the
-    /// CPU seconds of the threads that it started. `after_level` is called between two levels.
-    pub(super) fn run(
-        &self,
-        progress: &mut Progress<K::Queue>,
-        control: &Control<'_>,
-        after_level: &mut dyn FnMut(&Progress<K::Queue>),
-    ) -> (Ended<M>, f64) {
+    /// CPU seconds of the threads that it started.
+    pub(super) fn run(&self, progress: &mut Progress<K::Queue>, control: &Control<'_>) -> (Ended<M>, f64) {
         let threads = if self.subject.needs_one_thread(self.model) { 1 } else { self.options.threads.max(1) };
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut workers: Vec<Worker<M, K::Queue>> =
@@ -249,11 +243,10 @@ where
         // Decides for each level whether its states are stored, or dropped and later rebuilt by replaying the
         // actions that led to them (`store/unstored_states.rs`).
         let mut policy = Policy::default();
-        let mut earlier_states: u64 = progress.levels.iter().rev().skip(1).sum();
+        let mut earlier_states = 0;
 
         loop {
-            // A resumed search may have used up its frontier while the next level still waits in `begun`.
-            if progress.frontier.len() == 0 && progress.begun.is_none() {
+            if progress.frontier.len() == 0 {
                 return (Ended::Complete, seconds);
             }
 
@@ -289,7 +282,6 @@ where
             if progress.frontier.len() > 0 && self.starts_again_reduced(progress.total.transitions, control) {
                 return (Ended::Stopped, seconds);
             }
-            after_level(progress);
         }
     }
 
@@ -335,11 +327,7 @@ where
 
         let mut thread_count = workers.len();
 
-        // A level that was halted continues under the rule with which it began.
-        let (mut produced, link_rule) = match progress.begun.take() {
-            Some(begun) => begun,
-            None => (Vec::new(), self.choose_link_rule(progress, thread_count)),
-        };
+        let link_rule = self.choose_link_rule(progress, thread_count);
         if link_rule == LinkRule::First {
             thread_count = 1;
         } else {
@@ -356,6 +344,7 @@ where
 
         let table =
             progress.table.get_mut().expect("expected an unpoisoned lock: no model code runs under it");
+        let mut produced = Vec::new();
         let mut replaced = Vec::new();
         for worker in &mut workers[..thread_count] {
             // Collect the thread's counts, its records, its new states, and any states that a halt left

@@ -6,7 +6,7 @@
 //! * A state's *link* packs its parent and the index of the action taken there into one number.
 //! * A state's *rank* is its place in the order in which a single thread would find its level.
 //! * The *batch* holds a thread's successors until they are inserted into the table together.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 //! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * `control` enforces the limits, and tells all threads when to halt.
 //! * `purity` collects evidence that the model is nondeterministic (`soundness/determinism.rs`).

@@ -5,7 +5,7 @@
 //! the successors, and the values of the claims. They differ if a step depends on the order of a `HashMap`, on a clock,
 //! or on how often it was taken.
 //!
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 //! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * A `Truth` is a claim's value in one state or step. `Silent` means that the claim was not triggered.
 //! * An *impurity* is one such difference; its field `says` describes it.
@@ -309,13 +309,8 @@ impl Initial {
         self.count += 1;
     }
 
-    /// Lists the initial states again, and compares them with the recorded ones. After a resume from a
-    /// checkpoint, none are recorded, so nothing is compared.
+    /// Lists the initial states again, and compares them with the recorded ones.
     pub(crate) fn verify<M: Model, K: Keep<M>>(&self, model: &M, keep: &K) -> Option<Impurity<M>> {
-        if self.count == 0 {
-            return None;
-        }
-
         let list_again = AssertUnwindSafe(|| {
             let mut again = Initial::default();
             for state in model.init_states().into_iter().filter(|state| model.within_boundary(state)) {

@@ -330,8 +330,7 @@ where
     M::Action: Clone,
     C: Hash,
 {
-    type Kept = M::State;
-    type Queue = VecDeque<Self::Kept>;
+    type Queue = VecDeque<M::State>;
 
     fn is_same(one: &M::State, other: &M::State) -> bool {
         one == other
@@ -345,10 +344,6 @@ where
     fn keep(&self, state: M::State) -> M::State {
         self.compare(&state);
         state
-    }
-
-    fn open(&self, kept: M::State) -> M::State {
-        kept
     }
 
     fn is_exact(&self) -> bool {

@@ -9,7 +9,7 @@
 //! * A *path* is the index of an initial state, followed by the index of each action taken.
 //! * The *table* maps the fingerprint of each state found to a numeric *id*.
 //! * A state's *link* packs its parent and the index of the action taken there into one number.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 //! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * To *decline* is to give up distributing the search, with a reason.
 //! * `merged` is the sum of the summaries, and `flaws` is the evidence of unsoundness that workers found.
@@ -45,7 +45,7 @@ pub(super) fn conclude_together<M, K, S>(
 ) -> Report<M>
 where
     M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
-    K: Keep<M, Kept = M::State>,
+    K: Keep<M>,
     S: Subject<M> + Send,
 {
     let Some(peers) = take_peers() else { return conclude(model, keep, subject, options, shortcut) };
@@ -80,7 +80,7 @@ where
 fn finish<M, K, S>(share: Share<'_, M, K, S>, ending: Ending) -> Option<Report<M>>
 where
     M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
-    K: Keep<M, Kept = M::State>,
+    K: Keep<M>,
     S: Subject<M> + Send,
 {
     let Share { search, control, progress, merged, flaws, cpu_start, .. } = share;

@@ -1,7 +1,7 @@
 //! Repeats steps that another process has taken.
 //!
 //! * A *path* is the index of an initial state, followed by the index of each action taken.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 //! * While an `Expansion` guard lives, the model may answer steps from its caches.
 
 use crate::engine::expand::representation::Keep;
@@ -20,7 +20,7 @@ use stateright::Model;
 pub(super) fn repeat<M, K, S>(search: &Search<'_, M, K, S>, paths: &[Vec<u32>], rate: Rate)
 where
     M: Model<State: Clone, Action: Clone>,
-    K: Keep<M, Kept = M::State>,
+    K: Keep<M>,
     S: Subject<M>,
 {
     let Search { model, keep, subject, .. } = *search;

@@ -6,7 +6,7 @@
 //! * A state's *link* packs its parent and the index of the action taken there into one number.
 //! * A claim is *decided* once it is violated or, for a `sometimes` claim, reached.
 //! * A search is *void* if the model has found its own reduction unsound.
-//! * `keep` is the strategy that fingerprints states and converts them to their stored form (`expand/representation.rs`).
+//! * `keep` is the strategy that fingerprints states and queues them (`expand/representation.rs`).
 //! * `subject` supplies what `Model` lacks: claims, kinds of action, faults and fairness (`subject`).
 //! * While an `Expansion` guard lives, the model may answer steps from its caches.
 //! * `merged` is the sum of all processes' summaries of the finished levels.
@@ -87,7 +87,7 @@ pub(super) struct Share<'a, M: Model, K: Keep<M>, S> {
 impl<'a, M, K, S> Share<'a, M, K, S>
 where
     M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
-    K: Keep<M, Kept = M::State>,
+    K: Keep<M>,
     S: Subject<M> + Send,
 {
     /// The share of the process with this index; 0 is the coordinator.
@@ -231,7 +231,7 @@ where
 impl<M, K, S> SearchShare for Share<'_, M, K, S>
 where
     M: Model<State: Clone + Send + Sync, Action: Clone + Send + Sync> + Sync,
-    K: Keep<M, Kept = M::State>,
+    K: Keep<M>,
     S: Subject<M> + Send,
 {
     /// Prepares the model. Returns the fingerprint of each distinct initial state, with its index

@@ -40,7 +40,7 @@ impl<T: Send> Queue for VecDeque<T> {
 
 /// A batch of states from one level; the unit of work for a thread.
 pub(crate) struct Chunk<K> {
-    /// The states, in the form in which the search stores them.
+    /// The states.
     pub(crate) kept: K,
     /// The ids of the states.
     pub(crate) ids: Vec<u32>,

@@ -360,7 +360,7 @@ impl Table {
     }
 
     /// Inserts an entry that is known to be absent. Needs exclusive access.
-    pub(crate) fn insert_absent(&mut self, low: u64, high: u64, mark: u32) {
+    fn insert_absent(&mut self, low: u64, high: u64, mark: u32) {
         let mut index = self.home(u128::from(high) << 64 | u128::from(low));
         loop {
             let piece = &mut self.pieces[index / BUCKETS_PER_PIECE];
@@ -383,8 +383,8 @@ impl Table {
         }
     }
 
-    /// Every entry, for a checkpoint: the low and high half of the fingerprint, and the state id plus [`BASE`].
-    pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, u64, u32)> + '_ {
+    /// Every entry: the low and high half of the fingerprint, and the state id plus [`BASE`].
+    fn entries(&self) -> impl Iterator<Item = (u64, u64, u32)> + '_ {
         self.pieces.iter().flat_map(|piece| piece.iter()).flat_map(|bucket| {
             (0..SLOTS).filter_map(move |slot| {
                 let mark = bucket.mark[slot].load(Relaxed);
@@ -392,20 +392,6 @@ impl Table {
                     .then(|| (bucket.low[slot].load(Relaxed), bucket.high[slot].load(Relaxed), mark))
             })
         })
-    }
-
-    /// An empty table with capacity for all ids below `next`, to be filled with [`Table::insert_absent`].
-    pub(crate) fn with_capacity(next: u32) -> Self {
-        let mut table = Table::new();
-        let mut pieces = 1_usize;
-        while table.capacity < next {
-            pieces += pieces.div_ceil(2);
-            table.set_size(pieces);
-        }
-
-        table.allocate_all();
-        table.next = AtomicU32::new(next);
-        table
     }
 
     /// Replaces the buckets by this many unallocated pieces, and makes room for as many links as they can hold states.

@@ -25,7 +25,7 @@
 //! A large graph waits until the unreduced search has taken enough steps to justify it. The largest is also built once
 //! the search has used a share of its time or memory, or is cut. The search then starts again. If it ends sooner, the
 //! result says "dead messages kept". So it does if a limit or an interruption stops the building of the graph. A
-//! distributed search builds the whole graph first, and so does `engine::search_resumable`, whatever its limits.
+//! distributed search builds the whole graph first, whatever its limits.
 //!
 //! A reduced search fails if a claim, or a function passed to `.bound` or `.clients`, calls `World::network()`.
 //! `omitted_deliveries.rs` has the rules of the other networks.

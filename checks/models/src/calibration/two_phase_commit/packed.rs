@@ -7,23 +7,13 @@
 
 use super::Messages;
 use super::model::{Action, RmState, State, TmState, TwoPhaseCommit, kind, kinds};
-use quorate::engine::{Options, Packed, Report, search_packed};
+use quorate::engine::{Options, Report, search};
 use quorate_spec::{Claims, Kind, Spec, Violation};
 use stateright::{Model, Property};
 
 /// The state, for up to 15 managers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Bits(pub u64);
-
-impl Packed for Bits {
-    fn pack(&self) -> u128 {
-        u128::from(self.0)
-    }
-
-    fn unpack(packed: u128) -> Self {
-        Bits(packed as u64)
-    }
-}
 
 const SENT: u64 = 0b0100;
 const HEARD: u64 = 0b1000;
@@ -35,11 +25,11 @@ const ONES: u64 = 0x1111_1111_1111_1111;
 pub struct PackedTwoPhaseCommit(pub TwoPhaseCommit);
 
 impl PackedTwoPhaseCommit {
-    /// Searches the model with packed states. The search is instantiated in this package, so it is optimised
+    /// Searches the model. The search is instantiated in this package, so it is optimised
     /// even when the calling test is not.
     #[inline(never)]
     pub fn search(&self, options: &Options) -> Report<Self> {
-        search_packed(self, options)
+        search(self, options)
     }
 
     fn tm_shift(&self) -> usize {
