@@ -98,7 +98,7 @@ pub fn offers<M: Model>(model: &M, state: &M::State) -> Vec<M::Action> {
 /// This function cannot compare states, so it recognises a self-loop only by [`Spec::is_same`] or
 /// [`Spec::is_stutter`]. Worlds and refinements implement both.
 pub fn is_end<M: Spec>(model: &M, state: &M::State) -> bool {
-    is_end_by(model, state, incomparable)
+    is_end_by(model, state, |_, _| false)
 }
 
 /// Whether two states are known to be equal.
@@ -108,14 +108,6 @@ pub(crate) type Same<S> = fn(&S, &S) -> bool;
 pub(crate) fn same_hash<S: Hash>(one: &S, other: &S) -> bool {
     fingerprint(one) == fingerprint(other)
 }
-
-/// The [`Same`] of states that implement neither `Hash` nor `Eq`.
-pub(crate) fn incomparable<S>(_: &S, _: &S) -> bool {
-    false
-}
-
-/// Why a run may seem not to end, if its states are [`incomparable`].
-pub(crate) const SELF_LOOP_ADVICE: &str = "if runs end in self-loops, implement `Spec::is_same`";
 
 pub(crate) fn is_self_loop<M: Spec>(
     model: &M,

@@ -301,7 +301,7 @@ pub trait Spec: Model + Sized {
     /// Whether two states are known to be equal. Implement it as `one == other`.
     ///
     /// A state whose only steps are self-loops is an end. Searches and registered checks see that by `Eq` or `Hash`.
-    /// `random_runs`, `choice_driven_for`, `follow` and `is_end` require neither of a state, and ask this method instead.
+    /// `quorate::steps::is_end`, which the validation of logs calls, requires neither, and asks this method instead.
     fn is_same(&self, _one: &Self::State, _other: &Self::State) -> bool {
         false
     }

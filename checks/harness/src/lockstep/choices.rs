@@ -3,14 +3,13 @@
 use super::cases::{Family, MergedRemarks, Value, nothing};
 use super::choice_walk::{Halt, Walker, begin};
 use super::kind_counts::KindCounts;
-use crate::caveats;
 use crate::escape::printable;
 use crate::faults::faults_among;
 use crate::guard::{culprit, quietly};
 use crate::plural::plural;
 use crate::simulate::{Random, rare_kinds};
 use crate::stated;
-use crate::steps::{self, Same};
+use crate::steps::same_hash;
 use crate::trace::{NO_PANIC, steps_of_run};
 use crate::verdict::{INTERRUPTED, Run};
 use proptest::strategy::{SBoxedStrategy, Strategy};
@@ -18,6 +17,7 @@ use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, Test
 use quorate_spec::{Claim, Remarks, Shape, Spec};
 use std::cell::{Cell, RefCell};
 use std::fmt;
+use std::hash::Hash;
 
 /// Shrinking a case tries no further candidates once they have taken this many steps.
 const MAX_SHRINKING_STEPS: u64 = 50_000;
@@ -26,64 +26,13 @@ const NO_START: &str = "the model has no initial state within its boundary";
 
 /// The settings for proptest. Each test case is a list of numbers, and each number selects one step of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Choices {
+pub(crate) struct Choices {
     /// The number of lists to try.
-    pub cases: u32,
+    pub(crate) cases: u32,
     /// The length of the longest list.
-    pub longest: usize,
+    pub(crate) longest: usize,
     /// The seed of the generator; a failure prints it.
-    pub seed: u64,
-}
-
-/// Runs `model`, using each number in `choices` to select one of the enabled steps. Returns the run, and the
-/// first claim that the run violated.
-///
-/// # Panics
-/// If the model has no initial state within its boundary.
-pub fn follow<M: Spec>(model: &M, choices: &[u16]) -> (Run<M>, Option<&'static str>)
-where
-    M::State: Clone,
-    M::Action: Clone,
-{
-    let Some(mut run) = begin(model, choices) else { panic!("{NO_START}, so it has no runs") };
-    let halt = Walker::new(model, None, steps::incomparable).walk(choices, &mut run);
-    (run, halt.broken())
-}
-
-/// Tries random lists of choices, and shrinks the first that breaks a claim. Unlike a
-/// [`ProptestCheck`](crate::registry::ProptestCheck), this writes no trace, so it need not hash or print states.
-///
-/// All claims are evaluated, and those in `demanded` must be triggered at least once. If one of those is an `at_end`
-/// claim, as many lists of the greatest length follow, and all of their runs must end.
-///
-/// # Errors
-/// For a violated claim or a panic of the model: the claim or message, the seed, the shrunk choices and the
-/// shrunk run, ready to print. If no list fails: the claims that were never triggered, the number of runs
-/// that did not end, and the failures that the model reports ([`Spec::after_runs`]). Also if `demanded` names a claim
-/// that the model does not have.
-pub fn choice_driven_for<M: Spec>(model: &M, choices: Choices, demanded: &[&str]) -> Result<(), String>
-where
-    M::State: Clone,
-    M::Action: Clone + fmt::Debug,
-{
-    let _silence = crate::logs::silence();
-    let trial = Trial {
-        model,
-        family: None,
-        choices,
-        rare: None,
-        draws_rare: false,
-        exercised: Some(&[]),
-        exempt: &[],
-        expected: None,
-        is_same: steps::incomparable,
-        on_failure: &|_| (),
-        is_interrupted: &|| false,
-    };
-    let passed =
-        trial.run(demanded, &|_| false).map_err(|failure| failure.text.clone() + &failure.steps(model))?;
-    caveats::show(&passed.lines);
-    Ok(())
+    pub(crate) seed: u64,
 }
 
 /// The reason why a proptest check failed.
@@ -101,7 +50,7 @@ pub(crate) struct Failure<M: Spec> {
 impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Failure<M> {
     /// The shrunk run as text, for a report that has no trace.
     pub(crate) fn steps(&self, model: &M) -> String {
-        let listed = |(_, run): &(&str, Run<M>)| steps_of_run(model, run, self.panic.is_some());
+        let listed = |(_, run): &(&str, Run<M>)| steps_of_run(model, run);
         self.broken.as_ref().map(listed).unwrap_or_default()
     }
 }
@@ -143,7 +92,6 @@ pub(crate) struct Trial<'a, M: Spec> {
     pub(crate) exempt: &'a [&'a str],
     /// The claim that some run must violate, if any.
     pub(crate) expected: Option<&'a str>,
-    pub(crate) is_same: Same<M::State>,
     /// Gets the reason of the first failure, before that is shrunk.
     pub(crate) on_failure: &'a dyn Fn(&str),
     /// Once it holds, the remaining cases are skipped, and only a violation means anything.
@@ -189,7 +137,7 @@ impl Totals {
     }
 }
 
-impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
+impl<M: Spec<State: Clone + Hash, Action: Clone + fmt::Debug>> Trial<'_, M> {
     /// Runs the cases. They must trigger the `demanded` claims, and each safety claim for which `also` holds.
     pub(crate) fn run(&self, demanded: &[&str], also: &dyn Fn(&str) -> bool) -> Result<Passed, Failure<M>> {
         let named = [demanded, self.exempt].concat();
@@ -220,14 +168,7 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
 
         let idle = totals.claims.iter().filter(is_demanded).filter(|claim| claim.triggers == 0);
         let mut missing = Vec::from_iter(untested(&Vec::from_iter(idle.map(|claim| claim.id))));
-        if let Some(failure) = unfinished(&ends, totals.cut, self.choices) {
-            missing.push(failure);
-            let sees_loops =
-                |run: Run<M>| steps::is_self_loop(self.model, &run.init, &run.init, self.is_same);
-            if !begin(self.model, &[]).is_none_or(sees_loops) {
-                missing.push(steps::SELF_LOOP_ADVICE.to_owned());
-            }
-        }
+        missing.extend(unfinished(&ends, totals.cut, self.choices));
 
         let mut remarks =
             if self.family.is_some() { totals.remarks.finish() } else { remarks_of(self.model) };
@@ -314,7 +255,7 @@ impl<M: Spec<State: Clone, Action: Clone + fmt::Debug>> Trial<'_, M> {
             let drawn = mix_seed.map_or_else(Vec::new, |seed| rare_kinds(&model.kinds(), seed));
             let has_rare_faults = built.is_some() || !drawn.is_empty();
             let rare = self.rare.or_else(|| has_rare_faults.then(|| faults_among(&kinds)));
-            let mut walker = Walker::new(model, rare, self.is_same).with_drawn(drawn);
+            let mut walker = Walker::new(model, rare, same_hash).with_drawn(drawn);
             let halt = walker.walk(list, run);
             for (claim, triggers) in walker.triggers() {
                 totals.count(claim, *triggers);

@@ -48,7 +48,6 @@ mod kind_counts;
 mod model_driven;
 
 pub(crate) use cases::Family;
-pub use choices::{Choices, choice_driven_for, follow};
-pub(crate) use choices::{Failure, Passed, Trial, example};
+pub(crate) use choices::{Choices, Failure, Passed, Trial, example};
 pub use model_driven::Reach;
 pub(crate) use model_driven::{Lockstep, Walks, walks};

@@ -167,11 +167,6 @@ impl<R: Mapping> Refinement<R> {
         &self.mapping
     }
 
-    /// The number of cached abstract states.
-    pub fn remembered(&self) -> usize {
-        self.images.len()
-    }
-
     /// Clears the cache of abstract states. They are computed again when needed.
     pub fn forget(&self) {
         self.earlier_image_count.fetch_max(self.distinct_images().len() as u64, Relaxed);

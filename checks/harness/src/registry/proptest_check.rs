@@ -11,7 +11,6 @@ use crate::caveats;
 use crate::faults::FAULTS;
 use crate::guard::quietly;
 use crate::lockstep::{Choices, Failure, Family, Passed, Trial, example};
-use crate::steps::same_hash;
 use crate::trace::export::SHRUNK;
 use crate::trace::{CheckInfo, Form};
 use proptest::strategy::Strategy;
@@ -216,7 +215,6 @@ where
                 exercised,
                 exempt: &Vec::from_iter(untested.iter().map(|(id, _)| *id)),
                 expected: (listed.expect != Expect::Holds).then_some(&listed.id),
-                is_same: same_hash,
                 on_failure,
                 is_interrupted,
             };

@@ -5,10 +5,8 @@ use super::{
     chooser::{Chooser, Next, Pick},
     rare_kinds,
 };
-use crate::caveats;
 use crate::engine::{is_about_ends, truth_at_end};
 use crate::guard::caught;
-use crate::plural::plural;
 use crate::stated;
 use crate::steps;
 use crate::verdict::Run;
@@ -32,22 +30,22 @@ pub struct Plan {
 pub type Tally<M> = fn(&M, &<M as Model>::State) -> Vec<(&'static str, u64)>;
 
 /// Settings that steer random runs, and define what is counted at the end of each.
-pub struct Steering<M: Model> {
+pub(crate) struct Steering<M: Model> {
     /// Proposes actions. If absent, actions are picked at random among all enabled ones.
-    pub pick: Option<Pick<M>>,
+    pub(crate) pick: Option<Pick<M>>,
     /// The kinds of action that are chosen only rarely, unless `pick` proposes the action. One step in
     /// [`ONE_IN`](super::ONE_IN) is of a rare kind, and each rare kind is equally likely. Listing faults here
     /// spreads them over the run; otherwise their small budgets would be used up at its start.
-    pub rare: &'static [&'static str],
+    pub(crate) rare: &'static [&'static str],
     /// Whether each seed draws further kinds that are rare in its run.
-    pub draws_rare: bool,
+    pub(crate) draws_rare: bool,
     /// Counts events at the end of each run.
-    pub tally: Option<Tally<M>>,
+    pub(crate) tally: Option<Tally<M>>,
     /// Stops after the first run that violates this claim.
-    pub until: Option<&'static str>,
+    pub(crate) until: Option<&'static str>,
     /// Claims that are exempt from the rule that the runs must trigger every claim. Each entry is a claim id
     /// and a reason.
-    pub untested: &'static [(&'static str, &'static str)],
+    pub(crate) untested: &'static [(&'static str, &'static str)],
 }
 
 impl<M: Model> Default for Steering<M> {
@@ -64,41 +62,41 @@ impl<M: Model> Clone for Steering<M> {
 impl<M: Model> Copy for Steering<M> {}
 
 /// The result of random runs for one claim.
-pub struct Sampled<M: Model> {
+pub(crate) struct Sampled<M: Model> {
     /// The claim.
-    pub claim: Claim<M>,
+    pub(crate) claim: Claim<M>,
     /// How often it was triggered.
-    pub triggers: u64,
+    pub(crate) triggers: u64,
     /// The number of runs that triggered the claim or, for a `sometimes` claim, reached it.
-    pub runs: u64,
+    pub(crate) runs: u64,
     /// Whether the current run has triggered or reached the claim.
     is_triggered: bool,
     /// The seed and the first run that violated the claim or, for a `sometimes` claim, reached it.
-    pub found: Option<(u64, Run<M>)>,
+    pub(crate) found: Option<(u64, Run<M>)>,
 }
 
 /// The result of random runs.
-pub struct Sample<M: Model> {
+pub(crate) struct Sample<M: Model> {
     /// The result for each claim of the model.
-    pub claims: Vec<Sampled<M>>,
+    pub(crate) claims: Vec<Sampled<M>>,
     /// The number of runs.
-    pub runs: u64,
+    pub(crate) runs: u64,
     /// The total number of steps.
-    pub steps: u64,
+    pub(crate) steps: u64,
     /// Runs that stopped in an end: a state in which only faults and stutters are possible.
-    pub ended: u64,
+    pub(crate) ended: u64,
     /// Runs that ended because every step would have left the boundary.
-    pub cornered: u64,
+    pub(crate) cornered: u64,
     /// The unfinished runs whose seeds drew rare kinds. Such a run may only have put off the steps that end it.
-    pub slowed: u64,
+    pub(crate) slowed: u64,
     /// The sum, over all runs, of the number of steps up to the run's last `request` action.
-    pub until_last_request: u64,
+    pub(crate) until_last_request: u64,
     /// The limit or interrupt that ended the runs before the last seed, if any.
-    pub cut: Option<String>,
+    pub(crate) cut: Option<String>,
     /// How often each kind of action was taken.
-    pub coverage: Map<Kind, u64>,
+    pub(crate) coverage: Map<Kind, u64>,
     /// The events counted at the ends of all runs.
-    pub tally: Vec<(&'static str, u64)>,
+    pub(crate) tally: Vec<(&'static str, u64)>,
 }
 
 impl<M: Model> Sample<M> {
@@ -118,7 +116,7 @@ impl<M: Model> Sample<M> {
     }
 
     /// The claims that were violated, each with the seed and the run.
-    pub fn broken(&self) -> impl Iterator<Item = (&Claim<M>, u64, &Run<M>)> {
+    pub(crate) fn broken(&self) -> impl Iterator<Item = (&Claim<M>, u64, &Run<M>)> {
         let broken =
             self.claims.iter().filter(|sampled| !matches!(sampled.claim.shape(), Shape::Sometimes(_)));
         broken.filter_map(|sampled| sampled.found.as_ref().map(|(seed, run)| (&sampled.claim, *seed, run)))
@@ -126,7 +124,7 @@ impl<M: Model> Sample<M> {
 
     /// The number of runs that stopped neither in an end nor at the boundary: at the step limit, or at a violation.
     /// `at_end` claims say nothing about how such a run would end.
-    pub fn unfinished(&self) -> u64 {
+    pub(crate) fn unfinished(&self) -> u64 {
         self.runs.saturating_sub(self.ended + self.cornered)
     }
 
@@ -137,15 +135,6 @@ impl<M: Model> Sample<M> {
         } else {
             self.tally.iter_mut().zip(tally).for_each(|((_, sum), (_, count))| *sum += count);
         }
-    }
-
-    /// The claims that no run triggered, and the `sometimes` claims that no run reached.
-    pub fn vacuous(&self) -> impl Iterator<Item = &Claim<M>> {
-        let vacuous = self.claims.iter().filter(|sampled| match sampled.claim.shape() {
-            Shape::Sometimes(_) => sampled.found.is_none(),
-            Shape::Always(_) | Shape::AlwaysStep(_) | Shape::AtEnd(_) => sampled.triggers == 0,
-        });
-        vacuous.map(|sampled| &sampled.claim)
     }
 }
 
@@ -164,61 +153,8 @@ pub(crate) type Announce<'a, M> = &'a (dyn Fn(&Claim<M>, u64, &Run<M>) + Sync);
 
 /// Runs `model` at random by `plan`. A run stops at the first claim that it violates.
 ///
-/// # Panics
-/// If the model has no initial state within its boundary, or panics itself; the message names the seed.
-pub fn random_runs<M>(model: &M, plan: &Plan) -> Sample<M>
-where
-    M: Spec,
-    M::State: Clone,
-    M::Action: Clone,
-{
-    steered_runs(model, plan, &Steering::default())
-}
-
-/// Like [`random_runs`], with the settings in `steering`.
-///
-/// # Panics
-/// If the model has no initial state within its boundary, or panics itself; the message names the seed.
-pub fn steered_runs<M>(model: &M, plan: &Plan, steering: &Steering<M>) -> Sample<M>
-where
-    M: Spec,
-    M::State: Clone,
-    M::Action: Clone,
-{
-    let _silence = crate::logs::silence();
-    let (sample, panicked) =
-        runs_comparing(model, plan, steering, &|| None, &|_, _, _| {}, steps::incomparable);
-    if let Some(Panicked { seed, run, message }) = panicked {
-        let steps = run.map_or(0, |run| run.len());
-        match seed {
-            Some(seed) => panic!("seed {seed}, after {}: {message}", plural(steps, "step")),
-            None => panic!("{message}"),
-        }
-    }
-
-    // A model that cannot compare states may have been in an end for all of its remaining steps.
-    let is_blind = || {
-        model.init_states().iter().any(|state| !steps::is_self_loop(model, state, state, steps::incomparable))
-    };
-    for Sampled { claim, found, .. } in &sample.claims {
-        if matches!(claim.shape(), Shape::AtEnd(_))
-            && found.is_none()
-            && sample.unfinished() > 0
-            && is_blind()
-        {
-            let runs = plural(sample.unfinished(), "unfinished run");
-            caveats::show(&[format!(
-                "not evaluated: {} (in {runs}; {})",
-                claim.id(),
-                steps::SELF_LOOP_ADVICE
-            )]);
-        }
-    }
-    sample
-}
-
-/// As [`steered_runs`], but ends early when `stop` returns a reason. `stop` is called before each run and from time to
-/// time during a run. A panic of the model also ends the runs, and is returned.
+/// The runs end early when `stop` returns a reason. `stop` is called before each run and from time to time during a
+/// run. A panic of the model also ends the runs, and is returned.
 pub(crate) fn runs_until<M>(
     model: &M,
     plan: &Plan,
@@ -228,23 +164,6 @@ pub(crate) fn runs_until<M>(
 ) -> (Sample<M>, Option<Panicked<M>>)
 where
     M: Spec<State: Clone + Hash, Action: Clone>,
-{
-    runs_comparing(model, plan, steering, stop, announce, steps::same_hash)
-}
-
-/// As [`runs_until`]. `is_same` recognises the self-loops of an end.
-fn runs_comparing<M>(
-    model: &M,
-    plan: &Plan,
-    steering: &Steering<M>,
-    stop: &dyn Fn() -> Option<String>,
-    announce: Announce<'_, M>,
-    is_same: steps::Same<M::State>,
-) -> (Sample<M>, Option<Panicked<M>>)
-where
-    M: Spec,
-    M::State: Clone,
-    M::Action: Clone,
 {
     let mut sample = Sample::empty();
     let begin = || {
@@ -270,7 +189,8 @@ where
         let start = init[random.below(init.len())].1.clone();
         let Steering { pick: propose, rare, .. } = *steering;
         let drawn = rare_kinds(&varied_kinds, seed);
-        let mut chooser = Chooser { random, is_same, propose, rare, drawn, claims: Vec::new() };
+        let mut chooser =
+            Chooser { random, is_same: steps::same_hash, propose, rare, drawn, claims: Vec::new() };
         for claim in claims.as_slice() {
             chooser.claims.push((*claim, 0));
         }

@@ -1,17 +1,15 @@
-//! Lists a run that has no trace. A trace needs states that can be hashed and printed, and `choice_driven_for` requires
-//! neither.
+//! Lists a run that has no trace, because it violates another claim than its check expects.
 
 use super::lines::fields;
 use super::listing::{Row, indented, logs_and_effects};
-use super::panic::{Panic, first_panic};
 use crate::guard::quietly;
+use crate::logs;
 use crate::verdict::Run;
-use crate::{logs, stated, steps};
 use quorate_spec::Spec;
 use std::fmt::Debug;
 
-/// The steps of `run`, with their logs and effects. If the run ends in a panic, its step and place follow.
-pub(crate) fn steps_of_run<M>(model: &M, run: &Run<M>, ends_in_panic: bool) -> String
+/// The steps of `run`, with their logs and effects.
+pub(crate) fn steps_of_run<M>(model: &M, run: &Run<M>) -> String
 where
     M: Spec<State: Clone, Action: Clone + Debug>,
 {
@@ -23,18 +21,6 @@ where
 
         rows.push(Row::step(index + 1, &label.unwrap_or_else(|_| format!("{action:?}"))));
         rows.extend(logs_and_effects(&fields(&lines)));
-    }
-
-    if ends_in_panic {
-        let claims = stated::claims(model);
-        let mut examine =
-            || drop(first_panic(model, claims.as_slice(), run.last(), steps::incomparable, |_| 0));
-        let Panic { step, place, logs } = Panic::of(&mut examine);
-        if let Some(step) = step {
-            rows.push(Row::step(run.len() + 1, &step.label));
-            rows.extend(logs_and_effects(&fields(&logs)));
-        }
-        rows.extend(place.map(|place| Row::Note(format!("panics at {place}"))));
     }
     indented(rows)
 }

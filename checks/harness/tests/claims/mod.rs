@@ -1,9 +1,10 @@
 //! Tests that a claim is evaluated exactly where its trigger holds, in searches, random runs and lockstep
 //! tests.
 
+use crate::properties::graph::{is_green, run, violated};
 use quorate::engine::{Options, search};
-use quorate::lockstep::follow;
-use quorate::simulate::{Plan, random_runs};
+use quorate::registry::{Conclusion, ProptestCheck, Sampling};
+use quorate::trace::Form;
 use quorate::verdict::Verdict;
 use quorate_spec::{Claims, Kind, Spec, Truth};
 use stateright::Model;
@@ -88,13 +89,17 @@ fn searches_random_runs_and_proptest_runs_trigger_the_same_claims() {
     assert!(matches!(report.findings[2].verdict, Verdict::Vacuous), "an untriggered claim must be vacuous");
     assert!(matches!(report.findings[3].verdict, Verdict::Unreached));
 
-    let sample = random_runs(&Counter, &Plan { seeds: 0..1, steps: 9 });
-    assert_eq!(sample.broken().count(), 0);
-    let counted: Vec<_> = sample.claims.iter().map(|sampled| sampled.triggers).collect();
-    assert_eq!(counted, [1, 1, 0, 0], "random runs must count triggers as the search does");
-    assert_eq!(sample.vacuous().map(|claim| claim.id()).collect::<Vec<_>>(), ["end", "reached"]);
+    for (id, triggers) in reported {
+        let sampled = run(Sampling::new("p", "m", Counter, Form::debug()).seeds(0..1).steps(9).property(id));
+        assert_ne!(sampled.results[0].conclusion, Conclusion::Violated);
+        assert_eq!(sampled.results[0].triggers, triggers, "random runs must count {id} as the search does");
+    }
 
-    assert_eq!(follow(&Counter, &[0; 9]).1, None);
+    let proptest = || ProptestCheck::new("p", "m", Counter, Form::debug()).steps(9);
+    assert!(!is_green(&run(proptest())));
+    assert!(is_green(
+        &run(proptest().untested(&[("end", "it ends at 3"), ("reached", "it has no trigger")]))
+    ));
 }
 
 /// A model whose only state, the initial one, violates its claim.
@@ -131,7 +136,7 @@ impl Spec for BadStart {
 
 #[test]
 fn a_proptest_run_checks_claims_in_the_initial_state() {
-    assert_eq!(follow(&BadStart, &[]).1, Some("positive"));
+    assert_eq!(violated(ProptestCheck::new("p", "m", BadStart, Form::debug())), ["positive"]);
 }
 
 /// Adds invalid claims with `add`, and returns the resulting panic message.
@@ -216,14 +221,18 @@ impl Spec for Light {
 /// Random runs leave out steps that change nothing, and still evaluate the claims about them.
 #[test]
 fn a_stuttering_step_omitted_from_a_random_run_still_triggers_claims() {
-    let sample = random_runs(&Light { only_once: false }, &Plan { seeds: 0..1, steps: 9 });
-    assert_eq!((sample.steps, sample.vacuous().count()), (1, 0));
-    assert_eq!((sample.claims[0].triggers, sample.claims[0].runs), (1, 1));
+    let outcome =
+        run(Sampling::new("p", "m", Light { only_once: false }, Form::debug()).seeds(0..1).steps(9));
+    assert!(is_green(&outcome), "{outcome:?}");
+    assert_eq!((outcome.results[0].transitions, outcome.results[0].triggers), (1, 1));
 }
 
 #[test]
 fn a_stuttering_step_that_violates_a_claim_stays_in_the_random_run() {
-    let sample = random_runs(&Light { only_once: true }, &Plan { seeds: 0..1, steps: 9 });
-    let broken: Vec<_> = sample.broken().map(|(claim, _, run)| (claim.id(), run.len())).collect();
-    assert_eq!(broken, [("once", 2)]);
+    let outcome = run(Sampling::new("p", "m", Light { only_once: true }, Form::debug()).seeds(0..1).steps(9));
+    let result = &outcome.results[0];
+    assert_eq!(
+        (&*result.property, &result.conclusion, result.trace_steps),
+        ("once", &Conclusion::Violated, Some(2))
+    );
 }

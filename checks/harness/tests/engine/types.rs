@@ -2,8 +2,10 @@
 //! engine give the same results.
 
 use crate::engine::toy::Toy;
+use crate::properties::graph::violated;
 use quorate::engine::{Induction, Options, Report, Symmetry, inductive, search, search_symmetric};
-use quorate::lockstep::{Choices, choice_driven_for};
+use quorate::registry::ProptestCheck;
+use quorate::trace::Form;
 use quorate::verdict::Verdict;
 
 /// Everything in a report that does not depend on time.
@@ -60,6 +62,6 @@ fn induction_requires_every_successor_to_be_enumerated() {
 #[test]
 fn proptest_runs_start_from_every_initial_state() {
     let toy = Toy { always: |_, n| *n < 5, ..Toy::new(|| vec![0_u32, 9], |_| vec![0], |n, _| Some(n / 2)) };
-    let found = choice_driven_for(&toy, Choices { cases: 50, longest: 10, seed: 1 }, &[]);
-    assert!(found.is_err_and(|text| text.starts_with("state")), "the initial state 9 violates the claim");
+    let check = ProptestCheck::new("p", "m", toy, Form::debug()).cases(50).steps(10);
+    assert_eq!(violated(check), ["state"], "the initial state 9 violates the claim");
 }

@@ -3,11 +3,13 @@
 
 mod identities;
 
+use crate::properties::graph::{failures, is_green, run};
 use quorate::engine::{Limits, Options, search};
 use quorate::foreign::{AUDITED, Foreign, Replayed, ReplayedState, sample_projection};
-use quorate::simulate::{Plan, random_runs};
+use quorate::registry::Sampling;
+use quorate::trace::Form;
 use quorate::verdict::Verdict;
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::{Claims, Kind, Remarks};
 use stateright::Model;
 use std::cell::Cell;
 use std::sync::Mutex;
@@ -188,12 +190,16 @@ fn a_copy_that_shares_state_with_its_original_panics() {
 
 #[test]
 fn a_random_run_applies_each_event_once_and_replays_only_for_the_audit() {
-    let model = Replayed::new(Dial(View::Turns));
-    let sample = random_runs(&model, &Plan { seeds: 0..1, steps: 100 });
-    assert_eq!(sample.steps, 100);
-    let cost = model.cost();
-    assert_eq!((cost.cached, cost.replays), (100, 2), "{cost}");
-    assert_eq!(cost.events, 100 + 1 + (AUDITED + 1));
+    let runs =
+        Sampling::new("p", "m", Replayed::new(Dial(View::Turns)), Form::debug()).seeds(0..1).steps(100);
+    let outcome = run(runs.exercised(&[]).after(|model| {
+        let cost = model.cost();
+        assert_eq!((cost.cached, cost.replays), (100, 2), "{cost}");
+        assert_eq!(cost.events, 100 + 1 + (AUDITED + 1));
+        Remarks::default()
+    }));
+    assert!(is_green(&outcome), "{outcome:?}");
+    assert_eq!(outcome.results[0].transitions, 100);
 }
 
 #[test]
@@ -344,9 +350,8 @@ fn a_search_fails_if_the_enabled_events_are_nondeterministic() {
 fn random_runs_fail_if_the_enabled_events_are_nondeterministic() {
     for (habit, words) in UNSTEADY {
         let model = Replayed::new(unsteady(habit));
-        model.before_runs();
-        assert_eq!(random_runs(&model, &Plan { seeds: 0..99, steps: 99 }).broken().count(), 0);
-        assert!(says(&model.after_runs().failures, words), "{habit:?}: {:?}", model.after_runs());
+        let outcome = run(Sampling::new("p", "m", model, Form::debug()).seeds(0..99).steps(99));
+        assert!(says(&failures(&outcome), words), "{habit:?}: {outcome:?}");
     }
 }
 

@@ -1,9 +1,10 @@
 //! A disk forgets exactly what the scope allows.
 
 use super::{HandlerFn, Log, Probe, Probes, assert_fails, histories, scope, searched};
+use crate::properties::graph::untraced;
 use quorate::engine::{Options, search};
 use quorate::prelude::*;
-use quorate::simulate::{Plan, Steering, steered_runs};
+use quorate::registry::Check;
 use quorate::trace::{CheckInfo, Recorder, replay};
 use quorate::world::{DiskFaults, Event, Rollback};
 
@@ -161,13 +162,14 @@ fn a_step_of_a_long_run_allocates_no_more_than_one_of_a_short_run() {
     };
     let scope = scope(1, write).clients(u16::MAX, |_, requests| requests.push(()));
     let model = scope.disk_faults(DiskFaults::new().truncations(2, 3).reverts(2)).forgetting();
+    let model = model.claim(|claims| _ = claims.always("any", "anything goes", |_, _| true));
 
     // The first action is the request, so the budgets stay unused, and the past is kept throughout.
     let pick = |model: &Probes, world: &_, _: &mut _| quorate::steps::offers(model, world).into_iter().next();
-    let steering = Steering { pick: Some(pick), ..Steering::default() };
     let bytes = |steps| {
-        let run =
-            || assert_eq!(steered_runs(&model, &Plan { seeds: 0..1, steps }, &steering).steps, steps as u64);
+        let runs = Sampling::new("p", "m", model.clone(), Form::debug()).seeds(0..1).steps(steps).pick(pick);
+        let check = Check::from(runs);
+        let run = || assert_eq!(check.run(&untraced(), "long").results[0].transitions, steps as u64);
         allocation_counter::measure(run).bytes_total
     };
     assert!(bytes(2_048) < 18 * bytes(128));

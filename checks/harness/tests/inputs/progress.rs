@@ -1,10 +1,9 @@
 //! When a run of a world may stop, or put a timer off forever, and how its steps are worded.
 
 use super::{HandlerFn, SECOND, scope, searched};
+use crate::properties::graph::violated;
 use quorate::engine::{Options, search};
-use quorate::lockstep::{Choices, choice_driven_for, follow};
 use quorate::prelude::*;
-use quorate::simulate::{Plan, random_runs};
 use quorate::world::Clock;
 
 #[test]
@@ -33,7 +32,7 @@ fn copies_of_a_message_may_reset_a_timer_forever() {
 }
 
 #[test]
-fn a_self_loop_of_a_world_is_an_end_in_bare_runs() {
+fn a_self_loop_of_a_world_is_an_end_in_random_runs() {
     let rewrite: HandlerFn = |_, _, effects| {
         effects.persist(1);
         effects.set_timer(());
@@ -42,15 +41,18 @@ fn a_self_loop_of_a_world_is_an_end_in_bare_runs() {
         claims.at_end("told", "a notice was published", |_, world| !world.ghost().notices.is_empty());
     });
 
-    assert_eq!(random_runs(&model, &Plan { seeds: 0..1, steps: 5 }).broken().count(), 1);
-    let (run, broken) = follow(&model, &[0; 5]);
-    assert_eq!(broken, Some("told"));
-    assert!(quorate::steps::is_end(&model, run.last()));
-    assert!(
-        choice_driven_for(&model, Choices { cases: 5, longest: 5, seed: 0 }, &["told"])
-            .unwrap_err()
-            .contains("told is broken")
+    assert_eq!(
+        violated(Sampling::new("p", "m", model.clone(), Form::debug()).seeds(0..1).steps(5)),
+        ["told"]
     );
+    assert_eq!(
+        violated(ProptestCheck::new("p", "m", model.clone(), Form::debug()).cases(5).steps(5)),
+        ["told"]
+    );
+
+    let report = search(&model, &Options::single());
+    let run = report.findings[0].verdict.run().expect("expected a violation");
+    assert!(quorate::steps::is_end(&model, run.last()));
 }
 
 /// The text with which a test of this model fails.

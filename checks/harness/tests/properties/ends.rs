@@ -1,11 +1,9 @@
 //! `at_end` claims in refinements and in random runs.
 
-use crate::properties::graph::{Graph, Same, failures, is_green, refinement, run};
+use crate::properties::graph::{Graph, Same, failures, is_green, refinement, run, violated};
 use quorate::engine::{Options, Symmetry, search, search_symmetric};
-use quorate::lockstep::{Choices, choice_driven_for, follow};
 use quorate::prelude::*;
 use quorate::registry::{Conclusion, Judgement};
-use quorate::simulate::{Plan, random_runs};
 
 const SPECIFIED: &[(u8, u8)] = &[(0, 1), (1, 9)];
 const STOPS_EARLY: Graph = Graph { edges: &[(0, 1)], probe: None, number: 0 };
@@ -14,6 +12,10 @@ const LIVELOCK: &[(u8, u8)] = &[(0, 9), (0, 1), (1, 2), (2, 1)];
 
 fn runs(edges: &'static [(u8, u8)]) -> Sampling<Graph> {
     Sampling::new("p", "m", Graph::ending_in_nine(edges), Form::debug()).seeds(0..40)
+}
+
+fn proptest(edges: &'static [(u8, u8)]) -> ProptestCheck<Graph> {
+    ProptestCheck::new("p", "m", Graph::ending_in_nine(edges), Form::debug()).cases(40)
 }
 
 #[test]
@@ -51,17 +53,15 @@ fn a_run_that_ends_with_its_last_allowed_step_is_evaluated() {
         (&*result.property, &result.conclusion, result.trace_steps),
         ("probe", &Conclusion::Violated, Some(3))
     );
-    assert_eq!(follow(&Graph::ending_in_nine(DEAD_END), &[u16::MAX; 3]).1, Some("probe"));
+    assert_eq!(violated(proptest(DEAD_END).steps(3)), ["probe"]);
 }
 
 #[test]
 fn runs_that_never_end_are_counted_and_leave_the_result_undecided() {
-    let sample = random_runs(&Graph::ending_in_nine(LIVELOCK), &Plan { seeds: 0..40, steps: 10 });
-    let cut = sample.unfinished();
-    assert!((1..40).contains(&cut) && sample.ended + cut == 40, "{cut}");
     let outcome = run(runs(LIVELOCK).steps(10));
     let result = &outcome.results[0];
-    assert_eq!(result.conclusion, Conclusion::Bounded { limit: "10 steps".to_owned(), frontier: cut });
+    let Conclusion::Bounded { limit, frontier: cut } = &result.conclusion else { panic!("{result:?}") };
+    assert!(limit == "10 steps" && (1..40).contains(cut), "{result:?}");
     assert_eq!(result.judgement, Judgement::Cut("10 steps".to_owned()));
     let counted = format!("not evaluated: probe (in {cut} of 40 runs");
     assert!(failures(&outcome)[0].contains(&counted), "{result:?}");
@@ -123,16 +123,9 @@ fn runs_that_need_not_end_must_still_trigger_the_claim() {
 
 #[test]
 fn proptest_fails_if_its_longest_runs_do_not_end() {
-    let choices = Choices { cases: 20, longest: 10, seed: 1 };
-    let failure = choice_driven_for(&Graph::ending_in_nine(LIVELOCK), choices, &["probe"]).unwrap_err();
-    assert!(
-        failure.contains("not evaluated: probe (in ") && failure.contains(" of 20 runs of 10 steps"),
-        "{failure}"
-    );
-    assert_eq!(
-        choice_driven_for(&Graph::ending_in_nine(&[(0, 9), (0, 1), (1, 2), (2, 9)]), choices, &["probe"]),
-        Ok(())
-    );
+    let outcome = run(proptest(LIVELOCK).steps(10));
+    assert!(!is_green(&outcome) && outcome.results[0].conclusion != Conclusion::Violated, "{outcome:?}");
+    assert!(is_green(&run(proptest(&[(0, 9), (0, 1), (1, 2), (2, 9)]).steps(10))));
 }
 
 /// From 0 a run goes to 1 or 9. The only step from 1 is a fault that leaves the boundary.
@@ -180,7 +173,7 @@ impl Spec for Fenced {
 #[test]
 fn a_state_whose_only_step_is_a_fault_beyond_the_boundary_is_an_end_in_random_runs_too() {
     assert_eq!(search(&Fenced, &Options::single()).failures(), ["nine: violated (1 step)"]);
-    assert_eq!(random_runs(&Fenced, &Plan { seeds: 0..20, steps: 5 }).broken().count(), 1);
+    assert_eq!(violated(Sampling::new("p", "m", Fenced, Form::debug()).seeds(0..40).steps(5)), ["nine"]);
 }
 
 #[test]
@@ -205,14 +198,6 @@ fn a_state_with_only_a_self_loop_is_an_end_in_every_check() {
         let is_violated = outcome.results.iter().any(|result| result.conclusion == Conclusion::Violated);
         assert!(is_violated && failures(&outcome).concat().contains("probe"), "{outcome:?}");
     }
-}
-
-#[test]
-fn bare_runs_of_states_that_they_cannot_compare_name_the_remedy() {
-    let stuck = Graph::ending_in_nine(&[(0, 9), (0, 1), (1, 1)]);
-    let failure =
-        choice_driven_for(&stuck, Choices { cases: 20, longest: 5, seed: 0 }, &["probe"]).unwrap_err();
-    assert!(failure.contains("implement `Spec::is_same`"), "{failure}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use quorate::foreign::{Foreign, Replayed};
 use quorate::prelude::*;
 use quorate::refine::Mapping;
-use quorate::registry::{Check, Context, Judgement, Outcome};
+use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome};
 use quorate::spec::DiagramMessage;
 use quorate::stateright::Property;
 
@@ -193,6 +193,12 @@ pub(crate) fn untraced() -> Context {
 
 pub(crate) fn run(check: impl Into<Check>) -> Outcome {
     check.into().run(&untraced(), "graph")
+}
+
+/// The claims that `check` finds violated.
+pub(crate) fn violated(check: impl Into<Check>) -> Vec<String> {
+    let results = run(check).results.into_iter();
+    results.filter(|result| result.conclusion == Conclusion::Violated).map(|result| result.property).collect()
 }
 
 pub(crate) fn is_green(outcome: &Outcome) -> bool {

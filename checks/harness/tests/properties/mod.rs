@@ -4,7 +4,7 @@ mod assumptions;
 mod caveats;
 mod closures;
 mod ends;
-mod graph;
+pub(crate) mod graph;
 mod growth;
 mod liveness;
 mod pairs;

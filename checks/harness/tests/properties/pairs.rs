@@ -3,7 +3,6 @@
 use crate::properties::graph::{Graph, LINE, Opaque, Stated, failures, panic_of, refinement, run};
 use quorate::engine::{Options, Report, Symmetry, search, search_symmetric};
 use quorate::foreign::Replayed;
-use quorate::lockstep::{Choices, choice_driven_for};
 use quorate::prelude::*;
 use quorate::registry::{Check, Demonstration, Inductive, ProptestCheck};
 use quorate::stateright::Property;
@@ -54,7 +53,6 @@ const TABLE: &[Row] = &[
         HOLDS_IN_RUNS,
         FAILS,
     ),
-    ("choices", chosen, HOLDS, FAILS),
     ("foreign search", |graph| searched(Replayed::new(Opaque(graph))), "++++---", "xxxx---"),
     ("foreign runs", |graph| sampled(Replayed::new(Opaque(graph))), "++++---", "xxxx---"),
     ("induction", induction, "???????", "???????"),
@@ -94,15 +92,6 @@ fn symmetric(graph: Graph) -> Said {
 
 fn lockstep(code: Graph, specification: Graph) -> Said {
     checked(LockstepTest::new("p", "m", refinement(code, specification)).seeds(0..3).steps(2))
-}
-
-fn chosen(graph: Graph) -> Said {
-    (
-        Vec::from_iter(
-            choice_driven_for(&graph, Choices { cases: 9, longest: 2, seed: 1 }, &["probe"]).err(),
-        ),
-        Vec::new(),
-    )
 }
 
 fn induction(graph: Graph) -> Said {

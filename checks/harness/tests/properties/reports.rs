@@ -3,7 +3,6 @@
 use crate::properties::graph::{
     Graph, LINE, Stated, failures, is_green, panic_of, refinement, run, untraced,
 };
-use quorate::lockstep::{Choices, choice_driven_for};
 use quorate::prelude::*;
 use quorate::registry::{Check, Conclusion, Context, ProptestCheck};
 use quorate::trace::{CheckInfo, Recorder, Trace, replay};
@@ -256,12 +255,14 @@ fn a_failed_assertion_of_production_code_names_the_code() {
     }
 }
 
-/// The failures of a lockstep test and of `choice_driven_for`, for servers whose model is `specification`.
+/// The failures of a lockstep test and of a proptest check, for servers whose model is `specification`.
 fn failures_of_walks(request: Request, specification: Graph) -> [String; 2] {
     let refinement = || servers(request.clone()).following(specification);
     [
         panic_of(|| quorate::test::check(LockstepTest::new("p", "m", refinement()))),
-        choice_driven_for(&refinement(), Choices { cases: 50, longest: 3, seed: 1 }, &[]).unwrap_err(),
+        panic_of(|| {
+            quorate::test::check(ProptestCheck::new("p", "m", refinement(), Form::serde()).cases(50).steps(3))
+        }),
     ]
 }
 

@@ -12,6 +12,7 @@ use quorate::engine::{Limits, Options, Report, search};
 use quorate::prelude::{Describes, Form, Input, NodeId, Observation, Oracle, ProptestCheck, Search, Spec};
 use quorate::refine::Followed;
 use quorate::registry::{Check, Conclusion, Context, Judgement};
+use quorate::steps;
 use quorate::test::{replay_in, replay_or_search};
 use quorate::trace::{CheckInfo, Recorder};
 use quorate::verdict::Run;
@@ -193,8 +194,7 @@ where
         );
 
         let correct = followed(&self.twins.correct, &self.model, false);
-        let (run, _) =
-            quorate::lockstep::follow(&correct, &[9_000, 50_000, 0, 30_000, 65_000, 20_000, 0, 0, 0]);
+        let run = chosen_run(&correct, &[9_000, 50_000, 0, 30_000, 65_000, 20_000, 0, 0, 0]);
         prop_assert_eq!(self.judged(&correct, &run).0, None);
         Ok(())
     }
@@ -317,6 +317,18 @@ where
         let caveats = oracle.caveats().join("\n");
         (panic_of(|| drop(oracle)), caveats)
     }
+}
+
+/// The run in which each of `choices` selects a step, as a fraction of all enabled steps.
+fn chosen_run<M: Spec<Action: Clone>>(model: &M, choices: &[u16]) -> Run<M> {
+    let mut run = Run::<M> { init: model.init_states().swap_remove(0), steps: Vec::new() };
+    for choice in choices {
+        let step = |action: M::Action| Some((action.clone(), steps::take(model, run.last(), action)?));
+        let possible = Vec::from_iter(steps::offers(model, run.last()).into_iter().filter_map(step));
+        let index = (usize::from(*choice) * possible.len()) >> 16;
+        run.steps.extend(possible.into_iter().nth(index));
+    }
+    run
 }
 
 fn input_of(event: &Event<Tabled>) -> Option<Input<Tabled>> {

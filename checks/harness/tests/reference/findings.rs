@@ -3,7 +3,9 @@
 use super::case::{Case, View};
 use super::subject::{Label, Subject, extended, plain, translated, view};
 use quorate::engine::{Limits, Options, search, search_symmetric, search_within_deviations};
-use quorate::simulate::{Plan, random_runs};
+use quorate::registry::{Check, Conclusion, Context, Sampling};
+use quorate::spec::{Claims, Spec};
+use quorate::trace::{Form, Trace, replay};
 use quorate::verdict::{Run, Verdict};
 use std::collections::{BTreeMap, HashSet};
 
@@ -58,11 +60,7 @@ impl Counterexample {
 fn examine(model: &Subject, method: Method) -> Findings {
     let mut findings = Findings::default();
     match method {
-        Method::RandomRuns { steps } => {
-            for (claim, _, run) in random_runs(model, &Plan { seeds: 0..4, steps }).broken() {
-                findings.runs.insert(claim.id(), Counterexample::of(run));
-            }
-        }
+        Method::RandomRuns { steps } => return sampled(model, steps),
         Method::Search { depth, .. } | Method::Deviations { depth, .. } => {
             let options = Options { limits: Limits { depth, ..Limits::default() }, ..Options::single() };
             let report = match method {
@@ -88,4 +86,28 @@ fn examine(model: &Subject, method: Method) -> Findings {
         }
     }
     Findings { visited: model.config.visited.lock().unwrap().clone(), ..findings }
+}
+
+/// Makes the same four runs for each claim. A check reports only the violation that it expects, as a trace.
+fn sampled(model: &Subject, steps: usize) -> Findings {
+    let folder = tempfile::tempdir().unwrap();
+    let context = Context { traces: Some(folder.path().to_owned()), threads: 1, ..Context::default() };
+    let counterexample = |id| {
+        let runs = Sampling::new("drawn", "case", model.clone(), Form::debug()).seeds(0..4).steps(steps);
+        let mut results = Check::from(runs.violated(id)).run(&context, "case").results;
+        assert!(results.iter().all(|result| result.property == id), "{results:?}");
+
+        let result = results.pop_if(|result| result.conclusion == Conclusion::Violated)?;
+        let trace = Trace::load(&result.trace.expect("expected a violation to have a trace")).unwrap();
+        Some(Counterexample::of(&replay(model, &Form::debug(), &trace).unwrap()))
+    };
+
+    // `visited` always holds, so no run is shortened yet, which would visit further states.
+    assert!(counterexample("visited").is_none());
+    let visited = model.config.visited.lock().unwrap().clone();
+
+    let mut claims = Claims::default();
+    model.claims(&mut claims);
+    let runs = claims.as_slice().iter().filter_map(|claim| Some((claim.id(), counterexample(claim.id())?)));
+    Findings { runs: runs.collect(), visited, ..Findings::default() }
 }

@@ -1,11 +1,10 @@
 //! Tests that searches, random runs, traces and the explorer agree on a model's boundary (`within_boundary`)
 //! and on its terminal states.
 
+use crate::properties::graph::{self, failures, is_green, violated};
 use crate::reachable::reachable;
 use quorate::engine::{Induction, Options, inductive, search};
-use quorate::lockstep::{Choices, choice_driven_for, follow};
-use quorate::registry::{Check, Context, Goal, Identity, Live, Sampling, Search};
-use quorate::simulate::{Plan, random_runs};
+use quorate::registry::{Check, Conclusion, Context, Goal, Identity, Live, ProptestCheck, Sampling, Search};
 use quorate::trace::{CheckInfo, Form, Recorder, Trace};
 use quorate::verdict::Run;
 use quorate_spec::{Claims, Kind, Spec};
@@ -131,9 +130,9 @@ fn an_initial_state_outside_the_boundary_is_ignored() {
     let all = live().graph(100);
     assert_eq!(all.nodes[0].token, "init~1");
     assert_eq!(all.nodes.len(), reachable(&Hits).len());
-    let sample = random_runs(&Hits, &Plan { seeds: 0..20, steps: 0 });
-    assert_eq!(sample.broken().count(), 0, "the violating initial state is outside the boundary");
-    assert_eq!(follow(&Hits, &[]).1, None);
+    let sampled = Sampling::new("p", "m", Hits, Form::serde()).seeds(0..20).steps(1);
+    assert!(is_green(&graph::run(sampled)), "the violating initial state is outside the boundary");
+    assert!(is_green(&graph::run(ProptestCheck::new("p", "m", Hits, Form::serde()).steps(1))));
     let found = live().find(&[], &Goal { properties: vec!["few".to_owned()], depth: 9 }, 1_000);
     assert_eq!(found.trace.map(|trace| trace.states.len()), Some(4));
 }
@@ -215,9 +214,11 @@ impl Spec for Inc {
 fn ends(model: &Inc) -> (u64, u64, String) {
     let report = search(model, &Options::single());
     let searched = report.findings.iter().find(|finding| finding.claim.id() == "ends").unwrap().triggers;
-    let sample = random_runs(model, &Plan { seeds: 0..1, steps: 9 });
-    let sampled = sample.claims.iter().find(|sampled| sampled.claim.id() == "ends").unwrap().triggers;
-    assert_eq!((sample.ended, sample.cornered), if sampled == 1 { (1, 0) } else { (0, 1) });
+    let runs =
+        Sampling::new("inc", "inc", model.clone(), Form::serde()).seeds(0..1).steps(9).property("ends");
+    let result = graph::run(runs).results.remove(0);
+    let sampled = result.triggers;
+    assert_eq!(result.conclusion == Conclusion::Violated, sampled == 1);
     let live = Live::new(Arc::new(model.clone()), Form::serde(), Identity::default());
     let mut tokens = vec!["init".to_owned()];
     let mut walk = live.walk(&tokens);
@@ -236,12 +237,16 @@ fn ends(model: &Inc) -> (u64, u64, String) {
     (searched, sampled, row.values)
 }
 
+fn proptest(last: u8) -> ProptestCheck<Inc> {
+    ProptestCheck::new("inc", "inc", Inc { last }, Form::serde()).cases(5).steps(9)
+}
+
 #[test]
 fn a_state_whose_successors_are_outside_the_boundary_is_not_terminal() {
     assert_eq!(ends(&Inc { last: 9 }), (0, 0, "....".to_owned()));
-    assert_eq!(follow(&Inc { last: 9 }, &[0; 9]).1, None);
+    assert!(violated(proptest(9)).is_empty());
     assert_eq!(ends(&Inc { last: 2 }), (1, 1, "..F".to_owned()));
-    assert_eq!(follow(&Inc { last: 2 }, &[0; 9]).1, Some("ends"));
+    assert_eq!(violated(proptest(2)), ["ends"]);
 }
 
 #[test]
@@ -269,8 +274,7 @@ fn a_claim_that_no_run_triggered_fails() {
     let open = judged(&sampled(9, "small"));
     assert!(open.contains("Unmet") && open.contains("never triggered: ends"), "{open}");
     assert!(judged(&sampled(2, "small")).contains("seed 0"), "an end within the boundary violates `ends`");
-    let lists = Choices { cases: 5, longest: 9, seed: 1 };
-    let open = choice_driven_for(&Inc { last: 9 }, lists, &["small", "ends"]).unwrap_err();
+    let open = failures(&graph::run(proptest(9))).concat();
     assert!(open.contains("never triggered: ends"), "{open}");
 }
 

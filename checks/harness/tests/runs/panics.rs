@@ -1,12 +1,11 @@
 //! Code that panics is reported by its check, wherever it panics.
 
+use crate::properties::graph::{panic_of, untraced};
 use quorate::foreign::{Foreign, Replayed, sample_projection};
-use quorate::lockstep::{Choices, choice_driven_for};
 use quorate::registry::{
     Check, Conclusion, Context, Expect, Identity, Inductive, Judgement, Outcome, Property, PropertyResult,
-    Sampling, Search,
+    ProptestCheck, Sampling, Search,
 };
-use quorate::simulate::{Plan, random_runs};
 use quorate::trace::{Form, Trace};
 use quorate_spec::{Claims, Diagram, Kind, Spec};
 use serde::{Deserialize, Serialize, Serializer};
@@ -271,13 +270,17 @@ fn a_panic_in_a_custom_check_is_reported_as_a_failure() {
 
 #[test]
 fn random_runs_and_proptest_report_the_seed_of_a_panic() {
-    let sampled =
-        std::panic::catch_unwind(|| random_runs(&Touchy(At::Next), &Plan { seeds: 7..9, steps: 9 }));
-    let message = *sampled.err().unwrap().downcast::<String>().unwrap();
-    assert!(message.starts_with("seed 7, after ") && message.contains("Next at "), "{message}");
-    let tried =
-        choice_driven_for(&Touchy(At::Next), Choices { cases: 20, longest: 9, seed: 5 }, &[]).unwrap_err();
-    assert!(tried.contains("the model panics: Next at ") && tried.contains("seed 5"), "{tried}");
+    let context = Context { seeds: Some(7..9), ..untraced() };
+    let sampled = sampling(At::Next).run(&context, "seed");
+    let sentence = no_panic(&sampled, "seed").sentence.as_deref().unwrap();
+    assert!(sentence.starts_with("seed 7, ") && sentence.contains("Next at "), "{sentence}");
+
+    let proptest = || ProptestCheck::new("toy", "touchy", Touchy(At::Next), Form::serde()).cases(20).steps(9);
+    let tried = Check::from(proptest()).run(&context, "seed");
+    assert_eq!(no_panic(&tried, "seed").bounds["seed"], 7);
+
+    let tried = panic_of(|| quorate::test::check(proptest()));
+    assert!(tried.contains("Next at "), "{tried}");
     assert!(tried.contains("1  up by "), "the run is printed: {tried}");
     assert!(tried.contains(&format!("panics at {}:", file!())), "{tried}");
 }
@@ -319,8 +322,10 @@ fn a_panic_of_a_foreign_system_is_reported_with_the_events_before_it() {
     let sample = sample_projection(&Bomb, 1, 5, 9);
     assert!(!sample.is_green());
     assert_eq!(sample.panicked, Some((vec![(), (), ()], "it went off".to_owned())));
-    let sampled =
-        std::panic::catch_unwind(|| random_runs(&Replayed::new(Bomb), &Plan { seeds: 3..4, steps: 9 }));
-    let message = *sampled.err().unwrap().downcast::<String>().unwrap();
-    assert_eq!(message, "seed 3, after 2 steps: it went off");
+
+    let runs = Sampling::new("toy", "bomb", Replayed::new(Bomb), Form::debug()).seeds(3..4).steps(9);
+    let outcome = Check::from(runs).run(&untraced(), "bomb");
+    let result = no_panic(&outcome, "bomb");
+    assert_eq!(result.trace_steps, Some(2));
+    assert!(result.sentence.as_ref().is_some_and(|sentence| sentence.contains("it went off")), "{result:?}");
 }

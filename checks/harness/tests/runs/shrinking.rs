@@ -1,7 +1,7 @@
 //! Shrinking keeps the failure, and ends after a number of steps, whatever the length of the run.
 
 use crate::engine::toy::Toy;
-use quorate::lockstep::{Choices, choice_driven_for};
+use crate::properties::graph::violated;
 use quorate::prelude::*;
 use quorate::registry::{Check, Context};
 use std::sync::Arc;
@@ -80,8 +80,9 @@ fn shrinking_does_not_move_on_to_a_simpler_failure() {
     };
 
     for toy in [with_a_simpler_failure(), panics] {
-        let report = choice_driven_for(&toy, Choices { cases: 50, longest: 60, seed: 1 }, &[]).unwrap_err();
-        assert!(report.starts_with("state is broken"), "{report}");
+        // A check that expects a violation keeps its seed.
+        let check = ProptestCheck::new("counting", "toy", toy, Form::debug()).cases(50).steps(60).seed(1);
+        assert_eq!(violated(check.violated("state")), ["state"]);
     }
 }
 

@@ -38,11 +38,12 @@ pub(crate) mod timed_verdicts;
 mod unsent_requests;
 mod variants;
 
+use crate::properties::graph::{is_green, run};
 use ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Ended, Options, Report, search},
-    lockstep::{Choices, choice_driven_for},
-    simulate::{Plan, random_runs},
+    registry::{ProptestCheck, Sampling},
+    trace::Form,
     verdict::Verdict,
     world::{Codec, Event, NetworkKind, Persistence, Postcard, RestartPolicy, Scope, World},
 };
@@ -216,20 +217,19 @@ fn recovery_that_accepts_a_torn_record_is_caught() {
 #[test]
 fn random_runs_and_proptest_detect_the_planted_defect_and_pass_the_correct_ledger() {
     let planted = scope::<true>(Persistence::Asynchronous).claim(claims::<true>);
-    let sample = random_runs(&planted, &Plan { seeds: 0..20, steps: 10 });
-    assert!(sample.broken().next().is_some_and(|(claim, _, _)| claim.id() == "durable"));
-    let text =
-        choice_driven_for(&planted, Choices { cases: 50, longest: 10, seed: 1 }, &["durable", "spread"])
-            .expect_err("expected the planted defect to be detected");
-    assert!(text.starts_with("durable is broken; seed 1"), "{text}");
-    assert!(text.contains("\n     1  ") && !text.contains("\n     2  "), "shrunk to one event:\n{text}");
+    let sampled = Sampling::new("p", "m", planted.clone(), Form::debug()).seeds(0..20).steps(10);
+    let tried = ProptestCheck::new("p", "m", planted, Form::debug()).cases(50).steps(10);
+    for outcome in [run(sampled.violated("durable")), run(tried.violated("durable"))] {
+        assert!(is_green(&outcome), "{outcome:?}");
+        assert_eq!(outcome.results[0].trace_steps, Some(1), "expected a run of one event");
+    }
 
     let sound = scope::<false>(Persistence::Atomic).claim(claims::<false>);
-    let sample = random_runs(&sound, &Plan { seeds: 0..50, steps: 20 });
-    assert!(sample.broken().next().is_none());
-    assert!(sample.vacuous().next().is_none(), "20 steps are enough to reach everything");
-    choice_driven_for(&sound, Choices { cases: 50, longest: 20, seed: 1 }, &["durable", "spread"])
-        .expect("expected the correct code to pass");
+    let sampled = Sampling::new("p", "m", sound.clone(), Form::debug()).seeds(0..50).steps(20);
+    let tried = ProptestCheck::new("p", "m", sound, Form::debug()).cases(50).steps(20);
+    for outcome in [run(sampled), run(tried)] {
+        assert!(is_green(&outcome), "{outcome:?}");
+    }
 }
 
 /// During a partition, a message across it is not delivered, and may be dropped even without a drop budget.

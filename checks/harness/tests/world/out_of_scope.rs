@@ -1,10 +1,10 @@
 //! Tests that a check reports effects that its scope does not provide for: messages to missing nodes, replies
 //! to unsent requests, and timers without a budget.
 
+use crate::properties::graph::{is_green, run};
 use quorate::{
     engine::{Options, search},
     prelude::*,
-    simulate::{Plan, random_runs},
 };
 use serde::{Deserialize, Serialize};
 
@@ -72,11 +72,12 @@ fn failures(scope: &Scope<Obedient>) -> Vec<String> {
     let model = world(scope.clone());
     let report = search(&model, &Options::single());
     assert!(report.ended.is_complete());
-    let runs = world(scope.clone()).forgetting();
-    runs.before_runs();
-    let sample = random_runs(&runs, &Plan { seeds: 0..20, steps: 10 });
-    assert_eq!(sample.broken().count(), 0);
-    assert_eq!(runs.after_runs().failures, report.remarks.failures);
+
+    let runs = Sampling::new("p", "m", world(scope.clone()).forgetting(), Form::debug());
+    let outcome = run(runs.seeds(0..40).steps(10).exercised(&[]));
+    assert_eq!(is_green(&outcome), report.remarks.failures.is_empty(), "{outcome:?}");
+    let sentence = outcome.results[0].sentence.as_deref().unwrap_or_default();
+    assert!(report.remarks.failures.iter().all(|failure| sentence.contains(failure)), "{outcome:?}");
     report.remarks.failures.clone()
 }
 

@@ -1,6 +1,7 @@
 //! proptest shrinks a failing run of the core.
 
-use quorate::lockstep::{Choices, choice_driven_for};
+use quorate::registry::{Check, Conclusion, Context, ProptestCheck};
+use quorate::trace::Form;
 use quorate_checks::paxos::{
     log::{planted::P01, scopes},
     refine::claim::refining,
@@ -8,12 +9,12 @@ use quorate_checks::paxos::{
 
 #[test]
 fn proptest_catches_a_planted_defect_and_shrinks_it() {
-    let choices = Choices { cases: 4_000, longest: 60, seed: 7 };
-    let text = choice_driven_for(&refining(scopes::planted(&P01, scopes::duel())), choices, &[])
-        .expect_err("expected P01 to be caught");
-    assert!(text.contains("seed 7"), "expected the failure to name seed 7:\n{text}");
-    assert!(
-        text.contains("\n     1  ") && !text.contains("\n    20  "),
-        "expected a shrunk run of 1 to 19 steps:\n{text}"
-    );
+    let model = refining(scopes::planted(&P01, scopes::duel()));
+    let check = ProptestCheck::new("paxos", "core", model, Form::debug()).cases(4_000).steps(60).rare(&[]);
+    let context = Context { traces: None, seeds: Some(7..8), ..Context::default() };
+
+    let result = Check::from(check).run(&context, "P01").results.remove(0);
+    assert_eq!(result.conclusion, Conclusion::Violated, "expected P01 to be caught: {result:?}");
+    assert_eq!(result.bounds["seed"], 7);
+    assert!(matches!(result.trace_steps, Some(1..20)), "expected a shrunk run of 1 to 19 steps: {result:?}");
 }

@@ -59,11 +59,6 @@ impl<V> Memo<V> {
     pub(crate) fn clear(&self) {
         self.table.clear();
     }
-
-    /// The number of cached values.
-    pub(crate) fn len(&self) -> usize {
-        self.table.len()
-    }
 }
 
 pub(crate) type Value = Arc<dyn Any + Send + Sync>;
@@ -175,6 +170,7 @@ impl Table {
         }
     }
 
+    #[cfg(test)]
     fn len(&self) -> usize {
         self.shards.iter().map(|shard| shard.read().unwrap_or_else(PoisonError::into_inner).len).sum()
     }
