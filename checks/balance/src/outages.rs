@@ -7,10 +7,7 @@
 //! a round. A dispatcher cannot be cloned, so each step replays the events.
 
 use crate::PROTOCOL;
-use quorate::{
-    registry::{Registry, Search},
-    trace::Form,
-};
+use quorate::{check::Search, registry::Registry, trace::Form};
 use quorate_core::balance::{
     Assignment, Change, Config, Dispatcher, Ending, Host, HostId, Member,
     requests::{

@@ -5,8 +5,9 @@
 //! cloned, so each step replays the earlier phases.
 
 use crate::PROTOCOL;
+use quorate::check::ProptestCheck;
 use quorate::proptest::prelude::{Strategy, any};
-use quorate::registry::{ProptestCheck, Registry};
+use quorate::registry::Registry;
 use quorate::simulate::Random;
 use quorate::trace::Form;
 use quorate_core::balance::{

@@ -1,9 +1,11 @@
 //! Builds checks that test third-party crates by random runs.
 
 use crate::PROTOCOL;
+use quorate::check::{Check, Sampling};
 use quorate::foreign::{Foreign, Replayed};
-use quorate::registry::{Check, Expect, Sampling};
-use quorate::simulate::Pick;
+use quorate::judge::Expect;
+use quorate::simulate::Random;
+use quorate::stateright::Model;
 use quorate::trace::Form;
 use serde::Serialize;
 use std::ops::Range;
@@ -24,21 +26,23 @@ pub(crate) struct Sampled {
     pub(crate) property: &'static str,
     /// Kinds of events that must occur.
     pub(crate) exercised: &'static [&'static str],
-    /// Claims that must be triggered.
-    pub(crate) triggered: &'static [&'static str],
+
     /// The expected result.
     pub(crate) expect: Expect,
 }
 
+/// Names the next event of a run.
+type Pick<F> = fn(&Replayed<F>, &<Replayed<F> as Model>::State, &mut Random) -> Option<<F as Foreign>::Event>;
+
 /// Builds the check that runs `system` randomly with these settings.
-pub(crate) fn sampled<F>(sampled: Sampled, system: F, pick: Pick<Replayed<F>>) -> Check
+pub(crate) fn sampled<F>(sampled: Sampled, system: F, pick: Pick<F>) -> Check
 where
     F: Foreign + Send + 'static,
     F::Event: Serialize + 'static,
     F::Projection: 'static,
     F::Live: 'static,
 {
-    let Sampled { name, scope, says, seeds, steps, property, exercised, triggered, expect } = sampled;
+    let Sampled { name, scope, says, seeds, steps, property, exercised, expect } = sampled;
     let model = Replayed::new(system);
     let mut faults = vec!["lose", "duplicate", "overtake", "cut", "restart"];
     faults.retain(|fault| quorate_spec::Spec::kinds(&model).iter().any(|kind| kind.0 == *fault));
@@ -49,7 +53,6 @@ where
         .steps(steps)
         .property(property)
         .faults(faults.leak())
-        .exercised(exercised)
-        .triggered(triggered);
+        .exercised(exercised);
     if expect == Expect::Holds { sampling.into() } else { sampling.violated(property).into() }
 }

@@ -6,8 +6,9 @@
 //! cargo test -p quorate --example counter             # runs the same checks as tests
 //! ```
 
+use quorate::check::Search;
 use quorate::prelude::*;
-use quorate::registry::{Registry, Search};
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use std::process::ExitCode;
 

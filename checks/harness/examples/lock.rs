@@ -9,9 +9,9 @@
 //!
 //! The planted defect: the server sends a grant before it has synced the grant to disk.
 
+use quorate::check::Check;
 use quorate::prelude::*;
 use quorate::refine::{Followed, Following};
-use quorate::registry::Check;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;

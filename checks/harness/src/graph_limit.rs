@@ -16,10 +16,10 @@ pub(crate) const STAGES: [Option<Stage>; 3] = [
     None,
 ];
 
-/// The line of a result whose search has ended while the graph was postponed.
+/// The statistic of a result whose search has ended while the graph was postponed.
 pub(crate) const POSTPONED: &str = "dead messages kept: the search ended before it was worth finding them";
 
-/// The line of a result whose graph was given up at a limit of the search.
+/// The statistic of a result whose graph was given up at a limit of the search.
 pub(crate) const ABANDONED: &str = "dead messages kept: a limit was reached while finding them";
 
 #[derive(Clone, Copy)]

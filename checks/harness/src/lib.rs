@@ -85,20 +85,22 @@
 pub use {proptest, quorate_machine as machine, quorate_spec as spec, stateright};
 
 pub mod adapter;
-mod after_cut;
+
 mod atomic_writes;
-mod caveats;
+
+pub mod check;
 pub mod cli;
 pub mod distributed;
 pub mod engine;
 pub mod escape;
 mod expansion;
 pub mod explorer;
-mod faults;
+
 mod fingerprint;
 pub mod foreign;
 mod graph_limit;
 mod guard;
+pub mod judge;
 pub mod linear;
 pub mod lockstep;
 #[doc(hidden)]
@@ -107,18 +109,18 @@ mod minimise;
 pub mod oracle;
 mod plural;
 pub mod prelude;
-mod random;
+
 pub mod refine;
 pub mod registry;
 pub mod replicated;
-mod seed;
+
 pub mod simulate;
 mod sorting;
 mod source;
 mod stated;
 pub mod steps;
 pub mod test;
-mod threads;
+
 pub mod trace;
 mod unreduced;
 pub mod validate;

@@ -41,10 +41,11 @@
 //! ```
 
 pub use crate::adapter::Adapter;
+pub use crate::check::{LockstepTest, ProptestCheck, Sampling, Search};
 pub use crate::linear::Sequential;
 pub use crate::oracle::Oracle;
 pub use crate::refine::{Describes, OnWorld, Refinement, Refines, Waiver, Walk};
-pub use crate::registry::{LockstepTest, ProptestCheck, Registry, Sampling, Search};
+pub use crate::registry::Registry;
 pub use crate::trace::Form;
 pub use crate::world::{Calls, Ghost, Linearizable, Observation, Role, Scope, Step, World};
 pub use quorate_machine::{Driver, Effects, Input, Machine, NodeId, RequestId};

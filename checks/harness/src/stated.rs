@@ -2,14 +2,8 @@
 //!
 //! Every kind of check gets its claims from [`claims`], so that no check overlooks a property.
 
-use quorate_spec::{Claim, Claims, Liveness, Shape, Spec};
+use quorate_spec::{Bound, Claim, Claims, Liveness, Shape, Spec};
 use stateright::{Expectation, Model, Property};
-
-/// What random runs leave open of a liveness claim.
-const NEEDS_SEARCH: &str = "except where a run ends: a loop needs an exhaustive search";
-
-/// What a result calls the stateright properties that restate claims.
-pub(crate) const REPLACED: &str = "`properties()` that claims of the same name replace";
 
 /// The claims of `model`, followed by those of its stateright properties that do not restate a claim.
 pub(crate) fn claims<M: Spec>(model: &M) -> Claims<M> {
@@ -33,8 +27,8 @@ pub(crate) fn properties<M: Model>(model: &M) -> Claims<M> {
     claims
 }
 
-/// A line for the result, if a claim replaces a stateright property that may have another predicate.
-pub(crate) fn replaced<M: Spec>(model: &M) -> Option<String> {
+/// A bound of the result, if a claim replaces a stateright property that may have another predicate.
+pub(crate) fn replaced<M: Spec>(model: &M) -> Option<Bound> {
     let mut claims = Claims::default();
     model.claims(&mut claims);
     let mut names = Vec::new();
@@ -45,36 +39,12 @@ pub(crate) fn replaced<M: Spec>(model: &M) -> Option<String> {
             names.push(property.name);
         }
     }
-    line_of_replaced(&names)
-}
-
-fn line_of_replaced(names: &[&str]) -> Option<String> {
-    let line = || format!("not evaluated: {REPLACED} ({})", names.join(", "));
-    (!names.is_empty()).then(line)
-}
-
-/// The lines of a result of random runs that name the properties of `model` that they do not evaluate, or only in part.
-pub(crate) fn unsampled<M: Spec>(model: &M) -> Vec<String> {
-    replaced(model).into_iter().chain(unjudged_loops(model)).collect()
-}
-
-/// The line of a result of random runs that names the liveness claims of `model`.
-pub(crate) fn unjudged_loops<M: Spec>(model: &M) -> Option<String> {
-    let mut ids = Vec::new();
-    for claim in claims(model).as_slice().iter().filter(|claim| claim.liveness().is_some()) {
-        ids.push(claim.id());
-    }
-    not_evaluated(&ids, NEEDS_SEARCH)
+    (!names.is_empty()).then_some(Bound::Replaced(names))
 }
 
 /// Whether `model` has a liveness claim.
 pub(crate) fn has_liveness<M: Spec>(model: &M) -> bool {
     claims(model).as_slice().iter().any(|claim| claim.liveness().is_some())
-}
-
-/// The line of a result that names the claims that its check did not evaluate; `None` if there are none.
-pub(crate) fn not_evaluated(ids: &[&str], why: &str) -> Option<String> {
-    (!ids.is_empty()).then(|| format!("not evaluated: {} ({why})", ids.join(", ")))
 }
 
 /// An id that no claim in `claims` has: `wanted`, with a number if necessary.

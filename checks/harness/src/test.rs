@@ -40,7 +40,7 @@ mod timed;
 mod written;
 
 pub use regression::replay_or_search;
-pub(crate) use report::{look, save, steps_of};
+pub(crate) use report::{look, save, show, steps_of};
 // Only exported tests call these.
 #[doc(hidden)]
 pub use rerun::{redraw_in, replay_in};
@@ -48,22 +48,23 @@ pub use runner::{main, main_except};
 pub use timed::timed_runs;
 pub(crate) use written::Written;
 
-use crate::caveats;
 use crate::engine::{Limits, Report};
 use crate::escape::{file_name, printable};
 use crate::guard::hush;
-use crate::plural::plural;
+
+use crate::check::live::TEST;
+use crate::check::seed::Pinned;
+use crate::check::{Check, Context};
+use crate::judge::{Judgement, Outcome};
 use crate::refine::{OnWorld, Refinement, Refines};
-use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult, TEST};
-use crate::seed::Pinned;
-use crate::stated::titled;
-use crate::trace::{CheckInfo, Form, Trace};
+
+use crate::trace::{CheckInfo, Form};
 use crate::validate::{Validation, Validator, Verdict};
 use crate::world::Scope;
 use explore::Turn;
 use quorate_spec::{Spec, Tier};
 use searched::must_pass;
-use std::fmt::{Debug, Write};
+use std::fmt::Debug;
 use std::hash::Hash;
 use std::io::{IsTerminal, stderr};
 use std::path::{Path, PathBuf};
@@ -97,9 +98,10 @@ pub fn tier() -> Tier {
 /// triggered and holds (or is reached), and every kind of action was taken.
 ///
 /// The panic message gives the reason, the steps of the run, the path of an HTML page that shows the run, and the
-/// command that [opens it with its model](self#the-explorer). The trace file is next to that page.
-/// One line on stderr gives the bounds, the number of states and the depth. On a
-/// terminal, a long search shows its progress.
+/// command that [opens it with its model](self#the-explorer). The trace file is next to that page. A pass prints the
+/// bounds and the number of states. On a terminal, a long search shows its progress.
+///
+/// To [waive](crate::check::Search::waive) a gap, pass a `Search` to [`check`].
 ///
 /// The search stops soon after its first violation. It is cut at [`LIMITS`], 5 million states or 4 GiB; for a larger model
 /// see [`complete_within`]. After a cut by states, the test looks for a counterexample within a few
@@ -135,7 +137,7 @@ where
 /// [`Spec::default_order`]. Even a passing test prints the bound.
 ///
 /// For other limits or an expected violation, pass a search with
-/// [`Search::deviations`](crate::registry::Search::deviations) to [`check`].
+/// [`Search::deviations`](crate::check::Search::deviations) to [`check`].
 ///
 /// # Panics
 /// If a claim is violated, if the runs within the bound miss a trigger, a goal or a kind of action, if the model has a
@@ -205,24 +207,18 @@ pub fn check(check: impl Into<Check>) -> Outcome {
         turn.written.add(trace);
     }
 
-    let stem = stem.trim_end_matches('-');
-    let broken = outcome.results.iter().find(|result| result.is_unexpected_violation());
-    let verdict = broken.map(|result| format!("FAILED: {} is violated: ", printable(&result.property)));
-    eprintln!("quorate: {}{stem}: {}", verdict.unwrap_or_default(), searched(&outcome));
+    let name = own.title();
     if let Some(rerun) = rerun {
-        let failure = failure(&rerun.rejudged(outcome), DETAILED);
-        rerun::end(failure.map(|failure| format!("{stem}: {failure}")));
+        rerun::end(report::failure(&rerun.rejudged(outcome), &name, DETAILED));
     }
 
-    let Some(failure) = failure(&outcome, DETAILED) else {
-        caveats::show(&outcome.lines);
+    let Some(mut message) = show(&outcome, &name, DETAILED) else {
         if has_runs && turn.serves_pass() {
             turn.serve_pass(Some(check), traces().next());
         }
         return outcome;
     };
 
-    let mut message = format!("{stem}: {failure}");
     if has_runs {
         let mut failed = outcome.results.iter().filter(|result| result.judgement != Judgement::Met);
         turn.offer(&mut message, Some(check), failed.find_map(|result| result.trace.as_deref()));
@@ -241,71 +237,6 @@ fn context() -> Context {
     }
 }
 
-/// The message with which the test of a check fails, if it does.
-fn failure(outcome: &Outcome, detailed: usize) -> Option<String> {
-    let unmet = unmet(outcome, detailed);
-    let remarks: String = outcome.lines.iter().map(|line| format!("\n  {}", printable(line))).collect();
-    (!unmet.is_empty()).then(|| format!("not as expected{unmet}{remarks}"))
-}
-
-/// Describes each result that is not the expected one, with the state changes of its last `detailed` steps.
-fn unmet(outcome: &Outcome, detailed: usize) -> String {
-    let mut message = String::new();
-    for result in outcome.violations_first() {
-        let (Judgement::Unmet(reason) | Judgement::Cut(reason)) = &result.judgement else { continue };
-        let _ = write!(
-            message,
-            "\n  {}: {}",
-            printable(&titled(&result.property, &result.text)),
-            printable(reason)
-        );
-        for sentence in result.sentence.iter().flat_map(|sentence| sentence.lines()) {
-            let _ = write!(message, "\n    {}", printable(sentence));
-        }
-        let _ = match result.trace.as_ref().map(|file| (file, Trace::load(file))) {
-            Some((file, Ok(trace))) => {
-                write!(message, "{}{}", steps_of(&trace, detailed), look(&trace, file))
-            }
-            Some((file, Err(error))) => {
-                write!(message, "\n  cannot read the trace {}: {error}", file.display())
-            }
-            None => Ok(()),
-        };
-    }
-    message
-}
-
-/// One line that sums up a check.
-fn searched(outcome: &Outcome) -> String {
-    let max = |of: fn(&PropertyResult) -> u64| outcome.results.iter().map(of).max().unwrap_or(0);
-    let (states, steps) = (max(|result| result.unique_states), max(|result| result.transitions));
-    let depth = max(|result| result.depth.into());
-    let seconds = outcome.results.iter().map(|result| result.wall_seconds).fold(0.0, f64::max);
-    let properties: Vec<String> = outcome
-        .results
-        .iter()
-        .map(|result| match &result.conclusion {
-            // The runs have triggered the claim, and missed something else, which the failure names.
-            Conclusion::Unreached if result.triggers > 0 => format!("{} undecided", result.property),
-            conclusion => {
-                format!("{} {} (triggered ×{})", result.property, conclusion.word(), result.triggers)
-            }
-        })
-        .collect();
-    let mut parts = vec![plural(steps, "step"), format!("{seconds:.1} s")];
-    if states > 0 {
-        parts.insert(0, format!("{} · depth {depth}", plural(states, "state")));
-    }
-    parts.push(properties.join(", "));
-    let met = outcome.results.iter().filter(|result| result.judgement == Judgement::Met);
-    parts.extend(
-        met.filter(|result| result.conclusion == Conclusion::Violated)
-            .filter_map(|result| result.sentence.clone()),
-    );
-    parts.extend(outcome.lines.iter().filter(|line| !caveats::is_caveat(line)).cloned());
-    Vec::from_iter(parts.iter().map(|part| printable(part))).join(" · ")
-}
-
 /// Validates the run that is recorded in `files`, one for each process.
 ///
 /// # Panics
@@ -318,7 +249,7 @@ pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Pat
         Err(error) => panic!("{}", printable(&error.to_string())),
     };
     if validation.verdict == Verdict::Accepted {
-        caveats::show_all(validation.caveats.iter().map(String::as_str));
+        crate::judge::show_caveats(&validation.caveats);
         return validation;
     }
     let Some(trace) = &validation.trace else { panic!("{validation}") };

@@ -7,8 +7,8 @@
 //! | [`Truth`](quorate_spec::Truth) | a claim, at one point of one run | it holds, it is broken, or it does not apply there |
 //! | [`Ended`](crate::engine::Ended), in a `Report` | one search | every reachable state was examined, or the reason why not |
 //! | [`Verdict`], in a `Finding` | a claim, after one search | violated or reached, with the run that shows it; without such a run, how far the search went |
-//! | [`Conclusion`](crate::registry::Conclusion), in a `PropertyResult` | a property, after one check of any kind | the cases of `Verdict` without the run, and so without the model's types, or `Sampled` after random runs; `--json` writes it under the key `verdict` |
-//! | [`Judgement`](crate::registry::Judgement), in a `PropertyResult` | a property, compared with its expectation | met, not met, or undecided because the check was cut |
+//! | [`Conclusion`](crate::judge::Conclusion), in a `PropertyResult` | a property, after one check of any kind | the cases of `Verdict` without the run, and so without the model's types, or `Sampled` after random runs; `--json` writes it under the key `verdict` |
+//! | [`Judgement`](crate::judge::Judgement), in a `PropertyResult` | a property, compared with its expectation | met, not met, or undecided because the check was cut |
 //! | [`CheckInfo::verdict`](crate::trace::CheckInfo), in a trace | one run | `violated`, `reached`, `panicked` or `open`, computed again from the states of the run; `unmet` is set if the check expected something else |
 //! | `ListedRun::group`, in `explorer/listed.rs` | one run, on the explorer's page of runs | where it is listed: unexpected, refuted as expected, planted, … |
 //!
@@ -16,8 +16,8 @@
 //! is met. The printed line combines conclusion and judgement: `refuted as expected`. The explorer shows `CAUGHT`.
 //!
 //! A search returns a [`Report`](crate::engine::Report), with one [`Finding`](crate::engine::Finding) for each
-//! claim. A check returns an [`Outcome`](crate::registry::Outcome), with one
-//! [`PropertyResult`](crate::registry::PropertyResult) for each property that it reports. The result for one
+//! claim. A check returns an [`Outcome`](crate::judge::Outcome), with one
+//! [`PropertyResult`](crate::judge::PropertyResult) for each property that it reports. The result for one
 //! history of clients is a [`Linearizability`](crate::linear::Linearizability).
 //!
 //! ```
@@ -34,6 +34,8 @@
 //! ```
 
 use crate::plural::plural;
+use indicatif::HumanBytes;
+use serde::{Deserialize, Serialize};
 use stateright::Model;
 use std::fmt;
 
@@ -96,15 +98,58 @@ where
     }
 }
 
-/// If a search ends in a panic, the `limit` text of its bounded verdicts starts with this prefix. The panic
-/// message may follow.
-pub(crate) const PANIC: &str = "a panic";
+/// What has kept a check from deciding a claim.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub enum Limit {
+    /// The limit on distinct states.
+    States(u64),
+    /// The limit on the steps from an initial state.
+    Depth(u32),
+    /// The limit on wall-clock seconds.
+    Seconds(f64),
+    /// The limit on the bytes by which memory may grow.
+    Memory(u64),
+    /// The limit on the bytes of the whole process.
+    ProcessMemory(u64),
+    /// The bound on deviations. Every run within it was examined.
+    Deviations(u8),
+    /// The limit on the steps of one random run.
+    Steps(usize),
+    /// The steps that a search after a cut may take.
+    StepBudget,
+    /// A signal, or the end of `--time`.
+    Interrupted,
+    /// The check has stopped on purpose, usually at a violation.
+    Stopped,
+    /// A panic of the checked code.
+    Panic,
+    /// A process of a distributed search was lost, as this phrase says.
+    Lost(String),
+    /// The claim was not evaluated, for this reason.
+    Unevaluated(String),
+    /// Anything else, as a phrase.
+    Other(String),
+}
 
-/// The `limit` of a check that a signal or `--time` has stopped. No tier accepts such a cut.
-pub(crate) const INTERRUPTED: &str = "interrupted";
-
-/// The limit of an undecided claim, if the search has stopped early on purpose.
-pub(crate) const STOPPED: &str = "stopped on purpose";
+impl fmt::Display for Limit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Limit::States(max) => f.write_str(&plural(max, "state")),
+            Limit::Depth(max) => write!(f, "depth {max}"),
+            Limit::Seconds(max) => f.write_str(&plural(max, "second")),
+            Limit::Memory(max) => write!(f, "{} of memory", HumanBytes(*max)),
+            Limit::ProcessMemory(max) => write!(f, "{} of memory in this process", HumanBytes(*max)),
+            Limit::Deviations(max) => f.write_str(&plural(max, "deviation")),
+            Limit::Steps(max) => f.write_str(&plural(max, "step")),
+            Limit::StepBudget => f.write_str("its budget of steps"),
+            Limit::Interrupted => f.write_str("interrupted"),
+            Limit::Stopped => f.write_str("stopped on purpose"),
+            Limit::Panic => f.write_str("a panic"),
+            Limit::Unevaluated(why) => write!(f, "not evaluated: {why}"),
+            Limit::Lost(phrase) | Limit::Other(phrase) => f.write_str(phrase),
+        }
+    }
+}
 
 /// A model that is read from files stops a check by a panic with this text, if those files have an error. The reader has
 /// written no Rust, so reports do not call that a panic.
@@ -132,8 +177,8 @@ pub enum Verdict<M: Model> {
     /// No violation in the states examined, but the search was cut. States beyond the cut may violate the claim. A
     /// liveness claim is also bounded if a bound of the model disables a fair action.
     Bounded {
-        /// The limit that cut the search, as a phrase: `1000000 states`.
-        limit: String,
+        /// The limit that cut the search.
+        limit: Limit,
         /// The number of states found and not expanded; 0 if the search was stopped on purpose or by a panic.
         frontier: u64,
     },

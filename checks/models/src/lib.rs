@@ -1,6 +1,5 @@
 //! The checks that need no production code: searches of each protocol's models, and of calibration models
-//! with known results. All checks with faults share two further modules: `steered` weights the events of a property test,
-//! and `ending` ends a run with a bare quorum.
+//! with known results. All checks with faults share the module `ending`, which ends a run with a bare quorum.
 //!
 //! They are a separate package, so that a change to a protocol's core does not recompile them.
 //!
@@ -16,7 +15,6 @@ mod matrix;
 pub mod paxos;
 mod scoped;
 #[doc(hidden)]
-pub mod steered;
 mod summaries;
 
 pub use summaries::summarise;

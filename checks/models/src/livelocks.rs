@@ -1,10 +1,6 @@
 //! The searches of a model with liveness claims: one of the correct model, and one for each planted livelock.
 
-use quorate::{
-    engine::Stop,
-    registry::{Registry, Search},
-    trace::Form,
-};
+use quorate::{check::Search, engine::Stop, registry::Registry, trace::Form};
 use quorate_spec::{Spec, Tier};
 use serde::Serialize;
 use std::{fmt::Debug, hash::Hash};

@@ -1,10 +1,6 @@
 //! The search of a model in one of its scopes.
 
-use quorate::{
-    engine::Limits,
-    registry::{Expect, Search},
-    trace::Form,
-};
+use quorate::{check::Search, engine::Limits, judge::Expect, trace::Form};
 use quorate_model::{Expectation, Scope};
 use quorate_spec::Spec;
 use serde::Serialize;

@@ -1,8 +1,10 @@
 //! The shared `main` of the programs that `quorate-ci claims` runs. Each has the registered checks of one protocol.
 
 use crate::registered;
+use quorate::check::{Check, Context};
 use quorate::engine::Limits;
-use quorate::registry::{Check, Conclusion, Context, Identity, Registry};
+use quorate::judge::{Conclusion, Identity};
+use quorate::registry::Registry;
 use quorate_allocator as _;
 use std::{env, process::ExitCode};
 

@@ -125,7 +125,7 @@ fn summary<M: Spec>(bounds: &str, report: &Report<M>, mut violated: Vec<Value>) 
         "ended": ended,
         "violated": violated,
         "vacuous": vacuous,
-        "remarks": report.remarks.failures,
+
         "states": report.unique_states,
         "levels": report.depth,
         "seconds": report.wall_seconds,

@@ -1,8 +1,10 @@
 //! Runs a registered check as the search that a mutant's header names.
 
 use crate::{BYTES, SECONDS};
+use quorate::check::{Check, Context};
 use quorate::engine::Limits;
-use quorate::registry::{Check, Conclusion, Context, Identity, Registry};
+use quorate::judge::{Conclusion, Identity};
+use quorate::registry::Registry;
 use serde_json::json;
 
 /// The check called `KIND/MODEL/SCOPE`.

@@ -57,10 +57,7 @@ pub mod sessions;
 pub mod start;
 
 pub use forgetting::register_disk_faults;
-use quorate::{
-    registry::{Registry, Search},
-    trace::Form,
-};
+use quorate::{check::Search, registry::Registry, trace::Form};
 use scopes::Checked;
 pub use start::Model;
 

@@ -7,7 +7,7 @@ use crate::property::{self, Property};
 use crate::refine::{Refining, refining};
 use crate::start::{self, Bounds, Model, Script, State, servers, with_bounded_drift};
 use crate::{BALLOT, PROTOCOL};
-use quorate::registry::{Check, Sampling};
+use quorate::check::{Check, Sampling};
 use quorate::simulate::{Plan, Random};
 use quorate::trace::Form;
 use quorate::world::{CrashLoss, Event, Member, Partition, Role};
@@ -52,12 +52,7 @@ pub fn check(Runs { says, model, plan }: Runs) -> Check {
     let model = refining(model, Vec::new());
     let sampling =
         Sampling::new(PROTOCOL, "cluster", model, Form::serde().dotted(BALLOT)).scope(name, says).plan(plan);
-    sampling
-        .property("ND-S1")
-        .triggered(&["ND-S2", "ND-S4", "ND-S5", "ND-S6", "ND-S7", "ND-S11"])
-        .pick(pick)
-        .tally(tally)
-        .into()
+    sampling.property("ND-S1").pick(pick).tally(tally).into()
 }
 
 pub fn model(scope: Bounds) -> Model {

@@ -12,8 +12,9 @@
 mod deviations;
 mod whole;
 
+use quorate::check::Check;
 use quorate::engine::Stop;
-use quorate::registry::{Check, Registry};
+use quorate::registry::Registry;
 use quorate_checks_lock::recipe as locks;
 use quorate_checks_node::{agent, hosts, members, random, refine, scopes, search, sessions};
 use quorate_spec::Tier;

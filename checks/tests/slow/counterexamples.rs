@@ -6,7 +6,8 @@ use base64::engine::general_purpose::STANDARD;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
-use quorate::registry::{Context, Registry};
+use quorate::check::Context;
+use quorate::registry::Registry;
 use quorate::trace::{Harness, Trace};
 use std::io::{Read, Write};
 

@@ -1,7 +1,9 @@
 //! The counterexamples of the README's matrix explain themselves: a label names the cause, and a link leads to the source.
 
+use quorate::check::Context;
 use quorate::explorer::{HttpRequest, Library, Site};
-use quorate::registry::{Context, Identity, Registry};
+use quorate::judge::Identity;
+use quorate::registry::Registry;
 use quorate::trace::{Harness, Trace};
 use serde_json::Value;
 

@@ -8,6 +8,5 @@ mod explanations;
 mod lock;
 mod models;
 mod paxos;
-mod steered;
 mod tiers;
 mod tour;

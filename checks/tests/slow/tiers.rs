@@ -1,6 +1,8 @@
 //! What the quick tier must contain.
 
-use quorate::registry::{Check, Expect, Registry};
+use quorate::check::Check;
+use quorate::judge::Expect;
+use quorate::registry::Registry;
 use quorate::spec::Tier;
 
 fn checks<'r>(registry: &'r Registry, protocol: &str) -> Vec<&'r Check> {

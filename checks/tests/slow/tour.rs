@@ -1,7 +1,9 @@
 //! The README's first command. Its checks are among those of `cargo test`, so they are not searched again here.
 
+use quorate::check::Check;
 use quorate::explorer::{HttpRequest, Library, Site};
-use quorate::registry::{Check, Expect, Identity, Registry};
+use quorate::judge::{Expect, Identity};
+use quorate::registry::Registry;
 use quorate::spec::Tier;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -16,10 +16,11 @@ use std::time::Duration;
 /// One step in this many is replayed even if it need not be, so that random runs test determinism too.
 const REPLAY_ONE_IN: u64 = 32;
 
-const IDLE_TICKS: &str = "note: no tick woke a task that then sent, wrote, replied or published, so timeouts may be \
-                          untested: raise `Program::TICK` or the budget of `Tick`";
-const LATE_WAKEUPS: &str = "note: a sleeping task wakes only at its node's next input or `Tick`";
-const PERFECT_STREAMS: &str = "not tried: split reads, failed reads, refused connections and full buffers \
+const IDLE_TICKS: &str = "timeouts (no tick woke a task that then sent, wrote, replied or published: raise \
+                          `Program::TICK` or the budget of `Tick`)";
+const LATE_WAKEUPS: &str =
+    "punctual timeouts (a sleeping task wakes only at its node's next input or `Tick`)";
+const PERFECT_STREAMS: &str = "split reads, failed reads, refused connections and full buffers \
                                (the streams of `Io` have none of these)";
 
 /// The timer of a hosted node, which advances its clock by [`Program::TICK`]. Every scope needs a budget for it, such as

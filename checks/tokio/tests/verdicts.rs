@@ -50,7 +50,7 @@ fn caveats(scope: Scope<Hosted<Script>, Notices>) -> String {
     let world = scope.claim(|claims| {
         claims.always("once", "there is at most one notice", |_, world| world.ghost().0.len() <= 1);
     });
-    quorate::test::check(Search::new("script", "caveats", world, Form::debug())).caveats().collect()
+    quorate::test::check(Search::new("script", "caveats", world, Form::debug())).caveats().concat()
 }
 
 #[test]

@@ -23,11 +23,7 @@ pub mod system;
 use crate::PROTOCOL;
 use handles::Handles;
 use mapping::{Refining, refining};
-use quorate::{
-    engine::Stop,
-    registry::{Expect, Registry, Search},
-    trace::Form,
-};
+use quorate::{check::Search, engine::Stop, judge::Expect, registry::Registry, trace::Form};
 use quorate_model::balance::choose::{self, Choose, Policy};
 use quorate_spec::Spec;
 

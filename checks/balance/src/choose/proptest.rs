@@ -8,10 +8,11 @@
 
 use super::mapping::{Refining, refining, refining_with};
 use crate::PROTOCOL;
+use quorate::check::{Check, ProptestCheck};
 use quorate::proptest::collection::vec;
 use quorate::proptest::prelude::{Strategy, any};
 use quorate::proptest::sample::select;
-use quorate::registry::{Check, ProptestCheck, Registry};
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate_core::balance;
 use quorate_model::balance::choose::{Choose, Panic, Policy};

@@ -10,10 +10,7 @@ pub use fleet::{Fleets, Profile};
 
 use crate::PROTOCOL;
 use crate::choose::handles::POLICIES;
-use quorate::{
-    registry::{Registry, Search},
-    trace::Form,
-};
+use quorate::{check::Search, registry::Registry, trace::Form};
 use quorate_core::balance::{Config, Policy, ZonePreference};
 use quorate_spec::Spec;
 

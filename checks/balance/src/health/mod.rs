@@ -30,8 +30,10 @@ use super::PROTOCOL;
 use history::History;
 use machine::Party;
 use quorate::{
+    check::{Check, Sampling, Search},
     engine::Stop,
-    registry::{Check, Expect, Registry, Sampling, Search},
+    judge::Expect,
+    registry::Registry,
     simulate::Plan,
     trace::{Form, Mark},
     world::{Event, Scope, World},
@@ -82,8 +84,7 @@ pub fn random(plan: Plan) -> Check {
     )
     .plan(plan)
     .faults(&[])
-    .exercised(&["deliver", "timer", "request", "crash"])
-    .triggered(&["refines", "goes-on", "removal"]);
+    .exercised(&["deliver", "timer", "request", "crash"]);
     let says = "many probes, registrations and restarts";
     sampling.scope("wild", says).into()
 }

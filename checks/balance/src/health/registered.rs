@@ -13,7 +13,8 @@ mod reason;
 use super::listing::{Command, Listing, Record};
 use super::scopes::config;
 use crate::PROTOCOL;
-use quorate::registry::{Registry, Search};
+use quorate::check::Search;
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate_core::balance::health::{
     Health, HealthRequest, INSTANCE, Incarnation, ProbeMessage, Source, Status, Timer,

@@ -4,9 +4,10 @@
 
 use crate::PROTOCOL;
 use quorate::{
+    check::Search,
     engine::fingerprint,
     refine::{Mapping, Refinement, Walk},
-    registry::{Registry, Search},
+    registry::Registry,
     replicated::{Applied, Sequences},
     trace::Form,
 };

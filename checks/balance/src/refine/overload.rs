@@ -5,9 +5,10 @@
 
 use crate::PROTOCOL;
 use quorate::{
+    check::Search,
     engine::fingerprint,
     refine::{Mapping, Refinement, Walk},
-    registry::{Registry, Search},
+    registry::Registry,
     trace::Form,
 };
 use quorate_core::balance::{

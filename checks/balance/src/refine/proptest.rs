@@ -5,9 +5,10 @@
 
 use super::{catalog, dispatch, overload};
 use crate::{PROTOCOL, health, requests};
+use quorate::check::{Check, ProptestCheck};
 use quorate::proptest::prelude::Strategy;
 use quorate::proptest::sample::select;
-use quorate::registry::{Check, ProptestCheck, Registry};
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate_core::balance::Retries;
 use quorate_core::balance::health::Config;

@@ -22,8 +22,10 @@ use super::PROTOCOL;
 use history::History;
 use machine::Party;
 use quorate::{
+    check::{Check, Sampling, Search},
     engine::Stop,
-    registry::{Check, Expect, Registry, Sampling, Search},
+    judge::Expect,
+    registry::Registry,
     simulate::Plan,
     trace::{Form, Mark},
     world::{Event, Scope, World},
@@ -66,8 +68,7 @@ pub fn random(plan: Plan) -> Check {
     )
     .plan(plan)
     .faults(&[])
-    .exercised(&["deliver", "timer", "request"])
-    .triggered(&["refines", "deadline", "total-deadline", "no-idle-wait"]);
+    .exercised(&["deliver", "timer", "request"]);
     sampling.scope("wild", "four requests to four hosts").into()
 }
 

@@ -3,8 +3,10 @@
 use super::cluster::{Budgets, Cluster, Event};
 use crate::scope::{Sampled, sampled};
 use crate::shared::{Weights, draw};
+use quorate::check::Search;
 use quorate::foreign::{Replayed, ReplayedState};
-use quorate::registry::{Expect, Registry, Search};
+use quorate::judge::Expect;
+use quorate::registry::Registry;
 use quorate::simulate::Random;
 use quorate::trace::Form;
 
@@ -58,7 +60,6 @@ pub fn register(registry: &mut Registry) {
                 steps: 300,
                 property: "down-is-final",
                 exercised: &["deliver", "fire", "lose", "duplicate", "announce", "leave", "restart"],
-                triggered: &["down-is-final", "incarnations", "notifications", "suspected"],
                 expect: Expect::Holds,
             },
             busy(extended),
@@ -75,7 +76,6 @@ pub fn register(registry: &mut Registry) {
             steps: 300,
             property: "no-error",
             exercised: &["restart", "fire"],
-            triggered: &[],
             expect: Expect::Violated { steps: None },
         },
         busy(true),

@@ -4,9 +4,11 @@ use super::Event;
 use super::cluster::{Budgets, Cluster};
 use crate::scope::{Sampled, sampled};
 use crate::shared::{Weights, draw};
+use quorate::check::Search;
 use quorate::engine::{Limits, Stop};
 use quorate::foreign::{Replayed, ReplayedState};
-use quorate::registry::{Expect, Registry, Search};
+use quorate::judge::Expect;
+use quorate::registry::Registry;
 use quorate::simulate::Random;
 use quorate::trace::Form;
 
@@ -110,7 +112,6 @@ pub fn register(registry: &mut Registry) {
                 steps: 300,
                 property: "agreement",
                 exercised: &["deliver", "append", "lead", "cut", "reconnect", "restart", "tick"],
-                triggered: &["agreement", "reads", "both"],
                 expect: Expect::Holds,
             },
             plain(batch),
@@ -126,7 +127,6 @@ pub fn register(registry: &mut Registry) {
             steps: 150,
             property: "agreement",
             exercised: &["cut", "reconnect"],
-            triggered: &[],
             expect: Expect::Violated { steps: None },
         },
         reconnecting(),
@@ -141,7 +141,6 @@ pub fn register(registry: &mut Registry) {
             steps: 200,
             property: "agreement",
             exercised: &["cut", "reconnect", "trim"],
-            triggered: &[],
             expect: Expect::Violated { steps: None },
         },
         trimming(),

@@ -5,9 +5,11 @@ use super::words::Change;
 use super::{Event, Options};
 use crate::scope::{Sampled, sampled};
 use crate::shared::{Weights, draw};
+use quorate::check::Search;
 use quorate::engine::Stop;
 use quorate::foreign::{Replayed, ReplayedState};
-use quorate::registry::{Expect, Registry, Search};
+use quorate::judge::Expect;
+use quorate::registry::Registry;
 use quorate::simulate::Random;
 use quorate::spec::Tier;
 use quorate::trace::Form;
@@ -192,9 +194,8 @@ fn sample(
     cluster: Cluster,
     exercised: &'static [&'static str],
 ) -> Runs {
-    let triggered = &["election-safety", "agreement", "leader-completeness", "fresh-reads"];
     let (property, seeds, steps, expect) = ("agreement", 0..200, 300, Expect::Holds);
-    (Sampled { name: "raft", scope, says, seeds, steps, property, exercised, triggered, expect }, cluster)
+    (Sampled { name: "raft", scope, says, seeds, steps, property, exercised, expect }, cluster)
 }
 
 /// Adds the checks of raft.
@@ -236,7 +237,7 @@ pub fn register(registry: &mut Registry) {
     let says = "finding F: three voters and one clock; lease-based reads, and a disconnected leader";
     let (leased, cluster) = sample("leases", says, leases(), &["tick", "cut", "read"]);
     let expect = Expect::Violated { steps: None };
-    let leased = Sampled { property: "fresh-reads", seeds: 0..1_000, expect, triggered: &[], ..leased };
+    let leased = Sampled { property: "fresh-reads", seeds: 0..1_000, expect, ..leased };
     registry.add(sampled(leased, cluster, pick).in_tier(Tier::Full));
     let says = "two voters: three campaigns, a command, a voter that is removed or made a learner";
     registry.add(searched("contested", says, contested_by_two()).deep());

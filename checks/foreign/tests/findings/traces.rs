@@ -1,7 +1,9 @@
 //! The registered checks find the defects without a scripted run, and write readable traces.
 
 use crate::findings::run::changed;
-use quorate::registry::{Conclusion, Context, Judgement, Registry};
+use quorate::check::Context;
+use quorate::judge::{Conclusion, Judgement};
+use quorate::registry::Registry;
 use quorate::trace::{Delivery, Trace};
 
 fn registry() -> Registry {
@@ -24,7 +26,7 @@ fn found(finding: &str, scope: &str) -> Trace {
     let outcome = check.run(&context, scope);
     for result in &outcome.results {
         println!("{} {}: {:?}", result.scope, result.property, result.sentence);
-        if let Judgement::Unmet(why) | Judgement::Cut(why) = &result.judgement {
+        if let Judgement::Unmet(why) | Judgement::Undecided(why) = &result.judgement {
             panic!("{}", changed(finding, &format!("the check {scope}, {}: {why}", result.property)));
         }
     }

@@ -5,11 +5,12 @@ use crate::job::{Announcement, Job};
 use crate::link::Links;
 use crate::local::LocalWorker;
 use crate::mesh::Mesh;
+use quorate::check::{Check, Context};
 use quorate::distributed::{Cluster, ClusterArgs, Ending};
 use quorate::engine::on_ctrl_c;
-use quorate::registry::{
-    Check, Conclusion, Context, Expect, Identity, Judgement, Outcome, PropertyResult, Registry,
-};
+use quorate::judge::{Conclusion, Expect, Identity, Outcome, PropertyResult};
+use quorate::registry::Registry;
+use quorate::verdict::Limit;
 use std::cell::RefCell;
 use std::hash::{BuildHasher, RandomState};
 use std::io;
@@ -59,9 +60,9 @@ impl Cluster for Coordinator {
         };
         let job = Job::new(&self.mesh, Some(announcement));
         let mut outcome = check.run_with(context, stem, Rc::<Job>::clone(&job));
-        outcome.lines.extend(job.line.take());
+        outcome.statistics.extend(job.line.take());
         if let Some(Ending::Lost(loss)) = job.ending.take() {
-            leave_undecided(&mut outcome, check, &loss);
+            leave_undecided(&mut outcome, check, loss);
         }
         outcome
     }
@@ -73,23 +74,17 @@ impl Drop for Coordinator {
     }
 }
 
-/// Makes sure that a check that lost a process does not pass, although its search may be cut, and although
-/// every selected property may have been decided before.
-fn leave_undecided(outcome: &mut Outcome, check: &Check, loss: &str) {
-    let (text, cut) = ("every process takes part until the end", Judgement::Cut(loss.to_owned()));
-    let bounded = Conclusion::Bounded { limit: loss.to_owned(), frontier: 0 };
-    for result in &mut outcome.results {
-        let is_claim = check.properties().iter().any(|property| property.id == result.property);
-        if is_claim && result.conclusion == Conclusion::Vacuous {
-            (result.conclusion, result.sentence) = (bounded.clone(), None);
-        }
-        if matches!(result.conclusion, Conclusion::Bounded { .. }) {
-            result.judgement = cut.clone();
-        }
-    }
-    if outcome.results.iter().all(|result| result.judgement != cut) {
-        let result = PropertyResult::new(check.identity(), "processes", text, Expect::Holds);
-        outcome.results.push(PropertyResult { conclusion: bounded, judgement: cut, ..result });
+/// Makes sure that a check that lost a process does not pass, although every selected property may have been decided before.
+fn leave_undecided(outcome: &mut Outcome, check: &Check, loss: String) {
+    if outcome.is_pass() {
+        let result = PropertyResult::new(
+            check.identity(),
+            "processes",
+            "every process takes part until the end",
+            Expect::Holds,
+        );
+        let conclusion = Conclusion::Bounded { limit: Limit::Lost(loss), frontier: 0 };
+        outcome.results.push(PropertyResult { conclusion, ..result }.judge());
     }
 }
 

@@ -69,6 +69,11 @@ pub trait Hooks<S, A> {
         self.wrapped().map_or_else(Vec::new, |wrapped| wrapped.deferred(state))
     }
 
+    /// Why no client sends a further request in `state`, if that is so.
+    fn stalled_clients(&self, state: &S) -> Option<String> {
+        self.wrapped()?.stalled_clients(state)
+    }
+
     /// The atoms of the model's temporal formulas that are true of a step, or of a stutter if the states are the same.
     ///
     /// # Panics

@@ -47,6 +47,7 @@ mod named;
 mod predicate;
 pub mod property;
 mod reason;
+mod remarks;
 pub mod set;
 mod step;
 #[doc(hidden)]
@@ -63,6 +64,7 @@ pub use kinds::equality;
 pub use named::{AddedClaim, NamedClaim};
 pub use predicate::{Answer, OfState, OfStep, StateAtFn, StateFn, StepAtFn, StepFn};
 pub use reason::Reason;
+pub use remarks::{Bound, Demand, Gap, Need, Reduction, Remarks};
 pub use step::{Observable, Step};
 pub use tier::Tier;
 pub use violation::{ReasonFn, Violation};
@@ -88,24 +90,6 @@ pub enum Counterpart<A> {
     Gone,
     /// The corresponding action, which is enabled.
     Here(A),
-}
-
-/// Information that a model adds to the report of a search: the active state-space reductions, coverage notes,
-/// and any reasons to fail the check.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Remarks {
-    /// The active state-space reductions, one phrase each. They are printed with the verdicts.
-    pub reductions: Vec<String>,
-    /// Further facts, one line each.
-    pub lines: Vec<String>,
-    /// Reasons to fail the check, one sentence each.
-    pub failures: Vec<String>,
-    /// The properties that the model was given but cannot state as claims, each with its id and the reason. They leave a
-    /// search undecided.
-    pub undecided: Vec<(String, String)>,
-    /// Whether the search disproved one of its own assumptions. If so, its result is discarded, and the search
-    /// restarts with the model's corrected assumptions.
-    pub again: bool,
 }
 
 /// A model with its claims.
@@ -199,7 +183,7 @@ pub trait Spec: Model + Sized {
     /// Called before random runs of the model, and before other walks that are not exhaustive.
     fn before_runs(&self) {}
 
-    /// Called after random runs in which no claim was violated. Any failure in the remarks fails the check.
+    /// Called after random runs in which no claim was violated. A failure or a gap in the remarks fails the check.
     fn after_runs(&self) -> Remarks {
         Remarks::default()
     }

@@ -1,8 +1,10 @@
 //! Runs an adapter: as a check in a registry, as a test, or as a program.
 
 use super::{Adapter, State};
+use crate::check::{Check, Search};
 use crate::engine::{Stop, Symmetry};
-use crate::registry::{Check, Outcome, Registry, Search};
+use crate::judge::Outcome;
+use crate::registry::Registry;
 use crate::trace::Form;
 use crate::trace::export::RustModel;
 use stateright::Model;

@@ -2,7 +2,7 @@
 
 use super::actors::IGNORED_MESSAGES;
 use super::{Adapter, State, text};
-use crate::caveats::ALSO_ASSUMES;
+use quorate_spec::Bound;
 use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Fairness, Kind, OfState, Remarks, Shape, Spec};
 use stateright::Model;
 use std::fmt::Debug;
@@ -118,11 +118,11 @@ where
         if self.drawing.is_none() && has_actors {
             let advice =
                 "this is an actor model: `Adapter::actors` adds its faults, its diagram and an exact hash";
-            remarks.lines.push(advice.to_owned());
+            remarks.advice.push(advice.to_owned());
         }
         if self.drawing.is_some() && self.fairness.is_empty() && crate::stated::has_liveness(self) {
             let advice = "a message or a timer may be put off forever: `.fair()` assumes that none is";
-            remarks.lines.push(advice.to_owned());
+            remarks.advice.push(advice.to_owned());
         }
 
         let kept_messages = match &self.drawing {
@@ -132,9 +132,8 @@ where
         if let Some(messages) = kept_messages
             && crate::stated::has_liveness(self)
         {
-            remarks.lines.push(format!(
-                "{ALSO_ASSUMES}{messages} stays in flight (`LossyNetwork::Yes` checks its loss)"
-            ));
+            let assumed = format!("{messages} stays in flight (`LossyNetwork::Yes` checks its loss)");
+            remarks.bounds.push(Bound::Assumed(assumed));
         }
         remarks
     }

@@ -51,7 +51,7 @@ pub(super) enum Command {
         /// A trace file, or the name or id of a trace in the traces folder
         trace: String,
         /// The folder in which to look up trace names and ids
-        #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
+        #[arg(long, value_name = "DIR", default_value = crate::check::TRACES)]
         traces: PathBuf,
         /// Do not print these variables
         #[arg(long, value_name = "VARIABLE", value_delimiter = ',')]
@@ -125,7 +125,7 @@ pub(super) struct CheckArgs {
     #[arg(long, value_name = "PATH")]
     pub(super) json: Option<PathBuf>,
     /// The folder to which traces are written
-    #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
+    #[arg(long, value_name = "DIR", default_value = crate::check::TRACES)]
     pub(super) traces: PathBuf,
     /// When to show search progress on standard error
     #[arg(long, value_enum, default_value_t = Progress::Auto)]
@@ -211,7 +211,7 @@ pub(super) enum TraceCommand {
 #[derive(Args, Debug)]
 pub(super) struct DefectsArgs {
     /// The folder to which traces are written; the table goes to `defects.json` next to it
-    #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
+    #[arg(long, value_name = "DIR", default_value = crate::check::TRACES)]
     pub(super) traces: PathBuf,
 }
 
@@ -221,7 +221,7 @@ pub(super) struct ExploreArgs {
     #[arg(value_name = "TARGET")]
     pub(super) what: Option<String>,
     /// The folder in which to look up trace names and ids
-    #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
+    #[arg(long, value_name = "DIR", default_value = crate::check::TRACES)]
     pub(super) traces: PathBuf,
     /// The port to listen on (loopback only); 0 picks a free port
     #[arg(long, default_value_t = 7777)]
@@ -256,7 +256,7 @@ pub(super) struct LinearizeArgs {
     #[arg(long, value_name = "SIZE", value_parser = gigabytes)]
     pub(super) memory: Option<f64>,
     /// The folder to which the trace is written
-    #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
+    #[arg(long, value_name = "DIR", default_value = crate::check::TRACES)]
     pub(super) traces: PathBuf,
 }
 

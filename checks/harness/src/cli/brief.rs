@@ -3,7 +3,9 @@
 
 use super::paint::Paint;
 use super::text::{grouped, seconds};
-use crate::registry::{Check, Conclusion, Counts, Judgement, Outcome, Registry};
+use crate::check::Check;
+use crate::judge::{Conclusion, Judgement, Outcome};
+use crate::registry::{Counts, Registry};
 use std::collections::BTreeMap;
 
 /// The key of a row: the protocol, the model, and what the row's checks run.

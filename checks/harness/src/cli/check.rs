@@ -9,10 +9,13 @@ use super::property::nearest;
 use super::stop::Stopper;
 use super::text::{MANY, Totals, Widths, below, heading, line, name};
 use super::{Failure, fail, schedule};
+use crate::check::{Check, Context};
 use crate::engine::Limits;
+use crate::judge::{Conclusion, Glance, Identity, Outcome, labelled};
 use crate::plural::plural;
-use crate::registry::{Check, Conclusion, Context, Identity, Judgement, Outcome, Registry};
+use crate::registry::Registry;
 use crate::sorting::{SharedSort, inserted};
+use crate::trace::Listing;
 use quorate_spec::Tier;
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -27,7 +30,7 @@ pub(super) fn check(
     out: &mut Out<'_>,
     paint: Paint,
 ) -> Result<u8, Failure> {
-    crate::seed::from_environment().map_err(fail)?;
+    crate::check::seed::from_environment().map_err(fail)?;
     let (selected, left_out) = select(registry, args)?;
     let bounded = args.deviations.map(|max| with_deviations(&selected, max)).transpose()?;
     let selected = bounded.as_ref().map_or(selected, |checks| checks.iter().collect());
@@ -108,37 +111,28 @@ fn run_and_print(
     }
     let widths = widths(selected, context);
     let begin = Instant::now();
-    let mut totals = Totals::default();
+    let mut totals = Totals { is_verbose: args.verbose, ..Totals::default() };
     let mut finished = Vec::new();
     let not_run = schedule::run(registry, selected, context, |check, outcome| {
-        if !is_brief {
-            out.line("");
-            heading(check, &outcome.results, paint).into_iter().for_each(|text| out.line(text));
-        }
         let protocol = brief.protocol(registry, check, paint).filter(|_| is_brief);
         protocol.into_iter().for_each(|text| out.line(text));
         totals.checks += 1;
         totals.collision_odds += outcome.collision_odds;
-        for result in outcome.violations_first() {
-            // An expected result appears only in the summary table, unless a limit cut its search short.
-            let is_plain = result.judgement == Judgement::Met
-                && !matches!(result.conclusion, Conclusion::Bounded { .. });
-            if !is_brief || !is_plain {
-                out.line(line(result, &widths, paint));
-                below(result, paint).into_iter().for_each(|text| out.line(text));
-            }
+
+        // An expected result of many checks appears only in their table, unless a limit has cut its search short.
+        let is_cut =
+            outcome.results.iter().any(|result| matches!(result.conclusion, Conclusion::Bounded { .. }));
+        if args.verbose {
+            print_in_full(check, &outcome, &widths, out, paint);
+        } else if !is_brief || is_cut || !outcome.is_pass() {
+            print_at_a_glance(check, &outcome, registry.program(), out, paint);
         }
+
         if let Some(json) = &mut json {
             for result in &outcome.results {
                 let written = writeln!(json, "{}", result.to_json()).and_then(|()| json.flush());
                 written.map_err(|error| fail(format!("--json: {error}")))?;
             }
-        }
-        // Print a failed check's remarks even in summary mode, because they include the command that reproduces
-        // the failure.
-        if !is_brief || outcome.results.iter().any(|result| result.judgement != Judgement::Met) {
-            let remarks = outcome.lines.iter().flat_map(|text| text.lines());
-            remarks.for_each(|text| out.line(paint.faint(&format!("      {text}"))));
         }
         let sum = brief.take(registry, check, &outcome, paint).filter(|_| is_brief);
         sum.into_iter().for_each(|text| out.line(text));
@@ -156,6 +150,44 @@ fn run_and_print(
     totals.seconds = begin.elapsed().as_secs_f64();
     totals.interrupted = context.is_interrupted();
     Ok(totals)
+}
+
+/// Prints a line for each property, and all remarks.
+fn print_in_full(check: &Check, outcome: &Outcome, widths: &Widths, out: &mut Out<'_>, paint: Paint) {
+    let mut lines = vec![String::new()];
+    lines.extend(heading(check, &outcome.results, paint));
+    for result in outcome.violations_first() {
+        lines.push(line(result, widths, paint));
+        lines.extend(below(result, paint));
+    }
+    for remark in outcome.lines() {
+        lines.extend(remark.lines().map(|text| paint.faint(&format!("      {text}"))));
+    }
+
+    for text in lines {
+        out.line(text);
+    }
+}
+
+fn print_at_a_glance(check: &Check, outcome: &Outcome, program: &str, out: &mut Out<'_>, paint: Paint) {
+    let glance = Glance {
+        outcome,
+        name: &check.identity().title(),
+        listing: Listing { detailed: 0, ..Listing::WHOLE },
+        open: &|_, file| labelled("open", &format!("{program} explore {}", file.display())),
+    };
+
+    let text = glance.text();
+    let mut lines = text.lines();
+    let headline = lines.next().unwrap_or_default();
+    out.line(match outcome.exit_code() {
+        0 => paint.good(headline),
+        1 => paint.bad(headline),
+        _ => paint.warn(headline),
+    });
+    for text in lines {
+        out.line(text);
+    }
 }
 
 /// The first trace that a summary recommends, in the order of registration.

@@ -5,7 +5,9 @@ use super::out::Out;
 use super::paint::Paint;
 use super::text::Totals;
 use super::{Failure, fail, schedule};
-use crate::registry::{Check, Conclusion, Context, Expect, PropertyResult, Recorded, Registry};
+use crate::check::{Check, Context};
+use crate::judge::{Conclusion, Expect, PropertyResult};
+use crate::registry::{Recorded, Registry};
 use crate::sorting::SharedSort;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -118,7 +120,7 @@ fn write(matrix: &Matrix, file: &Path) -> Result<(), Failure> {
 }
 
 fn is_about_a_defect(check: &Check) -> bool {
-    let expected = |property: &crate::registry::Property| matches!(property.expect, Expect::Violated { .. });
+    let expected = |property: &crate::check::Property| matches!(property.expect, Expect::Violated { .. });
     check.identity().defect.is_some() || check.properties().iter().any(expected)
 }
 
@@ -234,7 +236,8 @@ fn print(matrix: &Matrix, out: &mut Out<'_>, paint: Paint) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::registry::{Identity, Outcome, Property};
+    use crate::check::Property;
+    use crate::judge::{Identity, Outcome};
 
     #[test]
     fn a_mutant_is_listed_in_the_source_column_with_scope_and_bounds() {

@@ -3,8 +3,10 @@
 use super::Failure;
 use super::out::Out;
 use super::paint::Paint;
+use crate::check::{Check, Property};
+use crate::judge::Expect;
 use crate::plural::plural;
-use crate::registry::{Check, Expect, Property, Registry};
+use crate::registry::Registry;
 use crate::sorting::SharedSort;
 
 /// Lists protocols, their checks, and the expected results.

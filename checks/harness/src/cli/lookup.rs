@@ -2,7 +2,7 @@
 
 use super::names::suggestions;
 use super::{Failure, fail};
-use crate::registry::Untraced;
+use crate::check::Untraced;
 use crate::sorting::SharedSort;
 use crate::trace::{Trace, TraceError};
 use std::path::{Path, PathBuf};

@@ -47,9 +47,10 @@ mod validate;
 pub use rerun::run_check;
 pub(crate) use rerun::run_unregistered;
 
+use crate::check::Check;
 use crate::escape::visible;
 use crate::guard::caught;
-use crate::registry::{Check, Registry};
+use crate::registry::Registry;
 use crate::sorting::inserted;
 use crate::verdict::error_in;
 use args::{Cli, Command, TraceCommand};

@@ -6,8 +6,10 @@ use super::Failure;
 use super::names::mentions;
 use super::out::Out;
 use super::paint::Paint;
+use crate::check::{Check, Property};
+use crate::judge::Expect;
 use crate::plural::plural;
-use crate::registry::{Check, Expect, Property, Recorded, Registry};
+use crate::registry::{Recorded, Registry};
 use crate::sorting::{SharedSort, inserted};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -201,7 +203,7 @@ impl Stated {
     }
 
     /// Whether any model in the protocol `own.protocol` uses this wording.
-    fn is_of(&self, own: &crate::registry::Identity) -> bool {
+    fn is_of(&self, own: &crate::judge::Identity) -> bool {
         self.scopes.keys().any(|model| model.starts_with(&format!("{} ", own.protocol)))
     }
 

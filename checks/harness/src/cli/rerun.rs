@@ -1,7 +1,9 @@
 //! Runs one check for a command or a test, and replaces the files that the check wrote last time: the traces, the
 //! results, and the list of failures that have no trace.
 
-use crate::registry::{Check, Context, Expect, LastRun, Outcome, PropertyResult, Untraced};
+use crate::check::{Check, Context, Untraced};
+use crate::judge::{Bound, Expect, Outcome, PropertyResult};
+use crate::registry::LastRun;
 use crate::sorting::inserted;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -13,12 +15,14 @@ pub fn run_check(check: &Check, context: &Context, stem: &str) -> Outcome {
     let mut outcome = run_unregistered(check, context, stem);
 
     if let Err(error) = list_untraced(context, stem, &outcome) {
-        outcome.lines.push(format!("cannot write the list of failures without a trace: {error}"));
+        outcome
+            .bounds
+            .push(Bound::Note(format!("cannot write the list of failures without a trace: {error}")));
     }
     if let Some((mut results, traces)) = earlier_results.zip(context.traces.as_ref()) {
         results.add(check, &outcome);
         if let Err(error) = results.save(traces) {
-            outcome.lines.push(format!("cannot store the results for the explorer: {error}"));
+            outcome.bounds.push(Bound::Note(format!("cannot store the results for the explorer: {error}")));
         }
     }
     outcome

@@ -4,11 +4,10 @@
 //! checks may need most of the memory, so they run at the end, one at a time.
 
 use super::{Failure, fail, rerun};
-use crate::{
-    engine::ThreadBudget,
-    registry::{Check, Context, Outcome, Registry},
-    threads::STACK,
-};
+use crate::check::{Check, Context};
+use crate::engine::{STACK, ThreadBudget};
+use crate::judge::Outcome;
+use crate::registry::Registry;
 use std::{
     collections::BTreeMap,
     panic::resume_unwind,
@@ -133,7 +132,8 @@ fn in_parallel(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::registry::{Expect, Identity, Property, PropertyResult};
+    use crate::check::Property;
+    use crate::judge::{Expect, Identity, PropertyResult};
     use std::{
         sync::{Mutex, atomic::Ordering::SeqCst},
         time::Duration,

@@ -2,8 +2,9 @@
 
 use super::explore::{Subject, subject};
 use super::{Cli, Failure, Paint, execute};
+use crate::check::Search;
 use crate::explorer::{HttpRequest, Library, Site};
-use crate::registry::{Registry, Search};
+use crate::registry::Registry;
 use crate::trace::{Form, Trace};
 use clap::Parser;
 use quorate_spec::{Claims, Kind, Spec};

@@ -1,13 +1,13 @@
-//! Formats results as text: one line per property, then a summary. With more than [`MANY`] checks and no
-//! `--verbose`, `brief.rs` summarizes the expected results instead.
+//! The text of `check`: one line for each property under `--verbose`, and the summary that ends the output.
 
 use super::paint::Paint;
-use crate::caveats::NOT_EVALUATED;
+
+use crate::check::Check;
 use crate::escape::abridged;
+use crate::judge::{Conclusion, Expect, Judgement, PropertyResult};
 use crate::plural::plural;
-use crate::registry::{Check, Conclusion, Expect, Judgement, PropertyResult};
 use crate::sorting::inserted;
-use crate::verdict::{INTERRUPTED, STOPPED};
+use crate::verdict::Limit;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -64,7 +64,7 @@ pub(super) fn line(result: &PropertyResult, widths: &Widths, paint: Paint) -> St
         }
         Judgement::Met => (paint.good("✓"), verdict),
         Judgement::Unmet(_) => (paint.bad("✗"), paint.bad(&verdict)),
-        Judgement::Cut(_) => (paint.warn("!"), paint.warn(&verdict)),
+        Judgement::Undecided(_) => (paint.warn("!"), paint.warn(&verdict)),
     };
     let name = format!("{:<w$}", name(&result.protocol, &result.model, &result.check), w = widths.name);
     let property = format!("{:<w$}", result.property, w = widths.property);
@@ -101,15 +101,6 @@ fn first(reason: &str) -> &str {
     reason.lines().next().unwrap_or_default()
 }
 
-/// Why a result is undecided: its property was left out, its search stopped at another finding, or a limit cut its check.
-fn undecided(limit: &str) -> String {
-    match limit {
-        STOPPED => "UNDECIDED, the search stopped at another result".to_owned(),
-        _ if limit.starts_with(NOT_EVALUATED) => format!("UNDECIDED, {limit}"),
-        _ => format!("CUT at {limit}"),
-    }
-}
-
 /// The verdict as text.
 fn verdict(result: &PropertyResult) -> String {
     let steps = || plural(result.trace_steps.unwrap_or(0), "step");
@@ -122,10 +113,10 @@ fn verdict(result: &PropertyResult) -> String {
             }
         }
         (Judgement::Unmet(reason), _) => format!("FAILED: {}", first(reason)),
-        (Judgement::Cut(limit), Conclusion::Bounded { frontier: frontier @ 1.., .. }) => {
+        (Judgement::Undecided(_), Conclusion::Bounded { limit, frontier: frontier @ 1.. }) => {
             format!("CUT at {limit}, {} unexplored", grouped(*frontier))
         }
-        (Judgement::Cut(limit), _) => undecided(limit),
+        (Judgement::Undecided(reason), _) => format!("UNDECIDED: {}", first(reason)),
         (Judgement::Met, Conclusion::Complete) => "holds (complete)".to_owned(),
         (Judgement::Met, Conclusion::Bounded { limit, .. }) if result.deviations().is_some() => {
             format!("holds within {limit}")
@@ -165,18 +156,15 @@ pub(super) struct Totals {
     pub(super) seconds: f64,
     pub(super) collision_odds: f64,
     pub(super) interrupted: bool,
+    pub(super) is_verbose: bool,
 }
 
 impl Totals {
     /// The exit code, as `--help` documents it.
     pub(super) fn exit_code(&self) -> u8 {
-        let any = |test: fn(&Judgement) -> bool| self.results.iter().any(|result| test(&result.judgement));
-        if any(|judgement| matches!(judgement, Judgement::Unmet(_))) {
-            1
-        } else if self.interrupted || self.not_run > 0 || any(|j| matches!(j, Judgement::Cut(_))) {
-            3
-        } else {
-            0
+        match crate::judge::exit_code(&self.results) {
+            0 if self.interrupted || self.not_run > 0 => 3,
+            code => code,
         }
     }
 
@@ -195,7 +183,7 @@ impl Totals {
             let is_bounded = matches!(result.conclusion, Conclusion::Bounded { .. });
             is_met(result) && is_bounded && result.deviations().is_none()
         });
-        let cut = self.count(|result| matches!(result.judgement, Judgement::Cut(_)));
+        let cut = self.count(|result| matches!(result.judgement, Judgement::Undecided(_)));
         let unexpected = self.count(|result| matches!(result.judgement, Judgement::Unmet(_)));
 
         let mut counts = Vec::from_iter(self.columns.into_iter().flatten().zip(COLUMNS));
@@ -221,7 +209,7 @@ impl Totals {
             seconds(self.seconds)
         ));
         lines.extend(self.counts());
-        if self.collision_odds > 0.0 {
+        if self.is_verbose && self.collision_odds > 0.0 {
             lines.push(format!(
                 "Probability that a 128-bit hash collision hid a state: {:.0e}.",
                 self.collision_odds
@@ -231,7 +219,7 @@ impl Totals {
             lines.push("Not run:".to_owned());
             lines.extend(self.left_out.iter().map(|line| format!("  {line}")));
         }
-        lines.extend(self.conclusion(program, paint));
+        lines.extend(self.conclusion(paint));
         if self.results.iter().any(|result| result.trace.is_some()) {
             lines.push(format!(
                 "Traces are in {traces}: `{program} explore` browses them, `{program} replay FILE` prints one."
@@ -255,17 +243,17 @@ impl Totals {
     fn limits(&self) -> Vec<&str> {
         let mut limits = Vec::new();
         for result in &self.results {
-            if let Judgement::Cut(limit) = &result.judgement
-                && limit != INTERRUPTED
-                && !limits.contains(&first(limit))
+            if let Judgement::Undecided(reason) = &result.judgement
+                && !matches!(result.conclusion, Conclusion::Bounded { limit: Limit::Interrupted, .. })
+                && !limits.contains(&first(reason))
             {
-                limits.push(first(limit));
+                limits.push(first(reason));
             }
         }
         limits
     }
 
-    fn conclusion(&self, program: &str, paint: Paint) -> Vec<String> {
+    fn conclusion(&self, paint: Paint) -> Vec<String> {
         let mut lines = Vec::new();
         if self.interrupted {
             lines.push(paint.warn(&format!(
@@ -280,7 +268,7 @@ impl Totals {
                 lines.push(
                     paint.warn("Some checks are undecided: they were cut short, had too few seeds, or left out a property."),
                 );
-                lines.extend(self.limits().into_iter().map(|limit| format!("  {}", undecided(limit))));
+                lines.extend(self.limits().into_iter().map(|reason| format!("  {reason}")));
             }
         }
         for result in &self.results {
@@ -288,10 +276,8 @@ impl Totals {
                 let name = name(&result.protocol, &result.model, &result.check);
                 let scope =
                     if result.scope.is_empty() { String::new() } else { format!(" ({})", result.scope) };
-                lines.push(format!("  {name} {}{scope}: {}", result.property, first(reason)));
-                if let Some(file) = &result.trace {
-                    lines.push(format!("    view the trace: {program} explore {}", file.display()));
-                }
+                let reason = if result.is_unexpected_violation() { "violated" } else { first(reason) };
+                lines.push(format!("  {name} {}{scope}: {reason}", result.property));
             }
         }
         lines

@@ -4,8 +4,9 @@ use super::names::suggestions;
 use super::out::Out;
 use super::paint::Paint;
 use super::{Failure, fail};
+use crate::check::TRACES;
 use crate::escape::file_name;
-use crate::registry::{Registry, TRACES};
+use crate::registry::Registry;
 use crate::validate::{Validator, Verdict};
 use std::path::PathBuf;
 

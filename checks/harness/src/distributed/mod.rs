@@ -24,12 +24,3 @@ pub use evidence::note_evidence;
 pub(crate) use evidence::take_evidence;
 pub use peers::{Ending, Next, Peers, SearchShare};
 pub(crate) use peers::{decode, encode, offer_peers, take_peers};
-
-/// Labels those remarks of a model that contain a count. Each process has its own model, so the count is not a total.
-pub(crate) fn label_counts(remarks: &mut [String]) {
-    for line in remarks {
-        if line.split([' ', ',']).any(|word| word.parse::<u64>().is_ok()) {
-            line.push_str(" (counted in the coordinator only)");
-        }
-    }
-}

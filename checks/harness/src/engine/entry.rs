@@ -10,7 +10,7 @@ use super::search::conclude::conclude;
 use super::soundness::symmetry::{Quotient, Symmetry};
 use super::split::conclude_together;
 use super::subject::BySpec;
-use quorate_spec::{Claim, Spec};
+use quorate_spec::{Claim, Reduction, Spec};
 use stateright::Model;
 use std::convert::identity;
 use std::hash::Hash;
@@ -111,7 +111,7 @@ where
 
 /// Names the symmetry reduction in the report.
 fn reduced<M: Model>(mut report: Report<M>) -> Report<M> {
-    report.remarks.reductions.push("one state for each symmetry class".to_owned());
+    report.remarks.reductions.push(Reduction::Symmetry);
     report
 }
 

@@ -8,10 +8,10 @@
 
 use super::fingerprint;
 use super::hash_audit::sample::lock;
+use crate::engine::{Work, at_once};
 use crate::guard::caught;
 use crate::plural::plural;
 use crate::steps;
-use crate::threads::{Work, at_once};
 use quorate_spec::StateFn;
 use stateright::Model;
 use std::collections::{HashMap, HashSet};

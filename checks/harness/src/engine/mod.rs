@@ -25,7 +25,7 @@
 //! ```
 //!
 //! [`search()`] is the one entry that a tool needs. For symmetry or a bound on deviations, build a
-//! [`Search`](crate::registry::Search), and for a plain stateright model an [`Adapter`](crate::adapter::Adapter).
+//! [`Search`](crate::check::Search), and for a plain stateright model an [`Adapter`](crate::adapter::Adapter).
 //!
 //! [`Verdict::Vacuous`]: crate::verdict::Verdict::Vacuous
 //! [`Verdict::Unsound`]: crate::verdict::Verdict::Unsound
@@ -47,27 +47,30 @@ mod soundness;
 mod split;
 mod store;
 mod subject;
+mod threads;
 
 pub(crate) use crate::fingerprint::Fingerprinter;
 pub use crate::fingerprint::fingerprint;
-pub use crate::threads::ThreadBudget;
+
 pub use entry::search;
 pub(crate) use entry::{search_as, search_symmetric_as};
 #[doc(hidden)]
 pub use entry::{search_symmetric, search_within_deviations};
 pub(crate) use erased::Watch;
-pub(crate) use erased::deviations::{Deviations, deviation_limit};
+pub(crate) use erased::deviations::Deviations;
 pub use hash_audit::Audit;
 pub use inductive::{Induction, inductive};
 pub(crate) use liveness::{Refutation, Steps, assumptions, is_about_ends, refutation, truth_at_end};
 pub use options::{Limits, Options, Stop, Store};
+pub(crate) use report::IMPURE;
 pub(crate) use report::convert::Recast;
 pub use report::{Ended, Finding, Report};
-pub(crate) use search::conclude::MERGED;
-pub(crate) use search::control::STEP_BUDGET;
+
 pub use search::interrupt::on_ctrl_c;
-pub(crate) use search::omitted_steps::{OMITTED, name_of_omitted_delays};
+
 pub(crate) use search::resources::{full, resident_bytes, thread_nanoseconds};
 pub(crate) use search::watchdog::Watchdog;
 pub use soundness::determinism::Impurity;
 pub use soundness::symmetry::Symmetry;
+pub use threads::ThreadBudget;
+pub(crate) use threads::{STACK, Work, at_once};

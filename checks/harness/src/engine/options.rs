@@ -1,6 +1,6 @@
 //! Options and limits of a search.
 
-use crate::threads::ThreadBudget;
+use crate::engine::ThreadBudget;
 use std::sync::{Arc, atomic::AtomicBool};
 
 /// How the engine stores visited states.

@@ -1,8 +1,10 @@
 //! The endpoints for exploring a model interactively: paths, searches from a state, and the initial state graph.
 
 use super::site::{HttpResponse, Site};
+use crate::check::{Found, Goal, LiveModel};
+use crate::judge::ClaimKind;
 use crate::plural::plural;
-use crate::registry::{Found, Goal, LiveModel, Registry};
+use crate::registry::Registry;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -82,7 +84,7 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> HttpResponse {
     let claims = live.claims();
     let wanted = claims.iter().filter(|claim| match &request.property {
         Some(property) => claim.id == *property,
-        None => claim.kind != "sometimes" && !claim.is_liveness(),
+        None => claim.kind != "sometimes" && claim.class != ClaimKind::Liveness,
     });
     let reach =
         claims.iter().any(|claim| Some(&claim.id) == request.property.as_ref() && claim.kind == "sometimes");
@@ -90,7 +92,7 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> HttpResponse {
     {
         return HttpResponse::wrong(format!("this model has no property {unknown}"));
     }
-    if let Some(claim) = wanted.clone().find(|claim| claim.is_liveness()) {
+    if let Some(claim) = wanted.clone().find(|claim| claim.class == ClaimKind::Liveness) {
         return HttpResponse::wrong(format!(
             "{} is a liveness claim, which only `check` evaluates",
             claim.id

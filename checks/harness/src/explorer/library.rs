@@ -2,7 +2,8 @@
 //! traces that exist only in memory. It also holds the folder's lists of failures that have no trace.
 
 use super::listed::{ListedRun, listed, unreadable};
-use crate::registry::{LastRun, Untraced};
+use crate::check::Untraced;
+use crate::registry::LastRun;
 use crate::trace::{Trace, digest};
 use std::collections::{BTreeMap, HashSet};
 use std::fs;

@@ -1,7 +1,7 @@
 //! Lockstep: runs the production code and the specification side by side.
 //!
-//! There are two directions. A [`LockstepTest`](crate::registry::LockstepTest) walks through the *specification* and makes
-//! the code follow; it finds missing behaviour, which refinement cannot. A [`ProptestCheck`](crate::registry::ProptestCheck)
+//! There are two directions. A [`LockstepTest`](crate::check::LockstepTest) walks through the *specification* and makes
+//! the code follow; it finds missing behaviour, which refinement cannot. A [`ProptestCheck`](crate::check::ProptestCheck)
 //! lets proptest choose the *code's* events, evaluates the refinement claims after each, and shrinks a failing run.
 //!
 //! ```
@@ -21,7 +21,8 @@
 //!
 //! # What a lockstep test shows
 //!
-//! A lockstep test fails if a state or step violates a claim, or if the code can never perform some kind of action. If
+//! A lockstep test judges claims as random runs do, and also fails if the code can never perform some kind of action.
+//! If
 //! the code performs an action only with certain arguments, the result lists the other cases as `never followed`. That
 //! is normal, because a model usually allows more than the code does.
 //!
@@ -40,14 +41,7 @@
 //! primary and a backup both serve reads. With a single kind `Read`, a primary that refuses every read passes, because
 //! the backup's reads count for both.
 
-mod cases;
-mod choice_walk;
-mod choices;
-mod claims;
-mod kind_counts;
 mod model_driven;
 
-pub(crate) use cases::Family;
-pub(crate) use choices::{Choices, Failure, Passed, Trial, example};
 pub use model_driven::Reach;
 pub(crate) use model_driven::{Lockstep, Walks, walks};

@@ -1,8 +1,8 @@
 //! Model-driven lockstep: picks actions of the specification, and requires the code to perform each of them.
 
-use super::claims::Watched;
 use crate::{
-    guard::{caught, culprit, quietly},
+    guard::{caught, quietly},
+    judge::{Counts, Judge},
     refine::{Mapping, Refinement},
     simulate::{Plan, Random},
     steps,
@@ -29,62 +29,34 @@ pub struct Reach {
 }
 
 /// The result of lockstep driven by the specification.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[must_use = "the code may have disagreed, or never followed some kind of action"]
+#[derive(Default)]
 pub(crate) struct Lockstep {
-    /// The number of walks through the specification.
-    pub(crate) walks: u64,
     /// For each kind of specification action: how often the code performed it when asked, and how often the
     /// code failed to within the search limits.
     pub(crate) followed: Map<Kind, (u64, u64)>,
     /// The counts of `followed` for each action with its arguments, keyed by its `Debug` text.
     pub(crate) actions: Map<String, (u64, u64)>,
-    /// The number of concrete events taken.
-    pub(crate) events: u64,
-    /// The kinds of those events.
-    pub(crate) taken: Set<Kind>,
-    /// The first disagreement between code and specification, or the first violated claim: the seed, and the reason.
-    pub(crate) broken: Option<(u64, String)>,
-    /// The events that lead to the disagreement in `broken`, each with the specification actions that it
-    /// performs.
-    pub(crate) steps: Vec<String>,
-    /// Whether `broken` describes a panic of the model or the mapping. Such a panic is no evidence against the
-    /// code.
-    pub(crate) panicked: bool,
-    /// The kinds of specification action that the code never performed when asked, except those that the
-    /// mapping waives.
-    pub(crate) never: Vec<Kind>,
     /// The kinds of action that the code performed as the second or later action of one step. These do not
     /// count in `followed`, which considers only the first action of a step.
     pub(crate) behind: Set<Kind>,
-    /// Errors in the scope's configuration, such as a timer without a budget.
-    pub(crate) premises: Vec<String>,
-}
-
-impl Lockstep {
-    /// Every reason why this result fails, one sentence each; empty if it passes.
-    pub(crate) fn failures(&self) -> Vec<String> {
-        match &self.broken {
-            Some((seed, why)) => vec![format!("walk {seed}: {why}")],
-            None => self
-                .never
-                .iter()
-                .map(|kind| format!("the code never follows {kind}"))
-                .chain(self.premises.iter().cloned())
-                .collect(),
-        }
-    }
 }
 
 /// The result of [`walks`].
 pub(crate) struct Walks<R: Mapping> {
     pub(crate) lockstep: Lockstep,
-    /// The id of the violated claim, and the run that violates it. A disagreement violates `refines`.
-    pub(crate) violation: Option<(&'static str, Run<Refinement<R>>)>,
-    /// The message, if that run ends in a panic.
-    pub(crate) panic: Option<String>,
-    /// The ids of the claims that no walk triggered or reached.
-    pub(crate) untested: Vec<&'static str>,
+    pub(crate) counts: Counts,
+    /// The walk that has failed, if one has.
+    pub(crate) failure: Option<Failure<R>>,
+}
+
+pub(crate) struct Failure<R: Mapping> {
+    pub(crate) seed: u64,
+    /// The id of the violated claim. A disagreement violates `refines`, and a panic `no-panic`.
+    pub(crate) claim: &'static str,
+    /// The disagreement, or the message of the panic.
+    pub(crate) reason: Option<String>,
+    /// `None` if the walk could not begin.
+    pub(crate) run: Option<Run<Refinement<R>>>,
 }
 
 /// Takes random walks through the specification, as set by `plan`, and makes the code perform each action. For
@@ -92,8 +64,8 @@ pub(crate) struct Walks<R: Mapping> {
 /// action first. The code need not follow every action, because it may be more deterministic than the
 /// specification. If the code does not follow an action, the miss is counted and another action is picked.
 ///
-/// If several events match, the seed chooses among them. A walk that violates a claim of the refinement fails too. A
-/// claim that no walk triggers is not a failure. No walk begins once `is_interrupted` holds.
+/// If several events match, the seed chooses among them. A walk that violates a claim of the refinement fails too. No
+/// walk begins once `is_interrupted` holds.
 pub(crate) fn walks<R>(
     refinement: &Refinement<R>,
     plan: &Plan,
@@ -104,46 +76,28 @@ where
     R: Mapping,
     Event<R>: std::fmt::Debug,
 {
-    let (mut lockstep, mut claims) = (Lockstep::default(), Watched::new(refinement));
+    let mut lockstep = Lockstep::default();
+    let mut judge = Judge::new(refinement, None);
     refinement.concrete().before_runs();
+
+    let mut failure = None;
     for seed in plan.seeds.clone().take_while(|_| !is_interrupted()) {
-        lockstep.walks += 1;
         let mut trail = Trail { run: None, events: Vec::new() };
         let walked =
-            caught(|| walk(refinement, (seed, plan.steps), reach, (&mut lockstep, &mut claims), &mut trail));
+            caught(|| walk(refinement, (seed, plan.steps), reach, (&mut lockstep, &mut judge), &mut trail));
+        judge.finish(None);
 
-        let panic = walked.as_ref().err().cloned();
-        let walked = walked.unwrap_or_else(|message| {
-            let why = format!("{} panics: {message}", culprit(refinement.runs_code()));
-            Err(Broken { why, claim: NO_PANIC })
-        });
-        if let Err(Broken { why, claim }) = walked {
-            let run = trail.finish(refinement);
-            if let (Some(run), None) = (&run, &panic) {
-                // A `Debug` that panics must not hide the failure.
-                lockstep.steps = quietly(|| described(refinement, run)).unwrap_or_default();
-            }
-            lockstep.broken = Some((seed, why));
-            lockstep.panicked = panic.is_some();
-            return Walks { lockstep, violation: run.map(|run| (claim, run)), panic, untested: Vec::new() };
+        if let Err((claim, reason)) = walked.unwrap_or_else(|message| Err((NO_PANIC, Some(message)))) {
+            failure = Some(Failure { seed, claim, reason, run: trail.finish(refinement) });
+            break;
         }
         refinement.hooks().forget();
     }
-    lockstep.premises = refinement.concrete().after_runs().failures;
-    lockstep.premises.extend(refinement.consulted.failures());
-    let waived = refinement.mapping().waived();
-    let followed = |kind: &Kind| lockstep.followed.get(kind).is_some_and(|(yes, _)| *yes > 0);
-    let kinds = refinement.mapping().specification().kinds().into_iter();
-    lockstep.never =
-        kinds.filter(|kind| !followed(kind) && waived.iter().all(|waiver| waiver.kind != *kind)).collect();
-    Walks { lockstep, violation: None, panic: None, untested: claims.untested() }
+    Walks { lockstep, counts: judge.into_counts(), failure }
 }
 
-/// The failure of a walk.
-struct Broken {
-    why: String,
-    claim: &'static str,
-}
+/// The id of the claim that a walk violates, with the reason if that is a disagreement.
+type Broken = (&'static str, Option<String>);
 
 /// How far a walk has come. It outlives a panic of the walk.
 struct Trail<R: Mapping> {
@@ -171,7 +125,7 @@ fn walk<R>(
     refinement: &Refinement<R>,
     (seed, steps): (u64, usize),
     reach: Reach,
-    (lockstep, claims): (&mut Lockstep, &mut Watched<Refinement<R>>),
+    (lockstep, judge): (&mut Lockstep, &mut Judge<'_, Refinement<R>>),
     trail: &mut Trail<R>,
 ) -> Result<(), Broken>
 where
@@ -180,60 +134,28 @@ where
 {
     let mut random = Random::new(seed);
     let mut initial = steps::initial(refinement);
-    if initial.is_empty() {
-        return Err(Broken {
-            why: "the code has no initial state within its boundary".to_owned(),
-            claim: REFINES,
-        });
-    }
+    assert!(!initial.is_empty(), "the code has no initial state within its boundary");
     let at = if initial.len() > 1 { random.below(initial.len()) } else { 0 };
     let run = trail.run.insert(Run { init: initial.swap_remove(at).1, steps: Vec::new() });
     // The order of events has its own generator, so that it does not change which actions a seed picks.
     let mut order = Random::new(!seed);
-    judge(refinement, run, claims)?;
+    let mut judge_last =
+        |run: &Run<_>| judge.last_step(run).and_then(|()| judge.end(run)).map_err(|claim| (claim.id(), None));
+    judge_last(run)?;
 
     for _ in 0..steps {
         let followed =
             advance(refinement, (run.last(), &mut trail.events), reach, (&mut random, &mut order), lockstep);
-        if !followed.map_err(|why| Broken { why, claim: REFINES })? {
+        if !followed.map_err(|why| (REFINES, Some(why)))? {
             break;
         }
         for event in std::mem::take(&mut trail.events) {
             let Some(next) = steps::take(refinement, run.last(), event.clone()) else { break };
             run.steps.push((event, next));
-            judge(refinement, run, claims)?;
+            judge_last(run)?;
         }
     }
     Ok(())
-}
-
-/// Evaluates the claims at the end of `run`.
-fn judge<R>(
-    refinement: &Refinement<R>,
-    run: &Run<Refinement<R>>,
-    claims: &mut Watched<Refinement<R>>,
-) -> Result<(), Broken>
-where
-    R: Mapping,
-    Event<R>: std::fmt::Debug,
-{
-    let Some(claim) = claims.violated(refinement, run) else { return Ok(()) };
-    Err(Broken { why: format!("{} ({}) is violated", claim.id(), claim.text()), claim: claim.id() })
-}
-
-/// Describes each event of a run in one line.
-fn described<R: Mapping>(refinement: &Refinement<R>, run: &Run<Refinement<R>>) -> Vec<String>
-where
-    Event<R>: std::fmt::Debug,
-{
-    let lines = run.states().zip(&run.steps).map(|(state, (event, next))| {
-        // A panic while drawing the diagram must not hide the disagreement.
-        let label =
-            caught(|| refinement.picture(state, event, next).label).unwrap_or_else(|_| format!("{event:?}"));
-        let witness = refinement.witness(state, event, next);
-        if witness.is_empty() { label } else { format!("{label}; specification: {witness:?}") }
-    });
-    lines.collect()
 }
 
 /// Makes the code perform one enabled action of the specification, and leaves its events in `events`. Returns
@@ -260,10 +182,6 @@ where
         let own = lockstep.actions.entry(format!("{action:?}")).or_default();
         if realise(refinement, (state, events), &action, (reach, order), &mut lockstep.behind)? {
             (counts.0, own.0) = (counts.0 + 1, own.0 + 1);
-            lockstep.events += events.len() as u64;
-            for event in events.iter() {
-                lockstep.taken.insert(refinement.kind(event));
-            }
             return Ok(true);
         }
         (counts.1, own.1) = (counts.1 + 1, own.1 + 1);

@@ -3,29 +3,31 @@
 //! That a test stops does not show that the code has nothing left to do. So a false claim is violated only if the model is
 //! at an end too. Elsewhere it is undecided, unless the test has waived it.
 
+use crate::judge::Waivers;
 use crate::refine::Specification;
 use crate::steps;
 use crate::validate::Rules;
 use quorate_spec::Truth;
-
-/// The names that a test or its mapping has waived, each with the reason.
-pub(super) type Waivers = Vec<(&'static str, &'static str)>;
 
 pub(super) struct Ends<'a, S: Specification> {
     pub(super) rules: &'a Rules<S>,
     /// The claims that need to hold only at an end of the model.
     pub(super) waived: &'a Waivers,
     /// The claims that, by the mapping, do not apply to the code at all.
-    pub(super) excluded: &'a Waivers,
+    pub(super) excluded: &'a [(&'static str, &'static str)],
 }
 
 impl<S: Specification> Ends<'_, S> {
+    pub(super) fn excludes(&self, id: &str) -> bool {
+        self.excluded.iter().any(|(excluded, _)| *excluded == id)
+    }
+
     /// Why a run must not be finished in `state`, if it must not.
     pub(super) fn objection(&self, state: &S::State) -> Option<String> {
         let model = &self.rules.model;
         for claim in &self.rules.ends {
             let id = claim.id();
-            if reason(self.excluded, id).is_some() || claim.at_end(model, state) != Truth::Broken {
+            if self.excludes(id) || claim.at_end(model, state) != Truth::Broken {
                 continue;
             }
 
@@ -33,7 +35,7 @@ impl<S: Specification> Ends<'_, S> {
             if steps::is_end_by(model, state, PartialEq::eq) {
                 return Some(format!("the run is finished at an end of the model, and breaks {broken}"));
             }
-            if reason(self.waived, id).is_none() {
+            if self.waived.reason(id).is_none() {
                 return Some(format!(
                     "undecided: the run is finished where the model can go on, and does not yet satisfy {broken}. \
                      Let the code complete its work, or call `Oracle::waive({id:?}, reason)`"
@@ -42,8 +44,4 @@ impl<S: Specification> Ends<'_, S> {
         }
         None
     }
-}
-
-pub(super) fn reason(waivers: &Waivers, name: &str) -> Option<&'static str> {
-    waivers.iter().find(|(waived, _)| *waived == name).map(|(_, reason)| *reason)
 }

@@ -3,12 +3,13 @@
 //! Each step is one operation for the linearizability checker, with the interval of its call. The interval of a relaxed
 //! call extends to the joins before and after it. The order within one caller is kept by [`Ordered`].
 
-use super::ends::{Ends, reason};
+use super::ends::Ends;
 use super::witness::{Allowed, Witness};
 use crate::linear::{Found, History, Sequential, find_order};
 use crate::refine::Specification;
 use crate::trace::Form;
 use crate::validate::{Rules, Taken};
+
 use quorate_spec::Truth;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
@@ -163,9 +164,10 @@ fn longest_order<S: Specification>(
 
 /// Counts the `at_end` claims as evaluated in the last state of a run.
 fn note_end<S: Specification>(ends: &Ends<'_, S>, state: &S::State, taken: &mut Taken) {
-    for claim in ends.rules.ends.iter().filter(|claim| reason(ends.excluded, claim.id()).is_none()) {
-        let is_triggered = claim.at_end(&ends.rules.model, state) != Truth::Silent;
-        *taken.is_triggered.entry(claim.id()).or_default() |= is_triggered;
+    for claim in ends.rules.ends.iter().filter(|claim| !ends.excludes(claim.id())) {
+        let truth = claim.at_end(&ends.rules.model, state);
+        taken.note(claim, || truth);
+        taken.unsettled.extend((truth == Truth::Broken).then_some(claim.id()));
     }
 }
 

@@ -57,8 +57,8 @@ pub use receipt::Receipt;
 pub use run::Run;
 pub use witness::Witness;
 
+use crate::judge::Identity;
 use crate::refine::Specification;
-use crate::registry::Identity;
 use crate::validate::Rules;
 use observer::{INPUTS, WRITES};
 use quorate_spec::Claim;
@@ -117,7 +117,7 @@ impl<S: Specification> Oracle<S> {
     pub fn waive(self, name: &'static str, reason: &'static str) -> Self {
         let known = Vec::from_iter(self.rules.ends.iter().map(Claim::id).chain([INPUTS, WRITES]));
         assert!(known.contains(&name), "expected to waive one of {}, got {name}", known.join(", "));
-        lock(&self.totals).waived.push((name, reason));
+        lock(&self.totals).waived.add(name, reason);
         self
     }
 
@@ -160,7 +160,7 @@ impl<S: Specification> Oracle<S> {
     /// The lines that will say what the runs so far leave open.
     #[doc(hidden)]
     pub fn caveats(&self) -> Vec<String> {
-        lock(&self.totals).gaps()
+        lock(&self.totals).outcome().caveats()
     }
 
     fn start_by(&self, rules: Arc<Rules<S>>) -> Run<S> {

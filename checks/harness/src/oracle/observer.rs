@@ -1,6 +1,5 @@
 //! Turns the inputs and outputs of a machine into steps of the model, by a [`Describes`] mapping.
 
-use super::ends::{Waivers, reason};
 use super::mapped::Mapped;
 use super::witness::Witness;
 use crate::guard::quietly;
@@ -8,6 +7,7 @@ use crate::refine::describes::{Sight, first_start, starts_of};
 use crate::refine::{Consulted, Describes, Unanswered};
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId, Output};
+use quorate_spec::{Bound, Gap, Remarks};
 use std::any::type_name;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub(super) struct Observer {
     unanswered: Unanswered,
     pub(super) reported: Reported,
     /// The claims that do not apply to the code.
-    pub(super) excluded: Waivers,
+    pub(super) excluded: Vec<(&'static str, &'static str)>,
     /// All runs of an oracle share this.
     consulted: Arc<Consulted>,
 }
@@ -61,41 +61,36 @@ impl Reported {
         self.has_write |= other.has_write;
     }
 
-    /// The parts of the runs for which the mapping names actions, but which the test has not reported.
-    pub(super) fn omissions(self) -> Vec<&'static str> {
+    /// The parts of the runs for which the mapping names actions, but which the test has not reported, each with its remedy.
+    pub(super) fn omissions(self) -> Vec<(&'static str, &'static str)> {
         let mut omissions = Vec::new();
         if self.maps_inputs && !self.has_input {
-            omissions.push("the actions of messages and timers (report those with `input`)");
+            omissions.push(("the actions of messages and timers", "report those with `input`"));
         }
         if self.skips_mapped_write && !self.has_write {
-            omissions.push("the actions of writes (`outputs` skips those: report them with `synced`)");
+            omissions.push(("the actions of writes", "`outputs` skips those: report them with `synced`"));
         }
         omissions
     }
 
-    /// One sentence for each part of the mapping that the test has kept from having any effect, and has not `waived`.
-    pub(super) fn failures(self, waived: &Waivers) -> Vec<String> {
-        let lacks_inputs = self.maps_inputs && !self.has_input && !self.has_other_input;
-        let lacks_writes = self.skips_action && !self.has_write;
-
-        let mut failures = Vec::new();
-        for (is_lacking, name, method) in [(lacks_inputs, INPUTS, "input"), (lacks_writes, WRITES, "synced")]
-        {
-            if is_lacking && reason(waived, name).is_none() {
-                failures.push(format!(
-                    "undecided: the mapping reads {name}, but no run has reported any. \
-                     Report them with `{method}`, or call `Oracle::waive({name:?}, reason)`"
-                ));
-            }
+    /// Demands what the mapping reads, and names what a pass leaves open.
+    pub(super) fn remarks(self) -> Remarks {
+        let mut remarks = Remarks::default();
+        if self.maps_inputs {
+            let count = u64::from(self.has_input || self.has_other_input);
+            remarks.demand(Gap::Unreported { what: INPUTS, method: "input" }, count);
         }
-        failures
-    }
+        if self.skips_action {
+            remarks.demand(Gap::Unreported { what: WRITES, method: "synced" }, self.has_write.into());
+        }
 
-    /// The caveats of a pass.
-    pub(super) fn gaps(self) -> Vec<String> {
-        let agrees =
-            self.uses_mapping.then_some("the mapping's `agrees`, if any (an oracle sees no node's memory)");
-        self.omissions().into_iter().chain(agrees).map(|gap| format!("not evaluated: {gap}")).collect()
+        let agrees = self
+            .uses_mapping
+            .then_some(("the mapping's `agrees`, if any", "an oracle sees no node's memory"));
+        for (what, why) in self.omissions().into_iter().chain(agrees) {
+            remarks.bounds.extend(Bound::unevaluated([what], why));
+        }
+        remarks
     }
 }
 

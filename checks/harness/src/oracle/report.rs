@@ -1,21 +1,19 @@
 //! What an oracle reports: the trace of a failure, and at the end of the test what no run has exercised.
 
-use super::ends::Waivers;
 use super::judge::{Failure, Shown};
 use super::observer::Reported;
 use super::receipt::Receipt;
-use crate::caveats::NOTE;
+use crate::check::{Check, Property};
 use crate::escape::{file_name, printable};
-use crate::plural::plural;
-use crate::refine::Consulted;
-use crate::registry::{
-    Check, Conclusion, Expect, Identity, Judgement, LastRun, Outcome, Property, PropertyResult,
+use crate::judge::{
+    ClaimKind, Evidence, Expect, Extent, Identity, Method, Outcome, Terms, Tested, Waivers, decide, show_now,
 };
-use crate::test::{Written, folder, look, steps_of, test_name};
-use crate::trace::{Lane, PLACE, REFINES, Step, Trace, excerpts, show};
+use crate::refine::Consulted;
+use crate::registry::LastRun;
+use crate::test::{Written, folder, look, show, steps_of, test_name};
+use crate::trace::{self, Lane, PLACE, REFINES, Step, Trace, excerpts};
 use crate::validate::{Rejection, Taken, TraceBuilder};
-use crate::{caveats, stated};
-use quorate_spec::Kind;
+use quorate_spec::{Bound, Gap, Kind};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -27,7 +25,7 @@ const NO_ACTION: &str =
     "no run took an action of the model, so nothing was checked: does the mapping name any?";
 
 /// An oracle with one run may have been created for a single case of proptest, and the empty case takes no action.
-const CREATE_OUTSIDE: &str = "\n  If proptest or loom repeats this code, create the oracle outside the repeated body, and only start its runs inside.";
+const CREATE_OUTSIDE: &str = "if proptest or loom repeats this code, create the oracle outside the repeated body, and only start its runs inside";
 
 /// A failure prints the state changes of this many final steps.
 const DETAILED: usize = 20;
@@ -74,7 +72,7 @@ impl Totals {
             taken,
             reported: Reported::default(),
             consulted: Arc::default(),
-            waived: Vec::new(),
+            waived: Waivers::default(),
             failure: None,
             unreceived: Vec::new(),
             trace: None,
@@ -142,7 +140,7 @@ impl Totals {
             Failure::Refused { reason, .. } | Failure::Other(reason) => return self.fail(reason),
         };
 
-        let state = steps.last().map(|step| show(&step.state.clone().into())).unwrap_or_default();
+        let state = steps.last().map(|step| trace::show(&step.state.clone().into())).unwrap_or_default();
         let mut trace = self.to_trace(steps, &reason);
         excerpts::add(&mut trace);
         let file = self.file();
@@ -194,81 +192,64 @@ impl Totals {
         })
     }
 
-    /// The actions and the claims that the runs have not exercised, by the reason.
-    fn unexercised(&self) -> [(Vec<&str>, &'static str); 3] {
-        let Taken { kinds, unevaluated, is_triggered, .. } = &self.taken;
-        let untaken = self.kinds.iter().filter(|kind| !kinds.contains(kind)).map(|kind| kind.0);
-        let idle = is_triggered.iter().filter(|(_, is_triggered)| !**is_triggered).map(|(id, _)| *id);
-        // An `at_end` claim is evaluated as soon as one run is finished.
-        let unevaluated = unevaluated.iter().copied().filter(|id| !is_triggered.contains_key(id));
+    pub(super) fn outcome(&self) -> Outcome {
+        let unlisted = || Identity { runs_code: true, ..Identity::default() };
+        let mut terms =
+            Terms::new(self.listed.as_ref().map_or_else(unlisted, |(check, _)| check.identity().clone()));
+        terms.waivers = self.waived.clone();
+        terms.list_under(REFINES);
 
-        [
-            (Vec::from_iter(untaken), "no run took these actions"),
-            (Vec::from_iter(idle), "no run triggered these claims"),
-            (Vec::from_iter(unevaluated), "the runs of an oracle cannot decide these claims"),
-        ]
+        let mut outcome = decide(&terms, self.evidence());
+        for result in &mut outcome.results {
+            result.trace.clone_from(&self.trace);
+        }
+        outcome
     }
 
-    /// The caveats of a pass.
-    pub(super) fn gaps(&self) -> Vec<String> {
-        let gaps =
-            self.unexercised().into_iter().filter_map(|(names, why)| stated::not_evaluated(&names, why));
-        gaps.chain(self.own_gaps()).collect()
-    }
-
-    /// The caveats that are due to this test, and not to its model.
-    fn own_gaps(&self) -> Vec<String> {
-        let waived = self.waived.iter().map(|(name, reason)| format!("{NOTE}{name} is waived: {reason}"));
-        self.reported.gaps().into_iter().chain(waived).collect()
-    }
-
-    fn show_gaps(&self) {
-        if !self.shares_caveats {
-            return caveats::show(&self.gaps());
+    fn evidence(&self) -> Evidence {
+        let refines =
+            Tested { triggers: self.runs.max(1), ..Tested::new(REFINES, TEXT, ClaimKind::Invariant) };
+        if self.failure.is_some() {
+            return Evidence::of_violation(
+                Method::Oracle,
+                Tested { sentence: self.failure.clone(), ..refines },
+                None,
+            );
         }
 
+        let extent = Extent::Sampled { runs: self.runs, steps: self.taken.count, faults: 0 };
+        let mut evidence =
+            Evidence::new(Method::Oracle, extent, self.taken.tested().chain([refines]).collect());
+        evidence.effort.transitions = self.taken.count;
+
+        let remarks = &mut evidence.remarks;
+        remarks.merge(self.reported.remarks());
+        remarks.failures = self.consulted.failures();
+        self.taken.unsettled.iter().for_each(|id| remarks.gap(Gap::Unsettled(id)));
+        let untaken = self.kinds.iter().filter(|kind| !self.taken.kinds.contains(kind)).map(|kind| kind.0);
+        remarks.bounds.extend(Bound::unevaluated(untaken, "no run took these actions"));
+
+        if self.taken.count == 0 {
+            remarks.advice.push(NO_ACTION.to_owned());
+            remarks.advice.extend((self.runs <= 1).then(|| CREATE_OUTSIDE.to_owned()));
+        }
+        evidence
+    }
+
+    /// Prints each action or claim that `outcome` leaves open, unless another oracle of this model has, and removes it.
+    fn show_shared_bounds(&self, outcome: &mut Outcome) {
         let mut parts = Vec::new();
-        for (mut names, why) in self.unexercised() {
-            names.retain(|name| super::lock(&SHOWN).insert([self.model.clone(), format!("{name}: {why}")]));
-            if !names.is_empty() {
-                parts.push(format!("{} ({why})", names.join(", ")));
-            }
+        for bound in outcome.bounds.extract_if(.., |bound| matches!(bound, Bound::Unevaluated { .. })) {
+            let Bound::Unevaluated { mut what, why } = bound else { continue };
+            what.retain(|name| super::lock(&SHOWN).insert([self.model.clone(), format!("{name}: {why}")]));
+            parts.extend(Bound::unevaluated(what, why).map(|bound| bound.to_string()));
         }
         if !parts.is_empty() {
-            caveats::show_now(&format!(
-                "one or more tests of {}: not evaluated: {}",
-                self.model,
-                parts.join("; ")
-            ));
+            show_now(&format!("one or more tests of {}: {}", self.model, parts.join("; ")));
         }
-        caveats::show(&self.own_gaps());
     }
 
-    fn outcome(&self, identity: &Identity) -> Outcome {
-        let mut result = PropertyResult::new(identity, REFINES, TEXT, Expect::Holds);
-        result.trace.clone_from(&self.trace);
-        if let Some(reason) = &self.failure {
-            result.conclusion = Conclusion::Violated;
-            result.judgement = Judgement::Unmet(reason.clone());
-        } else {
-            result.conclusion = Conclusion::Sampled { seeds: self.runs, steps: self.taken.count, faults: 0 };
-            result.judgement = Judgement::Met;
-        }
-        Outcome { results: vec![result], lines: self.gaps(), ..Outcome::default() }
-    }
-
-    /// Why the test fails although the model has allowed every run.
-    fn flaw(&self) -> Option<String> {
-        let unconsulted = self.consulted.failures();
-        if unconsulted.is_empty() && self.taken.count == 0 {
-            let advice = if self.runs <= 1 { CREATE_OUTSIDE } else { "" };
-            return Some(format!("{NO_ACTION}{}{advice}", hint(&self.reported.omissions())));
-        }
-        let flaws = [unconsulted, self.reported.failures(&self.waived)].concat();
-        (!flaws.is_empty()).then(|| flaws.join("\n  "))
-    }
-
-    /// Stores and prints the result, and fails if nothing was checked, or if a part of the mapping had no effect.
+    /// Stores and prints the result, and fails for a gap.
     pub(super) fn conclude(&mut self) {
         if self.concluded.replace(self.runs) == Some(self.runs) {
             return repeat(self.receive());
@@ -276,21 +257,21 @@ impl Totals {
         if thread::panicking() {
             self.failure.get_or_insert_with(|| "the test panicked".to_owned());
         }
-        let flaw = if self.failure.is_none() { self.flaw() } else { None };
-        self.failure = self.failure.take().or_else(|| flaw.clone());
-
+        let mut outcome = self.outcome();
         if let Some((check, place)) = &self.listed {
-            store(check, place, &self.outcome(check.identity()));
+            store(check, place, &outcome);
         }
-        if let Some(flaw) = flaw {
-            panic!("{flaw}");
+        // A run has reported its own failure.
+        if self.failure.is_some() {
+            return repeat(self.receive());
         }
-        repeat(self.receive());
 
-        if self.failure.is_none() {
-            let actions = plural(self.taken.count, "action");
-            eprintln!("quorate: {} allows {}, with {actions}", self.model, plural(self.runs, "run"));
-            self.show_gaps();
+        if self.shares_caveats && outcome.is_pass() {
+            self.show_shared_bounds(&mut outcome);
+        }
+        if let Some(failure) = show(&outcome, &self.model, DETAILED) {
+            self.failure = Some(failure.clone());
+            panic!("{failure}");
         }
     }
 }
@@ -311,8 +292,8 @@ pub(super) fn repeat(failure: Option<String>) {
 }
 
 /// The end of a failure's message, if the test has left out steps for which the mapping names actions.
-pub(super) fn hint(omissions: &[&str]) -> String {
-    omissions.iter().map(|omission| format!("\n  The oracle has not seen {omission}.")).collect()
+pub(super) fn hint(omissions: &[(&str, &str)]) -> String {
+    omissions.iter().map(|(what, remedy)| format!("\n  The oracle has not seen {what} ({remedy}).")).collect()
 }
 
 fn store(check: &Check, place: &str, outcome: &Outcome) {

@@ -2,7 +2,7 @@
 //! performs.
 
 use crate::plural::plural;
-use quorate_spec::Kind;
+use quorate_spec::{Demand, Gap, Kind, Need};
 use std::{
     cell::Cell,
     fmt,
@@ -42,6 +42,15 @@ impl Adequacy {
         unhit.map(|(kind, _)| *kind).collect()
     }
 
+    /// That the code performs each kind of action.
+    pub(super) fn demands(&self) -> impl Iterator<Item = Demand> {
+        self.hits.iter().map(|&(kind, count)| {
+            let waiver = self.waived.iter().find(|waiver| waiver.kind == kind);
+            let need = waiver.map_or(Need::Required, |waiver| Need::Waived(waiver.reason));
+            Demand { gap: Gap::Unperformed(kind), count, need }
+        })
+    }
+
     /// The share of steps that are stutters, from 0 to 1.
     pub fn stutter_share(&self) -> f64 {
         if self.steps == 0 { 0.0 } else { self.stutters as f64 / self.steps as f64 }
@@ -62,93 +71,6 @@ impl fmt::Display for Adequacy {
         }
 
         write!(f, ", image {}, {:.0} % stutters", plural(self.image, "state"), 100.0 * self.stutter_share())
-    }
-}
-
-/// The start of the failure for a kind of action that was neither performed nor waived.
-pub(super) const NEVER_PERFORMS: &str = "the code never performs ";
-
-/// The end of that failure after a search.
-pub(super) const HOW_TO_WAIVE: &str =
-    ": if this scope cannot have it, return a `Waiver` from the mapping's `waived`";
-
-/// Its end after random runs, which may just have missed the action.
-pub(super) const HOW_TO_REACH: &str = ": try more cases, seeds or steps, or make timers and requests rare with `.rare` \
-    (in `Sampling`, with `.faults`). Only if this scope cannot have it, return a `Waiver` from the mapping's `waived`";
-
-/// Its end after timed runs.
-pub(super) const HOW_TO_PLAN: &str = ": try more seeds, or add what it needs to the plans. Only if no plan can have it, \
-    return a `Waiver` from the mapping's `waived`";
-
-const PERFORMED: &str = "the code performed: ";
-
-/// Follows the count of a kind of action that the code need not perform.
-const WAIVED: &str = " (waived)";
-
-/// How often random runs have performed each kind of action. A model reports this as a line of its remarks, and a check of
-/// many models adds those lines up.
-#[derive(Default)]
-pub(crate) struct Performed(Vec<PerformedKind>);
-
-struct PerformedKind {
-    name: String,
-    count: u64,
-    /// Whether every model that has this kind waives it.
-    is_waived: bool,
-}
-
-impl Performed {
-    pub(super) fn of(adequacy: &Adequacy) -> Performed {
-        let performed = |&(kind, count): &(Kind, u64)| PerformedKind {
-            name: kind.to_string(),
-            count,
-            is_waived: adequacy.waived.iter().any(|waiver| waiver.kind == kind),
-        };
-        Performed(adequacy.hits.iter().map(performed).collect())
-    }
-
-    /// Adds the counts in `line`. Returns false if the line is about something else.
-    pub(crate) fn add(&mut self, line: &str) -> bool {
-        let Some(entries) = line.strip_prefix(PERFORMED) else { return false };
-
-        for entry in entries.split(", ") {
-            let is_waived = entry.ends_with(WAIVED);
-            let Some((name, count)) = entry.trim_end_matches(WAIVED).rsplit_once(' ') else { continue };
-            let count = count.parse().unwrap_or(0);
-            match self.0.iter_mut().find(|known| known.name == name) {
-                Some(known) => {
-                    known.count += count;
-                    known.is_waived &= is_waived;
-                }
-                None => self.0.push(PerformedKind { name: name.to_owned(), count, is_waived }),
-            }
-        }
-        true
-    }
-
-    /// Whether `failure` misses a kind of action that these runs have performed.
-    pub(crate) fn refutes(&self, failure: &str) -> bool {
-        let missed = failure.strip_prefix(NEVER_PERFORMS).and_then(|rest| rest.strip_suffix(HOW_TO_REACH));
-        self.0.iter().any(|kind| kind.count > 0 && missed == Some(&kind.name))
-    }
-
-    /// Each kind of action, with whether the code must perform it.
-    pub(crate) fn obligations(&self) -> impl Iterator<Item = (&str, bool)> {
-        self.0.iter().map(|kind| (kind.name.as_str(), !kind.is_waived))
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-}
-
-impl fmt::Display for Performed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let entry = |PerformedKind { name, count, is_waived }: &PerformedKind| {
-            format!("{name} {count}{}", if *is_waived { WAIVED } else { "" })
-        };
-        let counts: Vec<String> = self.0.iter().map(entry).collect();
-        write!(f, "{PERFORMED}{}", counts.join(", "))
     }
 }
 

@@ -11,7 +11,9 @@
 use super::{Mapping, Refinement};
 use crate::stated;
 use quorate_spec::temporal::Atoms;
-use quorate_spec::{Claim, Claims, Fairness, OfState, OfStep, Reason, Shape, Spec, Trigger, Violation};
+use quorate_spec::{
+    Bound, Claim, Claims, Fairness, OfState, OfStep, Reason, Shape, Spec, Trigger, Violation,
+};
 use stateright::Model;
 
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
@@ -168,27 +170,28 @@ fn exclusion<R: Mapping>(refinement: &Refinement<R>, id: &str) -> Option<&'stati
     is_restated.then_some("the code's claim with this id replaces it")
 }
 
-/// One line for each property that the refinement does not evaluate, and one for the fairness conditions.
-pub(super) fn gaps<R: Mapping>(refinement: &Refinement<R>) -> Vec<String> {
-    let mut lines = Vec::new();
+/// The properties of the specification or of the concrete model that are not evaluated.
+pub(super) fn unevaluated<R: Mapping>(refinement: &Refinement<R>) -> Vec<Bound> {
+    let mut bounds = Vec::new();
     for claim in refinement.abstract_claims().iter().filter(|claim| is_about_progress(claim)) {
-        if let Some(why) = exclusion(refinement, claim.id()) {
-            lines.push(format!("not evaluated: {} of the specification ({why})", claim.id()));
-        }
+        bounds.extend(
+            exclusion(refinement, claim.id())
+                .and_then(|why| Bound::unevaluated([format!("{} of the specification", claim.id())], why)),
+        );
     }
 
     let mut conditions = refinement.mapping().specification().fairness();
     conditions.retain(|fairness| *fairness != Fairness::none());
-    if !conditions.is_empty() {
-        let conditions = Vec::from_iter(conditions.iter().map(Fairness::to_string)).join(", ");
-        let why = "the code may stop short of these steps, unless a liveness claim needs them";
-        lines.push(format!("not evaluated: the specification's {conditions} ({why})"));
-    }
+    let why = "the code may stop short of these steps, unless a liveness claim needs them";
+    bounds.extend(Bound::unevaluated(
+        conditions.iter().map(|fairness| format!("the specification's {fairness}")),
+        why,
+    ));
 
     // A stateright property is not evaluated either if a claim of the same name replaces it.
-    lines.extend(stated::replaced(refinement.mapping().specification()));
-    lines.extend(stated::replaced(refinement.concrete()));
-    lines
+    bounds.extend(stated::replaced(refinement.mapping().specification()));
+    bounds.extend(stated::replaced(refinement.concrete()));
+    bounds
 }
 
 /// Adds the claims of the specification and of the concrete model to those of the refinement.

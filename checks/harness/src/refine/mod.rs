@@ -50,7 +50,6 @@ mod unanswered;
 mod walk;
 mod world_step;
 
-pub(crate) use adequacy::Performed;
 pub use adequacy::{Adequacy, Waiver};
 pub(crate) use consulted::Consulted;
 pub use describes::{Describes, Exchange, Specification};

@@ -8,7 +8,7 @@
 
 use super::{
     Adequacy, Mapping, Mismatch, Walk,
-    adequacy::{NEVER_PERFORMS, Tally},
+    adequacy::Tally,
     allowed::{Allowed, Counters},
     index_set::IndexSet,
 };
@@ -19,7 +19,7 @@ use crate::{
     stated,
     world::{Memo, mix},
 };
-use quorate_spec::{Claim, Claims, Kind, Shape, Spec};
+use quorate_spec::{Claim, Claims, Gap, Kind, Remarks, Shape, Spec};
 use stateright::Model;
 use std::{
     borrow::Cow,
@@ -198,27 +198,29 @@ impl<R: Mapping> Refinement<R> {
         self.tally.reset();
     }
 
-    /// One sentence for each action of the specification that was neither performed nor waived, or that the mapping names
-    /// without effect. `advice` says what to do about the former.
-    pub(super) fn missed(&self, advice: &str) -> Vec<String> {
+    /// Adds the demand that the code performs each kind of action, and what the refinement leaves out.
+    pub(crate) fn report_coverage(&self, remarks: &mut Remarks) {
+        remarks.bounds.extend(super::lifted::unevaluated(self));
         // A violation ends its run, so the counts are incomplete.
         if self.refuted.load(Relaxed) {
-            return Vec::new();
-        }
-        // This may well be the reason why an action was never performed.
-        let unconsulted = self.consulted.failures();
-        if !unconsulted.is_empty() {
-            return unconsulted;
+            return;
         }
 
         let adequacy = self.adequacy();
+        remarks.demands.extend(adequacy.demands());
+
+        // A model may declare no kinds.
         let model = self.mapping.specification();
         let has_actions =
             || model.init_states().iter().any(|state| !crate::steps::offers(model, state).is_empty());
-        if adequacy.hits.is_empty() && adequacy.stutters == adequacy.steps && has_actions() {
-            return vec![format!("{NEVER_PERFORMS}any action")];
+        if adequacy.hits.is_empty() && has_actions() {
+            remarks.demand(Gap::Unperformed(Kind("any action")), adequacy.steps - adequacy.stutters);
         }
-        adequacy.missed().into_iter().map(|kind| format!("{NEVER_PERFORMS}{kind}{advice}")).collect()
+    }
+
+    /// The parts of the mapping that have had no effect, as far as all the steps of a check show that.
+    pub(crate) fn unconsulted(&self) -> Vec<String> {
+        if self.refuted.load(Relaxed) { Vec::new() } else { self.consulted.failures() }
     }
 
     /// The coverage of the specification's actions in the most recent search or random runs.

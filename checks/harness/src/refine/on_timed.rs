@@ -1,12 +1,12 @@
 //! Refinement along timed runs.
 
-use super::adequacy::HOW_TO_PLAN;
 use super::following::shadow_of;
 use super::world_step::witness_ticks;
 use super::{Describes, Followed, Mapping, OnWorld, Refinement, Refines, Walk};
 use crate::trace::REFINES;
 use crate::world::timed::Timed;
 use crate::world::{Checkable, Ghost, Scope, World};
+use quorate_spec::Remarks;
 
 impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
     /// Also checks each step and each tick against the specification of `mapping`.
@@ -17,7 +17,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
         self.wrapped(
             |scope| scope.refining(mapping),
             Refinement::concrete,
-            |refinement| refinement.missed(HOW_TO_PLAN),
+            coverage,
             |refinement, before, readings, after| {
                 let OnWorld(mapping) = refinement.mapping();
                 check_tick(refinement, before, after, |walk| {
@@ -32,7 +32,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
         self.wrapped(
             |scope| scope.following(model),
             Refinement::concrete,
-            |refinement| refinement.missed(HOW_TO_PLAN),
+            coverage,
             |refinement, before, readings, after| {
                 let actions = &refinement.mapping().actions;
                 check_tick(refinement, before, after, |walk| {
@@ -41,6 +41,12 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
             },
         )
     }
+}
+
+fn coverage<R: Mapping>(refinement: &Refinement<R>) -> Remarks {
+    let mut remarks = Remarks { failures: refinement.unconsulted(), ..Remarks::default() };
+    refinement.report_coverage(&mut remarks);
+    remarks
 }
 
 fn check_tick<M: Checkable, G: Ghost<M>, R: Mapping<Concrete = Scope<M, G>>>(

@@ -3,12 +3,11 @@
 //!
 //! The *concrete* model is the code. The *abstraction*, or *image*, of its state is the specification's state that it maps
 //! to. A step is a *mismatch* if the specification *refuses* an action that it performs, or ends in a state that *differs*.
-//! *Adequacy* is how often each action was performed; *gaps* are the properties that are not evaluated. A *lane* is an
+//! *Adequacy* is how often each action was performed. A *lane* is an
 //! actor's line in a diagram.
 
-use super::adequacy::{HOW_TO_REACH, HOW_TO_WAIVE};
 use super::model::Refinement;
-use super::{Mapping, Mismatch, Performed, explain::disabling_changes, lifted};
+use super::{Mapping, Mismatch, explain::disabling_changes, lifted};
 use crate::guard::quietly;
 use crate::source;
 use crate::trace::{REFINES, from_debug};
@@ -126,13 +125,6 @@ fn with_kind(kind: Kind, sentence: &str, known: &str) -> String {
     }
 }
 
-impl<R: Mapping> Refinement<R> {
-    /// One line for each property of the specification or of the concrete model that is not evaluated.
-    pub(crate) fn gaps(&self) -> Vec<String> {
-        lifted::gaps(self)
-    }
-}
-
 impl<R: Mapping> Spec for Refinement<R> {
     fn hooks(&self) -> &dyn Hooks<Self::State, Self::Action> {
         self
@@ -178,17 +170,15 @@ impl<R: Mapping> Spec for Refinement<R> {
     /// will restart, so it is not judged yet.
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.concrete.after_search(complete);
-        remarks.lines.push(format!("adequacy: {}", self.adequacy()));
-        remarks.lines.extend(self.gaps());
+        remarks.statistics.push(format!("adequacy: {}", self.adequacy()));
         if remarks.again {
             return remarks;
         }
 
-        // Report unperformed actions only after a complete search: a longer search might still perform them.
+        self.report_coverage(&mut remarks);
         if complete {
-            remarks.failures.extend(self.missed(HOW_TO_WAIVE));
+            remarks.failures.extend(self.unconsulted());
         }
-
         // Free the cache: replaying this search's traces needs only a small part of it.
         Hooks::forget(self);
         remarks
@@ -199,14 +189,10 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.before_runs();
     }
 
-    /// Adds how often the random runs performed each action of the specification, and a failure for
-    /// each one that was neither performed nor waived.
     fn after_runs(&self) -> Remarks {
         let mut remarks = self.concrete.after_runs();
-        remarks.lines.push(Performed::of(&self.adequacy()).to_string());
-        remarks.lines.extend(self.gaps());
-        remarks.failures.extend(self.missed(HOW_TO_REACH));
-
+        self.report_coverage(&mut remarks);
+        remarks.failures.extend(self.unconsulted());
         Hooks::forget(self);
         remarks
     }

@@ -1,7 +1,8 @@
 //! The one way in which summaries count properties. `tally` in the explorer's `overview.ts` follows the same rules.
 
-use super::check::{Check, Outcome};
-use super::result::{Conclusion, Judgement};
+use crate::check::Check;
+use crate::judge::Outcome;
+use crate::judge::{Conclusion, Judgement};
 use crate::plural::plural;
 use std::collections::BTreeSet;
 
@@ -28,7 +29,7 @@ impl Counts {
         for result in &outcome.results {
             let id = &result.property;
             let (set, name) = match (&result.conclusion, &check.identity.defect) {
-                _ if matches!(result.judgement, Judgement::Cut(_)) => (&mut self.undecided, id),
+                _ if matches!(result.judgement, Judgement::Undecided(_)) => (&mut self.undecided, id),
                 _ if result.judgement != Judgement::Met => (&mut self.failed, id),
                 // The harness's own tests, such as `coverage`, are not properties of the protocol.
                 _ if check.selectable().all(|property| property.id != *id) => continue,

@@ -3,11 +3,12 @@
 //! Each check has one JSON file in a folder beside the traces. The file also describes the check, so a program can
 //! show the results of checks that it does not contain.
 
-use super::check::{Check, Outcome};
-use super::identity::Identity;
-use super::result::{Conclusion, Judgement, PropertyResult};
+use crate::check::Check;
 use crate::escape::file_name;
 use crate::guard::quietly;
+use crate::judge::Identity;
+use crate::judge::Outcome;
+use crate::judge::{Conclusion, Judgement, PropertyResult};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::path::{Path, PathBuf};
@@ -181,9 +182,8 @@ impl LastRun {
 
     /// Adds the results of a run of `check`.
     pub(crate) fn add(&mut self, check: &Check, outcome: &Outcome) {
-        let reductions =
-            outcome.lines.iter().map(String::as_str).filter(|line| line.starts_with("reduced: "));
-        self.caveats = outcome.caveats().chain(reductions).map(str::to_owned).collect();
+        self.caveats = outcome.caveats();
+        self.caveats.extend(outcome.reductions.iter().map(|reduction| format!("reduced: {reduction}")));
 
         for result in &outcome.results {
             if matches!(result.conclusion, Conclusion::Sampled { .. }) && result.judgement == Judgement::Met {
@@ -221,10 +221,7 @@ impl LastRun {
 
 impl StoredResult {
     fn of(result: &PropertyResult) -> StoredResult {
-        let unmet = match &result.judgement {
-            Judgement::Met => None,
-            Judgement::Unmet(reason) | Judgement::Cut(reason) => Some(reason.clone()),
-        };
+        let unmet = result.judgement.reason().map(str::to_owned);
         let runs = match result.conclusion {
             Conclusion::Sampled { seeds, .. } => Some(seeds),
             _ => None,

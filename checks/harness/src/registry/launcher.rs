@@ -1,7 +1,9 @@
 //! The hook through which a registry gets `--processes`, `--hosts` and the command `worker`.
 
-use super::{Check, Context, Outcome, Registry};
+use super::Registry;
+use crate::check::{Check, Context};
 use crate::distributed::{Peers, offer_peers, take_peers};
+use crate::judge::Outcome;
 use clap::{Args, value_parser};
 use std::path::PathBuf;
 use std::rc::Rc;

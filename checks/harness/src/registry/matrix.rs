@@ -1,7 +1,7 @@
 //! The matrix of evidence, which has a cell for each protocol and each stage of checking.
 
 use super::Registry;
-use super::identity::Identity;
+use crate::judge::Identity;
 use serde::Serialize;
 
 /// One kind of evidence for one protocol.

@@ -1,135 +1,51 @@
-//! The registry of checks: protocols, their models, and the expected results.
+//! The list of a program's checks, with what introduces them and sums them up.
 //!
 //! ```
 //! use quorate::prelude::*;
-//! use quorate::registry::Context;
 //!
 #![doc = include_str!("../../snippets/count.rs")]
 //!
 //! let mut registry = Registry::new("my-checks", "Models of counters.");
 //! let search = Search::new("counting", "count", Count, Form::serde());
 //! registry.add(search.scope("eight", "one counter, modulo 8").violated("small", 7));
-//! let context = Context { traces: None, ..Context::default() };
-//! let found = registry.checks()[0].run(&context, "counting-count");
-//! assert_eq!(found.results[0].trace_steps, Some(7));
+//! assert_eq!(registry.checks()[0].identity().scope, "eight");
 //! ```
 //!
-//! [`crate::cli::main`] turns a registry into a command line.
-//!
-//! `Registry::add` and `test::check` accept a `Search`, `Sampling`, `TimedRuns`, `LockstepTest`, `ProptestCheck`,
-//! `Inductive` or `Demonstration`. These are their most common options:
-//!
-//! | method | meaning |
-//! |---|---|
-//! | `.scope(name, text)` | Names the scope. Two checks of the same type on the same code need different scope names. |
-//! | `.in_tier(Tier::Full)` | Sets the tier. The default is quick. `test::main` runs the tiers up to `QUORATE_TIER`. |
-//! | `.planted(id)` | Declares a planted defect, which the check must find. |
-//! | `.planted_at(file, text)` | Links the traces to that defect: to the last line of `file` that contains `text`. |
-//! | `.violated(id, steps)` | Expects a search to violate this claim in `steps` steps, or in any number with `None`. Name every claim that the defect violates. |
-//! | `.only(&[id])` | Makes a search report only these claims and those with an expectation, for example because the defect keeps the others from being triggered. |
-//! | `.waive(kind, reason)` | Lets a search pass although it never takes this kind of action. |
-//! | `.may_be_cut(reason)` | Lets a search pass if its claims hold in the states before a limit. |
-//! | `.uncompared(&[field])` | Tells `--audit` that `Hash` and `Eq` omit these fields on purpose. |
+//! [`cli::main`](crate::cli::main) turns a registry into a command line, and [`test::main`](crate::test::main) into
+//! tests. [The module `check`](crate::check) has the kinds of check and their options.
 //!
 //! # Files
 //!
 //! | file | contents |
 //! |---|---|
-//! | `check.rs`, `identity.rs`, `naming.rs` | a check of any kind, its identity, and the setters that all builders share |
-//! | `search.rs`, `running.rs` | exhaustive search: its builder, and the code that runs it |
-//! | `omitted.rs` | the part of an audit that finds fields that both `Hash` and `Eq` omit |
-//! | `sampling.rs`, `proptest_check.rs` | checks by seeded random runs, and by proptest |
-//! | `obligations.rs` | the claims and actions that those two require, and those that they excuse |
-//! | `induction.rs`, `lockstep_test.rs`, `demonstration.rs` | inductive invariants, lockstep tests, and example runs |
-//! | `timed_runs.rs` | checks by timed runs |
 //! | `stored_names.rs` | the earlier names of models and scopes in stored traces |
 //! | `launcher.rs` | the hook for checks on several processes |
-//! | `context.rs` | the settings that all checks of one run share |
-//! | `result.rs` | the result of one property in one check, and whether it was expected |
-//! | `untraced.rs` | the list of failures that have no trace |
-//! | `last_run.rs`, `summary.rs` | the stored results and the descriptions that the explorer's overview shows |
-//! | `evidence.rs`, `counts.rs` | how summaries group checks by protocol, and count their properties |
+//! | `last_run.rs`, `other_programs.rs`, `summary.rs` | the stored results and the descriptions that the explorer's overview shows |
+//! | `grouping.rs`, `counts.rs` | how summaries group checks by protocol, and count their properties |
 //! | `matrix.rs`, `measurement.rs` | the matrix of evidence, and the figures that benchmarks store for it |
 //! | `recorded.rs` | recorded results of source mutants |
-//!
-//! A registered model is used in two ways. A search needs the model's concrete types for speed. The code that
-//! replays, shortens, draws and exports runs does not, so it is compiled once for all models. A *live* model is
-//! a type-erased model that this code can execute:
-//!
-//! | file | contents |
-//! |---|---|
-//! | `live_model.rs` | `LiveModel`: the operations on a registered model of any type |
-//! | `any_live.rs`, `shorten.rs`, `nearest.rs` | `AnyLive`: the only implementation of `LiveModel` |
-//! | `untyped.rs` | `Untyped`: the type-erased model on which `AnyLive` is built |
-//! | `live.rs` | `Live<M>`: an `AnyLive` together with the typed model, for custom checks |
-//! | `lent.rs` | `Lent`: an `AnyLive` for the model of a test |
-//! | `small_search.rs`, `risk.rs` | searches and random runs from one state, for the explorer |
-//! | `falsify.rs` | random runs that find out which claims a defect breaks |
 
-mod after_cut;
-mod any_live;
-mod check;
-mod context;
 mod counts;
-mod demonstration;
-mod evidence;
-mod falsify;
-mod identity;
-mod induction;
+mod grouping;
 mod last_run;
 pub(crate) mod launcher;
-mod lent;
-mod live;
-mod live_model;
-mod lockstep_test;
 mod matrix;
 mod measurement;
-mod naming;
-mod nearest;
-mod obligations;
-mod omitted;
 mod other_programs;
-mod proptest_check;
 mod recorded;
-mod result;
-mod risk;
-mod running;
-mod sampling;
-mod search;
-mod searched;
-mod shorten;
-mod small_search;
 mod stored_names;
 mod summary;
-mod timed_runs;
-mod untraced;
-mod untyped;
 
-pub(crate) use after_cut::{AfterCut, Beginning};
-pub use check::{Check, Outcome, Property};
-pub use context::{Context, TRACES};
+pub use crate::check::TimedRuns;
 pub(crate) use counts::Counts;
-pub use demonstration::{Demonstration, SelectedRun, find};
-pub use identity::Identity;
-pub use induction::{FromAnywhere, Inductive};
 pub(crate) use last_run::LastRun;
-pub(crate) use lent::{Lent, TEST};
-pub use live::Live;
-pub use live_model::{ClaimInfo, LiveModel, Walk};
-pub use lockstep_test::LockstepTest;
 pub(crate) use measurement::Measurement;
-pub use proptest_check::ProptestCheck;
 pub use recorded::Recorded;
-pub use result::{Conclusion, Expect, Judgement, PropertyResult};
-pub use sampling::Sampling;
-pub use search::{Remarks, Search};
-pub use small_search::{Edge, Found, Goal, Graph, Node};
 pub use summary::Summary;
-pub use timed_runs::TimedRuns;
-pub use untraced::Untraced;
-pub(crate) use untyped::{Action, State, Untyped};
 
+use crate::check::{Check, LiveModel};
 use crate::escape::file_name;
+use crate::judge::Identity;
 use crate::trace::{CheckInfo, digest};
 use crate::validate::Validator;
 use std::sync::Arc;
@@ -265,7 +181,7 @@ impl Registry {
         &self.summaries
     }
 
-    /// Adds a check: a [`Search`], [`Sampling`], [`ProptestCheck`], [`LockstepTest`], [`Inductive`] or [`Demonstration`].
+    /// Adds a check of [any kind](crate::check).
     ///
     /// # Panics
     /// If a check with the same protocol, kind, model and scope exists; if the check does not name its protocol and

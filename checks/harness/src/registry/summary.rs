@@ -1,6 +1,6 @@
 //! [`Summary`]: how the explorer's overview introduces a model, or a part of the production code.
 
-use super::identity::Identity;
+use crate::judge::Identity;
 use serde::Serialize;
 
 /// The role of some code in the product.

@@ -1,109 +1,119 @@
 //! Chooses the next step of a random run.
 
-use super::Random;
-use crate::steps::{self, Attempt, Same};
-use quorate_spec::{Claim, Spec, Truth};
+use super::{Random, Steering};
+use crate::engine::fingerprint;
+use crate::judge::Judge;
+use crate::steps;
+use quorate_spec::Spec;
 use stateright::Model;
+use std::hash::Hash;
 
-/// A function that proposes a random action. Use one if a uniform choice among all enabled actions would be
-/// slow or unproductive. The proposed action must be enabled. The function is called again if it returns `None`
-/// or the model ignores the action.
-pub type Pick<M> = fn(&M, &<M as Model>::State, &mut Random) -> Option<<M as Model>::Action>;
+/// Names a random action, which must be enabled.
+pub(crate) type Pick<M> =
+    dyn Fn(&M, &<M as Model>::State, &mut Random) -> Option<<M as Model>::Action> + Send + Sync;
 
-/// After this many failed proposals, the step is chosen among all enabled actions instead.
+/// An action, and the state after it.
+type Step<M> = (<M as Model>::Action, <M as Model>::State);
+
+/// After this many failed picks, the step is chosen among all enabled actions instead.
 const TRIES: usize = 200;
 
 /// On average, one step in this many takes an action of a rare kind, such as a fault, if one is enabled.
-pub const ONE_IN: usize = 8;
+const ONE_IN: usize = 8;
 
 /// The same for the kinds that a run has drawn as rare. An election among five nodes then usually ends before the next
 /// timeout.
 const DRAWN_ONE_IN: usize = 16;
 
-/// The next step of a run.
-pub(crate) enum Next<M: Model> {
-    /// The action to take, and the state after it.
-    Step(M::Action, M::State),
-    /// The state has no successor.
-    End,
-    /// Every successor is outside the boundary.
-    Cornered,
-}
-
 /// Chooses the steps of a run.
-pub(crate) struct Chooser<M: Model> {
+pub(crate) struct Chooser<'a, M: Model> {
+    pub(crate) model: &'a M,
     pub(crate) random: Random,
-    pub(crate) is_same: Same<M::State>,
-    pub(crate) propose: Option<Pick<M>>,
-    /// The kinds of action that are chosen only rarely.
-    pub(crate) rare: &'static [&'static str],
+    pub(crate) pick: Option<&'a Pick<M>>,
+    pub(crate) steering: Option<&'a Steering<M>>,
+    /// The kinds of action that are chosen only rarely. Each is as likely as the others.
+    pub(crate) rare: Vec<&'static str>,
     /// The further kinds that are rare in this run. Unlike those in `rare`, they come next once nothing else is enabled, so
     /// that a quiet system gets new work and keeps its budget of faults.
     pub(crate) drawn: Vec<&'static str>,
-    /// The claims, each with the number of skipped stuttering steps on which it was triggered and held.
-    pub(crate) claims: Vec<(Claim<M>, u64)>,
 }
 
-impl<M: Spec> Chooser<M>
-where
-    M::Action: Clone,
-{
-    pub(crate) fn next(&mut self, model: &M, state: &M::State) -> Next<M> {
-        match self.proposed_step(model, state) {
-            Some((action, next)) => Next::Step(action, next),
-            None => self.pick(model, state, steps::offers(model, state)),
+impl<M: Spec<State: Hash, Action: Clone>> Chooser<'_, M> {
+    /// A random step, if there is one. `judge` sees the stutters that are skipped.
+    pub(super) fn next(&mut self, state: &M::State, judge: &mut Judge<'_, M>) -> Option<Step<M>> {
+        if let Some(pick) = self.pick {
+            for _ in 0..TRIES {
+                let action =
+                    pick(self.model, state, &mut self.random).filter(|it| self.is_allowed(state, it));
+                if let Some(step) = action.and_then(|action| self.attempt(state, action, judge)) {
+                    return Some(step);
+                }
+            }
         }
+
+        let actions = match self.steering {
+            Some(steering) => {
+                (steering.propose)(self.model, state, &mut Random::new(fingerprint(state) as u64))
+            }
+            None => steps::offers(self.model, state),
+        };
+        self.among(state, actions, judge)
     }
 
-    /// Calls the `Pick` function until it proposes a valid step. Returns `None` if there is no such function,
-    /// or too many proposals fail.
-    fn proposed_step(&mut self, model: &M, state: &M::State) -> Option<(M::Action, M::State)> {
-        let propose = self.propose?;
-        (0..TRIES).find_map(|_| {
-            let action = propose(model, state, &mut self.random)?;
-            let next = steps::take(model, state, action.clone())?;
-            (!self.is_useless(model, state, (&action, &next))).then_some((action, next))
-        })
+    /// The step at this fraction of all steps from `state`, in units of 2⁻¹⁶.
+    pub(super) fn nth(&self, state: &M::State, fraction: u16) -> Option<Step<M>> {
+        let mut possible = Vec::new();
+        for action in steps::offers(self.model, state) {
+            if let Some(next) = steps::take(self.model, state, action.clone()) {
+                possible.push((action, next));
+            }
+        }
+        let index = (usize::from(fraction) * possible.len()) >> 16;
+        possible.into_iter().nth(index)
     }
 
-    /// Picks a step at random. Skips actions that the model ignores, that leave the boundary, or that only
-    /// stutter.
-    fn pick(&mut self, model: &M, state: &M::State, mut actions: Vec<M::Action>) -> Next<M> {
+    fn among(
+        &mut self,
+        state: &M::State,
+        mut actions: Vec<M::Action>,
+        judge: &mut Judge<'_, M>,
+    ) -> Option<Step<M>> {
+        let model = self.model;
         let mut preferred = self.preferred(model, &mut actions);
         // If the rare kind that is due is not enabled, the drawn kinds must not become as likely as all others.
         if preferred.is_empty() && !self.drawn.is_empty() {
             preferred.extend(actions.extract_if(.., |action| !self.rare.contains(&model.kind(action).0)));
         }
         let mut postponed = self.postponed(model, &mut preferred);
-        let mut nothing = Next::End;
+
         loop {
             let pools = [&mut preferred, &mut postponed, &mut actions];
-            let Some(pool) = pools.into_iter().find(|pool| !pool.is_empty()) else { return nothing };
+            let pool = pools.into_iter().find(|pool| !pool.is_empty())?;
             let action = pool.swap_remove(self.random.below(pool.len()));
-            match steps::attempt(model, state, action.clone()) {
-                Attempt::To(next) if self.is_useless(model, state, (&action, &next)) => {}
-                Attempt::To(next) => return Next::Step(action, next),
-                Attempt::Outside(_) => nothing = Next::Cornered,
-                Attempt::Ignored => {}
+            // No shortened run could take such a step.
+            assert!(
+                self.is_allowed(state, &action),
+                "the steering proposes a {} that it does not allow",
+                model.kind(&action)
+            );
+
+            if let Some(step) = self.attempt(state, action, judge) {
+                return Some(step);
             }
         }
     }
 
-    /// Whether a step is a stutter that violates no step claim. Such a step is skipped, so that it does not
-    /// count towards the run's step limit.
-    fn is_useless(&mut self, model: &M, state: &M::State, (action, next): (&M::Action, &M::State)) -> bool {
-        if !model.is_stutter(state, next) {
-            return false;
-        }
-        let mut is_broken = false;
-        for (claim, triggers) in &mut self.claims {
-            match claim.over_step(model, state, action, next) {
-                Truth::Silent => {}
-                Truth::Holds => *triggers += 1,
-                Truth::Broken => is_broken = true,
-            }
-        }
-        !is_broken
+    fn is_allowed(&self, state: &M::State, action: &M::Action) -> bool {
+        let allows = self.steering.and_then(|steering| steering.allows.as_ref());
+        allows.is_none_or(|allows| allows(self.model, state, action))
+    }
+
+    /// Skips an action that the model ignores, or that leaves the boundary. Also skips a stutter that violates no step
+    /// claim, so that it does not count towards the run's step limit.
+    fn attempt(&self, state: &M::State, action: M::Action, judge: &mut Judge<'_, M>) -> Option<Step<M>> {
+        let next = steps::take(self.model, state, action.clone())?;
+        let is_useless = self.model.is_stutter(state, &next) && judge.stutter(state, &action, &next).is_ok();
+        (!is_useless).then_some((action, next))
     }
 
     /// Removes the actions to try first from `actions`, and returns them. Occasionally these are the actions of

@@ -9,8 +9,8 @@
 //! | a third | timers and requests, and syncs in half of these | defects that need a leader, or a service that is ready |
 //! | a third | a random subset of the kinds | defects that need a slow disk or a slow network |
 
+use super::FAULTS;
 use super::Random;
-use crate::faults::FAULTS;
 use quorate_spec::Kind;
 
 /// The kinds of step that begin new work in a world, and have budgets.

@@ -14,15 +14,28 @@
 //! ```
 
 mod chooser;
+mod faults;
 mod mix;
-mod sample;
-mod spread;
+mod random;
 pub mod steer;
+mod steering;
+mod walk;
 
-pub use crate::random::Random;
-pub(crate) use chooser::{Chooser, Next};
-pub use chooser::{ONE_IN, Pick};
+pub(crate) use chooser::{Chooser, Pick};
+pub(crate) use faults::{FAULTS, faults_among};
 pub(crate) use mix::rare_kinds;
-pub(crate) use sample::{Panicked, Sample, Sampled, Steering};
-pub use sample::{Plan, Tally};
-pub(crate) use spread::{Spread, runs_on};
+pub use random::Random;
+pub(crate) use steering::Allows;
+pub use steering::Steering;
+pub(crate) use walk::{Choices, walk};
+
+use std::ops::Range;
+
+/// The seeds and the length of random runs.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Plan {
+    /// One run for each seed.
+    pub seeds: Range<u64>,
+    /// The maximum number of steps in a run. A run ends sooner if no step is enabled.
+    pub steps: usize,
+}

@@ -1,7 +1,7 @@
-//! Building blocks for a [`Pick`](super::Pick) that steers random runs of a world. Each function proposes one
+//! Building blocks for a [`pick`](crate::check::Sampling::pick) that steers random runs of a world. Each function proposes one
 //! random event of a kind, or `None` if no such event is enabled.
 //!
-//! A protocol's `Pick` adds its client requests, and chooses how often each kind is proposed.
+//! A protocol's `pick` adds its client requests, and chooses how often each kind is proposed.
 //!
 //! ```
 //! use quorate::prelude::*;

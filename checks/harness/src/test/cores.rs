@@ -1,8 +1,9 @@
 //! The threads of the checks in a test program: each test's own, unless `QUORATE_THREADS` asks for more.
 
-use crate::caveats;
-use crate::registry::{Context, Judgement, Outcome};
-use crate::threads::ThreadBudget;
+use crate::check::Context;
+use crate::engine::ThreadBudget;
+use crate::judge::{Conclusion, Outcome};
+use crate::verdict::Limit;
 use std::env;
 use std::num::NonZero;
 use std::sync::{Arc, Once, OnceLock};
@@ -33,21 +34,17 @@ pub(super) fn run_check(context: &Context, run: &dyn Fn(&Context) -> Outcome) ->
     let mut outcome = with_threads(|threads, crew| run(&Context { threads, crew, ..context.clone() }));
 
     let searched = || outcome.results.iter().filter(|result| result.unique_states > 0);
-    let limit = searched().find_map(|result| match &result.judgement {
-        Judgement::Cut(limit) => Some(limit),
-        Judgement::Met | Judgement::Unmet(_) => None,
+    let limit = searched().find_map(|result| match &result.conclusion {
+        Conclusion::Bounded { limit, .. } if !outcome.is_pass() => Some(limit),
+        _ => None,
     });
     match limit {
         None => mention_if_long(searched().map(|result| result.wall_seconds).fold(0.0, f64::max)),
-        Some(limit) if can_lift(limit) => outcome.lines.extend(advice().map(str::to_owned)),
+        // More threads can lift only a limit on time.
+        Some(Limit::Seconds(_)) => outcome.advice.extend(advice().map(str::to_owned)),
         Some(_) => {}
     }
     outcome
-}
-
-/// Whether more threads may finish a search that this limit has cut. That holds only for a limit on time.
-pub(super) fn can_lift(limit: &str) -> bool {
-    limit.ends_with(" second") || limit.ends_with(" seconds")
 }
 
 /// The line that mentions the variable, unless the user has set it.
@@ -60,7 +57,7 @@ pub(super) fn mention_if_long(seconds: f64) {
     static MENTIONED: Once = Once::new();
 
     if let Some(advice) = advice().filter(|_| seconds >= LONG_SECONDS) {
-        MENTIONED.call_once(|| caveats::show_now(advice));
+        MENTIONED.call_once(|| crate::judge::show_now(advice));
     }
 }
 

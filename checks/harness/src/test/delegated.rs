@@ -1,8 +1,10 @@
 //! What checks leave to other checks and to higher tiers. See [`Registry::fold_delegated`].
 
+use crate::check::Check;
+use crate::judge::Identity;
 use crate::plural::plural;
-use crate::registry::{Check, Identity, Registry};
-use crate::stated::REPLACED;
+use crate::registry::Registry;
+use quorate_spec::Bound;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) struct Delegated<'a> {
@@ -16,30 +18,27 @@ impl<'a> Delegated<'a> {
         Delegated { registry, names: BTreeMap::new() }
     }
 
-    /// Adds a caveat of `check`. Returns false, and adds nothing, unless the caveat delegates something.
-    pub(super) fn add(&mut self, check: &Identity, caveat: &'a str) -> bool {
-        if let Some((name, why)) = caveat.split_once(" need not be triggered: ") {
-            self.names.entry(why).or_default().insert(name);
-            return true;
-        }
-
-        let unevaluated = caveat.strip_prefix("not evaluated: ").and_then(|rest| rest.strip_suffix(')'));
-        let Some((what, why)) = unevaluated.and_then(|rest| rest.split_once(" (")) else { return false };
-        let (ids, why) = match what {
-            REPLACED => (why, "a claim replaces the stateright property of the same name"),
-            _ => (what.strip_suffix(" of the specification").unwrap_or(what), why),
-        };
-
+    /// Adds a bound of `check`. Returns false, and adds nothing, unless the bound delegates something.
+    pub(super) fn add(&mut self, check: &Identity, bound: &'a Bound) -> bool {
         // A property that no other check has must stay in sight.
-        let is_elsewhere = |id: &str| {
+        let is_elsewhere = |id: &String| {
             let mut others = self.registry.checks().iter().filter(|other| other.identity() != check);
             others.any(|other| other.identity().defect.is_none() && sentence(other, id).is_some())
         };
-        let is_delegated = what == REPLACED || ids.split(", ").all(is_elsewhere);
-        if is_delegated {
-            self.names.entry(why).or_default().extend(ids.split(", "));
-        }
-        is_delegated
+        let (names, why) = match bound {
+            Bound::Waived { names, reason } => {
+                (Vec::from_iter(names.iter().map(String::as_str)), reason.as_str())
+            }
+            Bound::Unevaluated { what, why } if what.iter().all(is_elsewhere) => {
+                (what.iter().map(String::as_str).collect(), why.as_str())
+            }
+            Bound::Replaced(names) => {
+                (names.clone(), "a claim replaces the stateright property of the same name")
+            }
+            _ => return false,
+        };
+        self.names.entry(why).or_default().extend(names);
+        true
     }
 
     /// The line that counts all this and the `larger` checks, if there is anything to count.
@@ -49,7 +48,7 @@ impl<'a> Delegated<'a> {
 
         let mut parts = Vec::new();
         if !names.is_empty() {
-            parts.push(format!("{} to other checks", plural(names.len(), "claim")));
+            parts.push(format!("{} and kinds of step to other checks", plural(names.len(), "claim")));
         }
         if !larger.is_empty() {
             parts.push(format!("{} to higher tiers", plural(larger.len(), "check")));

@@ -3,8 +3,9 @@
 //! If the default port is taken, the program prints another one.
 
 use super::{Written, folder, profile_folder};
+use crate::check::Check;
 use crate::explorer::{Server, Start};
-use crate::registry::{Check, Registry};
+use crate::registry::Registry;
 use crate::trace::{Origin, Trace};
 use std::borrow::Cow;
 use std::cell::Cell;

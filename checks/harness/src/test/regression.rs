@@ -1,14 +1,15 @@
 //! Regression tests that replay a run on a model that they build.
 
 use super::{LIMITS, Written, about, folder, save, short_name, steps_of, test_name};
-use crate::after_cut::search_after_cut;
 use crate::atomic_writes::SYNC;
+use crate::check::search::search_after_cut;
 use crate::engine::{Ended, Options, Stop, search};
 use crate::escape::{file_name, printable};
+use crate::judge::{ClaimKind, Judgement};
 use crate::steps;
 use crate::trace::{CheckInfo, Form, NO_PANIC, Named, Recorder, offered};
 use crate::verdict::{Run, Verdict};
-use quorate_spec::{Shape, Spec};
+use quorate_spec::Spec;
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -45,10 +46,10 @@ where
 
 /// Whether `property` must hold in every state or over every step.
 fn is_invariant<M: Spec>(model: &M, property: &str) -> bool {
-    crate::stated::claims(model).as_slice().iter().any(|claim| {
-        let is_always = matches!(claim.shape(), Shape::Always(_) | Shape::AlwaysStep(_));
-        claim.id() == property && is_always && claim.liveness().is_none()
-    })
+    crate::stated::claims(model)
+        .as_slice()
+        .iter()
+        .any(|claim| claim.id() == property && ClaimKind::of(claim) == ClaimKind::Invariant)
 }
 
 /// Panics unless a search shows that `property` holds.
@@ -75,9 +76,14 @@ where
     if let Ended::Panicked { message, .. } = &report.ended {
         panic!("the search for {property} meets a panic: {}", printable(message));
     }
+    let outcome = report.outcome();
+    let holds = outcome
+        .results
+        .iter()
+        .any(|result| result.property == property && result.judgement == Judgement::Met);
     match report.finding(property).map(|finding| &finding.verdict) {
         Some(Verdict::Violated(run)) => fail(&Recorder::new(model, form), property, run),
-        Some(verdict) if verdict.is_green() => {}
+        Some(_) if holds => {}
         None if property == NO_PANIC && report.ended.is_complete() => {}
         None if property != NO_PANIC => panic!("the model has no property {property}"),
         _ => panic!(

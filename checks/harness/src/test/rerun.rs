@@ -3,9 +3,10 @@
 use super::explore::{CHECKS, Turn};
 use super::steps_of;
 use crate::atomic_writes::{AtomicWrites, SYNC};
+use crate::check::Check;
+use crate::check::seed::Pinned;
 use crate::escape::printable;
-use crate::registry::{Check, Expect, Outcome, PropertyResult};
-use crate::seed::Pinned;
+use crate::judge::{ClaimKind, Expect, Outcome, PropertyResult};
 use crate::trace::{NO_PANIC, Trace};
 use std::cell::RefCell;
 use std::panic::{catch_unwind, resume_unwind};
@@ -46,7 +47,7 @@ pub fn replay_in<T>(test: fn() -> T, earlier: usize, property: &str, steps: &[&s
     rerun_in(test, earlier, property, Source::Steps(tokens));
 }
 
-/// Like [`replay_in`], for a check that [draws its models](crate::registry::ProptestCheck::drawn). A trace cannot rebuild
+/// Like [`replay_in`], for a check that [draws its models](crate::check::ProptestCheck::drawn). A trace cannot rebuild
 /// such a model, so the check runs with the `seed` that has drawn it. The same serves a panic in a random run.
 ///
 /// # Panics
@@ -93,7 +94,7 @@ impl Rerun {
         let claim = live.claims().into_iter().find(|claim| claim.id == *property);
         let claim = claim.unwrap_or_else(|| panic!("the model has no property {property}"));
         // A liveness claim has no value in a single state.
-        if claim.is_liveness() {
+        if claim.class == ClaimKind::Liveness {
             return;
         }
 
@@ -110,7 +111,7 @@ impl Rerun {
             eprintln!("the run may have been recorded with atomic writes, so the check runs");
         } else if walk.followed < tokens.len() {
             eprintln!("step {} of the run is no longer enabled, so the check runs", walk.followed);
-        } else if claim.kind.starts_with("always") {
+        } else if claim.class == ClaimKind::Invariant {
             end(None);
         }
     }
@@ -141,7 +142,7 @@ impl Rerun {
             if !matches!(result.expect, Expect::Violated { .. }) {
                 outcome.results.push(result);
             } else if result.property == self.property {
-                outcome.results.push(PropertyResult { expect: Expect::Holds, ..result }.judge(false));
+                outcome.results.push(PropertyResult { expect: Expect::Holds, ..result }.judge());
             }
         }
         outcome

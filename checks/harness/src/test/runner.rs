@@ -1,9 +1,12 @@
 //! Runs each check of a registry as a test.
 
+use super::report::{failure, glance};
 use super::summary::Summary;
-use super::{context, cores, explore, failure, folder, tier};
+use super::{context, cores, explore, folder, tier};
+use crate::check::{Check, Context};
 use crate::guard::{hush, note_place};
-use crate::registry::{Check, Conclusion, Context, Identity, Judgement, Outcome, Registry};
+use crate::judge::{Conclusion, Identity, Judgement, Outcome};
+use crate::registry::Registry;
 use crate::trace::Origin;
 use libtest_mimic::{Arguments, Failed, Trial};
 use std::path::Path;
@@ -33,7 +36,7 @@ const DETAILED: usize = 3;
 ///
 /// The tests end with a summary: what holds for each protocol and in each [cell of its matrix](Registry::matrix_cell),
 /// what was not evaluated, and the command that opens the results in the explorer. `--nocapture` and `--show-output`
-/// also print the verdict of each property.
+/// also print the result of each check.
 ///
 /// | variable | effect |
 /// |---|---|
@@ -130,11 +133,11 @@ impl Runner {
         if let Some(folder) = env::var_os("QUORATE_RESULTS") {
             save(Path::new(&folder), check, &outcome)?;
         }
-        if self.is_verbose {
-            print!("{}", describe(check, &outcome));
+        if self.is_verbose && outcome.is_pass() {
+            println!("{}", glance(&outcome, &test_name(check), DETAILED).text());
         }
 
-        let failure = failure(&outcome, DETAILED);
+        let failure = failure(&outcome, "", DETAILED);
         self.finished
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -157,21 +160,6 @@ fn first_trace(finished: &[(Identity, Outcome)]) -> Option<&Path> {
     let failure = traced().find(|result| result.judgement != Judgement::Met);
     let violation = traced().find(|result| finished.len() == 1 && result.conclusion == Conclusion::Violated);
     failure.or(violation)?.trace.as_deref()
-}
-
-/// The scope of a check, the verdict of each property, and what a pass leaves open.
-fn describe(check: &Check, outcome: &Outcome) -> String {
-    let mut text = format!("{}: {}\n", test_name(check), check.identity().says);
-    for (name, bound) in &check.identity().bounds {
-        text += &format!("  {name}: {bound}\n");
-    }
-    for result in &outcome.results {
-        text += &format!("  {} {}: {}\n", result.conclusion.word(), result.property, result.text);
-    }
-    for caveat in outcome.caveats() {
-        text += &format!("  {caveat}\n");
-    }
-    text
 }
 
 fn save(folder: &Path, check: &Check, outcome: &Outcome) -> io::Result<()> {

@@ -2,11 +2,13 @@
 
 use super::delegated::Delegated;
 use super::explore::test_command;
-use crate::caveats::{ALSO_ASSUMES, NOT_TRIED};
+
+use crate::check::Check;
 use crate::escape::visible;
+use crate::judge::{Identity, Outcome};
 use crate::plural::plural;
-use crate::registry::{Check, Identity, Outcome, Registry};
-use crate::stated::REPLACED;
+use crate::registry::Registry;
+use quorate_spec::Bound;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -16,9 +18,9 @@ pub(super) struct Summary<'a> {
     /// What was not evaluated, by its reason.
     unevaluated: BTreeMap<&'a str, BTreeSet<&'a str>>,
     /// The checks that have not tried some faults or inputs, by their caveat. Other checks may have tried them.
-    untried: BTreeMap<&'a str, BTreeSet<String>>,
+    untried: BTreeMap<&'a Bound, BTreeSet<String>>,
     /// The assumptions that the user did not state.
-    assumed: BTreeSet<&'a str>,
+    assumed: BTreeSet<String>,
     /// The checks above the tier that has run.
     larger: Vec<&'a Check>,
     /// Set if the registry folds what its checks delegate.
@@ -44,39 +46,32 @@ impl<'a> Summary<'a> {
 
         // A check that refutes a planted defect claims nothing.
         for (own, outcome) in finished.iter().filter(|(own, _)| own.defect.is_none()) {
-            for caveat in outcome.caveats() {
-                if !summary.delegated.as_mut().is_some_and(|delegated| delegated.add(own, caveat)) {
-                    summary.add_caveat(own, caveat);
+            for bound in &outcome.bounds {
+                if !summary.delegated.as_mut().is_some_and(|delegated| delegated.add(own, bound)) {
+                    summary.add_bound(own, bound);
                 }
             }
         }
         summary
     }
 
-    fn add_caveat(&mut self, check: &Identity, caveat: &'a str) {
-        if caveat.starts_with(NOT_TRIED) {
-            self.untried.entry(caveat).or_default().insert(check.full_name());
-            return;
-        }
-        if caveat.starts_with(ALSO_ASSUMES) {
-            self.assumed.insert(caveat);
-            return;
-        }
-        let Some(rest) = caveat.strip_prefix("not evaluated: ") else {
-            let (what, why) = caveat.split_once(" need not be triggered: ").unwrap_or((caveat, ""));
-            self.unevaluated.entry(why).or_default().insert(what);
-            return;
-        };
-
-        let (what, why) = match rest.strip_suffix(')').and_then(|rest| rest.split_once(" (")) {
-            // Its parentheses have the names of the properties, which are evaluated as claims.
-            Some((REPLACED, _)) => {
-                ("stateright properties that have the name of a claim", "the claim is checked instead")
+    fn add_bound(&mut self, check: &Identity, bound: &'a Bound) {
+        match bound {
+            Bound::Unevaluated { what, why } | Bound::Waived { names: what, reason: why } => {
+                self.unevaluated.entry(why).or_default().extend(what.iter().map(String::as_str));
             }
-            Some(parts) => parts,
-            None => (rest, ""),
-        };
-        self.unevaluated.entry(why).or_default().insert(what);
+            Bound::Replaced(_) => {
+                let what = "stateright properties that have the name of a claim";
+                self.unevaluated.entry("the claim is checked instead").or_default().insert(what);
+            }
+            Bound::Untried(_) => {
+                self.untried.entry(bound).or_default().insert(check.full_name());
+            }
+            Bound::Assumed(_) => {
+                self.assumed.insert(bound.to_string());
+            }
+            Bound::Note(_) => {}
+        }
     }
 
     fn write_delegated(&self, f: &mut fmt::Formatter<'_>, delegated: &Delegated<'_>) -> fmt::Result {
@@ -103,12 +98,7 @@ impl fmt::Display for Summary<'_> {
 
         let mut open = Vec::new();
         for (why, what) in &self.unevaluated {
-            let what = what.iter().map(|text| (*text).to_owned());
-            if why.is_empty() {
-                open.extend(what);
-            } else {
-                open.push(format!("{}: {why}", Vec::from_iter(what).join(", ")));
-            }
+            open.push(format!("{}: {why}", Vec::from_iter(what.iter().copied()).join(", ")));
         }
         for (caveat, checks) in &self.untried {
             open.push(format!("{}: {caveat}", Vec::from_iter(checks.iter().cloned()).join(", ")));
@@ -121,7 +111,7 @@ impl fmt::Display for Summary<'_> {
         }
 
         section(f, "What some checks left out, and why:", open.iter().map(String::as_str).collect())?;
-        section(f, "Assumed:", self.assumed.iter().copied().collect())?;
+        section(f, "Assumed:", self.assumed.iter().map(String::as_str).collect())?;
         match &self.delegated {
             Some(delegated) => self.write_delegated(f, delegated),
             None => Ok(()),

@@ -3,17 +3,15 @@
 use super::explore::Turn;
 use super::report::listed;
 use super::{DETAILED, Written, folder, save, test_name};
-use crate::caveats;
+use crate::check::live::TEST;
 use crate::escape::{file_name, printable};
-use crate::registry::TEST;
+use crate::judge::{Effort, Identity, TIMED_STEPS, Terms, UNNAMED, decide, labelled};
 use crate::trace::Listing;
 use crate::world::timed::{Plan, Report, Timed};
-use crate::world::{Checkable, Event, Ghost, UNNAMED, World};
+use crate::world::{Checkable, Event, Ghost, World};
 use quorate_spec::Spec;
 use std::path::PathBuf;
-
-/// A timed run has thousands of steps, so its message lists only this many final ones.
-const LISTED: usize = 40;
+use std::time::Instant;
 
 /// Runs each plan, and panics unless every claim is triggered and holds. The message is that of [`Timed::explain`].
 ///
@@ -21,8 +19,7 @@ const LISTED: usize = 40;
 /// their delays; [`TimedRuns`](crate::registry::TimedRuns) also draws other plans.
 ///
 /// # Panics
-/// At the first violation; or if no run triggers a claim, or performs an action of the specification; or if
-/// the scope has requests or a kind of fault, and no plan does; or if no wait of a deadline is over when its run ends.
+/// At the first violation, or for a [gap](crate::judge::Gap) that [`Timed::waive`] does not name.
 #[track_caller]
 pub fn timed_runs<M, G, S>(timed: &Timed<M, G, S>, plans: impl IntoIterator<Item = Plan<M>>) -> Report
 where
@@ -31,12 +28,13 @@ where
     S: Spec<State = World<M, G>, Action = Event<M>>,
 {
     let turn = Turn::next();
+    let start = Instant::now();
     let mut first = None;
     let mut report = Report::default();
     let mut plans = plans.into_iter().zip(0..).peekable();
     while let Some((mut plan, number)) = plans.next() {
         // A single plan replays one run.
-        let requested = crate::seed::requested().filter(|_| number > 0 || plans.peek().is_some());
+        let requested = crate::check::seed::requested().filter(|_| number > 0 || plans.peek().is_some());
         if let Some(seed) = requested {
             plan.seed = seed.wrapping_add(number);
         }
@@ -45,7 +43,7 @@ where
         if !report.failures.is_empty() {
             let (mut message, trace) = timed.save(&plan);
             if let Some(seed) = requested {
-                message += &format!("\n  reproduce: QUORATE_SEED={seed}");
+                message += &labelled("reproduce", &format!("QUORATE_SEED={seed}"));
             }
             turn.offer(&mut message, None, Some(&trace));
             panic!("{message}");
@@ -53,17 +51,13 @@ where
         first.get_or_insert(plan);
     }
 
-    let omissions = report.omissions();
-    assert!(omissions.is_empty(), "{}", omissions.join("; "));
-    assert!(report.is_green(), "expected at least one claim, and each to be triggered: {report}");
-    let gaps = (timed.gaps)(&timed.model);
-    assert!(gaps.is_empty(), "{}", gaps.join("; "));
-
-    for line in format!("quorate: {report}").lines().filter(|line| !caveats::is_caveat(line.trim_start())) {
-        eprintln!("{}", printable(line));
+    let terms = Terms::new(Identity { runs_code: true, ..Identity::default() });
+    let mut evidence = timed.evidence(&report);
+    evidence.effort = Effort::since(start, report.steps);
+    let outcome = decide(&Terms { waivers: timed.waivers().clone(), ..terms }, evidence);
+    if let Some(failure) = super::report::show(&outcome, "", DETAILED) {
+        panic!("{failure}");
     }
-    caveats::show(&report.caveats());
-
     if let Some(plan) = first.filter(|_| turn.serves_pass()) {
         let (_, trace) = timed.save(&plan);
         turn.serve_pass(None, Some(&trace));
@@ -82,15 +76,14 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     fn save(&self, plan: &Plan<M>) -> (String, PathBuf) {
         let plan = self.shorten(plan);
         let mut text = match self.run(&plan).failures.pop() {
-            Some(failure) => printable(&failure.to_string()),
+            Some(failure) => format!("✗ {}", printable(&failure.to_string())),
             None => format!("seed {} violates no claim", plan.seed),
         };
-        for line in self.describe(&plan) {
-            text += &format!("\n  {}", printable(&line));
-        }
 
         let mut trace = self.trace(&plan);
-        text += &listed(&trace, Listing { steps: LISTED, detailed: DETAILED, hide: &[] });
+        text += &listed(&trace, Listing { steps: TIMED_STEPS, detailed: DETAILED, hide: &[] });
+
+        text.extend(self.describe(&plan).iter().map(|line| labelled("case", line)));
 
         let name = test_name().unwrap_or_else(|| trace.source.clone());
         if let Some(harness) = &mut trace.harness {

@@ -5,7 +5,7 @@
 
 use super::diff::changes;
 use super::evidence::{Location, MAX_VALUES, in_specification, in_states, in_words};
-use super::format::{DOTTED, Evidence, PANIC, PLACE, SOURCES, STEP_FILES, Trace};
+use super::format::{DOTTED, Evidence, Harness, PANIC, PLACE, SOURCES, STEP_FILES, Trace};
 use super::lasso;
 use super::record::Recorder;
 use super::slow_disk;
@@ -325,6 +325,31 @@ fn informative(locations: Vec<Location>, trace: &Trace, at: usize) -> Vec<Locati
     if informative.is_empty() { locations } else { informative }
 }
 
+/// The reason that the violated claim gives, if it gives one.
+pub(crate) fn stated_reason(trace: &Trace) -> Option<&str> {
+    let Harness { check, properties, .. } = trace.harness.as_ref()?;
+    let row = properties.iter().find(|row| row.name == check.property)?;
+    row.why.get(&check.at?).map(String::as_str)
+}
+
+/// Why the run violates its claim, as a phrase. It is empty if nothing is known.
+pub(crate) fn cause(trace: &Trace) -> String {
+    let Some(harness) = &trace.harness else { return String::new() };
+    let why = stated_reason(trace).map(str::to_owned);
+    if let Some(forever) = lasso::forever(trace) {
+        let waits = lasso::waits(trace).into_iter().map(str::to_owned);
+        return Vec::from_iter(std::iter::once(forever).chain(why).chain(waits)).join("; ");
+    }
+
+    let doubt = if harness.extra.contains_key(GUESSED) { "perhaps because " } else { "" };
+    why.unwrap_or_else(|| doubt.to_owned() + &in_words(&harness.evidence))
+}
+
+/// What may have caused the violation, if the run shows that.
+pub(crate) fn advice(trace: &Trace) -> Option<&str> {
+    trace.harness.as_ref()?.extra.get(ADVICE)?.as_str()
+}
+
 /// The finding in one sentence.
 pub(super) fn describe(trace: &Trace) -> String {
     let Some(harness) = &trace.harness else { return String::new() };
@@ -333,21 +358,13 @@ pub(super) fn describe(trace: &Trace) -> String {
         Some(step) if at > 0 && !step.label.is_empty() => format!("step {at}, {}", harness.caption(step)),
         _ => "the first state".to_owned(),
     };
-    let (property, title) = (&check.property, titled(&check.property, &check.text));
+    let title = titled(&check.property, &check.text);
     match (check.verdict.as_str(), check.at) {
+        ("violated", Some(_)) if trace.loop_start.is_some() => format!("{title} is broken: {}", cause(trace)),
         ("violated", Some(at)) => {
-            let row = harness.properties.iter().find(|row| row.name == *property);
-            let why = row.and_then(|row| row.why.get(&at)).cloned();
-            if let Some(forever) = lasso::forever(trace) {
-                let waits = lasso::waits(trace).into_iter().map(str::to_owned);
-                let parts: Vec<String> = std::iter::once(forever).chain(why).chain(waits).collect();
-                return format!("{title} is broken: {}", parts.join("; "));
-            }
-            let doubt = if harness.extra.contains_key(GUESSED) { "perhaps because " } else { "" };
-            let why = why.unwrap_or_else(|| doubt.to_owned() + &in_words(&harness.evidence));
+            let why = cause(trace);
             let why = if why.is_empty() { why } else { format!(": {why}") };
-            let advice = harness.extra.get(ADVICE).and_then(Value::as_str);
-            let advice = advice.map_or_else(String::new, |advice| format!("; {advice}"));
+            let advice = advice(trace).map_or_else(String::new, |advice| format!("; {advice}"));
             format!("{title} is broken at {}{why}{advice}", step(at))
         }
         ("reached", Some(at)) => format!("{title} is reached at {}", step(at)),

@@ -10,7 +10,7 @@ use super::Form;
 use super::notation::{Form as Structure, Notation};
 use crate::engine::fingerprint;
 use crate::guard::quietly;
-use crate::random::Random;
+use crate::simulate::Random;
 use crate::sorting::SharedSort;
 use crate::steps;
 use quorate_spec::{Kind, Spec};

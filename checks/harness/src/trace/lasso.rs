@@ -3,7 +3,7 @@
 use super::format::{SOURCES, Trace};
 use super::record::Recorder;
 use super::tokens::tokens;
-use crate::caveats::NO_REQUEST;
+
 use crate::engine::{Refutation, Steps, assumptions, refutation};
 use crate::guard::quietly;
 use crate::source;
@@ -39,10 +39,12 @@ impl<M: Spec<Action: Clone + Debug, State: Clone>> Recorder<'_, M> {
         let ends_badly = own.is_some_and(|row| row.kind == "at end" && row.values.ends_with('F'));
         let stops = ends_badly || trace.loop_start == Some(run.len());
         if stops || trace.loop_start.is_some() {
-            let mut waits =
-                self.guarded("explaining a deadlock", || self.model.waits(run.last()), |_| Vec::new());
             // In a loop the nodes keep acting, and only the clients have stopped.
-            waits.retain(|wait| stops || wait.starts_with(NO_REQUEST));
+            let explain = || match stops {
+                true => self.model.waits(run.last()),
+                false => Vec::from_iter(self.model.hooks().stalled_clients(run.last())),
+            };
+            let waits = self.guarded("explaining a deadlock", explain, |_| Vec::new());
             harness.extra.extend((!waits.is_empty()).then(|| (WAITS.to_owned(), waits.into())));
         }
         if let Some(start) = trace.loop_start {

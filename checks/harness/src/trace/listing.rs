@@ -85,7 +85,7 @@ impl Listing<'_> {
         if first > 1 {
             rows.push(Row::Note(format!("({} omitted)", plural(first - 1, "earlier step"))));
         }
-        if first_detailed > first.max(1) {
+        if self.detailed > 0 && first_detailed > first.max(1) {
             rows.push(Row::Note(format!("(the changes are shown from step {first_detailed} on)")));
         }
 

@@ -37,7 +37,7 @@
 //! | `verify.rs`, `tokens.rs` | replay a file, and compare all of it |
 //! | `signature.rs` | groups equal failures |
 //! | `notation.rs`, `diff.rs` | the meaning of values, and the differences between two states |
-//! | `export.rs`, `markdown.rs`, `listing.rs`, `unrecorded.rs` | tests in Rust, Markdown, and the steps in a terminal |
+//! | `export.rs`, `markdown.rs`, `listing.rs` | tests in Rust, Markdown, and the steps in a terminal |
 //!
 //! Runs of more than 500 states store every hundredth state whole (under `states`). Under `harness.deltas` they have
 //! one entry per state: `null` for a whole one, otherwise the [`states::Edit`]s that produce it from the previous one.
@@ -79,7 +79,7 @@ mod tests;
 mod tlc;
 mod tokens;
 mod tree;
-mod unrecorded;
+
 mod verify;
 mod write;
 
@@ -110,7 +110,8 @@ pub use signature::{cone, signature};
 pub(crate) use tokens::{init_index, init_token, named, ordinal, tokens};
 pub use tree::{canonical, to_itf};
 pub(crate) use tree::{map as itf_map, to_itf_with};
-pub(crate) use unrecorded::steps_of_run;
+
+pub(crate) use explain::{advice, cause, stated_reason};
 pub use verify::{Divergence, Verified, replay, verify};
 pub(crate) use verify::{Named, offered};
 pub(crate) use write::digest;

@@ -3,8 +3,8 @@
 use super::causality::{unordered_neighbours, unordered_pairs};
 use super::outcome::Outcome;
 use super::recording::Recording;
+use crate::judge::{Bound, ClaimKind};
 use crate::plural::plural;
-use crate::stated::not_evaluated;
 use quorate_spec::words::list;
 
 /// A report names this many pairs of unordered files or events, and counts the rest.
@@ -15,7 +15,10 @@ pub(super) fn caveats(recording: &Recording, outcome: &Outcome) -> Vec<String> {
 
     let uncompared: Vec<&str> = outcome.uncompared.iter().map(String::as_str).collect();
     lines.extend(not_evaluated(&uncompared, "logged, but the action has no such field"));
-    let unevaluated = Vec::from_iter(outcome.taken.unevaluated.iter().copied());
+    let is_left = |kind: ClaimKind| matches!(kind, ClaimKind::Sometimes | ClaimKind::Liveness);
+    let claims = &outcome.taken.claims;
+    let unevaluated =
+        Vec::from_iter(claims.iter().filter(|(_, (kind, _))| is_left(*kind)).map(|(id, _)| *id));
     lines.extend(not_evaluated(&unevaluated, "only a search decides these claims"));
 
     // The others weaken only an acceptance.
@@ -23,7 +26,7 @@ pub(super) fn caveats(recording: &Recording, outcome: &Outcome) -> Vec<String> {
         return lines;
     }
 
-    let untriggered = outcome.taken.is_triggered.iter().filter(|(_, is_triggered)| !**is_triggered);
+    let untriggered = claims.iter().filter(|(_, (kind, is_triggered))| !is_left(*kind) && !is_triggered);
     lines.extend(not_evaluated(
         &Vec::from_iter(untriggered.map(|(id, _)| *id)),
         "never triggered in this run",
@@ -67,4 +70,8 @@ fn unordered<T: Copy>(what: &str, pairs: &[(T, T)], name: impl Fn(T) -> String) 
 
     let advice = "Steps that overlap go unnoticed unless `send` and `receive` link them.";
     (!named.is_empty()).then(|| format!("Nothing orders these {what}: {}. {advice}", named.join("; ")))
+}
+
+fn not_evaluated(ids: &[&str], why: &str) -> Option<String> {
+    Bound::unevaluated(ids.iter().copied(), why).map(|bound| bound.to_string())
 }

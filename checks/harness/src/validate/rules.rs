@@ -1,9 +1,10 @@
 //! One step of a model: its guard, its step claims, and the invariants of the state that it reaches.
 
+use crate::judge::{ClaimKind, Tested};
 use crate::refine::{NOT_OFFERED, Walk};
 use crate::stated::{self, titled};
 use crate::steps;
-use quorate_spec::{Claim, Kind, Shape, Spec, Truth};
+use quorate_spec::{Claim, Kind, Spec, Truth};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -35,12 +36,35 @@ impl Objection {
 pub struct Taken {
     pub(crate) kinds: BTreeSet<Kind>,
     pub(crate) count: u64,
-    /// The claims that one unfinished run cannot decide.
-    pub(crate) unevaluated: BTreeSet<&'static str>,
-    /// For each of the other claims, whether it has applied to a state or a step.
-    pub(crate) is_triggered: BTreeMap<&'static str, bool>,
+    /// The kind of each claim, and whether it has applied to a state, a step or an end.
+    pub(crate) claims: BTreeMap<&'static str, (ClaimKind, bool)>,
+    /// The `at_end` claims that were false where a run was finished, although the model could go on.
+    pub(crate) unsettled: BTreeSet<&'static str>,
     /// The actions as text, while a trace is recorded.
     pub(super) texts: Option<Vec<String>>,
+}
+
+impl Taken {
+    /// Notes that `claim` has this truth somewhere in the run.
+    pub(crate) fn note<M: Spec>(&mut self, claim: &Claim<M>, truth: impl FnOnce() -> Truth) {
+        let (_, is_triggered) = self.claims.entry(claim.id()).or_insert((ClaimKind::of(claim), false));
+        *is_triggered = *is_triggered || truth() != Truth::Silent;
+    }
+
+    fn list(&mut self, claims: &[(&'static str, ClaimKind)]) {
+        for (id, kind) in claims {
+            self.claims.entry(id).or_insert((*kind, false));
+        }
+    }
+
+    /// What is known of each claim.
+    pub(crate) fn tested(&self) -> impl Iterator<Item = Tested> {
+        let tested = |(id, (kind, is_triggered)): (&&str, &(ClaimKind, bool))| Tested {
+            triggers: (*is_triggered).into(),
+            ..Tested::new(id, id, *kind)
+        };
+        self.claims.iter().map(tested)
+    }
 }
 
 /// A model with its claims. An [`EventMapping`](super::EventMapping) takes its actions through this.
@@ -48,7 +72,8 @@ pub struct Rules<M: Spec> {
     pub(crate) model: M,
     claims: Vec<Claim<M>>,
     pub(crate) ends: Vec<Claim<M>>,
-    unevaluated: Vec<&'static str>,
+    /// The id and the kind of every claim.
+    listed: Vec<(&'static str, ClaimKind)>,
 }
 
 impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
@@ -56,17 +81,16 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
     pub fn new(model: M) -> Self {
         let mut claims = Vec::new();
         let mut ends = Vec::new();
-        let mut unevaluated = Vec::new();
+        let mut listed = Vec::new();
         for claim in stated::claims(&model).as_slice() {
-            if matches!(claim.shape(), Shape::AtEnd(_)) {
-                ends.push(*claim);
-            }
-            match (claim.shape(), claim.liveness()) {
-                (Shape::Always(_) | Shape::AlwaysStep(_), None) => claims.push(*claim),
-                _ => unevaluated.push(claim.id()),
+            listed.push((claim.id(), ClaimKind::of(claim)));
+            match ClaimKind::of(claim) {
+                ClaimKind::Invariant => claims.push(*claim),
+                ClaimKind::AtEnd => ends.push(*claim),
+                ClaimKind::Sometimes | ClaimKind::Liveness => {}
             }
         }
-        Rules { model, claims, ends, unevaluated }
+        Rules { model, claims, ends, listed }
     }
 
     /// Takes `action` in `state`, as [`Walk::take`] does, and checks the invariants.
@@ -89,10 +113,9 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
 
     /// Counts the initial state of a run.
     pub(crate) fn note_start(&self, state: &M::State, taken: &mut Taken) {
-        taken.unevaluated.extend(&self.unevaluated);
+        taken.list(&self.listed);
         for claim in &self.claims {
-            *taken.is_triggered.entry(claim.id()).or_default() |=
-                claim.at_state(&self.model, state) == Truth::Holds;
+            taken.note(claim, || claim.at_state(&self.model, state));
         }
     }
 
@@ -106,17 +129,15 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
     ) {
         taken.count += 1;
         if taken.kinds.insert(self.model.kind(action)) {
-            taken.unevaluated.extend(&self.unevaluated);
+            taken.list(&self.listed);
         }
         if let Some(texts) = &mut taken.texts {
             texts.push(format!("{action:?}"));
         }
 
         for claim in &self.claims {
-            let is_triggered = taken.is_triggered.entry(claim.id()).or_default();
-            *is_triggered = *is_triggered
-                || claim.at_state(&self.model, after) == Truth::Holds
-                || claim.over_step(&self.model, before, action, after) == Truth::Holds;
+            taken.note(claim, || claim.at_state(&self.model, after));
+            taken.note(claim, || claim.over_step(&self.model, before, action, after));
         }
     }
 

@@ -68,11 +68,10 @@ pub use state::node::{Checkable, Node, Persistence};
 pub use state::remaining_budgets::{Crashes, MAX_PROPHECY_REPLICAS, MAX_TIMER_BUDGETS, RemainingBudgets};
 pub use state::renaming::{Renaming, Symmetric};
 
+pub(crate) use crate::atomic_writes::optional_kinds;
 pub(crate) use cache::memo::Memo;
 pub(crate) use cache::shared::{digest, mix};
-pub(crate) use model::asking::FILTERED;
-pub(crate) use model::shorthand::UNNAMED;
-pub(crate) use report::spec::NEVER_SENT;
+
 pub(crate) use state::timer_order::Clocks;
 
 use model::cache::Cache;

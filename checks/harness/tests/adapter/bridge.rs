@@ -104,8 +104,8 @@ fn one_changed_line_asserts_the_properties() {
     CAREFUL.checker().spawn_bfs().join().assert_properties();
     Adapter::new(CAREFUL).assert_properties();
     let message = panic_of(|| Adapter::new(CARELESS).assert_properties());
-    assert!(message.contains("is broken at step 4, Enter(1)"), "{message}");
-    assert!(message.contains("look at it in a browser"), "{message}");
+    assert!(message.contains("is violated in 4 steps"), "{message}");
+    assert!(message.contains("open:"), "{message}");
 }
 
 #[test]

@@ -3,8 +3,8 @@
 use super::bridge::CARELESS;
 use super::compare::panic_of;
 use super::courier::couriers;
+use quorate::check::Check;
 use quorate::prelude::*;
-use quorate::registry::Check;
 use stateright::Property;
 use stateright::actor::Network;
 use stateright::util::HashableHashSet;
@@ -73,7 +73,7 @@ fn the_counterexample_of_an_actor_model_replays_and_exports_a_test() {
         let model = Adapter::actors(model(is_durable));
         quorate::test::replay_or_search(&model, "signed parcels are kept", 0, &events(&test));
     };
-    assert!(panic_of(|| replay(false)).contains("is broken at step 5"));
+    assert!(panic_of(|| replay(false)).contains("is violated in 5 steps"));
     replay(true);
 }
 

@@ -1,7 +1,8 @@
 //! Runs one model in both checkers.
 
+use quorate::check::{Check, Context};
+use quorate::judge::{Conclusion, Judgement, Outcome};
 use quorate::prelude::*;
-use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome};
 use quorate::trace::Trace;
 use stateright::{Checker, Expectation};
 use std::collections::BTreeSet;

@@ -132,8 +132,8 @@ fn crashes_have_the_counts_and_verdicts_of_stateright() {
 fn the_general_adapter_accepts_an_actor_model_and_names_the_better_one() {
     let model = couriers(Network::new_ordered([]), true);
     agree(model.clone(), Adapter::new);
-    assert!(outcome(Adapter::new(model.clone())).lines.concat().contains("`Adapter::actors`"));
-    assert_eq!(outcome(Adapter::actors(model)).lines, [""; 0]);
+    assert!(outcome(Adapter::new(model.clone())).lines().concat().contains("`Adapter::actors`"));
+    assert_eq!(outcome(Adapter::actors(model)).advice, [""; 0]);
 }
 
 /// An actor whose timer fires once, and whose state never changes.

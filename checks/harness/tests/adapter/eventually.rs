@@ -4,8 +4,8 @@ use super::commands::{Program, events};
 use super::compare::{agree, conclusion, ours, outcome, panic_of, theirs, trace};
 use super::courier::{Courier, Post, Progress, couriers};
 use super::plain::Graph;
+use quorate::judge::Conclusion;
 use quorate::prelude::*;
-use quorate::registry::Conclusion;
 use stateright::actor::{ActorModel, LossyNetwork, Network};
 use stateright::{Checker, Expectation, Property};
 

@@ -1,8 +1,8 @@
 //! Models at the edge of what stateright accepts.
 
 use super::compare::{agree, conclusion, ours, theirs};
+use quorate::judge::Conclusion;
 use quorate::prelude::*;
-use quorate::registry::Conclusion;
 use stateright::util::HashableHashSet;
 use stateright::{Checker, Property};
 use std::hash::{Hash, Hasher};

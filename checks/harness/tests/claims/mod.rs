@@ -2,8 +2,9 @@
 //! tests.
 
 use crate::properties::graph::{is_green, run, violated};
+use quorate::check::{ProptestCheck, Sampling};
 use quorate::engine::{Options, search};
-use quorate::registry::{Conclusion, ProptestCheck, Sampling};
+use quorate::judge::Conclusion;
 use quorate::trace::Form;
 use quorate::verdict::Verdict;
 use quorate_spec::{Claims, Kind, Spec, Truth};

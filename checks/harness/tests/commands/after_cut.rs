@@ -1,9 +1,10 @@
 //! After a cut by states, a test and `check` look for a counterexample within a few deviations, and still fail.
 
 use super::toys::run_in;
+use quorate::check::{Check, Context};
 use quorate::engine::Limits;
+use quorate::judge::Judgement;
 use quorate::prelude::*;
-use quorate::registry::{Check, Context, Judgement};
 use quorate::test::{complete_within, within_deviations};
 use serde_json::Value;
 use std::cell::Cell;
@@ -105,7 +106,7 @@ fn assert_says(text: &str, phrases: &[&str]) {
 #[test]
 fn a_counterexample_beyond_the_cut_is_printed_with_its_bound() {
     let found =
-        ["cut at 4000 states", "is broken at step 20", "within 2 deviations", "may not be the shortest"];
+        ["cut at 4000 states", "is violated in 20 steps", "within 2 deviations", "may not be the shortest"];
     let message = failure(|| complete_within(Workers(broken), LIMITS));
     assert_says(&message, &found);
     assert!(!message.contains("passes"), "{message}");
@@ -143,8 +144,11 @@ fn without_a_counterexample_the_check_stays_undecided_and_names_a_test_that_pass
 
 #[test]
 fn liveness_and_unreached_goals_are_named_as_open() {
-    let open_claims =
-        ["liveness was not evaluated (ends)", "still fail for this: ends: ", "still fail for this: never: "];
+    let open_claims = [
+        "liveness was not evaluated (ends)",
+        "still fail for this: ends is ",
+        "still fail for this: never is ",
+    ];
     assert_says(&failure(|| complete_within(Workers(open), LIMITS)), &open_claims);
 
     let (code, text, _) = checked(search(open));
@@ -188,7 +192,7 @@ fn the_later_searches_take_as_many_steps_as_the_first_and_a_pass_takes_none() {
 fn the_result_does_not_depend_on_the_threads() {
     let lines = |threads| {
         let check = Check::from(search(counted).limits(Limits { states: Some(30_000), ..LIMITS }));
-        check.run(&Context { traces: None, threads, ..Context::default() }, "workers").lines
+        check.run(&Context { traces: None, threads, ..Context::default() }, "workers").lines()
     };
     let alone = lines(1);
     assert!(alone.iter().any(|line| line.contains("passes")), "{alone:?}");
@@ -207,8 +211,8 @@ fn an_interruption_ends_the_later_searches() {
 
     let context = Context { traces: None, interrupt: Some(Arc::clone(&FLAG)), ..Context::default() };
     let outcome = Check::from(search(interrupting)).run(&context, "workers");
-    assert!(matches!(outcome.results[0].judgement, Judgement::Cut(_)), "{outcome:?}");
-    assert_says(&outcome.lines.join("\n"), &["the search within 1 deviation was cut (interrupted)"]);
+    assert!(matches!(outcome.results[0].judgement, Judgement::Undecided(_)), "{outcome:?}");
+    assert_says(&outcome.lines().join("\n"), &["the search within 1 deviation was cut (interrupted)"]);
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn counter(claims: fn(&mut Claims<Counter>)) -> Search<Counter> {
 
 /// Runs `check`, which must exit with `code` and print `words`. Returns its first result.
 #[track_caller]
-fn first_result(search: impl Into<quorate::registry::Check>, flags: &[&str], code: u8, words: &str) -> Value {
+fn first_result(search: impl Into<quorate::check::Check>, flags: &[&str], code: u8, words: &str) -> Value {
     let folder = tempfile::tempdir().unwrap();
     let json = folder.path().join("results.json");
     let arguments = [&["check", "--deep", "--json", json.to_str().unwrap()], flags].concat();
@@ -80,7 +80,7 @@ fn a_pass_is_bounded_and_names_its_bound() {
     assert_eq!(result["deviations"], 1);
 
     let outcome = quorate::test::check(counter(invariant).deviations(1));
-    assert!(outcome.caveats().eq(["not evaluated: runs with more than 1 deviation"]));
+    assert_eq!(outcome.caveats(), ["not tried: runs with more than 1 deviation"]);
 }
 
 #[test]
@@ -89,7 +89,7 @@ fn what_the_bound_leaves_open_is_undecided_even_if_the_search_may_be_cut() {
         (counter(goal), "not reached within 1 deviation"),
         (counter(liveness), "cannot decide liveness"),
         (counter(invariant).violated("claim", None), "not refuted within 1 deviation"),
-        (counter(invariant).limits(Limits { depth: Some(3), ..Limits::default() }), "CUT at depth 3"),
+        (counter(invariant).limits(Limits { depth: Some(3), ..Limits::default() }), "cut at depth 3"),
     ];
     for (search, words) in cases {
         assert_eq!(
@@ -98,20 +98,20 @@ fn what_the_bound_leaves_open_is_undecided_even_if_the_search_may_be_cut() {
         );
     }
 
-    first_result(counter(invariant).deviations(0), &[], 3, "not taken within the bound: one");
-    first_result(counter(goal).deviations(2), &[], 0, "reached in 6 steps");
+    first_result(counter(invariant).deviations(0), &[], 3, "no step of kind one was ever taken");
+    first_result(counter(goal).deviations(2), &[], 0, "claim is reached");
 }
 
 #[test]
 fn the_flag_sets_or_replaces_the_bound() {
     first_result(counter(invariant), &["--deviations", "1"], 0, "holds within 1 deviation");
-    first_result(counter(invariant).deviations(1), &["--deviations", "2"], 1, "VIOLATED in 6 steps");
+    first_result(counter(invariant).deviations(1), &["--deviations", "2"], 1, "is violated in 6 steps");
     first_result(toy().violated("T-S1", 1), &["--deviations", "7"], 0, "refuted as expected in 7 steps");
     first_result(counter(invariant), &["--deviations", "256"], 2, "");
 }
 
 #[test]
-#[should_panic(expected = "claim: not reached within 1 deviation")]
+#[should_panic(expected = "claim is not reached within 1 deviation")]
 fn a_test_rejects_a_goal_beyond_the_bound() {
     quorate::test::within_deviations(Counter(goal), 1);
 }

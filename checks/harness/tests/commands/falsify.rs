@@ -1,7 +1,7 @@
 //! Tests that `LiveModel::falsify` names exactly the claims that a run within the bounds violates.
 
+use quorate::check::Check;
 use quorate::prelude::*;
-use quorate::registry::Check;
 
 /// Counts up by one within the boundary 5. From 1 it may also stop at 0, or panic.
 struct Count;

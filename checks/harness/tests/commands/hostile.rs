@@ -1,9 +1,11 @@
 //! Tests with names and texts that could come from a malicious file: none may write outside the traces folder, and none
 //! may control the terminal.
 
+use quorate::check::{Check, Search};
 use quorate::cli::run;
-use quorate::registry::{Check, Registry, Search};
+use quorate::registry::Registry;
 use quorate::trace::{Form, Trace};
+use quorate_spec::{Bound, Remarks};
 use quorate_spec::{Claims, Diagram, Kind, Spec};
 use stateright::Model;
 use std::ffi::OsString;
@@ -60,6 +62,16 @@ impl Spec for Hostile {
         );
     }
 
+    fn after_search(&self, _: bool) -> Remarks {
+        let evil = || vec![EVIL.to_owned()];
+        Remarks {
+            advice: evil(),
+            statistics: evil(),
+            bounds: vec![Bound::Note(EVIL.to_owned())],
+            ..Remarks::default()
+        }
+    }
+
     fn picture(&self, _: &Shown, action: &Shown, _: &Shown) -> Diagram {
         Diagram { kind: "go".to_owned(), label: format!("{action:?}"), ..Diagram::default() }
     }
@@ -69,7 +81,6 @@ fn hostile() -> Check {
     Search::new("../proto", &format!("mo/del{EVIL}"), Hostile, Form::debug())
         .kind("../kind")
         .scope(&format!("/scope{EVIL}"), EVIL)
-        .after(|_| quorate_spec::Remarks { lines: vec![EVIL.to_owned()], ..Default::default() })
         .into()
 }
 
@@ -138,7 +149,7 @@ fn a_check_without_a_name_is_refused() {
 fn command_output_contains_no_unescaped_control_characters() {
     let folder = tempfile::tempdir().unwrap();
     let check = printed(folder.path(), &["check"], false);
-    assert!(check.contains("VIOLATED in 1 step") && check.contains("no-panic"), "{check}");
+    assert!(check.contains("is violated in 1 step") && check.contains("no-panic"), "{check}");
     assert!(check.contains(r"\u{1b}[2J"), "the escape sequence must be printed as text: {check}");
     let file = files(&folder.path().join("traces"))
         .into_iter()

@@ -1,7 +1,8 @@
 //! Tests of random runs on the command line: selected seeds, and models that panic.
 
 use super::toys::{run_checks, run_in};
-use quorate::registry::{Check, Expect, Sampling, Search};
+use quorate::check::{Check, Sampling, Search};
+use quorate::judge::Expect;
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
@@ -54,8 +55,7 @@ fn sampled(scope: &str, claim: fn(u8) -> bool, when: fn(u8) -> bool, expect: Exp
         .seeds(0..10)
         .steps(50)
         .property("U-1")
-        .exercised(&["up"])
-        .triggered(&["U-1"]);
+        .exercised(&["up"]);
     if expect == Expect::Holds { sampling.into() } else { sampling.violated("U-1").into() }
 }
 
@@ -72,8 +72,8 @@ fn searched() -> Check {
 fn the_seeds_flag_runs_only_random_checks_with_the_given_seeds() {
     let (code, text) = run_checks(vec![searched(), sound("one")], &["check", "--seeds", "700..703"]);
     assert_eq!(code, 0, "{text}");
-    assert!(text.contains("holds in 3 random runs (sampled)"), "{text}");
-    assert!(text.contains("bounds: seeds 700..703, ") && !text.contains("0..10"), "{text}");
+    assert!(text.contains("no claim is violated in 3 runs (sampled)"), "{text}");
+    assert!(text.contains("scope:  seeds 700..703, ") && !text.contains("0..10"), "{text}");
     assert!(!text.contains("searched"), "a search has no seeds: {text}");
     let (_, json) = json(vec![sound("one")], &["check", "--seeds", "700..703"]);
     assert_eq!(json[0]["bounds"]["seeds"], "700..703");
@@ -106,7 +106,7 @@ fn the_summary_suggests_an_unexpected_counterexample_before_an_expected_one() {
 fn replay_prints_a_trace_written_by_a_test_without_replaying_it() {
     let model = Up { claim: |n| n != 7, when: |_| true };
     let message = quorate::foreign::caught(|| drop(quorate::test::complete(model))).unwrap_err();
-    let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
+    let (_, page) = message.split_once("open:   ").expect(&message);
     let file = format!("{}.itf.json", page.split_once(".html").expect(page).0);
     let (code, text) = run_checks(vec![searched()], &["replay", &file]);
     assert!(code == 0 && text.contains("✗ U-1") && text.contains("Printed but not replayed"), "{text}");
@@ -117,7 +117,7 @@ fn replay_prints_a_trace_written_by_a_test_without_replaying_it() {
 fn a_scope_is_selected_by_name() {
     let checks = || vec![sound("one"), sound("other"), searched()];
     let (code, text) = run_checks(checks(), &["check", "toy", "--scope", "other", "--seeds", "1..3"]);
-    assert!(code == 0 && text.matches("holds in 2 random runs").count() == 1, "{text}");
+    assert!(code == 0 && text.matches("no claim is violated in 2 runs").count() == 1, "{text}");
     let (code, text) = run_checks(checks(), &["check", "--scope", "whole"]);
     assert!(code == 0 && text.contains("searched") && !text.contains("random"), "{text}");
     assert_eq!(
@@ -149,8 +149,7 @@ fn the_command_printed_for_a_violation_reproduces_it() {
     let again: Vec<&str> = again.split(' ').collect();
     let (code, once) = run_checks(odd(), &again);
     assert_eq!(code, 1, "{once}");
-    let found =
-        |text: &str| text.lines().find(|line| line.contains(" steps shortened to ")).unwrap().to_owned();
+    let found = |text: &str| text.lines().find(|line| line.contains(", shortened from ")).unwrap().to_owned();
     assert_eq!(found(&once), found(&text), "the same run");
     // The command is also printed when many results are summarized.
     let many = (0..30).map(|n| sound(&format!("sound-{n}"))).chain(odd()).collect();
@@ -162,13 +161,13 @@ fn the_command_printed_for_a_violation_reproduces_it() {
 fn a_check_is_undecided_if_user_chosen_seeds_never_trigger_its_claim() {
     let never = || vec![sampled("one", |_| true, |n| n > 50, Expect::Holds)];
     let (code, text) = run_checks(never(), &["check"]);
-    assert!(code == 1 && text.contains("never triggered: U-1"), "{text}");
+    assert!(code == 1 && text.contains("U-1 is vacuous"), "{text}");
     let (code, text) = run_checks(never(), &["check", "--seeds", "1..3"]);
     assert_eq!(code, 3, "{text}");
-    assert!(text.contains("seeds 1..3: never triggered: U-1") && !text.contains("holds"), "{text}");
+    assert!(text.contains("U-1 is vacuous") && !text.contains("holds"), "{text}");
     let planted = vec![sampled("one", |_| true, |_| true, Expect::Violated { steps: None })];
     let (code, text) = run_checks(planted, &["check", "--seeds", "1..3"]);
-    assert!(code == 3 && text.contains("none of these runs refutes it"), "{text}");
+    assert!(code == 3 && text.contains("none of these runs refutes U-1"), "{text}");
 }
 
 #[test]
@@ -179,12 +178,12 @@ fn a_panic_in_one_check_does_not_end_the_others() {
     assert_eq!(code, 1);
     let reported: Vec<_> =
         results.iter().map(|result| (result["model"].clone(), result["property"].clone())).collect();
-    let wanted = [("up", "U-1"), ("up", "no-panic"), ("searched", "U-1"), ("searched", "coverage")];
+    let wanted = [("up", "no-panic"), ("searched", "U-1"), ("searched", "coverage")];
     let wanted: Vec<_> =
         wanted.iter().map(|(model, property)| ((*model).into(), (*property).into())).collect();
     assert_eq!(reported, wanted, "the JSON is complete");
     let (_, text) = run_checks(checks(), &["check"]);
-    assert!(text.contains("U-1       FAILED: the model panicked"), "{text}");
+    assert!(text.contains("the checked code panics"), "{text}");
     assert!(text.contains("seed 0, ") && text.contains("is too much"), "{text}");
     assert!(text.contains("toy searched") && text.contains("holds (complete)"), "{text}");
 }

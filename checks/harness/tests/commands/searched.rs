@@ -1,10 +1,11 @@
 //! Tests of exhaustive searches on the command line: their output and their exit codes.
 
 use super::toys::{run_checks, run_in, sound, toy};
+use quorate::check::{Check, Search, Untraced};
 use quorate::engine::Limits;
-use quorate::registry::{Check, Search, Untraced};
 use quorate::trace::Form;
 use quorate_harness_tests::Toy;
+use quorate_spec::Remarks;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
 
@@ -12,8 +13,8 @@ use stateright::Model;
 fn check_exits_0_if_every_result_is_as_expected() {
     let (code, text) = run_checks(vec![toy().violated("T-S1", 7).into(), sound().into()], &["check"]);
     assert_eq!(code, 0, "{text}");
-    assert!(text.contains("T-S1      refuted as expected in 7 steps"), "{text}");
-    assert!(text.contains("T-S1 (at most one client holds the lock) is broken at step 7"), "{text}");
+    assert!(text.contains("T-S1 is refuted as expected in 7 steps"), "{text}");
+
     assert!(text.contains("toy-toy-T-S1.itf.json"), "{text}");
     assert!(text.contains("Everything came out as expected."), "{text}");
 }
@@ -41,20 +42,18 @@ fn list_finds_a_property_by_description_and_prints_its_definition_and_a_planted_
 fn an_unexpected_violation_exits_1() {
     let (code, text) = run_checks(vec![toy().into()], &["check"]);
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("✗ toy toy  T-S1      VIOLATED in 7 steps"), "{text}");
     assert!(
-        text.contains(
-            "Not everything came out as expected:\n  toy toy T-S1 (two): expected to hold, but does not"
-        ),
+        text.contains("✗ toy toy two: T-S1 (at most one client holds the lock) is violated in 7 steps"),
         "{text}"
     );
+    assert!(text.contains("Not everything came out as expected:\n  toy toy T-S1 (two): violated"), "{text}");
 }
 
 #[test]
 fn check_exits_1_if_an_expected_counterexample_is_missing_or_too_long() {
     let (code, text) = run_checks(vec![sound().violated("T-S1", None).into()], &["check"]);
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("FAILED: a refutation was expected, and none was found"), "{text}");
+    assert!(text.contains("a refutation of T-S1 was expected, and none was found"), "{text}");
     let (code, text) = run_checks(vec![toy().violated("T-S1", 6).into()], &["check"]);
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("expected a shortest run of 6 steps, found one of 7"), "{text}");
@@ -65,22 +64,22 @@ fn a_search_that_hits_a_limit_exits_3_and_is_not_reported_as_holding() {
     let cut = || sound().limits(Limits { states: Some(3), ..Limits::default() });
     let (code, text) = run_checks(vec![cut().into()], &["check"]);
     assert_eq!(code, 3, "{text}");
-    assert!(text.contains("CUT at ") && !text.contains("holds"), "{text}");
+    assert!(text.contains("cut at ") && !text.contains("holds"), "{text}");
     assert!(text.contains("Some checks are undecided"), "{text}");
 }
 
 #[test]
 fn a_command_stays_within_its_memory_limit() {
-    use quorate::registry::Expect;
+    use quorate::judge::Expect;
     let endless = || {
         let counter = Search::new("toy", "endless", Endless, Form::debug()).scope("all", "unbounded");
         Check::from(counter.expect("any", Expect::Holds))
     };
     let (code, text) = run_checks(vec![endless()], &["check", "--memory", "1"]);
     assert_eq!(code, 3, "{text}");
-    assert!(text.contains("CUT at 834.47 MiB of memory in this process"), "{text}");
+    assert!(text.contains("cut at 834.47 MiB of memory in this process"), "{text}");
     let (code, text) = run_checks(vec![endless()], &["check", "--memory", "0.1"]);
-    assert!(code == 3 && text.contains("CUT at 83.45 MiB"), "{text}");
+    assert!(code == 3 && text.contains("cut at 83.45 MiB"), "{text}");
     for wrong in ["0", "NaN", "inf", "much"] {
         let (code, text) = run_checks(vec![endless()], &["check", "--memory", wrong]);
         assert_eq!(code, 2, "{text}");
@@ -136,7 +135,7 @@ fn a_deep_tier_check_needs_the_deep_flag_and_may_declare_that_it_is_cut() {
     let (code, text) = run_checks(vec![cut().into()], &["check", "--deep"]);
     assert_eq!(code, 0, "{text}");
     assert!(
-        text.contains("~ toy sound  T-S1      bounded: ") && text.contains("nothing is known beyond"),
+        text.contains("T-S1 holds within 3 states (bounded)") && text.contains("nothing is known beyond"),
         "{text}"
     );
     assert!(text.contains("not evaluated: the states beyond 3 states (it is too large)"), "{text}");
@@ -148,7 +147,7 @@ fn a_deep_tier_check_needs_the_deep_flag_and_may_declare_that_it_is_cut() {
 fn a_violation_is_reported_even_if_the_claim_is_not_selected() {
     let (code, text) = run_checks(vec![toy().only(&["T-R1"]).into()], &["check"]);
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("T-S1") && text.contains("VIOLATED in 7 steps"), "{text}");
+    assert!(text.contains("T-S1") && text.contains("is violated in 7 steps"), "{text}");
     let (code, text) = run_checks(vec![sound().only(&["T-R1"]).into()], &["check", "-v"]);
     assert_eq!(code, 0, "{text}");
     assert!(!text.contains("T-S1"), "{text}");
@@ -209,7 +208,7 @@ fn fails(model: Counter, message: &str) {
 
 #[test]
 fn a_model_without_initial_states_fails() {
-    fails(Counter { inits: vec![], kinds: &["count"], claims: small }, "vacuous: its trigger never fired");
+    fails(Counter { inits: vec![], kinds: &["count"], claims: small }, "the model has no initial state");
 }
 
 #[test]
@@ -218,7 +217,7 @@ fn an_undetected_planted_defect_fails_the_check_unless_it_is_declared_to_survive
     let planted = || Search::new("toy", "counter", model(), Form::serde()).planted("none");
     let (code, text) = run_checks(vec![planted().into()], &["check"]);
     assert!(code == 1 && text.contains("no violation is expected"), "{text}");
-    assert_eq!(run_checks(vec![planted().survives().into()], &["check"]).0, 0);
+    assert_eq!(run_checks(vec![planted().waive("planted", "it is harmless").into()], &["check"]).0, 0);
 }
 
 #[test]
@@ -234,7 +233,7 @@ fn a_missing_expected_violation_fails_the_check_even_if_its_claim_is_not_selecte
     let model = Counter { inits: vec![0], kinds: &["count"], claims: both };
     let search = Search::new("toy", "counter", model, Form::serde()).violated("C-2", None).only(&["C-1"]);
     let (code, text) = run_checks(vec![search.into()], &["check"]);
-    assert!(code == 1 && text.contains("a refutation was expected"), "{text}");
+    assert!(code == 1 && text.contains("a refutation of C-2 was expected"), "{text}");
 }
 
 #[test]
@@ -242,18 +241,27 @@ fn an_untriggered_claim_fails() {
     let never = |claims: &mut Claims<Counter>| {
         claims.always("C-1", "small", |_, _| true).when(|_, n| *n > 9);
     };
-    fails(Counter { inits: vec![0], kinds: &["count"], claims: never }, "vacuous: its trigger never fired");
+    fails(
+        Counter { inits: vec![0], kinds: &["count"], claims: never },
+        "C-1 is vacuous: it is never triggered",
+    );
 }
 
 #[test]
 fn a_kind_of_action_that_is_never_taken_fails_unless_waived() {
-    fails(Counter { inits: vec![0], kinds: &["count", "reset"], claims: small }, "never taken: reset");
-    fails(Counter { inits: vec![0], kinds: &["reset"], claims: small }, "never taken: reset");
+    fails(
+        Counter { inits: vec![0], kinds: &["count", "reset"], claims: small },
+        "no step of kind reset was ever taken",
+    );
+    fails(
+        Counter { inits: vec![0], kinds: &["reset"], claims: small },
+        "no step of kind reset was ever taken",
+    );
     let waived = Counter { inits: vec![0], kinds: &["count", "reset"], claims: small };
     let search = Search::new("toy", "counter", waived, Form::serde()).waive("reset", "not resettable yet");
     let (code, text) = run_checks(vec![search.into()], &["check"]);
     assert_eq!(code, 0, "{text}");
-    assert!(text.contains("reset need not be taken: not resettable yet"), "{text}");
+    assert!(text.contains("waived: reset (not resettable yet)"), "{text}");
 }
 
 #[test]
@@ -270,9 +278,9 @@ fn a_panic_in_a_model_is_reported_as_a_violation_with_a_counterexample() {
     let folder = tempfile::tempdir().unwrap();
     let (code, text) = run_in(folder.path(), vec![counter(model)], &["check"]);
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("no-panic  VIOLATED in 3 steps"), "{text}");
+    assert!(text.contains("no-panic (five): violated"), "{text}");
     assert!(text.contains("the checked code panics after 3 steps: 3 is too much"), "{text}");
-    assert!(text.contains("C-1       FAILED: the model panicked"), "{text}");
+    assert!(text.contains("C-1 (five): the model panicked"), "{text}");
     assert!(folder.path().join("traces/toy-counter-no-panic.itf.json").exists());
 }
 
@@ -292,21 +300,57 @@ fn an_empty_registry_is_an_error() {
     assert_eq!(run_checks(vec![], &["check"]).0, 2);
 }
 
+/// A model that only has something to remark.
+struct Remarking(Remarks);
+
+impl Model for Remarking {
+    type State = bool;
+    type Action = ();
+
+    fn init_states(&self) -> Vec<bool> {
+        vec![false]
+    }
+
+    fn actions(&self, _: &bool, actions: &mut Vec<()>) {
+        actions.push(());
+    }
+
+    fn next_state(&self, _: &bool, (): ()) -> Option<bool> {
+        Some(true)
+    }
+}
+
+impl Spec for Remarking {
+    fn kinds(&self) -> Vec<Kind> {
+        vec![Kind("go")]
+    }
+
+    fn kind(&self, (): &()) -> Kind {
+        Kind("go")
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims.always("true", "anything goes", |_, _| true);
+    }
+
+    fn after_search(&self, _: bool) -> Remarks {
+        self.0.clone()
+    }
+}
+
 #[test]
-fn remarks_of_a_check_are_printed_and_can_fail_it() {
-    let remarks = |failures: &[&str]| {
-        let failures: Vec<String> = failures.iter().map(|text| (*text).to_owned()).collect();
-        let remarks = quorate::registry::Remarks {
-            lines: vec!["4 of 5 actions hit".to_owned()],
-            failures,
-            ..Default::default()
-        };
-        sound().after(move |_| remarks.clone())
-    };
-    let (code, text) = run_checks(vec![remarks(&[]).into()], &["check"]);
+fn remarks_of_a_model_are_printed_and_can_fail_its_check() {
+    let check = |remarks| vec![Search::new("toy", "remarking", Remarking(remarks), Form::serde()).into()];
+
+    let counted = || Remarks { statistics: vec!["4 of 5 actions hit".to_owned()], ..Remarks::default() };
+    let (code, text) = run_checks(check(counted()), &["check"]);
+    assert!(code == 0 && !text.contains("4 of 5"), "{text}");
+    let (code, text) = run_checks(check(counted()), &["check", "-v"]);
     assert!(code == 0 && text.contains("      4 of 5 actions hit"), "{text}");
-    let (code, text) = run_checks(vec![remarks(&["accept NEVER HIT"]).into()], &["check"]);
-    assert!(code == 1 && text.contains("FAILED: accept NEVER HIT"), "{text}");
+
+    let failed = Remarks { failures: vec!["accept is misused".to_owned()], ..Remarks::default() };
+    let (code, text) = run_checks(check(failed), &["check"]);
+    assert!(code == 1 && text.contains("accept is misused"), "{text}");
 }
 
 #[test]
@@ -352,7 +396,7 @@ fn a_failure_without_a_trace_is_listed_in_a_file_until_it_is_fixed() {
     let listed = Untraced::load(&file).unwrap();
     let [failure] = listed.as_slice() else { panic!("{listed:?}") };
     assert_eq!((failure.property.as_str(), failure.cut), ("C-1", false));
-    assert_eq!(failure.reason, "vacuous: its trigger never fired");
+    assert_eq!(failure.reason, "C-1 is vacuous: it is never triggered");
     run_in(folder.path(), vec![check(never)], &["check", "--property", "C-2"]);
     assert_eq!(Untraced::load(&file).unwrap(), listed, "an unselected property must keep its entry");
     run_in(folder.path(), vec![check(small)], &["check"]);

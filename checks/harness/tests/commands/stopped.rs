@@ -1,8 +1,8 @@
 //! `check --time` stops every kind of check, and nothing that it has stopped is green.
 
 use super::toys::{run_checks, sound};
+use quorate::check::{Check, Inductive};
 use quorate::prelude::*;
-use quorate::registry::{Check, Inductive};
 
 include!("../../snippets/tickets.rs");
 include!("../../snippets/mapping.rs");

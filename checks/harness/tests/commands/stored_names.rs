@@ -1,8 +1,8 @@
 //! Tests that the table of names in this project's stored traces does not disturb other programs.
 
 use super::toys::{registry, run_in, run_registry};
+use quorate::check::Check;
 use quorate::prelude::*;
-use quorate::registry::Check;
 use quorate_harness_tests::Toy;
 use std::path::Path;
 

@@ -75,11 +75,11 @@ fn cut_and_skipped_checks_are_listed_after_the_table() {
 }
 
 #[test]
-fn every_property_is_printed_for_up_to_twenty_checks_or_with_the_verbose_flag() {
-    for (count, arguments) in [(20, &["check"][..]), (21, &["check", "--verbose"][..])] {
+fn each_of_twenty_checks_has_a_line_and_with_the_verbose_flag_each_property() {
+    for (count, arguments, lines) in [(20, &["check"][..], 20), (21, &["check", "--verbose"][..], 5 * 21)] {
         let (code, text) = check(&interleaved(count), arguments);
         assert_eq!(code, 0, "{text}");
-        assert_eq!(text.lines().filter(|line| line.starts_with('✓')).count(), 5 * count, "{text}");
+        assert_eq!(text.lines().filter(|line| line.starts_with('✓')).count(), lines, "{text}");
     }
 }
 
@@ -89,7 +89,12 @@ fn an_unexpected_result_is_printed_in_full_and_marks_only_its_row() {
     registry.add(Search::new("alpha", "a-one", Toy { durable: false }, Form::serde()).scope("surprise", ""));
     let (code, text) = check(&registry, &["check"]);
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("✗ alpha a-one  T-S1      VIOLATED in 7 steps"), "{text}");
+    assert!(
+        text.contains(
+            "✗ alpha a-one surprise: T-S1 (at most one client holds the lock) is violated in 7 steps"
+        ),
+        "{text}"
+    );
     assert!(text.contains("     1 NOT AS EXPECTED"), "{text}");
     for beginning in ["✗ a-one  model", "✓ a-two  model", "✓ b-one  model"] {
         assert_eq!(text.lines().filter(|line| line.starts_with(beginning)).count(), 1, "{beginning}: {text}");

@@ -1,8 +1,8 @@
 //! Tests of how `check` selects tiers, and of how it reports the checks that it did not run.
 
 use super::toys::{registry, run_in, run_registry, toy};
+use quorate::check::Check;
 use quorate::prelude::*;
-use quorate::registry::Check;
 use quorate_harness_tests::Toy;
 
 /// A passing check of `tier`, whose model is named after the tier.
@@ -16,7 +16,7 @@ fn one_per_tier() -> Vec<Check> {
 
 /// The models whose checks ran, read from the headings in the output.
 fn models_run(text: &str) -> Vec<&str> {
-    text.lines().filter_map(|line| Some(line.split_once(" · exhaustive · ")?.0)).collect()
+    text.lines().filter_map(|line| line.strip_prefix("✓ toy ")?.split([' ', ':']).next()).collect()
 }
 
 /// The entries under "Not run:".

@@ -1,7 +1,8 @@
 //! A program named `toys` that runs in this process, and checks of the toy model to register in it.
 
+use quorate::check::{Check, Search};
 use quorate::cli::run;
-use quorate::registry::{Check, Registry, Search};
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate_harness_tests::Toy;
 use std::path::Path;

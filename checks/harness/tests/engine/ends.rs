@@ -23,8 +23,7 @@ fn states_that_cannot_reach_a_terminal_state_are_counted() {
     let report = search(&ring(), &Options::single());
     assert_eq!(report.failures(), Vec::<String>::new());
     assert_eq!(counted(&report), (Some(10), 12));
-    assert!(says(&report.lines(), &["10 of 12 states cannot reach a terminal state"]));
-    assert!(report.summary().contains("10 of 12 states"), "{}", report.summary());
+    assert!(says(&report.outcome().lines(), &["10 of 12 states cannot reach a terminal state"]));
 }
 
 #[test]
@@ -53,13 +52,13 @@ fn a_bounded_search_does_not_count_non_terminating_states() {
     let limits = Limits { depth: Some(3), ..Limits::default() };
     let report = search(&ring(), &Options { limits, ..Options::single() });
     assert_eq!(report.endless, None);
-    assert!(says(&report.lines(), &["were not counted"]));
+    assert!(says(&report.outcome().lines(), &["were not counted"]));
 }
 
 #[test]
 fn non_terminating_states_are_not_counted_if_the_model_has_no_at_end_claim() {
     let report = search(&Toy { end: None, ..ring() }, &Options::single());
-    assert_eq!((report.endless, report.lines()), (None, Vec::new()));
+    assert_eq!((report.endless, report.outcome().lines()), (None, Vec::new()));
 }
 
 /// The search stops at the first claim's violation, before it expands the state that violates the second

@@ -2,8 +2,9 @@
 
 use crate::engine::toy::{Toy, says};
 use quorate::adapter::Adapter;
+use quorate::check::{Check, Context, Search};
 use quorate::engine::{Limits, Options, Report, Store, search};
-use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome, Search};
+use quorate::judge::{Conclusion, Judgement, Outcome};
 use quorate::trace::Form;
 use quorate::verdict::Verdict;
 use std::hash::{Hash, Hasher};
@@ -140,7 +141,7 @@ fn an_audit_of_a_bounded_search_is_reported_as_bounded() {
         .find(|result| result.property == "hash")
         .expect("expected the audit to have its result");
     assert!(matches!(result.conclusion, Conclusion::Bounded { .. }), "{:?}", result.conclusion);
-    assert!(matches!(result.judgement, Judgement::Cut(_)), "{:?}", result.judgement);
+    assert!(matches!(result.judgement, Judgement::Undecided(_)), "{:?}", result.judgement);
     let whole = outcome(sound, true, None);
     let result = whole
         .results

@@ -178,7 +178,8 @@ fn a_panic_whose_run_does_not_replay_yields_a_bounded_result() {
     let Ended::Bounded { limit, .. } = &report.ended else {
         panic!("expected a bounded result, because the run cannot be replayed")
     };
-    assert!(limit.contains("trapped"), "{limit}");
+    assert_eq!(*limit, quorate::verdict::Limit::Panic);
+    assert!(report.impure.iter().any(|impurity| impurity.says.contains("trapped")), "{report:?}");
     is_found(&report, &["initial state 0"]);
 }
 
@@ -200,13 +201,7 @@ fn a_nondeterminism_failure_shows_the_state_and_both_results() {
     let test = || quorate::test::complete(Toy::new(|| vec![0], |_| vec![0], next));
     let panic = std::panic::catch_unwind(test).expect_err("expected the test to fail");
     let message = panic.downcast_ref::<String>().cloned().expect("expected a panic message of type String");
-    for part in [
-        "not a function of its state",
-        "two identical calls disagree",
-        "\n    in ",
-        "\n    first ",
-        "\n    then ",
-    ] {
+    for part in ["not a function of its state", "\n    in ", "\n    one ", "\n    other "] {
         assert!(message.contains(part), "expected {part:?} in {message}");
     }
 }

@@ -2,8 +2,8 @@
 //! test.
 
 use crate::engine::toy::Toy;
+use quorate::check::Search;
 use quorate::engine::{Limits, Options, Report, Symmetry, search, search_symmetric};
-use quorate::registry::Search;
 use quorate::test::{LIMITS, complete, complete_within};
 use quorate::trace::Form;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -118,11 +118,9 @@ fn memory_held_before_a_search_counts_for_the_process_limit() {
 }
 
 #[test]
-fn the_summary_has_states_steps_depth_and_triggers() {
+fn the_summary_has_states_steps_and_depth() {
     let toy = Toy { within: |n| *n <= 3, ..Toy::new(|| vec![0_u64], |_| vec![0], |n, _| Some(n + 1)) };
-    let summary = search(&toy, &Options::single()).summary();
-    for part in ["complete", "4 states", "3 steps", "depth 4", "state ×4", "1 step left the boundary"] {
-        assert!(summary.contains(part), "expected {part:?} in {summary}");
-    }
-    assert!(!summary.contains('\n'));
+    let report = search(&toy, &Options::single());
+    assert_eq!(report.summary(), "every state searched · 4 states · 3 steps · depth 4");
+    assert_eq!(report.outcome().statistics, ["1 step left the boundary"]);
 }

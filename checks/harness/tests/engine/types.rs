@@ -3,8 +3,8 @@
 
 use crate::engine::toy::Toy;
 use crate::properties::graph::violated;
+use quorate::check::ProptestCheck;
 use quorate::engine::{Induction, Options, Report, Symmetry, inductive, search, search_symmetric};
-use quorate::registry::ProptestCheck;
 use quorate::trace::Form;
 use quorate::verdict::Verdict;
 

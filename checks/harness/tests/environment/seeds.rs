@@ -1,8 +1,9 @@
 //! `QUORATE_SEED` gives every kind of random check other runs, except those that must repeat theirs.
 
 use super::{failure, run};
+use quorate::check::{Check, Context};
 use quorate::prelude::*;
-use quorate::registry::{Check, Context, TimedRuns};
+use quorate::registry::TimedRuns;
 use quorate::test::{check, redraw_in, replay_in, timed_runs};
 use quorate::world::timed::{Incident, Plan, Timed};
 use std::cell::Cell;
@@ -74,7 +75,7 @@ fn checks_of_every_kind_give_a_result() {
             assert!(outcome.results[0].transitions > 0, "{outcome:?}");
             // The code performs any action of a lockstep test in the same way, so only the report shows the walks.
             if name.ends_with("lockstep") {
-                SEEN.set(quorate::engine::fingerprint(&outcome.lines));
+                SEEN.set(quorate::engine::fingerprint(&outcome.lines()));
             }
         });
     }

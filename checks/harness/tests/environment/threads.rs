@@ -1,9 +1,9 @@
 //! A check stays on its test's thread, unless `QUORATE_THREADS` asks for more.
 
 use super::{failure, run};
+use quorate::check::Inductive;
 use quorate::engine::Limits;
 use quorate::prelude::*;
-use quorate::registry::Inductive;
 use quorate::test::{check, complete, complete_within};
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};

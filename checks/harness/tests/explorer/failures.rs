@@ -1,9 +1,10 @@
 //! Every kind of failure gets the same report: the reason, the steps, their logs, and the place of a panic.
 
 use super::steps::{Order, SECOND, failure, shop, source, timed};
+use quorate::check::{Check, Context};
+use quorate::judge::Conclusion;
 use quorate::prelude::*;
 use quorate::proptest::strategy::Just;
-use quorate::registry::{Check, Conclusion, Context};
 use quorate::trace::Trace;
 use quorate::world::timed::Plan;
 use tracing::{Span, field, info, info_span};

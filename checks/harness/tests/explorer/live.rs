@@ -2,9 +2,11 @@
 
 use super::lock::{Act, Lock};
 use super::steps::{Order, failure, shop};
+use quorate::check::Check;
 use quorate::foreign::caught;
+use quorate::judge::Bound;
+use quorate::judge::{Identity, Judgement, Outcome, PropertyResult};
 use quorate::prelude::*;
-use quorate::registry::{Check, Identity, Judgement, Outcome, PropertyResult};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -168,7 +170,7 @@ fn both_runners_have_the_limits_of_tests_and_main_follows_the_tier() {
     let reporting = |tier: Tier| {
         let identity = Identity::new("both_runners", "custom", tier.name());
         Check::custom(identity, Vec::new(), move |context, _| Outcome {
-            lines: vec![format!("{tier:?} has {:?}", context.options("").limits)],
+            advice: vec![format!("{tier:?} has {:?}", context.options("").limits)],
             ..Outcome::default()
         })
         .in_tier(tier)
@@ -237,15 +239,19 @@ fn with_matrix(protocol: &str) -> Registry {
     };
     let identity = Identity::new(protocol, "custom", "partial");
     let partial = Check::custom(identity.clone(), Vec::new(), move |_, _| {
-        let mut result = PropertyResult::new(&identity, "done", "it ends", quorate::registry::Expect::Holds);
+        let mut result = PropertyResult::new(&identity, "done", "it ends", quorate::judge::Expect::Holds);
         result.judgement = Judgement::Met;
-        let lines = [
-            "L2 need not be triggered: a search reaches it",
-            "not evaluated: L1 (too slow here)",
-            "not evaluated: L9 (nobody checks it)",
-            "not tried: wipe (no run took such a step)",
+        let bounds = [
+            Some(Bound::Waived { names: vec!["L2".to_owned()], reason: "a search reaches it".to_owned() }),
+            Bound::unevaluated(["L1"], "too slow here"),
+            Bound::unevaluated(["L9"], "nobody checks it"),
+            Some(Bound::Untried("wipe (no run took such a step)".to_owned())),
         ];
-        Outcome { results: vec![result], lines: lines.map(str::to_owned).to_vec(), ..Outcome::default() }
+        Outcome {
+            results: vec![result],
+            bounds: bounds.into_iter().flatten().collect(),
+            ..Outcome::default()
+        }
     });
 
     let mut registry = Registry::new("toy", "Locks.");
@@ -355,7 +361,10 @@ fn delegated_claims_are_counted_and_listed_on_request_and_other_caveats_stay() {
     let listed = String::from_utf8(listed.stderr).unwrap();
 
     for text in [&brief, &listed] {
-        assert!(text.contains("leave 2 claims to other checks, and 1 check to higher tiers"), "{text}");
+        assert!(
+            text.contains("leave 2 claims and kinds of step to other checks, and 1 check to higher tiers"),
+            "{text}"
+        );
         assert!(text.contains("L9: nobody checks it") && text.contains("not tried: wipe"), "{text}");
     }
     assert!(brief.contains("-- --show-output` lists them") && !brief.contains("too slow here"), "{brief}");

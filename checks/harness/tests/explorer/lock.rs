@@ -1,7 +1,8 @@
 //! A small model to explore: two clients request a lock from one server. The careless server grants it twice.
 
+use quorate::check::{Context, Search};
 use quorate::explorer::{HttpRequest, Library, Site};
-use quorate::registry::{Context, Registry, Search};
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Kind, Spec};
 use serde::{Deserialize, Serialize};

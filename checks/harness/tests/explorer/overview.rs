@@ -2,8 +2,9 @@
 
 use super::lock::{Lock, PORT, registry, request, site};
 use super::stored::get;
+use quorate::check::{Check, Context, Search};
 use quorate::cli::run_check;
-use quorate::registry::{Check, Context, Registry, Search};
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use serde_json::{Value, json};
 use std::path::PathBuf;

@@ -207,7 +207,7 @@ fn a_page_says_that_it_contains_source_unless_that_is_left_out() {
     let remark = ["A confidential", "remark."].join(" ");
     let (message, trace) = failure(|| quorate::test::complete(idle::<Tickets>()));
     let html =
-        std::fs::read_to_string(message.split_once("browser: ").unwrap().1.lines().next().unwrap()).unwrap();
+        std::fs::read_to_string(message.split_once("open:   ").unwrap().1.lines().next().unwrap()).unwrap();
     let has_source = [
         message.contains("the page contains source code"),
         html.contains(&remark),

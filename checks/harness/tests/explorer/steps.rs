@@ -89,7 +89,7 @@ fn four_orders() -> Scope<Shop> {
 /// The message with which `test` fails, and its trace.
 pub(crate) fn failure<T>(test: impl FnOnce() -> T) -> (String, Trace) {
     let message = caught(|| drop(test())).unwrap_err();
-    let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
+    let (_, page) = message.split_once("open:   ").expect(&message);
     let file = format!("{}.itf.json", page.split_once(".html").unwrap().0);
     (message, Trace::load(file.as_ref()).unwrap())
 }

@@ -1,7 +1,7 @@
 //! Tests of the endpoints for stored runs: listing, verification and derived runs.
 
 use super::lock::{PORT, check_all, post, registry, request, site};
-use quorate::registry::{Context, Untraced};
+use quorate::check::{Context, Untraced};
 use quorate::trace::Trace;
 use serde_json::Value;
 use std::fs;

@@ -4,12 +4,12 @@
 mod identities;
 
 use crate::properties::graph::{failures, is_green, run};
+use quorate::check::Sampling;
 use quorate::engine::{Limits, Options, search};
 use quorate::foreign::{AUDITED, Foreign, Replayed, ReplayedState, sample_projection};
-use quorate::registry::Sampling;
 use quorate::trace::Form;
 use quorate::verdict::Verdict;
-use quorate_spec::{Claims, Kind, Remarks};
+use quorate_spec::{Claims, Kind};
 use stateright::Model;
 use std::cell::Cell;
 use std::sync::Mutex;
@@ -192,11 +192,11 @@ fn a_copy_that_shares_state_with_its_original_panics() {
 fn a_random_run_applies_each_event_once_and_replays_only_for_the_audit() {
     let runs =
         Sampling::new("p", "m", Replayed::new(Dial(View::Turns)), Form::debug()).seeds(0..1).steps(100);
-    let outcome = run(runs.exercised(&[]).after(|model| {
+    let outcome = run(runs.exercised(&[]).tally(|model, _| {
         let cost = model.cost();
         assert_eq!((cost.cached, cost.replays), (100, 2), "{cost}");
         assert_eq!(cost.events, 100 + 1 + (AUDITED + 1));
-        Remarks::default()
+        Vec::new()
     }));
     assert!(is_green(&outcome), "{outcome:?}");
     assert_eq!(outcome.results[0].transitions, 100);

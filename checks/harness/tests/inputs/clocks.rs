@@ -186,7 +186,7 @@ fn a_clock_that_ends_before_the_deadline_is_named() {
     for (index, handler) in [fixed, stored, ignoring].into_iter().enumerate() {
         for (tick, is_named) in [(SECOND, true), (5 * SECOND, false)] {
             let lines =
-                searched(&scope(2, handler).requests([(), ()]).clock(Clock::new(3, tick))).remarks.lines;
+                searched(&scope(2, handler).requests([(), ()]).clock(Clock::new(3, tick))).remarks.lines();
             let is_caveat = |line: &String| line.starts_with("not evaluated: deadlines after");
             assert_eq!(lines.iter().any(is_caveat), is_named, "handler {index}, {tick:?}: {lines:?}");
         }

@@ -2,9 +2,9 @@
 
 use super::{HandlerFn, Log, Probe, Probes, assert_fails, histories, scope, searched};
 use crate::properties::graph::untraced;
+use quorate::check::Check;
 use quorate::engine::{Options, search};
 use quorate::prelude::*;
-use quorate::registry::Check;
 use quorate::trace::{CheckInfo, Recorder, replay};
 use quorate::world::{DiskFaults, Event, Rollback};
 
@@ -247,7 +247,7 @@ fn a_refinement_sees_rollbacks() {
 }
 
 #[test]
-#[should_panic(expected = "shortened to 3")]
+#[should_panic(expected = "unique is violated in 3 steps")]
 fn random_runs_find_a_forgotten_write() {
     let runs =
         Sampling::new("inputs", "counter", counter(40).disk_faults(truncation()).forgetting(), Form::serde());
@@ -265,8 +265,10 @@ fn a_violation_is_printed_before_it_is_shortened() {
 
     let (before, after) = shown.split_once("a run is over").expect(&shown);
     let (first, later) = after.split_once("a run is over").expect(&shown);
-    assert!(!before.contains("is broken"), "{shown}");
-    assert!(first.contains("seed 0, after "), "{shown}");
-    assert!(first.contains("unique (no number repeats) is broken: the numbers are [1, "), "{shown}");
-    assert!(later.contains("shortened to 3") && !later.contains("follows"), "{shown}");
+    assert!(!before.contains("is violated"), "{shown}");
+    assert!(first.contains("seed 0: unique is violated; a shortened run follows"), "{shown}");
+    assert!(
+        later.contains("unique is violated in 3 steps: the numbers are [1, 1]") && !later.contains("follows"),
+        "{shown}"
+    );
 }

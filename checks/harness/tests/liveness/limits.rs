@@ -3,9 +3,10 @@
 use crate::liveness::graph::{Graph, OUTSIDE};
 use crate::liveness::philosophers::{Table, weakly_fair};
 use crate::liveness::{panic_of, searched, words};
+use quorate::check::{Check, Context};
 use quorate::engine::{Limits, Options, Symmetry, search, search_symmetric};
+use quorate::judge::{Judgement, Outcome};
 use quorate::prelude::*;
-use quorate::registry::{Check, Context, Judgement, Outcome};
 use quorate::verdict::Verdict;
 
 fn run(check: impl Into<Check>) -> Outcome {
@@ -75,7 +76,7 @@ fn a_test_finds_a_lasso_in_an_endless_state_space() {
 fn a_bound_that_disables_a_fair_step_is_named() {
     let report = searched(&Graph::of(&[(0, 1, 0), (0, OUTSIDE, 1)], 1));
     let Verdict::Bounded { limit, frontier: 1 } = &report.findings[0].verdict else { panic!("{report:?}") };
-    assert_eq!(limit, "a bound that disables a fair step of kind b");
+    assert_eq!(limit.to_string(), "a bound that disables a fair step of kind b");
 }
 
 #[test]
@@ -87,9 +88,9 @@ fn a_symmetric_search_is_bounded_and_a_check_turns_the_reduction_off() {
     let outcome = run(search.violated("first", None));
     assert!(outcome.results.iter().all(|result| result.judgement == Judgement::Met), "{:?}", outcome.results);
     assert!(
-        outcome.lines.iter().any(|line| line.contains("symmetry reduction is off")),
+        outcome.lines().iter().any(|line| line.contains("symmetry reduction is off")),
         "{:?}",
-        outcome.lines
+        outcome.lines()
     );
 }
 
@@ -107,7 +108,7 @@ fn fairness_of_an_unknown_kind_or_of_a_missing_owner_is_an_error() {
 fn random_runs_that_never_end_do_not_pass_a_liveness_claim() {
     let outcome = run(Sampling::new("p", "m", weakly_fair(3), Form::debug()).seeds(0..3));
     let [result] = outcome.results.as_slice() else { panic!("{:?}", outcome.results) };
-    assert_eq!(result.sentence.as_deref(), Some("never triggered: somebody"));
+    assert_eq!(result.gaps, [quorate::judge::Gap::Untriggered("somebody".to_owned())]);
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{result:?}");
 }
 
@@ -115,8 +116,13 @@ fn random_runs_that_never_end_do_not_pass_a_liveness_claim() {
 fn a_claim_whose_goal_no_run_waits_for_is_vacuous() {
     let failures = searched(&Graph::of(&[(0, 1, 0), (1, 0, 1)], 0)).failures();
     assert!(
-        failures[0].starts_with("eventually: vacuous (its goal already holds at the start"),
+        failures[2]
+            .starts_with("eventually is vacuous: it is never triggered: its goal already holds at the start"),
         "{failures:?}"
     );
-    assert!(failures[1].starts_with("leads-to: vacuous (its premise never holds without"), "{failures:?}");
+    assert!(
+        failures[3]
+            .starts_with("leads-to is vacuous: it is never triggered: its premise never holds without"),
+        "{failures:?}"
+    );
 }

@@ -2,8 +2,9 @@
 
 use crate::liveness::panic_of;
 use crate::liveness::retries::{Defect, Peer, Retry, acknowledged, pair};
+use quorate::check::{Check, Context};
+use quorate::judge::PropertyResult;
 use quorate::prelude::*;
-use quorate::registry::{Check, Context, PropertyResult};
 use quorate::trace::{Trace, export};
 
 fn world(defect: Defect) -> Scope<Peer> {

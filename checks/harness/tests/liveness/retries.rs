@@ -123,7 +123,7 @@ fn correct_retries_pass_under_every_kind_of_fault() {
 fn a_lasso_tells_which_of_its_enabled_steps_are_faults() {
     let world = acknowledged(pair(Defect::AcksOnce).lossy(2, 0).retry_timer(Retry));
     let message = panic_of(|| quorate::test::complete(world));
-    let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
+    let (_, page) = message.split_once("open:   ").expect(&message);
     let file = format!("{}.itf.json", page.split_once(".html").expect(page).0);
 
     let trace = quorate::trace::Trace::load(file.as_ref()).unwrap();
@@ -147,8 +147,6 @@ fn a_livelock_is_a_lasso_that_names_its_fairness() {
     let lines: Vec<&str> =
         message.lines().filter(|line| !line.starts_with("       ")).map(str::trim).collect();
     let expected = [
-        "acked (the sender gets an acknowledgement) is broken: steps 3 to 4 repeat forever",
-        "0  init",
         "1  replica 1 receives Data",
         "2  the network loses Ack",
         "the loop:",
@@ -157,7 +155,7 @@ fn a_livelock_is_a_lasso_that_names_its_fairness() {
         "and again from step 3, forever",
         "assumed: strong fairness of deliver for each message, weak fairness of timer for each timer",
     ];
-    assert_eq!(lines[2..11], expected, "{message}");
+    assert_eq!(lines[2..9], expected, "{message}");
 }
 
 #[test]
@@ -180,7 +178,10 @@ fn fairness_does_not_fire_a_timer_that_is_reset_forever() {
 fn a_timer_whose_budget_runs_out_gives_a_bounded_verdict_and_advice() {
     let report = searched(&acknowledged(pair(Defect::None).retry_timer(Retry).lossy(1, 0).timer(Retry, 3)));
     assert_eq!(words(&report), ["bounded"]);
-    assert!(report.summary().contains("Retry stays armed after its budget is used up"), "{report:?}");
+    assert!(
+        report.outcome().lines().concat().contains("Retry stays armed after its budget is used up"),
+        "{report:?}"
+    );
 }
 
 #[test]
@@ -221,7 +222,7 @@ fn progress_must_not_depend_on_what_is_not_assumed() {
     ];
     for (world, why) in cases {
         let message = panic_of(|| quorate::test::complete(world));
-        assert!(message.contains("acked: violated") && message.contains(why), "{message}");
+        assert!(message.contains("is violated") && message.contains(why), "{message}");
     }
     let message = panic_of(|| acknowledged(scope()).not_assuming("crash").init_states());
     assert_eq!(message, "pair: crash is not among the kinds that are assumed fair: deliver, timer");
@@ -262,5 +263,5 @@ fn a_history_that_grows_with_each_retry_cuts_the_search_and_gets_advice() {
     });
     let limits = Limits { states: Some(200), ..Limits::default() };
     let message = panic_of(|| quorate::test::complete_within(world, limits));
-    assert!(message.contains("sent: bounded") && message.contains("may grow with each retry"), "{message}");
+    assert!(message.contains("sent undecided") && message.contains("may grow with each retry"), "{message}");
 }

@@ -1,9 +1,10 @@
 //! A search is not green if it merges states that differ: by `Hash` and `Eq`, or by a canonical form.
 
 use crate::properties::graph::{failures, is_green, untraced};
+use quorate::check::{Check, Context};
 use quorate::engine::{Options, Symmetry, search, search_symmetric};
+use quorate::judge::Outcome;
 use quorate::prelude::*;
-use quorate::registry::{Check, Context, Outcome};
 use quorate::verdict::Verdict;
 use serde::Serialize;
 use std::collections::HashSet;
@@ -148,7 +149,7 @@ fn by_sum<const N: usize>() -> Symmetry<Counters<N>, u8> {
 #[test]
 fn a_canonical_form_that_merges_states_of_different_orbits_is_unsound() {
     let model = Counters::<2> { top: 3 };
-    assert_eq!(search(&model, &Options::single()).failures(), ["apart: violated (4 steps)"]);
+    assert_eq!(search(&model, &Options::single()).failures(), ["apart is violated in 4 steps"]);
     let report = search_symmetric(&model, &by_sum(), &Options::single());
     let verdict = &report.findings[0].verdict;
     assert!(matches!(verdict, Verdict::Unsound { why } if why.contains("no permutation")), "{verdict:?}");
@@ -159,9 +160,12 @@ fn a_canonical_form_that_merges_states_of_different_orbits_is_unsound() {
 fn an_orbit_that_is_too_large_to_list_gives_a_note() {
     // With counters up to 1, the sum is a correct canonical form.
     let small = search_symmetric(&Counters::<4> { top: 1 }, &by_sum(), &Options::single());
-    assert!(small.is_green() && small.remarks.lines.is_empty(), "{small:?}");
+    assert!(small.is_green() && small.remarks.lines().is_empty(), "{small:?}");
     let large = search_symmetric(&Counters::<16> { top: 1 }, &by_sum(), &Options::single());
-    assert!(large.is_green() && large.summary().contains("not confirmed to be permutations"), "{large:?}");
+    assert!(
+        large.is_green() && large.outcome().lines().concat().contains("not confirmed to be permutations"),
+        "{large:?}"
+    );
 }
 
 #[test]
@@ -169,5 +173,5 @@ fn an_audit_turns_the_symmetry_off() {
     let search = Search::new("p", "m", Counters::<2> { top: 1 }, Form::debug()).symmetric(by_sum());
     let outcome = audited(search);
     let hash = outcome.results.iter().find(|result| result.property == "hash").expect("expected an audit");
-    assert_eq!((hash.unique_states, &hash.judgement), (4, &quorate::registry::Judgement::Met));
+    assert_eq!((hash.unique_states, &hash.judgement), (4, &quorate::judge::Judgement::Met));
 }

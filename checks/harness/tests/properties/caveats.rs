@@ -39,22 +39,17 @@ fn stopping_search() -> Search<Graph> {
 }
 
 #[test]
-fn two_searches_find_a_violation() {
+fn the_failure_of_a_test_begins_with_its_claim() {
     let of_check = std::panic::catch_unwind(|| quorate::test::check(stopping_search())).unwrap_err();
     let of_model = std::panic::catch_unwind(|| quorate::test::complete(BROKEN)).unwrap_err();
     for panic in [of_check, of_model] {
         let message = panic.downcast::<String>().unwrap();
-        assert!(message.lines().nth(1).unwrap().starts_with("  probe"), "{message}");
+        assert!(message.lines().next().unwrap().contains("probe (the probe) is violated"), "{message}");
     }
 }
 
 #[test]
 fn the_report_of_a_violation_begins_with_its_claim() {
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "properties::caveats::two_searches_find_a_violation", "--nocapture"]);
-    let printed = String::from_utf8(command.output().unwrap().stderr).unwrap();
-    assert_eq!(printed.matches("quorate: FAILED: probe is violated").count(), 2, "{printed}");
-
     let summary = search(&BROKEN, &Options::single()).summary();
     assert!(summary.starts_with("probe is violated in 1 step · every state searched"), "{summary}");
 
@@ -70,7 +65,7 @@ fn the_report_of_a_violation_begins_with_its_claim() {
     );
     let output = String::from_utf8(output).unwrap();
     let first = output.lines().find(|line| line.starts_with(['✓', '✗', '!'])).unwrap();
-    assert!(first.contains("probe") && first.contains("VIOLATED"), "{output}");
+    assert!(first.contains("probe") && first.contains("is violated"), "{output}");
 }
 
 #[test]

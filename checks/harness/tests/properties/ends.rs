@@ -2,8 +2,9 @@
 
 use crate::properties::graph::{Graph, Same, failures, is_green, refinement, run, violated};
 use quorate::engine::{Options, Symmetry, search, search_symmetric};
+use quorate::judge::{Conclusion, Judgement};
 use quorate::prelude::*;
-use quorate::registry::{Conclusion, Judgement};
+use quorate::verdict::Limit;
 
 const SPECIFIED: &[(u8, u8)] = &[(0, 1), (1, 9)];
 const STOPS_EARLY: Graph = Graph { edges: &[(0, 1)], probe: None, number: 0 };
@@ -21,7 +22,7 @@ fn proptest(edges: &'static [(u8, u8)]) -> ProptestCheck<Graph> {
 #[test]
 fn code_that_stops_early_violates_an_at_end_claim_of_its_specification() {
     let report = search(&refinement(STOPS_EARLY, Graph::ending_in_nine(SPECIFIED)), &Options::single());
-    assert_eq!(report.failures(), ["probe: violated (1 step)"]);
+    assert_eq!(report.failures(), ["probe is violated in 1 step"]);
 }
 
 #[test]
@@ -34,7 +35,7 @@ fn an_at_end_claim_that_the_mapping_excludes_has_no_verdict_and_is_named() {
     for outcome in [searched, sampled, run(LockstepTest::new("p", "m", model()))] {
         assert!(is_green(&outcome) && outcome.results.iter().all(|result| result.property != "probe"));
         let line = "not evaluated: probe of the specification (no timers)".to_owned();
-        assert!(outcome.lines.contains(&line), "{:?}", outcome.lines);
+        assert!(outcome.lines().contains(&line), "{:?}", outcome.lines());
     }
 }
 
@@ -42,7 +43,10 @@ fn an_at_end_claim_that_the_mapping_excludes_has_no_verdict_and_is_named() {
 fn a_claim_of_the_code_replaces_an_at_end_claim_with_its_id_and_the_result_says_so() {
     let code = Graph { number: 1, ..Graph::ending_in_nine(&[(0, 1)]) };
     let report = search(&refinement(code, Graph::ending_in_nine(SPECIFIED)), &Options::single());
-    assert!(report.is_green() && report.summary().contains("not evaluated: probe of the specification"));
+    assert!(
+        report.is_green()
+            && report.outcome().lines().concat().contains("not evaluated: probe of the specification")
+    );
 }
 
 #[test]
@@ -61,13 +65,12 @@ fn runs_that_never_end_are_counted_and_leave_the_result_undecided() {
     let outcome = run(runs(LIVELOCK).steps(10));
     let result = &outcome.results[0];
     let Conclusion::Bounded { limit, frontier: cut } = &result.conclusion else { panic!("{result:?}") };
-    assert!(limit == "10 steps" && (1..40).contains(cut), "{result:?}");
-    assert_eq!(result.judgement, Judgement::Cut("10 steps".to_owned()));
-    let counted = format!("not evaluated: probe (in {cut} of 40 runs");
-    assert!(failures(&outcome)[0].contains(&counted), "{result:?}");
+    assert!(*limit == Limit::Steps(10) && (1..40).contains(cut), "{result:?}");
+    let reason = format!("the limit of 10 steps cut {cut} runs before an end, where probe must hold");
+    assert_eq!(result.judgement, Judgement::Undecided(reason));
 
     let allowed = run(runs(LIVELOCK).steps(10).unfinished("it may spin"));
-    assert!(is_green(&allowed) && allowed.lines.iter().any(|line| line.contains(&counted)), "{allowed:?}");
+    assert!(is_green(&allowed) && allowed.caveats() == ["waived: ends (it may spin)"], "{allowed:?}");
 }
 
 /// Spins until it stops.
@@ -110,7 +113,7 @@ impl Spec for Spinner {
 #[test]
 fn a_run_need_not_end_if_its_seed_has_drawn_rare_kinds() {
     let sampled = run(Sampling::new("p", "m", Spinner, Form::debug()).steps(30));
-    let is_cut = sampled.caveats().any(|line| line.contains("which the step limit cut"));
+    let is_cut = sampled.caveats().into_iter().any(|line| line.contains("which the step limit cut"));
     assert!(is_green(&sampled) && is_cut, "{sampled:?}");
     assert!(is_green(&run(ProptestCheck::new("p", "m", Spinner, Form::debug()).steps(30))));
 }
@@ -118,7 +121,7 @@ fn a_run_need_not_end_if_its_seed_has_drawn_rare_kinds() {
 #[test]
 fn runs_that_need_not_end_must_still_trigger_the_claim() {
     let outcome = run(runs(&[(0, 1), (1, 0)]).steps(10).unfinished("it may spin"));
-    assert!(failures(&outcome)[0].contains("never triggered: probe"), "{outcome:?}");
+    assert!(failures(&outcome)[0].contains("probe is vacuous"), "{outcome:?}");
 }
 
 #[test]
@@ -172,7 +175,7 @@ impl Spec for Fenced {
 
 #[test]
 fn a_state_whose_only_step_is_a_fault_beyond_the_boundary_is_an_end_in_random_runs_too() {
-    assert_eq!(search(&Fenced, &Options::single()).failures(), ["nine: violated (1 step)"]);
+    assert_eq!(search(&Fenced, &Options::single()).failures(), ["nine is violated in 1 step"]);
     assert_eq!(violated(Sampling::new("p", "m", Fenced, Form::debug()).seeds(0..40).steps(5)), ["nine"]);
 }
 
@@ -185,7 +188,7 @@ fn a_state_with_only_a_self_loop_is_an_end_in_every_check() {
     for report in
         [search(&stuck, &Options::single()), search_symmetric(&stuck, &identity, &Options::single())]
     {
-        assert_eq!(report.failures(), ["probe: violated (1 step)"]);
+        assert_eq!(report.failures(), ["probe is violated in 1 step"]);
     }
 
     let code = Graph { probe: None, ..stuck };

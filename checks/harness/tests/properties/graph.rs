@@ -1,9 +1,10 @@
 //! A model whose states are numbers, with one property of any form.
 
+use quorate::check::{Check, Context};
 use quorate::foreign::{Foreign, Replayed};
+use quorate::judge::{Conclusion, Judgement, Outcome};
 use quorate::prelude::*;
 use quorate::refine::Mapping;
-use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome};
 use quorate::spec::DiagramMessage;
 use quorate::stateright::Property;
 

@@ -1,6 +1,6 @@
 //! A search that is cut names the field that keeps growing.
 
-use crate::properties::graph::{failures, panic_of, run};
+use crate::properties::graph::{panic_of, run};
 use quorate::engine::Limits;
 use quorate::prelude::*;
 
@@ -73,7 +73,7 @@ fn a_test_names_a_growing_counter_with_a_run() {
 #[test]
 fn a_registered_search_names_a_growing_list() {
     let outcome = run(Search::new("p", "m", world(Tracking::List), Form::serde()).limits(FEW));
-    let failures = failures(&outcome).concat();
+    let failures = outcome.advice.concat();
     assert!(failures.contains("the length of `nodes.0.memory.journal` keeps growing"), "{failures}");
 }
 

@@ -1,8 +1,8 @@
 //! Random runs judge a liveness claim where a run really ends.
 
 use crate::properties::graph::{failures, is_green, run};
+use quorate::judge::{Conclusion, Outcome};
 use quorate::prelude::*;
-use quorate::registry::{Conclusion, Outcome};
 
 /// Counts from 0 to `last`.
 #[derive(Clone, Copy)]
@@ -103,7 +103,10 @@ fn assert_stops_short(model: Count, steps: usize) {
 fn assert_only_listed(model: Count, steps: usize) {
     for outcome in outcomes(model, steps) {
         assert!(is_green(&outcome), "{outcome:?}");
-        assert!(outcome.caveats().any(|line| line.starts_with("not evaluated: three (")), "{outcome:?}");
+        assert!(
+            outcome.caveats().into_iter().any(|line| line.starts_with("not evaluated: three (")),
+            "{outcome:?}"
+        );
     }
 }
 
@@ -145,7 +148,7 @@ fn every_form_of_liveness_is_judged_and_can_be_the_only_claim() {
         assert_only_listed(Count { claims, last: 3, ..SHORT }, 9);
 
         for outcome in outcomes(Count { claims, stop: Stop::Budget, ..SHORT }, 9) {
-            assert!(failures(&outcome)[0].contains("never triggered: three"), "{outcome:?}");
+            assert!(failures(&outcome)[0].contains("three is vacuous"), "{outcome:?}");
         }
     }
     assert_stops_short(Count { claims: forms[3], last: 4, ..SHORT }, 4);

@@ -10,3 +10,4 @@ mod liveness;
 mod pairs;
 mod received;
 mod reports;
+mod steering;

@@ -1,10 +1,10 @@
 //! Every kind of check, with a true and a false property of every form.
 
 use crate::properties::graph::{Graph, LINE, Opaque, Stated, failures, panic_of, refinement, run};
+use quorate::check::{Check, Demonstration, Inductive, ProptestCheck};
 use quorate::engine::{Options, Report, Symmetry, search, search_symmetric};
 use quorate::foreign::Replayed;
 use quorate::prelude::*;
-use quorate::registry::{Check, Demonstration, Inductive, ProptestCheck};
 use quorate::stateright::Property;
 
 const FORMS: [Stated; 7] = [
@@ -43,8 +43,8 @@ const TABLE: &[Row] = &[
     ("registered search", searched, HOLDS, FAILS),
     ("refinement, of the specification", |graph| searched(refinement(LINE, graph)), HOLDS, FAILS),
     ("refinement, of the code", |graph| searched(refinement(graph, LINE)), HOLDS, FAILS),
-    ("lockstep, of the specification", |graph| lockstep(LINE, graph), "++++++?", "xxx?x?x"),
-    ("lockstep, of the code", |graph| lockstep(graph, LINE), "++++++?", "xxx?x?x"),
+    ("lockstep, of the specification", |graph| lockstep(LINE, graph), HOLDS_IN_RUNS, FAILS),
+    ("lockstep, of the code", |graph| lockstep(graph, LINE), HOLDS_IN_RUNS, FAILS),
     ("random runs", sampled, HOLDS_IN_RUNS, FAILS),
     ("random runs, of the specification", |graph| sampled(refinement(LINE, graph)), HOLDS_IN_RUNS, FAILS),
     (
@@ -60,12 +60,12 @@ const TABLE: &[Row] = &[
 ];
 
 fn reported<M: Model>(report: &Report<M>) -> Said {
-    (report.failures(), report.remarks.lines.clone())
+    (failures(&report.outcome()), report.outcome().lines())
 }
 
 fn checked(check: impl Into<Check>) -> Said {
     let outcome = run(check);
-    (failures(&outcome), outcome.lines)
+    (failures(&outcome), outcome.lines())
 }
 
 fn searched<M>(model: M) -> Said
@@ -139,7 +139,7 @@ fn every_kind_of_check_evaluates_every_form_of_property_or_says_that_it_did_not(
 #[test]
 fn a_test_fails_if_a_stateright_property_beside_the_claims_is_false() {
     let message = panic_of(|| quorate::test::complete(probed(Stated::Always, false)));
-    assert!(message.contains("probe: violated (2 steps)"), "{message}");
+    assert!(message.contains("probe is violated in 2 steps"), "{message}");
 }
 
 /// One state, the claim `same`, and these stateright properties.
@@ -186,7 +186,11 @@ impl Spec for Named {
 fn a_property_with_the_name_and_form_of_a_claim_is_replaced_and_the_result_says_so() {
     let report = search(&Named(vec![Property::always("same", |_, x| *x == 1)]), &Options::single());
     assert_eq!(report.findings.len(), 1);
-    assert!(report.summary().contains("claims of the same name replace (same)"), "{}", report.summary());
+    assert!(
+        report.outcome().lines().concat().contains("claims of the same name replace (same)"),
+        "{}",
+        report.summary()
+    );
 }
 
 #[test]

@@ -102,7 +102,7 @@ fn a_mapping_sees_a_message_even_if_the_code_ignores_it() {
         assert_eq!(failures(scope), [""; 0]);
     }
     for scope in networks(true) {
-        assert_eq!(failures(scope), ["refines: violated (2 steps)"]);
+        assert_eq!(failures(scope), ["refines is violated in 2 steps"]);
     }
 }
 
@@ -116,5 +116,5 @@ fn a_loop_of_claims_reads_each_wrapped_machine() {
                 .always(move |_, world| world.machine(node).is_some_and(|server| !server.is_revoked));
         }
     });
-    assert_eq!(failures(world), ["serves-1: violated (1 step)"]);
+    assert_eq!(failures(world), ["serves-1 is violated in 1 step"]);
 }

@@ -3,8 +3,9 @@
 use crate::properties::graph::{
     Graph, LINE, Stated, failures, is_green, panic_of, refinement, run, untraced,
 };
+use quorate::check::{Check, Context, ProptestCheck};
+use quorate::judge::Conclusion;
 use quorate::prelude::*;
-use quorate::registry::{Check, Conclusion, Context, ProptestCheck};
 use quorate::trace::{CheckInfo, Recorder, Trace, replay};
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -59,9 +60,7 @@ impl Spec for Clock<'_> {
 fn a_test_stops_soon_after_a_violation_in_an_endless_model() {
     let steps = AtomicU64::new(0);
     let message = panic_of(|| quorate::test::complete(Clock(Some(&steps))));
-    assert!(
-        message.contains("early: violated (11 steps)\n  undecided, because the search stopped there: late\n")
-    );
+    assert!(message.contains("is violated in 11 steps") && !message.contains("undecided"), "{message}");
     assert!(steps.load(Relaxed) < 100_000, "{steps:?}");
 }
 
@@ -94,7 +93,7 @@ fn random_runs_count_the_triggers_of_their_claim_and_not_their_steps() {
     let runs =
         |id| Sampling::new("p", "m", Clock::default(), Form::debug()).seeds(0..2).steps(5).property(id);
     let never = run(runs("late"));
-    assert!(failures(&never)[0].contains("never triggered: late"));
+    assert!(failures(&never)[0].contains("late is vacuous"));
     assert_eq!((never.results[0].triggers, run(runs("early")).results[0].triggers), (0, 12));
     let graph = Graph { probe: Some(Stated::Reachable), number: 0, ..LINE };
     let chosen = run(ProptestCheck::new("p", "m", graph, Form::debug()).cases(7).property("probe"));
@@ -110,7 +109,7 @@ fn any_claim_of_a_random_check_selects_it() {
         registry.add(check);
         let (folder, mut text) = (tempfile::tempdir().unwrap(), Vec::new());
         let arguments =
-            ["graphs", "check", "--property", "PROBE", "--traces", folder.path().to_str().unwrap()];
+            ["graphs", "check", "-v", "--property", "PROBE", "--traces", folder.path().to_str().unwrap()];
         let code = quorate::cli::run(&registry, arguments, &mut text, false);
         let text = String::from_utf8(text).unwrap();
         assert!(
@@ -126,7 +125,7 @@ fn a_selected_claim_that_is_exempt_does_not_pass_without_a_trigger() {
     let check = Check::from(runs.untested(&[("late", "the runs are short")]));
     assert!(is_green(&check.run(&untraced(), "clock")));
     let selected = check.run(&Context { property: Some("late".to_owned()), ..untraced() }, "clock");
-    assert!(failures(&selected)[0].contains("never triggered: late"));
+    assert!(failures(&selected)[0].contains("late is vacuous"));
 }
 
 #[test]
@@ -210,7 +209,7 @@ fn lockstep_chooses_among_matching_events_by_the_seed() {
     let world = servers(Request::Serve).requests([Request::Serve, Request::Serve]);
     let test = LockstepTest::new("p", "m", world.following(specification));
     // Only a walk that first asks node 1 can follow the step to 3 by its second request.
-    let lines = run(test).lines;
+    let lines = run(test).lines();
     let never =
         lines.iter().find(|line| line.starts_with("never followed: ")).expect("expected the step to 4");
     assert!(never.starts_with("never followed: 4 0 of ") && !never.contains(','), "{lines:?}");
@@ -290,7 +289,7 @@ fn a_panic_in_a_walk_has_its_step_and_its_line() {
 fn refinement_and_induction_draw_the_initial_messages_of_their_model() {
     let checks: [Check; 2] = [
         Search::new("p", "m", refinement(LINE, LINE), Form::debug()).into(),
-        quorate::registry::Inductive::new("p", "m", LINE, |_, x| *x < 3, || Box::new(0..9)).into(),
+        quorate::check::Inductive::new("p", "m", LINE, |_, x| *x < 3, || Box::new(0..9)).into(),
     ];
     for check in checks {
         let trace = check.live().expect("expected a model").walk(&[]).trace;

@@ -8,10 +8,11 @@ use super::subject::{Tabled, scope_with_ghost};
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use proptest::test_runner::TestCaseResult;
+use quorate::check::{Check, Context};
 use quorate::engine::{Limits, Options, Report, search};
+use quorate::judge::{Conclusion, Judgement};
 use quorate::prelude::{Describes, Form, Input, NodeId, Observation, Oracle, ProptestCheck, Search, Spec};
 use quorate::refine::Followed;
-use quorate::registry::{Check, Conclusion, Context, Judgement};
 use quorate::steps;
 use quorate::test::{replay_in, replay_or_search};
 use quorate::trace::{CheckInfo, Recorder};
@@ -110,7 +111,7 @@ fn regression(check: impl Into<Check>, property: &str, tokens: &[&str]) -> Optio
 }
 
 fn is_violation(failure: &Option<String>) -> bool {
-    failure.as_ref().is_some_and(|message| message.contains("is broken"))
+    failure.as_ref().is_some_and(|message| message.contains("is broken") || message.contains("is violated"))
 }
 
 /// What one draw has shown.
@@ -137,7 +138,11 @@ where
     fn run(twins: Twins, style: Style) -> Result<BTreeSet<Shown>, TestCaseError> {
         let learning = Learned { style: Style::Learning, lessons: Arc::default() };
         let learned = searched(&followed(&twins.correct, &learning, false), MAX_STATES);
-        prop_assume!(learned.ended.is_complete() && learned.remarks.failures.is_empty());
+        prop_assume!(
+            learned.ended.is_complete()
+                && learned.remarks.failures.is_empty()
+                && learned.remarks.gaps().next().is_none()
+        );
 
         let unhit = learned.unhit().iter().map(|kind| kind.0).collect();
         let mut trial = Trial { twins, model: Learned { style, ..learning }, unhit, shown: BTreeSet::new() };

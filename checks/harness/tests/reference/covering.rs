@@ -330,7 +330,7 @@ fn summed_up<M: Spec>(report: &Report<M>, visited: &Visited) -> Searched {
         outcome: Outcome { failures, visited },
         states: report.unique_states,
         is_cut: report.unique_states >= MAX_STATES,
-        has_covered: report.remarks.reductions.iter().any(|name| name.contains("covers")),
+        has_covered: report.remarks.reductions.contains(&quorate::judge::Reduction::CoveredStates),
     }
 }
 

@@ -2,8 +2,9 @@
 
 use super::case::{Case, View};
 use super::subject::{Label, Subject, extended, plain, translated, view};
+use quorate::check::{Check, Context, Sampling};
 use quorate::engine::{Limits, Options, search, search_symmetric, search_within_deviations};
-use quorate::registry::{Check, Conclusion, Context, Sampling};
+use quorate::judge::Conclusion;
 use quorate::spec::{Claims, Spec};
 use quorate::trace::{Form, Trace, replay};
 use quorate::verdict::{Run, Verdict};
@@ -71,11 +72,11 @@ fn examine(model: &Subject, method: Method) -> Findings {
                 _ => search(model, &options),
             };
             findings.is_complete = report.ended.is_complete();
-            findings.summary = report.summary();
+            findings.summary = report.outcome().lines().join("; ");
 
             for finding in &report.findings {
                 let verdict = match &finding.verdict {
-                    Verdict::Bounded { limit, .. } if limit.contains("merged") => UNCONFIRMED,
+                    Verdict::Bounded { limit, .. } if limit.to_string().contains("merged") => UNCONFIRMED,
                     verdict => verdict.word(),
                 };
                 findings.verdicts.insert(finding.claim.id(), verdict);
@@ -88,23 +89,26 @@ fn examine(model: &Subject, method: Method) -> Findings {
     Findings { visited: model.config.visited.lock().unwrap().clone(), ..findings }
 }
 
-/// Makes the same four runs for each claim. A check reports only the violation that it expects, as a trace.
+/// Makes the same four runs for each claim. A check prefers the violation that it expects, and reports it as a trace.
 fn sampled(model: &Subject, steps: usize) -> Findings {
     let folder = tempfile::tempdir().unwrap();
     let context = Context { traces: Some(folder.path().to_owned()), threads: 1, ..Context::default() };
     let counterexample = |id| {
         let runs = Sampling::new("drawn", "case", model.clone(), Form::debug()).seeds(0..4).steps(steps);
+        let runs = runs.tally(|model, _| {
+            model.config.sampled.lock().unwrap().clone_from(&model.config.visited.lock().unwrap());
+            Vec::new()
+        });
         let mut results = Check::from(runs.violated(id)).run(&context, "case").results;
-        assert!(results.iter().all(|result| result.property == id), "{results:?}");
 
-        let result = results.pop_if(|result| result.conclusion == Conclusion::Violated)?;
+        let result =
+            results.pop_if(|result| result.property == id && result.conclusion == Conclusion::Violated)?;
         let trace = Trace::load(&result.trace.expect("expected a violation to have a trace")).unwrap();
         Some(Counterexample::of(&replay(model, &Form::debug(), &trace).unwrap()))
     };
 
-    // `visited` always holds, so no run is shortened yet, which would visit further states.
     assert!(counterexample("visited").is_none());
-    let visited = model.config.visited.lock().unwrap().clone();
+    let visited = model.config.sampled.lock().unwrap().clone();
 
     let mut claims = Claims::default();
     model.claims(&mut claims);

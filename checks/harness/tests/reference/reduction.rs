@@ -115,7 +115,8 @@ fn agrees(case: &Case, reader: Reader) -> Result<bool, TestCaseError> {
         let id = found.claim.id();
         let [length, shortest] = [found, wanted].map(|finding| finding.verdict.run().map(|run| run.len()));
         prop_assert_eq!(found.verdict.word(), wanted.verdict.word(), "{}: {:?}", id, reduced);
-        let is_excused = id == "rare" && reduced.summary().contains("rare: its run may not be the shortest");
+        let is_excused = id == "rare"
+            && reduced.outcome().lines().concat().contains("rare: its run may not be the shortest");
         prop_assert!(length == shortest || is_excused, "{}: {:?} steps, not {:?}", id, length, shortest);
 
         if is_simulated_scope && let Some(run) = found.verdict.run() {

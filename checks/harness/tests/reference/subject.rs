@@ -26,6 +26,8 @@ pub(super) type Subject = Scope<Tabled, History>;
 pub(super) struct Setup {
     case: Arc<Case>,
     pub(super) visited: Arc<Mutex<HashSet<View>>>,
+    /// What was visited when the last random run ended. Shortening visits further states.
+    pub(super) sampled: Arc<Mutex<HashSet<View>>>,
 }
 
 impl PartialEq for Setup {
@@ -234,7 +236,7 @@ pub(super) fn scope(case: &Case) -> Scope<Tabled, History> {
 
 pub(super) fn scope_with_ghost<G: Ghost<Tabled>>(case: &Case) -> Scope<Tabled, G> {
     let budgets = case.budgets;
-    let setup = Setup { case: Arc::new(case.clone()), visited: Arc::default() };
+    let setup = Setup { case: Arc::new(case.clone()), visited: Arc::default(), sampled: Arc::default() };
     let mut scope = Scope::<Tabled, G>::new("drawn", case.nodes() as u16, setup)
         .roles(role)
         .requests(vec![(); budgets.requests.into()])

@@ -1,9 +1,10 @@
 //! One mapping of actions serves every kind of check, and fails each of them if it is wrong or empty.
 
+use quorate::check::{Check, Context};
+use quorate::judge::{Judgement, Outcome};
 use quorate::prelude::*;
 use quorate::proptest::collection::vec;
 use quorate::refine::{Followed, Shadow};
-use quorate::registry::{Check, Context, Judgement, Outcome};
 use quorate::trace::Trace;
 
 /// Replies with the sum of all requests, and wraps around at `modulus`.
@@ -155,8 +156,7 @@ fn actions_count_over_all_drawn_cases() {
 
     assert!(failed(&check(1..3_u32)).is_empty());
     let Judgement::Unmet(reason) = &check(1..2).results[0].judgement else { panic!("expected a failure") };
-    assert!(reason.starts_with("seed 0: the code never performs Even: try more cases"), "{reason}");
-    assert!(reason.split_once("`.rare`").is_some_and(|(_, later)| later.contains("`Waiver`")), "{reason}");
+    assert_eq!(reason, "the code never performs Even");
 }
 
 #[test]
@@ -169,7 +169,9 @@ fn a_drawn_failure_has_the_shrunk_case_its_trace_and_the_given_seed() {
     let folder = tempfile::tempdir().unwrap();
     let context =
         Context { traces: Some(folder.path().to_owned()), seeds: Some(41..42), ..Context::default() };
-    let result = check.run(&context, "adder").results.remove(0);
-    assert!(result.sentence.unwrap().ends_with("the shrunk case is [7] (seed 41)"));
+    let mut outcome = check.run(&context, "adder");
+    assert_eq!(outcome.case, ["the shrunk case is [7]"]);
+    let result = outcome.results.remove(0);
+    assert_eq!(result.bounds["seed"], 41);
     assert_eq!(Trace::load(&result.trace.unwrap()).unwrap().harness.unwrap().steps.len(), 2);
 }

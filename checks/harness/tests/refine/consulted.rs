@@ -1,8 +1,9 @@
 //! A mapping that has both `map_observation` and `action` is refused, unless the first takes what the second names.
 
 use super::by_action::Adder;
+use quorate::check::{Check, Context};
+use quorate::judge::Judgement;
 use quorate::prelude::*;
-use quorate::registry::{Check, Context, Judgement};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// What `map_observation` does with a reply.

@@ -1,8 +1,9 @@
 //! A check with drawn models takes nothing from one example of them.
 
+use quorate::check::{Check, Context};
+use quorate::judge::{Conclusion, Judgement, Outcome};
 use quorate::prelude::*;
 use quorate::proptest::prelude::{Just, Strategy, prop_oneof};
-use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome};
 
 /// Counts to `last`. A crash at a count above 32 is the defect.
 #[derive(Clone, Copy, Debug)]
@@ -77,7 +78,10 @@ fn the_order_of_a_strategy_changes_neither_the_rare_faults_nor_the_caveats() {
 
         let outcome = run(drawn(5, budgets()));
         assert_eq!(outcome.results[0].judgement, Judgement::Met);
-        assert!(outcome.caveats().any(|line| line.starts_with("not evaluated: sold")), "{outcome:?}");
+        assert!(
+            outcome.caveats().into_iter().any(|line| line.starts_with("not evaluated: sold")),
+            "{outcome:?}"
+        );
     }
 }
 
@@ -85,12 +89,12 @@ fn the_order_of_a_strategy_changes_neither_the_rare_faults_nor_the_caveats() {
 fn a_kind_that_no_case_takes_fails_unless_it_is_left_out() {
     let unmet = |check| run(check).results.remove(0).judgement;
     // A crash needs two sales.
-    assert_eq!(unmet(drawn(1, 0..2_u8)), Judgement::Unmet("seed 0: never exercised: crash".to_owned()));
+    assert_eq!(unmet(drawn(1, 0..2_u8)), Judgement::Unmet("no step of kind crash was ever taken".to_owned()));
 
     let outcome = run(drawn(1, 0..2_u8).exercised(&["sell"]));
     assert_eq!(outcome.results[0].judgement, Judgement::Met);
-    assert!(outcome.caveats().any(|line| line.starts_with("not tried: crash (")), "{outcome:?}");
+    assert!(outcome.caveats().into_iter().any(|line| line.starts_with("waived: crash (")), "{outcome:?}");
 
-    let misspelt = "seed 0: `rare` names sel, but no case has that kind of action";
+    let misspelt = "`rare` names sel, but no case has that kind of action";
     assert_eq!(unmet(drawn(5, 0..2_u8).rare(&["sel"])), Judgement::Unmet(misspelt.to_owned()));
 }

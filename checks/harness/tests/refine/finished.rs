@@ -97,7 +97,7 @@ fn a_false_claim_before_an_end_is_undecided_unless_it_is_waived() {
     let message = judged(Oracle::new(Digits), writing(&[1])).unwrap_err();
     assert!(message.starts_with("undecided: ") && message.contains(r#"waive("twelve""#), "{message}");
 
-    assert_eq!(judged(waiving(), writing(&[1])).unwrap(), "note: twelve is waived: the test stops early");
+    assert_eq!(judged(waiving(), writing(&[1])).unwrap(), "waived: twelve (the test stops early)");
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn an_oracle_that_sees_no_input_of_its_mapping_is_undecided_unless_that_is_waive
         run.observe(NodeId(0), &Observation::<Receiving<Adder>>::Crashed);
     };
     let message = judged(Oracle::new(Digits), without_inputs).unwrap_err();
-    assert!(message.starts_with("undecided: the mapping reads inputs"), "{message}");
+    assert!(message.contains("undecided: the mapping reads inputs"), "{message}");
     judged(Oracle::new(Digits).waive("inputs", "the test sees none"), without_inputs).unwrap();
 
     let with_inputs = |run: &Run<Digits>| {

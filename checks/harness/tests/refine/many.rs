@@ -244,7 +244,7 @@ fn a_trace_has_the_reason_for_each_violated_claim() {
 
 #[test]
 fn a_registered_check_reports_the_reason_in_its_sentence_and_its_trace() {
-    use quorate::registry::{Check, Context, Search};
+    use quorate::check::{Check, Context, Search};
     use quorate::trace::Trace;
     let folder = tempfile::tempdir().expect("expected a temporary folder");
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };

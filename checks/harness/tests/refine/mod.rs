@@ -14,10 +14,11 @@ mod regressions;
 mod starts;
 mod store;
 
+use quorate::check::{Check, Context, LockstepTest, ProptestCheck, Sampling, Search};
 use quorate::engine::{Limits, Options, Stop, search};
+use quorate::judge::{Expect, Judgement};
 use quorate::lockstep::Reach;
 use quorate::refine::{Mapping, Refinement, Waiver, Walk};
-use quorate::registry::{Check, Context, Expect, Judgement, LockstepTest, ProptestCheck, Sampling, Search};
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
@@ -172,7 +173,7 @@ fn idle() -> Refinement<AsLock> {
     server(false, false, false)
 }
 
-const MISSED: &str = "the code never performs Release: if this scope cannot have it, return a `Waiver` from the mapping's `waived`";
+const MISSED: &str = "the code never performs Release";
 
 fn failures(model: &Refinement<AsLock>, options: &Options) -> Vec<String> {
     search(model, options).failures()
@@ -200,12 +201,12 @@ fn a_check_fails_if_the_code_never_performs_an_action() {
     let unmet: Vec<_> = outcome.results.iter().filter(|result| result.judgement != Judgement::Met).collect();
     assert_eq!(unmet.len(), 1);
     assert_eq!(unmet[0].judgement, Judgement::Unmet(MISSED.to_owned()));
-    assert!(outcome.lines.iter().any(|line| line.contains("1 of 2 actions hit, Release NEVER HIT")));
+    assert!(outcome.lines().iter().any(|line| line.contains("1 of 2 actions hit, Release NEVER HIT")));
     let outcome = run(server(false, false, true));
     assert!(outcome.results.iter().all(|result| result.judgement == Judgement::Met));
     let waived =
         "1 of 2 actions hit, Release waived (clients of this scope keep what they have), image 3 states";
-    assert!(outcome.lines.iter().any(|line| line.contains(waived)), "{:?}", outcome.lines);
+    assert!(outcome.lines().iter().any(|line| line.contains(waived)), "{:?}", outcome.lines());
 }
 
 #[test]
@@ -216,7 +217,7 @@ fn unperformed_actions_are_not_reported_if_the_search_hit_a_limit_or_found_a_vio
     assert!(!cut.is_empty() && !cut.contains(&MISSED.to_owned()), "{cut:?}");
     for stop in [Stop::FirstViolation, Stop::Exhausted] {
         let stolen = failures(&server(false, true, false), &Options { stop, ..Options::single() });
-        assert!(stolen.len() == 1 && stolen[0].starts_with("refines: "), "{stop:?}: {stolen:?}");
+        assert!(stolen.len() == 1 && stolen[0].starts_with("refines is violated"), "{stop:?}: {stolen:?}");
     }
 }
 
@@ -235,14 +236,14 @@ fn sampled(model: Refinement<AsLock>, expect: Expect) -> (Judgement, Vec<String>
         Sampling::new("lock", "server", model, Form::debug()).exercised(&[]).seeds(0..20).steps(10);
     let check = Check::from(if expect == Expect::Holds { sampling } else { sampling.violated("refines") });
     let outcome = check.run(&Context { traces: None, ..Context::default() }, "lock-random");
-    (outcome.results[0].judgement.clone(), outcome.lines)
+    (outcome.results[0].judgement.clone(), outcome.lines())
 }
 
 #[test]
 fn random_runs_fail_if_the_code_never_performs_an_action() {
     let (judgement, lines) = sampled(whole(), Expect::Holds);
     assert_eq!(judgement, Judgement::Met);
-    assert!(lines.iter().any(|line| line.starts_with("the code performed: Grant ")), "{lines:?}");
+    assert!(lines.iter().any(|line| line.starts_with("performed: Grant ")), "{lines:?}");
     assert!(matches!(sampled(idle(), Expect::Holds).0, Judgement::Unmet(_)));
     assert_eq!(sampled(server(false, false, true), Expect::Holds).0, Judgement::Met);
     let broken = Expect::Violated { steps: None };
@@ -266,7 +267,7 @@ fn proptest_runs_fail_if_the_code_never_performs_an_action() {
         |model| unmet(ProptestCheck::new("toy", "lock", model, Form::debug()).cases(20).steps(8).seed(1));
     assert_eq!(run(whole()), "");
     let failure = run(idle());
-    assert!(failure.contains("seed 1: the code never performs Release: try more cases"), "{failure}");
+    assert!(failure.contains(MISSED), "{failure}");
     assert_eq!(run(server(false, false, true)), "");
 }
 

@@ -1,8 +1,9 @@
 //! The result of random runs lists the claims and actions that they require, and those that they excuse.
 
 use super::server;
+use quorate::check::{Check, Context, ProptestCheck, Sampling};
+use quorate::judge::Judgement;
 use quorate::proptest::prelude::{Just, any};
-use quorate::registry::{Check, Context, Judgement, ProptestCheck, Sampling};
 use quorate::trace::Form;
 use serde_json::{Value, json};
 

@@ -73,7 +73,7 @@ fn under_proptest_the_trace_is_that_of_the_shrunk_case() {
 
     let message = failed.unwrap_err().to_string();
     assert!(oracle.acknowledge().unwrap().starts_with("the model refuses `Odd(7)`"));
-    let (stem, _) = message.split_once("browser: ").unwrap().1.split_once(".html").unwrap();
+    let (stem, _) = message.split_once("open:   ").unwrap().1.split_once(".html").unwrap();
     let trace = Trace::load(Path::new(&format!("{stem}.itf.json"))).unwrap();
     let labels = Vec::from_iter(trace.harness.unwrap().steps.into_iter().skip(1).map(|step| step.label));
     assert_eq!(labels, ["the code: Odd(7)"]);

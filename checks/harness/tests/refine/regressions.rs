@@ -91,7 +91,7 @@ fn a_renamed_action_is_no_fix() {
     ];
     for [defective, renamed, fixed] in tests {
         fails_with("three is broken at step 3", || replay_in(defective, 0, "three", &steps));
-        fails_with("is broken at step 3", || replay_in(renamed, 0, "three", &steps));
+        fails_with("is violated in 3 steps", || replay_in(renamed, 0, "three", &steps));
         replay_in(fixed, 0, "three", &steps);
     }
 }
@@ -141,6 +141,6 @@ fn the_test_of_a_drawn_failure_draws_its_case_again() {
     fails_with("the shrunk case is 7", || replay_in(drawn::<false, 0>, 0, "three", &steps));
     replay_in(drawn::<true, 0>, 0, "three", &steps);
 
-    fails_with("the shrunk case is 7 (seed 5)", || redraw_in(drawn::<false, 0>, 0, "three", 5));
+    fails_with("reproduce: QUORATE_SEED=5", || redraw_in(drawn::<false, 0>, 0, "three", 5));
     redraw_in(drawn::<true, 0>, 0, "three", 5);
 }

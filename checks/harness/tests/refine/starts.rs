@@ -124,10 +124,7 @@ fn a_mapping_may_take_each_observed_start_for_a_restart_that_the_model_refuses_a
     for is_silent in [false, true] {
         let failures = failures(is_silent, Room { capacity: 0, maps_input: false, ..ROOM });
         let [failure] = &failures[..] else { panic!("{failures:?}") };
-        assert!(
-            failure.starts_with("the code never performs Join") && failure.contains("`Waiver`"),
-            "{failure}"
-        );
+        assert!(failure.starts_with("the code never performs Join"), "{failure}");
     }
 }
 

@@ -207,9 +207,7 @@ fn an_oracle_that_sees_no_write_of_its_mapping_is_undecided_unless_that_is_waive
         run.take(Action::Keep(2));
         run.outputs(NODE, &with_write);
     };
-    assert!(
-        failure(|| skip(Oracle::new(Stored))).unwrap().starts_with("undecided: the mapping reads writes")
-    );
+    assert!(failure(|| skip(Oracle::new(Stored))).unwrap().contains("undecided: the mapping reads writes"));
     skip(Oracle::new(Stored).waive("writes", "the test has no disk"));
 }
 

@@ -1,6 +1,6 @@
 //! Tests of the alternative steps that a trace records, and of a run that does not replay.
 
-use quorate::registry::{Check, Context, Sampling};
+use quorate::check::{Check, Context, Sampling};
 use quorate::trace::{CheckInfo, Form, Recorder};
 use quorate_spec::{Claims, Kind, Spec};
 use serde::{Deserialize, Serialize};
@@ -124,7 +124,6 @@ fn a_nondeterministic_run_is_reported_as_not_replaying() {
         .steps(20)
         .property("low");
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
-    let result = Check::from(sampling).run(&context, "drifts").results.remove(0);
-    let sentence = result.sentence.expect("expected the claim to be violated");
-    assert!(sentence.contains("its trace does not replay"), "{sentence}");
+    let outcome = Check::from(sampling).run(&context, "drifts");
+    assert!(outcome.advice.concat().contains("its trace does not replay"), "{outcome:?}");
 }

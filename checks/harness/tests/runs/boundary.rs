@@ -3,8 +3,9 @@
 
 use crate::properties::graph::{self, failures, is_green, violated};
 use crate::reachable::reachable;
+use quorate::check::{Check, Context, Goal, Live, ProptestCheck, Sampling, Search};
 use quorate::engine::{Induction, Options, inductive, search};
-use quorate::registry::{Check, Conclusion, Context, Goal, Identity, Live, ProptestCheck, Sampling, Search};
+use quorate::judge::{Conclusion, Identity};
 use quorate::trace::{CheckInfo, Form, Recorder, Trace};
 use quorate::verdict::Run;
 use quorate_spec::{Claims, Kind, Spec};
@@ -161,7 +162,7 @@ fn an_exported_test_does_not_leave_the_boundary() {
     // Two hits in a row leave the boundary, so the failure is the longer run that a search finds.
     for events in [&[hit, hit][..], &[hit, down, hit]] {
         let message = failure(events);
-        assert!(message.contains("is broken at step 3"), "{message}");
+        assert!(message.contains("is violated in 3 steps"), "{message}");
     }
 }
 
@@ -232,7 +233,7 @@ fn ends(model: &Inc) -> (u64, u64, String) {
     live.verify(&walk.trace).unwrap();
     let rows = walk.trace.harness.unwrap().properties;
     let row = rows.into_iter().find(|row| row.name == "ends").unwrap();
-    let is_end = |node: &quorate::registry::Node| node.end;
+    let is_end = |node: &quorate::check::Node| node.end;
     assert_eq!(live.graph(9).nodes.iter().any(is_end), sampled == 1);
     (searched, sampled, row.values)
 }
@@ -265,17 +266,20 @@ fn sampled(last: u8, property: &'static str) -> Check {
 /// The judgement of the check's only result.
 fn judged(check: &Check) -> String {
     let outcome = check.run(&Context { traces: None, ..Context::default() }, "inc");
-    let [result] = outcome.results.as_slice() else { panic!("{:?}", outcome.results) };
+    let result = &outcome.results[0];
     format!("{:?} {}", result.judgement, result.sentence.clone().unwrap_or_default())
 }
 
 #[test]
 fn a_claim_that_no_run_triggered_fails() {
     let open = judged(&sampled(9, "small"));
-    assert!(open.contains("Unmet") && open.contains("never triggered: ends"), "{open}");
-    assert!(judged(&sampled(2, "small")).contains("seed 0"), "an end within the boundary violates `ends`");
+    assert!(open.contains("Unmet") && open.contains("ends is vacuous"), "{open}");
+    assert!(
+        judged(&sampled(2, "small")).contains("ends (the final count is 7) is broken"),
+        "an end within the boundary violates `ends`"
+    );
     let open = failures(&graph::run(proptest(9))).concat();
-    assert!(open.contains("never triggered: ends"), "{open}");
+    assert!(open.contains("ends is vacuous"), "{open}");
 }
 
 #[test]
@@ -299,7 +303,7 @@ fn declaring_an_unknown_action_kind_as_a_fault_panics() {
 }
 
 #[test]
-#[should_panic(expected = "the model has no kind of action synk; it has ")]
-fn waiving_coverage_of_an_unknown_action_kind_panics() {
-    let _ = Search::new("inc", "inc", Inc { last: 9 }, Form::serde()).waive("synk", "misspelt");
+fn a_waiver_of_an_unknown_name_fails_the_check() {
+    let search = Search::new("inc", "inc", Inc { last: 9 }, Form::serde()).waive("synk", "misspelt");
+    assert!(judged(&search.into()).contains("the check waives synk, but has nothing of that name; it has "));
 }

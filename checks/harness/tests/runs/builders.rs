@@ -1,8 +1,9 @@
 //! The check builders share their setters, and their defaults are strict.
 
 use crate::runs::panics::run;
+use quorate::check::{Check, ProptestCheck, Sampling};
+use quorate::judge::{Conclusion, Judgement, PropertyResult};
 use quorate::prelude::*;
-use quorate::registry::{Check, Conclusion, Judgement, PropertyResult, ProptestCheck, Sampling};
 use quorate::trace::Form;
 
 /// A counter that goes up to `max`. A crash resets it to 0.
@@ -84,11 +85,14 @@ fn a_planted_defect_must_be_found() {
 #[test]
 fn random_runs_must_take_every_kind_of_action() {
     let steady = || sampling(Counter { can_crash: false, ..SOUND });
-    assert_eq!(result(steady()).sentence.as_deref(), Some("never exercised: crash"));
+    assert_eq!(result(steady()).judgement.reason(), Some("no step of kind crash was ever taken"));
     assert!(is_met(steady().exercised(&["up"])));
 
     let steady = || proptest_check(Counter { can_crash: false, ..SOUND });
-    assert_eq!(result(steady()).judgement, Judgement::Unmet("seed 0: never exercised: crash".to_owned()));
+    assert_eq!(
+        result(steady()).judgement,
+        Judgement::Unmet("no step of kind crash was ever taken".to_owned())
+    );
     assert!(is_met(steady().exercised(&["up"])));
 }
 
@@ -118,6 +122,8 @@ fn a_proptest_check_refuses_to_exempt_an_unknown_claim() {
     let drawn = ProptestCheck::drawn("toy", "counter", 0..1, |_| SOUND, Form::serde());
     for check in [proptest_check(SOUND), drawn] {
         let judgement = result(check.untested(&[("tree", "it is misspelt")])).judgement;
-        assert_eq!(judgement, Judgement::Unmet("the model has no property tree".to_owned()));
+        assert!(
+            judgement.reason().unwrap().starts_with("the check waives tree, but has nothing of that name")
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Random runs that are interrupted or run out of memory are reported as cut, wherever they stop.
 
-use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult, Sampling};
+use quorate::check::{Check, Context, Sampling};
+use quorate::judge::{Conclusion, Judgement, Outcome, PropertyResult};
 use quorate::simulate::Plan;
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
@@ -70,8 +71,8 @@ fn outcome(carries: usize, stops_at: u32, plan: Plan, context: &Context) -> Outc
 fn a_cut_check_says_how_many_runs_it_made() {
     let context = Context { threads: 1, ..Context::default() };
     let summary =
-        |stops_at| outcome(1, stops_at, Plan { seeds: 0..8, steps: 1_000 }, &context).lines.remove(0);
-    assert!(summary(300).starts_with("seeds 0..8, cut after 1 run, "), "{}", summary(300));
+        |stops_at| outcome(1, stops_at, Plan { seeds: 0..8, steps: 1_000 }, &context).advice.concat();
+    assert!(summary(300).ends_with("cut after 1 run"), "{}", summary(300));
     assert!(!summary(NEVER).contains("cut"), "{}", summary(NEVER));
 }
 
@@ -85,7 +86,11 @@ fn an_interrupt_during_the_last_seed_leaves_the_check_undecided() {
             assert_eq!(whole.judgement, Judgement::Met);
             assert_eq!(whole.transitions, 1_000 * (seeds.end - seeds.start));
             let cut = result(1, 300, plan.clone(), &context);
-            assert_eq!(cut.judgement, Judgement::Cut("interrupted".to_owned()), "{seeds:?}: {cut:?}");
+            assert_eq!(
+                cut.judgement,
+                Judgement::Undecided("cut at interrupted".to_owned()),
+                "{seeds:?}: {cut:?}"
+            );
             assert!(matches!(cut.conclusion, Conclusion::Bounded { .. }), "{cut:?}");
             assert!(cut.transitions < whole.transitions, "{cut:?}");
         }
@@ -111,10 +116,14 @@ fn random_runs_that_hit_the_memory_limit_are_cut_and_report_the_limit() {
     let plan = Plan { seeds: 0..1, steps: 600 };
     // A run keeps its states for the report: 512 of them take 128 MiB.
     let cut = result(256 << 10, NEVER, plan.clone(), &limits(16 << 20));
-    assert_eq!(cut.judgement, Judgement::Cut("16.00 MiB of memory".to_owned()), "{cut:?}");
+    assert_eq!(cut.judgement, Judgement::Undecided("cut at 16.00 MiB of memory".to_owned()), "{cut:?}");
     assert!(matches!(cut.conclusion, Conclusion::Bounded { .. }), "{cut:?}");
     assert_eq!(result(1, NEVER, plan.clone(), &limits(4 << 30)).judgement, Judgement::Met);
     let whole = Limits { process: Some(64 << 10), ..Limits::default() };
     let cut = result(1, NEVER, plan, &Context { limits: whole, threads: 1, ..Context::default() });
-    assert_eq!(cut.judgement, Judgement::Cut("64.00 KiB of memory in this process".to_owned()), "{cut:?}");
+    assert_eq!(
+        cut.judgement,
+        Judgement::Undecided("cut at 64.00 KiB of memory in this process".to_owned()),
+        "{cut:?}"
+    );
 }

@@ -1,8 +1,9 @@
 //! Default random runs get a protocol going: they elect a leader before the timeouts and the requests are used up.
 
+use quorate::check::{Check, Context};
+use quorate::judge::{Conclusion, Judgement, PropertyResult};
 use quorate::prelude::*;
 use quorate::proptest::strategy::Just;
-use quorate::registry::{Check, Conclusion, Context, Judgement, PropertyResult};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};

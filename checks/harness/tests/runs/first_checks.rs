@@ -1,8 +1,9 @@
 //! The diagnostics that a new protocol's first checks rely on: scopes, planted defects, and unbounded searches.
 
+use quorate::check::{Check, Context};
 use quorate::engine::Limits;
+use quorate::judge::Judgement;
 use quorate::prelude::*;
-use quorate::registry::{Check, Context, Judgement};
 
 /// Node 1 greets node 0, which counts the greetings up to a limit.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, serde::Serialize)]
@@ -91,8 +92,8 @@ const FEW: Limits = Limits { states: Some(5), ..quorate::test::LIMITS };
 fn a_search_that_hits_a_limit_names_the_non_idempotent_message() {
     let sentence = |most| {
         let outcome = Check::from(search(most).limits(FEW)).run(&untraced(), "cut");
-        assert!(matches!(outcome.results[0].judgement, Judgement::Cut(_)));
-        outcome.results[0].sentence.clone()
+        assert!(matches!(outcome.results[0].judgement, Judgement::Undecided(_)));
+        outcome.advice.into_iter().find(|hint| hint.contains("has a new effect"))
     };
     assert!(
         sentence(u32::MAX)
@@ -134,7 +135,7 @@ fn random_runs_warn_if_all_scripted_requests_are_sent_early_in_the_run() {
         let world = world(greetings).clone().requests([(), ()]);
         let world = world.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
         let check = Check::from(Sampling::new("greetings", "host", world, Form::serde()).faults(faults));
-        check.run(&untraced(), "early").lines.iter().any(|line| line.contains("add \"request\" to `.faults`"))
+        check.run(&untraced(), "early").lines().iter().any(|line| line.contains("add \"request\" to `.rare`"))
     };
     assert!(is_advised(30, &[]));
     assert!(is_advised(3, &[]), "the last request comes shortly after the middle");
@@ -148,7 +149,7 @@ fn default_random_runs_do_not_advise_a_setting_that_ends_their_draw_of_rare_kind
     let world = world.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
     let check = Check::from(Sampling::new("greetings", "host", world, Form::serde()));
 
-    let lines = check.run(&untraced(), "drawn").lines;
+    let lines = check.run(&untraced(), "drawn").lines();
     assert!(!lines.iter().any(|line| line.contains("to `.faults`")), "{lines:?}");
 }
 

@@ -1,7 +1,8 @@
 //! A request that breaks a machine's invariant is reported by the check, in random runs and in a search.
 
 use crate::runs::panics::{no_panic, run};
-use quorate::registry::{Check, Judgement, Sampling, Search};
+use quorate::check::{Check, Sampling, Search};
+use quorate::judge::Judgement;
 use quorate::trace::Form;
 use quorate::world::{Scope, World};
 use quorate_machine::{Effects, Input, Machine, NodeId};
@@ -74,13 +75,11 @@ fn a_machine_invariant_violation_in_a_random_run_is_reported_with_its_seed() {
     let outcome = run(&sampling(2), "shelves");
     let result = no_panic(&outcome, "shelves");
     let sentence = result.sentence.as_deref().expect("expected a sentence");
-    assert!(sentence.starts_with("seed ") && sentence.contains(SAYS), "{sentence}");
+    assert!(outcome.case[0].starts_with("seed ") && sentence.contains(SAYS), "{sentence}");
     // The trace has two requests to one shelf. The third request panics, so it is not a step of the trace.
     assert_eq!(result.trace_steps, Some(2), "{sentence}");
     assert!(result.trace.is_some(), "a trace that replays: {sentence}");
-    assert!(
-        outcome.results.iter().any(|result| result.property == "up" && result.judgement != Judgement::Met)
-    );
+    assert_eq!(outcome.exit_code(), 1);
     let sound = run(&sampling(3), "sound");
     assert!(sound.results.iter().all(|result| result.judgement == Judgement::Met), "{:?}", sound.results);
 }

@@ -2,8 +2,8 @@
 
 use crate::properties::graph::{is_green, untraced};
 use crate::runs::invariants::{Shelf, Shelves, shelves};
+use quorate::check::{Check, ProptestCheck, Sampling};
 use quorate::refine::{Mapping, Refinement, Walk};
-use quorate::registry::{Check, ProptestCheck, Sampling};
 use quorate::trace::Form;
 use quorate::world::{Event, World};
 use quorate_spec::{Claims, Kind, Spec};

@@ -1,6 +1,7 @@
 //! Traces, shrinking and exported tests tell apart different actions that have the same text.
 
-use quorate::registry::{Check, Context, Identity, Live, Sampling, Search};
+use quorate::check::{Check, Context, Live, Sampling, Search};
+use quorate::judge::Identity;
 use quorate::trace::{CheckInfo, Form, Recorder, Trace};
 use quorate::verdict::Run;
 use quorate_spec::{Claims, Counterpart, Kind, Spec};

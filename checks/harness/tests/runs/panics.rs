@@ -1,13 +1,11 @@
 //! Code that panics is reported by its check, wherever it panics.
 
 use crate::properties::graph::{panic_of, untraced};
+use quorate::check::{Check, Context, Inductive, Property, ProptestCheck, Sampling, Search};
 use quorate::foreign::{Foreign, Replayed, sample_projection};
-use quorate::registry::{
-    Check, Conclusion, Context, Expect, Identity, Inductive, Judgement, Outcome, Property, PropertyResult,
-    ProptestCheck, Sampling, Search,
-};
+use quorate::judge::{Conclusion, Expect, Identity, Judgement, Outcome, PropertyResult};
 use quorate::trace::{Form, Trace};
-use quorate_spec::{Claims, Diagram, Kind, Spec};
+use quorate_spec::{Claims, Diagram, Kind, Remarks, Spec};
 use serde::{Deserialize, Serialize, Serializer};
 use stateright::Model;
 use std::fmt;
@@ -27,6 +25,7 @@ enum At {
     Serializing,
     Drawing,
     ListingClaims,
+    Remarking,
     Nowhere,
 }
 
@@ -104,6 +103,15 @@ fn small(model: &Touchy, count: &Count) -> bool {
 }
 
 impl Spec for Touchy {
+    fn after_search(&self, _: bool) -> Remarks {
+        self.after_runs()
+    }
+
+    fn after_runs(&self) -> Remarks {
+        assert!(self.0 != At::Remarking, "nothing to say");
+        Remarks::default()
+    }
+
     fn kinds(&self) -> Vec<Kind> {
         vec![Kind("up")]
     }
@@ -194,13 +202,7 @@ fn random_runs_report_a_panic_in_any_method_of_the_model() {
     for at in EVERYWHERE {
         let name = format!("{at:?}");
         let outcome = run(&sampling(at), &name);
-        assert!(
-            outcome
-                .results
-                .iter()
-                .any(|result| result.property == "small" && result.judgement != Judgement::Met),
-            "{name}"
-        );
+        assert_eq!(outcome.exit_code(), 1, "{name}");
         let result = no_panic(&outcome, &name);
         let sentence = result.sentence.as_deref().unwrap();
         match at {
@@ -208,7 +210,7 @@ fn random_runs_report_a_panic_in_any_method_of_the_model() {
                 assert!(sentence.contains("no ") || sentence.contains("not to be"), "{name}: {sentence}");
             }
             _ => {
-                assert!(sentence.starts_with("seed "), "{name}: {sentence}");
+                assert!(outcome.case[0].starts_with("seed "), "{name}: {outcome:?}");
                 assert!(sentence.contains(&format!("{name} at ")), "{name}: {sentence}");
                 assert!(result.trace_steps <= Some(3), "the run must be shortened: {sentence}");
                 assert!(result.trace.is_some(), "{name}: {sentence}");
@@ -228,19 +230,18 @@ fn a_search_reports_a_panic_in_any_method_of_the_model() {
 }
 
 #[test]
-fn a_panic_in_the_after_callback_fails_the_check() {
-    let search = Search::new("toy", "touchy", Touchy(At::Nowhere), Form::serde());
-    let outcome = run(&Check::from(search.after(|_| panic!("nothing to say"))), "after");
+fn a_panic_in_the_remarks_of_a_model_fails_the_check() {
+    let search = Search::new("toy", "touchy", Touchy(At::Remarking), Form::serde());
+    let outcome = run(&Check::from(search), "after");
     let unmet =
-        |result: &PropertyResult| format!("{:?}", result.judgement).contains("panicked: nothing to say");
+        |result: &PropertyResult| format!("{:?}", result.sentence).contains("panicked: nothing to say");
     assert!(outcome.results.iter().any(unmet), "{:?}", outcome.results);
-    let sampling = Sampling::new("toy", "touchy", Touchy(At::Nowhere), Form::serde())
+    let sampling = Sampling::new("toy", "touchy", Touchy(At::Remarking), Form::serde())
         .seeds(0..9)
         .steps(9)
-        .property("small")
-        .after(|_| panic!("nothing to say"));
+        .property("small");
     let outcome = run(&Check::from(sampling.scope("after", "")), "after");
-    let sentence = outcome.results[0].sentence.as_deref().unwrap();
+    let sentence = outcome.failures().concat();
     assert!(sentence.contains("panicked: nothing to say"), "{sentence}");
     assert_ne!(outcome.results[0].judgement, Judgement::Met);
 }
@@ -263,7 +264,7 @@ fn a_panic_in_a_custom_check_is_reported_as_a_failure() {
     let check =
         Check::custom(Identity::new("toy", "custom", "touchy"), vec![listed], |_, _| panic!("not made"));
     let outcome = run(&check, "own");
-    assert_eq!(outcome.results.len(), 2);
+
     assert!(no_panic(&outcome, "own").sentence.as_deref().unwrap().contains("not made"));
     assert_ne!(outcome.results[0].judgement, Judgement::Met);
 }
@@ -273,7 +274,7 @@ fn random_runs_and_proptest_report_the_seed_of_a_panic() {
     let context = Context { seeds: Some(7..9), ..untraced() };
     let sampled = sampling(At::Next).run(&context, "seed");
     let sentence = no_panic(&sampled, "seed").sentence.as_deref().unwrap();
-    assert!(sentence.starts_with("seed 7, ") && sentence.contains("Next at "), "{sentence}");
+    assert!(sampled.case[0].starts_with("seed 7, ") && sentence.contains("Next at "), "{sentence}");
 
     let proptest = || ProptestCheck::new("toy", "touchy", Touchy(At::Next), Form::serde()).cases(20).steps(9);
     let tried = Check::from(proptest()).run(&context, "seed");

@@ -281,6 +281,6 @@ fn only_the_evidence_for_a_claim_without_a_reason_is_marked_as_guessed() {
 #[test]
 fn a_registered_model_lists_its_claims_without_a_reason() {
     let mut registry = quorate::registry::Registry::new("test", "");
-    registry.add(quorate::registry::Search::new("toy", "learners", Learners, Form::serde()));
+    registry.add(quorate::check::Search::new("toy", "learners", Learners, Form::serde()));
     assert_eq!(registry.models().next().unwrap().without_reason(), ["silent", "marks"]);
 }

@@ -2,8 +2,8 @@
 
 use crate::engine::toy::Toy;
 use crate::properties::graph::violated;
+use quorate::check::{Check, Context};
 use quorate::prelude::*;
-use quorate::registry::{Check, Context};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 

@@ -2,10 +2,11 @@
 
 use Phase::{Holding, Idle, Waiting};
 use Request::{Ask, Release};
+use quorate::check::{Check, Context};
 use quorate::engine::{Options, search};
+use quorate::judge::{Judgement, Outcome};
 use quorate::prelude::*;
 use quorate::refine::Shadow;
-use quorate::registry::{Check, Context, Judgement, Outcome};
 use quorate::steps::offers;
 use quorate::world::{Event, Scope};
 use serde::{Deserialize, Serialize};
@@ -245,15 +246,21 @@ fn outcomes(script: &'static [Request]) -> [Outcome; 4] {
 fn every_kind_of_check_follows_the_filter_and_says_so() {
     for outcome in outcomes(&SCRIPT) {
         assert!(outcome.results.iter().all(|result| result.judgement == Judgement::Met), "{outcome:?}");
-        assert!(outcome.caveats().any(|line| line.contains("the filter `asking` refuses")), "{outcome:?}");
+        assert!(
+            outcome.caveats().into_iter().any(|line| line.contains("the filter `asking` refuses")),
+            "{outcome:?}"
+        );
     }
 }
 
 #[test]
 fn all_fairness_conditions_of_the_model_share_one_caveat() {
     for outcome in outcomes(&SCRIPT) {
-        let lines = Vec::from_iter(outcome.caveats().filter(|line| line.contains("fairness")));
-        assert!(matches!(lines[..], [line] if line.contains("weak") && line.contains("strong")), "{lines:?}");
+        let lines = Vec::from_iter(outcome.caveats().into_iter().filter(|line| line.contains("fairness")));
+        assert!(
+            matches!(&lines[..], [line] if line.contains("weak") && line.contains("strong")),
+            "{lines:?}"
+        );
     }
 }
 
@@ -317,7 +324,7 @@ fn a_message_is_not_dead_if_a_filter_on_another_node_admits_the_request_that_rev
             world.machine(NodeId(1)).unwrap().is_greeted
         });
     }));
-    assert!(report.summary().contains("dead messages dropped"), "{report:?}");
+    assert!(report.outcome().lines().concat().contains("dead messages dropped"), "{report:?}");
 }
 
 #[test]

@@ -83,7 +83,7 @@ fn a_bound_reports_the_kinds_of_steps_that_it_excludes() {
     let world = scope.claim(|claims| {
         claims.sometimes("rung", "a timer fires", |_, world| world.ghost().0.len() == 1);
     });
-    let lines = quorate::test::complete(world).remarks.lines;
+    let lines = quorate::test::complete(world).remarks.lines();
     let named = "the bound `one firing` excludes steps of these kinds: timer";
     assert!(lines.iter().any(|line| line == named), "{lines:?}");
 }
@@ -133,9 +133,8 @@ fn a_timer_blocked_by_an_exhausted_budget_is_reported() {
         let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Short, Short, Long]);
         let scope = scope.timer(Short, short).timer(Long, 1).outlasts(Long, Short);
         let world = scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
-        let named =
-            "scope limit: once the budget of Short is used up, a Long cannot fire while it waits for a Short";
-        quorate::test::complete(world).remarks.lines.iter().any(|line| line.starts_with(named))
+        let named = "once the budget of Short is used up, a Long cannot fire while it waits for a Short";
+        quorate::test::complete(world).remarks.lines().iter().any(|line| line.starts_with(named))
     };
     assert!(warns(1), "the first short timer has fired, and the second one has no budget left");
     assert!(!warns(2), "each short timer may fire");

@@ -2,6 +2,7 @@
 
 use quorate::engine::{Ended, Limits, Options, Report, Stop, search};
 use quorate::prelude::*;
+use quorate::verdict::Limit;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -93,7 +94,7 @@ fn never_in_round_two(claims: &mut Claims<Scope<Poll>>) {
 }
 
 fn has_covered(report: &Report<Scope<Poll>>) -> bool {
-    report.summary().contains("reduced: states skipped that one with more messages covers")
+    report.remarks.reductions.contains(&quorate::judge::Reduction::CoveredStates)
 }
 
 fn length(report: &Report<Scope<Poll>>, claim: &str) -> Option<usize> {
@@ -126,7 +127,10 @@ fn a_counterexample_is_a_shortest_one() {
         let report = search(&poll(6, 3).claim(never_in_round_two), &Options { stop, ..Options::single() });
         // Each of the five peers answers twice, and node 0 gets each answer.
         assert_eq!(length(&report, "early"), Some(20), "{report:?}");
-        assert!(has_covered(&report) && !report.summary().contains("may not be the shortest"), "{report:?}");
+        assert!(
+            has_covered(&report) && !report.outcome().lines().concat().contains("may not be the shortest"),
+            "{report:?}"
+        );
     }
 }
 
@@ -137,7 +141,7 @@ fn a_counterexample_beyond_the_breadth_first_pass_is_shrunk_and_says_so() {
 
     assert_eq!(length(&report, "early"), Some(20), "{report:?}");
     assert!(
-        report.remarks.lines.contains(&"early: its run may not be the shortest".to_owned()),
+        report.remarks.lines().contains(&"early: its run may not be the shortest".to_owned()),
         "{report:?}"
     );
 }
@@ -160,7 +164,10 @@ fn a_shallow_violation_is_found_although_the_runs_without_a_crash_fill_the_limit
 fn a_cut_search_is_not_green() {
     let limits = Limits { states: Some(1_000), ..Limits::default() };
     let report = search(&poll(6, 200).without_local_graph(), &Options { limits, ..Options::single() });
-    assert!(matches!(&report.ended, Ended::Bounded { limit, .. } if limit == "1000 states"), "{report:?}");
+    assert!(
+        matches!(&report.ended, Ended::Bounded { limit, .. } if *limit == Limit::States(1_000)),
+        "{report:?}"
+    );
     assert!(!report.is_green());
 }
 

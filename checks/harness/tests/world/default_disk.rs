@@ -141,7 +141,7 @@ fn only_an_explicit_slow_disk_requires_a_sync() {
         check(ProptestCheck::drawn("tickets", "memory", 1..3_usize, world, Form::debug()))
     };
     drawn(|scope| scope);
-    assert_contains(&failure(|| drawn(Scope::slow_disk)), "never exercised: sync");
+    assert_contains(&failure(|| drawn(Scope::slow_disk)), "no step of kind sync was ever taken");
 }
 
 #[test]
@@ -215,13 +215,13 @@ fn too_large(variant: Variant) -> (Server, Limits) {
 fn a_cut_search_finds_the_violation_that_atomic_writes_would() {
     let (world, limits) = too_large(Variant::Repeats(12));
     let message = failure(|| complete_within(world, limits));
-    assert_contains(&message, "is broken at step 24");
+    assert_contains(&message, "is violated in 24 steps");
     assert!(!message.contains("is missing") && !message.contains("deviation"), "{message}");
 
     let (world, limits) = too_large(Variant::Repeats(12));
     let outcome =
         check(Search::new("tickets", "cut", world, Form::debug()).limits(limits).violated("unique", 24));
-    assert_contains(&outcome.lines.join("\n"), "unique was refuted with atomic writes after the cut");
+    assert_contains(&outcome.lines().join("\n"), "unique was refuted with atomic writes after the cut");
 }
 
 #[test]
@@ -333,7 +333,7 @@ mod exported {
     fn a_test_that_builds_its_model_still_fails_for_a_wrong_recovery() {
         let defective = || scope(Variant::RecoversWrongly);
         let recorded = failure(|| builds_its_model(defective().atomic_writes().claim(unique)));
-        assert_contains(&recorded, "is broken at step 3");
+        assert_contains(&recorded, "is violated in 3 steps");
 
         let message = failure(|| builds_its_model(defective().claim(unique)));
         assert_contains(&message, "ticket 1 occurs twice");

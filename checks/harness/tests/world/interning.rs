@@ -85,7 +85,7 @@ where
     let [cached, audited] = [Store::Fingerprint, Store::Audit].map(|store| {
         let report = search(model, &Options { store, ..Options::single() });
         assert!(report.ended.is_complete() && report.impure.is_empty(), "{:?}", report.failures());
-        (report.transitions, report.failures(), report.levels, report.coverage, report.remarks.lines)
+        (report.transitions, report.failures(), report.levels, report.coverage, report.remarks.demands)
     });
     assert_eq!(cached, audited, "{}", model.bounds());
     cached.0

@@ -88,7 +88,7 @@ fn a_quorum_of_three_tolerates_the_liar() {
 }
 
 #[test]
-#[should_panic(expected = "agreement (honest nodes decide the same value) is broken")]
+#[should_panic(expected = "agreement (honest nodes decide the same value) is violated")]
 fn a_quorum_of_two_does_not() {
     check(2);
 }

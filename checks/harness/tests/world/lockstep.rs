@@ -27,14 +27,14 @@ fn a_missing_budget_does_not_count_as_catching_a_defect() {
 }
 
 #[test]
-#[should_panic(expected = "panics: one is enough")]
+#[should_panic(expected = "one is enough")]
 fn a_panic_in_a_walk_does_not_count_as_catching_a_defect() {
     let scope = scope().bound("one ticket", |world| world.ghost().0.len() < 2 || panic!("one is enough"));
     quorate::test::check(lockstep(scope).planted("none"));
 }
 
 #[test]
-#[should_panic(expected = "never exercised: crash")]
+#[should_panic(expected = "no step of kind crash was ever taken")]
 fn lockstep_fails_if_no_walk_takes_a_fault_of_the_scope() {
     quorate::test::check(lockstep(scope().config(Config::Careful).crashes(1)));
 }
@@ -43,17 +43,20 @@ fn lockstep_fails_if_no_walk_takes_a_fault_of_the_scope() {
 fn lockstep_names_the_faults_that_it_need_not_take() {
     let outcome =
         quorate::test::check(lockstep(scope().config(Config::Careful).crashes(1)).exercised(&["request"]));
-    assert!(outcome.caveats().any(|line| line.starts_with("not tried: crash (")), "{outcome:?}");
+    assert!(outcome.caveats().into_iter().any(|line| line.starts_with("waived: crash (")), "{outcome:?}");
 }
 
 #[test]
 fn lockstep_reports_the_model_actions_that_the_code_could_not_perform() {
-    let lines = quorate::test::check(lockstep(scope()).seeds(0..1)).lines;
-    assert!(lines[1].starts_with("never followed: ") && lines[1].contains(" 0 of 1,"), "{lines:?}");
+    let lines = quorate::test::check(lockstep(scope()).seeds(0..1)).lines();
+    assert!(
+        lines.iter().any(|line| line.starts_with("never followed: ") && line.contains(" 0 of 1,")),
+        "{lines:?}"
+    );
 }
 
 #[test]
-#[should_panic(expected = "raise `.steps(…)`, or shorten `.requests(…)`")]
+#[should_panic(expected = "is never sent, nor the 9 requests after it\n  hint:   try more or longer runs")]
 fn lockstep_runs_too_short_to_send_all_requests_fail_with_advice() {
     quorate::test::check(lockstep(scope().requests(vec![Take; 12])).steps(2));
 }
@@ -62,7 +65,7 @@ fn lockstep_runs_too_short_to_send_all_requests_fail_with_advice() {
 fn a_search_warns_that_atomic_writes_hide_a_missing_barrier() {
     let warns = |scope: Scope<Tickets, Issued>| {
         let report = quorate::engine::search(&scope, &quorate::engine::Options::single());
-        report.remarks.lines.iter().any(|line| line.contains("`.atomic_writes()` hides that"))
+        report.remarks.lines().iter().any(|line| line.contains("`.atomic_writes()` hides that"))
     };
     assert!(warns(scope().crashes(1).atomic_writes()));
     assert!(
@@ -75,5 +78,5 @@ fn a_search_warns_that_atomic_writes_hide_a_missing_barrier() {
 #[test]
 fn a_planted_refinement_is_named_after_its_defect() {
     let search = Search::refinement("tickets", "server", scope(), Mapped).planted("hasty");
-    assert_eq!(quorate::registry::Check::from(search).identity().scope, "hasty");
+    assert_eq!(quorate::check::Check::from(search).identity().scope, "hasty");
 }

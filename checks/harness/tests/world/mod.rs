@@ -41,8 +41,8 @@ mod variants;
 use crate::properties::graph::{is_green, run};
 use ledger::{Ledger, Receipts};
 use quorate::{
+    check::{ProptestCheck, Sampling},
     engine::{Ended, Options, Report, search},
-    registry::{ProptestCheck, Sampling},
     trace::Form,
     verdict::Verdict,
     world::{Codec, Event, NetworkKind, Persistence, Postcard, RestartPolicy, Scope, World},

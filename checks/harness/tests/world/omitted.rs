@@ -1,6 +1,7 @@
 //! When a search with default settings drops dead messages, and how deep its local graph goes.
 
 use quorate::engine::{Limits, Options, Report, search};
+use quorate::judge::Reduction;
 use quorate::prelude::*;
 use quorate::world::Scope;
 
@@ -74,10 +75,7 @@ fn ignored_messages_stay_in_flight_and_omitted_kinds_count_as_taken() {
     let report = search(&rally(18, 18).lossy(1, 0).claim(finishes), &Options::single());
     assert!(report.is_green(), "{report:?}");
     assert_eq!((report.unique_states, length(&report)), (3, Some(2)));
-    assert_eq!(
-        report.remarks.reductions,
-        ["ignored messages left in flight and none lost, which omits some steps of kind deliver and drop"]
-    );
+    assert_eq!(report.remarks.reductions, [Reduction::Delays(vec![Kind("deliver"), Kind("drop")])]);
 }
 
 #[test]
@@ -109,7 +107,10 @@ fn only_a_large_search_starts_again_without_dead_messages() {
     let large = rally(18, 18).lossy(0, 0).claim(finishes).claim(ends);
     for threads in [1, 2] {
         let report = search(&large, &Options { threads, ..Options::default() });
-        assert!(report.is_green() && report.summary().contains("dead messages omitted"), "{report:?}");
+        assert!(
+            report.is_green() && report.remarks.reductions.contains(&Reduction::DeadDeliveries),
+            "{report:?}"
+        );
         assert_eq!((report.unique_states, length(&report)), (3, Some(2)));
     }
 }
@@ -134,7 +135,7 @@ fn a_counterexample_has_its_dead_deliveries_even_if_the_search_for_a_shorter_one
 
     assert_eq!(length(&report), Some(20));
     assert!(report.findings[0].verdict.run().unwrap().last().network().is_empty());
-    assert_eq!(report.remarks.lines, ["never: its run may not be the shortest"]);
+    assert_eq!(report.remarks.advice, ["never: its run may not be the shortest"]);
 }
 
 #[test]

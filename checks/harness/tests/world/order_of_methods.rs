@@ -133,7 +133,7 @@ fn a_scope_without_a_claim_is_checked_for_panics() {
     // The disk says that more seats are sold than there are.
     let oversold = Scope { disk: |_, _| 3, ..office() };
     let failures = search(&oversold, &Options::single()).failures();
-    assert!(failures[0].contains("panicked after 0 steps"), "{failures:?}");
+    assert!(failures[0].contains("no-panic is violated in 0 steps"), "{failures:?}");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //! to unsent requests, and timers without a budget.
 
 use crate::properties::graph::{is_green, run};
+use quorate::judge::Gap;
 use quorate::{
     engine::{Options, search},
     prelude::*,
@@ -75,10 +76,12 @@ fn failures(scope: &Scope<Obedient>) -> Vec<String> {
 
     let runs = Sampling::new("p", "m", world(scope.clone()).forgetting(), Form::debug());
     let outcome = run(runs.seeds(0..40).steps(10).exercised(&[]));
-    assert_eq!(is_green(&outcome), report.remarks.failures.is_empty(), "{outcome:?}");
-    let sentence = outcome.results[0].sentence.as_deref().unwrap_or_default();
-    assert!(report.remarks.failures.iter().all(|failure| sentence.contains(failure)), "{outcome:?}");
-    report.remarks.failures.clone()
+    let unbudgeted =
+        report.remarks.gaps().filter(|gap| matches!(gap, Gap::Unbudgeted(_))).map(Gap::to_string);
+    let failures = Vec::from_iter(report.remarks.failures.iter().cloned().chain(unbudgeted));
+    assert_eq!(is_green(&outcome), failures.is_empty(), "{outcome:?}");
+    assert!(failures.first().is_none_or(|failure| outcome.failures()[0].contains(failure)), "{outcome:?}");
+    failures
 }
 
 #[test]
@@ -106,21 +109,13 @@ fn a_reply_to_an_unsent_request_is_reported() {
 
 #[test]
 fn a_timer_without_a_budget_fails_unless_excluded_on_purpose() {
-    let lines = |scope: Scope<Obedient>| {
-        let report = search(&world(scope), &Options::single());
-        assert_eq!(report.remarks.failures, Vec::<String>::new());
-        (report.remarks.lines.clone(), report.summary())
-    };
-    let both = || scope(&[Do::Set(Timer::Long), Do::Set(Timer::Short)]);
-    let forgotten = "timers that are set but have no budget in this scope: Long; \
-                     add `.timer(kind, times)`, with 0 times to exclude the timer on purpose, or `.retry_timer(kind)` for liveness";
-    assert_eq!(failures(&both().timer(Timer::Short, 1)), [forgotten]);
-    let (reported, summary) = lines(both().timer(Timer::Short, 1).no_other_timers());
-    let unsent = "request variants that no run sends: Reply, Write";
-    assert_eq!(reported, ["timers that are set but have no budget in this scope: Long", unsent]);
-    assert!(summary.contains(&reported[0]), "{summary}");
+    let caveats = |scope: Scope<Obedient>| search(&world(scope), &Options::single()).outcome().caveats();
+    let both = || scope(&[Do::Set(Timer::Long), Do::Set(Timer::Short)]).timer(Timer::Short, 1);
+
+    assert_eq!(failures(&both()), ["the timer Long is set, but has no budget in this scope"]);
+    assert_eq!(caveats(both().no_other_timers()), ["waived: Long (`no_other_timers` disables it)"]);
     // A budget of 0 is deliberate, so it gets no remark.
-    assert_eq!(lines(both().timer(Timer::Short, 1).timer(Timer::Long, 0)).0, [unsent]);
+    assert_eq!(caveats(both().timer(Timer::Long, 0)), [""; 0]);
 }
 
 #[test]

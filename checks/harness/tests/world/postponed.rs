@@ -2,6 +2,7 @@
 
 use quorate::engine::{Ended, Limits, Options, Report, search};
 use quorate::prelude::*;
+use quorate::verdict::Limit;
 use quorate::verdict::Verdict;
 use quorate::world::Scope;
 use std::cell::{Cell, RefCell};
@@ -75,7 +76,7 @@ fn adders() -> Scope<Adder> {
 fn a_short_counterexample_needs_no_large_graph() {
     let message =
         *catch_unwind(|| drop(quorate::test::complete(adders()))).unwrap_err().downcast::<String>().unwrap();
-    assert!(message.contains("is broken at step 4"), "{message}");
+    assert!(message.contains("is violated in 4 steps"), "{message}");
     // The whole graph would take two million steps.
     assert!(HANDLED.get() < 50_000, "{} inputs", HANDLED.get());
 }
@@ -84,7 +85,7 @@ fn a_short_counterexample_needs_no_large_graph() {
 fn a_limit_on_the_depth_ends_the_search_without_the_graph_too() {
     let limits = Limits { depth: Some(3), ..Limits::default() };
     let report = search(&adders(), &Options { limits, ..Options::single() });
-    assert!(report.remarks.lines.iter().any(|line| line.starts_with("dead messages kept")), "{report:?}");
+    assert!(report.remarks.lines().iter().any(|line| line.starts_with("dead messages kept")), "{report:?}");
     assert!(HANDLED.get() < 50_000, "{} inputs", HANDLED.get());
 }
 
@@ -95,9 +96,9 @@ fn endless() -> Scope<Adder> {
     })
 }
 
-fn cut_at(report: &Report<Scope<Adder>>) -> &str {
+fn cut_at(report: &Report<Scope<Adder>>) -> String {
     let Ended::Bounded { limit, .. } = &report.ended else { panic!("expected a cut: {report:?}") };
-    limit
+    limit.to_string()
 }
 
 #[test]
@@ -118,8 +119,13 @@ fn an_interruption_ends_the_graph_and_the_report_keeps_the_earlier_search() {
     let limits = Limits { depth: Some(1_000_000), ..Limits::default() };
     let report = search(&endless(), &Options { limits, interrupt: Some(flag), ..Options::single() });
     assert_eq!(cut_at(&report), "interrupted");
-    assert!(matches!(&report.findings[0].verdict, Verdict::Bounded { limit, .. } if limit == "interrupted"));
-    assert!(report.transitions >= 20_000 && report.summary().contains("a limit was reached"), "{report:?}");
+    assert!(
+        matches!(&report.findings[0].verdict, Verdict::Bounded { limit, .. } if *limit == Limit::Interrupted)
+    );
+    assert!(
+        report.transitions >= 20_000 && report.outcome().lines().concat().contains("a limit was reached"),
+        "{report:?}"
+    );
     assert!(HANDLED.get() < INPUTS + 1_000, "{} inputs", HANDLED.get());
 }
 

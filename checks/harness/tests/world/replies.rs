@@ -171,6 +171,6 @@ fn a_stale_read_is_found_although_its_delivery_changes_no_replica() {
 fn a_message_that_only_makes_a_replica_reply_is_never_dropped() {
     let reduced = check(scope(NetworkKind::Monotone));
     let whole = check(Scope { reduced: false, ..scope(NetworkKind::Monotone) });
-    assert!(reduced.remarks.reductions[0].contains("; 0 drops"), "{:?}", reduced.remarks);
+    assert!(reduced.remarks.statistics.concat().contains("; 0 drops"), "{:?}", reduced.remarks);
     assert_eq!(reduced.unique_states, whole.unique_states);
 }

@@ -100,10 +100,7 @@ fn the_scope_prints_each_budget() {
 
 #[test]
 fn the_result_names_a_role_whose_timer_never_fires() {
-    assert_eq!(
-        searched(scope()).remarks.lines,
-        ["timers that are set but have no budget in this scope: server 't'"]
-    );
+    assert_eq!(searched(scope()).outcome().caveats(), ["waived: server 't' (`no_other_timers` disables it)"]);
 }
 
 #[test]

@@ -90,9 +90,10 @@ fn a_result_says_which_schedule_settles_has_tried() {
             });
         });
 
-    let lines = search(&model, &Options::single()).remarks.lines;
+    let lines = search(&model, &Options::single()).remarks.lines();
     assert!(
-        lines.iter().any(|line| line.starts_with("note: `settles` tried one schedule of up to 12 rounds")),
+        lines.iter().any(|line| line
+            .contains("than that of `settles`, in which each timer fires once in each of up to 12 rounds")),
         "{lines:?}"
     );
 }

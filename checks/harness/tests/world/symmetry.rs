@@ -259,7 +259,7 @@ fn symmetry_combines_with_the_dead_message_reduction() {
     let report = by_classes(&lock(scope(Defect::None)));
     assert!(report.is_green(), "{:?}", report.failures());
     assert_eq!(report.remarks.reductions.len(), 2);
-    assert!(report.summary().contains("reduced: one state for each symmetry class"));
+    assert!(report.outcome().lines().concat().contains("reduced: one for each symmetry class"));
 
     let hasty = Search::new("lock", "server", lock(scope(Defect::Hasty)), Form::serde());
     quorate::test::check(hasty.symmetric(Symmetry::of_roles()).planted("hasty").violated("one", 3));

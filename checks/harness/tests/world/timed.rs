@@ -269,7 +269,7 @@ fn claims_that_are_not_tested_are_named() {
     });
     let report = exact(world).deadline(is_soon_up().when(|_| false)).run(&plan(&[], &[]));
     assert!(!report.is_green() && report.failures.is_empty());
-    assert_eq!(report.unevaluated, ["end"]);
+    assert!(report.outcome().caveats()[0].starts_with("not evaluated: end ("), "{report}");
 }
 
 #[test]

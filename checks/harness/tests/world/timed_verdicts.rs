@@ -96,7 +96,7 @@ fn requests_that_only_the_scope_has_fail_the_check() {
     let registered =
         caught(|| drop(quorate::test::check(TimedRuns::new("toy", "mute", timed(NEVER), empty))));
     for message in [direct.unwrap_err(), registered.unwrap_err()] {
-        assert!(message.contains("does not send those of the scope"), "{message}");
+        assert!(message.contains("does not send the requests of the scope"), "{message}");
     }
 
     // A drawn plan may lack requests, as long as another has some.
@@ -104,16 +104,16 @@ fn requests_that_only_the_scope_has_fail_the_check() {
 }
 
 #[test]
-fn an_open_wait_and_a_deadline_that_never_waited_are_notes() {
+fn an_open_wait_and_a_deadline_that_never_waited_are_bounds() {
     let caveats = |times_ms: &[u64]| {
         let plans = times_ms.iter().copied().map(request_at);
-        quorate::test::timed_runs(&answered_within(5_000, server(2_000)), plans).caveats()
+        quorate::test::timed_runs(&answered_within(5_000, server(2_000)), plans).outcome().caveats()
     };
     assert_eq!(
         caveats(&[1_000, 4_000]),
-        ["note: answered had 1 wait still open at the end of a run, for up to 1.000 s"]
+        ["not tried: the rest of 1 wait of answered (still open at the end of a run, for up to 1.000 s)"]
     );
-    assert_eq!(caveats(&[NEVER]), ["note: answered never waited, so its time limit was not tested"]);
+    assert_eq!(caveats(&[NEVER]), ["not tried: the time limit of answered (it never waited)"]);
     assert!(caveats(&[1_000]).is_empty());
 }
 
@@ -140,7 +140,7 @@ fn a_crash_that_only_the_scope_has_fails_the_check() {
     }
 
     let report = quorate::test::timed_runs(&timed(), [request_at(10), crashing_at(100)]);
-    assert!(report.caveats().is_empty(), "{report}");
+    assert!(report.outcome().caveats().is_empty(), "{report}");
 }
 
 #[test]
@@ -366,7 +366,7 @@ fn the_result_names_the_bounds_that_it_ignored() {
 }
 
 /// A pause of as many milliseconds as the seed delays the reply, so seeds above 50 fail.
-pub(crate) fn paused(protocol: &str, seeds: std::ops::Range<u64>) -> quorate::registry::Check {
+pub(crate) fn paused(protocol: &str, seeds: std::ops::Range<u64>) -> quorate::check::Check {
     paused_runs(protocol).seeds(seeds).into()
 }
 
@@ -400,7 +400,7 @@ fn registered_timed_runs_take_their_seeds_from_the_command_line() {
     assert_eq!(Trace::load(&file).unwrap().harness.unwrap().check.protocol, "toy");
     run(&["replay", file.to_str().unwrap()], 0, "the time is up");
 
-    run(&["check", "--seeds", "50..51"], 0, "longest wait 51.000ms");
+    run(&["check", "--seeds", "50..51", "-v"], 0, "longest wait of answered: 0.051 s");
     assert!(!file.exists());
 }
 

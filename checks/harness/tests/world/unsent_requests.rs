@@ -2,8 +2,9 @@
 
 use crate::world::ledger::{Ledger, Receipts};
 use quorate::{
+    check::{Check, Context, Sampling},
     engine::{Limits, Options, search},
-    registry::{Check, Context, Judgement, Sampling},
+    judge::Judgement,
     trace::Form,
     world::{Persistence, Scope, World},
 };
@@ -72,6 +73,6 @@ fn an_unsent_request_fails_random_runs_and_is_reported() {
         let outcome = check.run(&Context { traces: None, threads: 1, ..Context::default() }, "asked");
         let [result] = outcome.results.as_slice() else { panic!("{:?}", outcome.results) };
         assert_eq!(result.judgement == Judgement::Met, !is_bound, "{result:?}");
-        assert_eq!(result.sentence.as_deref(), is_bound.then_some(NEVER));
+        assert_eq!(result.judgement.reason(), is_bound.then_some(NEVER));
     }
 }

@@ -1,8 +1,8 @@
 //! A result names the variants of the request type that no run sends.
 
 use quorate::{
+    check::{Check, Context, Sampling},
     engine::{Limits, Options, search},
-    registry::{Check, Context, Sampling},
     trace::Form,
     world::{Scope, World},
 };
@@ -99,8 +99,8 @@ fn named(lines: &[String]) -> Option<String> {
 
 fn unsent<R: Plain>(scope: Scope<Last<R>>) -> Option<String> {
     let report = search(&scope.claim(claims), &Options::single());
-    assert!(report.is_green(), "{:?}", report.failures());
-    named(&report.remarks.lines)
+    assert!(report.ended.is_complete(), "{report:?}");
+    named(&report.remarks.lines())
 }
 
 fn write(command: Command) -> Request {
@@ -146,8 +146,8 @@ fn a_request_that_the_bound_excludes_is_not_sent() {
 fn a_cut_search_names_no_variant() {
     let world = script([Command::Put(1), Command::Put(2), Command::Delete]).claim(claims);
     let cut = Options { limits: Limits { depth: Some(1), ..Limits::default() }, ..Options::single() };
-    assert_eq!(named(&search(&world, &cut).remarks.lines), None);
-    assert_eq!(named(&search(&world, &Options::single()).remarks.lines).unwrap(), "Create");
+    assert_eq!(named(&search(&world, &cut).remarks.lines()), None);
+    assert_eq!(named(&search(&world, &Options::single()).remarks.lines()).unwrap(), "Create");
 }
 
 #[test]
@@ -155,7 +155,7 @@ fn random_runs_name_the_variants_too() {
     let world = script([Mode::Ephemeral]).claim(claims);
     let check = Check::from(Sampling::new("toy", "last", world, Form::debug()).seeds(0..3).steps(5));
     let outcome = check.run(&Context { traces: None, threads: 1, ..Context::default() }, "last");
-    assert_eq!(named(&outcome.lines).unwrap(), "Persistent");
+    assert_eq!(named(&outcome.lines()).unwrap(), "Persistent");
 }
 
 #[test]

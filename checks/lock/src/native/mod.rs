@@ -16,11 +16,7 @@ use super::{
     refine::native::{Refining, refining},
 };
 use quorate::spec::Tier;
-use quorate::{
-    engine::Stop,
-    registry::{Expect, Registry, Search},
-    trace::Form,
-};
+use quorate::{check::Search, engine::Stop, judge::Expect, registry::Registry, trace::Form};
 use quorate_core::lock::Service;
 
 /// Sequences of requests to the service.

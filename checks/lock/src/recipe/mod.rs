@@ -36,7 +36,8 @@ mod watches;
 mod workload;
 
 pub use lock_scopes::three_clients;
-use quorate::registry::{Registry, Search};
+use quorate::check::Search;
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate_checks_node::{BALLOT, PROTOCOL};
 

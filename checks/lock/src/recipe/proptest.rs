@@ -9,10 +9,11 @@
 
 use super::prelude::{InFlight, Prelude};
 use super::runs::{PROPERTIES, layers};
+use quorate::check::ProptestCheck;
 use quorate::proptest::collection::vec;
 use quorate::proptest::prelude::{Strategy, any};
 use quorate::proptest::sample::select;
-use quorate::registry::{ProptestCheck, Registry};
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate::world::Member;
 use quorate_checks_node::client::locker::Plan;

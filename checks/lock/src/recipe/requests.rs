@@ -5,10 +5,12 @@ use super::property;
 use super::reconfig::Configuration;
 use super::rules::Rule;
 use super::workload::{DATA_BYTES, Focus};
+use quorate::check::ProptestCheck;
 use quorate::proptest::option;
 use quorate::proptest::prelude::Strategy;
 use quorate::proptest::sample::{select, subsequence};
-use quorate::registry::{ProptestCheck, Registry};
+use quorate::registry::Registry;
+use quorate::simulate::Steering;
 use quorate::trace::Form;
 use quorate::world::{Event, Member};
 use quorate_checks_node::client::tree_action::TreeAction;
@@ -21,7 +23,6 @@ use quorate_checks_node::{BALLOT, PROTOCOL, random};
 use quorate_core::lock::Zxid;
 use quorate_core::node::{self, Config, Request, Schemes, Timer, timed};
 use quorate_machine::NodeId;
-use quorate_model_checks::steered::Steered;
 use quorate_spec::Claims;
 use std::ops::Range;
 
@@ -132,7 +133,7 @@ fn history(max_watches: Option<usize>) -> History {
     History::default().observing(locks)
 }
 
-fn model(case: Case) -> Steered<Refining> {
+fn model(case: Case) -> Refining {
     let nodes = vec![config(&case); random::FOUNDERS.into()];
     let scope = start::scope("lock-requests", nodes, &[Script::default(); 2]);
     let mut scope = random::with_faults(scope).clients(u16::MAX, case.focus.requests());
@@ -149,8 +150,12 @@ fn model(case: Case) -> Steered<Refining> {
     ];
     let world = properties.into_iter().fold(scope.forgetting(), Model::claim);
     let layer = mapping::layer().only(&[]).waive_all_but(&[], "no client takes the lock");
-    let premises = case.clone();
-    Steered::new(refining(world, vec![layer]), move |model, world, random| {
+    refining(world, vec![layer])
+}
+
+fn steering(case: &Case) -> Steering<Refining> {
+    let (case, premises) = (case.clone(), case.clone());
+    Steering::new(move |model: &Refining, world, random| {
         let weight = |event: &Event<Party>| weight(&case, world, event);
         random::draw_many(model.concrete(), world, random, &weight, PROPOSALS)
     })
@@ -244,7 +249,8 @@ fn weight_of_action(case: &Case, client: &Client, action: Action) -> usize {
 pub(super) fn register(registry: &mut Registry) {
     let says =
         "every request of ZooKeeper's clients; each case draws access control, limits, a quota and an outage";
-    let check = ProptestCheck::drawn(PROTOCOL, "cluster", cases(), model, Form::serde().dotted(BALLOT));
+    let check = ProptestCheck::drawn(PROTOCOL, "cluster", cases(), model, Form::serde().dotted(BALLOT))
+        .steering_by(steering);
     let check = check.scope("lock-requests", says).property("ND-S60").cases(80).steps(1_200).rare(&[]);
     registry.add(check.exercised(&["deliver", "request", "sync", "timer", "crash"]));
 }

@@ -31,10 +31,7 @@ pub use rollback::rollback;
 pub use sessions::two_locks;
 
 use crate::{PROTOCOL, native::Sequences};
-use quorate::{
-    registry::{Registry, Search},
-    trace::Form,
-};
+use quorate::{check::Search, registry::Registry, trace::Form};
 use quorate_core::lock::Service;
 use quorate_spec::{Claims, Kind};
 

@@ -14,8 +14,10 @@ pub mod scopes;
 use super::{PROTOCOL, refine::tree::refining};
 use quorate::spec::Tier;
 use quorate::{
+    check::{ProptestCheck, Search},
     engine::Stop,
-    registry::{Expect, ProptestCheck, Registry, Search},
+    judge::Expect,
+    registry::Registry,
     trace::Form,
 };
 use quorate_core::lock::Tree;

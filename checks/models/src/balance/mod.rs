@@ -3,7 +3,8 @@
 mod liveness;
 
 use crate::scoped::scoped;
-use quorate::registry::{Registry, Search};
+use quorate::check::Search;
+use quorate::registry::Registry;
 use quorate_model::{
     Scope,
     balance::{catalog, choose, dispatch, health, overload, queries, requests, schedule},

@@ -8,10 +8,10 @@ use super::cached_register::{
 use super::eight_timers::{self, EightTimers};
 use super::two_phase_commit::TwoPhaseCommit;
 use quorate::adapter::Adapter;
+use quorate::check::{Check, Context, Property, Search};
 use quorate::engine::{Audit, Options, Store, search};
-use quorate::registry::{
-    Check, Conclusion, Context, Expect, Identity, Outcome, Property, PropertyResult, Registry, Search,
-};
+use quorate::judge::{Conclusion, Expect, Identity, Outcome, PropertyResult};
+use quorate::registry::Registry;
 use quorate::trace::Form;
 
 const PROTOCOL: &str = "calibration";
@@ -96,7 +96,7 @@ fn clients() -> Vec<Search<Refining>> {
         )
         .planted("renamed-writes")
         .only(&["CR-2"])
-        .survives(),
+        .waive("planted", "the defect needs a cut connection"),
         code(
             hoarding(shared(1)),
             "a client keeps its cached value after losing its connection",
@@ -112,7 +112,7 @@ fn clients() -> Vec<Search<Refining>> {
         )
         .planted("hoarding")
         .only(&["refines"])
-        .survives(),
+        .waive("planted", "the defect needs a cut connection"),
     ]
 }
 
@@ -184,5 +184,5 @@ fn audit(identity: &Identity, property: &Property, context: &Context) -> Outcome
         wall_seconds: report.wall_seconds,
         ..PropertyResult::new(identity, &property.id, &property.text, property.expect)
     };
-    Outcome { results: vec![result.judge(false)], ..Outcome::default() }
+    Outcome { results: vec![result.judge()], ..Outcome::default() }
 }

@@ -4,7 +4,8 @@ mod liveness;
 mod marks;
 
 use crate::scoped::scoped;
-use quorate::registry::{Registry, Search};
+use quorate::check::Search;
+use quorate::registry::Registry;
 use quorate_model::{
     Scope,
     lock::{clock, native, recipe, tree},

@@ -2,7 +2,8 @@
 //! any length, with the listed numbers of acceptors, ballots and values (Lamport's TLA+ module `Voting`).
 
 use super::PROTOCOL;
-use quorate::registry::{Inductive, Registry};
+use quorate::check::Inductive;
+use quorate::registry::Registry;
 use quorate_model::paxos::voting::{Voting, planted, property, state::State};
 use quorate_spec::{StateFn, Tier};
 

@@ -1,7 +1,8 @@
 //! The liveness models of Paxos, each with its planted livelocks.
 
 use super::PROTOCOL;
-use quorate::registry::{Registry, Search};
+use quorate::check::Search;
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate_model::paxos::{catch_up, duel, election, replication};
 use quorate_spec::Spec;

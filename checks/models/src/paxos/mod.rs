@@ -8,7 +8,8 @@ mod marks;
 pub use liveness::register_duel;
 
 use crate::scoped::scoped;
-use quorate::registry::{Registry, Search};
+use quorate::check::Search;
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate_model::Scope;
 use quorate_model::paxos::naive::Variant::{N4, N5, N6};
@@ -98,7 +99,7 @@ fn planted(registry: &mut Registry) {
         // undetected.
         let is_harmless = planted.scope.name == "p11-promises";
         let search = decree(planted.scope).planted(planted.id).in_tier(tier);
-        registry.add(if is_harmless { search.survives() } else { search });
+        registry.add(if is_harmless { search.waive("planted", "ballots are unique") } else { search });
     }
     for planted in agreed_model::planted::all() {
         registry.add(agreed_log(planted.scope).planted(planted.id));

@@ -16,8 +16,9 @@ mod shadow;
 mod site;
 
 use crate::PROTOCOL;
+use quorate::check::Search;
 use quorate::refine::Refinement;
-use quorate::registry::{Registry, Search};
+use quorate::registry::Registry;
 use quorate::stateright::Model;
 use quorate::trace::Form;
 use quorate_model::balance::hosts::scopes;

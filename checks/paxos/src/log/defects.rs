@@ -8,10 +8,7 @@ use super::{
     planted::{Defect, P01, P03, P05, P07, P09, P09Observer, P11, P13, P15, P17, P21, P23, P27},
     scopes,
 };
-use quorate::{
-    engine::Stop,
-    registry::{Check, Expect},
-};
+use quorate::{check::Check, engine::Stop, judge::Expect};
 use quorate_spec::Tier;
 
 /// A planted defect in a scope.
@@ -118,7 +115,7 @@ fn case(defect: &'static dyn Defect, scope: Scope, property: &str, steps: Option
             search.stop(Stop::FirstViolation).expect(property, Expect::Violated { steps }).into()
         }
         Some(_) => search.expect(property, Expect::Violated { steps }).into(),
-        None => search.survives().into(),
+        None => search.waive("planted", "the defect is harmless in this scope").into(),
     };
     Case { id, what, scope: name, steps, check }
 }

@@ -16,8 +16,9 @@ use crate::{
     },
 };
 use quorate::{
+    check::Demonstration,
     refine::{OnWorld, Refinement},
-    registry::{Demonstration, Registry},
+    registry::Registry,
     simulate::Plan,
     world::{NetworkKind, RestartPolicy},
 };

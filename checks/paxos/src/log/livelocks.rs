@@ -19,7 +19,8 @@ use super::{
     scopes::{new_beside_others, planted},
 };
 use crate::PROTOCOL;
-use quorate::registry::{Registry, Search};
+use quorate::check::Search;
+use quorate::registry::Registry;
 use quorate::trace::Form;
 use quorate::world::Role;
 use quorate_core::paxos::{Config, Request, TimerKind};

@@ -42,7 +42,8 @@ pub mod snapshots;
 use super::PROTOCOL;
 use history::Scope;
 use mapping::claim::{Refining, form, refining};
-use quorate::registry::{Registry, Search};
+use quorate::check::Search;
+use quorate::registry::Registry;
 use quorate_core::paxos::TimerKind;
 use scopes::Named;
 

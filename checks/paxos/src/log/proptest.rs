@@ -15,8 +15,9 @@ use super::outage::with_outage;
 use super::scopes;
 use crate::PROTOCOL;
 use crate::cases::{Case, cases};
+use quorate::check::ProptestCheck;
 use quorate::proptest::prelude::{Strategy, any};
-use quorate::registry::{ProptestCheck, Registry};
+use quorate::registry::Registry;
 use quorate_core::paxos::{Config, Request, TimerKind};
 
 #[inline]

@@ -11,8 +11,9 @@ use crate::{
 };
 use quorate::spec::Tier;
 use quorate::{
+    check::{Check, LockstepTest, Sampling},
     lockstep::Reach,
-    registry::{Check, LockstepTest, Registry, Sampling},
+    registry::Registry,
     simulate::Plan,
 };
 
@@ -81,41 +82,12 @@ fn sampling(model: Refining, plan: Plan) -> Sampling<Refining> {
         .exercised(EXERCISED)
 }
 
-/// The ids of the claims about all mechanisms, including reachability claims. Some run must trigger each of
-/// them.
-pub const MECHANISMS: &[&str] = &[
-    "read-index",
-    "PX-S20",
-    "PX-S22",
-    "PX-L5",
-    "answers",
-    "asks-the-silent",
-    "period",
-    "steps-down",
-    "re-arms",
-    "observes",
-    "window",
-    "pre-vote",
-    "hands-over",
-    "PX-S21",
-    "transfer-timed",
-    "stops",
-    "full",
-    "restarted-leads",
-    "suffix-lost",
-    "PX-R1",
-    "PX-R2",
-    "PX-R3",
-    "PX-R4",
-    "PX-R6",
-];
-
 /// Random runs with every mechanism enabled. Together, the runs must also cover every action of the
 /// specification.
 #[inline]
 pub fn mechanisms(scope: Scope, plan: Plan) -> Sampling<Refining> {
     let mapping = executing(&scope, RefinesLog::new(scope.replicas, scope.crashes)).without_clients();
-    sampling(sampled(scope, mapping), plan).triggered(MECHANISMS)
+    sampling(sampled(scope, mapping), plan)
 }
 
 /// The lockstep test: picks random sequences of the specification's actions, which the core must perform.

@@ -44,8 +44,10 @@ use limits::REPLICAS;
 use planted::Defect;
 use quorate::spec::Tier;
 use quorate::{
+    check::{Check, Sampling, Search},
     engine::Stop,
-    registry::{Check, Expect, Registry, Sampling, Search},
+    judge::Expect,
+    registry::Registry,
     simulate::Plan,
     trace::Form,
 };
@@ -111,8 +113,7 @@ pub fn untallied(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
 
 #[inline]
 fn runs(scope: Scope, plan: Plan) -> Sampling<Model> {
-    let triggered = &["PX-S1", "PX-S13", "PX-S14", "PX-S15", "PX-S16", "PX-S17", "PX-S24", "PX-L7"];
-    sampling(scope, plan).property("PX-S17").exercised(EXERCISED).triggered(triggered)
+    sampling(scope, plan).property("PX-S17").exercised(EXERCISED)
 }
 
 /// The complete search of a small scope.

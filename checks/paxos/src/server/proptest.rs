@@ -5,14 +5,15 @@ use super::machine::Event;
 use super::{bare_quorum, scopes, steer};
 use crate::PROTOCOL;
 use crate::cases::{Case, cases};
+use quorate::check::ProptestCheck;
 use quorate::proptest::sample::select;
-use quorate::registry::{ProptestCheck, Registry};
+use quorate::registry::Registry;
 use quorate::simulate::Random;
+use quorate::simulate::Steering;
 use quorate::spec::{Claims, Counterpart, Spec};
 use quorate::trace::Form;
 use quorate_core::paxos::server::Request;
 use quorate_machine::NodeId;
-use quorate_model_checks::steered::Steered;
 use std::ops::Range;
 
 /// The events among which a step is chosen.
@@ -27,7 +28,7 @@ const OUTAGE: Range<u16> = 5..40;
 const ABSENT: NodeId = NodeId(2);
 
 #[inline]
-fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Steered<Model> {
+fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Model {
     let mut scope = scopes::wild();
     let server = &mut scope.config.server;
     server.log = case.config(server.log);
@@ -40,9 +41,12 @@ fn model((case, compact_every, log_bytes): (Case, u32, u32)) -> Steered<Model> {
 
     scope.past = History::with_compared_counts;
 
-    let model = scopes::model(scope).forgetting().claim(bare_quorum::claims).claim(reached);
-    let premises = case.clone();
-    Steered::new(model, move |model, world, random| propose(&case, model, world, random)).allowing(
+    scopes::model(scope).forgetting().claim(bare_quorum::claims).claim(reached)
+}
+
+fn steering((case, ..): &(Case, u32, u32)) -> Steering<Model> {
+    let (case, premises) = (case.clone(), case.clone());
+    Steering::new(move |model, world, random| propose(&case, model, world, random)).allowing(
         move |model, world, event| match outage_crash(&premises, model, world) {
             Some(crash) => *event == crash,
             None => allows(&premises, world, event),
@@ -106,6 +110,6 @@ pub(crate) fn register(registry: &mut Registry) {
     let says = "clients that retry; each case draws its mechanisms, thresholds and faults";
     let cases = (cases(), select(vec![1, 3, 8]), select(vec![0, 300]));
     let form = Form::serde().dotted(crate::BALLOT);
-    let check = ProptestCheck::drawn(PROTOCOL, "server", cases, model, form);
+    let check = ProptestCheck::drawn(PROTOCOL, "server", cases, model, form).steering_by(steering);
     registry.add(check.scope("paxos-server", says).property("PX-S17").cases(400).steps(1_500).rare(&[]));
 }

@@ -8,7 +8,9 @@ use super::property;
 use super::scopes::{MODEL, refining};
 use super::steering::{allows, propose};
 use super::{audit, bare_quorum, membership};
-use quorate::registry::{ProptestCheck, Registry};
+use quorate::check::ProptestCheck;
+use quorate::registry::Registry;
+use quorate::simulate::Steering;
 use quorate::trace::Form;
 use quorate::world::{CrashLoss, Scope};
 use quorate_core::paxos::TimerKind;
@@ -17,7 +19,6 @@ use quorate_core::paxos::service::{Read, Request};
 use quorate_machine::NodeId;
 use quorate_model_checks::paxos::PROTOCOL;
 use quorate_model_checks::paxos::agreed::Refining;
-use quorate_model_checks::steered::Steered;
 
 const UNTESTED: &[(&str, &str)] = &[
     ("PX-R8", "a replica retries by itself, so no caller does"),
@@ -25,7 +26,7 @@ const UNTESTED: &[(&str, &str)] = &[
     ("PX-S25", "a request of an evicted session counts as lost"),
 ];
 
-fn model(case: Case) -> Steered<Refining<Reader>> {
+fn model(case: Case) -> Refining<Reader> {
     let budget = |fault, times| if case.has(fault) { times } else { 0 };
     let twin = case.has_twin().then_some(NodeId(case.members()));
     let old = case.has(Fault::Upgrade).then_some(NodeId(case.members() - 1));
@@ -55,10 +56,15 @@ fn model(case: Case) -> Steered<Refining<Reader>> {
 
     let scope = Scope { crash_takes: CrashLoss::Either, disk: Disk::blank, reduced: false, ..scope };
     let world = scope.forgetting().claim(property::answers).claim(bare_quorum::claims);
-    let model = refining(world.claim(membership::claims).claim(audit::claims), &[]);
-    let premises = case.clone();
-    Steered::new(model, move |model, world, random| propose(&case, model.concrete(), world, random))
-        .allowing(move |model, world, event| allows(&premises, model.concrete(), world, event))
+    refining(world.claim(membership::claims).claim(audit::claims), &[])
+}
+
+fn steering(case: &Case) -> Steering<Refining<Reader>> {
+    let (case, premises) = (case.clone(), case.clone());
+    Steering::new(move |model: &Refining<Reader>, world, random| {
+        propose(&case, model.concrete(), world, random)
+    })
+    .allowing(move |model, world, event| allows(&premises, model.concrete(), world, event))
 }
 
 fn requests(world: &World, requests: &mut Vec<Asked>) {
@@ -68,7 +74,7 @@ fn requests(world: &World, requests: &mut Vec<Asked>) {
 
 pub(super) fn register(registry: &mut Registry) {
     let says = "commands, queries and drains in a new cluster; each case draws its size, limits and faults";
-    let check = ProptestCheck::drawn(PROTOCOL, MODEL, cases(), model, Form::debug());
+    let check = ProptestCheck::drawn(PROTOCOL, MODEL, cases(), model, Form::debug()).steering_by(steering);
     let check = check.scope("paxos-replica", says).cases(140).steps(1_500).rare(&[]).untested(UNTESTED);
     registry.add(check.exercised(&[
         "deliver",

@@ -3,8 +3,9 @@
 use super::machine::{Config, Disk, Replica};
 use super::mapping::{self, Asked, Ghost, Reader, World};
 use super::property::{self, Model};
+use quorate::check::Search;
 use quorate::refine::{OnWorld, Refinement, Waiver};
-use quorate::registry::{Registry, Search};
+use quorate::registry::Registry;
 use quorate::spec::Kind;
 use quorate::trace::Form;
 use quorate::world::Scope;

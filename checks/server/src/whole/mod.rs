@@ -13,7 +13,8 @@ mod room;
 mod stalls;
 
 use mix::{Ingredient, Mix};
-use quorate::registry::{Registry, Sampling};
+use quorate::check::Sampling;
+use quorate::registry::Registry;
 use quorate::simulate::{Plan, Random};
 use quorate::trace::Form;
 use quorate::world::{CrashLoss, Event, Member};

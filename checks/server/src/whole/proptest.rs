@@ -2,11 +2,13 @@
 
 use super::mix::{Ingredient, Mix};
 use super::{backups, coverage, room, stalls};
+use quorate::check::ProptestCheck;
 use quorate::proptest::bool::weighted;
 use quorate::proptest::prelude::{Just, Strategy, any};
 use quorate::proptest::sample::{select, subsequence};
-use quorate::registry::{ProptestCheck, Registry};
+use quorate::registry::Registry;
 use quorate::simulate::Random;
+use quorate::simulate::Steering;
 use quorate::trace::Form;
 use quorate::world::Event;
 use quorate_checks_lock::recipe as locks;
@@ -16,7 +18,6 @@ use quorate_checks_node::refine::Refining;
 use quorate_checks_node::start::State;
 use quorate_checks_node::{BALLOT, PROTOCOL, agent, random, sessions};
 use quorate_core::node::{Config, timed};
-use quorate_model_checks::steered::Steered;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
@@ -236,7 +237,7 @@ impl Settings {
     }
 }
 
-fn model(Case { subject, features, faults, settings, has_observer }: Case) -> Steered<Refining> {
+fn model(Case { subject, settings, has_observer, .. }: Case) -> Refining {
     let mut config = settings.config();
     config.log.observers = has_observer.into();
     if subject == Subject::SmallDisks {
@@ -248,9 +249,12 @@ fn model(Case { subject, features, faults, settings, has_observer }: Case) -> St
     let servers = random::FOUNDERS + u16::from(subject == Subject::Members);
     let scope = super::scope("drawn", config, servers);
     let scope = if settings.is_encoded { scope.through_bytes() } else { scope };
-    let model = super::model(scope, &subject.properties(), Some(subject.actions()));
-    let mix = Mix::with(&[subject.ingredients(), &features, &faults].concat());
-    Steered::new(model, move |model, world, random| propose(mix, model, world, random))
+    super::model(scope, &subject.properties(), Some(subject.actions()))
+}
+
+fn steering(Case { subject, features, faults, .. }: &Case) -> Steering<Refining> {
+    let mix = Mix::with(&[subject.ingredients(), features, faults].concat());
+    Steering::new(move |model, world, random| propose(mix, model, world, random))
         .allowing(move |_, world, event| weight(mix, world, event) > 0)
 }
 
@@ -296,7 +300,9 @@ pub(crate) fn register(registry: &mut Registry) {
     for (subject, name, says, count) in checks {
         let says = format!("{says}; each case draws its other features, settings and faults");
         let form = Form::serde().dotted(BALLOT);
-        let check = ProptestCheck::drawn(PROTOCOL, "cluster", cases(subject), model, form).scope(name, &says);
+        let check = ProptestCheck::drawn(PROTOCOL, "cluster", cases(subject), model, form)
+            .steering_by(steering)
+            .scope(name, &says);
         let check = check.cases(count).steps(1_600).rare(&[]);
         registry.add(check.exercised(coverage::EVENTS).untested(subject.untested()));
     }

@@ -1,7 +1,9 @@
 //! Tests that each known defect of load balancers is planted twice: in a model, and as a patch (mutant) of
 //! the production code.
 
-use quorate::registry::{Check, Expect, Registry};
+use quorate::check::Check;
+use quorate::judge::Expect;
+use quorate::registry::Registry;
 use serde_json::Value;
 
 /// The defects from the literature.

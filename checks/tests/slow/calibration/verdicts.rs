@@ -68,7 +68,7 @@ fn hitting_any_limit_gives_a_bounded_verdict_that_names_the_limit() {
         assert!(matches!(verdict(&report, "small"), Verdict::Bounded { .. }));
         assert!(matches!(verdict(&report, "full"), Verdict::Bounded { .. }));
         assert!(!report.is_green());
-        limit.clone()
+        limit.to_string()
     };
     assert_eq!(limit(Limits { states: Some(5_000), ..Limits::default() }), "5000 states");
     assert_eq!(limit(Limits { depth: Some(7), ..Limits::default() }), "depth 7");
@@ -94,7 +94,7 @@ fn an_interrupted_search_has_a_bounded_verdict() {
     let flag = Arc::new(AtomicBool::new(true));
     let report = search(&Ring::new(1_000_000), &Options { interrupt: Some(flag), ..single() });
     let Ended::Bounded { limit, .. } = &report.ended else { panic!("expected a bounded search") };
-    assert_eq!(limit, "interrupted");
+    assert_eq!(limit.to_string(), "interrupted");
 }
 
 #[test]

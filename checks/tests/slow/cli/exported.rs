@@ -10,7 +10,7 @@ mod naive;
 #[rustfmt::skip]
 mod planted;
 
-use quorate::registry::Goal;
+use quorate::check::Goal;
 
 /// A Rust test of the shortest run in which a registered model breaks a property.
 fn exported(model: &str, property: &str) -> String {

@@ -1,6 +1,7 @@
 //! The tests of the explorer's page that need this program. They are in `checks/harness/explorer/test`.
 
-use quorate::registry::{Check, Context, Expect, Identity};
+use quorate::check::{Check, Context};
+use quorate::judge::{Expect, Identity};
 use quorate::spec::Tier;
 use std::path::Path;
 use std::process::Command;

@@ -8,7 +8,7 @@ use grid::{Counters, Grid, Quirk};
 use lottery::{Message, Prize};
 use quorate::engine::{Limits, Stop, Symmetry};
 use quorate::prelude::*;
-use quorate::spec::Remarks;
+
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
@@ -53,7 +53,6 @@ fn searches(registry: &mut Registry) {
         .add(search("models", "deep", 90, Quirk::Deep))
         .add(search("models", "symmetric", 8, Quirk::Fills(5)).symmetric(symmetry))
         .add(search("alone", "liveness", 2, Quirk::Liveness))
-        .add(search("alone", "after", 2, Quirk::None).after(|_| Remarks::default()))
         .add(search("alone", "reordered", 4, Quirk::Reorders))
         .add(ProptestCheck::new("alone", "grid", Grid::new(1, Quirk::None), Form::serde()))
         .add(Sampling::new("alone", "grid", Grid::new(1, Quirk::None), Form::serde()).scope("runs", ""))

@@ -50,7 +50,7 @@ fn refinement_and_reductions_take_account_of_steps_in_a_worker() {
 #[test]
 fn a_check_that_cannot_be_split_runs_in_the_coordinator_and_says_why() {
     let split = compare(&check("alone"), "alone", 2, 1);
-    for reason in ["liveness needs", "its `after` callback", "replaying the actions", "only searches"] {
+    for reason in ["liveness needs", "replaying the actions", "only searches"] {
         assert!(split.text.contains(&format!("not distributed: {reason}")), "{}", split.text);
     }
     check("models --scope sound --audit --processes 2").assert(0, "not distributed: an audit");

@@ -1,7 +1,8 @@
 //! Checks that the lock service's production code refines its models, in long random runs that proptest
 //! generates.
 
-use quorate::registry::{Check, Conclusion, Context, Judgement, ProptestCheck};
+use quorate::check::{Check, Context, ProptestCheck};
+use quorate::judge::{Conclusion, Judgement};
 use quorate::trace::Form;
 use quorate_checks::lock::{
     native::scopes::requests,

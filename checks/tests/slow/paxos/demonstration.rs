@@ -1,7 +1,7 @@
 //! Tests the Paxos run that the explorer shows as a demonstration. Random runs must find it, shrinking must
 //! shorten it, and it must be the same every time.
 
-use quorate::registry::{SelectedRun, find};
+use quorate::check::{SelectedRun, find};
 use quorate::trace::{CheckInfo, Recorder, Trace, verify};
 use quorate_checks::paxos::log::demonstration::{COMPARED, ID, RUNS, wild};
 use quorate_checks::paxos::refine::claim::{Refining, form};

@@ -1,6 +1,7 @@
 //! proptest shrinks a failing run of the core.
 
-use quorate::registry::{Check, Conclusion, Context, ProptestCheck};
+use quorate::check::{Check, Context, ProptestCheck};
+use quorate::judge::Conclusion;
 use quorate::trace::Form;
 use quorate_checks::paxos::{
     log::{planted::P01, scopes},

@@ -1,7 +1,9 @@
 //! A refinement check of the core does not pass if its search was cut short, or if it missed an action of the
 //! model.
 
-use quorate::registry::{Context, Judgement, Registry};
+use quorate::check::Context;
+use quorate::judge::Judgement;
+use quorate::registry::Registry;
 use quorate_checks::paxos::{
     log::{self, scopes},
     refine::claim::refining,

@@ -1,13 +1,15 @@
 //! Tests of the Paxos server on a simulated network: its random runs, and its planted defects.
 
-use quorate::registry::{Check, Conclusion, Context, Expect, Judgement, PropertyResult, Registry};
+use quorate::check::{Check, Context};
+use quorate::judge::{Conclusion, Expect, Judgement, PropertyResult};
+use quorate::registry::Registry;
 use quorate::simulate::Plan;
 use quorate::trace::Trace;
 use quorate_checks::paxos::server::{self, caught, planted::Defect, random, scopes};
 
 fn run(check: &Check, context: &Context) -> Vec<PropertyResult> {
     let outcome = check.run(context, "server");
-    println!("{}", outcome.lines.join("\n"));
+    println!("{}", outcome.lines().join("\n"));
     outcome.results
 }
 

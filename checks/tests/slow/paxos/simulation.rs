@@ -1,13 +1,14 @@
 //! Random runs of the Paxos core, in a scope that is too large for an exhaustive search.
 
-use quorate::registry::{Check, Context, Judgement, PropertyResult};
+use quorate::check::{Check, Context};
+use quorate::judge::{Judgement, PropertyResult};
 use quorate::simulate::Plan;
 use quorate::trace::Trace;
 use quorate_checks::paxos::log::{planted::*, random, scopes};
 
 fn run(check: &Check, context: &Context) -> PropertyResult {
     let outcome = check.run(context, "random");
-    println!("{}", outcome.lines.join("\n"));
+    println!("{}", outcome.lines().join("\n"));
     outcome.results.into_iter().next().expect("expected one result")
 }
 
@@ -25,7 +26,7 @@ fn random_runs_fail_if_a_protocol_feature_is_never_exercised() {
 fn a_rarely_triggered_claim_is_reported() {
     let plan = Plan { seeds: 0..2, steps: 5 };
     let runs = Check::from(random::mechanisms(scopes::wild_mechanisms(1), plan));
-    let lines = runs.run(&Context { traces: None, ..Context::default() }, "random").lines;
+    let lines = runs.run(&Context { traces: None, ..Context::default() }, "random").lines();
     let rare = lines.iter().find(|line| line.starts_with("rarely triggered, in fewer than 5 runs: "));
     assert!(rare.is_some_and(|rare| rare.contains("read-index in 0")), "{lines:?}");
 }

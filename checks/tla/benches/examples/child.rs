@@ -66,7 +66,7 @@ fn run_search(spec: &Tla, seconds: f64, threads: usize) -> Outcome {
         Ended::Panicked { message, .. } => Outcome::Error(message.clone()),
         _ if report.findings.iter().any(|finding| finding.verdict.run().is_some()) => Outcome::Violated,
         Ended::Bounded { .. } => Outcome::Cut,
-        _ if !report.remarks.undecided.is_empty() || report.findings.iter().any(is_bounded) => {
+        _ if report.remarks.gaps().next().is_some() || report.findings.iter().any(is_bounded) => {
             Outcome::Undecided(report.failures().join("; "))
         }
         _ => Outcome::Passed(report.unique_states),

@@ -27,7 +27,7 @@ use crate::state::State;
 use atoms::AtomTable;
 use quorate::prelude::{Claims, Fairness, Model};
 use quorate::spec::temporal::{Atoms, Conjunct};
-use quorate::spec::{Liveness as Form, Remarks};
+use quorate::spec::{Bound, Gap, Liveness as Form, Remarks};
 use translate::Translator;
 
 pub(crate) struct Liveness {
@@ -68,7 +68,9 @@ impl Liveness {
     pub(crate) fn add_remarks(&self, config: &Config, is_complete: bool, remarks: &mut Remarks) {
         let constraints = [&config.constraints[..], &config.action_constraints].concat().join(" and ");
         if !constraints.is_empty() {
-            remarks.lines.push(format!("liveness is judged only of the runs that stay within {constraints}"));
+            remarks.bounds.push(Bound::Note(format!(
+                "liveness is judged only of the runs that stay within {constraints}"
+            )));
         }
 
         let reductions = config.reductions().join(" and ");
@@ -77,7 +79,9 @@ impl Liveness {
                 "it needs the states that {reductions} would merge; waive liveness by `--safety-only` or \
                  `Tla::safety_only`"
             );
-            remarks.undecided.extend(self.claims.iter().map(|(id, _)| (id.clone(), why.clone())));
+            for (id, _) in &self.claims {
+                remarks.gap(Gap::Unsupported { property: id.clone(), why: why.clone() });
+            }
         }
     }
 

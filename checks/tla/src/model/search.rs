@@ -14,12 +14,12 @@ use crate::value::{Sequence, Value};
 use quorate::prelude::{Claims, Fairness, Kind, Model, Spec};
 use quorate::spec::hooks::Hooks;
 use quorate::spec::temporal::Atoms;
-use quorate::spec::{Diagram, Remarks};
+use quorate::spec::{Bound, Diagram, Gap, Reduction, Remarks};
 use quorate::validate::Validator;
 use serde::de::DeserializeOwned;
 use std::any::Any;
 use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -164,8 +164,12 @@ impl Tla {
 
     /// The caveats of every kind of check.
     fn remarks(&self) -> Remarks {
-        let lines = self.program().caveats.iter().map(|(what, why)| format!("not evaluated: {what} ({why})"));
-        Remarks { lines: lines.collect(), ..Remarks::default() }
+        let bounds = self
+            .program()
+            .caveats
+            .iter()
+            .filter_map(|(what, why)| Bound::unevaluated([what.to_string()], why.to_string()));
+        Remarks { bounds: bounds.collect(), ..Remarks::default() }
     }
 
     fn all_hold(&self, predicates: &[Predicate], state: &[Value], next: Option<&[Value]>) -> bool {
@@ -384,30 +388,35 @@ impl Spec for Tla {
             complete && !self.has_reduced_copy(),
             &mut remarks,
         );
+        let mut unsupported: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for part in &self.program().unjudged {
             let why = match part {
                 Unjudged::Liveness(_) if self.is_safety_only => {
-                    remarks.lines.push(format!("not evaluated: {part} (the search is of safety only)"));
+                    remarks
+                        .bounds
+                        .extend(Bound::unevaluated([part.to_string()], "the search is of safety only"));
                     continue;
                 }
                 Unjudged::Liveness(_) | Unjudged::Conjunct { is_temporal: true, .. } => continue,
                 _ => "is left to TLC; use a configuration without it",
             };
-            // A property has one result, whatever the number of its parts.
-            match remarks.undecided.iter_mut().find(|(id, _)| id == part.name()) {
-                Some((_, known)) => *known += &format!("; {part} {why}"),
-                None => remarks.undecided.push((part.name().to_owned(), format!("{part} {why}"))),
-            }
+            unsupported.entry(part.name()).or_default().push(format!("{part} {why}"));
+        }
+        // A property has one result, whatever the number of its parts.
+        for (property, reasons) in unsupported {
+            remarks.gap(Gap::Unsupported { property: property.to_owned(), why: reasons.join("; ") });
         }
 
         match &self.search().liveness {
             Some(liveness) => liveness.add_remarks(&self.sources.config, complete, &mut remarks),
-            None => remarks.reductions = self.sources.config.reductions(),
-        }
-        for line in &remarks.reductions {
-            remarks
-                .lines
-                .push(format!("note: as in TLC, the states that {line} merges are assumed to behave alike"));
+            None => {
+                for name in self.sources.config.reductions() {
+                    remarks.bounds.push(Bound::Note(format!(
+                        "as in TLC, the states that {name} merges are assumed to behave alike"
+                    )));
+                    remarks.reductions.push(Reduction::Declared(name));
+                }
+            }
         }
 
         let actions = self.program().actions.iter().zip(&self.search().was_enabled);
@@ -415,7 +424,7 @@ impl Spec for Tla {
             Vec::from_iter(actions.filter(|(_, flag)| flag.load(Relaxed)).map(|(action, _)| action.kind));
         for kind in BTreeSet::from_iter(self.program().kinds()) {
             if complete && !enabled.contains(&kind) {
-                remarks.lines.push(format!("note: the action {kind} was never enabled"));
+                remarks.bounds.push(Bound::Note(format!("the action {kind} was never enabled")));
             }
         }
         remarks
@@ -429,16 +438,17 @@ impl Spec for Tla {
                 let advice = "use a configuration without it";
                 remarks.failures.push(format!("undecided: POSTCONDITION {name} needs a search; {advice}"));
             } else {
-                remarks
-                    .lines
-                    .push(format!("not evaluated: POSTCONDITION {name} (it applies only to a search)"));
+                remarks.bounds.extend(Bound::unevaluated(
+                    [format!("POSTCONDITION {name}")],
+                    "it applies only to a search",
+                ));
             }
         }
         for part in &self.program().unjudged {
             if matches!(part, Unjudged::Conjunct { .. }) {
                 remarks.failures.push(format!("undecided: {part} may be safety, but cannot be checked"));
             } else if self.is_safety_only || !matches!(part, Unjudged::Liveness(_)) {
-                remarks.lines.push(format!("not evaluated: {part} (it applies only to a search)"));
+                remarks.bounds.extend(Bound::unevaluated([part.to_string()], "it applies only to a search"));
             }
         }
         remarks

@@ -6,7 +6,7 @@ use crate::eval::{Explanation, ROOT};
 use crate::expr::Traits;
 use crate::intern::lock;
 use crate::value::{Sequence, Value};
-use quorate::spec::Remarks;
+use quorate::spec::{Gap, Remarks};
 use std::collections::HashSet;
 use std::sync::Mutex;
 use std::time::Instant;
@@ -61,12 +61,13 @@ impl Postconditions {
 
         for Predicate { name, expr } in &self.predicates {
             let title = format!("POSTCONDITION {name}");
+            let unsupported = |why| Gap::Unsupported { property: name.clone(), why };
             if !is_complete {
-                remarks.undecided.push((name.clone(), format!("{title} needs a complete search")));
+                remarks.gap(unsupported(format!("{title} needs a complete search")));
                 continue;
             }
             match program.evaluator.without_state(|context| context.truth(expr, ROOT)) {
-                Ok(true) => remarks.lines.push(format!("{title} holds")),
+                Ok(true) => remarks.statistics.push(format!("{title} holds")),
                 Ok(false) => {
                     let mut why = Explanation::default();
                     // It has a value without a state, so any state will do.
@@ -76,7 +77,7 @@ impl Postconditions {
                     remarks.failures.push(format!("{title} is false: {why}"));
                 }
                 Err(fault) if expr.has(Traits::UNSUPPORTED) => {
-                    remarks.undecided.push((name.clone(), format!("{title}: {fault}")));
+                    remarks.gap(unsupported(format!("{title}: {fault}")));
                 }
                 Err(fault) => {
                     remarks.failures.push(without_verdict(format!("cannot evaluate {title}: {fault}")))

@@ -23,7 +23,7 @@ fn beside(definitions: &str) -> Tla {
 
 #[test]
 fn the_built_in_modules_have_the_values_of_tlc() {
-    assert_has(&complete(open("Library")).remarks.lines.join("\n"), &["other draws of Randomization"]);
+    assert_has(&complete(open("Library")).remarks.lines().join("\n"), &["other draws of Randomization"]);
 }
 
 #[test]
@@ -32,14 +32,14 @@ fn a_published_definition_behaves_as_in_tlc() {
     let spec =
         beside(r"SetToSeq(S) == (* any order *) CHOOSE f \in [1..Cardinality(S) -> S] : IsInjective(f)");
     assert!(spec.init_states()[0].holds(r"SetToSeq(1..30) = [n \in 1..30 |-> n]"));
-    assert_eq!(complete(spec).remarks.lines, Vec::<String>::new());
+    assert_eq!(complete(spec).remarks.lines(), Vec::<String>::new());
 }
 
 #[test]
 fn another_definition_keeps_its_text_and_is_a_caveat() {
     let spec = beside("SetToSeq(S) == <<S>>");
     assert!(spec.init_states()[0].holds("SetToSeq({1}) = <<{1}>>"));
-    assert_has(&complete(spec).remarks.lines.join("\n"), &["TLC's own version of SequencesExt!SetToSeq"]);
+    assert_has(&complete(spec).remarks.lines().join("\n"), &["TLC's own version of SequencesExt!SetToSeq"]);
 }
 
 #[test]

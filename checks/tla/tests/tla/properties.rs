@@ -36,7 +36,7 @@ fn each_form_of_conjunct_is_checked_wherever_it_stands() {
 #[test]
 fn a_property_that_holds_passes_without_a_caveat() {
     let report = complete(with(r"x = 0 /\ Below(4) /\ [][Next]_x /\ [][FALSE]_(x > 9)", ""));
-    assert_eq!((report.unique_states, report.remarks.lines), (4, Vec::new()));
+    assert_eq!((report.unique_states, report.remarks.lines()), (4, Vec::new()));
 }
 
 #[test]
@@ -63,7 +63,7 @@ fn a_search_judges_liveness_unless_it_is_waived_and_is_only_listed_beside_code()
         assert_has(&failure(|| complete(spec.clone())), &["is broken", "assumed: no fairness"]);
 
         let caveat = ["the liveness of PROPERTY Wanted"];
-        assert_has(&complete(spec.safety_only()).remarks.lines.join("\n"), &caveat);
+        assert_has(&complete(spec.safety_only()).remarks.lines().join("\n"), &caveat);
         assert_has(
             &quorate::test::validates(&Validator::new(spec.clone()), [&log(&[NEXT])]).to_string(),
             &caveat,

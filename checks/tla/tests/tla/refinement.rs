@@ -185,7 +185,7 @@ fn an_action_that_the_code_never_performs_needs_a_waiver() {
     let strict = InTla(open("Blocks").mapped(), PINNED, Vec::new());
     assert_has(&failure(|| complete(scope(None, 2).following(strict))), &["the code never performs Refuse"]);
 
-    let lines = complete(scope(None, 2).following(waiving(PINNED))).remarks.lines.join("\n");
+    let lines = complete(scope(None, 2).following(waiving(PINNED))).remarks.lines().join("\n");
     assert_has(
         &lines,
         &["Refuse waived", "not evaluated: ACTION_CONSTRAINT Refuse", "not evaluated: CHECK_DEADLOCK"],

@@ -32,7 +32,7 @@ fn a_value_for_a_name_that_does_not_exist_is_a_caveat() {
     let spec = over_x("Next == x' = x", &format!("{PLAIN} CONSTANTS Gone = 3 m = m"));
     assert!(spec.init_states()[0].holds("m # x"));
     assert_has(&failure(|| spec.init_states()[0].holds("Gone = 3")), &["is not defined"]);
-    assert_eq!(complete(spec).remarks.lines.len(), 1);
+    assert_eq!(complete(spec).remarks.lines().len(), 1);
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn only_the_configured_invariants_are_checked() {
 
 #[test]
 fn a_result_names_what_was_not_evaluated() {
-    let lines = |spec| complete(spec).remarks.lines.join("\n");
+    let lines = |spec| complete(spec).remarks.lines().join("\n");
     assert_has(
         &lines(open("Counters").safety_only()),
         &["not evaluated: the liveness of PROPERTY Returns", "ASSUME in Counter"],

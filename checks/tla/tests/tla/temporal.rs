@@ -55,7 +55,7 @@ fn verdict(text: &str) -> &'static str {
         Ended::Panicked { .. } => "error",
         _ if has("unsound") || has("vacuous") => "unsound",
         _ if has("violated") => "violated",
-        _ if has("bounded") || !report.remarks.undecided.is_empty() => "undecided",
+        _ if has("bounded") || report.remarks.gaps().next().is_some() => "undecided",
         _ => "holds",
     }
 }

@@ -7,11 +7,11 @@ use super::replay::follow;
 use super::run::{Choice, Detail, Failure, REPLAY_DIFFERS, Step, plural};
 use super::search::{Counts, Search, Stop};
 use super::setup::Subject;
+use quorate::check::{Check, Context, Live, Property};
 use quorate::escape::visible;
-use quorate::registry::{
-    Check, Conclusion, Context, Expect, Identity, Judgement, Live, Outcome, Property, PropertyResult,
-};
+use quorate::judge::{Bound, Conclusion, Expect, Identity, Judgement, Outcome, PropertyResult};
 use quorate::trace::{CheckInfo, Form, Trace};
+use quorate::verdict::Limit;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::ops::Range;
@@ -85,7 +85,7 @@ impl Checker {
         if counts.aimed_runs > 0 {
             lines.push(format!("{} more for faults that those have missed", counts.aimed_runs));
         }
-        lines.push(settings.bounds());
+        let mut outcome = Outcome { statistics: lines, ..Outcome::default() };
 
         let result = PropertyResult {
             triggers: counts.all_runs(),
@@ -99,19 +99,21 @@ impl Checker {
         let mut results = vec![match ending {
             Ok(()) => {
                 let most = if counts.random_runs > 0 { "most " } else { "" };
-                lines.push(format!("not evaluated: {most}runs with more than {bound}"));
+                outcome.bounds.push(Bound::Untried(format!("{most}runs with more than {bound}")));
                 let mut untried = settings.untried(has_fresh_statics());
                 untried.extend(counts.effects.untried(settings));
                 untried.extend(counts.features.untried());
-                lines.extend(untried.iter().map(|untried| format!("not evaluated: {untried}")));
+                outcome.bounds.extend(untried.iter().map(|untried| Bound::Untried(untried.to_string())));
                 let sentence =
                     self.expectations.failure.as_ref().map(|_| format!("no run fails within {bound}"));
                 conclude(
                     PropertyResult { sentence, ..result },
-                    Conclusion::Bounded { limit: bound, frontier: 0 },
+                    Conclusion::Bounded { limit: Limit::Deviations(settings.deviations), frontier: 0 },
                 )
             }
-            Err(Stop::Cut(limit)) => conclude(result, Conclusion::Bounded { limit, frontier: 0 }),
+            Err(Stop::Cut(limit)) => {
+                conclude(result, Conclusion::Bounded { limit: Limit::Other(limit), frontier: 0 })
+            }
             Err(Stop::Unsupported(why)) => conclude(result, Conclusion::Unsound { why }),
             Err(Stop::Nondeterministic(symptom)) => conclude(
                 result,
@@ -119,8 +121,10 @@ impl Checker {
             ),
             Err(Stop::Violated { plan, seed }) => {
                 let origin = seed.map_or_else(String::new, |seed| format!(", from the random run {seed}"));
-                lines.push(format!("the counterexample has {}{origin}", plural(plan.len(), "deviation")));
-                lines.extend(counts.features.doubts().iter().map(|doubt| format!("note: {doubt}")));
+                outcome
+                    .case
+                    .push(format!("the counterexample has {}{origin}", plural(plan.len(), "deviation")));
+                outcome.advice.extend(counts.features.doubts().iter().map(ToString::to_string));
                 let violation = self.violation(result.clone(), &plan, seed, context, stem);
                 violation.unwrap_or_else(|| unrepeatable(result, &counts.features))
             }
@@ -131,16 +135,16 @@ impl Checker {
             if is_finished || counts.reached.contains_key(goal) {
                 results.push(self.goal(goal, &counts));
             } else {
-                lines.push(format!("not evaluated: {goal}, because the search stopped early"));
+                outcome.bounds.extend(Bound::unevaluated([goal], "the search stopped early"));
             }
         }
 
         let has_failed = results.iter().any(|result| result.judgement != Judgement::Met);
         let follows_variable = !self.looks_for_known_failure() && context.seeds.is_none();
         if has_failed && counts.random_runs > 0 && follows_variable {
-            lines.push(format!("QUORATE_SEED={} repeats these random runs", seeds.start));
+            outcome.reproduce = Some(format!("QUORATE_SEED={}", seeds.start));
         }
-        Outcome { results, lines, ..Outcome::default() }
+        Outcome { results, ..outcome }
     }
 
     /// This follows the search, so that it hides no counterexample. A replay asks only whether one defect remains.
@@ -168,7 +172,7 @@ impl Checker {
         if result.triggers > 0 {
             return conclude(result, Conclusion::Reached);
         }
-        let limit = plural(self.subject.settings.deviations.into(), "deviation");
+        let limit = Limit::Deviations(self.subject.settings.deviations);
         result.sentence = Some(format!("not reached within {limit}"));
         conclude(result, Conclusion::Bounded { limit, frontier: 0 })
     }
@@ -256,7 +260,7 @@ fn unrepeatable(result: PropertyResult, features: &Features) -> PropertyResult {
 }
 
 fn conclude(result: PropertyResult, conclusion: Conclusion) -> PropertyResult {
-    PropertyResult { conclusion, ..result }.judge(false)
+    PropertyResult { conclusion, ..result }.judge()
 }
 
 /// Returns whether the run of the trace still happens, and passes.

@@ -50,7 +50,8 @@ pub use platform::calls;
 pub use setup::Setup;
 
 use check::Expectations;
-use quorate::registry::{Check, Identity, Outcome};
+use quorate::check::Check;
+use quorate::judge::{Identity, Outcome};
 use run::{FOREVER, Fault, Millis};
 use setup::Subject;
 use std::fmt::Display;

@@ -13,7 +13,7 @@ use super::run::{Choice, Detail, Failure, Fault, REPLAY_DIFFERS, Run, Sites, plu
 use super::settings::OTHER_SEEDS;
 use super::setup::Subject;
 use super::shrink::shrink;
-use quorate::registry::Context;
+use quorate::check::Context;
 use quorate::simulate::Random;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
@@ -337,7 +337,7 @@ impl<'a> Search<'a> {
     }
 
     fn cut(&self, cause: &str, deviations: usize) -> Stop {
-        Stop::Cut(format!("cut by {cause} after {}", self.progress(deviations)))
+        Stop::Cut(format!("{cause}, after {}", self.progress(deviations)))
     }
 
     fn progress(&self, deviations: usize) -> String {

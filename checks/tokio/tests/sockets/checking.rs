@@ -1,6 +1,7 @@
 //! Ways to run a simulation, and to look at its results.
 
-use quorate::registry::{Check, Conclusion, Context, Outcome};
+use quorate::check::{Check, Context};
+use quorate::judge::{Conclusion, Outcome};
 use quorate_tokio::{Setup, Simulation};
 use std::collections::BTreeSet;
 use std::fmt::Display;

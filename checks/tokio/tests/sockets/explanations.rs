@@ -156,7 +156,7 @@ fn a_guard_across_an_await_is_a_deadlock_at_once() {
     // The threads of other tests could hold the lock, for all that the simulation knows.
     in_a_new_process(|| {
         let outcome = guard_across_await(false).fails_with("app never finishes").check();
-        assert!(!outcome.lines.iter().any(|line| line.contains("stall_limit")), "{:?}", outcome.lines);
+        assert!(!outcome.lines().iter().any(|line| line.contains("stall_limit")), "{:?}", outcome.lines());
 
         let last = steps(guard_across_await(false), "app never finishes").pop().unwrap();
         assert_eq!(
@@ -173,7 +173,7 @@ fn a_deadlock_waits_once_for_an_outside_thread_that_may_still_act() {
     std::thread::spawn(move || receiver.recv_timeout(Duration::from_secs(3_600)));
 
     let simulation = guard_across_await(false).stall_limit(3 * SECOND);
-    let lines = simulation.fails_with("app never finishes").check().lines;
+    let lines = simulation.fails_with("app never finishes").check().lines();
     assert!(lines.iter().any(|line| line.contains("raise that if one needs longer")), "{lines:?}");
 }
 

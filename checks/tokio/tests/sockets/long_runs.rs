@@ -9,7 +9,7 @@ fn simulation(is_fixed: bool) -> Simulation {
 
 #[test]
 fn a_stale_vote_is_found_and_shrunk() {
-    let lines = simulation(false).random_runs(0..1_000).fails_with("two leaders").check().lines;
+    let lines = simulation(false).random_runs(0..1_000).fails_with("two leaders").check().lines();
     let count = lines.iter().find_map(|line| line.strip_prefix("the counterexample has ")?.split(' ').next());
     assert!(count.unwrap().parse::<usize>().unwrap() <= 20, "{lines:?}");
 }

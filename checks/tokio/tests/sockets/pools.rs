@@ -236,7 +236,7 @@ fn a_pool_that_ran_before_the_check_is_named_beside_a_pass_and_a_failure() {
     };
 
     assert!(caveats(simulation(false)).contains("the work of a thread outside the simulation"));
-    let lines = simulation(true).fails_with("no answer").check().lines;
+    let lines = simulation(true).fails_with("no answer").check().lines();
     assert!(lines.iter().any(|line| line.contains("given work to a thread outside")), "{lines:?}");
     assert!(!caveats(blocking(|| thread::spawn(|| ()).join().unwrap())).contains("outside the simulation"));
 }

@@ -3,7 +3,7 @@
 use crate::programs::SECOND;
 use crate::threads::blocking;
 use crate::{Seen, alone, caveats, outcome};
-use quorate::registry::{Conclusion, Judgement};
+use quorate::judge::{Conclusion, Judgement};
 use quorate::trace::Trace;
 use quorate_tokio::Simulation;
 use std::future::ready;
@@ -31,7 +31,9 @@ fn the_verdict_says_that_no_select_of_an_own_runtime_was_varied() {
     let passing = (0..16).map(|seed| outcome(blocking(|| worker(false)).deviations(2).seed(seed)));
     let passing = Vec::from_iter(passing.filter(|outcome| outcome.results[0].judgement == Judgement::Met));
     assert!(!passing.is_empty());
-    assert!(passing.iter().all(|outcome| outcome.caveats().any(|caveat| caveat.contains(CAVEAT))));
+    assert!(
+        passing.iter().all(|outcome| outcome.caveats().into_iter().any(|caveat| caveat.contains(CAVEAT)))
+    );
 
     blocking(|| worker(false)).random_runs(0..16).fails_with("a lost job").check();
     blocking(|| worker(true)).random_runs(0..16).check();

@@ -41,7 +41,7 @@ fn report_each_kind_of_check() {
     report("exported");
 
     let rare = alone(|| async { assert!(fastrand::u8(0..17) < 16) }).random_runs(5..1_000);
-    println!("failure: {:?}", outcome(rare).lines);
+    println!("failure: {:?}", outcome(rare).lines());
 }
 
 fn output_with(seed: Option<&str>) -> String {

@@ -2,7 +2,8 @@
 
 use crate::programs::{SECOND, call_once, echo, pause, stale_answer_after};
 use crate::{alone, assert_stops, outcome, results};
-use quorate::registry::{Check, Judgement};
+use quorate::check::Check;
+use quorate::judge::Judgement;
 use quorate::trace::Trace;
 use quorate_tokio::{Setup, Simulation};
 use std::panic::catch_unwind;
@@ -113,7 +114,7 @@ fn random_runs_go_beyond_the_bound_and_are_shrunk() {
         });
     });
     simulation.clone().deviations(1).check();
-    let lines = simulation.deviations(1).random_runs(0..2_000).fails_with("three failures").check().lines;
+    let lines = simulation.deviations(1).random_runs(0..2_000).fails_with("three failures").check().lines();
     assert!(lines.iter().any(|line| line.contains("has 3 deviations, from the random run")), "{lines:?}");
 }
 

@@ -10,7 +10,7 @@ use std::fs;
 use std::path::Path;
 
 /// A failed test prints this before the path of its trace's page.
-const PAGE: &str = "look at it in a browser: ";
+const PAGE: &str = "open:   ";
 
 /// Loom finds a deadlock by itself. The model refuses no step then, so there is no trace.
 const DEADLOCK: &str = "deadlock; threads";

@@ -14,8 +14,9 @@ mod machine;
 use crate::PROTOCOL;
 use machine::{CATALOG, CHECK, Defect, Party, Setup, Timer};
 use quorate::{
+    check::Search,
     engine::Stop,
-    registry::{Registry, Search},
+    registry::Registry,
     trace::Form,
     world::{Role, Scope, World},
 };

@@ -3,10 +3,7 @@
 pub mod claim;
 
 use crate::PROTOCOL;
-use quorate::{
-    registry::{Registry, Search},
-    trace::Form,
-};
+use quorate::{check::Search, registry::Registry, trace::Form};
 use quorate_model::balance::schedule;
 
 /// Registers the exhaustive search of the round-robin schedule.

@@ -66,17 +66,15 @@ use super::search::control::Control;
 use super::search::resources::Stopwatch;
 use super::subject::Subject;
 use crate::guard::quietly;
-use crate::plural::plural;
 use crate::unreduced::Unreduced;
+use crate::verdict::Limit;
 use crate::verdict::Verdict;
 use moves::Moves;
 use pass::{Order, Pass};
+use quorate_spec::Reduction;
 use quorate_spec::{Claim, Shape};
 use stateright::Model;
 use std::time::Instant;
-
-/// The name of the reduction in a verdict.
-pub(crate) const COVERED: &str = "states skipped that one with more messages covers";
 
 /// The greedy pass takes this many steps for each step of the breadth-first one.
 const GREEDY_SHARE: u64 = 8;
@@ -138,7 +136,7 @@ fn search<'m>(
     if is_noticed || remarks.again {
         return None;
     }
-    remarks.reductions.push(COVERED.to_owned());
+    remarks.reductions.push(Reduction::CoveredStates);
 
     let mut report = search.report(ending, Report { remarks, ..begun })?;
     let elapsed = stopwatch.elapsed();
@@ -192,7 +190,7 @@ impl<'m> Search<'_, 'm> {
         } else if self.may_stop() {
             Ended::Stopped
         } else {
-            let limit = control.reason().unwrap_or_else(|| plural(max_states, "state"));
+            let limit = control.reason().unwrap_or(Limit::States(max_states));
             Ended::Bounded { limit, frontier: self.main_pass().open() }
         }
     }
@@ -266,7 +264,7 @@ impl<'m> Search<'_, 'm> {
         report.store_bytes = self.greedy.bytes() + self.broad.bytes();
 
         let is_first_found = self.has_first_violation();
-        let lines = &mut report.remarks.lines;
+        let lines = &mut report.remarks.advice;
         report.ended = match (&self.broad.panic, &self.greedy.panic) {
             (Some(_), _) => runs::panic(&self.broad, &mut self.moves)?,
             (None, Some(_)) if !is_first_found => {

@@ -16,15 +16,10 @@
 
 use super::boxed::{Action, State};
 use crate::engine::report::{Ended, Report};
-use crate::plural::plural;
-use crate::verdict::Verdict;
+
+use crate::verdict::{Limit, Verdict};
 use quorate_spec::Kind;
 use stateright::Model;
-
-/// The `limit` of a search that has examined every run with at most `max` deviations.
-pub(crate) fn deviation_limit(max: u8) -> String {
-    plural(max, "deviation")
-}
 
 /// A bound on deviations, as the caller of a search states it.
 #[derive(Clone, Copy)]
@@ -83,14 +78,14 @@ impl Bound {
 
     /// Weakens every statement of `report` about all runs to one about the runs within the bound.
     pub(crate) fn qualify<M: Model>(&self, report: &mut Report<M>) {
-        let limit = deviation_limit(self.max);
-        report.remarks.lines.push(format!("not evaluated: runs with more than {limit}"));
+        let limit = Limit::Deviations(self.max);
+        report.remarks.bounds.push(quorate_spec::Bound::Untried(format!("runs with more than {limit}")));
         report.endless = None;
 
         for finding in &mut report.findings {
             match &mut finding.verdict {
                 Verdict::Bounded { limit, .. } if finding.claim.liveness().is_some() => {
-                    "a bound on deviations, which cannot decide liveness".clone_into(limit);
+                    *limit = Limit::Unevaluated("a bound on deviations cannot decide liveness".to_owned());
                 }
                 Verdict::Complete { .. } | Verdict::Unreached => {
                     finding.verdict = Verdict::Bounded { limit: limit.clone(), frontier: 0 };

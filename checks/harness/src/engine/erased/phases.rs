@@ -7,7 +7,8 @@ use super::{Erased, Object, Search};
 use crate::engine::options::{Limits, Options, Stop};
 use crate::engine::report::{Ended, Finding, Report};
 use crate::plural::plural;
-use crate::verdict::{INTERRUPTED, Run, STOPPED, Verdict};
+use crate::verdict::{Limit, Run, Verdict};
+use quorate_spec::{Gap, Remarks};
 use stateright::Model;
 
 /// The claims of `whole` are only the liveness claims. Their findings come last.
@@ -31,14 +32,14 @@ pub(super) fn search<'m>(
     }
 
     if let Some(limit) = reason_to_stop(&report, options) {
-        let verdict = || Verdict::Bounded { limit: limit.to_owned(), frontier: 0 };
+        let verdict = || Verdict::Bounded { limit: limit.clone(), frontier: 0 };
         let claims = whole.0.claims().into_iter();
         report.findings.extend(claims.map(|claim| Finding { claim, verdict: verdict(), triggers: 0 }));
         return report;
     }
 
     // The second phase may never end, so a user who watches learns the result of the first at once.
-    if options.progress && report.is_green() {
+    if options.progress && report.findings.iter().all(|finding| finding.verdict.is_green()) {
         let states = plural(report.unique_states, "state");
         eprintln!(
             "\r\x1b[2K{}: safety holds in {states}; liveness follows, without the reduction",
@@ -52,11 +53,11 @@ pub(super) fn search<'m>(
     report
 }
 
-fn reason_to_stop(first: &Report<Erased<'_>>, options: &Options) -> Option<&'static str> {
+fn reason_to_stop(first: &Report<Erased<'_>>, options: &Options) -> Option<Limit> {
     match &first.ended {
-        Ended::Bounded { limit, .. } if limit == INTERRUPTED => Some(INTERRUPTED),
-        Ended::Panicked { .. } | Ended::Empty => Some(STOPPED),
-        _ => (options.stop == Stop::FirstViolation && first.violations().is_some()).then_some(STOPPED),
+        Ended::Bounded { limit: Limit::Interrupted, .. } => Some(Limit::Interrupted),
+        Ended::Panicked { .. } | Ended::Empty => Some(Limit::Stopped),
+        _ => (options.stop == Stop::FirstViolation && first.violations().is_some()).then_some(Limit::Stopped),
     }
 }
 
@@ -76,23 +77,17 @@ fn make_unreduced<'m>(run: &mut Run<Erased<'m>>, reduced: &Erased<'m>, whole: &E
 }
 
 fn add_second_phase<'m>(report: &mut Report<Erased<'m>>, second: Report<Erased<'m>>) {
-    let remarks = &mut report.remarks;
+    let Remarks { bounds, mut demands, advice, mut statistics, .. } = second.remarks;
     let states = plural(second.unique_states, "state");
-    remarks.lines.push(format!("the search for liveness, without the reduction, has found {states}"));
-    for line in second.remarks.lines {
-        if !remarks.lines.contains(&line) {
-            remarks.lines.push(line);
-        }
-    }
+    statistics.push(format!("the search for liveness, without the reduction, has found {states}"));
 
     // The model says why a claim is undecided if this phase is cut.
-    for (id, why) in second.remarks.undecided {
-        let is_open = |finding: &Finding<_>| finding.claim.id() == id && finding.verdict.run().is_none();
-        if matches!(second.ended, Ended::Bounded { .. }) && second.findings.iter().any(is_open) {
-            remarks.lines.push(format!("{id} is undecided: {why}"));
-            remarks.undecided.push((id, why));
-        }
-    }
+    let is_open = |id: &str| {
+        let is_undecided = |finding: &Finding<_>| finding.claim.id() == id && finding.verdict.run().is_none();
+        matches!(second.ended, Ended::Bounded { .. }) && second.findings.iter().any(is_undecided)
+    };
+    demands.retain(|demand| matches!(&demand.gap, Gap::Unsupported { property, .. } if is_open(property)));
+    report.remarks.merge(Remarks { bounds, demands, advice, statistics, ..Remarks::default() });
 
     if matches!(second.ended, Ended::Panicked { .. }) {
         report.ended = second.ended;

@@ -17,13 +17,13 @@ use super::lasso::{self, Lasso, Step};
 use super::product::Recorded;
 use super::run::{Refutation, refutation_by};
 use super::tableau::TooLarge;
-use crate::caveats::NOT_EVALUATED;
 use crate::engine::expand::representation::Keep;
 use crate::engine::store::edges::{Graph, Recording};
 use crate::engine::store::visited::Table;
 use crate::engine::subject::Subject;
 use crate::engine::subject::step_label::Label;
 use crate::steps;
+use crate::verdict::Limit;
 use crate::verdict::{Run, Verdict};
 use quorate_spec::{Claim, Fairness, Kind, Liveness};
 use stateright::Model;
@@ -184,16 +184,16 @@ impl Cycles {
 
     /// The reason why a complete search without a lasso leaves the claim `number` bounded, and the number of states
     /// that it concerns.
-    fn limit(&self, number: usize) -> Option<(String, u64)> {
+    fn limit(&self, number: usize) -> Option<(Limit, u64)> {
         if self.graph.is_full {
-            return Some(("the maximum size of the graph for liveness".to_owned(), 0));
+            return Some((Limit::Other("the maximum size of the graph for liveness".to_owned()), 0));
         }
         let entry = self.entries.iter().find(|entry| entry.number == number)?;
         match entry.withheld {
             Some((kind, states)) => {
-                Some((format!("a bound that disables a fair step of kind {kind}"), states))
+                Some((Limit::Other(format!("a bound that disables a fair step of kind {kind}")), states))
             }
-            None => Some((format!("{NOT_EVALUATED}{}", entry.doubt?), 0)),
+            None => Some((Limit::Unevaluated(entry.doubt?.to_string()), 0)),
         }
     }
 }

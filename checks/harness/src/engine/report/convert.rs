@@ -63,6 +63,7 @@ impl<M: Model, N: Model> Recast<M, N> {
             optional: report.optional,
             runs_code: report.runs_code,
             deviations: report.deviations,
+            has_postponed_graph: report.has_postponed_graph,
         }
     }
 

@@ -8,16 +8,16 @@ pub(super) mod convert;
 
 use super::hash_audit::Audit;
 use super::soundness::determinism::Impurity;
-use crate::guard::culprit;
+
 use crate::plural::plural;
-use crate::stated;
-use crate::verdict::{Run, STOPPED, Verdict};
-use quorate_spec::{Claim, Kind, Remarks, Shape};
+
+use crate::verdict::{Limit, Run, Verdict};
+use quorate_spec::{Claim, Kind, Remarks};
 use stateright::Model;
 use std::fmt;
 
 /// The message for a nondeterministic model.
-const IMPURE: &str = "the model is not a function of its state";
+pub(crate) const IMPURE: &str = "the model is not a function of its state";
 
 /// The result for one claim, whether it holds or not.
 pub struct Finding<M: Model> {
@@ -36,8 +36,8 @@ pub enum Ended<M: Model> {
     Complete,
     /// A limit stopped the search.
     Bounded {
-        /// A description of the limit.
-        limit: String,
+        /// The limit.
+        limit: Limit,
         /// The number of states found and not expanded.
         frontier: u64,
     },
@@ -110,12 +110,14 @@ pub struct Report<M: Model> {
     pub endless: Option<u64>,
     /// The notes and failures that the model itself reported about the search.
     pub remarks: Remarks,
-    pub(super) declared: usize,
+    pub(crate) declared: usize,
     /// The declared kinds that need not be taken.
-    pub(super) optional: &'static [Kind],
+    pub(crate) optional: &'static [Kind],
     /// Whether the steps executed production code.
-    pub(super) runs_code: bool,
+    pub(crate) runs_code: bool,
     pub(super) deviations: Option<u8>,
+    /// Whether the search has ended before it was worth building a large graph of dead messages.
+    pub(crate) has_postponed_graph: bool,
 }
 
 impl<M: Model> fmt::Debug for Report<M> {
@@ -137,88 +139,13 @@ impl<M: Model> Report<M> {
 
     /// The declared kinds of action that had to be taken, and never were.
     pub fn unhit(&self) -> Vec<Kind> {
-        unhit(&self.coverage[..self.declared], self.optional)
+        let untaken = self.coverage[..self.declared].iter().filter(|(_, count)| *count == 0);
+        untaken.map(|(kind, _)| *kind).filter(|kind| !self.optional.contains(kind)).collect()
     }
 
     /// Kinds that were taken without being declared.
     pub fn undeclared(&self) -> Vec<Kind> {
         self.coverage[self.declared..].iter().map(|(kind, _)| *kind).collect()
-    }
-
-    /// Every reason why this report fails, one sentence each; empty if it passes.
-    pub fn failures(&self) -> Vec<String> {
-        self.failures_unless(false)
-    }
-
-    /// Like [`Report::failures`]. If `accepts_bound` is set, it is no failure that the search ended at its bound on
-    /// deviations.
-    pub(crate) fn failures_unless(&self, accepts_bound: bool) -> Vec<String> {
-        let is_accepted = accepts_bound && self.deviations.is_some();
-        let mut list = if is_accepted { Vec::new() } else { self.ended_badly() };
-        if self.lacks_claims() {
-            list.push("the model has no claims".to_owned());
-        }
-
-        for finding in &self.findings {
-            if let (Verdict::Vacuous, Some(why)) = (&finding.verdict, self.why_vacuous(finding)) {
-                list.push(format!("{}: vacuous ({why})", finding.claim.id()));
-            } else if let Verdict::Bounded { limit, .. } = &finding.verdict
-                && is_accepted
-                && finding.claim.liveness().is_none()
-            {
-                if finding.triggers == 0 {
-                    list.push(format!("{}: not reached within {limit}", finding.claim.id()));
-                }
-            } else if !finding.verdict.is_green() {
-                list.push(format!("{}: {:?}", finding.claim.id(), finding.verdict));
-            }
-        }
-
-        // Kinds of action that were declared but never taken, or the reverse.
-        list.append(&mut uncovered(&self.coverage, self.declared, self.optional));
-        for impurity in &self.impure {
-            list.push(format!("{IMPURE}: {}", impurity.says));
-        }
-
-        if let Some(audit) = &self.audit {
-            list.append(&mut audit.failures());
-        }
-        list.append(&mut self.sample.failures());
-        list.extend_from_slice(&self.asymmetries);
-        list.extend_from_slice(&self.remarks.failures);
-        for (id, why) in &self.remarks.undecided {
-            list.push(format!("{id}: undecided ({why})"));
-        }
-        list
-    }
-
-    /// Whether nothing was checked, for lack of claims. Code is still checked for panics, unless the search stops as soon
-    /// as all claims are decided.
-    pub(crate) fn lacks_claims(&self) -> bool {
-        self.findings.is_empty() && (!self.runs_code || matches!(self.ended, Ended::Stopped))
-    }
-
-    /// Whether the search was complete, every claim was triggered and holds (or is reached), and every kind of action
-    /// was taken.
-    pub fn is_green(&self) -> bool {
-        self.failures().is_empty()
-    }
-
-    /// Notes about the search, one line each: how many states cannot reach a terminal state.
-    pub fn lines(&self) -> Vec<String> {
-        let about_ends = |finding: &Finding<M>| matches!(finding.claim.shape(), Shape::AtEnd(_));
-        if !self.findings.iter().any(about_ends) {
-            return Vec::new();
-        }
-
-        vec![match self.endless {
-            Some(0) => "every state can reach a terminal state".to_owned(),
-            Some(count) => format!(
-                "{count} of {} cannot reach a terminal state: `at_end` claims do not cover them",
-                plural(self.unique_states, "state")
-            ),
-            None => "the states that cannot reach a terminal state were not counted".to_owned(),
-        }]
     }
 
     /// The violated claims, in one phrase.
@@ -234,47 +161,22 @@ impl<M: Model> Report<M> {
 
     /// A one-line summary of the search. It begins with the violated claims, if there are any.
     pub fn summary(&self) -> String {
-        match self.violations() {
-            Some(violations) => format!("{violations} · {}", self.extent()),
-            None => self.extent(),
-        }
-    }
-
-    /// How far the search went, and its remarks.
-    pub(crate) fn extent(&self) -> String {
         let how = match &self.ended {
-            Ended::Complete if self.is_green() => "complete".to_owned(),
             Ended::Complete => "every state searched".to_owned(),
-            Ended::Bounded { limit, .. } if self.deviations.is_some() => format!("every run within {limit}"),
+            Ended::Bounded { limit: limit @ Limit::Deviations(_), .. } => format!("every run within {limit}"),
             Ended::Bounded { limit, frontier } => {
                 format!("cut at {limit} with {} open", plural(frontier, "state"))
             }
             Ended::Panicked { .. } => "ended by a panic".to_owned(),
-            Ended::Stopped if self.violations().is_some() => "stopped there".to_owned(),
-            Ended::Stopped => STOPPED.to_owned(),
+            Ended::Stopped => Limit::Stopped.to_string(),
             Ended::Empty => "no initial state".to_owned(),
         };
 
-        let claims =
-            self.findings.iter().map(|finding| format!("{} ×{}", finding.claim.id(), finding.triggers));
-        let mut parts = vec![
-            how,
-            plural(self.unique_states, "state"),
-            plural(self.transitions, "step"),
-            format!("depth {}", self.depth),
-            format!("{:.1} s", self.wall_seconds),
-            match self.findings.len() {
-                0 => "no claims".to_owned(),
-                _ => format!("claims {}", claims.collect::<Vec<_>>().join(", ")),
-            },
-        ];
-
-        if self.outside > 0 {
-            parts.push(format!("{} left the boundary", plural(self.outside, "step")));
-        }
-        parts.extend(self.remarks.reductions.iter().map(|reduction| format!("reduced: {reduction}")));
-        parts.extend(self.remarks.lines.iter().cloned());
-        parts.extend(self.lines());
+        let mut parts = Vec::from_iter(self.violations());
+        parts.push(how);
+        parts.push(plural(self.unique_states, "state"));
+        parts.push(plural(self.transitions, "step"));
+        parts.push(format!("depth {}", self.depth));
         parts.join(" · ")
     }
 
@@ -295,58 +197,8 @@ impl<M: Model> Report<M> {
         self.impure.is_empty() && self.sample.failures().is_empty() && self.remarks.failures.is_empty()
     }
 
-    /// The reason to give if the claim of `finding` is vacuous, unless that is the usual one.
-    pub(crate) fn why_vacuous(&self, finding: &Finding<M>) -> Option<&'static str> {
-        stated::why_vacuous(finding.claim.liveness()).filter(|_| self.ended.is_complete())
-    }
-
     /// Whether a limit other than those on depth and deviations stopped the search.
     pub(crate) fn is_too_large(&self) -> bool {
-        matches!(&self.ended, Ended::Bounded { limit, .. } if !limit.starts_with("depth"))
-            && self.deviations.is_none()
+        matches!(&self.ended, Ended::Bounded { limit, .. } if !matches!(limit, Limit::Depth(_) | Limit::Deviations(_)))
     }
-
-    /// The failure, if any, that lies in the way the search ended.
-    fn ended_badly(&self) -> Vec<String> {
-        match &self.ended {
-            Ended::Complete | Ended::Stopped => Vec::new(),
-            Ended::Bounded { limit, .. } if self.deviations.is_some() => {
-                vec![format!("only the runs within {limit} were searched")]
-            }
-            Ended::Bounded { limit, frontier } => {
-                vec![format!("cut at {limit}, {} open", plural(frontier, "state"))]
-            }
-            Ended::Panicked { message, run, .. } => {
-                let culprit = culprit(self.runs_code);
-                vec![format!("{culprit} panicked after {}: {message}", plural(run.len(), "step"))]
-            }
-            Ended::Empty => vec!["the model has no initial state".to_owned()],
-        }
-    }
-}
-
-fn unhit(coverage: &[(Kind, u64)], optional: &[Kind]) -> Vec<Kind> {
-    coverage
-        .iter()
-        .filter(|(kind, count)| *count == 0 && !optional.contains(kind))
-        .map(|(kind, _)| *kind)
-        .collect()
-}
-
-/// One sentence for each kind of action that was declared but never taken, or taken but never declared.
-fn uncovered(coverage: &[(Kind, u64)], declared: usize, optional: &[Kind]) -> Vec<String> {
-    let (declared_kinds, undeclared_kinds) = coverage.split_at(declared);
-    // A model that declares no kinds has opted out of this check.
-    if declared_kinds.is_empty() {
-        return Vec::new();
-    }
-
-    let mut failures = Vec::new();
-    for kind in unhit(declared_kinds, optional) {
-        failures.push(format!("no step of kind {kind} was ever taken"));
-    }
-    for (kind, _) in undeclared_kinds {
-        failures.push(format!("steps of kind {kind} were taken, but the kind is not declared"));
-    }
-    failures
 }

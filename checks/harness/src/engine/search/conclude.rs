@@ -30,8 +30,8 @@ use crate::expansion::Expansion;
 use crate::graph_limit::{ABANDONED, GraphLimit, POSTPONED, STAGES};
 use crate::guard::culprit;
 use crate::unreduced::Unreduced;
-use crate::verdict::{PANIC, Run, STOPPED, Verdict};
-use quorate_spec::{Claim, Remarks, Shape};
+use crate::verdict::{Limit, Run, Verdict};
+use quorate_spec::{Bound, Claim, Reduction, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Instant;
@@ -39,9 +39,6 @@ use std::time::Instant;
 /// The maximum number of attempts at a search. A search restarts whenever the model reports that its reduction
 /// was unsound.
 pub(crate) const MAX_SEARCHES: usize = 20;
-
-/// How a world begins the name of its one reduction that adds runs. It preserves cycles.
-pub(crate) const MERGED: &str = "equal messages in flight merged";
 
 /// Another way to complete a search that has become large.
 pub(crate) struct Shortcut<'a, M: Model> {
@@ -105,7 +102,7 @@ where
 
             if search.unprepared.get().is_some() && !report.remarks.again {
                 report = furthest(unreduced.take(), report);
-                report.remarks.lines.push(ABANDONED.to_owned());
+                report.remarks.statistics.push(ABANDONED.to_owned());
             }
             if GraphLimit::is_postponed() && !report.remarks.again {
                 if needs_reduction(&report, options, began) {
@@ -113,7 +110,8 @@ where
                     stage += 1;
                     continue;
                 }
-                report.remarks.lines.push(POSTPONED.to_owned());
+                report.remarks.statistics.push(POSTPONED.to_owned());
+                report.has_postponed_graph = true;
             }
             if !report.remarks.again {
                 return match cut_covered {
@@ -175,15 +173,11 @@ fn furthest<M: Model>(earlier: Option<Report<M>>, last: Report<M>) -> Report<M> 
     let Report { unique_states, depth, collision_odds: odds, .. } = earlier;
     let facts = Facts { ended: &earlier.ended, unique_states, depth, odds };
     for finding in &mut earlier.findings {
-        if matches!(&finding.verdict, Verdict::Bounded { limit, .. } if limit == STOPPED) {
+        if matches!(&finding.verdict, Verdict::Bounded { limit: Limit::Stopped, .. }) {
             finding.verdict = undecided(&finding.claim, finding.triggers, &facts);
         }
     }
     earlier
-}
-
-fn names(remarks: &Remarks, reduction: &str) -> bool {
-    remarks.reductions.iter().any(|name| name.starts_with(reduction))
 }
 
 /// Makes one attempt at a search, from the initial states.
@@ -281,14 +275,16 @@ where
     let mut remarks = search.subject.after(search.model, ended.is_complete());
     drop(watchdog);
     if let Some(note) = note {
-        remarks.lines.push(note.to_owned());
+        remarks.bounds.push(Bound::Note(note.to_owned()));
     }
     if let Some(cycles) = cycles {
-        remarks.lines.push(cycles.line());
+        remarks.bounds.push(Bound::Note(cycles.line()));
     }
 
     // `after` has turned the model's reductions and caches off, so a replay yields the real runs.
-    if names(&remarks, MERGED) && !remarks.again {
+    let has_merged =
+        remarks.reductions.iter().any(|reduction| matches!(reduction, Reduction::MergedMessages(_)));
+    if has_merged && !remarks.again {
         let is_finding = |claim: &Claim<M>, run: &Run<M>| match claim.shape() {
             _ if claim.liveness().is_some() => replayer.refutation(claim, run).is_some(),
             Shape::AtEnd(_) if !replayer.is_end(run.last()) => false,
@@ -331,6 +327,7 @@ where
         optional: search.subject.optional_kinds(search.model),
         runs_code: search.subject.runs_code(search.model),
         deviations: None,
+        has_postponed_graph: false,
         ended,
     };
     count_omitted_delays(&report.remarks, &mut report.coverage);
@@ -399,12 +396,14 @@ pub(crate) struct Facts<'a, M: Model> {
 /// The verdict of a claim for which the search found neither a counterexample nor a witness.
 pub(crate) fn undecided<M: Model>(claim: &Claim<M>, triggers: u64, facts: &Facts<'_, M>) -> Verdict<M> {
     let is_sometimes = matches!(claim.shape(), Shape::Sometimes(_));
-    let bounded = |limit: &str, frontier| Verdict::Bounded { limit: limit.to_owned(), frontier };
+    let bounded = |limit, frontier| Verdict::Bounded { limit, frontier };
     match facts.ended {
         // The 0 is the number of unexpanded states, which is reported only for a limit.
-        Ended::Panicked { .. } => bounded(PANIC, 0),
-        Ended::Stopped => bounded(STOPPED, 0),
-        Ended::Bounded { limit, frontier } if triggers > 0 || is_sometimes => bounded(limit, *frontier),
+        Ended::Panicked { .. } => bounded(Limit::Panic, 0),
+        Ended::Stopped => bounded(Limit::Stopped, 0),
+        Ended::Bounded { limit, frontier } if triggers > 0 || is_sometimes => {
+            bounded(limit.clone(), *frontier)
+        }
         Ended::Empty | Ended::Complete if is_sometimes => Verdict::Unreached,
         // The claim's premise never held, so nothing was checked.
         _ if triggers == 0 => Verdict::Vacuous,

@@ -4,7 +4,7 @@ use super::resources;
 use super::resources::Meter;
 use crate::engine::expand::tally::Threshold;
 use crate::engine::options::{Options, Stop};
-use crate::plural::plural;
+use crate::verdict::Limit;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::*};
 use std::time::Instant;
@@ -13,9 +13,6 @@ use std::time::Instant;
 pub(crate) const POLL: u32 = 64;
 /// Memory use is polled once per this many polls of the clock.
 const MEMORY: u64 = 32;
-
-/// The limit of a search that has used up its budget of steps.
-pub(crate) const STEP_BUDGET: &str = "its budget of steps";
 
 /// A panic in the model's code.
 pub(crate) struct Caught {
@@ -49,7 +46,7 @@ pub(crate) struct Control<'a> {
     pub(crate) open: AtomicU64,
     polls: AtomicU64,
     halted: AtomicBool,
-    reason: Mutex<Option<String>>,
+    reason: Mutex<Option<Limit>>,
     /// The rank (position within the level) of the first violation, if the search is to stop at one. The threads evaluate
     /// claims on the rest of the level, but generate no more successors.
     pub(crate) expands_below: Threshold,
@@ -97,12 +94,12 @@ impl<'a> Control<'a> {
     }
 
     /// Stops the search, which then counts as bounded (incomplete). Only the first reason is kept.
-    pub(crate) fn halt(&self, reason: String) {
+    pub(crate) fn halt(&self, reason: Limit) {
         self.reason.lock().expect("expected an unpoisoned lock").get_or_insert(reason);
         self.halted.store(true, Relaxed);
     }
 
-    pub(crate) fn reason(&self) -> Option<String> {
+    pub(crate) fn reason(&self) -> Option<Limit> {
         self.reason.lock().expect("expected an unpoisoned lock").clone()
     }
 
@@ -142,7 +139,7 @@ impl<'a> Control<'a> {
         self.open.try_update(Relaxed, Relaxed, |open| Some(open.saturating_sub(examined))).ok();
 
         if let Some(max) = self.options.limits.states.filter(|max| found >= *max) {
-            self.halt(plural(max, "state"));
+            self.halt(Limit::States(max));
         }
         if let Some(limit) = resources::overdue(self.options, self.began) {
             self.halt(limit);
@@ -158,7 +155,7 @@ impl<'a> Control<'a> {
         if let Some(left) = &self.steps_left
             && left.try_update(Relaxed, Relaxed, |left| left.checked_sub(steps)).is_err()
         {
-            self.halt(STEP_BUDGET.to_owned());
+            self.halt(Limit::StepBudget);
         }
     }
 

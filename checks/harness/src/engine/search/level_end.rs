@@ -10,7 +10,7 @@ use crate::engine::report::Ended;
 use crate::engine::store::frontier::{Chunk, Frontier, Queue};
 use crate::engine::store::visited::{LinkRule, Table};
 use crate::engine::subject::Subject;
-use crate::verdict::PANIC;
+use crate::verdict::Limit;
 use quorate_spec::{Claim, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -44,7 +44,7 @@ where
         if !expand {
             // At the depth limit, states are examined and removed from the frontier without being expanded.
             let frontier = progress.levels.last().copied().unwrap_or(0);
-            return Some(Ended::Bounded { limit: format!("depth {}", level - 1), frontier });
+            return Some(Ended::Bounded { limit: Limit::Depth(level - 1), frontier });
         }
 
         let table =
@@ -91,7 +91,10 @@ where
             self.purity.note(difference);
         }
         // The run to the panic cannot be replayed if the model is nondeterministic.
-        let Some(run) = run else { return progress.cut(format!("{PANIC}: {message}")) };
+        let Some(run) = run else {
+            self.purity.note(format!("a panic did not occur again: {message}"));
+            return progress.cut(Limit::Panic);
+        };
 
         // Guard this call, because listing the actions may be what caused the panic.
         let find_action = AssertUnwindSafe(|| retrace::action(self.model, run.last(), action?));

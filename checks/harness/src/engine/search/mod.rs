@@ -38,10 +38,11 @@ use super::store::frontier::{CHUNK, Chunk, Frontier, Queue, link};
 use super::store::unstored_states::Policy;
 use super::store::visited::{Ids, LinkRule, Seen, Table};
 use super::subject::Subject;
+use crate::engine::{ThreadBudget, Work, at_once};
 use crate::expansion::Expansion;
 use crate::graph_limit::GraphLimit;
 use crate::guard::panic_message;
-use crate::threads::{ThreadBudget, Work, at_once};
+use crate::verdict::Limit;
 use control::Control;
 use level::Level;
 use quorate_spec::{Claim, Shape};
@@ -96,7 +97,7 @@ impl<T: Queue> Progress<T> {
     }
 
     /// The result of the search if it is stopped now by `limit`.
-    fn cut<M: Model>(&self, limit: String) -> Ended<M> {
+    fn cut<M: Model>(&self, limit: Limit) -> Ended<M> {
         let produced = self.begun.as_ref().map_or(0, |(chunks, _)| chunks.iter().map(Chunk::len).sum());
         Ended::Bounded { limit, frontier: (self.frontier.len() + produced) as u64 }
     }
@@ -113,7 +114,7 @@ pub(super) struct Search<'a, M: Model, K, S> {
     /// The time from which the limit counts. All attempts at a search share it.
     pub(super) began: Instant,
     /// The limit that has kept the model from preparing its reduction, if any.
-    pub(super) unprepared: OnceLock<String>,
+    pub(super) unprepared: OnceLock<Limit>,
     /// The number of steps after which this attempt hands over to a search that skips covered states.
     pub(super) covers_after: Option<u64>,
 }

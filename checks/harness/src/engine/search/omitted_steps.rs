@@ -12,14 +12,8 @@ use crate::engine::subject::Subject;
 use crate::guard::quietly;
 use crate::steps;
 use crate::verdict::{Run, Verdict};
-use quorate_spec::{Claim, Kind, Remarks, Shape};
+use quorate_spec::{Claim, Kind, Reduction, Remarks, Shape};
 use stateright::Model;
-
-/// How a world begins the name of its reduction that omits steps.
-pub(crate) const OMITTED: &str = "deliveries of dead messages omitted";
-
-/// The name of the reduction that omits delays, before the kinds of those that were enabled.
-const DELAYS: &str = "ignored messages left in flight and none lost, which omits some steps of kind ";
 
 /// The kinds of the steps that these reductions omit.
 const OMITTED_KINDS: [&str; 3] = ["deliver", "drop", "crash-during"];
@@ -33,20 +27,23 @@ const PANIC: &str = "the panic";
 /// A padded run: the id of its claim, and its length if it is a counterexample.
 type Padded = (&'static str, Option<usize>);
 
-pub(crate) fn name_of_omitted_delays(kinds: &[Kind]) -> String {
-    let kinds: Vec<&str> = kinds.iter().map(|kind| kind.0).collect();
-    format!("{DELAYS}{}", kinds.join(" and "))
-}
-
 pub(super) fn omits_steps(remarks: &Remarks) -> bool {
-    remarks.reductions.iter().any(|name| name.starts_with(OMITTED) || name.starts_with(DELAYS))
+    remarks
+        .reductions
+        .iter()
+        .any(|reduction| matches!(reduction, Reduction::DeadDeliveries | Reduction::Delays(_)))
 }
 
 /// Counts a kind of step as taken once, if it was enabled but always omitted.
 pub(super) fn count_omitted_delays(remarks: &Remarks, coverage: &mut [(Kind, u64)]) {
-    let Some(omitted) = remarks.reductions.iter().find_map(|name| name.strip_prefix(DELAYS)) else { return };
+    let is_omitted = |kind: &Kind| {
+        remarks
+            .reductions
+            .iter()
+            .any(|reduction| matches!(reduction, Reduction::Delays(kinds) if kinds.contains(kind)))
+    };
     for (kind, count) in coverage {
-        if *count == 0 && omitted.split(" and ").any(|name| name == kind.0) {
+        if *count == 0 && is_omitted(kind) {
             *count = 1;
         }
     }
@@ -86,7 +83,7 @@ pub(super) fn restore<M: Model<State: Clone, Action: Clone>>(
     }
 
     for (id, _) in padded {
-        report.remarks.lines.push(format!("{id}: its run may not be the shortest"));
+        report.remarks.advice.push(format!("{id}: its run may not be the shortest"));
     }
     report
 }

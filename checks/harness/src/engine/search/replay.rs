@@ -5,13 +5,13 @@ use crate::engine::report::{Ended, Finding};
 use crate::engine::subject::Subject;
 use crate::guard::quietly;
 use crate::steps;
-use crate::verdict::{Run, Verdict};
+use crate::verdict::{Limit, Run, Verdict};
 use quorate_spec::{Claim, Shape, Truth};
 use stateright::Model;
 
 /// The verdict of a liveness claim whose search does not preserve cycles.
 pub(super) fn unrecorded<M: Model>() -> Verdict<M> {
-    Verdict::Bounded { limit: UNRECORDED.to_owned(), frontier: 0 }
+    Verdict::Bounded { limit: Limit::Other(UNRECORDED.to_owned()), frontier: 0 }
 }
 
 /// Replays every reported run with the model's state-space reduction disabled, so that the report shows real
@@ -93,7 +93,7 @@ pub(super) fn without_merging<M: Model<State: Clone, Action: Clone>>(
         if let Ok(Some(real)) = quietly(|| replay(model, run).filter(|real| is_finding(claim, real))) {
             *run = real;
         } else {
-            *verdict = Verdict::Bounded { limit: LIMIT.to_owned(), frontier: 0 };
+            *verdict = Verdict::Bounded { limit: Limit::Other(LIMIT.to_owned()), frontier: 0 };
             is_confirmed = false;
         }
     }
@@ -109,7 +109,7 @@ pub(super) fn without_merging<M: Model<State: Clone, Action: Clone>>(
         {
             *run = real;
         } else {
-            *ended = Ended::Bounded { limit: LIMIT.to_owned(), frontier: 0 };
+            *ended = Ended::Bounded { limit: Limit::Other(LIMIT.to_owned()), frontier: 0 };
             is_confirmed = false;
         }
     }

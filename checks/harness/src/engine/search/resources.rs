@@ -1,8 +1,8 @@
 //! Time and memory used by the process, and the progress line that shows them.
 
 use crate::engine::options::{Limits, Options};
-use crate::plural::plural;
-use crate::verdict::INTERRUPTED;
+
+use crate::verdict::Limit;
 use indicatif::{HumanBytes, HumanCount, ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::{
     fs,
@@ -50,13 +50,13 @@ impl Stopwatch {
     }
 }
 
-/// Describes the interruption or the time limit that ends a search which `began` then, if any.
-pub(crate) fn overdue(options: &Options, began: Instant) -> Option<String> {
+/// The interruption or the time limit that ends a search which `began` then, if any.
+pub(crate) fn overdue(options: &Options, began: Instant) -> Option<Limit> {
     if options.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed)) {
-        return Some(INTERRUPTED.to_owned());
+        return Some(Limit::Interrupted);
     }
     let max = options.limits.seconds.filter(|max| began.elapsed().as_secs_f64() >= *max)?;
-    Some(plural(max, "second"))
+    Some(Limit::Seconds(max))
 }
 
 /// Whether a search has used a quarter of its time, or of the memory that was left when it began.
@@ -68,9 +68,9 @@ pub(crate) fn is_pressed(limits: &Limits, began: Instant, initial_bytes: u64) ->
         || full(&Limits { bytes, ..Limits::default() }, initial_bytes).is_some()
 }
 
-/// Describes the memory limit that has been reached, if any. `initial_bytes` is the resident set size when the work
+/// The memory limit that has been reached, if any. `initial_bytes` is the resident set size when the work
 /// began.
-pub(crate) fn full(limits: &Limits, initial_bytes: u64) -> Option<String> {
+pub(crate) fn full(limits: &Limits, initial_bytes: u64) -> Option<Limit> {
     if limits.bytes.is_none() && limits.process.is_none() {
         return None;
     }
@@ -79,12 +79,12 @@ pub(crate) fn full(limits: &Limits, initial_bytes: u64) -> Option<String> {
     if let Some(max) = limits.bytes
         && resident.saturating_sub(initial_bytes) >= max
     {
-        return Some(format!("{} of memory", HumanBytes(max)));
+        return Some(Limit::Memory(max));
     }
     if let Some(max) = limits.process
         && resident >= max
     {
-        return Some(format!("{} of memory in this process", HumanBytes(max)));
+        return Some(Limit::ProcessMemory(max));
     }
     None
 }

@@ -4,6 +4,7 @@
 
 use super::resources;
 use crate::engine::options::Options;
+use crate::verdict::Limit;
 use std::cell::RefCell;
 use std::time::Instant;
 
@@ -16,7 +17,7 @@ struct Watched {
     /// The resident set size from which growth is counted. Short work ends before it is measured.
     initial_bytes: Option<u64>,
     polls: u32,
-    reached: Option<String>,
+    reached: Option<Limit>,
 }
 
 thread_local! {
@@ -39,7 +40,7 @@ impl Watchdog {
     }
 
     /// The limit that has stopped the work, if any.
-    pub(super) fn finish(self) -> Option<String> {
+    pub(super) fn finish(self) -> Option<Limit> {
         WATCHED.take().and_then(|watched| watched.reached)
     }
 }

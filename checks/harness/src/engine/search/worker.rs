@@ -27,6 +27,7 @@ use crate::engine::store::frontier::{CHUNK, Chunk, Queue};
 use crate::engine::store::visited::{Ids, LinkRule, Seen, Table};
 use crate::engine::subject::Subject;
 use crate::guard::panic_message;
+use crate::verdict::Limit;
 use quorate_spec::Claim;
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -238,7 +239,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             let depth = context.control.level.load(Relaxed) as usize - 1;
             if !self.rebuilder.rebuild(search, at.id, depth, &mut self.buffers, queue) {
                 context.purity.note("the steps that led to a state did not lead there again".to_owned());
-                context.control.halt("a state that could not be rebuilt".to_owned());
+                context.control.halt(Limit::Other("a state that could not be rebuilt".to_owned()));
                 return;
             }
         }
@@ -353,7 +354,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 return true;
             }
             if table.is_exhausted() {
-                context.control.halt("the maximum size of the state table".to_owned());
+                context.control.halt(Limit::Other("the maximum size of the state table".to_owned()));
                 return false;
             }
 

@@ -28,8 +28,9 @@ use super::search::conclude::{conclude, report};
 use super::store::frontier::link;
 use super::store::visited::{Ids, LinkRule, Table};
 use super::subject::Subject;
-use crate::distributed::{Ending, label_counts, take_peers};
+use crate::distributed::{Ending, take_peers};
 use crate::guard::quietly;
+use crate::verdict::Limit;
 use crate::verdict::Run;
 use share::Share;
 use stateright::Model;
@@ -105,7 +106,9 @@ where
     }
 
     let ended = match (ending, merged.end) {
-        (Ending::Lost(limit), _) => Ended::Bounded { limit, frontier: *progress.levels.last()? },
+        (Ending::Lost(loss), _) => {
+            Ended::Bounded { limit: Limit::Lost(loss), frontier: *progress.levels.last()? }
+        }
         (_, Some(End::Complete)) => Ended::Complete,
         (_, Some(End::Stopped)) => Ended::Stopped,
         (_, Some(End::Bounded(limit, frontier))) => Ended::Bounded { limit, frontier },
@@ -133,8 +136,10 @@ where
         report.remarks.failures = flaws.failures;
     }
 
-    label_counts(&mut report.remarks.lines);
-    label_counts(&mut report.remarks.reductions);
+    // Each process has its own model.
+    if !report.remarks.statistics.is_empty() {
+        report.remarks.statistics.push("these figures are counted in the coordinator only".to_owned());
+    }
     report.mark_unsound();
     Some(report)
 }

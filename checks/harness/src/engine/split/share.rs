@@ -31,7 +31,7 @@ use crate::engine::store::frontier::{Queue, unlink};
 use crate::engine::subject::Subject;
 use crate::expansion::Expansion;
 use crate::guard::{caught, quietly};
-use crate::plural::plural;
+use crate::verdict::Limit;
 use quorate_spec::Shape;
 use stateright::Model;
 use std::collections::VecDeque;
@@ -191,19 +191,18 @@ where
     }
 
     /// Records the claims that the merged level decided, and says whether the search ends. The level `found` new states.
-    fn end_level(&mut self, found: u64, limit: Option<String>) -> Option<End> {
+    fn end_level(&mut self, found: u64, limit: Option<Limit>) -> Option<End> {
         let expands = self.expands();
         let options = self.search.options;
         let Merged { total, decisions, levels, is_partial, .. } = &mut self.merged;
         let is_violated = self.search.decide(levels.len() as u32, total, decisions);
 
-        let too_many =
-            options.limits.states.filter(|max| total.found >= *max).map(|max| plural(max, "state"));
+        let too_many = options.limits.states.filter(|max| total.found >= *max).map(Limit::States);
         if let Some(limit) = limit.or(too_many) {
             return Some(End::Bounded(limit, total.found - total.examined));
         }
         if !expands {
-            return Some(End::Bounded(format!("depth {}", levels.len() - 1), *levels.last()?));
+            return Some(End::Bounded(Limit::Depth(levels.len() as u32 - 1), *levels.last()?));
         }
 
         if found > 0 {
@@ -381,7 +380,12 @@ where
             checksum: level.checksum.wrapping_sub(checksum),
             evidence: level.evidence.iter().copied().filter_map(path).collect(),
             panic: level.panic.and_then(|panic| Some((locate(panic.index, panic.action)?, panic.message))),
-            limit: self.control.reason().map(|limit| limit.replace("this process", &process_name)),
+            limit: self.control.reason().map(|limit| match limit {
+                Limit::ProcessMemory(max) => {
+                    Limit::Other(format!("{} in {process_name}", Limit::Memory(max)))
+                }
+                limit => limit,
+            }),
             is_partial: level.expands_below.is_set(),
             is_void: self.search.subject.is_void(self.search.model),
             has_diverged: level.has_diverged,

@@ -7,6 +7,7 @@
 
 use crate::engine::expand::tally::{Position, Tally};
 use crate::engine::search::Decision;
+use crate::verdict::Limit;
 use quorate_spec::Kind;
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +33,7 @@ pub(super) struct Summary {
     /// The paths to the states that the coordinator must expand too.
     pub(super) evidence: Vec<Vec<u32>>,
     pub(super) panic: Option<(Location, String)>,
-    pub(super) limit: Option<String>,
+    pub(super) limit: Option<Limit>,
     /// Whether a violation ended the expansion of the level.
     pub(super) is_partial: bool,
     pub(super) is_void: bool,
@@ -75,7 +76,7 @@ impl Flaws {
 pub(super) enum End {
     Complete,
     Stopped,
-    Bounded(String, u64),
+    Bounded(Limit, u64),
     Panicked(Location, String),
 }
 

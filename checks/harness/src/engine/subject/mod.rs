@@ -112,7 +112,7 @@ impl<M: Spec> Subject<M> for BySpec {
 
     fn after(self, model: &M, complete: bool) -> Remarks {
         let mut remarks = model.after_search(complete);
-        remarks.lines.extend(stated::replaced(model));
+        remarks.bounds.extend(stated::replaced(model));
         remarks
     }
 

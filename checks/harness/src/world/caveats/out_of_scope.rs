@@ -10,6 +10,7 @@
 //! A send or reply before the sync is *early*. A timer waits for the shorter ones that the scope says it *outlasts*.
 //! `note_evidence` makes the coordinator of a distributed search repeat the current step, so that it records it too.
 
+use super::fired_timers::timer_name;
 use crate::distributed::note_evidence;
 use crate::world::state::event::Observation;
 use crate::world::state::node::Transition;
@@ -17,7 +18,7 @@ use crate::world::state::timer_order::Clocks;
 use crate::world::{Checkable, Ghost, MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
 use quorate_flat::{Map, Set};
 use quorate_machine::{Machine, NodeId, RequestId};
-use quorate_spec::short;
+use quorate_spec::{Bound, Demand, Gap, Need, Remarks, short};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -159,8 +160,29 @@ impl<M: Checkable> OutOfScope<M> {
         lock(&self.used_up).insert(kind);
     }
 
-    /// Messages to missing nodes, replies to unsent requests, and timers without a budget: one sentence each.
-    pub(crate) fn failures<G: Ghost<M>>(&self, scope: &Scope<M, G>) -> Vec<String> {
+    /// Adds everything that was recorded to `remarks`.
+    pub(crate) fn report<G: Ghost<M>>(&self, scope: &Scope<M, G>, remarks: &mut Remarks) {
+        remarks.failures.extend(self.failures(scope));
+
+        let need =
+            if scope.omits_timers { Need::Waived("`no_other_timers` disables it") } else { Need::Required };
+        for (kind, role) in &*lock(&self.timers) {
+            remarks.demands.push(Demand { gap: Gap::Unbudgeted(timer_name(kind, *role)), count: 0, need });
+        }
+
+        for kind in &*lock(&self.used_up) {
+            remarks.advice.push(format!(
+                "{kind:?} stays armed after its budget is used up; liveness needs `.retry_timer`, `.idle_timer` or `.optional_timer`"
+            ));
+        }
+        for (caveat, _) in lock(&self.found).caveats.iter().filter(|(_, is_refuted)| !**is_refuted) {
+            remarks.bounds.push(Bound::Untried((*caveat).to_owned()));
+        }
+        remarks.bounds.extend(self.blind_spots(scope).into_iter().map(Bound::Note));
+    }
+
+    /// Messages to missing nodes, replies to unsent requests, and ordered timers without a budget: one sentence each.
+    fn failures<G: Ghost<M>>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let mut failures = Vec::new();
         let last = scope.replicas.saturating_sub(1);
         for (to, (from, message)) in &*lock(&self.messages) {
@@ -187,38 +209,17 @@ impl<M: Checkable> OutOfScope<M> {
             }
         }
 
-        // With `omits_timers`, timers without a budget are listed only as a blind spot.
-        if !scope.omits_timers
-            && let Some(line) = self.unbudgeted_timers()
-        {
-            failures.push(line + "; add `.timer(kind, times)`, with 0 times to exclude the timer on purpose, or `.retry_timer(kind)` for liveness");
-        }
         failures
     }
 
     /// One line for each class of defect that this scope cannot detect.
-    pub(crate) fn blind_spots<G: Ghost<M>>(&self, scope: &Scope<M, G>) -> Vec<String> {
+    fn blind_spots<G: Ghost<M>>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let mut lines = Vec::new();
-        if let Some(line) = self.unbudgeted_timers() {
-            lines.push(line);
-        }
 
         for (longer, shorter) in &*lock(&self.stuck) {
             lines.push(format!(
-                "scope limit: once the budget of {shorter:?} is used up, a {longer:?} cannot fire while it waits for a {shorter:?}"
+                "once the budget of {shorter:?} is used up, a {longer:?} cannot fire while it waits for a {shorter:?}"
             ));
-        }
-
-        for kind in &*lock(&self.used_up) {
-            lines.push(format!(
-                "scope limit: {kind:?} stays armed after its budget is used up; liveness needs `.retry_timer`, `.idle_timer` or `.optional_timer`"
-            ));
-        }
-
-        for (caveat, is_refuted) in &lock(&self.found).caveats {
-            if !is_refuted {
-                lines.push((*caveat).to_owned());
-            }
         }
 
         if let Some(id) = lock(&self.found).early {
@@ -226,22 +227,6 @@ impl<M: Checkable> OutOfScope<M> {
             lines.push(scope.name_of(id) + early);
         }
         lines
-    }
-
-    /// One line that lists the timers that were set but have no budget.
-    fn unbudgeted_timers(&self) -> Option<String> {
-        let mut names = Vec::new();
-        for (kind, role) in &*lock(&self.timers) {
-            names.push(match role {
-                Some(role) => format!("{role} {}", short(kind)),
-                None => short(kind),
-            });
-        }
-
-        if names.is_empty() {
-            return None;
-        }
-        Some(format!("timers that are set but have no budget in this scope: {}", names.join(", ")))
     }
 }
 

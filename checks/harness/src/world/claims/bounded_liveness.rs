@@ -10,7 +10,6 @@
 //! This is only one schedule, and the result says so. A livelock that needs other timing, such as a heartbeat at every
 //! third tick, goes unseen.
 
-use crate::caveats::NOTE;
 use crate::plural::plural;
 use crate::world::state::node::Transition;
 use crate::world::state::remaining_budgets::MAX_TIMER_BUDGETS;
@@ -20,6 +19,7 @@ use crate::world::{
     Shared, World,
 };
 use quorate_machine::{Connection, Machine, NodeId};
+use quorate_spec::Bound;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -118,13 +118,13 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         None
     }
 
-    /// The line of a result that says which schedule [`Scope::settles`] has tried, if a claim has called it.
-    pub(crate) fn settling_note(&self) -> Option<String> {
+    /// The bound that says which schedule [`Scope::settles`] has tried, if a claim has called it.
+    pub(crate) fn settling_note(&self) -> Option<Bound> {
         let rounds = plural(self.cache.settling_rounds.load(Relaxed).checked_sub(1)?, "round");
-        Some(format!(
-            "{NOTE}`settles` tried one schedule of up to {rounds}, in which each timer fires once a round and no message \
-             is late; a livelock that needs other timing takes a liveness claim"
-        ))
+        Some(Bound::Untried(format!(
+            "other schedules than that of `settles`, in which each timer fires once in each of up to {rounds} and no \
+             message is late (a livelock that needs other timing takes a liveness claim)"
+        )))
     }
 }
 

@@ -8,7 +8,6 @@
 //! * A *monotone* network keeps every message, and may deliver it any number of times, or never.
 //! * A node has a *driver*, which runs its machine, only while it is up.
 
-use crate::caveats::NO_REQUEST;
 use crate::plural::plural;
 use crate::world::cache::shared::Remainder;
 use crate::world::scope::labels::message_label;
@@ -249,7 +248,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let total = self.requests.len() + self.clients.as_ref().map_or(0, |(times, _)| usize::from(*times));
         if total > 0 && usize::from(world.left.next_request) >= total {
             return Some(format!(
-                "{NO_REQUEST}the script has ended (if the goal needs one, such as a release, add it to `.requests` \
+                "no further request comes, because the script has ended (if the goal needs one, such as a release, add it to `.requests` \
                  and choose its node with `.asking`, or let the node act on a timer)"
             ));
         }
@@ -257,7 +256,10 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         self.readers.filter.as_ref()?;
         let (_, requests) = self.asks(world);
         let next = requests.first().filter(|_| self.allowed_requests(world).is_empty())?;
-        Some(format!("{NO_REQUEST}the filter `asking` lets no running node get {}", short(next)))
+        Some(format!(
+            "no further request comes, because the filter `asking` lets no running node get {}",
+            short(next)
+        ))
     }
 
     /// Why an armed timer does not end the wait, worded to follow "its timer, which".

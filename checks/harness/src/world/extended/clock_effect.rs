@@ -7,6 +7,7 @@
 use crate::engine::fingerprint;
 use crate::guard::quietly;
 use crate::world::{Checkable, Event, Ghost, Scope, World};
+use quorate_spec::Bound;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -77,13 +78,12 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     }
 
     /// The line of a result that says that the clock changed no step.
-    pub(crate) fn idle_clock(&self) -> Option<String> {
+    pub(crate) fn idle_clock(&self) -> Option<Bound> {
         let clock = self.settings.clock.filter(|_| !self.cache.clock_effect.is_seen.load(Relaxed))?;
-        Some(format!(
-            "not evaluated: deadlines after {:?} (no reading of the clock ever changed a step, except in the numbers \
-             that it stores or sends)",
-            clock.tick.saturating_mul(clock.ticks.into())
-        ))
+        let what = format!("deadlines after {:?}", clock.tick.saturating_mul(clock.ticks.into()));
+        let why =
+            "no reading of the clock ever changed a step, except in the numbers that it stores or sends";
+        Bound::unevaluated([what], why)
     }
 }
 

@@ -10,9 +10,6 @@ use crate::world::{Checkable, Ghost, Scope, World};
 use quorate_machine::NodeId;
 use std::sync::Arc;
 
-/// The caveat of every result with a filter.
-pub(crate) const FILTERED: &str = "not tried: the requests that the filter `asking` refuses";
-
 impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Lets a node get a request only while `allows` holds. Use it if each node has a client of its
     /// own, which for example releases only what it holds. It replaces an earlier filter.

@@ -5,6 +5,7 @@ use crate::expansion::PerState;
 use crate::world::cache::interner::Interner;
 use crate::world::cache::shared::next_serial;
 use crate::world::caveats::excluded_steps::ExcludedKinds;
+use crate::world::caveats::fired_timers::FiredTimers;
 use crate::world::caveats::out_of_scope::OutOfScope;
 use crate::world::caveats::sent_requests::SentRequests;
 use crate::world::caveats::sent_variants::SentVariants;
@@ -47,6 +48,7 @@ pub struct Cache<M: Checkable, G: Ghost<M>> {
     ghostless: RwLock<Option<Arc<dyn Any + Send + Sync>>>,
     pub(crate) repeats: Repeats<M>,
     pub(crate) orbits: Orbits,
+    pub(crate) fired_timers: FiredTimers,
     pub(crate) sent_requests: SentRequests,
     pub(crate) sent_variants: SentVariants,
     pub(crate) excluded: ExcludedKinds,
@@ -70,6 +72,7 @@ impl<M: Checkable, G: Ghost<M>> Default for Cache<M, G> {
             ghostless: RwLock::default(),
             repeats: Repeats::default(),
             orbits: Orbits::default(),
+            fired_timers: FiredTimers::default(),
             sent_requests: SentRequests::default(),
             sent_variants: SentVariants::default(),
             excluded: ExcludedKinds::default(),

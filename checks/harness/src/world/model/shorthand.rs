@@ -1,10 +1,8 @@
 //! A shorthand for building a world: `World::of::<Node>(3)`.
 
+use crate::judge::UNNAMED;
 use crate::world::{Checkable, Scope, World};
 use quorate_machine::{Effects, Input, Machine, NodeId};
-
-/// The default name of a scope.
-pub(crate) const UNNAMED: &str = "world";
 
 /// A placeholder for the type parameter of `World`, so that `World::of::<M>` can take the real machine type
 /// instead.

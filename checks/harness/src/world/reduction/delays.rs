@@ -1,6 +1,6 @@
 //! Whether a search omits delays, and which kinds it has omitted. `step/omitted_delays.rs` explains the reduction.
 
-use crate::engine::name_of_omitted_delays;
+use quorate_spec::Reduction;
 use quorate_spec::{Kind, Remarks};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
@@ -70,7 +70,7 @@ impl Delays {
             }
         }
         if !kinds.is_empty() {
-            remarks.reductions.push(name_of_omitted_delays(&kinds));
+            remarks.reductions.push(Reduction::Delays(kinds));
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The number of equal messages beyond which a search merges them. `step/equal_messages.rs` explains how.
 
-use crate::engine::MERGED;
+use quorate_spec::Reduction;
 use quorate_spec::Remarks;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
@@ -48,11 +48,11 @@ impl Merging {
     pub(crate) fn end(&self, remarks: &mut Remarks) {
         remarks.again |= self.is_void();
         if let Some(threshold) = self.threshold() {
-            remarks.reductions.push(format!("{MERGED} from {} copies on", threshold + 1));
+            remarks.reductions.push(Reduction::MergedMessages(threshold + 1));
         } else if self.was_read.load(Relaxed) {
             let line =
                 "retries may pile up without end, because a claim, a bound or a client reads the network";
-            remarks.lines.push(line.to_owned());
+            remarks.advice.push(line.to_owned());
         }
         self.turn_off();
     }

@@ -49,6 +49,10 @@ impl<M: Checkable, G: Ghost<M>> Hooks<World<M, G>, Event<M>> for Scope<M, G> {
         self.as_offered(self.deferred_events(world))
     }
 
+    fn stalled_clients(&self, world: &World<M, G>) -> Option<String> {
+        self.describe_script(world)
+    }
+
     fn covering(&self) -> Option<Covering<'_, World<M, G>, Event<M>>> {
         self.numbered()
     }

@@ -7,10 +7,10 @@
 use super::diagram;
 use crate::world::scope::{CrashLoss, RestartPolicy};
 use crate::world::state::timer_pace::Pace;
-use crate::world::{Checkable, Event, FILTERED, Ghost, NetworkKind, Persistence, Scope};
-use crate::{atomic_writes::AtomicWrites, plural::plural, stated};
+use crate::world::{Checkable, Event, Ghost, NetworkKind, Persistence, Scope};
+use crate::{atomic_writes::AtomicWrites, stated};
 use quorate_spec::hooks::Hooks;
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
+use quorate_spec::{Actor, Bound, Claims, Counterpart, Diagram, Fairness, Gap, Kind, Remarks, Spec, short};
 use std::sync::atomic::Ordering::Relaxed;
 
 /// Work in flight finishes before new work begins. Faults end before timers fire, or retries could pile up without end.
@@ -127,19 +127,18 @@ impl<M: Checkable, G: Ghost<M>> Spec for Scope<M, G> {
         let advice = if self.is_void() { None } else { self.repeat_steps(complete) };
         let mut remarks = self.end_reduction();
         self.cache.merging.end(&mut remarks);
-        remarks.lines.extend(advice);
+        remarks.advice.extend(advice);
         self.report_scope_limits(&mut remarks);
 
         if self.network == NetworkKind::Monotone && self.replicas > 1 && stated::has_liveness(self) {
             let advice =
                 "the default network may never deliver a message: liveness needs `.lossy` or `.fifo`";
-            remarks.lines.push(advice.to_owned());
+            remarks.advice.push(advice.to_owned());
         }
 
-        // Report unsent requests only after a complete search: a longer search might still send them.
+        // A longer search might still send the other requests, and read the clock.
         if complete && !remarks.again {
-            self.report_unsent_requests(&mut remarks);
-            remarks.lines.extend(self.idle_clock());
+            self.report_idle_parts(&mut remarks);
         }
         remarks
     }
@@ -151,8 +150,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for Scope<M, G> {
     fn after_runs(&self) -> Remarks {
         let mut remarks = Remarks::default();
         self.report_scope_limits(&mut remarks);
-        self.report_unsent_requests(&mut remarks);
-        remarks.lines.extend(self.idle_clock());
+        self.report_idle_parts(&mut remarks);
         remarks
     }
 
@@ -262,59 +260,50 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         }
         self.cache.clock_effect.reset();
         self.cache.sent_requests.reset();
+        self.cache.fired_timers.reset();
         self.cache.sent_variants.reset();
         self.cache.excluded.reset();
         self.cache.settling_rounds.store(0, Relaxed);
     }
 
-    /// Adds what the scope does not model, and what its custom bound excluded.
+    /// Adds what the scope demands and does not model, and what its custom bound excluded.
     fn report_scope_limits(&self, remarks: &mut Remarks) {
-        remarks.lines.extend(self.cache.out_of_scope.blind_spots(self));
-        remarks.lines.extend(self.unsearched_starts().map(str::to_owned));
-        remarks.lines.extend(self.settling_note());
+        self.cache.out_of_scope.report(self, remarks);
+        self.demand_script(remarks);
+        self.cache.fired_timers.demand(self, remarks);
+
+        remarks.bounds.extend(self.unsearched_starts().map(|note| Bound::Note(note.to_owned())));
+        remarks.bounds.extend(self.settling_note());
         if self.readers.filter.is_some() {
-            remarks.lines.push(FILTERED.to_owned());
+            remarks.bounds.push(Bound::Untried("the requests that the filter `asking` refuses".to_owned()));
         }
-        if let Some((description, _)) = self.bound
-            && let Some(line) = self.cache.excluded.line(description)
-        {
-            remarks.lines.push(line);
-        }
-        remarks.failures.extend(self.cache.out_of_scope.failures(self));
-    }
-
-    /// Adds a note for request variants that were never sent, and a failure for an unsent request
-    /// of the script.
-    fn report_unsent_requests(&self, remarks: &mut Remarks) {
-        if let Some(line) = self.cache.sent_variants.line::<M::Request>() {
-            remarks.lines.push(line);
-        }
-        if let Some(failure) = self.unsent_request() {
-            remarks.failures.push(failure);
+        if let Some((description, _)) = self.bound {
+            remarks.bounds.extend(self.cache.excluded.line(description).map(Bound::Note));
         }
     }
 
-    /// A failure message if a scripted request was never sent in this search or these random runs. It names the
-    /// first such request, and counts the requests after it.
-    fn unsent_request(&self) -> Option<String> {
-        let index = self.cache.sent_requests.count();
-        let request = short(self.requests.get(index)?);
+    /// Adds the variants of requests that were never sent, and a clock that changed nothing.
+    fn report_idle_parts(&self, remarks: &mut Remarks) {
+        remarks.statistics.extend(self.cache.sent_variants.line::<M::Request>());
+        remarks.bounds.extend(self.idle_clock());
+    }
 
-        let within = match self.bound {
-            Some((description, _)) => format!(" within the bound `{description}`"),
-            None => String::new(),
-        };
-        let filter = if self.readers.filter.is_some() { " under the filter `asking`" } else { "" };
-        let others = match self.requests.len() - index - 1 {
-            0 => String::new(),
-            others => format!(", nor the {} after it", plural(others, "request")),
-        };
-        Some(format!("request {index} of the script, {request}, {NEVER_SENT}{within}{filter}{others}"))
+    /// Demands that some run sends the whole script.
+    fn demand_script(&self, remarks: &mut Remarks) {
+        let sent = self.cache.sent_requests.count();
+        let Some(last) = self.requests.len().checked_sub(1) else { return };
+        let index = sent.min(last);
+
+        let mut obstacles =
+            Vec::from_iter(self.bound.iter().map(|(words, _)| format!("within the bound `{words}`")));
+        if self.readers.filter.is_some() {
+            obstacles.push("under the filter `asking`".to_owned());
+        }
+        let gap =
+            Gap::Unsent { index, request: short(&self.requests[index]), later: last - index, obstacles };
+        remarks.demand(gap, u64::from(sent > last));
     }
 }
-
-/// A part of the failure for a scripted request that no run sends.
-pub(crate) const NEVER_SENT: &str = "is never sent";
 
 /// The kinds of event whose flag in `kinds` is set.
 fn possible_kinds(kinds: &[(bool, &'static str)]) -> Vec<Kind> {

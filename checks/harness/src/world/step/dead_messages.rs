@@ -31,7 +31,7 @@
 //! `omitted_deliveries.rs` has the rules of the other networks.
 
 use super::node_input::step_of;
-use crate::engine::OMITTED;
+
 use crate::graph_limit::GraphLimit;
 use crate::guard::quietly;
 use crate::plural::plural;
@@ -42,6 +42,7 @@ use crate::world::reduction::trial::Trial;
 use crate::world::state::node::{Step, Transition};
 use crate::world::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Scope, Shared, World};
 use quorate_machine::{NodeId, RequestId};
+use quorate_spec::Reduction::{DeadDeliveries, DeadMessages};
 use quorate_spec::{Claim, Remarks, Shape};
 use stateright::Model;
 use std::cell::Cell;
@@ -126,13 +127,15 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     pub(crate) fn end_reduction(&self) -> Remarks {
         let mut remarks = Remarks { again: self.cache.reducing.is_void(), ..Remarks::default() };
         let is_monotone = self.network == NetworkKind::Monotone;
-        let name = if is_monotone { "dead messages dropped" } else { OMITTED };
+        let reduction = if is_monotone { DeadMessages } else { DeadDeliveries };
         let tried = plural(self.cache.reducing.tried.load(Relaxed), "drop");
-        let describe = |by: String| format!("{name} {by}; {tried} checked against claims and bounds");
+        let describe =
+            |by: String| format!("dead messages dropped {by}; {tried} checked against claims and bounds");
 
         match self.cache.reducing.current().as_deref() {
             Some(Reducer::Graph(graph)) => {
-                remarks.reductions.push(describe(graph.describe()));
+                remarks.reductions.push(reduction);
+                remarks.statistics.push(describe(graph.describe()));
                 let was_misled = self.stop_following_filter_if_misled(graph);
                 if !was_misled {
                     self.cache.reducing.learn_from(graph);
@@ -145,7 +148,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
                 let (states, pairs) = checked.tried();
                 let mut refuted = self.cache.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
                 for (_, example) in &*refuted {
-                    remarks.lines.push(format!(
+                    remarks.statistics.push(format!(
                         "declared dead but has an effect, so messages of this variant are kept: {example}"
                     ));
                 }
@@ -156,7 +159,8 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
                     plural(pairs, "pair"),
                     plural(states, "local state")
                 );
-                remarks.reductions.push(describe(by));
+                remarks.reductions.push(reduction);
+                remarks.statistics.push(describe(by));
             }
             None => {}
         }

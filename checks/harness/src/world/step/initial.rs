@@ -120,10 +120,9 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// The line of a result that says which starts were left out, if any were.
     pub(crate) fn unsearched_starts(&self) -> Option<&'static str> {
         if self.is_after_start() {
-            return Some("scope limit: the first start only prepares the initial state, and is not searched");
+            return Some("the first start only prepares the initial state, and is not searched");
         }
-        (self.acting().len() > MAX_PERMUTED)
-            .then_some("scope limit: the nodes start in some orders, not in all")
+        (self.acting().len() > MAX_PERMUTED).then_some("the nodes start in some orders, not in all")
     }
 
     /// The acting nodes, in the order of their ids. They are found once, by a trial start of every node.

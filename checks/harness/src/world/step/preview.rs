@@ -132,7 +132,10 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         // These notes must not be made for a step that the custom bound excludes.
         if self.bound.is_none() {
             self.note_coverage(world, event, step, spent.left.next_request);
-        } else if matches!(event, Event::Request { .. }) || step.is_some_and(Transition::has_news) {
+        } else if matches!(event, Event::Request { .. })
+            || self.first_firing(event).is_some()
+            || step.is_some_and(Transition::has_news)
+        {
             return None;
         }
         Some(hasher.both())

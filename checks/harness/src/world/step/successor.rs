@@ -65,7 +65,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         Some(next)
     }
 
-    /// Lets the result name requests that no run sends, and effects that the scope does not model. `requests` is the number
+    /// Lets the result name requests that no run sends, timers that never fire, and effects that the scope does not model. `requests` is the number
     /// of requests sent after `event`.
     #[inline]
     pub(crate) fn note_coverage(
@@ -82,9 +82,20 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             }
         }
 
+        if let Some(budget) = self.first_firing(event) {
+            self.cache.fired_timers.note(budget);
+        }
+
         if let Some(step) = step.filter(|step| step.has_news()) {
             self.cache.out_of_scope.note(self, step.id, step, requests);
         }
+    }
+
+    /// The budget that `event` draws on, if it is the first firing of a timer with that budget.
+    #[inline]
+    pub(crate) fn first_firing(&self, event: &Event<M>) -> Option<usize> {
+        let Event::Timer { node, kind } = event.uninterrupted() else { return None };
+        self.timer_budget(*node, *kind).filter(|budget| !self.cache.fired_timers.has_fired(*budget))
     }
 
     #[inline]

@@ -4,6 +4,7 @@ use super::{Incident, Plan};
 use crate::world::scope::CrashLoss;
 use crate::world::{Checkable, Ghost, NetworkKind, Scope};
 use quorate_machine::Machine;
+use quorate_spec::Gap;
 use std::collections::BTreeSet;
 
 /// A kind of fault for which a scope has a budget.
@@ -21,9 +22,9 @@ pub(super) enum Fault {
 }
 
 impl Fault {
-    /// The failure of runs whose scope requests this fault, although none of their plans contains it.
-    pub(super) fn failure(self) -> String {
-        let (name, incident) = match self {
+    /// The gap of runs whose scope requests this fault, although none of their plans contains it.
+    pub(super) fn gap(self) -> Gap {
+        let (fault, incident) = match self {
             Fault::Crash => ("crashes", Some("an `Incident::Crash`")),
             Fault::DiskLoss => ("lost disks", Some("an `Incident::Wipe`")),
             Fault::CrashBetweenOutputs => ("crashes between outputs", None),
@@ -34,14 +35,7 @@ impl Fault {
             Fault::ConnectionCut => ("connection cuts", None),
             Fault::Rollback => ("disk faults", None),
         };
-        match incident {
-            Some(incident) => format!(
-                "the scope has {name}, but no plan does: add {incident} to a plan, or remove them from the scope"
-            ),
-            None => {
-                format!("the scope has {name}, which a timed run cannot have: remove them from the scope")
-            }
-        }
+        Gap::Unplanned { fault, incident }
     }
 }
 

@@ -80,13 +80,14 @@ mod deadline;
 mod faults;
 mod ignored;
 mod in_place;
-mod judge;
+
 mod plan;
 mod recording;
 mod report;
 mod run;
 mod scheduler;
 mod selection;
+mod timekeeper;
 
 #[doc(hidden)]
 pub use clock::step_time;
@@ -95,20 +96,21 @@ pub use plan::{Incident, Plan, Route};
 pub use report::{Failure, Report, Tally};
 
 use super::{Checkable, Event, Ghost, Scope, World};
+use crate::judge::{Evidence, Waivers};
 use crate::logs::{self, Logs};
-use crate::random::Random;
+use crate::simulate::Random;
 use crate::trace::panic::Panic;
 use crate::trace::{CheckInfo, INCIDENTS, PANIC, Trace, excerpts};
 use faults::Fault;
-use judge::{Judge, Violated};
 use quorate_machine::NodeId;
-use quorate_spec::Spec;
+use quorate_spec::{Remarks, Spec};
 use recording::{Frame, Recording, Tape};
 use scheduler::Durations;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::ops::Range;
 use std::time::Duration;
+use timekeeper::{Timekeeper, Violated};
 
 /// The kind of check that the trace of a timed run names.
 pub(crate) const TRACE_KIND: &str = "timed";
@@ -123,8 +125,9 @@ type CheckTick<M, G, S> = fn(&S, &World<M, G>, &[(NodeId, Duration)], &World<M, 
 pub struct Timed<M: Checkable, G: Ghost<M> = (), S = Scope<M, G>> {
     pub(crate) model: S,
     world: fn(&S) -> &Scope<M, G>,
-    /// What the runs so far have failed to cover, apart from claims.
-    pub(crate) gaps: fn(&S) -> Vec<String>,
+    /// What the model says about the runs so far.
+    remarks: fn(&S) -> Remarks,
+    waivers: Waivers,
     check_tick: Option<CheckTick<M, G, S>>,
     ignored: Vec<&'static str>,
     requested_faults: BTreeSet<Fault>,
@@ -149,7 +152,8 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
             requested_faults: faults::requested(&world),
             model: world.for_timed_runs(),
             world: |world| world,
-            gaps: |_| Vec::new(),
+            remarks: |_| Remarks::default(),
+            waivers: Waivers::default(),
             check_tick: None,
             durations,
             deadlines: Vec::new(),
@@ -164,17 +168,27 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
         self,
         wrap: impl FnOnce(Scope<M, G>) -> S,
         world: fn(&S) -> &Scope<M, G>,
-        gaps: fn(&S) -> Vec<String>,
+        remarks: fn(&S) -> Remarks,
         check_tick: CheckTick<M, G, S>,
     ) -> Timed<M, G, S> {
         let Timed {
-            model, ignored, requested_faults, durations, deadlines, polling, tick_period, view, ..
+            model,
+            waivers,
+            ignored,
+            requested_faults,
+            durations,
+            deadlines,
+            polling,
+            tick_period,
+            view,
+            ..
         } = self;
         let check_tick = Some(check_tick);
         Timed {
             model: wrap(model),
             world,
-            gaps,
+            remarks,
+            waivers,
             check_tick,
             ignored,
             requested_faults,
@@ -231,9 +245,26 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         Timed { tick_period: Some(period), ..self }
     }
 
-    /// The claims and deadlines that runs evaluate.
+    /// Lets the runs pass although they have the [gap](crate::judge::Gap) of this name. The result prints `reason`.
+    pub fn waive(mut self, name: &str, reason: &str) -> Self {
+        self.waivers.add(name, reason);
+        self
+    }
+
+    pub(crate) fn waivers(&self) -> &Waivers {
+        &self.waivers
+    }
+
+    /// The evidence of all runs since the model was prepared, which `report` sums up.
+    pub(crate) fn evidence(&self, report: &Report) -> Evidence {
+        let mut evidence = report.evidence();
+        evidence.remarks.merge((self.remarks)(&self.model));
+        evidence
+    }
+
+    /// The claims and the deadlines.
     pub(crate) fn claims(&self) -> Vec<Tally> {
-        Judge::new(&self.model, &self.deadlines).tallies
+        Timekeeper::new(&self.model, &self.deadlines).into_tallies()
     }
 
     /// Makes traces show this summary instead of the whole world.

@@ -2,8 +2,11 @@
 
 use super::faults::Fault;
 use super::plan::Seconds;
-use crate::caveats::{NOT_TRIED, NOTE};
+use crate::judge::{
+    ClaimKind, Evidence, Extent, Identity, Method, Outcome, Reach, Terms, Tested, Waivers, decide,
+};
 use crate::plural::plural;
+use quorate_spec::{Bound, Gap};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
@@ -18,16 +21,18 @@ pub struct Report {
     pub steps: u64,
     /// The simulated time.
     pub simulated: Duration,
-    /// The claims that were evaluated.
+    /// The claims and the deadlines.
     pub claims: Vec<Tally>,
-    /// The ids of the `at_end` and liveness claims, which timed runs cannot evaluate.
-    pub unevaluated: Vec<&'static str>,
+
     /// The violations. A run stops at its first.
     pub failures: Vec<Failure>,
     /// The bounds of the scope that the runs ignored, such as its timer budgets.
     pub ignored: Vec<&'static str>,
     /// The number of requests that nodes got.
     pub requests: u64,
+    /// The number of faults that began within their runs.
+    pub faults: u64,
+    pub(super) waivers: Waivers,
     pub(super) scope_has_requests: bool,
     pub(super) requested_faults: BTreeSet<Fault>,
     pub(super) planned_faults: BTreeSet<Fault>,
@@ -53,7 +58,8 @@ pub struct Tally {
     /// The longest of those.
     pub longest_open_wait: Duration,
     /// How long a wait may last; zero for an invariant.
-    bound: Duration,
+    pub(super) bound: Duration,
+    pub(crate) kind: ClaimKind,
 }
 
 impl Tally {
@@ -67,21 +73,31 @@ impl Tally {
             open_waits: 0,
             longest_open_wait: Duration::ZERO,
             bound,
+            kind: ClaimKind::Invariant,
         }
     }
 
-    fn caveat(&self) -> Option<String> {
+    /// What the runs leave open of a deadline.
+    fn untried(&self) -> Option<Bound> {
         let id = self.id;
         if self.open_waits > 0 {
             let waits = plural(self.open_waits, "wait");
             let longest = Seconds(self.longest_open_wait);
-            return Some(format!(
-                "{NOTE}{id} had {waits} still open at the end of a run, for up to {longest}"
-            ));
+            return Some(Bound::Untried(format!(
+                "the rest of {waits} of {id} (still open at the end of a run, for up to {longest})"
+            )));
         }
-
         let never_waited = self.waits == 0 && !self.bound.is_zero();
-        never_waited.then(|| format!("{NOTE}{id} never waited, so its time limit was not tested"))
+        never_waited.then(|| Bound::Untried(format!("the time limit of {id} (it never waited)")))
+    }
+
+    /// Whether timed runs must trigger the claim.
+    pub(crate) fn is_decided(&self) -> bool {
+        Method::Timed.reach(self.kind) == Reach::Decides
+    }
+
+    pub(crate) fn tested(&self) -> Tested {
+        Tested { triggers: self.triggers, ..Tested::new(self.id, self.text, self.kind) }
     }
 }
 
@@ -107,11 +123,12 @@ impl Report {
         self.simulated += other.simulated;
         self.failures.extend(other.failures);
         self.requests += other.requests;
+        self.faults += other.faults;
         self.scope_has_requests |= other.scope_has_requests;
         self.requested_faults.extend(other.requested_faults);
         self.planned_faults.extend(other.planned_faults);
 
-        unite(&mut self.unevaluated, other.unevaluated);
+        self.waivers = other.waivers;
         unite(&mut self.ignored, other.ignored);
         self.machine_caveats.extend(other.machine_caveats);
 
@@ -129,58 +146,61 @@ impl Report {
         }
     }
 
-    /// Whether there are claims, and each was triggered and has held. If the scope has requests, a run must have had one.
-    /// Each kind of fault that it has must have been in a plan. If a deadline had waits, one of them must have ended.
+    /// The outcome of a check that expects every claim and deadline to hold in these runs.
+    pub fn outcome(&self) -> Outcome {
+        let terms = Terms::new(Identity { runs_code: true, ..Identity::default() });
+        decide(&Terms { waivers: self.waivers.clone(), ..terms }, self.evidence())
+    }
+
+    /// Whether that check passes: no claim is violated, and there is no gap.
     pub fn is_green(&self) -> bool {
-        self.failures.is_empty()
-            && !self.claims.is_empty()
-            && self.claims.iter().all(|tally| tally.triggers > 0)
-            && self.omissions().is_empty()
+        self.outcome().is_pass()
     }
 
-    /// What a pass leaves open, one line each.
-    pub fn caveats(&self) -> Vec<String> {
-        let mut lines: Vec<String> = self.claims.iter().filter_map(Tally::caveat).collect();
-        for id in &self.unevaluated {
-            lines.push(format!("not evaluated: {id} (a timed run neither comes to rest nor loops)"));
-        }
-        if !self.ignored.is_empty() {
-            lines.push(format!(
-                "{NOT_TRIED}the scope's {} (a timed run follows only its plan)",
-                self.ignored.join(", ")
-            ));
-        }
-        lines.extend(self.machine_caveats.iter().copied().map(str::to_owned));
-        lines
-    }
-
-    pub(crate) fn totals(&self) -> String {
+    fn totals(&self) -> String {
         let runs = plural(self.runs, "timed run");
         format!("{runs}, {} simulated, {}", Seconds(self.simulated), plural(self.steps, "step"))
     }
 
-    /// One failure for each thing that the runs were given and have not tried.
-    pub(crate) fn omissions(&self) -> Vec<String> {
-        // A violation ends the runs early.
-        if !self.failures.is_empty() {
-            return Vec::new();
+    pub(crate) fn evidence(&self) -> Evidence {
+        if let Some(Failure { claim, reason, .. }) = self.failures.first() {
+            let tally = self.claims.iter().find(|tally| tally.id == *claim);
+            let tested = tally.map_or_else(|| Tested::no_panic(true), Tally::tested);
+            return Evidence::of_violation(
+                Method::Timed,
+                Tested { sentence: Some(reason.clone()), ..tested },
+                None,
+            );
         }
 
-        let mut omissions = Vec::new();
-        if self.scope_has_requests && self.requests == 0 {
-            let advice = "a timed run does not send those of the scope, so add `plan.request(…)`";
-            omissions.push(format!("no node got a request: {advice}"));
+        let extent = Extent::Sampled { runs: self.runs, steps: self.steps, faults: self.faults };
+        let mut evidence =
+            Evidence::new(Method::Timed, extent, self.claims.iter().map(Tally::tested).collect());
+        if self.claims.is_empty() {
+            evidence.flaws.push(("claims", "the runs have no claims or deadlines".to_owned()));
         }
-        omissions.extend(self.requested_faults.difference(&self.planned_faults).map(|fault| fault.failure()));
 
-        for Tally { id, waits, open_waits, .. } in &self.claims {
-            if *waits > 0 && open_waits == waits {
-                omissions.push(format!(
-                    "every wait of {id} was still open at the end of its run: lengthen the plans"
-                ));
-            }
+        let remarks = &mut evidence.remarks;
+        if self.scope_has_requests {
+            remarks.demand(Gap::Unrequested, self.requests);
         }
-        omissions
+        for fault in &self.requested_faults {
+            remarks.demand(fault.gap(), self.planned_faults.contains(fault).into());
+        }
+        for tally in self.claims.iter().filter(|tally| tally.waits > 0) {
+            remarks.demand(Gap::Unexpired(tally.id), tally.waits - tally.open_waits);
+            remarks.statistics.push(format!("longest wait of {}: {}", tally.id, Seconds(tally.longest_wait)));
+        }
+
+        remarks.statistics.push(self.totals());
+        remarks.bounds.extend(self.claims.iter().filter_map(Tally::untried));
+        if !self.ignored.is_empty() {
+            let ignored =
+                format!("the scope's {} (a timed run follows only its plan)", self.ignored.join(", "));
+            remarks.bounds.push(Bound::Untried(ignored));
+        }
+        remarks.bounds.extend(self.machine_caveats.iter().map(|caveat| Bound::Untried((*caveat).to_owned())));
+        evidence
     }
 }
 
@@ -193,7 +213,9 @@ impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.totals())?;
 
-        for Tally { id, text, triggers, longest_wait, .. } in &self.claims {
+        for Tally { id, text, triggers, longest_wait, .. } in
+            self.claims.iter().filter(|tally| tally.is_decided())
+        {
             let verdict = match self.failures.iter().filter(|failure| failure.claim == *id).count() {
                 0 if *triggers == 0 => "NEVER TRIGGERED".to_owned(),
                 0 => format!("sampled, triggered ×{triggers}"),
@@ -205,11 +227,12 @@ impl fmt::Display for Report {
             }
         }
 
-        for line in self.caveats() {
+        let outcome = self.outcome();
+        for line in outcome.caveats() {
             write!(f, "\n  {line}")?;
         }
-        for reason in self.omissions() {
-            write!(f, "\n  FAILED: {reason}")?;
+        for gap in outcome.gaps() {
+            write!(f, "\n  FAILED: {gap}")?;
         }
         self.failures.iter().try_for_each(|failure| write!(f, "\n  {failure}"))
     }

@@ -1,10 +1,10 @@
 //! One run: takes what the scheduler yields, and has the judge evaluate each tick and each step.
 
 use super::clock::STEP_TIME;
-use super::judge::{Judge, Occasion, Violated};
 use super::recording::{Frame, GAP, Tape};
 use super::scheduler::{Happening, Scheduler};
 use super::selection::Weight;
+use super::timekeeper::{Occasion, Timekeeper, Violated};
 use super::{Failure, Plan, Report, Timed, faults};
 use crate::fingerprint::fingerprint;
 use crate::guard::{hush, quietly};
@@ -35,7 +35,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let mut run = Run {
             timed: self,
             scheduler: Scheduler::new(world, &self.durations, plan),
-            judge: Judge::new(&self.model, &self.deadlines),
+            timekeeper: Timekeeper::new(&self.model, &self.deadlines),
             last_tick: Duration::ZERO,
             observed: vec![Duration::ZERO; scope.replicas.into()],
             readings: Vec::new(),
@@ -53,14 +53,15 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             runs: 1,
             steps: run.steps,
             simulated: at,
-            claims: run.judge.tallies,
-            unevaluated: run.judge.unevaluated,
+            claims: run.timekeeper.into_tallies(),
+            waivers: self.waivers.clone(),
             failures: failure.into_iter().collect(),
             ignored: self.ignored.clone(),
             requested_faults: self.requested_faults.clone(),
             planned_faults: faults::planned(plan),
             machine_caveats: run.machine_caveats,
             requests: run.scheduler.requests,
+            faults: plan.faults().filter(|(span, _)| span.start <= plan.length).count() as u64,
             scope_has_requests: !scope.requests.is_empty() || scope.clients.is_some(),
         }
     }
@@ -70,7 +71,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 struct Run<'r, M: Checkable, G: Ghost<M>, S: Spec> {
     timed: &'r Timed<M, G, S>,
     scheduler: Scheduler<'r, M, G>,
-    judge: Judge<'r, M, G, S>,
+    timekeeper: Timekeeper<'r, M, G, S>,
     last_tick: Duration,
     /// By node: the last reading of its clock that the ghost has observed.
     observed: Vec<Duration>,
@@ -91,7 +92,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         self.record(Kind("init"), Diagram::default(), Weight::Effect);
 
         loop {
-            let expiry = if polling.is_none() { self.judge.next_expiry() } else { None };
+            let expiry = if polling.is_none() { self.timekeeper.next_expiry() } else { None };
             let happening = self.scheduler.advance(expiry.map_or(poll, |expiry| expiry.min(poll)));
             let now = self.scheduler.now;
             if now > self.last_tick {
@@ -104,7 +105,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
             self.judge_deadlines(if polling.is_some() { Occasion::Poll } else { Occasion::EndOfInstant })?;
             if now == length {
-                self.judge.count_open_waits(now);
+                self.timekeeper.count_open_waits(now);
                 return Ok(());
             }
             if now == poll {
@@ -116,13 +117,14 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     /// Judges the world after time has advanced, since the next step may hide what time alone has broken.
     fn tick(&mut self) -> Result<(), Violated> {
         self.last_tick = self.scheduler.now;
-        if self.judge.has_claims() || self.timed.polling.is_none() {
+        if self.timekeeper.has_claims() || self.timed.polling.is_none() {
             self.scheduler.show_clocks();
         }
 
-        let verdict = self.observe_clocks().and_then(|()| self.judge.claims(None, &self.scheduler.world));
+        let verdict =
+            self.observe_clocks().and_then(|()| self.timekeeper.claims(None, &self.scheduler.world));
         if let Err((id, _)) = verdict {
-            self.judge.mark_violated(id);
+            self.timekeeper.mark_violated(id);
             let diagram = Diagram { label: "time passes".to_owned(), ..Diagram::default() };
             self.record(Kind("tick"), diagram, Weight::Effect);
             return verdict;
@@ -192,7 +194,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         }
 
         let is_recorded = self.tape.as_ref().is_some_and(|tape| tape.keeps_next());
-        let before = (is_recorded || self.judge.has_step_claims()).then(|| self.scheduler.world.clone());
+        let before = (is_recorded || self.timekeeper.has_step_claims()).then(|| self.scheduler.world.clone());
 
         let shown = self.shown(event);
         let logging = self.tape.as_ref().map(|tape| tape.logs.enter());
@@ -206,7 +208,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             self.machine_caveats.extend(machine.replay_caveats().into_iter().map(|(caveat, _)| caveat));
         }
 
-        let verdict = self.judge.claims(before.as_ref().map(|before| (before, event)), after);
+        let verdict = self.timekeeper.claims(before.as_ref().map(|before| (before, event)), after);
         if self.tape.is_none() {
             return verdict;
         }
@@ -248,7 +250,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             return Ok(());
         }
 
-        let verdict = self.judge.deadlines(&self.scheduler, occasion);
+        let verdict = self.timekeeper.deadlines(&self.scheduler, occasion);
         if verdict.is_err() {
             let diagram = Diagram { label: "the time is up".to_owned(), ..Diagram::default() };
             self.record(Kind("deadline"), diagram, Weight::Effect);
@@ -280,7 +282,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
                 self.timed.view.as_ref().map_or_else(|| from_debug(world), |view| from_debug(&view(world)));
             let state = Arc::new(without_name(state));
             let diagram = Diagram { kind: kind.to_string(), ..diagram };
-            Frame { time, kind, diagram, is_idle, state, values: self.judge.values.clone(), logs }
+            Frame { time, kind, diagram, is_idle, state, values: self.timekeeper.values.clone(), logs }
         };
 
         let is_kept = tape.keeps_next();

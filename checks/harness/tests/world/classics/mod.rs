@@ -28,7 +28,7 @@ where
     let failure = catch_unwind(AssertUnwindSafe(|| drop(complete_within(world(true), limits))));
     let message: String = *failure.unwrap_err().downcast().unwrap();
 
-    for words in ["cut at", "is broken at step", "after the cut, so this run may not be the shortest"] {
+    for words in ["cut at", "is violated in", "so this run may not be the shortest"] {
         assert!(message.contains(words), "{message}");
     }
     assert!(!message.contains("QUORATE_THREADS") && !message.contains("complete_within"), "{message}");
@@ -55,7 +55,14 @@ fn the_graph_of_dead_messages_asks_only_the_coordinator() {
     let graph = |world: Scope<commit::Node, commit::Decisions>| {
         let report = search(&world, &Options::single());
         assert!(report.is_green(), "{report:?}");
-        let (graph, _drops) = report.remarks.reductions[0].split_once(';').unwrap();
+        let (graph, _drops) = report
+            .remarks
+            .statistics
+            .iter()
+            .find(|line| line.contains("local graph"))
+            .unwrap()
+            .split_once(';')
+            .unwrap();
         graph.to_owned()
     };
     let by_role = |has_guard| commit::with_claim(commit::small(has_guard).roles(commit::role));

@@ -19,9 +19,11 @@ pub use mapping::RefinesAgreed;
 use super::PROTOCOL;
 use history::{History, LogReader};
 use quorate::{
+    check::Search,
     engine::Stop,
+    judge::Expect,
     refine::{OnWorld, Refinement, Refines, Waiver},
-    registry::{Expect, Registry, Search},
+    registry::Registry,
     trace::{Form, Mark},
     world::{Event, Observation, Scope, World},
 };

@@ -4,8 +4,8 @@
 //! calls promise no real-time order.
 
 use super::explore;
+use quorate::judge::Identity;
 use quorate::oracle::{Run, Witness};
-use quorate::registry::Identity;
 use quorate_core_loom::balance::{self as code, Change, Config, HostId, Outcome, Picker, open};
 use quorate_model::balance::choose::state::{Host, Request, State};
 use quorate_model::balance::choose::{Choose, Policy, action::Action};

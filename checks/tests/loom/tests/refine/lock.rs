@@ -10,8 +10,8 @@ mod shared;
 mod threads;
 mod world;
 
+use quorate::judge::Identity;
 use quorate::oracle::Oracle;
-use quorate::registry::Identity;
 use quorate_core::node::LeaseState::{Ending, Over, Revoked, Valid};
 use quorate_core::node::timed::LockSession;
 use quorate_model::lock::recipe::{Recipe, state::Client};

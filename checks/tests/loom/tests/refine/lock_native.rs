@@ -2,8 +2,8 @@
 
 use super::explore;
 use super::shell::{Handle, ask, serve, stamp};
+use quorate::judge::Identity;
 use quorate::oracle::{Run, Witness};
-use quorate::registry::Identity;
 use quorate_core::lock::{
     Caller, Command, Demand, Entry, LockReply, LockRequest, Service, ServiceOutput, SessionId, Zxid,
 };

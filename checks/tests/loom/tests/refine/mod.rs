@@ -6,9 +6,9 @@ mod lock_native;
 mod paxos;
 mod shell;
 
+use quorate::judge::Identity;
 use quorate::oracle::{Oracle, Run};
 use quorate::refine::Specification;
-use quorate::registry::Identity;
 use std::collections::BTreeSet;
 use std::process::Command;
 use std::sync::{Arc, Mutex};

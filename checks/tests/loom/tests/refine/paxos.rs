@@ -5,8 +5,8 @@
 
 use super::explore;
 use super::shell::{Handle, ask, serve, stamp};
+use quorate::judge::Identity;
 use quorate::oracle::{Run, Witness};
-use quorate::registry::Identity;
 use quorate_core::paxos::server::{Request, Response};
 use quorate_machine::Replicated;
 use quorate_model::paxos::agreed::state::{self, CommandId, Index, ReadId, Server, State};

@@ -3,9 +3,10 @@
 use crate::arguments::Arguments;
 use crate::report;
 use crate::simulate::Simulation;
+use quorate::check::{Check, Context};
 use quorate::engine::Stop;
+use quorate::judge::Outcome;
 use quorate::prelude::*;
-use quorate::registry::{Check, Context, Outcome};
 use quorate_tla::Tla;
 use std::sync::Arc;
 

@@ -63,6 +63,10 @@ fn run() -> Result<ExitCode, String> {
     if let Some(size) = arguments.memory.as_ref().filter(|_| arguments.command() == "check") {
         passed.extend(["--memory".into(), size.into()]);
     }
+    // As in TLC, each property has its own line, and the statistics are shown.
+    if arguments.command() == "check" && !passed.iter().any(|word| word == "-v" || word == "--verbose") {
+        passed.push("--verbose".into());
+    }
     passed.insert(0, PROGRAM.into());
     Ok(quorate::cli::main_with(&registry, passed))
 }

@@ -3,14 +3,11 @@
 //! The library can stop a check only by a panic, and can fail it after the search only by a remark. The harness lists
 //! these under properties of its own.
 
+use quorate::judge::{Conclusion, Judgement, Outcome, PropertyResult};
 use quorate::prelude::*;
-use quorate::registry::{Conclusion, Judgement, Outcome, PropertyResult};
 use quorate::trace::{Trace, replay};
-use quorate::verdict::{NO_VERDICT, error_in};
+use quorate::verdict::{Limit, NO_VERDICT, error_in};
 use quorate_tla::Tla;
-
-/// The harness's reason for each property that a panic has left open.
-const LEFT_OPEN: &str = "the model panicked";
 
 pub(crate) fn rewritten(mut outcome: Outcome, spec: &Tla) -> Outcome {
     let mut runs = Vec::new();
@@ -30,20 +27,18 @@ pub(crate) fn rewritten(mut outcome: Outcome, spec: &Tla) -> Outcome {
     }
 
     if has_error {
-        outcome.results.retain(|result| result.judgement != Judgement::Unmet(LEFT_OPEN.to_owned()));
+        outcome
+            .results
+            .retain(|result| !matches!(result.conclusion, Conclusion::Bounded { limit: Limit::Panic, .. }));
     }
-    outcome.lines.splice(0..0, runs);
+    outcome.case.splice(0..0, runs);
     outcome
 }
 
 fn error_of(result: &PropertyResult, trace: Option<&Trace>) -> Option<String> {
     let panic = trace.and_then(|trace| trace.harness.as_ref()?.check.panic.as_ref());
-    let reason = match &result.judgement {
-        Judgement::Unmet(reason) => Some(reason),
-        _ => None,
-    };
-    let mut messages = panic.into_iter().chain(reason).chain(&result.sentence);
-    messages.find_map(|message| error_in(message)).map(str::to_owned)
+    let messages = [panic.map(String::as_str), result.judgement.reason(), result.sentence.as_deref()];
+    messages.into_iter().flatten().find_map(error_in).map(str::to_owned)
 }
 
 fn restate_error(result: &mut PropertyResult, error: &str) {

@@ -3,7 +3,8 @@
 //! The first line of the output names the first seed, and each further run takes the next one.
 
 use crate::arguments::Arguments;
-use quorate::registry::{Check, Conclusion, Context, Judgement, Outcome};
+use quorate::check::{Check, Context};
+use quorate::judge::{Conclusion, Judgement, Outcome};
 use quorate::trace::Trace;
 
 /// TLC's default.
@@ -63,13 +64,13 @@ impl Simulation {
 
     /// Replaces the remarks on the last batch. `program` ends with `-simulate`.
     fn describe(&self, outcome: &mut Outcome, first: u64, totals: &Totals, program: &str) {
-        outcome.lines.retain(|line| !line.starts_with("seeds ") && !line.starts_with("reproduce: "));
+        outcome.reproduce = None;
         for result in &mut outcome.results {
             result.bounds.insert("seeds".to_owned(), format!("{:?}", first..first + totals.runs).into());
 
             let trace = result.trace.as_ref().and_then(|path| Trace::load(path).ok());
             if let Some(seed) = trace.and_then(|trace| trace.harness?.check.seed) {
-                outcome.lines.push(format!("reproduce: {program} num=1 -depth {} -seed {seed}", self.depth));
+                outcome.reproduce = Some(format!("{program} num=1 -depth {} -seed {seed}", self.depth));
             }
         }
     }

@@ -3,7 +3,7 @@
 use quorate::engine::Stop;
 use quorate::explorer;
 use quorate::prelude::*;
-use quorate::registry::{Check, Context};
+use quorate::check::{Check, Context};
 use quorate::trace::{Trace, replay, verify};
 use quorate::verdict::Run;
 use quorate_openraft::{Cluster, Defect, cluster, one_election};

@@ -5,7 +5,8 @@
 
 #![allow(dead_code, reason = "each tool uses only a part of the included programs")]
 
-use quorate::registry::{Check, Context, Judgement, PropertyResult};
+use quorate::check::{Check, Context};
+use quorate::judge::{Judgement, PropertyResult};
 use quorate_tokio::Simulation;
 use rustix::time::{ClockId, clock_gettime};
 use std::io::Write;

@@ -1,6 +1,7 @@
 //! Global state stops the check with a remedy, and the remedy works.
 
-use quorate::registry::{Check, Conclusion, Context};
+use quorate::check::{Check, Context};
+use quorate::judge::Conclusion;
 use quorate_tokio::Simulation;
 use rayon::prelude::*;
 use std::net::UdpSocket;

@@ -1,6 +1,7 @@
 //! sled writes through a global pool of threads, which ends with the first run.
 
-use quorate::registry::{Check, Conclusion, Context};
+use quorate::check::{Check, Context};
+use quorate::judge::Conclusion;
 use quorate_tokio::{Simulation, folder};
 use std::thread::{park, sleep};
 use std::time::Duration;
