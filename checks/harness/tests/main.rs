@@ -3,6 +3,7 @@
 mod adapter;
 mod claims;
 mod commands;
+mod damage;
 mod engine;
 mod environment;
 mod explorer;

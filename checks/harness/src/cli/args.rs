@@ -240,7 +240,7 @@ Exit codes:
   0  linearizable
   1  not linearizable
   2  invalid usage, an invalid history, or a file that cannot be read or written
-  3  undecided: the budget ran out, or no operation succeeded"#;
+  3  undecided: the budget ran out, no operation succeeded, a field may be misnamed, or a line may be a damaged event"#;
 
 #[derive(Args, Debug)]
 pub(super) struct LinearizeArgs {
@@ -252,6 +252,9 @@ pub(super) struct LinearizeArgs {
     /// The value of a register or key before the first write, in JSON or EDN [default: nil]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub(super) initial: Option<String>,
+    /// The fields of the history that stand for neither `time`, `key` nor `value`
+    #[arg(long, value_name = "FIELD", value_delimiter = ',')]
+    pub(super) extra_fields: Vec<String>,
     /// The maximum number of search steps for each key; beyond it the result is "unknown"
     #[arg(long, value_name = "STEPS", default_value_t = 10_000_000, value_parser = clap::value_parser!(u64).range(1..))]
     pub(super) budget: u64,

@@ -31,7 +31,7 @@ pub(super) fn linearize(
         .map_err(|invalid| fail(format!("{}:{}: {}", input.path.display(), invalid.line, invalid.cause)))?;
     print_contents(&recording, &input.path, out);
 
-    let conclusion = decide(&recording, budget);
+    let conclusion = decide(&recording, budget).unless_doubted(&recording, &args.extra_fields);
     let summary = conclusion.verdict.summary(&recording);
     let code = match &conclusion.verdict {
         Verdict::Linearizable => {
@@ -49,7 +49,7 @@ pub(super) fn linearize(
             }
             1
         }
-        Verdict::Unknown { .. } | Verdict::Vacuous => {
+        Verdict::Unknown { .. } | Verdict::Vacuous | Verdict::Doubtful(_) => {
             out.line(paint.warn(&summary));
             3
         }
@@ -198,6 +198,9 @@ fn about(program: &str, args: &LinearizeArgs, file: &Path) -> CheckInfo {
             command.extend([flag, value.as_str()]);
         }
     }
+    for field in &args.extra_fields {
+        command.extend(["--extra-fields", field]);
+    }
 
     CheckInfo {
         kind: TRACE_KIND.to_owned(),
@@ -222,6 +225,7 @@ mod tests {
             file,
             spec,
             initial: initial.map(str::to_owned),
+            extra_fields: Vec::new(),
             budget: 100,
             memory: None,
             traces,

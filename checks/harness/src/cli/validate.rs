@@ -17,7 +17,8 @@ Exit codes:
   0  accepted
   1  rejected
   2  invalid usage, an invalid recording, or a file that cannot be read or written
-  3  unknown: the budget ran out, the events have too many orders, a field may be misnamed, or a property was left out"#;
+  3  unknown: the budget ran out, the events have too many orders, a property was left out, a field may be misnamed,
+     a line may be a damaged event, or a file has no event"#;
 
 #[derive(clap::Args, Debug)]
 #[command(after_help = HELP)]
@@ -31,7 +32,7 @@ pub(super) struct ValidateArgs {
     /// The kinds of action that may happen without an event
     #[arg(long, value_name = "KIND", value_delimiter = ',')]
     unlogged: Vec<String>,
-    /// The fields of the log that stand for no argument of an action
+    /// The fields of the log that mean nothing to the model
     #[arg(long, value_name = "FIELD", value_delimiter = ',')]
     extra_fields: Vec<String>,
     /// The most states to visit; then the result is "unknown" [default: 1000000, plus 100 for each event]

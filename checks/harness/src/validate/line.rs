@@ -25,6 +25,11 @@ pub(super) fn root(path: &str) -> &str {
     path.split('.').next().unwrap_or(path)
 }
 
+/// Whether one of these `names` is the path, or its first part.
+pub(super) fn is_among(path: &str, names: &[String]) -> bool {
+    names.iter().any(|name| name == path || name == root(path))
+}
+
 pub(super) fn shortened(text: &str, characters: usize) -> String {
     match text.char_indices().nth(characters) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -36,6 +41,8 @@ pub(super) fn shortened(text: &str, characters: usize) -> String {
 pub(super) struct Line {
     /// The fields of the event and of its spans.
     pub(super) fields: Map<String, Value>,
+    /// The names of those that come from a span.
+    pub(super) inherited: Vec<String>,
     /// The fields that `tracing` has put next to those of a flattened event.
     pub(super) envelope: Map<String, Value>,
 }
@@ -77,7 +84,10 @@ impl Line {
         for (name, value) in span {
             // A span covers many lines, so it cannot say which of them is a step, or what the state is after it.
             let name = if RESERVED.contains(&root(&name)) { format!("span.{name}") } else { name };
-            self.fields.entry(name).or_insert(value);
+            if !self.fields.contains_key(&name) {
+                self.inherited.push(name.clone());
+                self.fields.insert(name, value);
+            }
         }
     }
 }

@@ -164,7 +164,7 @@ fn observe<M: EventMapping>(
     id: EventId,
     taken: &mut Taken,
 ) -> Result<(), Objection> {
-    let Line { fields, envelope: mut all } = recording.event(id).parsed();
+    let Line { fields, envelope: mut all, .. } = recording.event(id).parsed();
     all.extend(fields);
 
     let event = serde_json::from_value(all.into()).map_err(|error| Objection::Invalid(error.to_string()))?;

@@ -1,12 +1,12 @@
-//! Notices a field that a log has under another name than the model, so that its value was never compared.
+//! Notices an argument that a log has under another name than the model, so that its value was never compared.
 //!
 //! An unknown field alone is harmless, and so is a missing argument. An event that has both may have a misnamed field,
 //! unless another event shows the unknown field beside that argument.
 
-use super::line::root;
+use super::doubts;
+use super::line::is_among;
 use super::recording::{EventId, Recording};
 use quorate_spec::Kind;
-use quorate_spec::words::list;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// For each unknown field of a kind of action, its first event, and the arguments that all its events lack.
@@ -26,15 +26,9 @@ impl Misnamed {
     pub(super) fn doubts(&self, recording: &Recording, extra: &[String]) -> Vec<String> {
         let mut doubts = Vec::new();
         for ((kind, field), (event, lacking)) in &self.0 {
-            if lacking.is_empty() || extra.iter().any(|name| name == field || name == root(field)) {
-                continue;
+            if !lacking.is_empty() && !is_among(field, extra) {
+                doubts.push(doubts::misnamed_argument(&recording.location(*event), field, *kind, lacking));
             }
-            doubts.push(format!(
-                "{} has the field `{field}`, which {kind} does not have, and lacks {}. \
-                 Rename the field, or declare it by `extra_fields` or `--extra-fields {field}`.",
-                recording.location(*event),
-                list(lacking.iter().map(|argument| format!("`{argument}`"))),
-            ));
         }
         doubts
     }

@@ -22,7 +22,8 @@
 //! | `pattern.rs`, `arguments.rs`, `value.rs` | compare an event with an action and a state |
 //! | `rules.rs`, `matcher.rs` | one step of a model, with its claims; the steps that explain an event |
 //! | `search.rs`, `nearest.rs` | the search for a run that explains all events; why an event does not fit |
-//! | `misnamed.rs` | whether a field of the log has another name than in the model |
+//! | `misnamed.rs`, `reserved.rs`, `spelling.rs` | whether an argument is misnamed; whether a reserved field is; whether two names are alike |
+//! | `garbled.rs`, `doubts.rs` | whether a skipped line is a damaged event; why an explained log is not accepted |
 //! | `independence.rs` | whether other orders of the events need to be tried |
 //! | `mapping.rs`, `unlogged.rs` | validation by code that names each event's actions; its unlogged steps |
 //! | `reader.rs` | validation by a model that finds the steps of an event itself |
@@ -30,7 +31,9 @@
 
 mod arguments;
 mod causality;
+mod doubts;
 mod gaps;
+mod garbled;
 mod independence;
 mod line;
 mod mapping;
@@ -42,18 +45,22 @@ mod pattern;
 mod reader;
 mod recording;
 mod report;
+mod reserved;
 mod rules;
 mod search;
+mod spelling;
 mod trace;
 mod unlogged;
 mod value;
 
+pub(crate) use garbled::is_binary;
 pub use mapping::EventMapping;
 #[doc(hidden)]
 pub use reader::{EventReader, Fields, Gaps, Mismatch, is_logged_as};
 pub use recording::InputError;
 pub use report::{Unexplained, Validation, Verdict};
 pub use rules::{Objection, Rules, Taken};
+pub(crate) use spelling::resembles;
 pub(crate) use trace::{Rejection, TRACE_KIND, TraceBuilder};
 pub use unlogged::UnloggedSteps;
 
@@ -163,8 +170,8 @@ impl Validator {
         self
     }
 
-    /// Declares that these fields of the log stand for no argument of an action. An event that has an unknown field and also
-    /// lacks an argument is otherwise [undecided](Verdict::Unknown), because the field may be that argument.
+    /// Declares that these fields of the log mean nothing to the model. A log is otherwise [undecided](Verdict::Unknown)
+    /// if an unknown field may stand for one that its line lacks: an argument, `action`, `receive` or a part of `state`.
     pub fn extra_fields(mut self, fields: impl IntoIterator<Item: Into<String>>) -> Self {
         self.extra_fields.extend(fields.into_iter().map(Into::into));
         self
@@ -189,6 +196,8 @@ impl Validator {
 
         let mut outcome = (self.method)(&recording, self)?;
         outcome.doubts.extend(outcome.misnamed.doubts(&recording, &self.extra_fields));
+        outcome.doubts.extend(reserved::doubts(&recording, &outcome, &self.extra_fields));
+        outcome.doubts.extend(recording.doubts());
         Ok(Validation::new(&self.name, &recording, outcome))
     }
 

@@ -22,6 +22,10 @@ pub(super) struct Outcome {
     /// For each field of an action, the number of events that lack it.
     pub(super) missing: BTreeMap<String, usize>,
     pub(super) misnamed: Misnamed,
+    /// The fields of each event that nothing has compared, if it has any.
+    pub(super) unknown: BTreeMap<EventId, Vec<String>>,
+    /// A state of the model, which shows the fields that a log can observe. `None` if the user's code reads the events.
+    pub(super) state: Option<Value>,
     /// The reasons why a run that explains every event still decides nothing, one sentence each.
     pub(super) doubts: Vec<String>,
     /// The number of unlogged steps of each kind.
@@ -43,6 +47,9 @@ impl Outcome {
         self.uncompared.extend(gaps.uncompared.iter().map(named));
         for field in &gaps.missing {
             *self.missing.entry(named(field)).or_default() += 1;
+        }
+        if !gaps.uncompared.is_empty() {
+            self.unknown.insert(event, gaps.uncompared.clone());
         }
         if let Some(kind) = kind {
             self.misnamed.add(event, kind, &gaps.uncompared, &gaps.missing);

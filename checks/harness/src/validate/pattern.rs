@@ -32,13 +32,10 @@ pub(super) enum Name {
 }
 
 impl Name {
-    /// A kind, or a variant that differs from a kind only in its style, as `TimeOut` does from `time-out`.
+    /// A kind, or a variant that differs from a kind only in its style.
     fn new(name: &str, kinds: &[Kind]) -> Result<Name, String> {
-        let is_restyled = |kind: &Kind| kind.0.replace(['-', '_', ' '], "").eq_ignore_ascii_case(name);
         match kind_named(name, kinds) {
-            Err(_) if name.starts_with(char::is_uppercase) && kinds.iter().any(is_restyled) => {
-                Ok(Name::Variant(name.to_owned()))
-            }
+            Err(_) if kinds.iter().any(|kind| is_restyled(name, *kind)) => Ok(Name::Variant(name.to_owned())),
             kind => kind.map(Name::Kind),
         }
     }
@@ -52,6 +49,11 @@ impl fmt::Display for Name {
             Name::Variant(name) => name.fmt(f),
         }
     }
+}
+
+/// Whether `name` is a kind in the style of a variant, as `TimeOut` is `time-out`.
+pub(super) fn is_restyled(name: &str, kind: Kind) -> bool {
+    name.starts_with(char::is_uppercase) && kind.0.replace(['-', '_', ' '], "").eq_ignore_ascii_case(name)
 }
 
 pub(super) fn variant_name(action: &Value) -> &str {

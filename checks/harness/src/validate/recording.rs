@@ -2,6 +2,8 @@
 //!
 //! An event follows the earlier events of its file, and the first send of each message that it receives.
 
+use super::doubts;
+use super::garbled::is_garbled;
 use super::line::{Line, is_metadata, root, shortened};
 use crate::plural::plural;
 use encoding_rs::{Encoding, UTF_8};
@@ -58,9 +60,34 @@ impl Event {
     }
 }
 
+/// A JSON object that is no event, but has fields of the program.
+pub(super) struct Skipped {
+    pub(super) line: usize,
+    /// The index of the event that follows it.
+    pub(super) next_event: usize,
+    text: Box<str>,
+}
+
+impl Skipped {
+    pub(super) fn parsed(&self) -> Line {
+        Line::parse(&self.text).expect("the line was parsed when it was read")
+    }
+}
+
+#[derive(Default)]
 pub(super) struct Process {
     pub(super) file: PathBuf,
     pub(super) events: Vec<Event>,
+    pub(super) skipped: Vec<Skipped>,
+    /// The first line that is not JSON, but may once have been an event.
+    garbled: Option<usize>,
+}
+
+impl Process {
+    /// `FILE:LINE`.
+    pub(super) fn location(&self, line: usize) -> String {
+        format!("{}:{line}", self.file.display())
+    }
 }
 
 #[derive(Default)]
@@ -112,7 +139,23 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
 
     /// `FILE:LINE`.
     pub(super) fn location(&self, id: EventId) -> String {
-        format!("{}:{}", self.processes[id.process].file.display(), self.event(id).line)
+        self.processes[id.process].location(self.event(id).line)
+    }
+
+    /// One sentence for each file that may have lost events.
+    pub(super) fn doubts(&self) -> impl Iterator<Item = String> {
+        self.processes.iter().filter_map(|process| match process.garbled {
+            _ if process.events.is_empty() => Some(doubts::file_without_events(&process.file)),
+            line => Some(doubts::garbled_line(&process.location(line?))),
+        })
+    }
+
+    /// The messages that a value would name as that of `receive`. Each has its id, its number and its first send.
+    pub(super) fn messages_in(&self, value: &Value) -> impl Iterator<Item = (String, usize, EventId)> {
+        message_ids(value).unwrap_or_default().into_iter().filter_map(|id| {
+            let message = *self.numbers.get(&id)?;
+            Some((id, message, self.senders[message]?))
+        })
     }
 
     pub(super) fn error(&self, id: EventId, cause: impl Display) -> InputError {
@@ -147,7 +190,8 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
         let name = path.display();
         let unreadable = |error| InputError(format!("{name}: {error}"));
         let mut reader = BufReader::new(File::open(path).map_err(unreadable)?);
-        self.processes.push(Process { file: path.to_owned(), events: Vec::new() });
+        let process = self.processes.len();
+        self.processes.push(Process { file: path.to_owned(), ..Process::default() });
 
         // Each line of a file in UTF-16 would be skipped as plain text, and the run judged without its events.
         if let Some((encoding, _)) = Encoding::for_bom(reader.fill_buf().map_err(unreadable)?)
@@ -183,6 +227,9 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
                 }
             } else if !bytes.is_empty() {
                 plain.push(line);
+                if is_garbled(bytes) {
+                    self.processes[process].garbled.get_or_insert(line);
+                }
             }
         }
 
@@ -220,12 +267,20 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
         let receives = self.messages(&fields, "receive")?;
         let is_observation =
             self.reads_every_line || fields.keys().any(|name| name == "action" || root(name) == "state");
+        let process = self.processes.len() - 1;
+        let id = EventId { process, index: self.processes[process].events.len() };
+
         if !is_observation && sends.is_empty() && receives.is_empty() {
+            if !fields.keys().all(|name| is_metadata(name)) {
+                self.processes[process].skipped.push(Skipped {
+                    line,
+                    next_event: id.index,
+                    text: text.into(),
+                });
+            }
             return Ok(false);
         }
 
-        let process = self.processes.len() - 1;
-        let id = EventId { process, index: self.processes[process].events.len() };
         for message in &sends {
             self.note_send(*message, id)?;
         }
@@ -262,21 +317,11 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
 
     /// The numbers of the messages whose ids are in the field `name`.
     fn messages(&mut self, fields: &Map<String, Value>, name: &str) -> Result<Vec<usize>, String> {
-        let ids = match fields.get(name) {
-            None | Some(Value::Null) => &[],
-            Some(Value::Array(ids)) => ids.as_slice(),
-            Some(id) => std::slice::from_ref(id),
-        };
+        let ids = message_ids(fields.get(name).unwrap_or(&Value::Null))
+            .ok_or_else(|| format!("expected a string, a number or a list of them as `{name}`"))?;
 
         let mut messages = Vec::new();
         for id in ids {
-            let id = match id {
-                Value::String(text) if text == "None" => continue,
-                Value::String(text) => bare_id(text).to_owned(),
-                Value::Number(number) => number.to_string(),
-                _ => return Err(format!("expected a string, a number or a list of them as `{name}`")),
-            };
-
             let next = self.numbers.len();
             messages.push(*self.numbers.entry(id).or_insert(next));
         }
@@ -345,6 +390,26 @@ fn ends_with_action(line: &[u8]) -> bool {
     let text = String::from_utf8_lossy(line);
     let Some(start) = text.find("{\"") else { return false };
     Line::parse(&text[start..]).is_ok_and(|line| line.fields.contains_key("action"))
+}
+
+/// The ids in a value of `send` or `receive`. `None` if it has another type.
+fn message_ids(value: &Value) -> Option<Vec<String>> {
+    let items = match value {
+        Value::Null => &[],
+        Value::Array(items) => items.as_slice(),
+        item => std::slice::from_ref(item),
+    };
+
+    let mut ids = Vec::new();
+    for item in items {
+        match item {
+            Value::String(text) if text == "None" => {}
+            Value::String(text) => ids.push(bare_id(text).to_owned()),
+            Value::Number(number) => ids.push(number.to_string()),
+            _ => return None,
+        }
+    }
+    Some(ids)
 }
 
 /// A message id without the `Some` and the quotes that `Debug` adds.

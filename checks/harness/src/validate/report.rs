@@ -23,7 +23,7 @@ pub enum Verdict {
     /// None does.
     Rejected(Unexplained),
     /// The budget ran out, or the events have too many orders for it. Or a run explains every event, but a field may be
-    /// [misnamed](super::Validator::extra_fields), or a property was left out.
+    /// [misnamed](super::Validator::extra_fields), a file may have lost events, or a property was left out.
     Unknown,
 }
 

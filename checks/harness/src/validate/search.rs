@@ -291,6 +291,10 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
             outcome.caveats = reader.caveats(model);
             outcome.doubts = reader.doubts(model);
         }
+        if !self.matcher.reader().is_some_and(EventReader::reads_every_line) {
+            outcome.state = Some((subject.form.named_state)(model, &candidate.state));
+        }
+
         let mut state = candidate.state.clone();
         let mut shown = Vec::new();
 
@@ -334,9 +338,9 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
             (None, None) => {}
             (None, Some(action)) => *outcome.assumed.entry(matcher.model.kind(action)).or_default() += 1,
             (Some(event), None) => {
-                for field in matcher.pattern(event).uncompared(&Arguments::default()) {
-                    outcome.uncompared.insert(format!("{field} without an action"));
-                }
+                let uncompared =
+                    matcher.pattern(event).uncompared(&Arguments::default()).map(str::to_owned).collect();
+                outcome.note_fields(event, None, &Gaps { uncompared, missing: Vec::new() });
             }
             (Some(event), Some(action)) => {
                 let value = matcher.value(event, action);

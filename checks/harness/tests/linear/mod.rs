@@ -3,7 +3,10 @@
 mod brute;
 mod command;
 mod conclusions;
+mod damaged;
+mod doubts;
 mod files;
+mod formats;
 mod literature;
 mod objects;
 mod processes;

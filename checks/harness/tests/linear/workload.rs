@@ -22,12 +22,12 @@ pub(crate) struct Workload {
 /// One operation. `value` is its argument, or its result if it has no argument.
 #[derive(Clone, Debug)]
 pub(crate) struct Operation {
-    process: usize,
-    f: &'static str,
+    pub(crate) process: usize,
+    pub(crate) f: &'static str,
     pub(crate) key: Option<usize>,
     pub(crate) value: Value,
     pub(crate) outcome: &'static str,
-    start: usize,
+    pub(crate) start: usize,
     pub(crate) end: usize,
 }
 

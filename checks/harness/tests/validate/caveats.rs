@@ -6,12 +6,12 @@ use std::process::Command;
 #[test]
 fn a_run_with_every_gap_passes() {
     let mut first =
-        vec!["Mutex 1.0", "[INFO] ready", r#"{"event": "Unlock"}"#, r#"{"send": 1, "event": "Tick"}"#];
+        vec!["Mutex 1.0", "[INFO] ready", r#"{"event": "started"}"#, r#"{"send": 1, "event": "sent"}"#];
     first.extend([LOCK_ANY; 20]);
     first.push(r#"{"send": 1}"#);
 
     let folder = tempfile::tempdir().unwrap();
-    quorate::test::validates(&mutex().unlogged(["Unlock"]), write(folder.path(), &[&first, &[LOCK_0], &[]]));
+    quorate::test::validates(&mutex().unlogged(["Unlock"]), write(folder.path(), &[&first, &[LOCK_0]]));
 }
 
 #[test]
@@ -29,7 +29,6 @@ fn a_passing_test_shows_every_gap() {
         "p0 with plain text, the first at line 1.",
         "p0 without `action`, `state`, `send` or `receive`, the first at line 3.",
         "not evaluated: event without an action (",
-        "Found no event in",
         "Took 1 send with an earlier id as retransmitted",
         "any value was accepted: Lock.client in 20 events.",
         "Assumed 20 unlogged steps: Unlock ×20.",

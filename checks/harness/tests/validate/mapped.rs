@@ -120,3 +120,9 @@ fn neither_a_cut_search_nor_a_malformed_event_is_a_rejection() {
     let error = try_validate(&expiring(), &[&[GRANTS, r#"{"action": "Renew"}"#]]).unwrap_err();
     assert!(error.to_string().contains("p0:4: missing field `id`"), "{error}");
 }
+
+#[test]
+fn a_mapping_does_not_overlook_a_misnamed_action() {
+    let lines = GRANTS.replace(r#""action": "Grant", "id": 903"#, r#""step": "Grant", "id": 903"#);
+    assert_undecided(&Validator::mapped::<Seated>(), &[&[&lines]], &["p0:3", "`step`"]);
+}

@@ -3,6 +3,7 @@
 mod caveats;
 mod command;
 mod drawn;
+mod garbled;
 mod input;
 mod logs;
 mod mapped;
@@ -129,6 +130,16 @@ fn rejected(validator: &Validator, processes: &[&[&str]]) -> Unexplained {
     let validation = try_validate(validator, processes).unwrap();
     let Verdict::Rejected(unexplained) = validation.verdict else { panic!("{validation}") };
     unexplained
+}
+
+/// Expects an undecided verdict, whose report names each of the `causes`.
+#[track_caller]
+fn assert_undecided(validator: &Validator, processes: &[&[&str]], causes: &[&str]) {
+    let validation = try_validate(validator, processes).unwrap();
+    assert_eq!(validation.verdict, Verdict::Unknown, "{validation}");
+    for cause in causes {
+        assert!(validation.to_string().contains(cause), "expected {cause:?} in\n{validation}");
+    }
 }
 
 #[track_caller]

@@ -41,6 +41,36 @@ fn a_misnamed_argument_is_undecided() {
     accepted(&validator, &[r#"{"action": "Add", "k": 2, "K": 7}"#, r#"{"action": "Add"}"#]);
 }
 
+/// The log of the manual, whose last event gives out an id again.
+const FORGETFUL: [&str; 4] = [
+    r#"{"action": "Allocate", "c": "c1", "size": 2, "state.next": 2}"#,
+    r#"{"action": "Allocate", "c": "c2", "size": 1, "state.next": 3}"#,
+    r#"{"action": "Refuse"}"#,
+    r#"{"action": "Allocate", "c": "c2", "size": 1, "state.next": 1}"#,
+];
+
+#[test]
+fn a_variable_without_its_prefix_is_undecided() {
+    let validator = of(open("Blocks"));
+    rejected(&validator, &FORGETFUL);
+    accepted(&validator, &[&FORGETFUL.join("\n").replace("next\": 1", "next\": 4")]);
+
+    let misnamed = FORGETFUL.join("\n").replace("state.next", "next");
+    let validation = validated(&validator, &[&misnamed]);
+    assert_eq!(validation.verdict, Verdict::Unknown);
+    assert_has(&validation.to_string(), &["`next`", "`state.next`"]);
+    accepted(&validator.extra_fields(["next"]), &[&misnamed]);
+}
+
+#[test]
+fn a_file_of_plain_text_is_undecided() {
+    let first = log(&FORGETFUL[..3]);
+    let verdict = |second: &str| of(open("Blocks")).validate([&first, &log(&[second])]).unwrap().verdict;
+
+    assert_eq!(verdict("Allocate c=c2 size=1 state.next=1"), Verdict::Unknown);
+    assert_eq!(verdict(&FORGETFUL[3].replace("next\": 1", "next\": 4")), Verdict::Accepted);
+}
+
 #[test]
 fn an_event_names_an_action_in_any_of_the_usual_forms() {
     let validator = of(open("Undo"));

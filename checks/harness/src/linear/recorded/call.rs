@@ -246,7 +246,7 @@ fn response(call: &Call, result: Option<&Value>) -> Result<Value, String> {
 }
 
 /// A fencing token: an integer, or a map that has one under `fence` or `token`.
-fn token(value: &Value) -> Option<i128> {
+pub(super) fn token(value: &Value) -> Option<i128> {
     match value {
         Value::Integer(token) => Some(*token),
         Value::Map(entries) => {

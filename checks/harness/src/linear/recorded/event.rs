@@ -7,6 +7,10 @@ use std::collections::BTreeMap;
 /// This many characters of the value of a nemesis event are kept.
 const MAX_FAULT_CHARS: usize = 500;
 
+/// The fields that the checker reads, and those that Jepsen and its tests add.
+const KNOWN_FIELDS: [&str; 12] =
+    ["process", "type", "f", "key", "value", "time", "start", "end", "error", "exception", "index", "node"];
+
 /// A defect of a history file.
 #[derive(Debug)]
 pub(crate) struct Invalid {
@@ -37,6 +41,18 @@ impl Time {
 
     pub(super) const fn whole(time: i128) -> Time {
         Time(time, 0)
+    }
+
+    /// `None` unless the value is a number.
+    pub(super) fn of(value: &Value) -> Option<Time> {
+        match *value {
+            Value::Integer(time) => Some(Time(time, 0)),
+            Value::Fraction(bits) => {
+                let time = f64::from_bits(bits);
+                Some(Time(time.floor() as i128, (time - time.floor()).to_bits()))
+            }
+            _ => None,
+        }
     }
 
     pub(super) fn floor(self) -> i128 {
@@ -70,9 +86,15 @@ pub(super) struct Event {
     pub(super) time: Option<Time>,
     /// Whether the entry describes a whole operation, and so is both its invocation and its completion.
     pub(super) is_whole: bool,
+    /// The fields that are not among the [`KNOWN_FIELDS`], as far as they can be read.
+    pub(super) unknown: Box<[(Box<str>, Value)]>,
 }
 
 impl Event {
+    pub(super) fn unknown_field(&self, name: &str) -> Option<&Value> {
+        self.unknown.iter().find(|(field, _)| **field == *name).map(|(_, value)| value)
+    }
+
     pub(super) fn invalid(&self, cause: String) -> Invalid {
         Invalid { line: self.line, cause }
     }
@@ -85,7 +107,7 @@ pub(super) struct Record {
 }
 
 impl Record {
-    pub(super) fn events(&self) -> impl Iterator<Item = &Event> {
+    pub(super) fn events(&self) -> impl Iterator<Item = &Event> + Clone {
         std::iter::once(&self.invocation).chain(&self.completion)
     }
 }
@@ -114,6 +136,8 @@ pub(super) struct Records {
     pub(super) log_clock: Option<LogClock>,
     /// The number of lines of a log that are not events.
     pub(super) other_lines: usize,
+    /// A skipped line that may be a damaged completion, and the line of an invocation without a completion.
+    pub(super) garbled: Option<(usize, usize)>,
     /// Whether some process invokes an operation at the time of its previous completion.
     pub(super) has_tie_in_process: bool,
     events: usize,
@@ -123,12 +147,12 @@ pub(super) struct Records {
 }
 
 impl Records {
-    /// Adds the entry at `line`: an event, or a whole operation with `start` and `end`.
-    pub(super) fn add(&mut self, line: usize, fields: Fields<'_>) -> Result<(), Invalid> {
-        self.entry(line, fields).map_err(|cause| Invalid { line, cause })
+    /// Adds the entry at `line`: an event, or a whole operation with `start` and `end`. `names` lists its fields.
+    pub(super) fn add(&mut self, line: usize, names: &[&str], fields: Fields<'_>) -> Result<(), Invalid> {
+        self.entry(line, names, fields).map_err(|cause| Invalid { line, cause })
     }
 
-    fn entry(&mut self, line: usize, fields: Fields<'_>) -> Result<(), String> {
+    fn entry(&mut self, line: usize, names: &[&str], fields: Fields<'_>) -> Result<(), String> {
         let required = |name: &str| fields(name)?.ok_or_else(|| format!("the field `{name}` is missing"));
         let process = required("process")?;
         if process.name() == Some("nemesis") {
@@ -154,6 +178,7 @@ impl Records {
             error: error(kind, fields),
             time: time(fields, "time")?,
             is_whole: false,
+            unknown: unknown(names, fields),
         };
         self.events += 1;
         self.latest_time = event.time.or(self.latest_time);
@@ -287,16 +312,19 @@ fn error(kind: Kind, fields: Fields<'_>) -> Option<String> {
     fields("error").ok()?.filter(|error| *error != Value::Nil).map(|error| error.brief())
 }
 
+fn unknown(names: &[&str], fields: Fields<'_>) -> Box<[(Box<str>, Value)]> {
+    let names = names.iter().filter(|name| !KNOWN_FIELDS.contains(name));
+    names.filter_map(|name| Some((Box::from(*name), fields(name).ok()??))).collect()
+}
+
 fn time(fields: Fields<'_>, name: &str) -> Result<Option<Time>, String> {
     match fields(name)? {
         None | Some(Value::Nil) => Ok(None),
         // Jepsen gives this time to an event that has none.
         Some(Value::Integer(-1)) if name == "time" => Ok(None),
-        Some(Value::Integer(time)) => Ok(Some(Time(time, 0))),
-        Some(Value::Fraction(bits)) => {
-            let time = f64::from_bits(bits);
-            Ok(Some(Time(time.floor() as i128, (time - time.floor()).to_bits())))
-        }
-        Some(other) => Err(format!("expected a number as `{name}`, found {}", other.brief())),
+        Some(value) => match Time::of(&value) {
+            None => Err(format!("expected a number as `{name}`, found {}", value.brief())),
+            time => Ok(time),
+        },
     }
 }

@@ -17,20 +17,27 @@ use super::event::{Invalid, Records};
 use super::log_clock::LogClock;
 use super::syntax::leading_edn;
 use super::value::{Value, shortened};
+use crate::validate::is_binary;
 
 /// The loggers that print events.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
+
+const TYPES: [&str; 4] = [":invoke", ":ok", ":fail", ":info"];
 
 /// Reads the events of `text`, and counts its other lines.
 pub(super) fn read(text: &str) -> Result<Records, Invalid> {
     let has_loggers = text.lines().filter_map(logged).any(|message| process(message).is_some());
     let mut records = Records::default();
     let mut prefixes = Vec::new();
+    let mut garbled = Vec::new();
     for (line, whole) in (1..).zip(text.lines()).filter(|(_, whole)| !whole.trim().is_empty()) {
         let message = if has_loggers { logged(whole).unwrap_or_default() } else { whole };
         let Some(process) = process(message) else {
-            if resembles_event(message) {
+            if resembles_event(message, &TYPES[..2]) {
                 return Err(malformed(line, message));
+            }
+            if !has_loggers || may_be_garbled(whole) {
+                garbled.push(line);
             }
             records.other_lines += 1;
             continue;
@@ -39,12 +46,17 @@ pub(super) fn read(text: &str) -> Result<Records, Invalid> {
         let (_, rest) = word(message);
         let (kind, rest) = word(rest);
         let (function, rest) = word(rest);
-        if !kind.starts_with(':') || function.is_empty() || rest.trim().is_empty() {
+        // After a lost line break, the next event would be taken for the error of this one.
+        if !kind.starts_with(':')
+            || function.is_empty()
+            || rest.trim().is_empty()
+            || resembles_event(rest, &TYPES)
+        {
             return Err(malformed(line, message));
         }
 
         prefixes.push(&whole[..whole.len() - message.len()]);
-        records.add(line, &|name| match name {
+        records.add(line, &[], &|name| match name {
             "process" => Ok(Some(process.clone())),
             "type" => Ok(Some(Value::Keyword(kind[1..].into()))),
             "f" => Ok(Some(Value::Text(function.trim_matches('"').into()))),
@@ -59,7 +71,24 @@ pub(super) fn read(text: &str) -> Result<Records, Invalid> {
     }
 
     records.log_clock = LogClock::read(&prefixes);
+
+    // A lost invocation is an error, and so is a lost completion unless it is the last one of its process.
+    let mut pending = records.list.iter().filter(|record| record.completion.is_none());
+    records.garbled = pending.next().and_then(|record| {
+        let invocation = record.invocation.line;
+        Some((garbled.into_iter().find(|line| *line > invocation)?, invocation))
+    });
     Ok(records)
+}
+
+/// Whether a line of another logger, or of none, is binary or names a function as an event does.
+fn may_be_garbled(line: &str) -> bool {
+    let mut keywords = line.split_whitespace().filter(|word| word.starts_with([':', '"']));
+    is_binary(line.as_bytes()) || keywords.any(is_function)
+}
+
+fn is_function(word: &str) -> bool {
+    Specification::any_has(word.trim_matches([':', '"']))
 }
 
 /// The error that follows the value in `rest`: the next column, or the last word if the columns have no tabs.
@@ -93,7 +122,7 @@ fn process(message: &str) -> Option<Value> {
         return Some(Value::Integer(number));
     }
 
-    let has_type = [":invoke", ":ok", ":fail", ":info"].contains(&word(rest).0);
+    let has_type = TYPES.contains(&word(rest).0);
     let is_name = has_type && !first.ends_with(":type");
     if !is_name && first != ":nemesis" {
         return None;
@@ -104,12 +133,10 @@ fn process(message: &str) -> Option<Value> {
     })
 }
 
-/// Whether a message has words such as `:ok :read`. Skipping it might hide an operation.
-fn resembles_event(message: &str) -> bool {
-    let words: Vec<&str> = message.split_whitespace().collect();
-    words.windows(2).any(|pair| {
-        [":invoke", ":ok"].contains(&pair[0]) && Specification::any_has(pair[1].trim_matches([':', '"']))
-    })
+/// Whether a message has one of these `types` before a function, as in `:ok :read`. Skipping it might hide an operation.
+fn resembles_event(message: &str, types: &[&str]) -> bool {
+    let words = message.split_whitespace();
+    words.clone().zip(words.skip(1)).any(|(first, second)| types.contains(&first) && is_function(second))
 }
 
 fn malformed(line: usize, message: &str) -> Invalid {

@@ -10,6 +10,7 @@
 //! | `syntax.rs`, `literals.rs`, `log.rs`, `log_clock.rs`, `value.rs` | parse JSON, EDN and Jepsen's logs |
 //! | `event.rs` | validates events, and pairs invocations with completions |
 //! | `call.rs`, `recording.rs` | interpret the operations for a specification, and order them in time |
+//! | `doubt.rs` | notices a misnamed field or a damaged line, with which a history does not pass |
 //! | `object.rs` | the specifications, stated plainly; every linearization is replayed on them |
 //! | `register.rs`, `appends.rs`, `queue.rs`, `lock.rs` | the same specifications, with the reductions that make a search fast |
 //! | `mutex.rs` | a lock without tokens, as a register |
@@ -21,6 +22,7 @@ mod appends;
 mod axis;
 mod call;
 mod decide;
+mod doubt;
 mod event;
 mod input;
 mod literals;

@@ -2,6 +2,7 @@
 
 use super::axis::Axis;
 use super::call::{Call, Interpreted, Specification, interpret};
+use super::doubt::{Doubt, doubts};
 use super::event::{Event, Fault, Invalid, Kind, Record, Records, Time};
 use super::log;
 use super::mutex;
@@ -32,6 +33,7 @@ pub(crate) struct Recording {
     pub(super) axis: Axis,
     /// The number of skipped lines of a log.
     pub(crate) other_lines: usize,
+    pub(super) doubts: Vec<Doubt>,
 }
 
 /// How the file describes an operation.
@@ -74,6 +76,7 @@ impl Recording {
         let initial = if spec.is_mutex() { mutex::free() } else { initial };
 
         let mut recording = Recording::new(&file, spec, initial.clone(), Ties::Concurrent)?;
+        recording.doubts = doubts(&file, spec, recording.key_count() > 0);
         if file.has_tie_in_process {
             recording.in_file_order =
                 Some(Box::new(Recording::new(&file, spec, initial, Ties::InFileOrder)?));
@@ -132,6 +135,7 @@ impl Recording {
             faults: file.faults.clone(),
             axis,
             other_lines: file.other_lines,
+            doubts: Vec::new(),
         })
     }
 

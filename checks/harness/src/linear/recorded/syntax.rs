@@ -119,7 +119,8 @@ fn json_entry<'t>(cursor: &Cursor<'t>, records: &mut Records) -> Result<&'t str,
         }
     })?;
     let object = object.unwrap_or_default();
-    records.add(cursor.line, &|name| object.get(name).map(Value::from_json).transpose())?;
+    let names = Vec::from_iter(object.as_object().into_iter().flatten().map(|(name, _)| name.as_str()));
+    records.add(cursor.line, &names, &|name| object.get(name).map(Value::from_json).transpose())?;
     Ok(&cursor.rest[stream.byte_offset()..])
 }
 
@@ -131,7 +132,10 @@ fn edn_entry<'t>(cursor: &Cursor<'t>, records: &mut Records) -> Result<&'t str, 
     })?;
     let untagged = if let Edn::Tagged(_, inner) = &entry { inner } else { &entry };
     let Edn::Map(fields) = untagged else { return Err(cursor.expected("an EDN map")) };
-    records.add(cursor.line, &|name| fields.get(&Edn::Key(name.into())).map(Value::from_edn).transpose())?;
+    let names = fields.keys().filter_map(|key| if let Edn::Key(name) = key { Some(&**name) } else { None });
+    records.add(cursor.line, &Vec::from_iter(names), &|name| {
+        fields.get(&Edn::Key(name.into())).map(Value::from_edn).transpose()
+    })?;
     Ok(rest)
 }
 

@@ -135,7 +135,7 @@ fn judged(verdict: &Verdict, count: usize, about: CheckInfo, summary: &str) -> (
         Verdict::NotLinearizable(contradiction) => {
             ("violated", if contradiction.is_earliest { "T" } else { "?" }, "F")
         }
-        Verdict::Unknown { .. } => ("unknown", "T", "?"),
+        Verdict::Unknown { .. } | Verdict::Doubtful(_) => ("unknown", "T", "?"),
         Verdict::Vacuous => ("vacuous", ".", "."),
     };
     let at = (last == "F").then_some(count - 1);

@@ -1,5 +1,6 @@
 //! The result of checking a recording, as a type and as text.
 
+use super::doubt::Doubt;
 use super::recording::Recording;
 use crate::linear::history::OperationId;
 use crate::sorting::SharedSort;
@@ -27,6 +28,8 @@ pub(crate) enum Verdict {
     },
     /// No operation succeeded.
     Vacuous,
+    /// The operations have an order, but a part of the file may have been overlooked.
+    Doubtful(Doubt),
 }
 
 /// Why a history is not linearizable.
@@ -49,6 +52,16 @@ impl Conclusion {
         Conclusion { verdict, order, until: u64::MAX, steps: 0, others: Vec::new() }
     }
 
+    /// Takes a pass back if the recording has a doubt that concerns none of the `extra_fields`.
+    pub(crate) fn unless_doubted(mut self, recording: &Recording, extra_fields: &[String]) -> Conclusion {
+        if matches!(self.verdict, Verdict::Linearizable)
+            && let Some(doubt) = recording.doubts.iter().find(|doubt| !doubt.concerns(extra_fields))
+        {
+            self.verdict = Verdict::Doubtful(doubt.clone());
+        }
+        self
+    }
+
     /// This conclusion, then those of the other keys that are refuted or undecided.
     pub(crate) fn findings(&self) -> impl Iterator<Item = &Conclusion> {
         std::iter::once(self).chain(&self.others)
@@ -65,7 +78,7 @@ impl Verdict {
         match self {
             Verdict::NotLinearizable(contradiction) => Some(contradiction.last),
             Verdict::Unknown { stuck, .. } => Some(*stuck),
-            Verdict::Linearizable | Verdict::Vacuous => None,
+            Verdict::Linearizable | Verdict::Vacuous | Verdict::Doubtful(_) => None,
         }
     }
 
@@ -102,6 +115,7 @@ impl Verdict {
             }
             Verdict::Unknown { .. } => format!("Unknown: the budget ran out at {at}."),
             Verdict::Vacuous => "Vacuous: no operation succeeded, so there is nothing to check.".to_owned(),
+            Verdict::Doubtful(doubt) => format!("Unknown: {doubt}"),
         }
     }
 }

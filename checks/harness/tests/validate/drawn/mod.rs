@@ -2,19 +2,21 @@
 //!
 //! Each run draws a fresh seed. `QUORATE_SEED` repeats one, and `QUORATE_TIER=full` draws 20,000 logs.
 
+mod damaged;
 mod model;
 mod reference;
 mod styles;
 
-use super::{Tier, Validator, Verdict, try_validate};
+use super::{Validator, Verdict, try_validate};
+use crate::damage::{inputs, seed};
 use model::{ACTIONS, Event, KINDS, PHASES, State, Table};
 use proptest::collection::vec;
 use proptest::option::weighted;
 use proptest::prelude::{Strategy, any, prop_assert, prop_assert_eq};
 use proptest::sample::{Index, select};
 use proptest::test_runner::{Config, RngSeed, TestCaseError, TestRunner};
+use serde_json::json;
 use std::cell::Cell;
-use std::hash::{BuildHasher, RandomState};
 use styles::{Style, style};
 
 const MAX_EVENTS: usize = 8;
@@ -37,6 +39,8 @@ enum Damage {
     Waiting,
 }
 
+const DAMAGES: [Damage; 4] = [Damage::Kind, Damage::Field, Damage::Phase, Damage::Waiting];
+
 #[derive(Clone, Debug)]
 struct Case {
     table: Table,
@@ -44,6 +48,7 @@ struct Case {
     unlogged: Option<&'static str>,
     steps: Vec<Step>,
     styles: Vec<Style>,
+    has_numeric_ids: bool,
 }
 
 fn case() -> impl Strategy<Value = Case> {
@@ -68,13 +73,15 @@ fn case() -> impl Strategy<Value = Case> {
         weighted(0.3, select(&KINDS[..])),
         vec(step, 1..=MAX_EVENTS),
         vec(style(), MAX_EVENTS),
+        any::<bool>(),
     )
-        .prop_map(|(table, files, unlogged, steps, styles)| Case {
+        .prop_map(|(table, files, unlogged, steps, styles, has_numeric_ids)| Case {
             table,
             files,
             unlogged,
             steps,
             styles,
+            has_numeric_ids,
         })
 }
 
@@ -105,19 +112,36 @@ impl Case {
         run.into_iter().unzip()
     }
 
+    /// The text of each event.
+    fn texts(&self, events: &[Event]) -> Vec<String> {
+        let id = |index| if self.has_numeric_ids { json!(index) } else { json!(format!("m{index}")) };
+        let mut texts = Vec::new();
+        for (index, event) in events.iter().enumerate() {
+            let is_received = events.iter().any(|other| other.cause == Some(index));
+            texts.push(self.styles[index].write(event, id(index), is_received, event.cause.map(id)));
+        }
+        texts
+    }
+
+    /// The contents of each file that has an event.
+    fn files(&self, events: &[Event], texts: &[String]) -> Vec<String> {
+        let mut files = vec![String::new(); self.files];
+        for (event, text) in events.iter().zip(texts) {
+            files[event.file] += text;
+        }
+        files.retain(|file| !file.is_empty());
+        files
+    }
+
     /// Whether the log is accepted. It is an error if the validator and the reference disagree.
     fn is_accepted(&self, events: &[Event]) -> Result<bool, TestCaseError> {
-        let mut texts = vec![String::new(); self.files];
-        for (index, event) in events.iter().enumerate() {
-            texts[event.file] += &self.styles[index].write(index, event);
-        }
-
+        let texts = self.files(events, &self.texts(events));
         let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
         let validator = Validator::new(self.table.clone()).unlogged(self.unlogged);
         let validation = try_validate(&validator, &Vec::from_iter(texts.chunks(1)))?;
 
         let expected = reference::accepts(&self.table, events, self.unlogged);
-        prop_assert!(validation.verdict != Verdict::Unknown);
+        prop_assert!(validation.verdict != Verdict::Unknown, "\n{}{}", texts.join("---\n"), validation);
         prop_assert_eq!(
             validation.verdict == Verdict::Accepted,
             expected,
@@ -147,20 +171,15 @@ fn damage(event: &mut Event, mut state: State, damage: Damage, choice: Index) {
 
 #[test]
 fn drawn_logs_get_the_verdict_of_the_reference() {
-    let seed: u64 = match std::env::var("QUORATE_SEED") {
-        Ok(seed) => seed.parse().expect("expected QUORATE_SEED to be a number"),
-        Err(_) => RandomState::new().hash_one(0),
-    };
-    println!("QUORATE_SEED={seed}");
-
-    let logs = if quorate::test::tier() == Tier::Quick { 800 } else { 20_000 };
+    let seed = seed();
+    let logs = inputs(800);
     let config = Config {
         cases: logs / 2,
         rng_seed: RngSeed::Fixed(seed),
         failure_persistence: None,
         ..Config::default()
     };
-    let damages = select(&[Damage::Kind, Damage::Field, Damage::Phase, Damage::Waiting][..]);
+    let damages = select(&DAMAGES[..]);
     let rejected = Cell::new(0);
 
     let result = TestRunner::new(config).run(

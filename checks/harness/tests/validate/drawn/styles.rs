@@ -5,6 +5,16 @@ use proptest::prelude::{Strategy, any};
 use proptest::sample::select;
 use serde_json::{Value, json};
 
+/// Lines that are no events.
+const NOISE: [&str; 6] = [
+    "",
+    "\n",
+    "[INFO] ready\n",
+    "\x1b[32mINFO\x1b[0m settings: {\"port\": 1}\n",
+    "{\"fields\": {\"message\": \"ready\"}}\r\n",
+    "{\"fields\": {\"message\": \"busy\", \"workers\": \"many\", \"phase_ms\": 0.5}}\n",
+];
+
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Layout {
     Plain,
@@ -30,6 +40,10 @@ pub(super) struct Style {
     /// Whether values are written as by `?value`.
     is_debug: bool,
     is_state_whole: bool,
+    /// Whether `send` and `receive` are left out where they order nothing.
+    is_terse: bool,
+    /// Whether an event with all its arguments also has fields that the model does not know.
+    has_extra_fields: bool,
     empty_set: &'static str,
     noise: &'static str,
 }
@@ -39,14 +53,16 @@ pub(super) fn style() -> impl Strategy<Value = Style> {
     let fields = select(
         &[Fields::Own, Fields::Prefixed, Fields::Span, Fields::OuterSpan, Fields::DebugText, Fields::Serde][..],
     );
-    let noise = select(&["", "\n", "[INFO] ready\n", "{\"fields\": {\"message\": \"ready\"}}\r\n"][..]);
+    let noise = select(&NOISE[..]);
 
-    (layout, fields, any::<[bool; 2]>(), select(&["[]", "{}"][..]), noise).prop_map(
-        |(layout, fields, [is_debug, is_state_whole], empty_set, noise)| Style {
+    (layout, fields, any::<[bool; 4]>(), select(&["[]", "{}"][..]), noise).prop_map(
+        |(layout, fields, [is_debug, is_state_whole, is_terse, has_extra_fields], empty_set, noise)| Style {
             layout,
             fields,
             is_debug,
             is_state_whole,
+            is_terse,
+            has_extra_fields,
             empty_set,
             noise,
         },
@@ -59,8 +75,22 @@ fn entry(name: &str, value: impl Into<Value>) -> String {
 }
 
 impl Style {
-    pub(super) fn write(self, index: usize, event: &Event) -> String {
-        let mut own = vec![entry("send", index), entry("receive", self.value(event.cause))];
+    /// `id` is that of the message which the event sends, and `cause` that of the one which it receives.
+    pub(super) fn write(self, event: &Event, id: Value, is_received: bool, cause: Option<Value>) -> String {
+        let mut own = Vec::new();
+        if !self.is_terse || is_received || (event.action.is_none() && event.state.is_none()) {
+            own.push(entry("send", id));
+        }
+        match cause {
+            Some(cause) if self.is_debug => own.push(entry("receive", format!("Some({cause})"))),
+            Some(cause) => own.push(entry("receive", cause)),
+            None if self.is_terse => {}
+            None => own.push(entry("receive", self.value(None::<u8>))),
+        }
+        if self.has_extra_fields && !event.is_partial {
+            own.extend([entry("peer", "n1"), entry("status", "ok")]);
+        }
+
         let mut span = Vec::new();
         self.push_action(event, &mut own, &mut span);
         if let Some(state) = &event.state {
