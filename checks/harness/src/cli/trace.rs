@@ -8,6 +8,7 @@ use super::{Failure, fail};
 use crate::escape::{abridged, visible};
 use crate::plural::plural;
 use crate::registry::{LiveModel, Registry, TEST, TRACES};
+use crate::trace::export::to_rust;
 use crate::trace::{Listing, Origin, PlainRun, Row, Trace, excerpts, loop_heading, markdown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -180,11 +181,8 @@ pub(super) fn export(
     let text = match extension {
         Some("md") => known_variables(&trace, hide).map(|()| markdown(&trace, hide))?,
         _ if !hide.is_empty() => return Err(fail("--hide applies only to Markdown (.md)".to_owned())),
-        Some("rs") => {
-            let model =
-                model_of(registry, &trace).map_err(|reason| fail(format!("{}: {reason}", path.display())))?;
-            model.to_rust(&trace).map_err(|error| fail(format!("{}: {error}", path.display())))?
-        }
+        Some("rs") => regression_test(registry, &trace)
+            .map_err(|reason| fail(format!("{}: {reason}", path.display())))?,
         Some("html") => super::explore::page(registry, &trace),
         Some("json") => excerpts::for_writing(&trace).to_json(),
         _ => {
@@ -201,6 +199,23 @@ pub(super) fn export(
         eprintln!("{} {notice}", visible(&output.to_string_lossy()));
     }
     Ok(0)
+}
+
+/// The trace of a test needs no registered model, because its regression test takes the model from that test.
+fn regression_test(registry: &Registry, trace: &Trace) -> Result<String, String> {
+    let kind = trace.harness.as_ref().map(|harness| harness.check.kind.as_str());
+    let source = match (model_of(registry, trace), kind) {
+        (Ok(model), _) => model.to_rust(trace),
+        _ if Origin::of(trace).test.is_some() => to_rust(trace, None),
+        (_, Some(crate::world::timed::TRACE_KIND)) => {
+            return Err("a timed run cannot be exported as a test; pass its plan to `timed_runs`".to_owned());
+        }
+        (_, Some(crate::validate::TRACE_KIND | crate::linear::recorded::TRACE_KIND)) => {
+            return Err("a log or a history cannot be exported as a test; check its files again".to_owned());
+        }
+        (Err(reason), _) => return Err(reason),
+    };
+    source.map_err(|error| error.to_string())
 }
 
 /// Writes a shortened trace, without the steps that are not needed to reproduce its finding.

@@ -2,6 +2,7 @@
 
 use crate::adapter::commands::events;
 use crate::explorer::steps::failure;
+use quorate::foreign::caught;
 use quorate::prelude::*;
 use quorate::test::{redraw_in, replay_in, replay_or_search};
 use quorate::trace::Trace;
@@ -143,4 +144,58 @@ fn the_test_of_a_drawn_failure_draws_its_case_again() {
 
     fails_with("the shrunk case is 7 (seed 5)", || redraw_in(drawn::<false, 0>, 0, "three", 5));
     redraw_in(drawn::<true, 0>, 0, "three", 5);
+}
+
+/// What `trace export` writes for a failing test, in a program that does not have its model. Or else the exit code.
+fn exported(test: fn()) -> Result<String, u8> {
+    let message = caught(test).unwrap_err();
+    let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
+    let trace = format!("{}.itf.json", page.split_once(".html").unwrap().0);
+
+    let file = tempfile::NamedTempFile::with_suffix(".rs").unwrap();
+    let arguments = ["other", "trace", "export", &trace, "-o", file.path().to_str().unwrap()];
+    match quorate::cli::run(&Registry::new("other", ""), arguments, &mut Vec::new(), false) {
+        0 => Ok(std::fs::read_to_string(file).unwrap()),
+        code => Err(code),
+    }
+}
+
+#[test]
+fn the_command_line_exports_the_trace_of_each_kind_of_test() {
+    use quorate::test::{check, within_deviations};
+
+    let tests: [(fn(), &str); 7] = [
+        (searched::<0>, "three"),
+        (searched::<3>, "no-panic"),
+        (checked::<0>, "three"),
+        (|| drop(within_deviations(DEFECTIVE, 1)), "three"),
+        (|| drop(check(Sampling::new("dials", "dial", DEFECTIVE, Form::debug()))), "three"),
+        (|| drop(check(ProptestCheck::new("dials", "dial", DEFECTIVE, Form::debug()))), "three"),
+        (
+            || drop(check(Inductive::new("dials", "dial", DEFECTIVE, |_, n| *n < 3, || Box::new(0..8)))),
+            "inductive",
+        ),
+    ];
+    for (test, property) in tests {
+        let source = exported(test).expect(property);
+        let call = "replay_in(the_command_line_exports_the_trace_of_each_kind_of_test, ";
+        assert!(source.contains(call) && source.contains(&format!("{property:?}, &steps);")), "{source}");
+
+        let steps = source.lines().filter_map(|line| line.trim().strip_prefix('"')?.split('"').next());
+        let reason = if property == "no-panic" { "the dial jams" } else { property };
+        fails_with(reason, || replay_in(test, 0, property, &Vec::from_iter(steps)));
+    }
+
+    let source = exported(drawn::<false, 5>).unwrap();
+    assert!(source.contains("redraw_in(") && source.ends_with(", \"three\", 5);\n}\n"), "{source}");
+}
+
+#[test]
+fn the_trace_of_a_log_is_not_exported_as_a_test() {
+    let rejected = || {
+        let log = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&log, r#"{"state": 3}"#).unwrap();
+        quorate::test::validates(&quorate::validate::Validator::new(DEFECTIVE), [&log]);
+    };
+    assert_eq!(exported(rejected), Err(2));
 }
