@@ -1,5 +1,4 @@
 use quorate::prelude::*;
-use quorate::refine::Exchange;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

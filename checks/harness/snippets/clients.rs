@@ -1,6 +1,6 @@
 /// Clients ask three times in all, and every lock that they get is released.
 fn clients<G>(world: &World<Node, G>, requests: &mut Vec<Request>) {
-    let busy = (0..3).filter_map(|id| world.machine(NodeId(id))).filter(|node| node.phase != Idle).count();
+    let busy = world.machines().filter(|(_, node)| node.phase != Idle).count();
     // Each busy client still needs one of the six requests for its release.
     if usize::from(world.left().next_request) + busy < 6 {
         requests.push(Ask);

@@ -41,10 +41,11 @@
 //! ```
 
 pub use crate::adapter::Adapter;
+pub use crate::engine::Stop;
 pub use crate::linear::Sequential;
 pub use crate::oracle::Oracle;
-pub use crate::refine::{Describes, OnWorld, Refinement, Refines, Waiver, Walk};
-pub use crate::registry::{LockstepTest, ProptestCheck, Registry, Sampling, Search};
+pub use crate::refine::{Describes, Exchange, OnWorld, Refinement, Refines, Waiver, Walk};
+pub use crate::registry::{Inductive, LockstepTest, ProptestCheck, Registry, Sampling, Search};
 pub use crate::trace::Form;
 pub use crate::world::{
     Calls, ExtendedWorld, Ghost, Linearizable, Observation, Role, Scope, Step, World, WorldModel,

@@ -6,7 +6,6 @@
 
 use blocks::{Allocator, Config};
 use quorate::prelude::*;
-use quorate::refine::Exchange;
 use quorate::wrapper::{Layer, Wrapper};
 use quorate_tla::{Mapped, Tla, mapping, step};
 

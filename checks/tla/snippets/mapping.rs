@@ -1,4 +1,3 @@
-use quorate::refine::Exchange;
 use quorate_tla::{Mapped, mapping, step};
 
 pub struct Blocks(pub Mapped);

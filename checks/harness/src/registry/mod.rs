@@ -27,6 +27,7 @@
 //! | `.planted_at(file, text)` | Links the traces to that defect: to the last line of `file` that contains `text`. |
 //! | `.violated(id, steps)` | Expects a search to violate this claim in `steps` steps, or in any number with `None`. Name every claim that the defect violates. |
 //! | `.only(&[id])` | Makes a search report only these claims and those with an expectation, for example because the defect keeps the others from being triggered. |
+//! | `.stop(Stop::FirstViolation)` | Ends a search at its first violation. Use it with `.only`, because the other claims stay undecided. |
 //! | `.waive(kind, reason)` | Lets a search pass although it never takes this kind of action. |
 //! | `.may_be_cut(reason)` | Lets a search pass if its claims hold in the states before a limit. |
 //! | `.uncompared(&[field])` | Tells `--audit` that `Hash` and `Eq` omit these fields on purpose. |

@@ -35,7 +35,7 @@ fn a_liveness_claim_that_random_runs_skip_is_shown() {
 const BROKEN: Graph = Graph { probe: Some(Stated::State), number: 1, ..LINE };
 
 fn stopping_search() -> Search<Graph> {
-    Search::new("p", "m", BROKEN, Form::debug()).stop(quorate::engine::Stop::FirstViolation)
+    Search::new("p", "m", BROKEN, Form::debug()).stop(Stop::FirstViolation)
 }
 
 #[test]

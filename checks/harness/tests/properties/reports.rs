@@ -289,7 +289,7 @@ fn a_panic_in_a_walk_has_its_step_and_its_line() {
 fn refinement_and_induction_draw_the_initial_messages_of_their_model() {
     let checks: [Check; 2] = [
         Search::new("p", "m", refinement(LINE, LINE), Form::debug()).into(),
-        quorate::registry::Inductive::new("p", "m", LINE, |_, x| *x < 3, || Box::new(0..9)).into(),
+        Inductive::new("p", "m", LINE, |_, x| *x < 3, || Box::new(0..9)).into(),
     ];
     for check in checks {
         let trace = check.live().expect("expected a model").walk(&[]).trace;

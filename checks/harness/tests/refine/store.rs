@@ -3,7 +3,6 @@
 use quorate::engine::{Options, search};
 use quorate::machine::Output;
 use quorate::prelude::*;
-use quorate::refine::Exchange;
 use std::collections::{BTreeSet, HashSet};
 use std::mem::take;
 use std::panic::{AssertUnwindSafe, catch_unwind};

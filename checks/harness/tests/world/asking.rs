@@ -333,3 +333,17 @@ fn a_refused_request_is_neither_offered_nor_replayed() {
     let extended = scope().choices().asking(|_, node, _| node == NodeId(2));
     assert_eq!(offers(&extended, &extended.init_states()[0]).len(), 1);
 }
+
+#[test]
+fn the_machines_of_a_world_are_those_of_the_nodes_that_are_up() {
+    let scope = scope(Habit::Plain, &[]).crashes(1).restarts_later();
+    let world = scope.init_states().remove(0);
+    let ids = |world: &State| Vec::from_iter(world.machines().map(|(id, _)| id.0));
+    assert_eq!(ids(&world), [0, 1, 2]);
+
+    let mut after_a_step = Vec::from_iter(scope.next_states(&world).iter().map(ids));
+    after_a_step.sort_unstable();
+    after_a_step.dedup();
+    after_a_step.retain(|ids| ids.len() < 3);
+    assert_eq!(after_a_step, [[0, 1], [0, 2], [1, 2]]);
+}

@@ -5,7 +5,6 @@ use crate::fixture::*;
 use loom::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use quorate::engine::{Options, search};
 use quorate::prelude::*;
-use quorate::refine::Exchange;
 use quorate::test::{check, complete};
 use quorate_tla::{Formula, Mapped, State, mapping, step};
 use std::collections::BTreeSet;

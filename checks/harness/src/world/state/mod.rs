@@ -151,6 +151,12 @@ impl<M: Machine, G> World<M, G> {
         self.node(id).driver().map(Driver::machine)
     }
 
+    /// The machines of the replicas that are up, in the order of their ids.
+    pub fn machines(&self) -> impl Iterator<Item = (NodeId, &M)> {
+        let nodes = self.nodes.iter().zip(0..);
+        nodes.filter_map(|(node, id)| Some((NodeId(id), node.driver()?.machine())))
+    }
+
     /// The messages in flight. If claims, bounds or clients call this, a search on a lossy or FIFO network keeps its dead
     /// messages. One on the default network fails, unless [`Scope::reduced`](super::Scope::reduced) is off.
     pub fn network(&self) -> &Network<M> {
