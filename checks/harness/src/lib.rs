@@ -89,6 +89,7 @@ mod after_cut;
 mod atomic_writes;
 mod caveats;
 pub mod cli;
+mod damage;
 pub mod distributed;
 pub mod engine;
 pub mod escape;

@@ -22,7 +22,7 @@
 //! | `pattern.rs`, `arguments.rs`, `value.rs` | compare an event with an action and a state |
 //! | `rules.rs`, `matcher.rs` | one step of a model, with its claims; the steps that explain an event |
 //! | `search.rs`, `nearest.rs` | the search for a run that explains all events; why an event does not fit |
-//! | `misnamed.rs`, `reserved.rs`, `spelling.rs` | whether an argument is misnamed; whether a reserved field is; whether two names are alike |
+//! | `misnamed.rs`, `reserved.rs` | whether an argument is misnamed; whether a reserved field is |
 //! | `garbled.rs`, `doubts.rs` | whether a skipped line is a damaged event; why an explained log is not accepted |
 //! | `independence.rs` | whether other orders of the events need to be tried |
 //! | `mapping.rs`, `unlogged.rs` | validation by code that names each event's actions; its unlogged steps |
@@ -48,19 +48,16 @@ mod report;
 mod reserved;
 mod rules;
 mod search;
-mod spelling;
 mod trace;
 mod unlogged;
 mod value;
 
-pub(crate) use garbled::is_binary;
 pub use mapping::EventMapping;
 #[doc(hidden)]
 pub use reader::{EventReader, Fields, Gaps, Mismatch, is_logged_as};
 pub use recording::InputError;
 pub use report::{Unexplained, Validation, Verdict};
 pub use rules::{Objection, Rules, Taken};
-pub(crate) use spelling::resembles;
 pub(crate) use trace::{Rejection, TRACE_KIND, TraceBuilder};
 pub use unlogged::UnloggedSteps;
 

@@ -18,8 +18,8 @@ use super::outcome::Outcome;
 use super::pattern::is_restyled;
 use super::reader::Fields;
 use super::recording::{EventId, Recording};
-use super::spelling::{is_misspelt, resembles};
 use super::value::{as_record, layers, member, parsed};
+use crate::damage::{is_misspelt, resembles};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

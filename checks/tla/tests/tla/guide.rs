@@ -73,7 +73,7 @@ mod durable {
 
     mapping! {
         impl Describes<Store> for OnReply {
-            fn map_reply(&self, _: NodeId, exchange: &quorate::refine::Exchange<'_, Store>, walk: &mut Walk<'_, Self>) {
+            fn map_reply(&self, _: NodeId, exchange: &Exchange<'_, Store>, walk: &mut Walk<'_, Self>) {
                 let value = exchange.response();
                 walk.take(if exchange.request().is_some() { step!("Put({value})") } else { step!("value = {value}") });
             }

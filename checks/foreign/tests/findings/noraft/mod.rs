@@ -33,7 +33,7 @@ fn world(may_wait: bool) -> WorldModel<Server> {
 #[test]
 fn a_search_finds_a_committed_entry_that_only_one_disk_has() {
     let search = Search::new("noraft", "cluster", world(true), Form::debug()).deviations(DEVIATIONS);
-    quorate::test::check(search.stop(quorate::engine::Stop::FirstViolation).violated("durable", 11));
+    quorate::test::check(search.stop(Stop::FirstViolation).violated("durable", 11));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Whether the name of a field may be meant as another one.
+//! Signs of damage in a log or a history: a name that may be meant as another one, and a binary line.
 
 /// A name is compared with runs of at most this many of its words.
 const MAX_WORDS: usize = 4;
@@ -16,7 +16,7 @@ pub(crate) fn resembles(name: &str, wanted: &str) -> bool {
 }
 
 /// Whether one edit turns `name` into `wanted`, apart from case and punctuation.
-pub(super) fn is_misspelt(name: &str, wanted: &str) -> bool {
+pub(crate) fn is_misspelt(name: &str, wanted: &str) -> bool {
     is_one_edit(&words(name).concat(), &words(wanted).concat())
 }
 
@@ -55,6 +55,11 @@ fn words(name: &str) -> Vec<String> {
         previous = letter;
     }
     words
+}
+
+/// Whether a line has a control character other than those from the bell to the carriage return, and the escape.
+pub(crate) fn is_binary(line: &[u8]) -> bool {
+    line.iter().any(|byte| matches!(byte, 0x00..=0x06 | 0x0e..=0x1a | 0x1c..=0x1f))
 }
 
 #[cfg(test)]
