@@ -90,6 +90,7 @@ mod atomic_writes;
 
 pub mod check;
 pub mod cli;
+mod damage;
 pub mod distributed;
 pub mod engine;
 pub mod escape;
