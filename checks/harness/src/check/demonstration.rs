@@ -5,7 +5,7 @@ use super::builder::check_methods;
 use super::live::Live;
 use super::{Check, Context, Property};
 use crate::judge::{
-    Conclusion, Effort, Evidence, Expect, Extent, Identity, Method, Outcome, Terms, Tested, decide,
+    Conclusion, Effort, Evidence, Expect, Extent, Identity, Judge, Method, Outcome, Terms, Tested, decide,
 };
 use crate::plural::plural;
 use crate::simulate::{Plan, Random};
@@ -198,8 +198,19 @@ where
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
     let goal = terms.listed.as_deref().unwrap_or_default();
-    let mut claims =
-        Vec::from_iter(live.claims().iter().map(|claim| Tested::new(&claim.id, &claim.text, claim.class)));
+    let mut judge = Judge::new(live.model(), None);
+    if let Some(SelectedRun { run, .. }) = &kept
+        && let Err((claim, run)) = judge.whole(run)
+    {
+        let evidence = Evidence::of_violation(Method::Demonstration, Tested::of(&claim), Some(run.len()));
+        let mut outcome = decide(terms, Evidence { effort, ..evidence });
+        let about =
+            CheckInfo { property: claim.id().to_owned(), engine: "random runs".to_owned(), ..live.about() };
+        live.attach(&mut outcome, claim.id(), &run, about, context, stem);
+        return outcome;
+    }
+
+    let mut claims = Vec::from_iter(judge.into_counts().claims.into_iter().map(|(claim, _)| claim));
     for claim in claims.iter_mut().filter(|claim| claim.id == goal) {
         claim.finding = Some(if kept.is_some() { Conclusion::Reached } else { Conclusion::Unreached });
         claim.steps = kept.as_ref().map(|kept| kept.run.len());

@@ -31,13 +31,11 @@ pub(super) fn linearize(
         .map_err(|invalid| fail(format!("{}:{}: {}", input.path.display(), invalid.line, invalid.cause)))?;
     print_contents(&recording, &input.path, out);
 
-    let conclusion = decide(&recording, budget).unless_doubted(&recording, &args.extra_fields);
+    let mut conclusion = decide(&recording, budget);
+    let code = conclusion.judge(&recording, &args.extra_fields);
     let summary = conclusion.verdict.summary(&recording);
-    let code = match &conclusion.verdict {
-        Verdict::Linearizable => {
-            out.line(paint.good(&summary));
-            0
-        }
+    match &conclusion.verdict {
+        Verdict::Linearizable => out.line(paint.good(&summary)),
         Verdict::NotLinearizable(contradiction) => {
             out.line(paint.bad(&summary));
             print_contradiction(&recording, contradiction, out);
@@ -47,13 +45,9 @@ pub(super) fn linearize(
                     initial.brief()
                 ));
             }
-            1
         }
-        Verdict::Unknown { .. } | Verdict::Vacuous | Verdict::Doubtful(_) => {
-            out.line(paint.warn(&summary));
-            3
-        }
-    };
+        Verdict::Unknown { .. } | Verdict::Vacuous | Verdict::Doubtful(_) => out.line(paint.warn(&summary)),
+    }
     print_keys(&recording, &conclusion, out);
     print_spent_budget(&conclusion, budget, out);
     out.line(paint.faint(&format!("The search took {}.", steps(conclusion.steps))));

@@ -60,7 +60,9 @@ pub(crate) use erased::Watch;
 pub(crate) use erased::deviations::Deviations;
 pub use hash_audit::Audit;
 pub use inductive::{Induction, inductive};
-pub(crate) use liveness::{Refutation, Steps, assumptions, is_about_ends, refutation, truth_at_end};
+pub(crate) use liveness::{
+    Refutation, Steps, assumptions, is_about_ends, may_stop, refutation, truth_at_end,
+};
 pub use options::{Limits, Options, Stop, Store};
 pub(crate) use report::IMPURE;
 pub(crate) use report::convert::Recast;

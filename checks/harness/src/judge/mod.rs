@@ -45,6 +45,7 @@ mod searched;
 mod table;
 mod terms;
 mod uncaptured;
+mod wait;
 
 pub(crate) use counts::{Counts, Ending};
 pub(crate) use evidence::{Effort, Evidence, Extent, Tested};
@@ -61,3 +62,4 @@ pub(crate) use run::Judge;
 pub use table::{ClaimKind, Method, Reach};
 pub(crate) use terms::{Terms, Waivers, is_selected};
 pub(crate) use uncaptured::{show_caveats, show_now};
+pub(crate) use wait::Wait;

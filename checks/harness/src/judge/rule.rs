@@ -252,8 +252,11 @@ impl Ruling<'_> {
             }
         }
 
-        let is_open =
-            |gap: &Gap| gap.is_limit() || (gap.may_close() && (cut.is_some() || self.terms.has_chosen_seeds));
+        // A log or a history says nothing about what it lacks.
+        let is_log = self.evidence.method == Method::Log;
+        let is_open = |gap: &Gap| {
+            is_log || gap.is_limit() || (gap.may_close() && (cut.is_some() || self.terms.has_chosen_seeds))
+        };
         let judgement = if gaps.iter().all(is_open) { Judgement::Undecided } else { Judgement::Unmet };
         (judgement(in_words(&gaps)), gaps)
     }

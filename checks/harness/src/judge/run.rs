@@ -3,6 +3,7 @@
 use super::counts::{Counts, Ending};
 use super::evidence::Tested;
 
+use super::wait::Wait;
 use crate::engine::{is_about_ends, truth_at_end};
 use crate::simulate::FAULTS;
 use crate::stated;
@@ -22,6 +23,7 @@ pub(crate) struct Judge<'m, M: Spec> {
     truths: Vec<Truth>,
     /// The triggers of each claim when the current run began.
     earlier_triggers: Vec<u64>,
+    waits: Vec<Wait>,
     counts: Counts,
 }
 
@@ -39,6 +41,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
             has_claims_about_ends: claims.iter().any(is_about_ends),
             truths: vec![Truth::Silent; claims.len()],
             earlier_triggers: vec![0; claims.len()],
+            waits: vec![Wait::default(); claims.len()],
             claims,
             counts,
         }
@@ -46,7 +49,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
 
     pub(crate) fn state(&mut self, state: &M::State) -> Result<(), Claim<M>> {
         let model = self.model;
-        self.evaluate(&|claim| claim.at_state(model, state))
+        self.evaluate(&|_, claim| claim.at_state(model, state))
     }
 
     /// Judges a step that the run takes, but not the state after it.
@@ -71,7 +74,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
         after: &M::State,
     ) -> Result<(), Claim<M>> {
         let model = self.model;
-        self.evaluate(&|claim| claim.over_step(model, before, action, after))
+        self.evaluate(&|_, claim| claim.over_step(model, before, action, after))
     }
 
     /// Judges the last step of `run`, and then its last state.
@@ -90,8 +93,41 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
         if !self.has_claims_about_ends || !steps::is_end_by(model, run.last(), same_hash) {
             return Ok(false);
         }
-        self.evaluate(&|claim| truth_at_end(model, claim, run, same_hash))?;
+        self.evaluate(&|_, claim| truth_at_end(model, claim, run, same_hash))?;
         Ok(true)
+    }
+
+    /// Judges all of `run`. A violation comes with the beginning of the run that has it.
+    pub(crate) fn whole(&mut self, run: &Run<M>) -> Result<(), (Claim<M>, Run<M>)>
+    where
+        M::State: Clone,
+    {
+        let mut so_far = Run { init: run.init.clone(), steps: Vec::new() };
+        let mut verdict = self.last_step(&so_far);
+        for step in &run.steps {
+            if verdict.is_ok() {
+                so_far.steps.push(step.clone());
+                verdict = self.last_step(&so_far);
+            }
+        }
+        verdict.and_then(|()| self.end(run).map(drop)).map_err(|claim| (claim, so_far))
+    }
+
+    /// Notes what the liveness claims wait for in `state`, for a run that is not kept.
+    pub(crate) fn follow(&mut self, state: &M::State) {
+        for (wait, claim) in self.waits.iter_mut().zip(&self.claims) {
+            *wait = wait.after(claim, self.model, state);
+        }
+    }
+
+    /// Judges the `at_end` and liveness claims of the run that was [followed](Self::follow), and rests in `state`.
+    pub(crate) fn rest(&mut self, state: &M::State) -> Result<(), Claim<M>> {
+        let model = self.model;
+        let waits = self.waits.clone();
+        self.evaluate(&|index, claim| match claim.liveness() {
+            Some(_) => waits[index].truth(),
+            None => claim.at_end(model, state),
+        })
     }
 
     /// Counts a run. It has no ending if a violation, a panic or a limit on the whole check has stopped it.
@@ -124,10 +160,10 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
         self.counts
     }
 
-    fn evaluate(&mut self, truth_of: &dyn Fn(&Claim<M>) -> Truth) -> Result<(), Claim<M>> {
+    fn evaluate(&mut self, truth_of: &dyn Fn(usize, &Claim<M>) -> Truth) -> Result<(), Claim<M>> {
         let mut broken = None;
         for (index, claim) in self.claims.iter().enumerate() {
-            let truth = truth_of(claim);
+            let truth = truth_of(index, claim);
             if truth == Truth::Silent {
                 continue;
             }

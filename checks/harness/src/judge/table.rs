@@ -75,9 +75,9 @@ impl Method {
             Method::Search => [Decides, Decides, Decides, Decides],
             Method::Deviations => [Decides, Decides, Decides, Undecided],
             Method::Random | Method::Lockstep => [Decides, Decides, Decides, Refutes],
-            Method::Timed => [Decides, Leaves, Decides, Leaves],
-            Method::Oracle | Method::Log => [Refutes, Refutes, Leaves, Leaves],
-            Method::Induction | Method::Demonstration => [Leaves, Leaves, Leaves, Leaves],
+            Method::Timed => [Decides, Refutes, Decides, Refutes],
+            Method::Oracle | Method::Log | Method::Demonstration => [Refutes, Refutes, Leaves, Refutes],
+            Method::Induction => [Leaves, Leaves, Leaves, Leaves],
         };
         match claim {
             ClaimKind::Invariant => invariant,

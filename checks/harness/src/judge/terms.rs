@@ -124,6 +124,13 @@ impl Waivers {
         self.named.push((name.to_owned(), reason.to_owned()));
     }
 
+    /// Declares that these fields of a log or a history mean nothing to the model.
+    pub(crate) fn add_extra_fields(&mut self, fields: impl IntoIterator<Item: Into<String>>) {
+        for field in fields {
+            self.add(&field.into(), "an extra field");
+        }
+    }
+
     pub(crate) fn reason(&self, name: &str) -> Option<&str> {
         self.named.iter().find(|(waived, _)| waived == name).map(|(_, reason)| reason.as_str())
     }
@@ -135,6 +142,9 @@ impl Waivers {
                 self.reason(claims.first()?)
             }
             Gap::Unfired(timer) => self.reason(timer).or_else(|| self.reason(TIMER)),
+            Gap::Misnamed { field, .. } => {
+                self.reason(field).or_else(|| self.reason(field.split('.').next()?))
+            }
             _ => self.reason(gap.name()),
         }
     }

@@ -4,13 +4,14 @@
 //! call extends to the joins before and after it. The order within one caller is kept by [`Ordered`].
 
 use super::ends::Ends;
+use super::goals;
 use super::witness::{Allowed, Witness};
+use crate::judge::Wait;
 use crate::linear::{Found, History, Sequential, find_order};
 use crate::refine::Specification;
 use crate::trace::Form;
 use crate::validate::{Rules, Taken};
 
-use quorate_spec::Truth;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use std::panic::Location;
@@ -24,7 +25,8 @@ const MAX_SHOWN: usize = 1_000;
 /// The number of reasons that a failure gives for a step with many alternatives.
 const MAX_REASONS: usize = 3;
 
-const IMPURE: &str = "the model is not a function of its state: it refuses a step that it has allowed";
+pub(super) const IMPURE: &str =
+    "the model is not a function of its state: it refuses a step that it has allowed";
 
 #[derive(Clone, Copy)]
 pub(super) enum Timing {
@@ -115,24 +117,29 @@ pub(super) fn judge<S: Specification>(
 
     if let Some(ends) = ends {
         // The first order that was found need not be the one that the code has taken.
-        if let Some(reason) = ends.objection(&path[order.len()].state) {
+        if let Some(reason) = ends.objection(&path[order.len()].state, &ends.waits_along(&path)) {
             let (other, true) = longest_order(rules, log, Some(ends))? else {
                 return Err(Failure::Refused { steps: shown_steps(rules, log, &order, &path), reason });
             };
             path = replay(rules, log, &other, Some(ends));
         }
-        note_end(ends, &path[path.len() - 1].state, taken);
+        ends.note(&path[path.len() - 1].state, &ends.waits_along(&path), taken);
     }
 
+    let earlier_steps = taken.count;
     rules.note_start(&path[0].state, taken);
+    goals::note(rules, &path[0].state, taken);
     for pair in path.windows(2) {
         let Some((last, earlier)) = pair[1].actions.split_last() else { continue };
         let mut state = pair[0].state.clone();
         for action in earlier {
             rules.take(&mut state, action.clone(), taken).expect(IMPURE);
+            goals::note(rules, &state, taken);
         }
         rules.note_step(&state, last, &pair[1].state, taken);
+        goals::note(rules, &pair[1].state, taken);
     }
+    taken.longest = taken.longest.max(taken.count - earlier_steps);
     Ok(())
 }
 
@@ -160,15 +167,6 @@ fn longest_order<S: Specification>(
     };
     let indices = ids.into_iter().map(|id| history[id].asked);
     Ok((indices.take_while(|index| *index < log.entries.len()).collect(), is_whole))
-}
-
-/// Counts the `at_end` claims as evaluated in the last state of a run.
-fn note_end<S: Specification>(ends: &Ends<'_, S>, state: &S::State, taken: &mut Taken) {
-    for claim in ends.rules.ends.iter().filter(|claim| !ends.excludes(claim.id())) {
-        let truth = claim.at_end(&ends.rules.model, state);
-        taken.note(claim, || truth);
-        taken.unsettled.extend((truth == Truth::Broken).then_some(claim.id()));
-    }
 }
 
 /// A history whose operations are the indices of `intervals`.
@@ -204,7 +202,7 @@ struct Ordered<'a, S: Specification> {
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Progress<State> {
     /// `None` stands for every initial state.
-    state: Option<State>,
+    state: Option<(State, Vec<Wait>)>,
     /// The entries that are not taken yet, but whose predecessors are. The list is sorted.
     ready: Vec<usize>,
 }
@@ -237,11 +235,12 @@ impl<S: Specification> Sequential for Ordered<'_, S> {
         index: &usize,
         _: Option<&()>,
     ) -> impl IntoIterator<Item = Self::State> {
-        let initial = if before.state.is_none() { self.rules.model.init_states() } else { Vec::new() };
+        let initial = if before.state.is_none() { initial(self.rules, self.ends) } else { Vec::new() };
         let mut states = before.state.iter().chain(&initial);
         let Some(entry) = self.entries.get(*index) else {
-            let may_finish =
-                self.ends.is_some_and(|ends| states.any(|state| ends.objection(state).is_none()));
+            let may_finish = self
+                .ends
+                .is_some_and(|ends| states.any(|(state, waits)| ends.objection(state, waits).is_none()));
             return Vec::from_iter(may_finish.then(|| before.clone()));
         };
         if entry.after.is_some() && !before.ready.contains(index) {
@@ -253,13 +252,23 @@ impl<S: Specification> Sequential for Ordered<'_, S> {
         ready.sort_unstable();
 
         let mut after = Vec::new();
-        for state in states {
+        for (state, waits) in states {
             for allowed in entry.witness.attempts(self.rules, state).flatten() {
-                after.push(Progress { state: Some(allowed.state), ready: ready.clone() });
+                let waits = self.ends.map_or_default(|ends| ends.waits_after(waits, state, &allowed));
+                after.push(Progress { state: Some((allowed.state, waits)), ready: ready.clone() });
             }
         }
         after
     }
+}
+
+/// The initial states. With `ends`, each has what the liveness claims wait for.
+fn initial<S: Specification>(rules: &Rules<S>, ends: Option<&Ends<'_, S>>) -> Vec<(S::State, Vec<Wait>)> {
+    let with_waits = |state| {
+        let waits = ends.map_or_default(|_| rules.waits(&[], &state));
+        (state, waits)
+    };
+    rules.model.init_states().into_iter().map(with_waits).collect()
 }
 
 /// A run of the model that takes the entries in `order`. Its first item is the initial state. With `ends`, the run may
@@ -271,15 +280,20 @@ fn replay<S: Specification>(
     ends: Option<&Ends<'_, S>>,
 ) -> Vec<Allowed<S>> {
     // Each level has the states after one more entry, each with the index of its parent in the level before.
-    let initial =
-        rules.model.init_states().into_iter().map(|state| (0, Allowed::<S> { actions: Vec::new(), state }));
+    let initial = initial(rules, ends)
+        .into_iter()
+        .map(|(state, waits)| (0, Allowed::<S> { actions: Vec::new(), state }, waits));
     let mut levels = vec![Vec::from_iter(initial)];
     for (depth, index) in order.iter().enumerate() {
-        let mut level: Vec<(usize, Allowed<S>)> = Vec::new();
-        for (parent, (_, before)) in levels[depth].iter().enumerate() {
+        let mut level: Vec<(usize, Allowed<S>, Vec<Wait>)> = Vec::new();
+        for (parent, (_, before, waits)) in levels[depth].iter().enumerate() {
             for allowed in log.entries[*index].witness.attempts(rules, &before.state).flatten() {
-                if level.iter().all(|(_, known)| known.state != allowed.state) {
-                    level.push((parent, allowed));
+                let waits = ends.map_or_default(|ends| ends.waits_after(waits, &before.state, &allowed));
+                if level
+                    .iter()
+                    .all(|(_, known, of_known)| (&known.state, of_known) != (&allowed.state, &waits))
+                {
+                    level.push((parent, allowed, waits));
                 }
             }
         }
@@ -288,11 +302,11 @@ fn replay<S: Specification>(
     }
 
     let mut path = Vec::new();
-    let may_finish = |state| ends.is_none_or(|ends| ends.objection(state).is_none());
+    let may_finish = |state, waits| ends.is_none_or(|ends| ends.objection(state, waits).is_none());
     let mut position =
-        levels[order.len()].iter().position(|(_, last)| may_finish(&last.state)).expect(IMPURE);
+        levels[order.len()].iter().position(|(_, last, waits)| may_finish(&last.state, waits)).expect(IMPURE);
     for mut level in levels.into_iter().rev() {
-        let (parent, step) = level.swap_remove(position);
+        let (parent, step, _) = level.swap_remove(position);
         path.push(step);
         position = parent;
     }

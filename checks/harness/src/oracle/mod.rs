@@ -43,6 +43,7 @@
 
 mod call;
 mod ends;
+mod goals;
 mod judge;
 mod mapped;
 mod observer;
@@ -60,8 +61,8 @@ pub use witness::Witness;
 use crate::judge::Identity;
 use crate::refine::Specification;
 use crate::validate::Rules;
-use observer::{INPUTS, WRITES};
-use quorate_spec::Claim;
+
+use quorate_spec::{Claim, Gap};
 use report::Totals;
 use run::Shared;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -93,13 +94,11 @@ impl<S: Specification> Oracle<S> {
     /// An oracle for `model`. Create it outside the closure that loom or proptest repeats.
     pub fn new(model: S) -> Self {
         crate::guard::hush();
-        let totals = Totals::new(crate::test::short_name::<S>(), model.kinds());
-        Oracle {
-            rules: Arc::new(Rules::new(model)),
-            totals: Arc::new(Mutex::new(totals)),
-            runs: Arc::default(),
-            is_original: true,
-        }
+        let rules = Arc::new(Rules::new(model));
+        let shared = Arc::clone(&rules);
+        let missed_goal = Box::new(move |depth| goals::missed(&shared, depth));
+        let totals = Totals::new(crate::test::short_name::<S>(), rules.model.kinds(), missed_goal);
+        Oracle { rules, totals: Arc::new(Mutex::new(totals)), runs: Arc::default(), is_original: true }
     }
 
     /// Waives one of these demands. The `reason` is printed with the result.
@@ -107,6 +106,7 @@ impl<S: Specification> Oracle<S> {
     /// | `name` | without the waiver, the test fails if |
     /// |---|---|
     /// | the id of an `at_end` claim | the claim is false where a run is finished. With it, the claim must hold only if the model is at an end there |
+    /// | `"goals"` | no run reaches a `sometimes` claim, although the model reaches one without a fault in as few actions as the longest run has |
     /// | `"inputs"` | the mapping has `map_input`, but no run reports an input |
     /// | `"writes"` | the mapping names an action for a write that [`Run::outputs`] has skipped, and no run reports a write |
     ///
@@ -115,7 +115,7 @@ impl<S: Specification> Oracle<S> {
     #[must_use]
     #[track_caller]
     pub fn waive(self, name: &'static str, reason: &'static str) -> Self {
-        let known = Vec::from_iter(self.rules.ends.iter().map(Claim::id).chain([INPUTS, WRITES]));
+        let known = Vec::from_iter(self.rules.ends.iter().map(Claim::id).chain(Gap::FIXED_NAMES));
         assert!(known.contains(&name), "expected to waive one of {}, got {name}", known.join(", "));
         lock(&self.totals).waived.add(name, reason);
         self

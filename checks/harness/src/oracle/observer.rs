@@ -16,8 +16,8 @@ use std::sync::Arc;
 const UNREPORTED: &str = "report it with `input` before its only reply";
 
 /// The names by which a test waives the inputs and the writes that its mapping reads.
-pub(super) const INPUTS: &str = "inputs";
-pub(super) const WRITES: &str = "writes";
+const INPUTS: &str = "inputs";
+const WRITES: &str = "writes";
 
 /// What one run knows of its mappings.
 #[derive(Default)]

@@ -37,6 +37,8 @@ static SHOWN: Mutex<BTreeSet<[String; 2]>> = Mutex::new(BTreeSet::new());
 pub(super) struct Totals {
     model: String,
     kinds: Vec<Kind>,
+    /// The gap of runs that have reached no goal, and whose longest has this many actions.
+    missed_goal: Box<dyn Fn(u64) -> Option<Gap> + Send>,
     test: Option<String>,
     written: Written,
     /// The check under which the explorer lists the result, and the place of its test. The check is never run.
@@ -59,11 +61,16 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    pub(super) fn new(model: String, kinds: Vec<Kind>) -> Totals {
+    pub(super) fn new(
+        model: String,
+        kinds: Vec<Kind>,
+        missed_goal: Box<dyn Fn(u64) -> Option<Gap> + Send>,
+    ) -> Totals {
         let taken = Taken::default();
         Totals {
             model,
             kinds,
+            missed_goal,
             test: test_name(),
             written: Written::by_this_test(),
             listed: None,
@@ -225,7 +232,8 @@ impl Totals {
         let remarks = &mut evidence.remarks;
         remarks.merge(self.reported.remarks());
         remarks.failures = self.consulted.failures();
-        self.taken.unsettled.iter().for_each(|id| remarks.gap(Gap::Unsettled(id)));
+        let missed = (!self.taken.has_goal).then(|| (self.missed_goal)(self.taken.longest)).flatten();
+        self.taken.gaps.iter().cloned().chain(missed).for_each(|gap| remarks.gap(gap));
         let untaken = self.kinds.iter().filter(|kind| !self.taken.kinds.contains(kind)).map(|kind| kind.0);
         remarks.bounds.extend(Bound::unevaluated(untaken, "no run took these actions"));
 

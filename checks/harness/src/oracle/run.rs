@@ -285,7 +285,7 @@ impl<S: Specification> Shared<S> {
         totals.reported.add(reported);
 
         let waived = totals.waived.clone();
-        let has_ends = !self.rules.ends.is_empty();
+        let has_ends = !self.rules.ends.is_empty() || !self.rules.liveness.is_empty();
         let ends = Ends { rules: &self.rules, waived: &waived, excluded: &excluded };
         let ends = (has_ends && stage == Stage::Finished).then_some(&ends);
 

@@ -61,5 +61,5 @@ pub use on_world::OnWorld;
 pub use refines::Refines;
 pub use shadow::Shadow;
 pub(crate) use unanswered::Unanswered;
-pub(crate) use walk::NOT_OFFERED;
+
 pub use walk::Walk;

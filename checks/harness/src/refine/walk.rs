@@ -11,9 +11,6 @@ use quorate_spec::{Claim, Kind, Spec, Truth};
 use std::borrow::Cow;
 use std::panic::Location;
 
-/// The end of the reason for an action that the specification does not list as enabled.
-pub(crate) const NOT_OFFERED: &str = "does not offer it";
-
 /// The path of a type, without its parameters.
 fn name<T>() -> &'static str {
     let name = std::any::type_name::<T>();
@@ -127,7 +124,7 @@ where
             // A model may rely on `actions`, and panic on any other action.
             let reason = match quietly(|| self.model.next_state(&self.state, action.clone())) {
                 Ok(None) => fails_guard(),
-                _ => format!("{} {NOT_OFFERED}", name::<S>()),
+                _ => format!("{} does not offer it", name::<S>()),
             };
             self.refused = Some((action, reason));
             return;
@@ -146,7 +143,7 @@ where
     }
 
     /// Whether the specification lists the action as enabled.
-    fn is_offered(&self, action: &S::Action) -> bool {
+    pub(crate) fn is_offered(&self, action: &S::Action) -> bool {
         steps::offers(self.model, &*self.state).iter().any(|offer| self.model.is_same_action(offer, action))
     }
 

@@ -25,11 +25,6 @@ pub(super) fn root(path: &str) -> &str {
     path.split('.').next().unwrap_or(path)
 }
 
-/// Whether one of these `names` is the path, or its first part.
-pub(super) fn is_among(path: &str, names: &[String]) -> bool {
-    names.iter().any(|name| name == path || name == root(path))
-}
-
 pub(super) fn shortened(text: &str, characters: usize) -> String {
     match text.char_indices().nth(characters) {
         Some((end, _)) => format!("{}…", &text[..end]),

@@ -3,10 +3,8 @@
 //! An unknown field alone is harmless, and so is a missing argument. An event that has both may have a misnamed field,
 //! unless another event shows the unknown field beside that argument.
 
-use super::doubts;
-use super::line::is_among;
 use super::recording::{EventId, Recording};
-use quorate_spec::Kind;
+use quorate_spec::{Gap, Kind};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// For each unknown field of a kind of action, its first event, and the arguments that all its events lack.
@@ -22,14 +20,13 @@ impl Misnamed {
         }
     }
 
-    /// One sentence for each field that may be misnamed, and is not among the `extra` ones.
-    pub(super) fn doubts(&self, recording: &Recording, extra: &[String]) -> Vec<String> {
-        let mut doubts = Vec::new();
-        for ((kind, field), (event, lacking)) in &self.0 {
-            if !lacking.is_empty() && !is_among(field, extra) {
-                doubts.push(doubts::misnamed_argument(&recording.location(*event), field, *kind, lacking));
-            }
-        }
-        doubts
+    /// A gap for each field that may be misnamed.
+    pub(super) fn gaps(&self, recording: &Recording) -> impl Iterator<Item = Gap> {
+        let suspects = self.0.iter().filter(|(_, (_, lacking))| !lacking.is_empty());
+        suspects.map(|((_, field), (event, lacking))| Gap::Misnamed {
+            field: field.clone(),
+            location: recording.location(*event),
+            lacking: lacking.iter().cloned().collect(),
+        })
     }
 }

@@ -23,16 +23,16 @@
 //! | `rules.rs`, `matcher.rs` | one step of a model, with its claims; the steps that explain an event |
 //! | `search.rs`, `nearest.rs` | the search for a run that explains all events; why an event does not fit |
 //! | `misnamed.rs`, `reserved.rs` | whether an argument is misnamed; whether a reserved field is |
-//! | `garbled.rs`, `doubts.rs` | whether a skipped line is a damaged event; why an explained log is not accepted |
+//! | `garbled.rs` | whether a skipped line is a damaged event |
 //! | `independence.rs` | whether other orders of the events need to be tried |
 //! | `mapping.rs`, `unlogged.rs` | validation by code that names each event's actions; its unlogged steps |
 //! | `reader.rs` | validation by a model that finds the steps of an event itself |
-//! | `outcome.rs`, `report.rs`, `gaps.rs`, `trace.rs` | the result; its text; its caveats; its trace for the explorer |
+//! | `outcome.rs`, `report.rs`, `bounds.rs`, `trace.rs` | the result; its text; its caveats; its trace for the explorer |
 
 mod arguments;
 mod causality;
-mod doubts;
-mod gaps;
+
+mod bounds;
 mod garbled;
 mod independence;
 mod line;
@@ -61,6 +61,7 @@ pub use rules::{Objection, Rules, Taken};
 pub(crate) use trace::{Rejection, TRACE_KIND, TraceBuilder};
 pub use unlogged::UnloggedSteps;
 
+use crate::judge::Waivers;
 use crate::trace::Form;
 use matcher::{Matcher, Subject};
 use outcome::Outcome;
@@ -85,7 +86,7 @@ pub struct Validator {
     name: String,
     method: Arc<Method>,
     unlogged: Vec<String>,
-    extra_fields: Vec<String>,
+    waivers: Waivers,
     budget: Option<u64>,
     reads_every_line: bool,
 }
@@ -146,7 +147,7 @@ impl Validator {
             name,
             method,
             unlogged: Vec::new(),
-            extra_fields: Vec::new(),
+            waivers: Waivers::default(),
             budget: None,
             reads_every_line: false,
         }
@@ -170,7 +171,14 @@ impl Validator {
     /// Declares that these fields of the log mean nothing to the model. A log is otherwise [undecided](Verdict::Unknown)
     /// if an unknown field may stand for one that its line lacks: an argument, `action`, `receive` or a part of `state`.
     pub fn extra_fields(mut self, fields: impl IntoIterator<Item: Into<String>>) -> Self {
-        self.extra_fields.extend(fields.into_iter().map(Into::into));
+        self.waivers.add_extra_fields(fields);
+        self
+    }
+
+    /// Accepts the [gap](crate::judge::Gap) with this name, such as `files` for a file without events, or `lines` for one
+    /// with a damaged line. The `reason` is printed with the result.
+    pub fn waive(mut self, name: &str, reason: &str) -> Self {
+        self.waivers.add(name, reason);
         self
     }
 
@@ -191,11 +199,8 @@ impl Validator {
         let files: Vec<_> = files.into_iter().map(|file| file.as_ref().to_owned()).collect();
         let recording = Recording::read(&files, self.reads_every_line)?;
 
-        let mut outcome = (self.method)(&recording, self)?;
-        outcome.doubts.extend(outcome.misnamed.doubts(&recording, &self.extra_fields));
-        outcome.doubts.extend(reserved::doubts(&recording, &outcome, &self.extra_fields));
-        outcome.doubts.extend(recording.doubts());
-        Ok(Validation::new(&self.name, &recording, outcome))
+        let outcome = (self.method)(&recording, self)?;
+        Ok(Validation::new(&self.name, &recording, outcome, &self.waivers))
     }
 
     fn budget_for(&self, recording: &Recording) -> u64 {

@@ -27,7 +27,7 @@ pub(super) struct Outcome {
     /// A state of the model, which shows the fields that a log can observe. `None` if the user's code reads the events.
     pub(super) state: Option<Value>,
     /// The reasons why a run that explains every event still decides nothing, one sentence each.
-    pub(super) doubts: Vec<String>,
+    pub(super) failures: Vec<String>,
     /// The number of unlogged steps of each kind.
     pub(super) assumed: BTreeMap<Kind, usize>,
     /// What the model itself leaves unchecked.

@@ -2,11 +2,11 @@
 //!
 //! An event follows the earlier events of its file, and the first send of each message that it receives.
 
-use super::doubts;
 use super::garbled::is_garbled;
 use super::line::{Line, is_metadata, root, shortened};
 use crate::plural::plural;
 use encoding_rs::{Encoding, UTF_8};
+use quorate_spec::Gap;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -142,11 +142,11 @@ plural(recording.resends.len(), "send"), recording.location(*first)));
         self.processes[id.process].location(self.event(id).line)
     }
 
-    /// One sentence for each file that may have lost events.
-    pub(super) fn doubts(&self) -> impl Iterator<Item = String> {
+    /// A gap for each file that may have lost events.
+    pub(super) fn gaps(&self) -> impl Iterator<Item = Gap> {
         self.processes.iter().filter_map(|process| match process.garbled {
-            _ if process.events.is_empty() => Some(doubts::file_without_events(&process.file)),
-            line => Some(doubts::garbled_line(&process.location(line?))),
+            _ if process.events.is_empty() => Some(Gap::Eventless(process.file.display().to_string())),
+            line => Some(Gap::Garbled(process.location(line?))),
         })
     }
 

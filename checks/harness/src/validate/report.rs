@@ -1,13 +1,17 @@
 //! The result of a validation, and its text.
 
-use super::gaps;
 use super::line::shortened;
 use super::outcome::{Outcome, Stop};
 use super::recording::Recording;
 use super::trace::to_trace;
+use super::{bounds, reserved};
 use crate::escape::visible;
+use crate::judge::{
+    ClaimKind, Conclusion, Evidence, Extent, Identity, Method, Terms, Tested, Waivers, decide,
+};
 use crate::plural::plural;
-use crate::trace::{Trace, show};
+use crate::trace::{REFINES, Trace, show};
+use crate::verdict::Limit;
 use indicatif::HumanCount;
 use quorate_spec::Kind;
 use quorate_spec::words::list;
@@ -62,9 +66,13 @@ pub struct Validation {
 }
 
 impl Validation {
-    pub(super) fn new(model: &str, recording: &Recording, outcome: Outcome) -> Validation {
-        let caveats = gaps::caveats(recording, &outcome);
-        let Outcome { kinds: mut never_taken, taken, states, stop, doubts, .. } = outcome;
+    pub(super) fn new(model: &str, recording: &Recording, outcome: Outcome, waivers: &Waivers) -> Validation {
+        let mut terms = Terms { waivers: waivers.clone(), ..Terms::new(Identity::default()) };
+        terms.list_under(REFINES);
+        let judged = decide(&terms, evidence(recording, &outcome));
+        let caveats = judged.bounds.iter().map(ToString::to_string).collect();
+
+        let Outcome { kinds: mut never_taken, taken, states, stop, .. } = outcome;
         never_taken.retain(|kind| !taken.kinds.contains(kind));
 
         let events = recording.order.len();
@@ -78,11 +86,11 @@ impl Validation {
             lines: Vec::new(),
         };
         match &stop {
-            None if doubts.is_empty() => validation.accept(model),
-            None => validation.doubt(&doubts),
+            _ if judged.is_pass() => validation.accept(model),
+            Some(stop) if judged.results[0].is_unexpected_violation() => validation.reject(recording, stop),
             Some(stop) if stop.is_reduced => validation.suspect(recording, stop),
-            Some(stop) if stop.is_cut => validation.give_up(recording, stop),
-            Some(stop) => validation.reject(recording, stop),
+            Some(stop) => validation.give_up(recording, stop),
+            None => validation.doubt(&judged),
         }
 
         let lines = &mut validation.lines;
@@ -107,9 +115,12 @@ impl Validation {
         });
     }
 
-    fn doubt(&mut self, doubts: &[String]) {
+    fn doubt(&mut self, judged: &crate::judge::Outcome) {
         self.verdict = Verdict::Unknown;
-        self.lines.extend(doubts.iter().map(|doubt| format!("Unknown: {doubt}")));
+        if judged.gaps().next().is_none() {
+            self.lines.extend(judged.failures().iter().map(|failure| format!("Unknown: {failure}")));
+        }
+        self.lines.extend(judged.gaps().map(|gap| format!("Unknown: {gap}; {}.", gap.remedy(false))));
     }
 
     fn give_up(&mut self, recording: &Recording, stop: &Stop) {
@@ -167,6 +178,34 @@ impl Validation {
             self.lines.push(format!("  state    {}", shortened(&show(&last.state.clone().into()), 200)));
         }
     }
+}
+
+fn evidence(recording: &Recording, outcome: &Outcome) -> Evidence {
+    let mut refines = Tested {
+        triggers: 1,
+        ..Tested::new(REFINES, "a run of the model explains the log", ClaimKind::Invariant)
+    };
+    let extent = match &outcome.stop {
+        None => Extent::Sampled { runs: 1, steps: recording.order.len() as u64, faults: 0 },
+        Some(stop) if stop.is_cut || stop.is_reduced => Extent::cut(Limit::States(outcome.states)),
+        Some(_) => {
+            refines.finding = Some(Conclusion::Violated);
+            Extent::cut(Limit::Stopped)
+        }
+    };
+
+    let mut evidence = Evidence::new(Method::Log, extent, vec![refines]);
+    evidence.remarks.bounds = bounds::of(recording, outcome);
+    if outcome.stop.is_none() {
+        evidence.claims.extend(outcome.taken.tested());
+        evidence.remarks.failures.clone_from(&outcome.failures);
+
+        let misnamed = outcome.misnamed.gaps(recording).chain(reserved::gaps(recording, outcome));
+        for gap in misnamed.chain(recording.gaps()).chain(outcome.taken.gaps.iter().cloned()) {
+            evidence.remarks.gap(gap);
+        }
+    }
+    evidence
 }
 
 impl fmt::Display for Validation {

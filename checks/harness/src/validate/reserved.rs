@@ -12,14 +12,14 @@
 //! A field is cleared if some line has it beside the one that it may stand for. The fields of spans and of the logger are
 //! never suspect. A misnamed `send` needs no rule, because the receipt of its message is an error.
 
-use super::doubts;
-use super::line::{Line, is_among, is_metadata};
+use super::line::{Line, is_metadata};
 use super::outcome::Outcome;
 use super::pattern::is_restyled;
 use super::reader::Fields;
 use super::recording::{EventId, Recording};
 use super::value::{as_record, layers, member, parsed};
 use crate::damage::{is_misspelt, resembles};
+use quorate_spec::Gap;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,8 +51,8 @@ struct Inquiry<'a> {
     resembled: BTreeMap<String, Vec<String>>,
 }
 
-/// One sentence for each field that may be misnamed, and is not among the `extra` ones.
-pub(super) fn doubts(recording: &Recording, outcome: &Outcome, extra: &[String]) -> Vec<String> {
+/// A gap for each field that may be misnamed.
+pub(super) fn gaps(recording: &Recording, outcome: &Outcome) -> Vec<Gap> {
     let knows_every_field = outcome.state.is_some() && outcome.unknown.is_empty();
     let skips_nothing = recording.processes.iter().all(|process| process.skipped.is_empty());
     if outcome.stop.is_some() || (knows_every_field && skips_nothing) {
@@ -64,15 +64,15 @@ pub(super) fn doubts(recording: &Recording, outcome: &Outcome, extra: &[String])
     inquiry.examine_skipped_lines();
 
     let mut suspects = Vec::from_iter(inquiry.suspects);
-    suspects.retain(|(names, _)| !inquiry.cleared.contains(names) && !is_among(&names.0, extra));
+    suspects.retain(|(names, _)| !inquiry.cleared.contains(names));
     suspects.dedup_by(|(one, _), (other, _)| one.0 == other.0);
 
-    let mut doubts = Vec::new();
+    let mut gaps = Vec::new();
     for ((field, meant), place) in suspects {
         let location = recording.processes[place.event.process].location(place.line);
-        doubts.push(doubts::misnamed_reserved_field(&location, &field, &meant));
+        gaps.push(Gap::Misnamed { field, location, lacking: vec![meant] });
     }
-    doubts
+    gaps
 }
 
 impl<'a> Inquiry<'a> {

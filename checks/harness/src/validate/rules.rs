@@ -1,10 +1,12 @@
 //! One step of a model: its guard, its step claims, and the invariants of the state that it reaches.
 
-use crate::judge::{ClaimKind, Tested};
-use crate::refine::{NOT_OFFERED, Walk};
+use crate::engine::may_stop;
+use crate::judge::{ClaimKind, Tested, Wait};
+use crate::refine::Walk;
 use crate::stated::{self, titled};
 use crate::steps;
-use quorate_spec::{Claim, Kind, Spec, Truth};
+use crate::steps::Same;
+use quorate_spec::{Claim, Gap, Kind, Spec, Truth};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -36,10 +38,14 @@ impl Objection {
 pub struct Taken {
     pub(crate) kinds: BTreeSet<Kind>,
     pub(crate) count: u64,
+    /// The actions of the longest run of an oracle.
+    pub(crate) longest: u64,
+    /// Whether one of its runs has reached a `sometimes` claim.
+    pub(crate) has_goal: bool,
     /// The kind of each claim, and whether it has applied to a state, a step or an end.
     pub(crate) claims: BTreeMap<&'static str, (ClaimKind, bool)>,
-    /// The `at_end` claims that were false where a run was finished, although the model could go on.
-    pub(crate) unsettled: BTreeSet<&'static str>,
+    /// What the ends of the runs have left open.
+    pub(crate) gaps: BTreeSet<Gap>,
     /// The actions as text, while a trace is recorded.
     pub(super) texts: Option<Vec<String>>,
 }
@@ -72,6 +78,8 @@ pub struct Rules<M: Spec> {
     pub(crate) model: M,
     claims: Vec<Claim<M>>,
     pub(crate) ends: Vec<Claim<M>>,
+    pub(crate) goals: Vec<Claim<M>>,
+    pub(crate) liveness: Vec<Claim<M>>,
     /// The id and the kind of every claim.
     listed: Vec<(&'static str, ClaimKind)>,
 }
@@ -79,18 +87,16 @@ pub struct Rules<M: Spec> {
 impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
     /// Collects the invariants and step claims of `model`.
     pub fn new(model: M) -> Self {
-        let mut claims = Vec::new();
-        let mut ends = Vec::new();
-        let mut listed = Vec::new();
-        for claim in stated::claims(&model).as_slice() {
-            listed.push((claim.id(), ClaimKind::of(claim)));
-            match ClaimKind::of(claim) {
-                ClaimKind::Invariant => claims.push(*claim),
-                ClaimKind::AtEnd => ends.push(*claim),
-                ClaimKind::Sometimes | ClaimKind::Liveness => {}
-            }
+        let all = stated::claims(&model).as_slice().to_vec();
+        let of = |kind| Vec::from_iter(all.iter().copied().filter(|claim| ClaimKind::of(claim) == kind));
+        Rules {
+            model,
+            claims: of(ClaimKind::Invariant),
+            ends: of(ClaimKind::AtEnd),
+            goals: of(ClaimKind::Sometimes),
+            liveness: of(ClaimKind::Liveness),
+            listed: all.iter().map(|claim| (claim.id(), ClaimKind::of(claim))).collect(),
         }
-        Rules { model, claims, ends, listed }
     }
 
     /// Takes `action` in `state`, as [`Walk::take`] does, and checks the invariants.
@@ -108,7 +114,12 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
     pub(crate) fn next(&self, state: &M::State, action: &M::Action) -> Result<M::State, String> {
         let mut walk = Walk::new(&self.model, &self.claims, Cow::Borrowed(state));
         walk.take(action.clone());
-        self.finish(walk).map_err(|reason| self.explain(state, action, reason))
+        self.finish(walk).map_err(|reason| {
+            if Walk::new(&self.model, &self.claims, Cow::Borrowed(state)).is_offered(action) {
+                return self.explain(state, action, reason);
+            }
+            self.model.refusal(state, action).unwrap_or(reason)
+        })
     }
 
     /// Counts the initial state of a run.
@@ -117,6 +128,25 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
         for claim in &self.claims {
             taken.note(claim, || claim.at_state(&self.model, state));
         }
+    }
+
+    /// What each liveness claim waits for once a run has entered `state`. `before` is empty for an initial state.
+    pub(crate) fn waits(&self, before: &[Wait], state: &M::State) -> Vec<Wait> {
+        let before = before.iter().copied().chain(std::iter::repeat(Wait::default()));
+        self.liveness.iter().zip(before).map(|(claim, wait)| wait.after(claim, &self.model, state)).collect()
+    }
+
+    /// The truth of each liveness claim for a run with these `waits`, if it may stop in `state` for ever.
+    pub(crate) fn stopping(
+        &self,
+        waits: &[Wait],
+        state: &M::State,
+        is_same: Same<M::State>,
+    ) -> Vec<(Claim<M>, Truth)> {
+        if waits.iter().all(|wait| wait.truth() == Truth::Silent) || !may_stop(&self.model, state, is_same) {
+            return Vec::new();
+        }
+        self.liveness.iter().zip(waits).map(|(claim, wait)| (*claim, wait.truth())).collect()
     }
 
     /// Counts a step of a run.
@@ -157,9 +187,6 @@ impl<M: Spec<State: Clone, Action: Clone + Debug>> Rules<M> {
 
     /// The model's own words if it refuses the action, and otherwise `reason`.
     pub(super) fn explain(&self, state: &M::State, action: &M::Action, reason: String) -> String {
-        if reason.ends_with(NOT_OFFERED) {
-            return self.model.refusal(state, action).unwrap_or(reason);
-        }
         match self.model.next_state(state, action.clone()) {
             Some(_) => reason,
             None => self.model.refusal(state, action).unwrap_or_else(|| "its guard does not hold".to_owned()),

@@ -19,7 +19,9 @@ use super::reader::{EventReader, Gaps};
 use super::recording::{EventId, InputError};
 use crate::engine::fingerprint;
 use crate::steps;
+use crate::steps::{is_end_by, same_hash};
 use quorate_spec::Spec;
+use quorate_spec::{Gap, Truth};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 use std::fmt::Debug;
@@ -289,13 +291,14 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
             Outcome { kinds: model.kinds(), states: self.origins.len() as u64, ..Outcome::default() };
         if let Some(reader) = self.matcher.reader() {
             outcome.caveats = reader.caveats(model);
-            outcome.doubts = reader.doubts(model);
+            outcome.failures = reader.doubts(model);
         }
         if !self.matcher.reader().is_some_and(EventReader::reads_every_line) {
             outcome.state = Some((subject.form.named_state)(model, &candidate.state));
         }
 
         let mut state = candidate.state.clone();
+        let mut waits = Vec::new();
         let mut shown = Vec::new();
 
         for (steps_left, origin) in ancestry.into_iter().enumerate().rev() {
@@ -304,6 +307,7 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
                 Origin::Initial(initial) => {
                     state = M::State::clone(initial);
                     subject.rules.note_start(&state, &mut outcome.taken);
+                    waits = subject.rules.waits(&[], &state);
                     (None, &[][..])
                 }
             };
@@ -316,6 +320,7 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
                 let next = model.next_state(&state, action.clone());
                 let next = next.expect("expected `next_state` to be a pure function");
                 subject.rules.note_step(&state, action, &next, &mut outcome.taken);
+                waits = subject.rules.waits(&waits, &next);
                 state = next;
             }
             match (event, self.matcher.reader()) {
@@ -327,6 +332,18 @@ impl<M: Spec<State: Clone + Hash, Action: Clone + Debug>> Search<'_, M> {
                 let actions = Vec::from_iter(actions.iter().map(|action| model.format_action(action)));
                 shown.push(Shown { event, actions, place, state: subject.form.vars(model, &state) });
             }
+        }
+
+        for (claim, truth) in subject.rules.stopping(&waits, &state, same_hash) {
+            outcome.taken.note(&claim, || truth);
+            outcome.taken.gaps.extend((truth == Truth::Broken).then_some(Gap::Starved(claim.id())));
+        }
+        if !subject.rules.ends.is_empty() && is_end_by(model, &state, same_hash) {
+            subject
+                .rules
+                .ends
+                .iter()
+                .for_each(|claim| outcome.taken.note(claim, || claim.at_end(model, &state)));
         }
         (outcome, shown)
     }

@@ -6,6 +6,7 @@ mod closures;
 mod ends;
 pub(crate) mod graph;
 mod growth;
+mod kinds;
 mod liveness;
 mod pairs;
 mod received;

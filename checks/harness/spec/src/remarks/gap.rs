@@ -1,7 +1,7 @@
 //! What a check was given, and has not checked.
 
 use crate::Kind;
-use crate::words::plural;
+use crate::words::{list, plural};
 use std::fmt;
 use std::mem::discriminant;
 
@@ -56,6 +56,28 @@ pub enum Gap {
     },
     /// A run of an oracle is finished where the model can go on, and does not yet satisfy the `at_end` claim with this id.
     Unsettled(&'static str),
+    /// The runs of an oracle have reached none of the model's goals.
+    Aimless {
+        /// A goal that the model reaches without a fault.
+        goal: &'static str,
+        /// The steps that it takes, which some run has had.
+        steps: u64,
+    },
+    /// The run that explains a log stops at an end of the model, while it waits for the liveness claim with this id.
+    Starved(&'static str),
+    /// An unknown field of a log or a history may stand for one that its line lacks.
+    Misnamed {
+        /// The unknown field.
+        field: String,
+        /// The first line that has it.
+        location: String,
+        /// The fields that it may stand for.
+        lacking: Vec<String>,
+    },
+    /// This file of a log has no event.
+    Eventless(String),
+    /// The line at this location was skipped, but may be a damaged event.
+    Garbled(String),
     /// The mapping of an oracle reads something that no run has reported.
     Unreported {
         /// `inputs` or `writes`.
@@ -83,8 +105,18 @@ impl Gap {
     pub const ENDS: &str = "ends";
 
     /// The names that belong to no claim, kind or timer of a model.
-    pub const FIXED_NAMES: [&str; 7] =
-        [Gap::LIMIT, Gap::ENDS, "requests", "steps", "planted", "inputs", "writes"];
+    pub const FIXED_NAMES: [&str; 10] = [
+        Gap::LIMIT,
+        Gap::ENDS,
+        "requests",
+        "steps",
+        "planted",
+        "inputs",
+        "writes",
+        "goals",
+        "files",
+        "lines",
+    ];
 
     /// The name by which a check waives this gap.
     pub fn name(&self) -> &str {
@@ -93,6 +125,7 @@ impl Gap {
             | Gap::Unreached(name)
             | Gap::Unfired(name)
             | Gap::Unbudgeted(name)
+            | Gap::Misnamed { field: name, .. }
             | Gap::Unsupported { property: name, .. } => name,
             Gap::Untaken(Kind(name))
             | Gap::Unperformed(Kind(name))
@@ -100,9 +133,13 @@ impl Gap {
             | Gap::Unplanned { fault: name, .. }
             | Gap::Unexpired(name)
             | Gap::Unsettled(name)
+            | Gap::Starved(name)
             | Gap::Unreported { what: name, .. } => name,
             Gap::Unsent { .. } | Gap::Unrequested => "requests",
             Gap::Unfinished { .. } => Gap::ENDS,
+            Gap::Aimless { .. } => "goals",
+            Gap::Eventless(_) => "files",
+            Gap::Garbled(_) => "lines",
             Gap::Idle => "steps",
             Gap::Overlooked => "planted",
         }
@@ -136,7 +173,12 @@ impl Gap {
             }
             Gap::Unplanned { incident: None, .. } => "remove that fault from the scope",
             Gap::Unexpired(_) => "lengthen the plans",
-            Gap::Unsettled(_) => "let the code complete its work",
+            Gap::Aimless { .. } => "check that the code can do more than refuse, or add the calls that lead to a goal",
+Gap::Starved(_) => "log more fields if the program has taken another run",
+Gap::Misnamed { field, .. } => return format!("rename the field, or declare it by `extra_fields` or `--extra-fields {field}`"),
+Gap::Eventless(_) => "leave the file out if its process has taken no step",
+Gap::Garbled(_) => "repair the line, or remove it",
+Gap::Unsettled(_) => "let the code complete its work",
 Gap::Unfinished { .. } => "raise `.steps(…)`",
             Gap::Unreported { method, .. } => return format!("report them with `{method}`"),
             Gap::Unsupported { .. } => "leave that property out",
@@ -195,6 +237,20 @@ impl fmt::Display for Gap {
             Gap::Unsettled(claim) => {
                 write!(f, "a run is finished where the model can go on, and does not yet satisfy {claim}")
             }
+            Gap::Aimless { goal, steps } => write!(
+                f,
+                "no run reaches a goal of the model, which reaches {goal} in {}",
+                plural(steps, "step")
+            ),
+            Gap::Starved(claim) => {
+                write!(f, "the run that explains the log ends, although {claim} still waits for its goal")
+            }
+            Gap::Misnamed { field, location, lacking } => {
+                let lacking = list(lacking.iter().map(|name| format!("`{name}`")));
+                write!(f, "{location} has the field `{field}`, which is not compared, and lacks {lacking}")
+            }
+            Gap::Eventless(file) => write!(f, "{file} has no event"),
+            Gap::Garbled(location) => write!(f, "{location} was skipped, but may be a damaged event"),
             Gap::Idle => f.write_str("no action was ever taken"),
             Gap::Overlooked => f.write_str("a defect is planted, but no violation is expected"),
         }

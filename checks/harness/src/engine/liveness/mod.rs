@@ -32,5 +32,5 @@ mod verdict;
 mod word;
 
 pub(crate) use constraints::assumptions;
-pub(crate) use run::{Refutation, Steps, is_about_ends, refutation, truth_at_end};
+pub(crate) use run::{Refutation, Steps, is_about_ends, may_stop, refutation, truth_at_end};
 pub(super) use verdict::{Cycles, Replayer, UNRECORDED};

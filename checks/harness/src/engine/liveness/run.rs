@@ -148,15 +148,6 @@ pub(crate) fn truth_at_end<M: Spec<Action: Clone>>(
         return claim.at_end(model, end);
     };
 
-    let mut enabled = BySpec.withheld(model, end);
-    for action in steps::offers(model, end) {
-        let label = BySpec.label(model, end, &action);
-        if model.next_state(end, action).is_some_and(|next| !steps::is_self_loop(model, end, &next, is_same))
-        {
-            enabled.push(label);
-        }
-    }
-
     let mut visits = Vec::new();
     for (index, state) in run.states().enumerate() {
         let is_goal = goal.holds(model, state);
@@ -166,8 +157,31 @@ pub(crate) fn truth_at_end<M: Spec<Action: Clone>>(
         // A run that stays in one state needs no fingerprints.
         visits.push(Visit { is_goal, is_premise, atoms, ..Visit::default() });
     }
-    visits[run.len()].enabled = enabled;
+    visits[run.len()].enabled = enabled_at(model, end, is_same);
     truth_of_stopping(form, &visits, Constraints::new(model.fairness(), &[]))
+}
+
+/// Whether `state` is an end at which it is fair to stay for ever, whatever run has led there.
+pub(crate) fn may_stop<M: Spec<Action: Clone>>(model: &M, state: &M::State, is_same: Same<M::State>) -> bool {
+    if !steps::is_end_by(model, state, is_same) {
+        return false;
+    }
+    let mut constraints = Constraints::new(model.fairness(), &[]);
+    let visit = Visit { enabled: enabled_at(model, state, is_same), ..Visit::default() };
+    constraints.formulas().next().is_none() && is_fair(&[visit], 0, &mut constraints)
+}
+
+/// The steps that would change `end`, including those that a bound withholds.
+fn enabled_at<M: Spec<Action: Clone>>(model: &M, end: &M::State, is_same: Same<M::State>) -> Vec<Label> {
+    let mut enabled = BySpec.withheld(model, end);
+    for action in steps::offers(model, end) {
+        let label = BySpec.label(model, end, &action);
+        if model.next_state(end, action).is_some_and(|next| !steps::is_self_loop(model, end, &next, is_same))
+        {
+            enabled.push(label);
+        }
+    }
+    enabled
 }
 
 /// The truth of a claim of this form for the run that stays in the last of `visits`.

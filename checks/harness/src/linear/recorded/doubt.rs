@@ -8,46 +8,12 @@ use super::event::{Event, Kind, Record, Records, Time};
 use super::value::Value;
 use crate::damage::resembles;
 use crate::sorting::SharedSort;
+use quorate_spec::Gap;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Display};
-
-/// A reason why a history does not pass, although its operations have an order.
-#[derive(Clone)]
-pub(crate) enum Doubt {
-    /// The unknown `field`, which this line has, may stand for the field `meant`.
-    Misnamed { line: usize, field: String, meant: &'static str },
-    /// This line was skipped, and may have been the completion of the operation that begins at `invocation`.
-    Garbled { line: usize, invocation: usize },
-}
-
-impl Doubt {
-    /// Whether the doubt is about one of these fields.
-    pub(super) fn concerns(&self, fields: &[String]) -> bool {
-        matches!(self, Doubt::Misnamed { field, .. } if fields.contains(field))
-    }
-}
-
-impl Display for Doubt {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Doubt::Misnamed { line, field, meant } => write!(
-                f,
-                "line {line} has the field `{field}`, which is ignored, and lacks `{meant}`. \
-                 Rename the field, or declare it by `--extra-fields {field}`."
-            ),
-            Doubt::Garbled { line, invocation } => write!(
-                f,
-                "the operation of line {invocation} never completes, and line {line} may be its damaged completion. \
-                 Repair that line, or remove it."
-            ),
-        }
-    }
-}
 
 /// All doubts about a file. `has_keys` says whether its operations name their objects.
-pub(super) fn doubts(file: &Records, spec: Specification, has_keys: bool) -> Vec<Doubt> {
-    let mut doubts =
-        Vec::from_iter(file.garbled.map(|(line, invocation)| Doubt::Garbled { line, invocation }));
+pub(super) fn doubts(file: &Records, spec: Specification, has_keys: bool) -> Vec<Gap> {
+    let mut doubts = Vec::from_iter(file.garbled.map(|line| Gap::Garbled(format!("line {line}"))));
 
     // For each unknown field, the operations that have it in some event.
     let mut holders: BTreeMap<&str, Vec<&Record>> = BTreeMap::new();
@@ -72,7 +38,8 @@ pub(super) fn doubts(file: &Records, spec: Specification, has_keys: bool) -> Vec
             ("value", as_value(field, &records, spec, needs_tokens)),
         ];
         doubts.extend(suspects.into_iter().find_map(|(meant, event)| {
-            Some(Doubt::Misnamed { line: event?.line, field: field.to_owned(), meant })
+            let location = format!("line {}", event?.line);
+            Some(Gap::Misnamed { field: field.to_owned(), location, lacking: vec![meant.to_owned()] })
         }));
     }
     doubts

@@ -137,7 +137,7 @@ pub(super) struct Records {
     /// The number of lines of a log that are not events.
     pub(super) other_lines: usize,
     /// A skipped line that may be a damaged completion, and the line of an invocation without a completion.
-    pub(super) garbled: Option<(usize, usize)>,
+    pub(super) garbled: Option<usize>,
     /// Whether some process invokes an operation at the time of its previous completion.
     pub(super) has_tie_in_process: bool,
     events: usize,

@@ -76,7 +76,7 @@ pub(super) fn read(text: &str) -> Result<Records, Invalid> {
     let mut pending = records.list.iter().filter(|record| record.completion.is_none());
     records.garbled = pending.next().and_then(|record| {
         let invocation = record.invocation.line;
-        Some((garbled.into_iter().find(|line| *line > invocation)?, invocation))
+        garbled.into_iter().find(|line| *line > invocation)
     });
     Ok(records)
 }

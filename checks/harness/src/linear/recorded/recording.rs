@@ -2,7 +2,7 @@
 
 use super::axis::Axis;
 use super::call::{Call, Interpreted, Specification, interpret};
-use super::doubt::{Doubt, doubts};
+use super::doubt::doubts;
 use super::event::{Event, Fault, Invalid, Kind, Record, Records, Time};
 use super::log;
 use super::mutex;
@@ -10,6 +10,7 @@ use super::syntax::{self, Notation};
 use super::value::{Value, shortened};
 use crate::linear::history::{History, OperationId, Outcome};
 use crate::sorting::SharedSort;
+use quorate_spec::Gap;
 use std::collections::BTreeMap;
 
 const NOT_TEXT: &str = "expected text in UTF-8 or UTF-16";
@@ -33,7 +34,7 @@ pub(crate) struct Recording {
     pub(super) axis: Axis,
     /// The number of skipped lines of a log.
     pub(crate) other_lines: usize,
-    pub(super) doubts: Vec<Doubt>,
+    pub(super) doubts: Vec<Gap>,
 }
 
 /// How the file describes an operation.

@@ -21,7 +21,7 @@ pub(crate) const TRACE_KIND: &str = "history";
 const MAX_SHOWN: usize = 200;
 /// The field of [`Harness::extra`] that holds the timeline.
 const TIMELINE: &str = "history";
-const PROPERTY: &str = "linearizable";
+pub(super) const PROPERTY: &str = "linearizable";
 
 /// What happens in a step. At equal times, steps are in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

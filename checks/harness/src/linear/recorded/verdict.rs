@@ -1,9 +1,12 @@
 //! The result of checking a recording, as a type and as text.
 
-use super::doubt::Doubt;
 use super::recording::Recording;
+use super::trace::PROPERTY;
+use crate::judge::{self, ClaimKind, Evidence, Extent, Identity, Method, Terms, Tested};
 use crate::linear::history::OperationId;
 use crate::sorting::SharedSort;
+use crate::verdict::Limit;
+use quorate_spec::Gap;
 
 /// The result of checking a recording.
 pub(crate) struct Conclusion {
@@ -29,7 +32,7 @@ pub(crate) enum Verdict {
     /// No operation succeeded.
     Vacuous,
     /// The operations have an order, but a part of the file may have been overlooked.
-    Doubtful(Doubt),
+    Doubtful(Gap),
 }
 
 /// Why a history is not linearizable.
@@ -52,14 +55,27 @@ impl Conclusion {
         Conclusion { verdict, order, until: u64::MAX, steps: 0, others: Vec::new() }
     }
 
-    /// Takes a pass back if the recording has a doubt that concerns none of the `extra_fields`.
-    pub(crate) fn unless_doubted(mut self, recording: &Recording, extra_fields: &[String]) -> Conclusion {
-        if matches!(self.verdict, Verdict::Linearizable)
-            && let Some(doubt) = recording.doubts.iter().find(|doubt| !doubt.concerns(extra_fields))
-        {
-            self.verdict = Verdict::Doubtful(doubt.clone());
+    /// Applies the rule of every check, and returns the exit code. A gap of the recording takes a pass back.
+    pub(crate) fn judge(&mut self, recording: &Recording, extra_fields: &[String]) -> u8 {
+        let mut claim = Tested { triggers: 1, ..Tested::new(PROPERTY, "", ClaimKind::Invariant) };
+        let mut extent = Extent::Complete;
+        match self.verdict {
+            Verdict::NotLinearizable(_) => claim.finding = Some(judge::Conclusion::Violated),
+            Verdict::Unknown { .. } => extent = Extent::cut(Limit::StepBudget),
+            Verdict::Vacuous => claim.triggers = 0,
+            Verdict::Linearizable | Verdict::Doubtful(_) => {}
         }
-        self
+        let mut evidence = Evidence::new(Method::Log, extent, vec![claim]);
+        recording.doubts.iter().for_each(|gap| evidence.remarks.gap(gap.clone()));
+
+        let mut terms = Terms::new(Identity::default());
+        terms.list_under(PROPERTY);
+        terms.waivers.add_extra_fields(extra_fields);
+        let outcome = judge::decide(&terms, evidence);
+        if let (Verdict::Linearizable, Some(gap)) = (&self.verdict, outcome.gaps().next()) {
+            self.verdict = Verdict::Doubtful(gap.clone());
+        }
+        outcome.exit_code()
     }
 
     /// This conclusion, then those of the other keys that are refuted or undecided.
@@ -115,7 +131,7 @@ impl Verdict {
             }
             Verdict::Unknown { .. } => format!("Unknown: the budget ran out at {at}."),
             Verdict::Vacuous => "Vacuous: no operation succeeded, so there is nothing to check.".to_owned(),
-            Verdict::Doubtful(doubt) => format!("Unknown: {doubt}"),
+            Verdict::Doubtful(gap) => format!("Unknown: {gap}; {}.", gap.remedy(false)),
         }
     }
 }

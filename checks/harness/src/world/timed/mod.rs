@@ -84,6 +84,7 @@ mod in_place;
 mod plan;
 mod recording;
 mod report;
+mod rest;
 mod run;
 mod scheduler;
 mod selection;
@@ -264,7 +265,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
     /// The claims and the deadlines.
     pub(crate) fn claims(&self) -> Vec<Tally> {
-        Timekeeper::new(&self.model, &self.deadlines).into_tallies()
+        Timekeeper::new(&self.model, &self.deadlines, rest::Spent::default()).into_tallies()
     }
 
     /// Makes traces show this summary instead of the whole world.

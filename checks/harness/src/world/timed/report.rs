@@ -214,7 +214,7 @@ impl fmt::Display for Report {
         f.write_str(&self.totals())?;
 
         for Tally { id, text, triggers, longest_wait, .. } in
-            self.claims.iter().filter(|tally| tally.is_decided())
+            self.claims.iter().filter(|tally| tally.is_decided() || tally.triggers > 0)
         {
             let verdict = match self.failures.iter().filter(|failure| failure.claim == *id).count() {
                 0 if *triggers == 0 => "NEVER TRIGGERED".to_owned(),

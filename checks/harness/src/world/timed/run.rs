@@ -2,6 +2,7 @@
 
 use super::clock::STEP_TIME;
 use super::recording::{Frame, GAP, Tape};
+use super::rest::Spent;
 use super::scheduler::{Happening, Scheduler};
 use super::selection::Weight;
 use super::timekeeper::{Occasion, Timekeeper, Violated};
@@ -35,7 +36,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let mut run = Run {
             timed: self,
             scheduler: Scheduler::new(world, &self.durations, plan),
-            timekeeper: Timekeeper::new(&self.model, &self.deadlines),
+            timekeeper: Timekeeper::new(&self.model, &self.deadlines, Spent::new(scope, plan)),
             last_tick: Duration::ZERO,
             observed: vec![Duration::ZERO; scope.replicas.into()],
             readings: Vec::new(),
@@ -106,12 +107,27 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
             self.judge_deadlines(if polling.is_some() { Occasion::Poll } else { Occasion::EndOfInstant })?;
             if now == length {
                 self.timekeeper.count_open_waits(now);
-                return Ok(());
+                return self.judge_rest();
             }
             if now == poll {
                 poll = length.min(poll.saturating_add(polling.unwrap_or(POLL_PERIOD)));
             }
         }
+    }
+
+    /// Judges the last world, if that is an end of the scope.
+    fn judge_rest(&mut self) -> Result<(), Violated> {
+        let scope = (self.timed.world)(&self.timed.model);
+        if !self.timekeeper.spent.fits(scope) || !self.scheduler.is_at_rest() {
+            return Ok(());
+        }
+
+        let verdict = self.timekeeper.rest(&self.scheduler.world);
+        if verdict.is_err() {
+            let diagram = Diagram { label: "nothing is left to happen".to_owned(), ..Diagram::default() };
+            self.record(Kind("end"), diagram, Weight::Effect);
+        }
+        verdict
     }
 
     /// Judges the world after time has advanced, since the next step may hide what time alone has broken.
@@ -197,6 +213,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let before = (is_recorded || self.timekeeper.has_step_claims()).then(|| self.scheduler.world.clone());
 
         let shown = self.shown(event);
+        self.timekeeper.spent.add((self.timed.world)(model), &self.scheduler.world, event);
         let logging = self.tape.as_ref().map(|tape| tape.logs.enter());
         let is_idle = self.scheduler.apply(event);
         drop(logging);

@@ -173,6 +173,16 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
         None
     }
 
+    /// Whether no incident is in force, and nothing is scheduled but timers that were cancelled.
+    pub(super) fn is_at_rest(&self) -> bool {
+        let is_cancelled = |task: &Task<M>| matches!(task, Task::Event(Event::Timer { node, kind }) if !self.is_armed(*node, kind));
+        self.active.is_empty() && self.tasks.values().all(is_cancelled)
+    }
+
+    fn is_armed(&self, node: NodeId, kind: &M::TimerKind) -> bool {
+        self.world.node(node).driver().is_some_and(|driver| driver.armed().contains(kind))
+    }
+
     /// Brings every clock of the world up to date, for the claims. A step sets only that of its own node.
     pub(super) fn show_clocks(&mut self) {
         for (node, times) in self.world.nodes.iter_mut().zip(&self.nodes) {
@@ -261,9 +271,8 @@ impl<'r, M: Checkable, G: Ghost<M>> Scheduler<'r, M, G> {
         let stream = |connection| self.world.connections()?.stream(connection);
         let is_enabled = match &mut event {
             Event::Timer { kind, .. } => {
-                let is_armed =
-                    self.world.node(node).driver().is_some_and(|driver| driver.armed().contains(kind));
-                is_armed && self.times(node).timers.get(kind).is_some_and(|(_, key)| key.1 == number)
+                self.is_armed(node, kind)
+                    && self.times(node).timers.get(kind).is_some_and(|(_, key)| key.1 == number)
             }
             Event::Sync { .. } => self.continue_sync(node, number),
             Event::Request { id, .. } => {

@@ -3,10 +3,11 @@
 use super::deadline::{Deadline, Moment};
 use super::plan::Seconds;
 use super::report::Tally;
+use super::rest::Spent;
 use super::scheduler::Scheduler;
 use crate::judge::{ClaimKind, Judge};
 use crate::world::{Checkable, Event, Ghost, World};
-use quorate_spec::{Shape, Spec, Truth};
+use quorate_spec::{Claim, Shape, Spec, Truth};
 use std::time::Duration;
 
 /// The id of a violated claim, and the reason.
@@ -32,6 +33,7 @@ struct Period {
 pub(super) struct Timekeeper<'r, M: Checkable, G, S: Spec> {
     model: &'r S,
     judge: Judge<'r, S>,
+    pub(super) spent: Spent,
     deadlines: &'r [Deadline<M, G>],
     periods: Vec<Vec<Period>>,
     /// Those of the claims, and then those of the deadlines.
@@ -41,7 +43,7 @@ pub(super) struct Timekeeper<'r, M: Checkable, G, S: Spec> {
 }
 
 impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Timekeeper<'r, M, G, S> {
-    pub(super) fn new(model: &'r S, deadlines: &'r [Deadline<M, G>]) -> Self {
+    pub(super) fn new(model: &'r S, deadlines: &'r [Deadline<M, G>], spent: Spent) -> Self {
         let judge = Judge::new(model, None);
         let of_claims = judge.claims().iter().map(|claim| Tally {
             kind: ClaimKind::of(claim),
@@ -62,6 +64,7 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
         Timekeeper {
             model,
             judge,
+            spent,
             deadlines,
             periods: deadlines.iter().map(|deadline| vec![Period::default(); deadline.nodes.len()]).collect(),
             values: vec!['.'; tallies.len()],
@@ -87,7 +90,26 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
         let mut verdict = step.map_or(Ok(()), |(before, event)| self.judge.step(before, event, after));
         if verdict.is_ok() && !after.is_starting() {
             verdict = self.judge.state(after);
+            if self.spent.is_within_scope() {
+                self.judge.follow(after);
+            }
         }
+        self.conclude(verdict, step, after)
+    }
+
+    /// Evaluates the `at_end` and liveness claims of a run that rests in `world`.
+    pub(super) fn rest(&mut self, world: &World<M, G>) -> Result<(), Violated> {
+        let verdict = self.judge.rest(world);
+        self.conclude(verdict, None, world)
+    }
+
+    /// Keeps the values of the claims for the trace, and words a violation.
+    fn conclude(
+        &mut self,
+        verdict: Result<(), Claim<S>>,
+        step: Option<(&World<M, G>, &Event<M>)>,
+        after: &World<M, G>,
+    ) -> Result<(), Violated> {
         for (value, truth) in self.values.iter_mut().zip(self.judge.take_truths()) {
             *value = match truth {
                 Truth::Holds => 'T',

@@ -1,37 +1,29 @@
-//! The lines of a report that say what the validation left unchecked.
+//! What a validation has left unchecked.
 
 use super::causality::{unordered_neighbours, unordered_pairs};
 use super::outcome::Outcome;
 use super::recording::Recording;
-use crate::judge::{Bound, ClaimKind};
+use crate::judge::Bound;
 use crate::plural::plural;
 use quorate_spec::words::list;
 
 /// A report names this many pairs of unordered files or events, and counts the rest.
 const NAMED_PAIRS: usize = 3;
 
-pub(super) fn caveats(recording: &Recording, outcome: &Outcome) -> Vec<String> {
-    let mut lines = [&recording.notes[..], &outcome.caveats].concat();
-
-    let uncompared: Vec<&str> = outcome.uncompared.iter().map(String::as_str).collect();
-    lines.extend(not_evaluated(&uncompared, "logged, but the action has no such field"));
-    let is_left = |kind: ClaimKind| matches!(kind, ClaimKind::Sometimes | ClaimKind::Liveness);
-    let claims = &outcome.taken.claims;
-    let unevaluated =
-        Vec::from_iter(claims.iter().filter(|(_, (kind, _))| is_left(*kind)).map(|(id, _)| *id));
-    lines.extend(not_evaluated(&unevaluated, "only a search decides these claims"));
+pub(super) fn of(recording: &Recording, outcome: &Outcome) -> Vec<Bound> {
+    let mut bounds = Vec::from_iter(recording.notes.iter().chain(&outcome.caveats).cloned().map(Bound::Note));
+    bounds.extend(Bound::unevaluated(&outcome.uncompared, "logged, but the action has no such field"));
 
     // The others weaken only an acceptance.
-    if outcome.stop.is_some() {
-        return lines;
+    if outcome.stop.is_none() {
+        bounds.extend(unknowns(recording, outcome).into_iter().map(Bound::Note));
     }
+    bounds
+}
 
-    let untriggered = claims.iter().filter(|(_, (kind, is_triggered))| !is_left(*kind) && !is_triggered);
-    lines.extend(not_evaluated(
-        &Vec::from_iter(untriggered.map(|(id, _)| *id)),
-        "never triggered in this run",
-    ));
-
+/// What the log does not say: fields, steps and the order of events.
+fn unknowns(recording: &Recording, outcome: &Outcome) -> Vec<String> {
+    let mut lines = Vec::new();
     if !outcome.missing.is_empty() {
         let fields =
             outcome.missing.iter().map(|(field, count)| format!("{field} in {}", plural(count, "event")));
@@ -70,8 +62,4 @@ fn unordered<T: Copy>(what: &str, pairs: &[(T, T)], name: impl Fn(T) -> String) 
 
     let advice = "Steps that overlap go unnoticed unless `send` and `receive` link them.";
     (!named.is_empty()).then(|| format!("Nothing orders these {what}: {}. {advice}", named.join("; ")))
-}
-
-fn not_evaluated(ids: &[&str], why: &str) -> Option<String> {
-    Bound::unevaluated(ids.iter().copied(), why).map(|bound| bound.to_string())
 }
