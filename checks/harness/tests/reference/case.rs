@@ -374,6 +374,10 @@ fn rows() -> impl Strategy<Value = Row> {
         .prop_map(|([advances, chooses], closes, ops)| Row { advances, chooses, closes, ops })
 }
 
+pub(super) fn tables() -> impl Strategy<Value = Vec<Vec<Row>>> {
+    select(&[1_usize, 2, 2, 2, 2, 3][..]).prop_flat_map(|nodes| vec(vec(rows(), 2 * CAUSES), nodes))
+}
+
 fn budgets() -> impl Strategy<Value = Budgets> {
     let often = || select(&[0, 0, 0, 0, 1, 1, 2][..]);
     let seldom = || weighted(0.1).prop_map(u8::from);
@@ -441,8 +445,6 @@ pub(super) fn cases() -> impl Strategy<Value = Case> {
         1 => select(FAIR).prop_map(Flag::NotAssuming),
         1 => (0..PHASES).prop_map(Flag::Dead),
     ];
-    let tables =
-        select(&[1_usize, 2, 2, 2, 2, 3][..]).prop_flat_map(|nodes| vec(vec(rows(), 2 * CAUSES), nodes));
     let nets = select(&[Net::Monotone, Net::Lossy, Net::Fifo][..]);
     let pace =
         || select(&[Pace::Budget, Pace::Budget, Pace::Budget, Pace::Optional, Pace::Retry, Pace::Idle][..]);
@@ -454,7 +456,7 @@ pub(super) fn cases() -> impl Strategy<Value = Case> {
         1 => (nets, Just([Pace::Retry, Pace::Budget]), no_budgets, Just(Vec::new())),
     ];
 
-    (tables, scopes, 1..PHASES).prop_map(|(tables, (net, paces, budgets, flags), forbidden)| {
+    (tables(), scopes, 1..PHASES).prop_map(|(tables, (net, paces, budgets, flags), forbidden)| {
         Case { tables, net, paces, budgets, flags, forbidden }.consistent()
     })
 }

@@ -11,6 +11,7 @@ mod expected;
 mod fairness;
 mod filters;
 mod findings;
+mod laws;
 mod learned;
 mod network;
 mod rare;

@@ -28,6 +28,12 @@ pub(super) struct Setup {
     pub(super) visited: Arc<Mutex<HashSet<View>>>,
 }
 
+impl Setup {
+    pub(super) fn of(case: &Case) -> Setup {
+        Setup { case: Arc::new(case.clone()), visited: Arc::default() }
+    }
+}
+
 impl PartialEq for Setup {
     fn eq(&self, _: &Self) -> bool {
         true
@@ -234,8 +240,7 @@ pub(super) fn scope(case: &Case) -> Scope<Tabled, History> {
 
 pub(super) fn scope_with_ghost<G: Ghost<Tabled>>(case: &Case) -> Scope<Tabled, G> {
     let budgets = case.budgets;
-    let setup = Setup { case: Arc::new(case.clone()), visited: Arc::default() };
-    let mut scope = Scope::<Tabled, G>::new("drawn", case.nodes() as u16, setup)
+    let mut scope = Scope::<Tabled, G>::new("drawn", case.nodes() as u16, Setup::of(case))
         .roles(role)
         .requests(vec![(); budgets.requests.into()])
         .crashes(budgets.crashes)
