@@ -37,7 +37,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         );
 
         let actions = ByAction { model, machine: PhantomData };
-        Refinement::new(self.clone(), Following { actions, scope: self })
+        Refinement::unfinished(self.clone(), Following { actions, scope: self })
     }
 }
 

@@ -36,6 +36,9 @@ use std::{
 /// After that, one view in 256 is checked.
 const EARLY_VIEW_CHECKS: u64 = 10_000;
 
+const STARTS_OUTSIDE: &str = "an initial state of the code corresponds to no initial state of the specification: if a start \
+                              stands for an action, the scope must not be `.after_start()`";
+
 type Abstract<R> = <R as Mapping>::Abstract;
 type AbstractState<R> = <Abstract<R> as Model>::State;
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
@@ -72,6 +75,8 @@ pub struct Refinement<R: Mapping> {
     concrete_claims: Claims<R::Concrete>,
     /// Whether a liveness claim of the specification is evaluated.
     pub(super) has_liveness: bool,
+    /// Whether an initial state of the code corresponds to none of the specification.
+    starts_outside: bool,
     kinds: Vec<Kind>,
     images: Memo<Image<AbstractState<R>>>,
     /// The view and the image of the state that is being expanded.
@@ -108,7 +113,15 @@ impl<R: Mapping> Refinement<R> {
     /// # Panics
     /// If an initial state of the concrete model corresponds to no initial state of the specification.
     #[track_caller]
-    pub fn new(mut concrete: R::Concrete, mapping: R) -> Self {
+    pub fn new(concrete: R::Concrete, mapping: R) -> Self {
+        let refinement = Refinement::unfinished(concrete, mapping);
+        assert!(!refinement.starts_outside, "{STARTS_OUTSIDE}");
+        refinement
+    }
+
+    /// Like [`Refinement::new`], for a model that later calls may change. Only a check refuses its initial states.
+    #[track_caller]
+    pub(super) fn unfinished(mut concrete: R::Concrete, mapping: R) -> Self {
         mapping.prepare_concrete(&mut concrete);
         let claims = stated::claims(mapping.specification());
         let is_evaluated = |id: &str| mapping.unevaluated().iter().all(|(other, _)| *other != id);
@@ -128,14 +141,9 @@ impl<R: Mapping> Refinement<R> {
 
         let initial = mapping.specification().init_states();
         // A panic occurs again in the check, unless a later bound prevents it, as `.choices()` may.
-        for state in quietly(|| concrete.init_states()).unwrap_or_default() {
-            let is_initial = initial.contains(&mapping.abstraction(&concrete, &state));
-            assert!(
-                is_initial || searches_start,
-                "an initial state of the code corresponds to no initial state of the specification: if a start stands for an \
-                 action, the scope must not be `.after_start()`"
-            );
-        }
+        let states = quietly(|| concrete.init_states()).unwrap_or_default();
+        let is_initial = |state| initial.contains(&mapping.abstraction(&concrete, state));
+        let starts_outside = !states.iter().all(is_initial) && !searches_start;
 
         Refinement {
             concrete,
@@ -143,6 +151,7 @@ impl<R: Mapping> Refinement<R> {
             claims,
             concrete_claims,
             has_liveness,
+            starts_outside,
             kinds,
             images: Memo::default(),
             current: PerState::default(),
@@ -492,6 +501,7 @@ impl<R: Mapping> Model for Refinement<R> {
     type Action = Action<R>;
 
     fn init_states(&self) -> Vec<Self::State> {
+        assert!(!self.starts_outside, "{STARTS_OUTSIDE}");
         self.concrete.init_states()
     }
 

@@ -61,15 +61,17 @@ pub(super) fn forward<M: Checkable, G: Ghost<M>, S: Source<M, G>>(
 ) {
     for (index, claim) in listed.iter().enumerate() {
         let predicate = OfState::at(index, holds::<M, G, S>);
-        let trigger = Trigger::State(OfState::at(index, is_triggered::<M, G, S>));
-        let (shape, trigger) = match claim.shape() {
-            Shape::Always(_) => (Shape::Always(predicate), trigger),
-            Shape::Sometimes(_) => (Shape::Sometimes(predicate), trigger),
-            Shape::AtEnd(_) => (Shape::AtEnd(predicate), trigger),
-            Shape::AlwaysStep(_) => (
-                Shape::AlwaysStep(OfStep::at(index, holds_over::<M, G, S>)),
-                Trigger::Step(OfStep::at(index, is_triggered_by::<M, G, S>)),
-            ),
+        let shape = match claim.shape() {
+            Shape::Always(_) => Shape::Always(predicate),
+            Shape::Sometimes(_) => Shape::Sometimes(predicate),
+            Shape::AtEnd(_) => Shape::AtEnd(predicate),
+            Shape::AlwaysStep(_) => Shape::AlwaysStep(OfStep::at(index, holds_over::<M, G, S>)),
+        };
+        // A step trigger that holds of a first start makes that start a step, so no claim may gain one here.
+        let trigger = if claim.has_step_trigger() {
+            Trigger::Step(OfStep::at(index, is_triggered_by::<M, G, S>))
+        } else {
+            Trigger::State(OfState::at(index, is_triggered::<M, G, S>))
         };
 
         claims.add(claim.id(), claim.text(), shape).triggered(trigger).stated_at(claim.place());
