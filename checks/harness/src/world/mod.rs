@@ -193,7 +193,7 @@ pub struct Scope<M: Checkable, G: Ghost<M> = ()> {
     pub persistence: Persistence,
     /// How messages travel.
     pub network: NetworkKind,
-    /// How often a lossy network may partition. A monotone network needs no partitions, because any message
+    /// How often the network may partition. A monotone network needs no partitions, because any message
     /// may already go undelivered.
     pub partitions: u8,
     /// How many one-way links may fail. Requires at most [`Links::REPLICAS`]

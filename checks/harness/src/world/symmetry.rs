@@ -85,10 +85,11 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> Scope<M, G> {
             add(Part::Connections, connections.digest(), &|ids| digest(&connections.renamed(ids)));
         }
 
-        let World { split, down, clocks, left, follower, .. } = world;
-        add(Part::Rest, digest(&(split, down, clocks, left, follower)), &|ids| {
+        let World { outage, clocks, left, follower, .. } = world;
+        add(Part::Rest, digest(&(outage, clocks, left, follower)), &|ids| {
             let clocks = clocks.as_ref().map(|clocks| clocks.renamed(ids));
-            digest(&(split.renamed(ids), down.renamed(ids), clocks, renamed_left(*left, ids), follower))
+            let outage = outage.as_ref().map(|outage| outage.renamed(ids));
+            digest(&(outage, clocks, renamed_left(*left, ids), follower))
         });
 
         sums.into_iter().min().unwrap_or_default()
@@ -110,8 +111,7 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> Scope<M, G> {
         World {
             nodes,
             network: Shared::new(network),
-            split: world.split.renamed(ids),
-            down: world.down.renamed(ids),
+            outage: world.outage.as_ref().map(|outage| Shared::new(outage.renamed(ids))),
             connections: world.connections.as_ref().map(|connections| Shared::new(connections.renamed(ids))),
             clocks: world.clocks.as_ref().map(|clocks| Shared::new(clocks.renamed(ids))),
             left: renamed_left(world.left, ids),

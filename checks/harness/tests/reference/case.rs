@@ -342,7 +342,7 @@ impl Case {
             self.net = Net::Monotone;
         }
         if self.net == Net::Monotone {
-            self.budgets = Budgets { drops: 0, duplicates: 0, partitions: 0, ..self.budgets };
+            self.budgets = Budgets { drops: 0, duplicates: 0, ..self.budgets };
         }
         self
     }

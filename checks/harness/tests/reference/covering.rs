@@ -98,7 +98,7 @@ impl<const SEES_SENDS: bool> Ghost<Tabled> for Watch<SEES_SENDS> {
 type Visited = Arc<Mutex<BTreeSet<u128>>>;
 
 fn core_of<G: Hash>(world: &World<Tabled, G>) -> u128 {
-    fingerprint(&(world.nodes(), world.ghost(), world.down()))
+    fingerprint(&(world.nodes(), world.ghost(), world.split(), world.down()))
 }
 
 fn bounds<G: Ghost<Tabled>>(drawn: &Drawn, reduced: bool) -> Scope<Tabled, G> {

@@ -320,7 +320,7 @@ impl State {
                 events.extend((0..nodes).filter(|to| *to != from).map(|to| Event::LinkDown(from, to)));
             }
         }
-        if case.net != Net::Monotone && (self.network.partition != 0 || !self.network.failed_links.is_empty())
+        if self.network.partition != 0 || (case.net != Net::Monotone && !self.network.failed_links.is_empty())
         {
             events.push(Event::Heal);
         }

@@ -245,13 +245,14 @@ pub(super) fn scope_with_ghost<G: Ghost<Tabled>>(case: &Case) -> Scope<Tabled, G
         .requests(vec![(); budgets.requests.into()])
         .crashes(budgets.crashes)
         .atomic_writes()
+        .partitions(budgets.partitions)
         .links(budgets.links);
 
     if case.net == Net::Fifo {
         scope = scope.fifo(budgets.drops);
     }
     if case.net != Net::Monotone {
-        scope = scope.lossy(budgets.drops, budgets.duplicates).partitions(budgets.partitions);
+        scope = scope.lossy(budgets.drops, budgets.duplicates);
     }
 
     for (kind, pace) in (0..).zip(case.paces) {

@@ -44,11 +44,3 @@ fn each_builder_method_sets_its_field() {
     assert_eq!(shown(&in_words), shown(&in_fields));
     assert_ne!(shown(&in_words), shown(&plain()));
 }
-
-#[test]
-fn partitions_make_the_network_lossy() {
-    let lossy = |drops, duplicates| NetworkKind::Lossy { drops, duplicates };
-    assert_eq!(plain().network, NetworkKind::Monotone);
-    assert_eq!(plain().partitions(1).network, lossy(0, 0));
-    assert_eq!(plain().lossy(1, 2).partitions(1).network, lossy(1, 2));
-}

@@ -11,6 +11,7 @@ mod default_disk;
 mod derived;
 mod faults;
 mod fifo;
+mod further_faults;
 mod half_hashed;
 mod interning;
 mod ledger;

@@ -232,7 +232,7 @@ fn scopes(defect: Defect) -> Vec<Scope<Party, Granted>> {
         crashing(2).lossy(1, 1).through_bytes(),
         Scope { foretold: true, ..crashing(2).lossy(0, 0) },
         crashing(2).connections(1),
-        scope(3, defect).partitions(1),
+        scope(3, defect).lossy(0, 0).partitions(1),
         scope(2, defect).lossy(0, 0).links(1),
         scope(2, defect).lossy(0, 0).timer(server, 1).timer(client, 2).outlasts(server, client),
     ]

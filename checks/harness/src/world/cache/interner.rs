@@ -20,6 +20,7 @@ pub(crate) enum Part {
     Ghost,
     Network,
     Connections,
+    Outage,
 }
 
 /// The cached operations.

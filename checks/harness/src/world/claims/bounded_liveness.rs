@@ -13,6 +13,7 @@
 use crate::caveats::NOTE;
 use crate::plural::plural;
 use crate::world::state::node::Transition;
+use crate::world::state::outage::Outage;
 use crate::world::state::remaining_budgets::MAX_TIMER_BUDGETS;
 use crate::world::state::timer_pace::Pace;
 use crate::world::{
@@ -152,10 +153,8 @@ struct Continuation<'m, M: Checkable, G: Ghost<M>> {
 
 impl<M: Checkable, G: Ghost<M>> Continuation<'_, M, G> {
     fn end_faults(&mut self, links_stay_down: bool) {
-        self.world.split = Partition::NONE;
-        if !links_stay_down {
-            self.world.down = Links::NONE;
-        }
+        let down = if links_stay_down { self.world.down() } else { Links::NONE };
+        self.world.outage = (!down.is_none()).then(|| Shared::new(Outage { split: Partition::NONE, down }));
 
         // A restart is not enabled for a replica that is running, so this skips those.
         for node in self.model.ids() {

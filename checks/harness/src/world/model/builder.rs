@@ -98,10 +98,12 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// steps ahead of its disk. [`Scope::slow_disk`] lifts that bound, and [`Scope::atomic_writes`] loses no write.
     pub fn crashes(mut self, times: u8) -> Self {
         self.crashes = times;
+        self.settings.names_crashes = true;
         self
     }
 
-    /// Also lets a replica crash while it handles an input, between two of the resulting outputs.
+    /// Also lets a replica crash while it handles an input, between two of the resulting outputs. These crashes use the
+    /// budget of [`Scope::crashes`], and a check fails if the scope names none.
     pub fn crashes_between_outputs(mut self) -> Self {
         self.crash_within = true;
         self
@@ -137,8 +139,12 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// The network delivers each message once, except that it may lose `lost` messages and duplicate
     /// `repeated` messages. By default, any message may arrive late, repeatedly, or never. The default covers
     /// more behaviour, and often has fewer states.
+    ///
+    /// With [`Scope::fifo`], before or after this call, the links keep their order, and the larger budget of losses applies.
     pub fn lossy(mut self, lost: u8, repeated: u8) -> Self {
-        self.network = NetworkKind::Lossy { drops: lost, duplicates: repeated };
+        self.settings.lost = lost;
+        let drops = lost.max(self.settings.fifo_cuts.unwrap_or(0));
+        self.network = NetworkKind::Lossy { drops, duplicates: repeated };
         self
     }
 
@@ -150,16 +156,20 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// [`Scope::lossy`], which reorders. A cut is an event of the kind `drop`, and `cuts` is the budget of losses in
     /// [`Scope::network`].
     pub fn fifo(mut self, cuts: u8) -> Self {
-        self.settings.is_fifo = true;
-        self.lossy(cuts, 0)
+        self.settings.fifo_cuts = Some(cuts);
+        let duplicates = match self.network {
+            NetworkKind::Monotone => 0,
+            NetworkKind::Lossy { duplicates, .. } => duplicates,
+        };
+        self.network = NetworkKind::Lossy { drops: cuts.max(self.settings.lost), duplicates };
+        self
     }
 
-    /// The network partitions into two sides up to `times` times, and may heal. Only a lossy network can
-    /// partition, so a monotone network becomes [`Scope::lossy`] with no other losses.
+    /// The network partitions into two sides up to `times` times, and may heal.
+    ///
+    /// The default network may already withhold any message for any time, so partitions only add states there. They
+    /// matter with [`Scope::lossy`] or [`Scope::fifo`].
     pub fn partitions(mut self, times: u8) -> Self {
-        if self.network == NetworkKind::Monotone {
-            self = self.lossy(0, 0);
-        }
         self.partitions = times;
         self
     }

@@ -76,8 +76,7 @@ impl<M: Checkable, G> World<M, G> {
         World {
             nodes: self.nodes.clone(),
             network: self.network.clone(),
-            split: self.split,
-            down: self.down,
+            outage: self.outage.clone(),
             connections: self.connections.clone(),
             clocks: self.clocks.clone(),
             left: self.left,

@@ -120,7 +120,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         self.outlasts.clear();
         self.readers.filter = None;
 
-        self.settings.is_fifo = false;
+        self.settings.fifo_cuts = None;
         self.settings.has_choices = false;
         self.settings.clock = None;
         self.settings.disk_faults = None;

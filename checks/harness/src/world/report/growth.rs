@@ -1,6 +1,7 @@
 //! Diagnoses the usual cause of an unbounded state space: on a monotone network, a message has a new effect
 //! on every delivery.
 
+use crate::guard::quietly;
 use crate::world::{Checkable, Event, Ghost, NetworkKind, Scope, World, digest};
 use quorate_spec::short;
 use stateright::Model;
@@ -9,13 +10,31 @@ use std::collections::{HashSet, VecDeque};
 /// The diagnosis tests the messages of only this many states, taken in breadth-first order.
 const STATES: usize = 5_000;
 
+/// The same before a search.
+const EARLY_STATES: usize = 200;
+
 /// A message is reported if this many consecutive deliveries of it each lead to a new state.
 const REPEATS: usize = 16;
 
 impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
+    /// Panics if a scope with partitions needs a network that delivers each message once. Partitions mostly come with such a
+    /// network, so this does not wait for the limit of a search.
+    pub(crate) fn refuse_endless_partitions(&self) {
+        // A panic of the machine occurs again in the search, which reports it.
+        if self.partitions > 0
+            && let Ok(Some(problem)) = quietly(|| self.repeated_message_within(EARLY_STATES))
+        {
+            panic!("{}: `.partitions` keeps the default network, on which {problem}", self.name);
+        }
+    }
+
     /// Looks for a message that changes the state on every redelivery. Returns a text that explains the problem
     /// and how to fix it.
     pub(crate) fn repeated_message(&self) -> Option<String> {
+        self.repeated_message_within(STATES)
+    }
+
+    fn repeated_message_within(&self, states: usize) -> Option<String> {
         if self.network != NetworkKind::Monotone {
             return None;
         }
@@ -39,7 +58,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
                 }
 
                 if let Some(next) = self.after(&world, &event, None)
-                    && seen.len() < STATES
+                    && seen.len() < states
                     && seen.insert(digest(&next))
                 {
                     open.push_back(next);

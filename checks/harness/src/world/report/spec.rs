@@ -46,6 +46,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for Scope<M, G> {
         let can_crash = self.crashes > 0 || self.disk_fault_budgets().has_rollbacks();
         // A crash breaks FIFO links, which then lose messages.
         let can_break = self.is_fifo() && can_crash && self.replicas > 1;
+        let excludes_crashes = self.crashes == 0 && self.settings.names_crashes;
+        let has_clients = self.clients.as_ref().is_some_and(|(times, _)| *times > 0);
 
         // `crash_loss` is what a crash may destroy, `crash_within` lets it interrupt a step, and `comeback` says when the
         // node restarts. A first start that is shown as a step is a restart too.
@@ -53,15 +55,15 @@ impl<M: Checkable, G: Ghost<M>> Spec for Scope<M, G> {
             (self.replicas > 1, "deliver"),
             (duplicates > 0, "duplicate"),
             (drops > 0 || can_disconnect || can_break, "drop"),
-            (self.partitions > 0 && self.network != NetworkKind::Monotone, "partition"),
+            (self.partitions > 0, "partition"),
             (self.links > 0, "link-down"),
-            (can_disconnect, "heal"),
+            (can_disconnect || self.partitions > 0, "heal"),
             (self.timer_budgets().iter().any(|budget| *budget > 0), "timer"),
-            (!self.requests.is_empty() || self.clients.is_some(), "request"),
+            (!self.requests.is_empty() || has_clients, "request"),
             (self.persistence == Persistence::Asynchronous || self.has_default_slow_disk(), "sync"),
             (self.crashes > 0 && self.crash_loss() != CrashLoss::Disk, "crash"),
             (self.crashes > 0 && self.crash_loss() != CrashLoss::Memory, "wipe"),
-            (self.crashes > 0 && self.crash_within, "crash-during"),
+            (self.crash_within && !excludes_crashes, "crash-during"),
             ((can_crash && self.comeback == RestartPolicy::Later) || self.shows_start(), "restart"),
             (self.has_connections() && self.cuts > 0, "cut"),
             (self.has_connections() && (self.cuts > 0 || can_crash), "close"),
@@ -116,6 +118,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for Scope<M, G> {
     }
 
     fn before_search(&self) {
+        self.refuse_endless_partitions();
         self.reset_coverage();
         self.begin_merging();
         self.begin_reduction();
@@ -228,8 +231,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for Scope<M, G> {
         };
 
         before.left == after.left
-            && before.split == after.split
-            && before.down == after.down
+            && before.outage == after.outage
             && before.network.same(&after.network)
             && before.ghost.same(&after.ghost)
             && before.follower.iter().zip(&after.follower).all(|(old, new)| old.same(new))

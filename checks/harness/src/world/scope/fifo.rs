@@ -7,8 +7,8 @@
 //! program do, and each has an order of its own.
 //!
 //! When the sender crashes, any suffix of its messages in flight may be lost. When the receiver crashes, all messages
-//! in flight to it are lost. The first messages that each node sends to it afterwards may be lost too. A later
-//! `.lossy(cuts, repeated)` keeps the order of the links, and adds duplicates.
+//! in flight to it are lost. The first messages that each node sends to it afterwards may be lost too.
+//! `.lossy(0, repeated)` keeps the order of the links, and adds duplicates.
 
 use crate::world::state::link_order::Order;
 use crate::world::state::network::Envelope;

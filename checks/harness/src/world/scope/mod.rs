@@ -234,7 +234,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Whether the messages that name no connection travel on FIFO links.
     #[inline]
     pub(super) fn is_fifo(&self) -> bool {
-        self.network != NetworkKind::Monotone && self.settings.is_fifo
+        self.network != NetworkKind::Monotone && self.settings.fifo_cuts.is_some()
     }
 
     /// Whether this message travels over a connection.

@@ -39,8 +39,12 @@ impl<M: Checkable, G: Ghost<M>> Default for Readers<M, G> {
 /// The other private settings of a [`Scope`].
 #[derive(Clone)]
 pub struct Settings<M: Machine> {
-    /// Whether the messages that name no connection travel on FIFO links.
-    pub(crate) is_fifo: bool,
+    /// The argument of `.fifo`, if the messages that name no connection travel on FIFO links.
+    pub(crate) fifo_cuts: Option<u8>,
+    /// The losses that `.lossy` has asked for.
+    pub(crate) lost: u8,
+    /// Whether `.crashes` was called. A budget of 0 then excludes all crashes on purpose.
+    pub(crate) names_crashes: bool,
     /// The timers that do not simply have a budget.
     pub(crate) paces: Map<M::TimerKind, Pace>,
     /// Whether the first start only prepares the initial state.
@@ -70,7 +74,9 @@ pub struct Settings<M: Machine> {
 impl<M: Machine> Default for Settings<M> {
     fn default() -> Self {
         Settings {
-            is_fifo: false,
+            fifo_cuts: None,
+            lost: 0,
+            names_crashes: false,
             paces: Map::new(),
             is_after_start: false,
             unfair: Vec::new(),

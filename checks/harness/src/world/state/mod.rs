@@ -7,6 +7,7 @@ pub(super) mod ghost;
 pub(super) mod link_order;
 pub(super) mod network;
 pub(super) mod node;
+pub(super) mod outage;
 pub(super) mod remaining_budgets;
 pub(super) mod renaming;
 pub(super) mod timer_order;
@@ -15,6 +16,7 @@ mod written;
 
 use super::{Clocks, Connections, Links, Network, Node, Partition, RemainingBudgets, Shared};
 use follower::Follower;
+use outage::Outage;
 use quorate_machine::{Driver, Machine, NodeId};
 use std::any::Any;
 use std::hash::{Hash, Hasher};
@@ -67,8 +69,8 @@ use std::hash::{Hash, Hasher};
 pub struct World<M: Machine, G = ()> {
     pub(crate) nodes: Vec<Shared<Node<M>>>,
     pub(crate) network: Shared<Network<M>>,
-    pub(crate) split: Partition,
-    pub(crate) down: Links,
+    /// `None` while the network is whole.
+    pub(crate) outage: Option<Shared<Outage>>,
     /// The client-server connections; `None` if the scope does not use connections.
     pub(crate) connections: Option<Shared<Connections<M>>>,
     /// The ordering constraints between timers; `None` if the scope does not order timers.
@@ -84,12 +86,11 @@ impl<M: Machine + PartialEq, G: PartialEq> PartialEq for World<M, G> {
         self.network.mark_read_if_probe();
         other.network.mark_read_if_probe();
 
-        let World { nodes, network, split, down, connections, clocks, left, ghost, follower } = self;
+        let World { nodes, network, outage, connections, clocks, left, ghost, follower } = self;
         *left == other.left
             && *nodes == other.nodes
             && *network == other.network
-            && *split == other.split
-            && *down == other.down
+            && *outage == other.outage
             && *connections == other.connections
             && *clocks == other.clocks
             && *ghost == other.ghost
@@ -119,9 +120,8 @@ where
 impl<M: Machine + Hash, G> World<M, G> {
     /// Hashes the parts that most steps leave unchanged, with `left` as the budgets.
     pub(crate) fn hash_surroundings(&self, left: &RemainingBudgets, hasher: &mut impl Hasher) {
-        let World { nodes, split, down, connections, clocks, network: _, ghost: _, follower: _, left: _ } =
-            self;
-        (split, down, left, connections, clocks, nodes.len()).hash(hasher);
+        let World { nodes, outage, connections, clocks, network: _, ghost: _, follower: _, left: _ } = self;
+        (outage, left, connections, clocks, nodes.len()).hash(hasher);
     }
 }
 
@@ -165,24 +165,26 @@ impl<M: Machine, G> World<M, G> {
 
     /// The current partition of the network.
     pub fn split(&self) -> Partition {
-        self.split
+        self.outage.as_ref().map_or(Partition::NONE, |outage| outage.split)
     }
 
     /// The one-way links that have failed.
     pub fn down(&self) -> Links {
-        self.down
+        self.outage.as_ref().map_or(Links::NONE, |outage| outage.down)
     }
 
     /// Whether a partition or a failed link currently blocks messages from `from` to `to`.
     #[inline]
     pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
-        self.split.parts(from, to) || self.down.is_down(from, to)
+        self.outage
+            .as_ref()
+            .is_some_and(|outage| outage.split.parts(from, to) || outage.down.is_down(from, to))
     }
 
     /// Whether the network is partitioned, or a link has failed.
     #[inline]
     pub(super) fn has_network_fault(&self) -> bool {
-        !self.split.is_none() || !self.down.is_none()
+        self.outage.is_some()
     }
 
     /// Whether some node has yet to start for the first time. Nothing else happens until then.

@@ -45,8 +45,8 @@ impl<M: Machine, G> World<M, G> {
         Written {
             nodes: &self.nodes,
             network: &self.network,
-            split: self.split,
-            down: self.down,
+            split: self.split(),
+            down: self.down(),
             connections: self.connections.as_deref(),
             clocks: self.clocks.as_deref(),
             left: self.left,

@@ -229,20 +229,20 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             }
         }
 
-        let is_lossy = self.network != NetworkKind::Monotone;
-        if is_lossy && world.has_network_fault() {
+        if self.may_heal(world) {
             events.push(Event::Heal);
         }
 
-        if is_lossy && world.split.is_none() && world.left.partitions > 0 {
+        if world.left.partitions > 0 && world.split().is_none() {
             for split in Partition::all(self.replicas) {
                 events.push(Event::Partition(split));
             }
         }
 
         if world.left.links > 0 {
+            let down = world.down();
             for (from, to) in Links::all(self.replicas) {
-                if !world.down.is_down(from, to) {
+                if !down.is_down(from, to) {
                     events.push(Event::LinkDown { from, to });
                 }
             }

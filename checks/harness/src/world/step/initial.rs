@@ -17,8 +17,8 @@ use crate::world::model::recorded_steps::Recorded;
 use crate::world::state::node;
 use crate::world::state::node::{Step, Transition};
 use crate::world::{
-    Checkable, Clocks, Connections, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
-    Scope, Shared, World, digest,
+    Checkable, Clocks, Connections, Event, Ghost, Network, Observation, RemainingBudgets, Scope, Shared,
+    World, digest,
 };
 use quorate_machine::NodeId;
 use quorate_spec::Truth;
@@ -254,8 +254,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         World {
             nodes,
             network: Shared::new(network),
-            split: Partition::NONE,
-            down: Links::NONE,
+            outage: None,
             connections: self.has_connections().then(|| Shared::new(connections)),
             clocks: (!self.outlasts.is_empty()).then(|| Shared::new(clocks)),
             left,

@@ -5,10 +5,11 @@
 
 use crate::world::state::follower::Follower;
 use crate::world::state::node::Transition;
+use crate::world::state::outage::Outage;
 use crate::world::state::timer_pace::Pace;
 use crate::world::{
-    Checkable, Crashes, Envelope, Event, Ghost, Links, Network, NetworkKind, Node, Partition,
-    RemainingBudgets, Scope, Shared, World, digest,
+    Checkable, Crashes, Envelope, Event, Ghost, Network, NetworkKind, Node, RemainingBudgets, Scope, Shared,
+    World, digest,
 };
 use hashbrown::HashMap;
 use quorate_machine::NodeId;
@@ -72,7 +73,7 @@ struct Numbers<'s, M: Checkable, G: Ghost<M>> {
     scope: &'s Scope<M, G>,
     nodes: Numbered<(NodeId, Shared<Node<M>>)>,
     ghosts: Numbered<Ghosts<M, G>>,
-    budgets: Numbered<(RemainingBudgets, Links)>,
+    budgets: Numbered<(RemainingBudgets, Option<Shared<Outage>>)>,
     messages: Numbered<Sent<M>>,
     disks: Numbered<Shared<M::Durable>>,
     /// By node state: the number of its disk.
@@ -158,7 +159,7 @@ impl<'s, M: Checkable, G: Ghost<M>> Numbers<'s, M, G> {
 
         let step = step?;
         let node = self.node(&next, step.id);
-        let budgets = self.budgets.number((next.left, next.down));
+        let budgets = self.budgets.number((next.left, next.outage.clone()));
         let mut sends = Vec::new();
         self.push_messages(&step.sends, &mut sends);
 
@@ -177,20 +178,19 @@ impl<M: Checkable, G: Ghost<M>> Numbering<World<M, G>, Event<M>> for Numbers<'_,
             core.push(self.node(world, id));
         }
         core.push(self.ghosts.number((world.ghost.clone(), world.follower.clone())));
-        core.push(self.budgets.number((world.left, world.down)));
+        core.push(self.budgets.number((world.left, world.outage.clone())));
         self.push_messages(world.network.messages(), messages);
     }
 
     fn probe(&self, core: &[u32], message: Option<u32>) -> World<M, G> {
         let [nodes @ .., ghost, budgets] = core else { unreachable!("a core has a ghost and budgets") };
         let (ghost, follower) = self.ghosts.get(*ghost).clone();
-        let (left, down) = *self.budgets.get(*budgets);
+        let (left, outage) = self.budgets.get(*budgets).clone();
 
         World {
             nodes: nodes.iter().map(|node| self.nodes.get(*node).1.clone()).collect(),
             network: message.map_or(&self.empty, |message| &self.networks[message as usize]).clone(),
-            split: Partition::NONE,
-            down,
+            outage,
             connections: None,
             clocks: None,
             left,
@@ -222,7 +222,10 @@ impl<M: Checkable, G: Ghost<M>> Numbering<World<M, G>, Event<M>> for Numbers<'_,
             Crashes::Any(crashes) => crashes.into(),
             Crashes::Foretold(crashes) => sum(&crashes),
         };
-        sum(&left.timers) + crashes + u32::from(left.links) + u32::from(u16::MAX - left.next_request)
+        sum(&left.timers)
+            + crashes
+            + sum(&[left.links, left.partitions])
+            + u32::from(u16::MAX - left.next_request)
     }
 
     fn has_local_steps(&self, core: &[u32]) -> bool {
@@ -282,6 +285,7 @@ impl<M: Checkable, G: Ghost<M>> Numbering<World<M, G>, Event<M>> for Numbers<'_,
         let is_starting = !self.has_local_steps(core);
         let may_have_any = is_starting
             || left.links > 0
+            || scope.partitions > 0
             || scope.settings.clock.is_some()
             || scope.settings.disk_faults.is_some()
             || (may_request && self.has_global_requests());

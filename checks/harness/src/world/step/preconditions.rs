@@ -144,10 +144,10 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let lossy = self.network != NetworkKind::Monotone;
         let Some(id) = event.node() else {
             return match event {
-                Event::Partition(split) => world.split.is_none() && split.is_of(self.replicas),
-                Event::Heal => lossy && world.has_network_fault(),
+                Event::Partition(split) => world.split().is_none() && split.is_of(self.replicas),
+                Event::Heal => self.may_heal(world),
                 Event::LinkDown { from, to } => {
-                    from != to && from.0.max(to.0) < self.replicas && !world.down.is_down(*from, *to)
+                    from != to && from.0.max(to.0) < self.replicas && !world.down().is_down(*from, *to)
                 }
                 Event::Drop(_) => lossy,
                 _ => true,
@@ -191,6 +191,13 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             | Event::Rollback { .. }
             | Event::StartClone { .. } => false,
         }
+    }
+
+    /// On a monotone network, a failed link that heals is as good as one that never failed. A partition heals there too, so
+    /// that the next can begin.
+    #[inline]
+    pub(crate) fn may_heal(&self, world: &World<M, G>) -> bool {
+        world.has_network_fault() && (self.network != NetworkKind::Monotone || !world.split().is_none())
     }
 
     /// Whether an armed timer may fire before the other timers and the messages in flight.

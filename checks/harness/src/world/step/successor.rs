@@ -9,12 +9,12 @@
 
 use super::network_change::Change;
 use super::preconditions::Spent;
-use crate::world::cache::interner::Operation;
+use crate::world::cache::interner::{Operation, Part};
 use crate::world::reduction::reducer::Reducer;
 use crate::world::state::node::Transition;
+use crate::world::state::outage::Outage;
 use crate::world::{
-    Checkable, Connections, Event, Ghost, Links, Network, NetworkKind, Node, Observation, Partition, Scope,
-    Shared, World,
+    Checkable, Connections, Event, Ghost, Network, NetworkKind, Node, Observation, Scope, Shared, World,
 };
 use quorate_machine::NodeId;
 use quorate_spec::Spec;
@@ -169,18 +169,8 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             left: spent.left,
             ghost: self.ghost_after(&world.ghost, step),
             follower: world.follower.as_ref().map(|follower| self.ghost_after(follower, step)),
-            ..*world
+            outage: self.outage_after(world, event),
         };
-
-        match event {
-            Event::Partition(split) => next.split = *split,
-            Event::LinkDown { from, to } => next.down = next.down.with(*from, *to),
-            Event::Heal => {
-                next.split = Partition::NONE;
-                next.down = Links::NONE;
-            }
-            _ => {}
-        }
 
         if let Some(step) = step {
             if step.uses_connections {
@@ -203,6 +193,19 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             *after = Shared::new(Connections::clone(before));
         }
         next
+    }
+
+    #[inline]
+    fn outage_after(&self, world: &World<M, G>, event: &Event<M>) -> Option<Shared<Outage>> {
+        let outage = match event {
+            Event::Partition(split) => Outage { split: *split, down: world.down() },
+            Event::LinkDown { from, to } => {
+                Outage { split: world.split(), down: world.down().with(*from, *to) }
+            }
+            Event::Heal => return None,
+            _ => return world.outage.clone(),
+        };
+        Some(self.cache.interner.share(Part::Outage, outage))
     }
 
     /// Updates `next.clocks`, which tracks the timers that wait for shorter ones.

@@ -3,8 +3,8 @@
 use crate::world::step::node_input::step_of;
 use crate::world::step::node_step;
 use crate::world::{
-    Checkable, Connections, Envelope, Event, Ghost, Links, Network, Observation, Partition, RemainingBudgets,
-    Scope, Shared, World,
+    Checkable, Connections, Envelope, Event, Ghost, Network, Observation, RemainingBudgets, Scope, Shared,
+    World,
 };
 use quorate_machine::{Machine, NodeId};
 
@@ -25,8 +25,7 @@ pub(super) fn unstarted<M: Checkable, G: Ghost<M>>(model: &Scope<M, G>) -> World
             .map(|id| Shared::new(node_step::unstarted(model, id, &model.first_inputs())))
             .collect(),
         network: Shared::new(Network::default()),
-        split: Partition::NONE,
-        down: Links::NONE,
+        outage: None,
         connections: model.has_connections().then(|| Shared::new(Connections::default())),
         clocks: None,
         left: RemainingBudgets::of(model)[0],
