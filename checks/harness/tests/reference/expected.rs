@@ -1,7 +1,7 @@
 //! A plain breadth-first search of the reference simulator.
 
 use super::case::{Case, Flag, View};
-use super::simulator::{State, Step};
+use super::simulator::{Event, State, Step};
 use std::collections::{BTreeMap, HashSet};
 
 /// No further level is expanded once this many states are known in which all nodes have started.
@@ -35,7 +35,8 @@ fn initial(case: &Case) -> HashSet<State> {
         && let Some(state) = pending.pop()
     {
         if state.is_starting() {
-            pending.extend(state.steps(case).into_iter().filter(|step| !step.is_fault).map(|step| step.next));
+            let is_start = |step: &Step| !step.is_fault && matches!(step.event, Event::Start(_));
+            pending.extend(state.steps(case).into_iter().filter(is_start).map(|step| step.next));
         } else {
             initial.insert(state);
         }

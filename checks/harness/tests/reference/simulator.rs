@@ -162,7 +162,8 @@ impl State {
             if case.has(Flag::BetweenOutputs)
                 && event.handler().is_some_and(|node| self.may_crash(case, node))
             {
-                let interruptible = outcomes.iter().filter(|whole| whole.has_acted || !self.is_starting());
+                let is_first_start = self.is_starting() && matches!(event, Event::Start(_));
+                let interruptible = outcomes.iter().filter(|whole| whole.has_acted || !is_first_start);
                 for outputs in 1..=interruptible.map(|whole| whole.outputs).max().unwrap_or(0) {
                     steps.extend(self.interruptions(case, event, outputs));
                 }
@@ -224,7 +225,11 @@ impl State {
     fn events(&self, case: &Case) -> Vec<Event> {
         let ids = 0..self.nodes.len();
         if self.is_starting() {
-            return ids.filter(|id| !self.nodes[*id].has_started).map(Event::Start).collect();
+            let event = |id: usize| match &self.nodes[id] {
+                Node { has_started: false, .. } => Some(Event::Start(id)),
+                Node { view, .. } => (!view.unsynced.is_empty()).then_some(Event::Sync(id)),
+            };
+            return ids.filter_map(event).collect();
         }
 
         if self.pauses > 0 {

@@ -9,6 +9,7 @@ mod clocks;
 mod covered;
 mod default_disk;
 mod derived;
+mod early_sync;
 mod faults;
 mod fifo;
 mod further_faults;

@@ -187,7 +187,7 @@ impl<M: Machine, G> World<M, G> {
         self.outage.is_some()
     }
 
-    /// Whether some node has yet to start for the first time. Nothing else happens until then.
+    /// Whether some node has yet to start for the first time. Until then, the others only sync.
     #[inline]
     pub(crate) fn is_starting(&self) -> bool {
         self.nodes.iter().any(|node| node.is_unstarted)

@@ -96,6 +96,8 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             for node in self.ids() {
                 if world.node(node).is_unstarted {
                     events.push(Event::Restart { node });
+                } else if world.node(node).next_sync().is_some() {
+                    events.push(Event::Sync { node });
                 }
             }
             return self.push_crashes(world, events);

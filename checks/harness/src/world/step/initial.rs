@@ -1,7 +1,8 @@
 //! The initial states of a world, and the first start of its nodes.
 //!
-//! The nodes start before anything else happens, in any order. Runs begin after that. They also begin before it if a start
-//! matters as a step: a crash can interrupt it, a step claim is about it, or it performs an action of a specification.
+//! The nodes start in any order, before anything but a sync happens. Runs begin after that. They also begin before it if a
+//! start matters as a step: a crash can interrupt it, a step claim is about it, it performs an action of a specification,
+//! or the ghost can tell whether another node's sync comes before it.
 //!
 //! * A node is *acting* if its first start does more than set timers or is mapped to an action, and *silent* otherwise. Only the order of the
 //!   acting nodes can matter.
@@ -17,8 +18,8 @@ use crate::world::model::recorded_steps::Recorded;
 use crate::world::state::node;
 use crate::world::state::node::{Step, Transition};
 use crate::world::{
-    Checkable, Clocks, Connections, Event, Ghost, Network, Observation, RemainingBudgets, Scope, Shared,
-    World, digest,
+    Checkable, Clocks, Connections, Event, Ghost, Network, Observation, Persistence, RemainingBudgets, Scope,
+    Shared, World, digest,
 };
 use quorate_machine::NodeId;
 use quorate_spec::Truth;
@@ -91,12 +92,42 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             }
 
             let can_be_interrupted = self.crash_within && self.crashes > 0 && !self.acting().is_empty();
-            can_be_interrupted || self.any_start(&is_claimed)
+            can_be_interrupted || self.any_start(&is_claimed) || self.early_sync_matters()
         };
 
         // A panic occurs again in the check, which reports it.
         self.settings.are_starts_shown
             || *self.cache.first_start().is_shown.get_or_init(|| quietly(matters).unwrap_or(true))
+    }
+
+    /// Whether nodes that each sync before the next starts, as with atomic writes, leave a history that later syncs cannot.
+    fn early_sync_matters(&self) -> bool {
+        let acting = self.acting();
+        if acting.len() < 2 || self.write_mode() == Persistence::Atomic {
+            return false;
+        }
+
+        // Takes the starts in groups of this size, each followed by all syncs of its nodes.
+        let history = |unstarted: &World<M, G>, order: &[NodeId], group: usize| {
+            let mut world = unstarted.clone();
+            for nodes in order.chunks(group) {
+                for &node in nodes {
+                    world = self.outcome(&world, &Event::Restart { node }).unwrap_or(world);
+                }
+                for &node in nodes {
+                    while let Some(next) = self.outcome(&world, &Event::Sync { node }) {
+                        world = next;
+                    }
+                }
+            }
+            (world.ghost, world.follower)
+        };
+
+        let orders = orders(&acting);
+        self.unstarted_worlds().iter().any(|unstarted| {
+            let late = Vec::from_iter(orders.iter().map(|order| history(unstarted, order, acting.len())));
+            orders.iter().any(|order| !late.contains(&history(unstarted, order, 1)))
+        })
     }
 
     /// Whether `predicate` holds of the first start of some acting node, in some order.
