@@ -92,6 +92,8 @@ pub(super) struct Budgets {
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) enum Flag {
     SlowDisk,
+    /// The scope says nothing about its disk. Without this flag and `SlowDisk`, writes are atomic.
+    DefaultDisk,
     BetweenOutputs,
     RestartsLater,
     Foretold,
@@ -196,6 +198,10 @@ impl Case {
         self.has(Flag::Choices)
             || self.has(Flag::Clock)
             || self.budgets.truncations + self.budgets.reverts > 0
+    }
+
+    pub(super) fn has_bounded_disk(&self) -> bool {
+        self.has(Flag::DefaultDisk) && self.budgets.crashes > 0
     }
 
     pub(super) fn may_fail(&self, node: usize) -> bool {
@@ -322,6 +328,14 @@ impl Case {
             }
         }
 
+        // Only a slow disk may stall.
+        if self.has(Flag::SlowDisk) || self.has(Flag::NotAssuming("sync")) {
+            self.flags.retain(|flag| *flag != Flag::DefaultDisk);
+        }
+        if self.has(Flag::DefaultDisk) {
+            self.budgets.crashes = self.budgets.crashes.max(1);
+        }
+
         if self.has(Flag::Outlasts) {
             self.budgets.timers = self.budgets.timers.map(|times| times.max(1));
             self.flags.retain(|flag| *flag != Flag::OmitsTimer);
@@ -413,6 +427,8 @@ pub(super) fn cases() -> impl Strategy<Value = Case> {
     const FLAGS: &[Flag] = &[
         Flag::SlowDisk,
         Flag::SlowDisk,
+        Flag::DefaultDisk,
+        Flag::DefaultDisk,
         Flag::BetweenOutputs,
         Flag::RestartsLater,
         Flag::Foretold,
@@ -440,7 +456,7 @@ pub(super) fn cases() -> impl Strategy<Value = Case> {
     ];
     const FAIR: &[&str] = &["deliver", "timer", "request", "sync", "close", "restart", "heal"];
     let flag = prop_oneof![
-        26 => select(FLAGS),
+        28 => select(FLAGS),
         2 => select(&[Flag::Clock, Flag::Drift, Flag::ClockResets][..]),
         1 => select(FAIR).prop_map(Flag::NotAssuming),
         1 => (0..PHASES).prop_map(Flag::Dead),

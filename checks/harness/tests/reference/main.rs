@@ -192,7 +192,8 @@ fn a_larger_scope_keeps_violations(case: &Case, expected: &Expected, budget: u8)
         3 => budgets.partitions += 1,
         4 => budgets.links += 1,
         5 => budgets.requests += 1,
-        6 => larger.paces = [Pace::Retry; 2],
+        // A retry may use up the bound of the default disk.
+        6 if !case.has_bounded_disk() => larger.paces = [Pace::Retry; 2],
         7 => larger.flags.push(Flag::BetweenOutputs),
         // The first starts of a plain world would become steps.
         8 if case.is_extended() => budgets.truncations += 1,
@@ -218,7 +219,10 @@ fn an_unrelated_part_changes_nothing(case: &Case, reference: Reference, part: Fl
     }
     // Setting a timer is an output, and so one more point at which a crash can fall.
     let adds_crash_points = case.has(Flag::BetweenOutputs);
-    if part == Flag::Heartbeat && (case.paces.contains(&Pace::Idle) || adds_crash_points) {
+    // With a retry timer, the default disk counts repeated messages on any network.
+    let repeats_messages = case.has_bounded_disk();
+    if part == Flag::Heartbeat && (case.paces.contains(&Pace::Idle) || adds_crash_points || repeats_messages)
+    {
         return Ok(());
     }
 

@@ -1,7 +1,7 @@
 //! Compares the harness with the reference simulator on fixed cases that random draws rarely produce.
 
 use super::case::{Budgets, CAUSES, Case, Flag, Net, Op, Pace, Row};
-use super::expected::expected;
+use super::expected::{expected, expected_within};
 use super::{Reference, agrees, deviations, with};
 
 fn row(advances: bool, ops: &[Op]) -> Row {
@@ -22,6 +22,38 @@ fn a_first_start_beyond_the_bound_is_not_withheld() {
 
     let slow = &expected(&case, None);
     agrees(&case, Reference { slow, quick: slow }).unwrap();
+}
+
+#[test]
+fn the_default_disk_syncs_at_the_fourth_step_that_writes_or_repeats_an_input() {
+    // Node 0 sends a message at its start, and at each request.
+    let send = row(false, &[Op::Send { to: 1, message: 0 }]);
+    let mut sender = vec![row(false, &[]); 2 * CAUSES];
+    sender[0] = send.clone();
+    sender[5] = send;
+
+    // Node 1 writes at its start. A message sets its timer, makes it advance, or makes it write.
+    for on_message in [row(false, &[Op::Set(0)]), row(true, &[Op::Set(0)]), row(true, &[Op::Write(1)])] {
+        let mut receiver = vec![row(false, &[]); 2 * CAUSES];
+        receiver[0] = row(false, &[Op::Write(0)]);
+        receiver[1] = on_message.clone();
+        receiver[CAUSES + 1] = on_message;
+
+        for (net, pace) in
+            [(Net::Monotone, Pace::Budget), (Net::Lossy, Pace::Budget), (Net::Lossy, Pace::Retry)]
+        {
+            let case = Case {
+                tables: vec![sender.clone(), receiver.clone()],
+                net,
+                paces: [pace, Pace::Budget],
+                budgets: Budgets { timers: [3, 0, 0], requests: 2, crashes: 1, ..Budgets::default() },
+                flags: vec![Flag::DefaultDisk, Flag::Reliable],
+                forbidden: 3,
+            };
+            let slow = &expected_within(&case, None, 1_500);
+            agrees(&case, Reference { slow, quick: slow }).unwrap();
+        }
+    }
 }
 
 #[test]

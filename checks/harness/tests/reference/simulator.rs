@@ -82,6 +82,12 @@ struct Node {
     has_started: bool,
     /// The effects behind a barrier, each with the number of unsynced writes that it waits for.
     held: Vec<(usize, Op)>,
+    /// On the default disk: for each unsynced step that counts, how many of the unsynced writes were made by its end.
+    counted: Vec<usize>,
+    /// On the default disk: the messages that have changed the node since its last write or sync, if they can repeat.
+    heard: BTreeSet<Packet>,
+    /// The number of those, and of the others. It cannot reach the manual's limit here, but tells states apart.
+    new_messages: usize,
     foretold_crashes: u8,
     ticks: u8,
     /// All synced writes, if a disk may forget.
@@ -351,6 +357,9 @@ impl State {
         Execution::outcomes(&fresh, &|execution| {
             execution.begin(event)?;
             execution.finish();
+            if let Some(node) = event.handler() {
+                execution.bound_backlog(event, &self.nodes[node]);
+            }
             Some(())
         })
     }
@@ -593,9 +602,10 @@ impl Execution<'_> {
 
     /// Handles the input and the node's messages to itself. An atomic disk then syncs.
     fn finish(&mut self) {
-        let is_spared = self.case.has(Flag::Foretold) && self.local().foretold_crashes == 0;
         let is_preparing = self.case.has(Flag::AfterStart) && !self.local().has_started;
-        let is_atomic = !self.case.has(Flag::SlowDisk) || is_spared || is_preparing;
+        let is_slow = self.case.has(Flag::SlowDisk) || self.case.has_bounded_disk();
+        let is_spared = self.case.has(Flag::Foretold) && self.local().foretold_crashes == 0;
+        let is_atomic = !is_slow || is_spared || is_preparing;
 
         while self.limit != Some(self.outputs) {
             let unsynced = self.local().view.unsynced.len();
@@ -606,6 +616,48 @@ impl Execution<'_> {
             }
         }
         self.local().has_started = true;
+    }
+
+    /// Ends a step that began in `before`. On the default disk, at most three unsynced steps write or repeat an input.
+    fn bound_backlog(&mut self, event: Event, before: &Node) {
+        let is_unchanged = self.local() == before;
+        if !self.case.has_bounded_disk() || self.local().view.unsynced.is_empty() || is_unchanged {
+            return;
+        }
+
+        let Node { view, counted, heard, new_messages, .. } = self.local();
+        if counted.last() != Some(&view.unsynced.len()) {
+            heard.clear();
+            *new_messages = 0;
+        } else if !self.is_repeated(event) {
+            return;
+        }
+
+        while self.local().counted.len() == 3 && self.limit != Some(self.outputs) {
+            let oldest = self.local().counted[0];
+            self.sync(oldest);
+            self.finish();
+        }
+        let Node { view, counted, .. } = self.local();
+        if !view.unsynced.is_empty() {
+            counted.push(view.unsynced.len());
+        }
+    }
+
+    /// Whether the input of `event` counts as repeated. Remembers it otherwise.
+    fn is_repeated(&mut self, event: Event) -> bool {
+        let packet = match event {
+            Event::Timer(node, kind) => return pace(self.case, node, kind).0 == Pace::Retry,
+            Event::Deliver(packet) | Event::Duplicate(packet) => packet,
+            Event::Close(to, number) => Packet { from: 1 - to, to, message: on_connection(CLOSED, number) },
+            _ => return false,
+        };
+
+        let stays = self.case.net == Net::Monotone && connection_of(packet.message).is_none();
+        let can_repeat = stays || self.case.paces.contains(&Pace::Retry);
+        let is_repeated = can_repeat && !self.local().heard.insert(packet);
+        self.local().new_messages += usize::from(!is_repeated);
+        is_repeated
     }
 
     fn handle(&mut self, cause: Cause) {
@@ -659,6 +711,11 @@ impl Execution<'_> {
             log.extend(&view.unsynced[..writes]);
         }
         view.disk = view.unsynced.drain(..writes).fold(view.disk, written);
+
+        let Node { counted, heard, new_messages, .. } = self.local();
+        *counted = counted.iter().filter(|end| **end > writes).map(|end| end - writes).collect();
+        heard.clear();
+        *new_messages = 0;
     }
 
     fn sync(&mut self, writes: usize) {
@@ -703,14 +760,18 @@ impl Execution<'_> {
         self.limit = None;
         self.state.network.crash(self.case.net, self.node, self.case.nodes());
 
-        let Node { view, held, .. } = self.local();
+        let Node { view, held, counted, heard, new_messages, .. } = self.local();
         view.phase = None;
         view.unsynced.clear();
         held.clear();
+        counted.clear();
+        heard.clear();
+        *new_messages = 0;
 
         if !self.case.has(Flag::RestartsLater) && !self.case.is_client(self.node) {
             self.start();
             self.finish();
+            self.bound_backlog(Event::Start(self.node), &Node::default());
         }
     }
 }

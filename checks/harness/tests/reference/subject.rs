@@ -7,7 +7,9 @@ use super::case::{
 use super::network::Packet;
 use super::simulator::Event as Simulated;
 use quorate::prelude::*;
-use quorate::world::{Clock, CrashLoss, DiskFaults, Envelope, Event, Node, Renaming, Rollback, Symmetric};
+use quorate::world::{
+    Clock, CrashLoss, DiskFaults, Envelope, Event, Node, Persistence, Renaming, Rollback, Symmetric,
+};
 use quorate_machine::{Connected, Connection};
 use serde::Serialize;
 use std::collections::HashSet;
@@ -269,6 +271,7 @@ pub(super) fn scope_with_ghost<G: Ghost<Tabled>>(case: &Case) -> Scope<Tabled, G
     for flag in &case.flags {
         scope = match flag {
             Flag::SlowDisk => scope.slow_disk(),
+            Flag::DefaultDisk => Scope { persistence: Persistence::Bounded, ..scope },
             Flag::BetweenOutputs => scope.crashes_between_outputs(),
             Flag::RestartsLater => scope.restarts_later(),
             Flag::Foretold => Scope { foretold: true, ..scope },

@@ -20,6 +20,7 @@ mod letters;
 mod liar;
 mod links;
 mod lockstep;
+mod long_backlog;
 mod long_scripts;
 mod misuse;
 mod omitted;

@@ -94,8 +94,9 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Replicas crash up to `times` times in total. A crashed replica loses its memory and any suffix of its unsynced
     /// writes, and restarts immediately.
     ///
-    /// A sync is then a separate event, and a node is at most [`MAX_UNSYNCED_STEPS`](crate::world::MAX_UNSYNCED_STEPS)
-    /// steps ahead of its disk. [`Scope::slow_disk`] lifts that bound, and [`Scope::atomic_writes`] loses no write.
+    /// A sync is then a separate event, and a node has at most [`MAX_UNSYNCED_STEPS`](crate::world::MAX_UNSYNCED_STEPS)
+    /// unsynced steps that write or repeat an input. [`Scope::slow_disk`] lifts that bound, and [`Scope::atomic_writes`]
+    /// loses no write.
     pub fn crashes(mut self, times: u8) -> Self {
         self.crashes = times;
         self.settings.names_crashes = true;

@@ -69,7 +69,10 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
         match self.persistence {
             Persistence::Bounded if self.crashes > 0 => {
-                write!(f, ", unsynced suffix lost, at most {MAX_UNSYNCED_STEPS} unsynced steps per node")
+                write!(
+                    f,
+                    ", unsynced suffix lost, at most {MAX_UNSYNCED_STEPS} unsynced steps that write or repeat an input"
+                )
             }
             Persistence::Atomic | Persistence::Bounded => write!(f, ", atomic writes"),
             Persistence::Asynchronous => write!(f, ", unsynced suffix lost"),

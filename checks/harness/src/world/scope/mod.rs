@@ -9,6 +9,7 @@ pub(super) mod settings;
 pub(super) mod timers;
 
 use super::state::network::NetworkKind;
+use super::state::timer_pace::Pace;
 use super::{Checkable, Envelope, Ghost, Node, Persistence, Role, Scope, World};
 use crate::atomic_writes::AtomicWrites;
 use quorate_flat::Map;
@@ -235,6 +236,11 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     #[inline]
     pub(super) fn is_fifo(&self) -> bool {
         self.network != NetworkKind::Monotone && self.settings.fifo_cuts.is_some()
+    }
+
+    /// Whether the network may repeat this message without limit, or a retry timer may.
+    pub(super) fn may_arrive_without_limit(&self, message: &M::Message) -> bool {
+        (self.network == NetworkKind::Monotone && !self.is_on_stream(message)) || self.has_pace(Pace::Retry)
     }
 
     /// Whether this message travels over a connection.

@@ -15,7 +15,7 @@ use crate::world::scope::labels::outline;
 use crate::world::state::node::earlier_disks::{DiskPast, SharedDisk, Tail};
 use crate::world::state::node::incarnation::Incarnation;
 use crate::world::state::node::inputs::{NodeInputs, Supply};
-use crate::world::state::node::unsynced_steps::UnsyncedSteps;
+use crate::world::state::node::unsynced_steps::{Recurrence, UnsyncedSteps};
 use crate::world::state::node::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
 use crate::world::{Codec, Envelope, Ghost, Observation, Persistence, RestartPolicy, Scope, Shared};
 use quorate_machine::{Driver, Input, NodeId, Output};
@@ -75,15 +75,15 @@ pub(crate) fn perform<'s, M: Checkable, G: Ghost<M>>(
         Step::Sync => stage.sync(),
         Step::Message(envelope) => {
             stage.show(|| Input::Message { from: envelope.from, message: envelope.message.clone() });
-            stage.drive(|driver, out| driver.message(envelope.from, envelope.message.clone(), out));
+            stage.drive(step, |driver, out| driver.message(envelope.from, envelope.message.clone(), out));
         }
         Step::Timer(kind) => {
             stage.show(|| Input::Timer(*kind));
-            stage.drive(|driver, out| driver.timer(*kind, out));
+            stage.drive(step, |driver, out| driver.timer(*kind, out));
         }
         Step::Request { id, request } => {
             stage.seen.push(Observation::Requested { id: *id, request: request.clone() });
-            stage.drive(|driver, out| driver.request(*id, request.clone(), out));
+            stage.drive(step, |driver, out| driver.request(*id, request.clone(), out));
         }
     }
 
@@ -151,7 +151,7 @@ impl<'s, M: Checkable, G: Ghost<M>> Stage<'s, M, G> {
     }
 
     /// Feeds an input to the driver, unless the replica is down, and performs the outputs.
-    fn drive(&mut self, input: impl FnOnce(&mut Driver<M>, &mut Vec<Output<M>>)) {
+    fn drive(&mut self, step: &Step<M>, input: impl FnOnce(&mut Driver<M>, &mut Vec<Output<M>>)) {
         let mut out = Vec::new();
         let Some(driver) = &mut self.node.driver else { return };
 
@@ -164,12 +164,20 @@ impl<'s, M: Checkable, G: Ghost<M>> Stage<'s, M, G> {
 
         self.perform_outputs(out);
         if has_changed {
-            self.catch_up();
+            self.catch_up(step);
         }
     }
 
     /// Ends a step that has changed the node, with the syncs that may not wait.
-    fn catch_up(&mut self) {
+    fn catch_up(&mut self, step: &Step<M>) {
+        let unsynced = self.node.unsynced.len();
+        if self.writes.now == Persistence::Bounded && unsynced > 0 {
+            let input = self.recurrence(step);
+            if !self.node.unsynced_steps.note(input, unsynced) {
+                return;
+            }
+        }
+
         // A sync releases held effects, which may write again.
         while !self.node.unsynced.is_empty() && !self.is_interrupted() {
             let unsynced = self.node.unsynced.len();
@@ -184,16 +192,25 @@ impl<'s, M: Checkable, G: Ghost<M>> Stage<'s, M, G> {
         }
     }
 
+    fn recurrence<'a>(&self, step: &'a Step<M>) -> Recurrence<'a, M::Message> {
+        match step {
+            Step::Message(sent) if self.scope.may_arrive_without_limit(&sent.message) => {
+                Recurrence::Redelivered(sent)
+            }
+            Step::Message(_) => Recurrence::Once,
+            Step::Timer(kind) if self.scope.is_endless(self.id, *kind) => Recurrence::Endless,
+            _ => Recurrence::Limited,
+        }
+    }
+
     /// Syncs the writes before the next pending write barrier.
     fn sync(&mut self) {
         let Some(writes) = self.node.next_sync() else { return };
         self.sync_writes(writes);
 
         // A released message to the node itself may have caused further writes.
-        if self.writes.now == Persistence::Bounded
-            && self.node.unsynced.len() > self.node.unsynced_steps.writes()
-        {
-            self.catch_up();
+        if self.writes.now == Persistence::Bounded {
+            self.catch_up(&Step::Sync);
         }
     }
 
@@ -410,7 +427,7 @@ impl<'s, M: Checkable, G: Ghost<M>> Stage<'s, M, G> {
         self.node.is_unstarted = false;
         self.seen.push(Observation::Restarted);
         self.perform_outputs(out);
-        self.catch_up();
+        self.catch_up(&Step::Restart);
     }
 
     /// Whether the step has shown nothing to the rest of the world, and no other choice could.

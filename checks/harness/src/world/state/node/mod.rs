@@ -39,8 +39,8 @@ pub enum Persistence {
     /// writes.
     Asynchronous,
     /// The default. In a scope with crashes it is like `Asynchronous`, but a node has at most
-    /// [`MAX_UNSYNCED_STEPS`](crate::world::MAX_UNSYNCED_STEPS) steps that are not synced: a further step ends with
-    /// the sync of the oldest. In a scope without crashes, writes are atomic.
+    /// [`MAX_UNSYNCED_STEPS`](crate::world::MAX_UNSYNCED_STEPS) unsynced steps that write or repeat an input: a
+    /// further one ends with the sync of the oldest. In a scope without crashes, writes are atomic.
     Bounded,
 }
 
@@ -55,7 +55,7 @@ pub struct Node<M: Machine> {
     /// The unsynced writes, oldest first.
     pub(crate) unsynced: VecDeque<M::Write>,
     /// Empty unless the persistence is [`Persistence::Bounded`].
-    pub(crate) unsynced_steps: UnsyncedSteps,
+    pub(crate) unsynced_steps: UnsyncedSteps<M::Message>,
     /// The synced bytes of the log, where the scope has a codec.
     pub(crate) log: Vec<u8>,
     /// How many times the replica has lost its disk.
@@ -160,7 +160,7 @@ impl<M: Checkable + Symmetric> Node<M> {
             driver,
             durable: Shared::new(durable),
             unsynced,
-            unsynced_steps: self.unsynced_steps,
+            unsynced_steps: self.unsynced_steps.renamed::<M>(ids),
             log,
             lost: self.lost,
             incarnation: self.incarnation,
