@@ -60,15 +60,18 @@ pub use sequencer::Sequencer;
 pub use state::World;
 pub use state::connections::{Connections, Stream, Streams};
 pub use state::event::{Event, Observation};
+pub use state::foretold_crashes::{ForetoldCrashes, MAX_PROPHECY_REPLICAS};
 pub use state::ghost::Ghost;
-pub use state::network::{Envelope, Links, Network, NetworkKind, Partition};
+pub use state::links::Links;
+pub use state::network::{Envelope, Network, NetworkKind, Partition};
 pub use state::node::codec::{Codec, Postcard};
 #[doc(hidden)]
 pub use state::node::incarnation::starting_incarnation;
 pub use state::node::unsynced_steps::MAX_UNSYNCED_STEPS;
 pub use state::node::{Checkable, Node, Persistence};
-pub use state::remaining_budgets::{Crashes, MAX_PROPHECY_REPLICAS, MAX_TIMER_BUDGETS, RemainingBudgets};
+pub use state::remaining_budgets::{Crashes, RemainingBudgets};
 pub use state::renaming::{Renaming, Symmetric};
+pub use state::timer_budgets::TimerBudgets;
 
 pub(crate) use cache::memo::Memo;
 pub(crate) use cache::shared::{digest, mix};

@@ -89,7 +89,7 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> Scope<M, G> {
         add(Part::Rest, digest(&(outage, clocks, left, follower)), &|ids| {
             let clocks = clocks.as_ref().map(|clocks| clocks.renamed(ids));
             let outage = outage.as_ref().map(|outage| outage.renamed(ids));
-            digest(&(outage, clocks, renamed_left(*left, ids), follower))
+            digest(&(outage, clocks, renamed_left(left, ids), follower))
         });
 
         sums.into_iter().min().unwrap_or_default()
@@ -114,7 +114,7 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> Scope<M, G> {
             outage: world.outage.as_ref().map(|outage| Shared::new(outage.renamed(ids))),
             connections: world.connections.as_ref().map(|connections| Shared::new(connections.renamed(ids))),
             clocks: world.clocks.as_ref().map(|clocks| Shared::new(clocks.renamed(ids))),
-            left: renamed_left(world.left, ids),
+            left: renamed_left(&world.left, ids),
             ghost: Shared::new(renamed_ghost::<M, G>(&world.ghost, ids)),
             follower: world.follower.clone(),
         }
@@ -129,11 +129,11 @@ fn renamed_ghost<M: Checkable, G: Ghost<M>>(ghost: &G, ids: &Renaming) -> G {
 
 /// The budgets with node ids permuted by `ids`. Only crashes that are chosen in advance belong to
 /// particular nodes.
-fn renamed_left(left: RemainingBudgets, ids: &Renaming) -> RemainingBudgets {
-    let Crashes::Foretold(before) = left.crashes else { return left };
+fn renamed_left(left: &RemainingBudgets, ids: &Renaming) -> RemainingBudgets {
+    let Crashes::Foretold(before) = left.crashes else { return left.clone() };
     let mut after = before;
     for (old, new) in ids.pairs() {
-        after[usize::from(new.0)] = before[usize::from(old.0)];
+        after = after.with(new, before.of(old));
     }
-    RemainingBudgets { crashes: Crashes::Foretold(after), ..left }
+    RemainingBudgets { crashes: Crashes::Foretold(after), ..left.clone() }
 }

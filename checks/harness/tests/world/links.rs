@@ -95,8 +95,8 @@ fn a_link_set_contains_exactly_the_added_links() {
         assert_eq!(one.is_down(from, to), (from.0, to.0) == (2, 0));
     }
     assert!(
-        !one.with(NodeId(0), NodeId(9)).is_down(NodeId(0), NodeId(9)),
-        "only links among the first eight replicas can fail"
+        !one.with(NodeId(0), NodeId(32)).is_down(NodeId(0), NodeId(32)),
+        "only links among the first 32 replicas can fail"
     );
 }
 

@@ -12,6 +12,7 @@ mod derived;
 mod early_sync;
 mod faults;
 mod fifo;
+mod fixed_limits;
 mod further_faults;
 mod half_hashed;
 mod interning;

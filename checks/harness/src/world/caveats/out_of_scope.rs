@@ -14,14 +14,12 @@ use crate::distributed::note_evidence;
 use crate::world::state::event::Observation;
 use crate::world::state::node::Transition;
 use crate::world::state::timer_order::Clocks;
-use crate::world::{Checkable, Ghost, MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
+use crate::world::{Checkable, Ghost, RemainingBudgets, Scope};
 use quorate_flat::{Map, Set};
 use quorate_machine::{Machine, NodeId, RequestId};
 use quorate_spec::short;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-
-const _: () = assert!(MAX_TIMER_BUDGETS * MAX_TIMER_BUDGETS <= 64, "each pair of budgets needs a bit");
 
 /// The out-of-scope effects seen in any step so far. They do not depend on the number of threads.
 pub(crate) struct OutOfScope<M: Machine> {
@@ -35,7 +33,7 @@ pub(crate) struct OutOfScope<M: Machine> {
     stuck: Mutex<Set<(M::TimerKind, M::TimerKind)>>,
     /// The kinds of timer that a liveness check found armed with their budget used up.
     used_up: Mutex<Set<M::TimerKind>>,
-    /// A bit set of the budget pairs that are already in `stuck`, so that each pair takes the lock only once.
+    /// The pairs among the first eight budgets that are already in `stuck`, so that each takes the lock only once.
     stuck_budgets: AtomicU64,
 }
 
@@ -145,11 +143,12 @@ impl<M: Checkable> OutOfScope<M> {
             let Some(awaited) = scope.timer_budget(*other, *shorter) else { continue };
 
             let is_stuck = left.timers[blocked] > 0 && left.timers[awaited] == 0;
-            let bit = 1 << (blocked * MAX_TIMER_BUDGETS + awaited);
+            let bit = if blocked.max(awaited) < 8 { 1 << (blocked * 8 + awaited) } else { 0 };
             if is_stuck && self.stuck_budgets.load(Relaxed) & bit == 0 {
-                lock(&self.stuck).insert((*longer, *shorter));
                 self.stuck_budgets.fetch_or(bit, Relaxed);
-                note_evidence();
+                if lock(&self.stuck).insert((*longer, *shorter)) {
+                    note_evidence();
+                }
             }
         }
     }

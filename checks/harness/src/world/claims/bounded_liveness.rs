@@ -14,11 +14,9 @@ use crate::caveats::NOTE;
 use crate::plural::plural;
 use crate::world::state::node::Transition;
 use crate::world::state::outage::Outage;
-use crate::world::state::remaining_budgets::MAX_TIMER_BUDGETS;
 use crate::world::state::timer_pace::Pace;
 use crate::world::{
-    Checkable, Envelope, Event, Ghost, Links, Network, NetworkKind, Partition, RemainingBudgets, Scope,
-    Shared, World,
+    Checkable, Envelope, Event, Ghost, Links, Network, NetworkKind, Partition, Scope, Shared, World,
 };
 use quorate_machine::{Connection, Machine, NodeId};
 use std::collections::{BTreeSet, VecDeque};
@@ -238,7 +236,7 @@ impl<M: Checkable, G: Ghost<M>> Continuation<'_, M, G> {
     /// Takes the step if it is enabled, ignoring the timer budgets. A delivered message is removed from the
     /// network.
     fn try_step(&mut self, event: Event<M>) -> bool {
-        self.world.left = RemainingBudgets { timers: [u8::MAX; MAX_TIMER_BUDGETS], ..self.world.left };
+        self.world.left.timers.make_mut().fill(u8::MAX);
         let Some((next, step)) = self.model.outcome_with_step(&self.world, &event) else { return false };
         self.world = next;
         if let Some(step) = step {

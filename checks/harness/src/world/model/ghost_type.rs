@@ -79,7 +79,7 @@ impl<M: Checkable, G> World<M, G> {
             outage: self.outage.clone(),
             connections: self.connections.clone(),
             clocks: self.clocks.clone(),
-            left: self.left,
+            left: self.left.clone(),
             ghost: Shared::new(()),
             follower: self.follower.clone(),
         }

@@ -3,10 +3,10 @@
 //! A *budget* is how often a timer or a fault may occur in one run. Crashes are *foretold* (a *prophecy*) if the initial
 //! state assigns them to replicas; otherwise all replicas draw on one budget.
 
-use crate::world::state::remaining_budgets::{
-    Crashes, MAX_PROPHECY_REPLICAS, MAX_TIMER_BUDGETS, RemainingBudgets,
+use crate::world::state::foretold_crashes::{ForetoldCrashes, MAX_FORETOLD_CRASHES, MAX_PROPHECY_REPLICAS};
+use crate::world::{
+    Checkable, Crashes, Ghost, Links, NetworkKind, Partition, RemainingBudgets, Scope, TimerBudgets,
 };
-use crate::world::{Checkable, Ghost, Links, NetworkKind, Scope};
 use quorate_flat::Map;
 use quorate_machine::NodeId;
 
@@ -32,6 +32,27 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// sums, which is sound because they can only over-approximate the steps of the search.
     pub(crate) fn timer_totals(&self) -> Map<M::TimerKind, u32> {
         totals(&self.timers, &self.role_timers)
+    }
+
+    /// Panics if the scope exceeds a fixed limit. `docs/check/scopes.md` lists them.
+    fn assert_within_limits(&self) {
+        // The plan of a timed run names its partitions and failed links itself.
+        let draws_faults = !self.settings.is_timed;
+        let replicas = self.replicas;
+        let limits = [
+            (draws_faults && self.partitions > 0, "`.partitions`", "replicas", replicas, Partition::REPLICAS),
+            (draws_faults && self.links > 0, "`.links`", "replicas", replicas, Links::REPLICAS),
+            (self.foretold, "`foretold`", "replicas", replicas, MAX_PROPHECY_REPLICAS as u16),
+            (self.foretold, "`foretold`", "crashes", self.crashes.into(), MAX_FORETOLD_CRASHES.into()),
+        ];
+
+        for (applies, setting, things, count, max) in limits {
+            assert!(
+                !applies || count <= max,
+                "{}: {setting} allows at most {max} {things}, got {count}",
+                self.name
+            );
+        }
     }
 }
 
@@ -64,29 +85,15 @@ impl RemainingBudgets {
     /// is one for each way to distribute the crashes among the replicas.
     ///
     /// # Panics
-    /// If the scope has more than [`MAX_TIMER_BUDGETS`] timer budgets, a budget for a role that no node has,
-    /// `foretold` with more than [`MAX_PROPHECY_REPLICAS`] replicas, or link failures
-    /// with more than [`Links::REPLICAS`] replicas.
+    /// If the scope has a timer budget for a role that no node has. Also if it has too many replicas for partitions
+    /// ([`Partition::REPLICAS`]), link failures ([`Links::REPLICAS`]) or `foretold` ([`MAX_PROPHECY_REPLICAS`]), or
+    /// foretells more than 15 crashes.
     pub fn of<M: Checkable, G: Ghost<M>>(scope: &Scope<M, G>) -> Vec<RemainingBudgets> {
-        let budgets = scope.timer_budgets();
-        assert!(
-            budgets.len() <= MAX_TIMER_BUDGETS,
-            "{}: more than {MAX_TIMER_BUDGETS} timer budgets",
-            scope.name
-        );
+        scope.assert_within_limits();
         for (_, role) in scope.role_timers.keys() {
             let exists = (0..scope.replicas).any(|id| scope.role_of(NodeId(id)).name == *role);
             assert!(exists, "{}: a timer has a budget for the role {role}, which no node has", scope.name);
         }
-        assert!(
-            scope.links == 0 || scope.replicas <= Links::REPLICAS,
-            "{}: link failures need at most {} replicas",
-            scope.name,
-            Links::REPLICAS
-        );
-
-        let mut timers = [0; MAX_TIMER_BUDGETS];
-        timers[..budgets.len()].copy_from_slice(&budgets);
 
         let (drops, duplicates) = match scope.network {
             NetworkKind::Monotone => (0, 0),
@@ -94,7 +101,7 @@ impl RemainingBudgets {
         };
 
         let left = RemainingBudgets {
-            timers,
+            timers: TimerBudgets::new(&scope.timer_budgets()),
             crashes: Crashes::Any(scope.crashes),
             drops,
             duplicates,
@@ -106,9 +113,6 @@ impl RemainingBudgets {
         if !scope.foretold {
             return vec![left];
         }
-
-        let is_few = usize::from(scope.replicas) <= MAX_PROPHECY_REPLICAS;
-        assert!(is_few, "{}: `foretold` needs at most {MAX_PROPHECY_REPLICAS} replicas", scope.name);
         left.foretold(scope.crashes, scope.replicas, &|id| scope.may_crash(id))
     }
 
@@ -120,15 +124,13 @@ impl RemainingBudgets {
         replicas: u16,
         may_crash: &dyn Fn(NodeId) -> bool,
     ) -> Vec<RemainingBudgets> {
-        let ids: Vec<_> = (0..replicas).filter(|id| may_crash(NodeId(*id))).map(usize::from).collect();
-        let mut distributions = vec![[0; MAX_PROPHECY_REPLICAS]];
+        let ids: Vec<_> = (0..replicas).map(NodeId).filter(|id| may_crash(*id)).collect();
+        let mut distributions = vec![ForetoldCrashes::default()];
         for _ in 0..crashes {
             // Each distribution so far gets one more crash, at each replica in turn.
             for distribution in std::mem::take(&mut distributions) {
                 for id in &ids {
-                    let mut extended = distribution;
-                    extended[*id] += 1;
-                    distributions.push(extended);
+                    distributions.push(distribution.with(*id, distribution.of(*id) + 1));
                 }
             }
             distributions.sort_unstable();
@@ -137,7 +139,7 @@ impl RemainingBudgets {
 
         let mut budgets = Vec::new();
         for counts in distributions {
-            budgets.push(RemainingBudgets { crashes: Crashes::Foretold(counts), ..self });
+            budgets.push(RemainingBudgets { crashes: Crashes::Foretold(counts), ..self.clone() });
         }
         budgets
     }

@@ -3,13 +3,16 @@
 pub(super) mod connections;
 pub(super) mod event;
 pub(super) mod follower;
+pub(super) mod foretold_crashes;
 pub(super) mod ghost;
 pub(super) mod link_order;
+pub(super) mod links;
 pub(super) mod network;
 pub(super) mod node;
 pub(super) mod outage;
 pub(super) mod remaining_budgets;
 pub(super) mod renaming;
+pub(super) mod timer_budgets;
 pub(super) mod timer_order;
 pub(super) mod timer_pace;
 mod written;

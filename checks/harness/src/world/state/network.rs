@@ -1,4 +1,4 @@
-//! The network: messages in flight, partitions and failed links.
+//! The network: messages in flight, and partitions.
 
 use super::link_order::Order;
 use crate::world::{Renaming, Shared, Symmetric};
@@ -47,7 +47,7 @@ pub enum NetworkKind {
 }
 
 /// A partition of the network into two sides. No message crosses it until it heals; a message in flight
-/// across it waits or is lost. Replicas with an id of 64 or more are on the side of replica 0.
+/// across it waits or is lost.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Partition(u64);
@@ -55,6 +55,9 @@ pub struct Partition(u64);
 impl Partition {
     /// No partition.
     pub const NONE: Partition = Partition(0);
+
+    /// The maximum number of replicas in a scope with partitions. Each state lists all ways to split them, half a million.
+    pub const REPLICAS: u16 = 20;
 
     /// Every way to split a network of `replicas` nodes in two.
     pub fn all(replicas: u16) -> impl Iterator<Item = Partition> {
@@ -96,63 +99,6 @@ impl Partition {
             }
         }
         Partition(other_side)
-    }
-}
-
-/// The set of failed one-way links. A failed link blocks messages from one replica to another, but not the
-/// reverse direction. So connectivity can be partial: a replica may receive but not send, or two replicas may
-/// reach a third but not each other. Covers the replicas `0..`[`Links::REPLICAS`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct Links(u64);
-
-impl Links {
-    /// Every link works.
-    pub const NONE: Links = Links(0);
-
-    /// The maximum number of replicas in a scope with link failures.
-    pub const REPLICAS: u16 = 8;
-
-    /// Every link of a network of `replicas` nodes.
-    pub fn all(replicas: u16) -> impl Iterator<Item = (NodeId, NodeId)> {
-        let ids = move || (0..replicas).map(NodeId);
-        ids().flat_map(move |from| ids().map(move |to| (from, to))).filter(|(from, to)| from != to)
-    }
-
-    /// Whether every link works.
-    #[inline]
-    pub fn is_none(&self) -> bool {
-        *self == Links::NONE
-    }
-
-    /// Whether the link from `from` to `to` has failed.
-    #[inline]
-    pub fn is_down(self, from: NodeId, to: NodeId) -> bool {
-        self.0 & Links::bit(from, to) != 0
-    }
-
-    /// Returns this set with the link from `from` to `to` added.
-    #[must_use]
-    pub fn with(self, from: NodeId, to: NodeId) -> Links {
-        Links(self.0 | Links::bit(from, to))
-    }
-
-    /// These failed links, with the node ids permuted by `ids`.
-    pub(crate) fn renamed(self, ids: &Renaming) -> Links {
-        let mut renamed = Links::NONE;
-        for (from, to) in Links::all(Links::REPLICAS) {
-            if self.is_down(from, to) {
-                renamed = renamed.with(ids.of(from), ids.of(to));
-            }
-        }
-        renamed
-    }
-
-    /// The bit of a link; 0 if one of its ends is beyond [`Links::REPLICAS`].
-    #[inline]
-    fn bit(from: NodeId, to: NodeId) -> u64 {
-        let is_known = from.0.max(to.0) < Links::REPLICAS;
-        if is_known { 1 << (from.0 * Links::REPLICAS + to.0) } else { 0 }
     }
 }
 

@@ -1,14 +1,8 @@
 //! The budgets of a scope that remain in a state.
 
+use super::foretold_crashes::ForetoldCrashes;
+use super::timer_budgets::TimerBudgets;
 use quorate_machine::NodeId;
-
-/// The maximum number of timer budgets in a scope. Each kind of timer counts as one, and each role-specific
-/// budget counts as one more.
-pub const MAX_TIMER_BUDGETS: usize = 8;
-
-/// The maximum number of replicas in a scope that chooses its crashes in advance
-/// ([`Scope::foretold`](crate::world::Scope::foretold)).
-pub const MAX_PROPHECY_REPLICAS: usize = 8;
 
 /// The crashes that may still happen.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
@@ -16,7 +10,7 @@ pub enum Crashes {
     /// One budget for all replicas.
     Any(u8),
     /// A budget for each replica, by id.
-    Foretold([u8; MAX_PROPHECY_REPLICAS]),
+    Foretold(ForetoldCrashes),
 }
 
 impl Crashes {
@@ -25,27 +19,26 @@ impl Crashes {
     pub fn of(&self, id: NodeId) -> u8 {
         match self {
             Crashes::Any(left) => *left,
-            Crashes::Foretold(left) => left[usize::from(id.0)],
+            Crashes::Foretold(left) => left.of(id),
         }
     }
 
     /// The budget after one crash of replica `id`; `None` if it may not crash.
-    pub(crate) fn without_one(mut self, id: NodeId) -> Option<Crashes> {
-        let left = match &mut self {
-            Crashes::Any(left) => left,
-            Crashes::Foretold(left) => &mut left[usize::from(id.0)],
-        };
-        *left = left.checked_sub(1)?;
-        Some(self)
+    pub(crate) fn without_one(self, id: NodeId) -> Option<Crashes> {
+        let left = self.of(id).checked_sub(1)?;
+        Some(match self {
+            Crashes::Any(_) => Crashes::Any(left),
+            Crashes::Foretold(crashes) => Crashes::Foretold(crashes.with(id, left)),
+        })
     }
 }
 
 /// The remaining budgets of a scope.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, serde::Serialize)]
 pub struct RemainingBudgets {
     /// The remaining timer firings: one count for each entry of the scope's `timers`, followed by one for each
     /// entry of its `role_timers`.
-    pub timers: [u8; MAX_TIMER_BUDGETS],
+    pub timers: TimerBudgets,
     /// Crashes that may still happen.
     pub crashes: Crashes,
     /// Messages that may be lost.

@@ -21,7 +21,7 @@ struct Written<'w, M: Machine, G> {
     connections: Option<&'w Connections<M>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     clocks: Option<&'w Clocks<M::TimerKind>>,
-    left: RemainingBudgets,
+    left: &'w RemainingBudgets,
     ghost: History<'w, M, G>,
     #[serde(skip_serializing_if = "Option::is_none")]
     model: Option<&'w Follower<M>>,
@@ -49,7 +49,7 @@ impl<M: Machine, G> World<M, G> {
             down: self.down(),
             connections: self.connections.as_deref(),
             clocks: self.clocks.as_deref(),
-            left: self.left,
+            left: &self.left,
             ghost,
             model,
         }

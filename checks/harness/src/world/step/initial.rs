@@ -44,7 +44,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let mut worlds = Vec::new();
         for order in &self.distinct_orders() {
             for left in &budgets {
-                worlds.push(self.started(*left, order));
+                worlds.push(self.started(left.clone(), order));
             }
         }
 

@@ -159,7 +159,7 @@ impl<'s, M: Checkable, G: Ghost<M>> Numbers<'s, M, G> {
 
         let step = step?;
         let node = self.node(&next, step.id);
-        let budgets = self.budgets.number((next.left, next.outage.clone()));
+        let budgets = self.budgets.number((next.left.clone(), next.outage.clone()));
         let mut sends = Vec::new();
         self.push_messages(&step.sends, &mut sends);
 
@@ -178,7 +178,7 @@ impl<M: Checkable, G: Ghost<M>> Numbering<World<M, G>, Event<M>> for Numbers<'_,
             core.push(self.node(world, id));
         }
         core.push(self.ghosts.number((world.ghost.clone(), world.follower.clone())));
-        core.push(self.budgets.number((world.left, world.outage.clone())));
+        core.push(self.budgets.number((world.left.clone(), world.outage.clone())));
         self.push_messages(world.network.messages(), messages);
     }
 
@@ -220,7 +220,7 @@ impl<M: Checkable, G: Ghost<M>> Numbering<World<M, G>, Event<M>> for Numbers<'_,
         let sum = |counts: &[u8]| counts.iter().map(|count| u32::from(*count)).sum::<u32>();
         let crashes = match left.crashes {
             Crashes::Any(crashes) => crashes.into(),
-            Crashes::Foretold(crashes) => sum(&crashes),
+            Crashes::Foretold(crashes) => sum(&crashes.counts()),
         };
         sum(&left.timers)
             + crashes

@@ -30,7 +30,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Consumes the budget and the message that `event` needs; `None` if they are not available.
     #[inline]
     pub(crate) fn spend(&self, world: &World<M, G>, event: &Event<M>) -> Option<Spent<M>> {
-        let mut spent = Spent { left: world.left, network: None, taken: None, connections: None };
+        let mut spent = Spent { left: world.left.clone(), network: None, taken: None, connections: None };
         let left = &mut spent.left;
         let share_network = |network| self.cache.interner.share(Part::Network, network);
         let share_connections = |connections| self.cache.interner.share(Part::Connections, connections);
@@ -69,7 +69,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             Event::Timer { node, kind } if self.is_endless(*node, *kind) => {}
             Event::Timer { node, kind } => {
                 let index = self.timer_budget(*node, *kind)?;
-                left.timers[index] = left.timers[index].checked_sub(1)?;
+                left.timers.make_mut()[index] = left.timers[index].checked_sub(1)?;
             }
             Event::Request { id, request, .. } => {
                 if !self.may_request(world, *id, request) {

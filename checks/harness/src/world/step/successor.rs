@@ -166,7 +166,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             network: network.unwrap_or_else(|| world.network.clone()),
             connections: spent.connections.clone().or_else(|| world.connections.clone()),
             clocks: world.clocks.clone(),
-            left: spent.left,
+            left: spent.left.clone(),
             ghost: self.ghost_after(&world.ghost, step),
             follower: world.follower.as_ref().map(|follower| self.ghost_after(follower, step)),
             outage: self.outage_after(world, event),

@@ -28,7 +28,7 @@ pub(super) fn unstarted<M: Checkable, G: Ghost<M>>(model: &Scope<M, G>) -> World
         outage: None,
         connections: model.has_connections().then(|| Shared::new(Connections::default())),
         clocks: None,
-        left: RemainingBudgets::of(model)[0],
+        left: RemainingBudgets::of(model).swap_remove(0),
         ghost: Shared::new(model.first_ghost()),
         follower: model.settings.first_follower.clone(),
     }

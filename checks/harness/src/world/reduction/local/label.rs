@@ -9,7 +9,7 @@
 //! which are fixed for a run and 0 while unknown: the crashes *foretold* for each replica (assigned in advance, its
 //! *prophecy*), and the receiver of each request.
 
-use crate::world::{Checkable, Ghost, MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
+use crate::world::{Checkable, Ghost, RemainingBudgets, Scope};
 use quorate_machine::NodeId;
 
 /// The number of fields in a label. If a scope needs more, the dead-message reduction is disabled.
@@ -143,18 +143,15 @@ impl Budgets {
 
     /// Whether the timer firings and crashes in `label`, and `crashes_left` further crashes, are within the budgets.
     fn fits(&self, label: &Label, crashes_left: u8) -> bool {
-        assert!(self.timers.len() <= MAX_TIMER_BUDGETS);
-        let mut fired = [0; MAX_TIMER_BUDGETS];
-        let mut crashes = 0;
-
-        for replica in 0..self.replicas {
-            for (kind, budget) in self.timers.iter().enumerate() {
-                fired[kind] += u32::from(label.0[self.timer_field(replica, kind)]);
-                if fired[kind] > *budget {
-                    return false;
-                }
+        for (kind, budget) in self.timers.iter().enumerate() {
+            let fired = (0..self.replicas).map(|replica| u32::from(label.0[self.timer_field(replica, kind)]));
+            if fired.sum::<u32>() > *budget {
+                return false;
             }
+        }
 
+        let mut crashes = 0;
+        for replica in 0..self.replicas {
             let suffered = label.0[self.crash_field(replica)];
             let foretold = label.0[self.prophecy_field(replica)].saturating_sub(1);
             crashes += u32::from(suffered.max(foretold));
