@@ -80,7 +80,13 @@ fn each_of_nine_nodes_may_have_timers_of_several_kinds() {
     // The message has arrived or not, after 0 to 24 timers.
     assert_eq!(complete(with_timers()).unique_states, 2 * 25);
     complete(with_timers().outlasts(Timer::Evict(LAST), Timer::Suspect(LAST)));
-    check(Sampling::new("detector", "nine", with_timers(), Form::serde()).seeds(0..5));
+
+    let evicts_the_last = with_timers().claim(|claims| {
+        claims.at_end("evicted", "the last node is evicted", |_, world| {
+            world.machine(WATCHER).is_some_and(|watcher| watcher.evicted == Some(LAST))
+        });
+    });
+    check(Sampling::new("detector", "nine", evicts_the_last, Form::serde()).seeds(0..5));
 
     let spares_the_last = with_timers().claim(|claims| {
         claims.always("spared", "the last node is not evicted", |_, world| {
@@ -127,7 +133,7 @@ fn a_scope_beyond_a_limit_is_refused() {
         (without_timers(21).partitions(1), "`.partitions` allows at most 20 replicas, got 21"),
         (without_timers(33).links(1), "`.links` allows at most 32 replicas, got 33"),
         (foretold(17, 1), "`foretold` allows at most 16 replicas, got 17"),
-        (foretold(9, 16), "`foretold` allows at most 15 crashes, got 16"),
+        (foretold(9, 16), "`foretold` allows at most 15 crashes among so many replicas, got 16"),
     ] {
         let panic = catch_unwind(|| complete(scope)).expect_err("expected a refusal");
         let message = panic.downcast::<String>().unwrap();

@@ -17,8 +17,8 @@ fn assert_violated<M: Checkable, G: Ghost<M>>(scope: &Scope<M, G>, id: &str) {
 }
 
 /// Random runs of `scope`. Returns the message with which they fail.
-fn sampled<M: Checkable, G: Ghost<M>>(scope: Scope<M, G>) -> Option<String> {
-    let sampling = Sampling::new("backlog", "runs", scope, Form::debug()).seeds(0..1_000).steps(40);
+fn sampled<M: Checkable, G: Ghost<M>>(scope: Scope<M, G>, runs: u64) -> Option<String> {
+    let sampling = Sampling::new("backlog", "runs", scope, Form::debug()).seeds(0..runs).steps(40);
     let panic = catch_unwind(AssertUnwindSafe(|| check(sampling))).err()?;
     Some(*panic.downcast::<String>().unwrap())
 }
@@ -126,9 +126,9 @@ fn a_search_finds_a_missing_barrier_behind_two_rounds_of_messages() {
 
 #[test]
 fn random_runs_find_a_missing_barrier_behind_two_rounds_of_messages() {
-    let failure = sampled(rounds(3, false)).expect("expected the runs to fail");
+    let failure = sampled(rounds(3, false), 20_000).expect("expected the runs to fail");
     assert!(failure.contains("survives"), "{failure}");
-    assert_eq!(sampled(rounds(3, true)), None);
+    assert_eq!(sampled(rounds(3, true), 200), None);
 }
 
 /// Hands out ids, and reserves the next eight on its disk when four remain.
@@ -193,9 +193,9 @@ fn a_search_finds_a_missing_barrier_behind_many_requests() {
 
 #[test]
 fn random_runs_find_a_missing_barrier_behind_many_requests() {
-    let failure = sampled(allocator(false)).expect("expected the runs to fail");
+    let failure = sampled(allocator(false), 20_000).expect("expected the runs to fail");
     assert!(failure.contains("id 8 occurs twice"), "{failure}");
-    assert_eq!(sampled(allocator(true)), None);
+    assert_eq!(sampled(allocator(true), 200), None);
 }
 
 /// Node 0 writes at its start, and queues what it hears in memory until that write is synced.

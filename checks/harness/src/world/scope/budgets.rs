@@ -3,7 +3,7 @@
 //! A *budget* is how often a timer or a fault may occur in one run. Crashes are *foretold* (a *prophecy*) if the initial
 //! state assigns them to replicas; otherwise all replicas draw on one budget.
 
-use crate::world::state::foretold_crashes::{ForetoldCrashes, MAX_FORETOLD_CRASHES, MAX_PROPHECY_REPLICAS};
+use crate::world::state::foretold_crashes::{ForetoldCrashes, MAX_PROPHECY_REPLICAS};
 use crate::world::{
     Checkable, Crashes, Ghost, Links, NetworkKind, Partition, RemainingBudgets, Scope, TimerBudgets,
 };
@@ -39,11 +39,18 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         // The plan of a timed run names its partitions and failed links itself.
         let draws_faults = !self.settings.is_timed;
         let replicas = self.replicas;
+        let max_crashes = ForetoldCrashes::none(replicas).capacity();
         let limits = [
             (draws_faults && self.partitions > 0, "`.partitions`", "replicas", replicas, Partition::REPLICAS),
             (draws_faults && self.links > 0, "`.links`", "replicas", replicas, Links::REPLICAS),
             (self.foretold, "`foretold`", "replicas", replicas, MAX_PROPHECY_REPLICAS as u16),
-            (self.foretold, "`foretold`", "crashes", self.crashes.into(), MAX_FORETOLD_CRASHES.into()),
+            (
+                self.foretold,
+                "`foretold`",
+                "crashes among so many replicas",
+                self.crashes.into(),
+                max_crashes.into(),
+            ),
         ];
 
         for (applies, setting, things, count, max) in limits {
@@ -87,7 +94,7 @@ impl RemainingBudgets {
     /// # Panics
     /// If the scope has a timer budget for a role that no node has. Also if it has too many replicas for partitions
     /// ([`Partition::REPLICAS`]), link failures ([`Links::REPLICAS`]) or `foretold` ([`MAX_PROPHECY_REPLICAS`]), or
-    /// foretells more than 15 crashes.
+    /// foretells more than 15 crashes among more than 8 replicas.
     pub fn of<M: Checkable, G: Ghost<M>>(scope: &Scope<M, G>) -> Vec<RemainingBudgets> {
         scope.assert_within_limits();
         for (_, role) in scope.role_timers.keys() {
@@ -125,7 +132,7 @@ impl RemainingBudgets {
         may_crash: &dyn Fn(NodeId) -> bool,
     ) -> Vec<RemainingBudgets> {
         let ids: Vec<_> = (0..replicas).map(NodeId).filter(|id| may_crash(*id)).collect();
-        let mut distributions = vec![ForetoldCrashes::default()];
+        let mut distributions = vec![ForetoldCrashes::none(replicas)];
         for _ in 0..crashes {
             // Each distribution so far gets one more crash, at each replica in turn.
             for distribution in std::mem::take(&mut distributions) {

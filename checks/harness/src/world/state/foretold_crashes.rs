@@ -8,47 +8,58 @@ use std::fmt;
 /// ([`Scope::foretold`](crate::world::Scope::foretold)).
 pub const MAX_PROPHECY_REPLICAS: usize = 16;
 
-/// The maximum number of crashes in such a scope.
-pub(crate) const MAX_FORETOLD_CRASHES: u8 = 15;
+/// Up to this many replicas have a byte each. More of them have four bits each, since every step copies the budgets.
+const BYTES: usize = MAX_PROPHECY_REPLICAS / 2;
 
-/// A budget of crashes for each replica. Each takes four bits, since every step copies them.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
-pub struct ForetoldCrashes([u8; MAX_PROPHECY_REPLICAS / 2]);
+/// A budget of crashes for each replica.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct ForetoldCrashes {
+    is_packed: bool,
+    bytes: [u8; BYTES],
+}
 
 impl ForetoldCrashes {
+    /// No crashes, for a scope of this many replicas.
+    pub(crate) fn none(replicas: u16) -> Self {
+        ForetoldCrashes { is_packed: usize::from(replicas) > BYTES, bytes: [0; BYTES] }
+    }
+
+    /// The largest budget that a replica can have.
+    #[inline]
+    pub(crate) fn capacity(self) -> u8 {
+        if self.is_packed { 0xf } else { u8::MAX }
+    }
+
     /// How many crashes of replica `id` may still happen.
     #[inline]
     pub fn of(self, id: NodeId) -> u8 {
-        let (index, shift) = position(id);
-        (self.0[index] >> shift) & MAX_FORETOLD_CRASHES
+        let (index, shift) = self.position(id);
+        (self.bytes[index] >> shift) & self.capacity()
     }
 
     /// These budgets, with `crashes` for the replica `id`.
     pub(crate) fn with(mut self, id: NodeId, crashes: u8) -> Self {
-        let (index, shift) = position(id);
-        self.0[index] = (self.0[index] & !(MAX_FORETOLD_CRASHES << shift)) | (crashes << shift);
+        let (index, shift) = self.position(id);
+        self.bytes[index] = (self.bytes[index] & !(self.capacity() << shift)) | (crashes << shift);
         self
     }
 
-    /// The budgets by id. Those beyond the first eight are left out if they are all 0, as in stored traces.
-    pub(crate) fn counts(self) -> Vec<u8> {
-        let mut counts = Vec::from_iter((0..MAX_PROPHECY_REPLICAS as u16).map(|id| self.of(NodeId(id))));
-        if counts[8..].iter().all(|count| *count == 0) {
-            counts.truncate(8);
-        }
-        counts
+    /// The budgets by id.
+    pub(crate) fn counts(self) -> impl ExactSizeIterator<Item = u8> {
+        let replicas = if self.is_packed { MAX_PROPHECY_REPLICAS } else { BYTES };
+        (0..replicas as u16).map(move |id| self.of(NodeId(id)))
     }
-}
 
-/// The byte of a replica, and its lowest bit there. The first replica has the highest bits, so that budgets sort as lists do.
-#[inline]
-fn position(id: NodeId) -> (usize, u32) {
-    (usize::from(id.0 / 2), if id.0.is_multiple_of(2) { 4 } else { 0 })
+    /// The byte of a replica, and its lowest bit there.
+    #[inline]
+    fn position(self, id: NodeId) -> (usize, u16) {
+        if self.is_packed { (usize::from(id.0 / 2), id.0 % 2 * 4) } else { (usize::from(id.0), 0) }
+    }
 }
 
 impl fmt::Debug for ForetoldCrashes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.counts().fmt(f)
+        f.debug_list().entries(self.counts()).finish()
     }
 }
 
@@ -56,8 +67,8 @@ impl Serialize for ForetoldCrashes {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let counts = self.counts();
         let mut tuple = serializer.serialize_tuple(counts.len())?;
-        for count in &counts {
-            tuple.serialize_element(count)?;
+        for count in counts {
+            tuple.serialize_element(&count)?;
         }
         tuple.end()
     }

@@ -220,7 +220,7 @@ impl<M: Checkable, G: Ghost<M>> Numbering<World<M, G>, Event<M>> for Numbers<'_,
         let sum = |counts: &[u8]| counts.iter().map(|count| u32::from(*count)).sum::<u32>();
         let crashes = match left.crashes {
             Crashes::Any(crashes) => crashes.into(),
-            Crashes::Foretold(crashes) => sum(&crashes.counts()),
+            Crashes::Foretold(crashes) => crashes.counts().map(u32::from).sum::<u32>(),
         };
         sum(&left.timers)
             + crashes

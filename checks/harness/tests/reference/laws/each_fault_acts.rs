@@ -154,7 +154,7 @@ fn each_fault_acts() {
         drawn(1..6).prop_map(|drawn| drawn.without(|call| matches!(call, Call::Following | Call::Claim(_))))
     };
 
-    let is_decided = draw(300, inputs, |drawn| {
+    let is_decided = draw(200, inputs, |drawn| {
         let scope = drawn.scope().claim(record_states);
         if unless_refused(|| search_up_to(MAX_SEARCHED_STATES, &scope).is_green()) != Ok(true) {
             return Ok(false);

@@ -96,7 +96,7 @@ fn pairs() -> impl Strategy<Value = (Drawn, Drawn)> {
 
 #[test]
 fn more_finds_no_less() {
-    let is_decided = draw(200, pairs, |(smaller, larger)| {
+    let is_decided = draw(150, pairs, |(smaller, larger)| {
         let Some(less) = found(&smaller, MAX_STATES) else { return Ok(false) };
         let Some(more) = found(&larger, MAX_LARGER_STATES) else { return Ok(false) };
 

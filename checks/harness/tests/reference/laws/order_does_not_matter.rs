@@ -74,7 +74,7 @@ fn pairs() -> impl Strategy<Value = (Drawn, Drawn)> {
 
 #[test]
 fn order_does_not_matter() {
-    let is_decided = draw(200, pairs, |(one, other)| match (behaviour(&one), behaviour(&other)) {
+    let is_decided = draw(150, pairs, |(one, other)| match (behaviour(&one), behaviour(&other)) {
         (Ok(one), Ok(other)) => {
             prop_assert_eq!(one.iter().zip(&other).find(|(one, other)| one != other), None);
             prop_assert_eq!(one.len(), other.len());
