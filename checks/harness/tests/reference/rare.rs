@@ -32,10 +32,12 @@ fn the_default_disk_syncs_at_the_fourth_step_that_writes_or_repeats_an_input() {
     sender[0] = send.clone();
     sender[5] = send;
 
-    // Node 1 writes at its start. A message sets its timer, makes it advance, or makes it write.
+    // Node 1 writes at its start, and at each request. A message makes it set a timer, advance or write.
     for on_message in [row(false, &[Op::Set(0)]), row(true, &[Op::Set(0)]), row(true, &[Op::Write(1)])] {
         let mut receiver = vec![row(false, &[]); 2 * CAUSES];
         receiver[0] = row(false, &[Op::Write(0)]);
+        receiver[5] = row(true, &[Op::Write(0)]);
+        receiver[CAUSES + 5] = row(true, &[Op::Write(0)]);
         receiver[1] = on_message.clone();
         receiver[CAUSES + 1] = on_message;
 

@@ -620,16 +620,20 @@ impl Execution<'_> {
 
     /// Ends a step that began in `before`. On the default disk, at most three unsynced steps write or repeat an input.
     fn bound_backlog(&mut self, event: Event, before: &Node) {
-        let is_unchanged = self.local() == before;
-        if !self.case.has_bounded_disk() || self.local().view.unsynced.is_empty() || is_unchanged {
+        if !self.case.has_bounded_disk() || self.local().view.unsynced.is_empty() {
             return;
         }
+
+        let memory = |node: &Node| {
+            (node.view.phase, node.held.iter().filter(|(_, op)| matches!(op, Op::Publish(_))).count())
+        };
+        let is_unchanged = memory(self.local()) == memory(before);
 
         let Node { view, counted, heard, new_messages, .. } = self.local();
         if counted.last() != Some(&view.unsynced.len()) {
             heard.clear();
             *new_messages = 0;
-        } else if !self.is_repeated(event) {
+        } else if is_unchanged || !self.is_repeated(event) {
             return;
         }
 

@@ -212,6 +212,8 @@ enum Habit {
     QueuesAll,
     /// No message has an effect twice in a row.
     SkipsRepeats,
+    /// A notice for each message waits behind a barrier, in place of an entry in the queue.
+    Publishes,
     /// Both nodes answer each message at once, until the sync.
     Answers,
     /// Node 1 sends again at each timeout.
@@ -257,7 +259,10 @@ impl Machine for Queue {
             Input::Message { from: LEADER, .. } => self.waiting = None,
             Input::Message { from, message } => {
                 let Some(waiting) = &mut self.waiting else { return };
-                if self.habit != Habit::SkipsRepeats || waiting.last() != Some(&message) {
+                if self.habit == Habit::Publishes {
+                    effects.barrier();
+                    effects.publish(());
+                } else if self.habit != Habit::SkipsRepeats || waiting.last() != Some(&message) {
                     waiting.push(message);
                 }
                 if self.habit == Habit::Answers {
@@ -280,6 +285,7 @@ fn a_node_that_queues_messages_until_its_sync_has_finitely_many_states() {
     for scope in [
         queue(Habit::QueuesAll),
         queue(Habit::SkipsRepeats),
+        queue(Habit::Publishes),
         queue(Habit::Answers).lossy(0, 0),
         queue(Habit::Retries).lossy(0, 0).retry_timer(()),
     ] {

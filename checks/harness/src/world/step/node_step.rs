@@ -18,7 +18,7 @@ use crate::world::state::node::inputs::{NodeInputs, Supply};
 use crate::world::state::node::unsynced_steps::{Recurrence, UnsyncedSteps};
 use crate::world::state::node::{Checkable, CrashPoint, Node, Outputs, Step, Transition, Writes};
 use crate::world::{Codec, Envelope, Ghost, Observation, Persistence, RestartPolicy, Scope, Shared};
-use quorate_machine::{Driver, Input, NodeId, Output};
+use quorate_machine::{Driver, Effect, Input, NodeId, Output};
 use std::{collections::VecDeque, sync::atomic::AtomicBool};
 
 /// A replica that is down, with its first disk.
@@ -93,6 +93,16 @@ pub(crate) fn perform<'s, M: Checkable, G: Ghost<M>>(
     stage
 }
 
+/// Whether steps like the one from `before` to `after` could grow a node without limit. Armed timers cannot, and neither can
+/// held messages, since the driver keeps only one copy for each write.
+fn may_pile_up<M: Checkable>(before: &Driver<M>, after: &Driver<M>) -> bool {
+    let held_answers =
+        |driver: &Driver<M>| driver.held().filter(|held| !matches!(held, Effect::Send { .. })).count();
+    before.unsynced() != after.unsynced()
+        || held_answers(before) != held_answers(after)
+        || before.machine() != after.machine()
+}
+
 /// The working state of a replica during one step.
 pub(crate) struct Stage<'s, M: Checkable, G: Ghost<M>> {
     scope: &'s Scope<M, G>,
@@ -160,7 +170,7 @@ impl<'s, M: Checkable, G: Ghost<M>> Stage<'s, M, G> {
         let is_ahead = self.writes.now == Persistence::Bounded && !self.node.unsynced.is_empty();
         let before = (is_ahead && !M::IS_REPLAYED).then(|| driver.clone());
         input(driver, &mut out);
-        let has_changed = before.is_none_or(|before| before != *driver);
+        let has_changed = before.is_none_or(|before| may_pile_up(&before, driver));
 
         self.perform_outputs(out);
         if has_changed {

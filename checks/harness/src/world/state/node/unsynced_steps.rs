@@ -1,8 +1,9 @@
 //! Counts the steps by which a node is ahead of its disk.
 //!
 //! Without a bound, code that writes or queues something at each redelivery of a message would have infinitely many states.
-//! A step *counts* if it writes, or if it changes the node on a repeated input while a write is not durable. When a fourth
-//! step would count, that step ends with the sync of the oldest.
+//! A step *counts* if it writes, or if it changes the machine on a repeated input while a write is not durable. A reply
+//! or notice that waits for the sync is such a change too. When a fourth step would count, that step ends with the sync of
+//! the oldest.
 //!
 //! Requests, timers with a budget and new messages do not count, since a missing barrier may show only after many of them.
 
