@@ -26,34 +26,33 @@ fn a_first_start_beyond_the_bound_is_not_withheld() {
 
 #[test]
 fn the_default_disk_syncs_at_the_fourth_step_that_writes_or_repeats_an_input() {
-    // Node 0 sends a message at its start, and at each request.
-    let send = row(false, &[Op::Send { to: 1, message: 0 }]);
+    // Node 0 sends three equal messages at its start.
     let mut sender = vec![row(false, &[]); 2 * CAUSES];
-    sender[0] = send.clone();
-    sender[5] = send;
+    sender[0] = row(false, &[Op::Send { to: 1, message: 0 }; 3]);
 
-    // Node 1 writes at its start, and at each request. A message makes it set a timer, advance or write.
-    for on_message in [row(false, &[Op::Set(0)]), row(true, &[Op::Set(0)]), row(true, &[Op::Write(1)])] {
-        let mut receiver = vec![row(false, &[]); 2 * CAUSES];
-        receiver[0] = row(false, &[Op::Write(0)]);
-        receiver[5] = row(true, &[Op::Write(0)]);
-        receiver[CAUSES + 5] = row(true, &[Op::Write(0)]);
-        receiver[1] = on_message.clone();
-        receiver[CAUSES + 1] = on_message;
+    let networks = [(Net::Monotone, Pace::Budget), (Net::Lossy, Pace::Budget), (Net::Lossy, Pace::Retry)];
+    let [on_message, on_timer, on_request] = [1, 3, 5];
+    for cause in [on_message, on_timer, on_request] {
+        for ops in [&[Op::Set(0)][..], &[Op::Set(0), Op::Write(1)]] {
+            // Node 1 writes at its start, and then advances three times on one kind of input.
+            let mut receiver = vec![row(false, &[]); 2 * CAUSES];
+            receiver[0] = row(false, &[Op::Write(0), Op::Set(0)]);
+            receiver[cause] = row(true, ops);
+            receiver[CAUSES + cause] = row(true, ops);
 
-        for (net, pace) in
-            [(Net::Monotone, Pace::Budget), (Net::Lossy, Pace::Budget), (Net::Lossy, Pace::Retry)]
-        {
-            let case = Case {
-                tables: vec![sender.clone(), receiver.clone()],
-                net,
-                paces: [pace, Pace::Budget],
-                budgets: Budgets { timers: [3, 0, 0], requests: 2, crashes: 1, ..Budgets::default() },
-                flags: vec![Flag::DefaultDisk, Flag::Reliable],
-                forbidden: 3,
-            };
-            let slow = &expected_within(&case, None, 1_500);
-            agrees(&case, Reference { slow, quick: slow }).unwrap();
+            for (net, pace) in networks {
+                let requests = if cause == on_request { 3 } else { 0 };
+                let case = Case {
+                    tables: vec![sender.clone(), receiver.clone()],
+                    net,
+                    paces: [pace, Pace::Budget],
+                    budgets: Budgets { timers: [3, 0, 0], requests, crashes: 1, ..Budgets::default() },
+                    flags: vec![Flag::DefaultDisk, Flag::Reliable],
+                    forbidden: 3,
+                };
+                let slow = &expected_within(&case, Some(4), usize::MAX);
+                agrees(&case, Reference { slow, quick: slow }).unwrap();
+            }
         }
     }
 }
