@@ -58,6 +58,28 @@ fn the_default_disk_syncs_at_the_fourth_step_that_writes_or_repeats_an_input() {
 }
 
 #[test]
+fn a_sync_may_open_a_connection_before_the_server_has_started() {
+    // What the server sends at its start is lost, unless the client has connected.
+    let mut server = vec![row(false, &[]); 2 * CAUSES];
+    server[0] = row(false, &[Op::Send { to: 1, message: 1 }]);
+
+    let mut client = vec![row(false, &[]); 2 * CAUSES];
+    client[0] = row(false, &[Op::Write(0), Op::Barrier, Op::Send { to: 1, message: 0 }]);
+    client[2] = row(false, &[Op::Set(0)]);
+
+    let case = Case {
+        tables: vec![server, client],
+        net: Net::Monotone,
+        paces: [Pace::Budget; 2],
+        budgets: Budgets::default(),
+        flags: vec![Flag::SlowDisk, Flag::Connections, Flag::Client],
+        forbidden: 1,
+    };
+    let slow = &expected(&case, None);
+    agrees(&case, Reference { slow, quick: slow }).unwrap();
+}
+
+#[test]
 fn a_close_that_is_in_flight_at_a_cut_follows_the_messages_of_the_next_connection() {
     let send = Op::Send { to: 1, message: 1 };
 

@@ -2,7 +2,7 @@
 //!
 //! The nodes start in any order, before anything but a sync happens. Runs begin after that. They also begin before it if a
 //! start matters as a step: a crash can interrupt it, a step claim is about it, it performs an action of a specification,
-//! or the ghost can tell whether another node's sync comes before it.
+//! or it makes a difference whether another node's sync comes before it.
 //!
 //! * A node is *acting* if its first start does more than set timers or is mapped to an action, and *silent* otherwise. Only the order of the
 //!   acting nodes can matter.
@@ -100,7 +100,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             || *self.cache.first_start().is_shown.get_or_init(|| quietly(matters).unwrap_or(true))
     }
 
-    /// Whether nodes that each sync before the next starts, as with atomic writes, leave a history that later syncs cannot.
+    /// Whether nodes that each sync before the next starts, as with atomic writes, reach a world that later syncs do not.
     fn early_sync_matters(&self) -> bool {
         let acting = self.acting();
         if acting.len() < 2 || self.write_mode() == Persistence::Atomic {
@@ -108,7 +108,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         }
 
         // Takes the starts in groups of this size, each followed by all syncs of its nodes.
-        let history = |unstarted: &World<M, G>, order: &[NodeId], group: usize| {
+        let started = |unstarted: &World<M, G>, order: &[NodeId], group: usize| {
             let mut world = unstarted.clone();
             for nodes in order.chunks(group) {
                 for &node in nodes {
@@ -120,13 +120,13 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
                     }
                 }
             }
-            (world.ghost, world.follower)
+            world
         };
 
         let orders = orders(&acting);
         self.unstarted_worlds().iter().any(|unstarted| {
-            let late = Vec::from_iter(orders.iter().map(|order| history(unstarted, order, acting.len())));
-            orders.iter().any(|order| !late.contains(&history(unstarted, order, 1)))
+            let late = Vec::from_iter(orders.iter().map(|order| started(unstarted, order, acting.len())));
+            orders.iter().any(|order| !late.contains(&started(unstarted, order, 1)))
         })
     }
 
