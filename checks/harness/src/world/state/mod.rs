@@ -124,7 +124,11 @@ impl<M: Machine + Hash, G> World<M, G> {
     /// Hashes the parts that most steps leave unchanged, with `left` as the budgets.
     pub(crate) fn hash_surroundings(&self, left: &RemainingBudgets, hasher: &mut impl Hasher) {
         let World { nodes, outage, connections, clocks, network: _, ghost: _, follower: _, left: _ } = self;
-        (outage, left, connections, clocks, nodes.len()).hash(hasher);
+        left.hash(hasher);
+        (connections, clocks, nodes.len()).hash(hasher);
+        if let Some(outage) = outage {
+            outage.hash(hasher);
+        }
     }
 }
 

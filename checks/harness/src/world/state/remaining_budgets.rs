@@ -3,6 +3,7 @@
 use super::foretold_crashes::ForetoldCrashes;
 use super::timer_budgets::TimerBudgets;
 use quorate_machine::NodeId;
+use std::hash::{Hash, Hasher};
 
 /// The crashes that may still happen.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
@@ -34,7 +35,7 @@ impl Crashes {
 }
 
 /// The remaining budgets of a scope.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, serde::Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, serde::Serialize)]
 pub struct RemainingBudgets {
     /// The remaining timer firings: one count for each entry of the scope's `timers`, followed by one for each
     /// entry of its `role_timers`.
@@ -56,6 +57,34 @@ pub struct RemainingBudgets {
     pub cuts: u8,
     /// The number of requests sent so far, which is also the index of the next request.
     pub next_request: u16,
+}
+
+/// Every step hashes the budgets, so the small ones share a word.
+impl Hash for RemainingBudgets {
+    #[inline]
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let RemainingBudgets {
+            ref timers,
+            crashes,
+            drops,
+            duplicates,
+            partitions,
+            links,
+            cuts,
+            next_request,
+        } = *self;
+        timers.hash(state);
+
+        let crashes = match crashes {
+            Crashes::Any(crashes) => crashes,
+            Crashes::Foretold(crashes) => {
+                crashes.hash(state);
+                0
+            }
+        };
+        let [low, high] = next_request.to_le_bytes();
+        state.write_u64(u64::from_le_bytes([crashes, drops, duplicates, partitions, links, cuts, low, high]));
+    }
 }
 
 fn is_zero(count: &u8) -> bool {
