@@ -204,6 +204,11 @@ impl Case {
         self.has(Flag::DefaultDisk) && self.budgets.crashes > 0
     }
 
+    /// Each redelivery may add a message to a connection, and the harness refuses partitions of such an endless world.
+    pub(super) fn may_partition(&self) -> bool {
+        self.net != Net::Monotone || !self.has(Flag::Connections)
+    }
+
     pub(super) fn may_fail(&self, node: usize) -> bool {
         !self.is_bystander(node) && (node > 0 || !self.has(Flag::Reliable))
     }
@@ -357,6 +362,9 @@ impl Case {
         }
         if self.net == Net::Monotone {
             self.budgets = Budgets { drops: 0, duplicates: 0, ..self.budgets };
+        }
+        if !self.may_partition() {
+            self.budgets.partitions = 0;
         }
         self
     }

@@ -58,6 +58,9 @@ fn filtered_searches_agree_with_unreduced_ones() {
 
     let has_saved = draw(100, inputs, |(mut case, net, requests, filter)| {
         case.net = net;
+        if !case.may_partition() {
+            case.budgets.partitions = 0;
+        }
         case.budgets.requests = requests;
         agrees(&case, filter)
     });

@@ -189,7 +189,7 @@ fn a_larger_scope_keeps_violations(case: &Case, expected: &Expected, budget: u8)
         0 if !case.has(Flag::Foretold) => budgets.crashes += 1,
         1 if case.net != Net::Monotone => budgets.drops += 1,
         2 if case.net != Net::Monotone => budgets.duplicates += 1,
-        3 => budgets.partitions += 1,
+        3 if case.may_partition() => budgets.partitions += 1,
         4 => budgets.links += 1,
         5 => budgets.requests += 1,
         // A retry may use up the bound of the default disk.
