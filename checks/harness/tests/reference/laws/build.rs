@@ -10,7 +10,6 @@ use quorate::world::{Clock, DiskFaults};
 use std::time::Duration;
 
 /// The calls `.ghost()` and `.following(..)` change the type of a scope.
-#[expect(clippy::large_enum_variant, reason = "only one exists at a time")]
 pub(super) enum Built {
     Bare(Scope<Tabled>),
     WithGhost(Subject),
