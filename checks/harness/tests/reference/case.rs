@@ -92,6 +92,8 @@ pub(super) struct Budgets {
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) enum Flag {
     SlowDisk,
+    /// The scope says nothing about its disk. Without this flag and `SlowDisk`, writes are atomic.
+    DefaultDisk,
     BetweenOutputs,
     RestartsLater,
     Foretold,
@@ -196,6 +198,15 @@ impl Case {
         self.has(Flag::Choices)
             || self.has(Flag::Clock)
             || self.budgets.truncations + self.budgets.reverts > 0
+    }
+
+    pub(super) fn has_bounded_disk(&self) -> bool {
+        self.has(Flag::DefaultDisk) && self.budgets.crashes > 0
+    }
+
+    /// Each redelivery may add a message to a connection, and the harness refuses partitions of such an endless world.
+    pub(super) fn may_partition(&self) -> bool {
+        self.net != Net::Monotone || !self.has(Flag::Connections)
     }
 
     pub(super) fn may_fail(&self, node: usize) -> bool {
@@ -322,6 +333,14 @@ impl Case {
             }
         }
 
+        // Only a slow disk may stall.
+        if self.has(Flag::SlowDisk) || self.has(Flag::NotAssuming("sync")) {
+            self.flags.retain(|flag| *flag != Flag::DefaultDisk);
+        }
+        if self.has(Flag::DefaultDisk) {
+            self.budgets.crashes = self.budgets.crashes.max(1);
+        }
+
         if self.has(Flag::Outlasts) {
             self.budgets.timers = self.budgets.timers.map(|times| times.max(1));
             self.flags.retain(|flag| *flag != Flag::OmitsTimer);
@@ -342,7 +361,10 @@ impl Case {
             self.net = Net::Monotone;
         }
         if self.net == Net::Monotone {
-            self.budgets = Budgets { drops: 0, duplicates: 0, partitions: 0, ..self.budgets };
+            self.budgets = Budgets { drops: 0, duplicates: 0, ..self.budgets };
+        }
+        if !self.may_partition() {
+            self.budgets.partitions = 0;
         }
         self
     }
@@ -372,6 +394,10 @@ fn rows() -> impl Strategy<Value = Row> {
     ];
     (any::<[bool; 2]>(), weighted(0.2), vec(select(OPS), 0..4))
         .prop_map(|([advances, chooses], closes, ops)| Row { advances, chooses, closes, ops })
+}
+
+pub(super) fn tables() -> impl Strategy<Value = Vec<Vec<Row>>> {
+    select(&[1_usize, 2, 2, 2, 2, 3][..]).prop_flat_map(|nodes| vec(vec(rows(), 2 * CAUSES), nodes))
 }
 
 fn budgets() -> impl Strategy<Value = Budgets> {
@@ -409,6 +435,8 @@ pub(super) fn cases() -> impl Strategy<Value = Case> {
     const FLAGS: &[Flag] = &[
         Flag::SlowDisk,
         Flag::SlowDisk,
+        Flag::DefaultDisk,
+        Flag::DefaultDisk,
         Flag::BetweenOutputs,
         Flag::RestartsLater,
         Flag::Foretold,
@@ -436,13 +464,11 @@ pub(super) fn cases() -> impl Strategy<Value = Case> {
     ];
     const FAIR: &[&str] = &["deliver", "timer", "request", "sync", "close", "restart", "heal"];
     let flag = prop_oneof![
-        26 => select(FLAGS),
+        28 => select(FLAGS),
         2 => select(&[Flag::Clock, Flag::Drift, Flag::ClockResets][..]),
         1 => select(FAIR).prop_map(Flag::NotAssuming),
         1 => (0..PHASES).prop_map(Flag::Dead),
     ];
-    let tables =
-        select(&[1_usize, 2, 2, 2, 2, 3][..]).prop_flat_map(|nodes| vec(vec(rows(), 2 * CAUSES), nodes));
     let nets = select(&[Net::Monotone, Net::Lossy, Net::Fifo][..]);
     let pace =
         || select(&[Pace::Budget, Pace::Budget, Pace::Budget, Pace::Optional, Pace::Retry, Pace::Idle][..]);
@@ -454,7 +480,7 @@ pub(super) fn cases() -> impl Strategy<Value = Case> {
         1 => (nets, Just([Pace::Retry, Pace::Budget]), no_budgets, Just(Vec::new())),
     ];
 
-    (tables, scopes, 1..PHASES).prop_map(|(tables, (net, paces, budgets, flags), forbidden)| {
+    (tables(), scopes, 1..PHASES).prop_map(|(tables, (net, paces, budgets, flags), forbidden)| {
         Case { tables, net, paces, budgets, flags, forbidden }.consistent()
     })
 }

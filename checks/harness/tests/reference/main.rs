@@ -11,6 +11,7 @@ mod expected;
 mod fairness;
 mod filters;
 mod findings;
+mod laws;
 mod learned;
 mod network;
 mod rare;
@@ -188,10 +189,11 @@ fn a_larger_scope_keeps_violations(case: &Case, expected: &Expected, budget: u8)
         0 if !case.has(Flag::Foretold) => budgets.crashes += 1,
         1 if case.net != Net::Monotone => budgets.drops += 1,
         2 if case.net != Net::Monotone => budgets.duplicates += 1,
-        3 if case.net != Net::Monotone => budgets.partitions += 1,
+        3 if case.may_partition() => budgets.partitions += 1,
         4 => budgets.links += 1,
         5 => budgets.requests += 1,
-        6 => larger.paces = [Pace::Retry; 2],
+        // A retry may use up the bound of the default disk.
+        6 if !case.has_bounded_disk() => larger.paces = [Pace::Retry; 2],
         7 => larger.flags.push(Flag::BetweenOutputs),
         // The first starts of a plain world would become steps.
         8 if case.is_extended() => budgets.truncations += 1,
@@ -217,7 +219,10 @@ fn an_unrelated_part_changes_nothing(case: &Case, reference: Reference, part: Fl
     }
     // Setting a timer is an output, and so one more point at which a crash can fall.
     let adds_crash_points = case.has(Flag::BetweenOutputs);
-    if part == Flag::Heartbeat && (case.paces.contains(&Pace::Idle) || adds_crash_points) {
+    // With a retry timer, the default disk counts repeated messages on any network.
+    let repeats_messages = case.has_bounded_disk();
+    if part == Flag::Heartbeat && (case.paces.contains(&Pace::Idle) || adds_crash_points || repeats_messages)
+    {
         return Ok(());
     }
 

@@ -1,7 +1,7 @@
 //! Compares the harness with the reference simulator on fixed cases that random draws rarely produce.
 
 use super::case::{Budgets, CAUSES, Case, Flag, Net, Op, Pace, Row};
-use super::expected::expected;
+use super::expected::{expected, expected_within};
 use super::{Reference, agrees, deviations, with};
 
 fn row(advances: bool, ops: &[Op]) -> Row {
@@ -20,6 +20,61 @@ fn a_first_start_beyond_the_bound_is_not_withheld() {
         forbidden: 1,
     };
 
+    let slow = &expected(&case, None);
+    agrees(&case, Reference { slow, quick: slow }).unwrap();
+}
+
+#[test]
+fn the_default_disk_syncs_at_the_fourth_step_that_writes_or_repeats_an_input() {
+    // Node 0 sends three equal messages at its start.
+    let mut sender = vec![row(false, &[]); 2 * CAUSES];
+    sender[0] = row(false, &[Op::Send { to: 1, message: 0 }; 3]);
+
+    let networks = [(Net::Monotone, Pace::Budget), (Net::Lossy, Pace::Budget), (Net::Lossy, Pace::Retry)];
+    let [on_message, on_timer, on_request] = [1, 3, 5];
+    for cause in [on_message, on_timer, on_request] {
+        for ops in [&[Op::Set(0)][..], &[Op::Set(0), Op::Write(1)]] {
+            // Node 1 writes at its start, and then advances three times on one kind of input.
+            let mut receiver = vec![row(false, &[]); 2 * CAUSES];
+            receiver[0] = row(false, &[Op::Write(0), Op::Set(0)]);
+            receiver[cause] = row(true, ops);
+            receiver[CAUSES + cause] = row(true, ops);
+
+            for (net, pace) in networks {
+                let requests = if cause == on_request { 3 } else { 0 };
+                let case = Case {
+                    tables: vec![sender.clone(), receiver.clone()],
+                    net,
+                    paces: [pace, Pace::Budget],
+                    budgets: Budgets { timers: [3, 0, 0], requests, crashes: 1, ..Budgets::default() },
+                    flags: vec![Flag::DefaultDisk, Flag::Reliable],
+                    forbidden: 3,
+                };
+                let slow = &expected_within(&case, Some(4), usize::MAX);
+                agrees(&case, Reference { slow, quick: slow }).unwrap();
+            }
+        }
+    }
+}
+
+#[test]
+fn a_sync_may_open_a_connection_before_the_server_has_started() {
+    // What the server sends at its start is lost, unless the client has connected.
+    let mut server = vec![row(false, &[]); 2 * CAUSES];
+    server[0] = row(false, &[Op::Send { to: 1, message: 1 }]);
+
+    let mut client = vec![row(false, &[]); 2 * CAUSES];
+    client[0] = row(false, &[Op::Write(0), Op::Barrier, Op::Send { to: 1, message: 0 }]);
+    client[2] = row(false, &[Op::Set(0)]);
+
+    let case = Case {
+        tables: vec![server, client],
+        net: Net::Monotone,
+        paces: [Pace::Budget; 2],
+        budgets: Budgets::default(),
+        flags: vec![Flag::SlowDisk, Flag::Connections, Flag::Client],
+        forbidden: 1,
+    };
     let slow = &expected(&case, None);
     agrees(&case, Reference { slow, quick: slow }).unwrap();
 }

@@ -7,7 +7,9 @@ use super::case::{
 use super::network::Packet;
 use super::simulator::Event as Simulated;
 use quorate::prelude::*;
-use quorate::world::{Clock, CrashLoss, DiskFaults, Envelope, Event, Node, Renaming, Rollback, Symmetric};
+use quorate::world::{
+    Clock, CrashLoss, DiskFaults, Envelope, Event, Node, Persistence, Renaming, Rollback, Symmetric,
+};
 use quorate_machine::{Connected, Connection};
 use serde::Serialize;
 use std::collections::HashSet;
@@ -28,6 +30,12 @@ pub(super) struct Setup {
     pub(super) visited: Arc<Mutex<HashSet<View>>>,
     /// What was visited when the last random run ended. Shortening visits further states.
     pub(super) sampled: Arc<Mutex<HashSet<View>>>,
+}
+
+impl Setup {
+    pub(super) fn of(case: &Case) -> Setup {
+        Setup { case: Arc::new(case.clone()), visited: Arc::default(), sampled: Arc::default() }
+    }
 }
 
 impl PartialEq for Setup {
@@ -236,19 +244,19 @@ pub(super) fn scope(case: &Case) -> Scope<Tabled, History> {
 
 pub(super) fn scope_with_ghost<G: Ghost<Tabled>>(case: &Case) -> Scope<Tabled, G> {
     let budgets = case.budgets;
-    let setup = Setup { case: Arc::new(case.clone()), visited: Arc::default(), sampled: Arc::default() };
-    let mut scope = Scope::<Tabled, G>::new("drawn", case.nodes() as u16, setup)
+    let mut scope = Scope::<Tabled, G>::new("drawn", case.nodes() as u16, Setup::of(case))
         .roles(role)
         .requests(vec![(); budgets.requests.into()])
         .crashes(budgets.crashes)
         .atomic_writes()
+        .partitions(budgets.partitions)
         .links(budgets.links);
 
     if case.net == Net::Fifo {
         scope = scope.fifo(budgets.drops);
     }
     if case.net != Net::Monotone {
-        scope = scope.lossy(budgets.drops, budgets.duplicates).partitions(budgets.partitions);
+        scope = scope.lossy(budgets.drops, budgets.duplicates);
     }
 
     for (kind, pace) in (0..).zip(case.paces) {
@@ -265,6 +273,7 @@ pub(super) fn scope_with_ghost<G: Ghost<Tabled>>(case: &Case) -> Scope<Tabled, G
     for flag in &case.flags {
         scope = match flag {
             Flag::SlowDisk => scope.slow_disk(),
+            Flag::DefaultDisk => Scope { persistence: Persistence::Bounded, ..scope },
             Flag::BetweenOutputs => scope.crashes_between_outputs(),
             Flag::RestartsLater => scope.restarts_later(),
             Flag::Foretold => Scope { foretold: true, ..scope },

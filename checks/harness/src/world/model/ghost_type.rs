@@ -76,11 +76,10 @@ impl<M: Checkable, G> World<M, G> {
         World {
             nodes: self.nodes.clone(),
             network: self.network.clone(),
-            split: self.split,
-            down: self.down,
+            outage: self.outage.clone(),
             connections: self.connections.clone(),
             clocks: self.clocks.clone(),
-            left: self.left,
+            left: self.left.clone(),
             ghost: Shared::new(()),
             follower: self.follower.clone(),
         }

@@ -30,7 +30,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Consumes the budget and the message that `event` needs; `None` if they are not available.
     #[inline]
     pub(crate) fn spend(&self, world: &World<M, G>, event: &Event<M>) -> Option<Spent<M>> {
-        let mut spent = Spent { left: world.left, network: None, taken: None, connections: None };
+        let mut spent = Spent { left: world.left.clone(), network: None, taken: None, connections: None };
         let left = &mut spent.left;
         let share_network = |network| self.cache.interner.share(Part::Network, network);
         let share_connections = |connections| self.cache.interner.share(Part::Connections, connections);
@@ -69,7 +69,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             Event::Timer { node, kind } if self.is_endless(*node, *kind) => {}
             Event::Timer { node, kind } => {
                 let index = self.timer_budget(*node, *kind)?;
-                left.timers[index] = left.timers[index].checked_sub(1)?;
+                left.timers.make_mut()[index] = left.timers[index].checked_sub(1)?;
             }
             Event::Request { id, request, .. } => {
                 if !self.may_request(world, *id, request) {
@@ -144,10 +144,10 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let lossy = self.network != NetworkKind::Monotone;
         let Some(id) = event.node() else {
             return match event {
-                Event::Partition(split) => world.split.is_none() && split.is_of(self.replicas),
-                Event::Heal => lossy && world.has_network_fault(),
+                Event::Partition(split) => world.split().is_none() && split.is_of(self.replicas),
+                Event::Heal => self.may_heal(world),
                 Event::LinkDown { from, to } => {
-                    from != to && from.0.max(to.0) < self.replicas && !world.down.is_down(*from, *to)
+                    from != to && from.0.max(to.0) < self.replicas && !world.down().is_down(*from, *to)
                 }
                 Event::Drop(_) => lossy,
                 _ => true,
@@ -191,6 +191,13 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             | Event::Rollback { .. }
             | Event::StartClone { .. } => false,
         }
+    }
+
+    /// On a monotone network, a failed link that heals is as good as one that never failed. A partition heals there too, so
+    /// that the next can begin.
+    #[inline]
+    pub(crate) fn may_heal(&self, world: &World<M, G>) -> bool {
+        world.has_network_fault() && (self.network != NetworkKind::Monotone || !world.split().is_none())
     }
 
     /// Whether an armed timer may fire before the other timers and the messages in flight.
