@@ -105,8 +105,8 @@ impl Terms {
             _ => None,
         };
         // A defect may keep steps from happening, just as it keeps the claims that `only` omits from being triggered.
-        let is_omitted =
-            !self.only.is_empty() && matches!(demand.gap, Gap::Untaken(_) | Gap::Unfired(_) | Gap::Idle);
+        let is_omitted = !self.only.is_empty()
+            && matches!(demand.gap, Gap::Untaken(_) | Gap::Unfired(_) | Gap::Unasked | Gap::Idle);
 
         match (self.waivers.reason_for(&demand.gap), is_exercised, demand.need) {
             (Some(reason), _, _) => Some(Excuse::Waived(reason)),

@@ -108,11 +108,8 @@ fn a_scope_that_gets_its_crashes_by_struct_update_has_a_slow_disk() {
 fn the_verdict_names_what_is_assumed_of_the_disk() {
     let bounds = |scope: Scope<Tickets, Replies>| scope.bounds();
     let default = || scope(Variant::LacksBarrier);
-    assert_contains(
-        &bounds(default()),
-        "1 crash, unsynced suffix lost, at most 3 unsynced steps that write or repeat an input, ",
-    );
-    assert_contains(&bounds(default().slow_disk()), "1 crash, unsynced suffix lost, reorder");
+    assert_contains(&bounds(default()), "1 crash, up to 3 unsynced steps lost");
+    assert_contains(&bounds(default().slow_disk()), "1 crash, unsynced writes lost");
     assert_contains(&bounds(default().atomic_writes()), "1 crash, atomic writes, ");
     assert_contains(&bounds(default().crashes(0)), "no crashes, atomic writes, ");
 

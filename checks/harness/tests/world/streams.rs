@@ -221,7 +221,7 @@ fn a_search_with_connections_takes_every_kind_of_event_and_drops_no_dead_message
     let mut scope = Scope { crashes: 1, ..scope(2, 1) };
     scope.timers = [(Member::Client(()), 1)].into();
     let text = scope.to_string();
-    assert!(text.contains("ordered connections, 1 cut, dead messages kept because of connections"), "{text}");
+    assert!(text.contains("ordered connections, 1 cut"), "{text}");
     let report = check(scope);
     assert!(report.ended.is_complete());
     assert!(report.unhit().is_empty(), "never taken: {:?}", report.unhit());

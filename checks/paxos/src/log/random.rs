@@ -99,5 +99,8 @@ pub fn following() -> Check {
         .seeds(0..30)
         .steps(14)
         .reach(Reach { events: 6, states: 2_000 })
+        .waive("PX-R5", "it needs more steps; the searches reach it")
+        .waive("PX-R7", "it needs more steps; the searches reach it")
+        .waive("PX-L2", "no walk gets to an end; the searches decide it")
         .into()
 }

@@ -34,6 +34,8 @@ pub enum Gap {
         /// The settings that may hold it back.
         obstacles: Vec<String>,
     },
+    /// The scope has `clients` beside its script, but they never send a request.
+    Unasked,
     /// The scope has requests, but no plan of a timed run does.
     Unrequested,
     /// The scope has a kind of fault that no plan of a timed run has.
@@ -105,10 +107,11 @@ impl Gap {
     pub const ENDS: &str = "ends";
 
     /// The names that belong to no claim, kind or timer of a model.
-    pub const FIXED_NAMES: [&str; 10] = [
+    pub const FIXED_NAMES: [&str; 11] = [
         Gap::LIMIT,
         Gap::ENDS,
         "requests",
+        "clients",
         "steps",
         "planted",
         "inputs",
@@ -140,6 +143,7 @@ impl Gap {
             Gap::Aimless { .. } => "goals",
             Gap::Eventless(_) => "files",
             Gap::Garbled(_) => "lines",
+            Gap::Unasked => "clients",
             Gap::Idle => "steps",
             Gap::Overlooked => "planted",
         }
@@ -251,6 +255,7 @@ impl fmt::Display for Gap {
             }
             Gap::Eventless(file) => write!(f, "{file} has no event"),
             Gap::Garbled(location) => write!(f, "{location} was skipped, but may be a damaged event"),
+            Gap::Unasked => f.write_str("the clients never send a request"),
             Gap::Idle => f.write_str("no action was ever taken"),
             Gap::Overlooked => f.write_str("a defect is planted, but no violation is expected"),
         }

@@ -5,6 +5,7 @@
 //! the default one, which keeps every message and need never deliver it. The *script* is the scope's list of requests.
 
 use super::diagram;
+use crate::judge::UNNAMED;
 use crate::world::scope::{CrashLoss, RestartPolicy};
 use crate::world::state::timer_pace::Pace;
 use crate::world::{Checkable, Event, Ghost, NetworkKind, Persistence, Scope};
@@ -114,7 +115,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for Scope<M, G> {
 
     fn bounds(&self) -> String {
         let filter = if self.readers.filter.is_some() { ", requests filtered by `asking`" } else { "" };
-        format!("{}: {self}{filter}{}", self.name, self.extensions())
+        let name = if self.name == UNNAMED { String::new() } else { format!("{}: ", self.name) };
+        format!("{name}{self}{filter}{}", self.extensions())
     }
 
     fn before_search(&self) {
@@ -290,7 +292,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         remarks.bounds.extend(self.idle_clock());
     }
 
-    /// Demands that some run sends the whole script.
+    /// Demands that some run sends the whole script, and a request of the clients after it.
     fn demand_script(&self, remarks: &mut Remarks) {
         let sent = self.cache.sent_requests.count();
         let Some(last) = self.requests.len().checked_sub(1) else { return };
@@ -304,6 +306,11 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let gap =
             Gap::Unsent { index, request: short(&self.requests[index]), later: last - index, obstacles };
         remarks.demand(gap, u64::from(sent > last));
+
+        // Without a script, the kind `request` demands this.
+        if self.clients.as_ref().is_some_and(|(times, _)| *times > 0) {
+            remarks.demand(Gap::Unasked, u64::from(sent > self.requests.len()));
+        }
     }
 }
 

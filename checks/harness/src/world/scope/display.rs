@@ -29,7 +29,10 @@ impl<M: Checkable, G: Ghost<M>> fmt::Display for Scope<M, G> {
         if M::IS_REPLAYED {
             self.write_replay_conditions(f)?;
         }
-        self.write_modes(f)
+        if self.codec.is_some() {
+            f.write_str(", with codec")?;
+        }
+        Ok(())
     }
 }
 
@@ -69,19 +72,18 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
         match self.persistence {
             Persistence::Bounded if self.crashes > 0 => {
-                write!(
-                    f,
-                    ", unsynced suffix lost, at most {MAX_UNSYNCED_STEPS} unsynced steps that write or repeat an input"
-                )
+                write!(f, ", up to {MAX_UNSYNCED_STEPS} unsynced steps lost")
             }
-            Persistence::Atomic | Persistence::Bounded => write!(f, ", atomic writes"),
-            Persistence::Asynchronous => write!(f, ", unsynced suffix lost"),
+            Persistence::Bounded => Ok(()),
+            Persistence::Atomic => write!(f, ", atomic writes"),
+            Persistence::Asynchronous => write!(f, ", unsynced writes lost"),
         }
     }
 
     /// Appends the network's delivery guarantees and fault budgets.
     fn write_network(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.network {
+            NetworkKind::Monotone if self.replicas == 1 => {}
             NetworkKind::Monotone => write!(f, ", reorder+duplicate+delay")?,
             NetworkKind::Lossy { drops, duplicates } if self.is_fifo() => {
                 write!(f, ", FIFO links, {}", count(drops.into(), "cut"))?;
@@ -116,33 +118,6 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             None => Ok(()),
         }
     }
-
-    /// Appends whether a codec is used, and which messages are merged or dropped to save states.
-    fn write_modes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let modes = [
-            (self.codec.is_some(), "with codec"),
-            (self.is_reduced(), "dead messages dropped"),
-            (
-                self.seeks_dead_messages() && self.has_connections(),
-                "dead messages kept because of connections",
-            ),
-            (
-                self.seeks_dead_messages() && !self.outlasts.is_empty(),
-                "dead messages kept because of ordered timers",
-            ),
-        ];
-        list(f, &modes)
-    }
-}
-
-/// Writes the name of each mode whose flag is set.
-fn list(f: &mut fmt::Formatter<'_>, modes: &[(bool, &str)]) -> fmt::Result {
-    for (is_set, mode) in modes {
-        if *is_set {
-            write!(f, ", {mode}")?;
-        }
-    }
-    Ok(())
 }
 
 /// Formats a count with its noun, using "no" for 0.

@@ -14,8 +14,6 @@ use std::collections::{HashSet, VecDeque};
 const MAX_SEARCHED_STATES: u64 = 300;
 const MAX_WALKED_STATES: usize = 3_000;
 
-
-
 /// What a call can name, and a step can do.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Act {

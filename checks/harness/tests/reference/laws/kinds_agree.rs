@@ -79,7 +79,9 @@ impl Line {
             Stated::Sometimes => false,
             Stated::Eventually => self.is_premise(&0) && never_from(0),
             Stated::LeadsTo => premises().any(never_from),
-            Stated::AlwaysEventually | Stated::EventuallyAlways => premises().next().is_some() && never_from(taken),
+            Stated::AlwaysEventually | Stated::EventuallyAlways => {
+                premises().next().is_some() && never_from(taken)
+            }
         }
     }
 
@@ -126,8 +128,12 @@ impl Spec for Line {
             Stated::Sometimes => claims.sometimes(CLAIM, "", Line::is_goal),
             Stated::Eventually => claims.eventually(CLAIM, "", Line::is_goal).when(Line::is_premise),
             Stated::LeadsTo => claims.leads_to(CLAIM, "", Line::is_premise, Line::is_goal),
-            Stated::AlwaysEventually => claims.always_eventually(CLAIM, "", Line::is_goal).when(Line::is_premise),
-            Stated::EventuallyAlways => claims.eventually_always(CLAIM, "", Line::is_goal).when(Line::is_premise),
+            Stated::AlwaysEventually => {
+                claims.always_eventually(CLAIM, "", Line::is_goal).when(Line::is_premise)
+            }
+            Stated::EventuallyAlways => {
+                claims.eventually_always(CLAIM, "", Line::is_goal).when(Line::is_premise)
+            }
         };
         claims.sometimes("done", "the count is the last one", |line, count| *count == line.last);
     }
@@ -273,15 +279,30 @@ fn verdicts(line: Line, taken: u8) -> Vec<(&'static str, Method, u8, Said)> {
     vec![
         ("search", Method::Search, last, checked(search())),
         ("deviations", Method::Deviations, last, checked(search().deviations(1))),
-        ("random", Method::Random, last, checked(Sampling::new("law", "line", line, Form::debug()).seeds(0..2))),
+        (
+            "random",
+            Method::Random,
+            last,
+            checked(Sampling::new("law", "line", line, Form::debug()).seeds(0..2)),
+        ),
         (
             "random runs of code",
             Method::Random,
             last,
             checked(Sampling::new("law", "line", code(line), Form::debug()).seeds(0..2)),
         ),
-        ("proptest", Method::Random, last, checked(ProptestCheck::new("law", "line", line, Form::debug()).cases(8))),
-        ("lockstep", Method::Lockstep, last, checked(LockstepTest::new("law", "line", refinement(line)).seeds(0..2))),
+        (
+            "proptest",
+            Method::Random,
+            last,
+            checked(ProptestCheck::new("law", "line", line, Form::debug()).cases(8)),
+        ),
+        (
+            "lockstep",
+            Method::Lockstep,
+            last,
+            checked(LockstepTest::new("law", "line", refinement(line)).seeds(0..2)),
+        ),
         ("timed", Method::Timed, taken, timed(line, taken)),
         ("oracle", Method::Oracle, taken, oracle(line, taken)),
         ("log", Method::Log, taken, log(line, taken)),
@@ -296,7 +317,10 @@ fn verdicts(line: Line, taken: u8) -> Vec<(&'static str, Method, u8, Said)> {
 
 fn lines() -> impl Strategy<Value = (Line, u8)> {
     // Each union of two sets holds in most states.
-    let sets = || (any::<u8>(), any::<u8>(), any::<bool>()).prop_map(|(one, other, is_large)| one | (other * u8::from(is_large)));
+    let sets = || {
+        (any::<u8>(), any::<u8>(), any::<bool>())
+            .prop_map(|(one, other, is_large)| one | (other * u8::from(is_large)))
+    };
     let line = (1..=MAX_COUNT, prop::sample::select(&STATED[..]), sets(), sets());
     (line, 1..=2 * MAX_COUNT).prop_map(|((last, stated, goal, premise), taken)| {
         (Line { last, stated, goal, premise }, taken.min(last))
