@@ -11,7 +11,7 @@ fn main() {
 
     println!("| servers | simulated seconds for a CPU second | steps for a CPU second |\n|--:|--:|--:|");
     for servers in [3, 5] {
-        let mut report = quorate::world::timed::Report::default();
+        let mut report = quorate::world::timed::TimedReport::default();
         let ((), cpu) = clock::timed(|| {
             for deployment in deployments(servers, LENGTH).take(runs) {
                 report.add(deployment.run());

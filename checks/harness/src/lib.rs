@@ -86,29 +86,20 @@ pub use {proptest, quorate_machine as machine, quorate_spec as spec, stateright}
 
 pub mod adapter;
 
-mod atomic_writes;
-
 pub mod check;
 pub mod cli;
-mod damage;
 pub mod distributed;
 pub mod engine;
 pub mod escape;
-mod expansion;
 pub mod explorer;
 
-mod fingerprint;
 pub mod foreign;
-mod graph_limit;
-mod guard;
 pub mod judge;
 pub mod linear;
 pub mod lockstep;
 #[doc(hidden)]
 pub mod logs;
-mod minimise;
 pub mod oracle;
-mod plural;
 pub mod prelude;
 
 pub mod refine;
@@ -116,14 +107,11 @@ pub mod registry;
 pub mod replicated;
 
 pub mod simulate;
-mod sorting;
-mod source;
-mod stated;
 pub mod steps;
 pub mod test;
 
 pub mod trace;
-mod unreduced;
+mod user_code;
 pub mod validate;
 pub mod verdict;
 pub mod world;

@@ -32,8 +32,8 @@ pub use callers::caller;
 pub(crate) use interception::Interception;
 pub use line::{Line, Origin};
 
-use crate::guard::quietly;
-use crate::source;
+use crate::user_code::guard::quietly;
+use crate::user_code::source;
 use collector::Collector;
 use quorate_machine::watch_effects;
 use std::backtrace::Backtrace;

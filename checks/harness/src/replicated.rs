@@ -27,8 +27,8 @@
 //!
 //! Add a [`crate::refine::Mapping`] to check that every command does what a specification says.
 
-use crate::plural::plural;
 use quorate_machine::Replicated;
+use quorate_spec::words::plural;
 use quorate_spec::{Claims, Kind, Spec};
 use serde::Serialize;
 use stateright::{Model, Property};

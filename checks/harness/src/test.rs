@@ -50,7 +50,7 @@ pub(crate) use written::Written;
 
 use crate::engine::{Limits, Report};
 use crate::escape::{file_name, printable};
-use crate::guard::hush;
+use crate::user_code::guard::hush;
 
 use crate::check::live::TEST;
 use crate::check::seed::Pinned;
@@ -59,7 +59,7 @@ use crate::judge::{Judgement, Outcome};
 use crate::refine::{OnWorld, Refinement, Refines};
 
 use crate::trace::{CheckInfo, Form};
-use crate::validate::{Validation, Validator, Verdict};
+use crate::validate::{LogVerdict, Validation, Validator};
 use crate::world::Scope;
 use explore::Turn;
 use quorate_spec::{Spec, Tier};
@@ -248,7 +248,7 @@ pub fn validates(validator: &Validator, files: impl IntoIterator<Item: AsRef<Pat
         Ok(validation) => validation,
         Err(error) => panic!("{}", printable(&error.to_string())),
     };
-    if validation.verdict == Verdict::Accepted {
+    if validation.verdict == LogVerdict::Accepted {
         crate::judge::show_caveats(&validation.caveats);
         return validation;
     }

@@ -33,8 +33,8 @@
 //! assert!(matches!(verdict, Verdict::Bounded { .. }) && !verdict.is_green());
 //! ```
 
-use crate::plural::plural;
 use indicatif::HumanBytes;
+use quorate_spec::words::plural;
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 use std::fmt;

@@ -8,7 +8,7 @@ use crate::refine::{Refining, refining};
 use crate::start::{self, Bounds, Model, Script, State, servers, with_bounded_drift};
 use crate::{BALLOT, PROTOCOL};
 use quorate::check::{Check, Sampling};
-use quorate::simulate::{Plan, Random};
+use quorate::simulate::{Random, SeededRuns};
 use quorate::trace::Form;
 use quorate::world::{CrashLoss, Event, Member, Partition, Role};
 use quorate_core::node::{Config, Request, Timer};
@@ -23,12 +23,12 @@ const CLIENTS: usize = 3;
 pub struct Runs {
     says: &'static str,
     model: Model,
-    plan: Plan,
+    plan: SeededRuns,
 }
 
 /// Every batch, with its tier.
 pub fn tiered() -> Vec<(Tier, Runs)> {
-    let runs = |says, model, seeds| Runs { says, model, plan: Plan { seeds, steps: 4_000 } };
+    let runs = |says, model, seeds| Runs { says, model, plan: SeededRuns { seeds, steps: 4_000 } };
     let wild = "three clients at three servers, with every fault at once and clocks that may pause";
     let timed = "as wild, with clocks that drift within their bound";
     let with_drift = |name| model(with_bounded_drift(scope(name))).claim(property::lease);

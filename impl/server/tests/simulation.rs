@@ -6,7 +6,7 @@
 
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
-use quorate::oracle::Run;
+use quorate::oracle::OracleRun;
 use quorate::prelude::*;
 use quorate_runtime::lock::{self, LeaseState};
 use quorate_server_fixtures::client::{Client, PERSISTENT, children, create, new_session};
@@ -183,7 +183,7 @@ fn audit(acknowledged: &[String]) {
 }
 
 /// Takes the lock again and again. `last_token` is that of the latest holder.
-async fn contend(name: &'static str, end: Instant, run: Run<Exclusion>, last_token: Rc<Cell<u64>>) {
+async fn contend(name: &'static str, end: Instant, run: OracleRun<Exclusion>, last_token: Rc<Cell<u64>>) {
     let client = lock::Client::new("a:2181,b:2181,c:2181").unwrap().with_label(name);
     let client = client.with_session_timeout(6 * SECOND);
     while Instant::now() < end {

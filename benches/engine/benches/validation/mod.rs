@@ -4,7 +4,7 @@ mod cluster;
 
 use criterion::{BenchmarkId, Criterion, SamplingMode, Throughput};
 use quorate::prelude::{Claims, Kind, Model, Spec};
-use quorate::validate::{Validator, Verdict};
+use quorate::validate::{LogVerdict, Validator};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -111,7 +111,7 @@ fn lengths(criterion: &mut Criterion) {
         group.throughput(Throughput::Elements(events as u64));
         group.bench_function(BenchmarkId::new("quorate", events), |bencher| {
             bencher.iter(|| {
-                assert_eq!(validator.validate(&files).map(|run| run.verdict), Ok(Verdict::Accepted))
+                assert_eq!(validator.validate(&files).map(|run| run.verdict), Ok(LogVerdict::Accepted))
             });
         });
     }

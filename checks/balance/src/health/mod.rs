@@ -34,7 +34,7 @@ use quorate::{
     engine::Stop,
     judge::Expect,
     registry::Registry,
-    simulate::Plan,
+    simulate::SeededRuns,
     trace::{Form, Mark},
     world::{Event, Scope, World},
 };
@@ -71,11 +71,11 @@ pub fn register(registry: &mut Registry) {
 }
 
 /// The number and length of the random runs.
-pub const RANDOM: Plan = Plan { seeds: 0..1_000, steps: 200 };
+pub const RANDOM: SeededRuns = SeededRuns { seeds: 0..1_000, steps: 200 };
 
 /// Random runs of many probes, registrations and restarts.
 #[inline]
-pub fn random(plan: Plan) -> Check {
+pub fn random(plan: SeededRuns) -> Check {
     let sampling = Sampling::new(
         PROTOCOL,
         "health-check",

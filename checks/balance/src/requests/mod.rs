@@ -26,7 +26,7 @@ use quorate::{
     engine::Stop,
     judge::Expect,
     registry::Registry,
-    simulate::Plan,
+    simulate::SeededRuns,
     trace::{Form, Mark},
     world::{Event, Scope, World},
 };
@@ -55,11 +55,11 @@ pub fn register(registry: &mut Registry) {
 }
 
 /// The number and length of the random runs.
-pub const RANDOM: Plan = Plan { seeds: 0..1_000, steps: 100 };
+pub const RANDOM: SeededRuns = SeededRuns { seeds: 0..1_000, steps: 100 };
 
 /// Random runs with more requests, hosts and attempts than the exhaustive searches have.
 #[inline]
-pub fn random(plan: Plan) -> Check {
+pub fn random(plan: SeededRuns) -> Check {
     let sampling = Sampling::new(
         PROTOCOL,
         "requests",

@@ -6,7 +6,7 @@ use crate::link::Links;
 use crate::local::LocalWorker;
 use crate::mesh::Mesh;
 use quorate::check::{Check, Context};
-use quorate::distributed::{Cluster, ClusterArgs, Ending};
+use quorate::distributed::{ClusterArgs, Ending, Workers};
 use quorate::engine::on_ctrl_c;
 use quorate::judge::{Conclusion, Expect, Identity, Outcome, PropertyResult};
 use quorate::registry::Registry;
@@ -50,7 +50,7 @@ impl Coordinator {
     }
 }
 
-impl Cluster for Coordinator {
+impl Workers for Coordinator {
     fn run(&self, check: &Check, context: &Context, stem: &str) -> Outcome {
         let index = self.checks.iter().position(|known| known == check.identity());
         let announcement = Announcement {

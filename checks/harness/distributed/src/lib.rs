@@ -60,7 +60,7 @@ mod search;
 mod visited;
 mod worker;
 
-use quorate::distributed::{Cluster, ClusterArgs, Launcher, WorkerArgs};
+use quorate::distributed::{ClusterArgs, Launcher, WorkerArgs, Workers};
 use quorate::registry::Registry;
 use std::rc::Rc;
 
@@ -74,7 +74,7 @@ pub fn enable(registry: &mut Registry) {
 struct Timely;
 
 impl Launcher for Timely {
-    fn connect(&self, registry: &Registry, args: &ClusterArgs) -> Result<Rc<dyn Cluster>, String> {
+    fn connect(&self, registry: &Registry, args: &ClusterArgs) -> Result<Rc<dyn Workers>, String> {
         Ok(Rc::new(coordinator::Coordinator::connect(registry, args)?))
     }
 

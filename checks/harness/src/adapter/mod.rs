@@ -48,8 +48,8 @@ mod text;
 pub use state::State;
 
 use crate::engine::{Limits, fingerprint};
-use crate::stated;
 use crate::trace::export::RustModel;
+use crate::user_code::stated;
 use actors::Drawing;
 use quorate_spec::{Claim, Fairness, Kind};
 use stateright::{Model, Representative};

@@ -120,7 +120,8 @@ where
                 "this is an actor model: `Adapter::actors` adds its faults, its diagram and an exact hash";
             remarks.advice.push(advice.to_owned());
         }
-        if self.drawing.is_some() && self.fairness.is_empty() && crate::stated::has_liveness(self) {
+        if self.drawing.is_some() && self.fairness.is_empty() && crate::user_code::stated::has_liveness(self)
+        {
             let advice = "a message or a timer may be put off forever: `.fair()` assumes that none is";
             remarks.advice.push(advice.to_owned());
         }
@@ -130,7 +131,7 @@ where
             None => has_actors.then_some(IGNORED_MESSAGES),
         };
         if let Some(messages) = kept_messages
-            && crate::stated::has_liveness(self)
+            && crate::user_code::stated::has_liveness(self)
         {
             let assumed = format!("{messages} stays in flight (`LossyNetwork::Yes` checks its loss)");
             remarks.bounds.push(Bound::Assumed(assumed));

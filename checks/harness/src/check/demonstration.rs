@@ -7,12 +7,12 @@ use super::{Check, Context, Property};
 use crate::judge::{
     Conclusion, Effort, Evidence, Expect, Extent, Identity, Judge, Method, Outcome, Terms, Tested, decide,
 };
-use crate::plural::plural;
-use crate::simulate::{Plan, Random};
-use crate::stated;
+use crate::simulate::{Random, SeededRuns};
 use crate::steps;
 use crate::trace::{CheckInfo, Form, Minimised, minimise};
+use crate::user_code::stated;
 use crate::verdict::{Limit, Run};
+use quorate_spec::words::plural;
 use quorate_spec::{Claim, Counterpart, Kind, Spec, Truth};
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -28,7 +28,7 @@ pub struct Demonstration<M: Spec> {
     model: M,
     form: Form<M>,
     reaches: &'static str,
-    plan: Plan,
+    plan: SeededRuns,
     compared: usize,
 }
 
@@ -38,7 +38,7 @@ impl<M: Spec> Demonstration<M> {
     /// registered as `name`. `form` defines the format of the trace.
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>, reaches: &'static str) -> Self {
         let terms = Terms::new(Identity::of(protocol, "demonstration", name, &model));
-        let plan = Plan { seeds: 0..2_000, steps: 200 };
+        let plan = SeededRuns { seeds: 0..2_000, steps: 200 };
         Demonstration { terms, model, form, reaches, plan, compared: 10 }
     }
 
@@ -113,7 +113,7 @@ fn claim<M: Spec>(model: &M, id: &str) -> Claim<M> {
 ///
 /// # Panics
 /// If the model has no such claim.
-pub fn find<M>(model: &M, id: &str, plan: &Plan, compared: usize) -> Option<SelectedRun<M>>
+pub fn find<M>(model: &M, id: &str, plan: &SeededRuns, compared: usize) -> Option<SelectedRun<M>>
 where
     M: Spec,
     M::State: Clone,

@@ -207,7 +207,7 @@ where
 /// The reason of an invariant of the model that the last step breaks too.
 fn newly_broken<M: Spec>(run: &Violation<FromAnywhere<M>>) -> Option<String> {
     let (inner, states) = (&run.model.0.model, run.states());
-    let claims = crate::stated::claims(inner);
+    let claims = crate::user_code::stated::claims(inner);
     let is_broken = |claim: &Claim<M>, it| claim.at_state(inner, it) == Truth::Broken;
     let is_new = |claim: &&Claim<M>| {
         is_broken(claim, run.last) && run.step().is_none_or(|it| !is_broken(claim, it.before))

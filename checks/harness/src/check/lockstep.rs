@@ -5,12 +5,12 @@ use super::live::Live;
 use super::{Check, Context, Property, seed};
 use crate::judge::{ClaimKind, Counts, Effort, Evidence, Extent, Identity, Method, Terms, Tested, decide};
 use crate::lockstep::{Lockstep, Reach, Walks, walks};
-use crate::plural::plural;
 use crate::refine::{Mapping, Refinement};
-use crate::simulate::{FAULTS, Plan};
-use crate::sorting::SharedSort;
+use crate::simulate::{FAULTS, SeededRuns};
+use crate::trace::sorting::SharedSort;
 use crate::trace::{CheckInfo, Form, NO_PANIC, REFINES};
 use crate::verdict::Limit;
+use quorate_spec::words::plural;
 use quorate_spec::{Demand, Gap, Kind, Need, Remarks, Spec};
 use stateright::Model;
 use std::cmp::Reverse;
@@ -33,7 +33,7 @@ pub struct LockstepTest<R: Mapping> {
     terms: Terms,
     refinement: Refinement<R>,
     form: Form<Refinement<R>>,
-    walks: Plan,
+    walks: SeededRuns,
     reach: Reach,
 }
 
@@ -50,7 +50,7 @@ where
     /// default it takes 30 walks of 14 steps through the specification.
     pub fn new(protocol: &str, name: &str, refinement: Refinement<R>) -> Self {
         let terms = Terms::new(Identity::of(protocol, "lockstep", name, &refinement));
-        let walks = Plan { seeds: 0..30, steps: 14 };
+        let walks = SeededRuns { seeds: 0..30, steps: 14 };
         let reach = Reach { events: 6, states: 10_000 };
         let form = Form::of_abstraction();
         LockstepTest { terms, refinement, form, walks, reach }
@@ -120,7 +120,7 @@ where
             let start = Instant::now();
             let refinement = live.model();
             let seeds = if terms.expects_violation() { plan.seeds.clone() } else { seed::range(&plan.seeds) };
-            let plan = Plan { seeds, ..plan };
+            let plan = SeededRuns { seeds, ..plan };
             let Walks { lockstep, counts, failure } =
                 walks(refinement, &plan, reach, &|| context.is_interrupted());
 

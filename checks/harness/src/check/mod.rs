@@ -48,16 +48,16 @@ mod untraced;
 pub use context::{Context, TRACES};
 pub use demonstration::{Demonstration, SelectedRun, find};
 pub use induction::Inductive;
-pub use live::{ClaimInfo, Edge, Found, Goal, Graph, Live, LiveModel, Node, Walk};
+pub use live::{ClaimInfo, Edge, Found, Goal, Graph, GraphNode, Live, LiveModel, LiveRun};
 pub use lockstep::LockstepTest;
 pub use random::{ProptestCheck, Sampling};
 pub use search::Search;
 pub use timed::TimedRuns;
 pub use untraced::Untraced;
 
-use crate::guard::{caught, quietly};
 use crate::judge::{ClaimKind, Evidence, Expect, Identity, Method, Outcome, Terms, Tested, decide};
 use crate::trace::NO_PANIC;
+use crate::user_code::guard::{caught, quietly};
 use quorate_spec::Tier;
 use std::sync::Arc;
 

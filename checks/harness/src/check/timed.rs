@@ -7,7 +7,7 @@ use crate::engine::{full, resident_bytes};
 use crate::judge::{Effort, Evidence, Expect, Extent, Identity, Outcome, Saved, Terms, decide};
 use crate::trace::CheckInfo;
 use crate::verdict::Limit;
-use crate::world::timed::{Failure, Plan, Report, TRACE_KIND, Tally, Timed};
+use crate::world::timed::{Failure, Plan, TRACE_KIND, Tally, Timed, TimedReport};
 use crate::world::{Checkable, Event, Ghost, Scope, World};
 use quorate_spec::Spec;
 use std::ops::Range;
@@ -100,7 +100,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         terms.has_chosen_seeds = context.seeds.is_some();
 
         let held = resident_bytes().unwrap_or(0);
-        let mut report = Report::default();
+        let mut report = TimedReport::default();
         let mut cut = None;
         self.timed.model.before_runs();
         for seed in seeds {

@@ -8,7 +8,7 @@ use super::{Failure, fail, schedule};
 use crate::check::{Check, Context};
 use crate::judge::{Conclusion, Expect, PropertyResult};
 use crate::registry::{Recorded, Registry};
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

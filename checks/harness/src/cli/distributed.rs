@@ -1,13 +1,13 @@
 //! `--processes`, `--hosts` and `worker`, which the registry's launcher implements.
 
 use super::{Failure, fail};
-use crate::distributed::{Cluster, ClusterArgs, Launcher, WorkerArgs};
+use crate::distributed::{ClusterArgs, Launcher, WorkerArgs, Workers};
 use crate::registry::Registry;
 use std::cell::RefCell;
 use std::rc::Rc;
 
 thread_local! {
-    static CLUSTER: RefCell<Option<Rc<dyn Cluster>>> = const { RefCell::new(None) };
+    static CLUSTER: RefCell<Option<Rc<dyn Workers>>> = const { RefCell::new(None) };
 }
 
 /// While this value exists, the checks of this thread run on the cluster.
@@ -29,7 +29,7 @@ pub(super) fn connect(registry: &Registry, args: &ClusterArgs) -> Result<Option<
 }
 
 /// The cluster to which this thread is connected.
-pub(super) fn cluster() -> Option<Rc<dyn Cluster>> {
+pub(super) fn cluster() -> Option<Rc<dyn Workers>> {
     CLUSTER.with_borrow(Clone::clone)
 }
 

@@ -8,9 +8,9 @@ use crate::linear::recorded::{
     Budget, Conclusion, Contradiction, Input, Recording, Specification, TRACE_KIND, Value, Verdict, decide,
     parse_value, source_of, to_trace,
 };
-use crate::plural::plural;
 use crate::trace::{CheckInfo, Trace};
 use indicatif::{DecimalBytes, HumanCount};
+use quorate_spec::words::plural;
 use std::path::{Path, PathBuf};
 
 /// The memory budget on a system that does not tell its limit.

@@ -5,9 +5,9 @@ use super::out::Out;
 use super::paint::Paint;
 use crate::check::{Check, Property};
 use crate::judge::Expect;
-use crate::plural::plural;
 use crate::registry::Registry;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
+use quorate_spec::words::plural;
 
 /// Lists protocols, their checks, and the expected results.
 pub(super) fn list(

@@ -3,7 +3,7 @@
 use super::names::suggestions;
 use super::{Failure, fail};
 use crate::check::Untraced;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use crate::trace::{Trace, TraceError};
 use std::path::{Path, PathBuf};
 

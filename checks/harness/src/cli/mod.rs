@@ -49,9 +49,9 @@ pub(crate) use rerun::run_unregistered;
 
 use crate::check::Check;
 use crate::escape::visible;
-use crate::guard::caught;
 use crate::registry::Registry;
-use crate::sorting::inserted;
+use crate::trace::sorting::inserted;
+use crate::user_code::guard::caught;
 use crate::verdict::error_in;
 use args::{Cli, Command, TraceCommand};
 use clap::{CommandFactory, FromArgMatches};
@@ -90,8 +90,8 @@ pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
 #[doc(hidden)]
 pub fn main_with(registry: &Registry, arguments: Vec<OsString>) -> ExitCode {
     std::panic::set_hook(Box::new(|panic| {
-        crate::guard::note_place(panic);
-        if !crate::guard::is_quiet() && panic.payload_as_str().and_then(error_in).is_none() {
+        crate::user_code::guard::note_place(panic);
+        if !crate::user_code::guard::is_quiet() && panic.payload_as_str().and_then(error_in).is_none() {
             panic.to_string().lines().for_each(|line| eprintln!("{}", visible(line)));
             let trace = std::backtrace::Backtrace::capture();
             if trace.status() == std::backtrace::BacktraceStatus::Captured {

@@ -1,6 +1,6 @@
 //! Matches what a user typed against known names and descriptions.
 
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use std::collections::BTreeSet;
 
 /// An error lists all known names if there are at most this many.

@@ -4,7 +4,7 @@
 use crate::check::{Check, Context, Untraced};
 use crate::judge::{Bound, Expect, Outcome, PropertyResult};
 use crate::registry::LastRun;
-use crate::sorting::inserted;
+use crate::trace::sorting::inserted;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

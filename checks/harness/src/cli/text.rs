@@ -5,9 +5,9 @@ use super::paint::Paint;
 use crate::check::Check;
 use crate::escape::abridged;
 use crate::judge::{Conclusion, Expect, Judgement, PropertyResult};
-use crate::plural::plural;
-use crate::sorting::inserted;
+use crate::trace::sorting::inserted;
 use crate::verdict::Limit;
+use quorate_spec::words::plural;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

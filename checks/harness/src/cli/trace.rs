@@ -8,10 +8,10 @@ use super::{Failure, fail};
 use crate::check::live::TEST;
 use crate::check::{LiveModel, TRACES};
 use crate::escape::{abridged, visible};
-use crate::plural::plural;
 use crate::registry::Registry;
 use crate::trace::export::to_rust;
 use crate::trace::{Listing, Origin, PlainRun, Row, Trace, excerpts, loop_heading, markdown};
+use quorate_spec::words::plural;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

@@ -7,7 +7,7 @@ use super::{Failure, fail};
 use crate::check::TRACES;
 use crate::escape::file_name;
 use crate::registry::Registry;
-use crate::validate::{Validator, Verdict};
+use crate::validate::{LogVerdict, Validator};
 use std::path::PathBuf;
 
 const HELP: &str = r#"Each line of a file is one event. A missing field may have any value, and `send` and `receive` order the files:
@@ -60,9 +60,9 @@ pub(super) fn validate(
 
     let summary = &validation.lines[0];
     let (code, summary) = match validation.verdict {
-        Verdict::Accepted => (0, paint.good(summary)),
-        Verdict::Rejected(_) => (1, paint.bad(summary)),
-        Verdict::Unknown => (3, paint.warn(summary)),
+        LogVerdict::Accepted => (0, paint.good(summary)),
+        LogVerdict::Rejected(_) => (1, paint.bad(summary)),
+        LogVerdict::Unknown => (3, paint.warn(summary)),
     };
     out.line(summary);
     for line in &validation.lines[1..] {

@@ -19,7 +19,7 @@
 mod evidence;
 mod peers;
 
-pub use crate::registry::launcher::{Cluster, ClusterArgs, Launcher, WorkerArgs};
+pub use crate::registry::launcher::{ClusterArgs, Launcher, WorkerArgs, Workers};
 pub use evidence::note_evidence;
 pub(crate) use evidence::take_evidence;
 pub use peers::{Ending, Next, Peers, SearchShare};

@@ -9,10 +9,10 @@
 use super::fingerprint;
 use super::hash_audit::sample::lock;
 use crate::engine::{Work, at_once};
-use crate::guard::caught;
-use crate::plural::plural;
 use crate::steps;
+use crate::user_code::guard::caught;
 use quorate_spec::StateFn;
+use quorate_spec::words::plural;
 use stateright::Model;
 use std::collections::{HashMap, HashSet};
 use std::fmt;

@@ -43,14 +43,15 @@ mod liveness;
 mod options;
 mod report;
 mod search;
+pub(crate) mod signals;
 mod soundness;
 mod split;
 mod store;
 mod subject;
 mod threads;
 
-pub(crate) use crate::fingerprint::Fingerprinter;
-pub use crate::fingerprint::fingerprint;
+pub(crate) use crate::steps::fingerprint::Fingerprinter;
+pub use crate::steps::fingerprint::fingerprint;
 
 pub use entry::search;
 pub(crate) use entry::{search_as, search_symmetric_as};

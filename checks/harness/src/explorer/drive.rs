@@ -3,8 +3,8 @@
 use super::site::{HttpResponse, Site};
 use crate::check::{Found, Goal, LiveModel};
 use crate::judge::ClaimKind;
-use crate::plural::plural;
 use crate::registry::Registry;
+use quorate_spec::words::plural;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;

@@ -1,8 +1,8 @@
 //! Exports a trace as a self-contained HTML page.
 
 use crate::registry::Registry;
-use crate::sorting::inserted;
 use crate::trace::export::to_rust;
+use crate::trace::sorting::inserted;
 use crate::trace::{DEFECT, Delivery, EXCERPTS, Harness, INCIDENTS, PANIC, Trace, excerpts};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use flate2::Compression;

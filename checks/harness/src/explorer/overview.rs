@@ -5,9 +5,9 @@
 use super::drive;
 use super::site::HttpResponse;
 use crate::registry::{LastRun, Measurement, Registry};
-use crate::sorting::inserted;
-use crate::source;
+use crate::trace::sorting::inserted;
 use crate::trace::{EXCERPTS, Harness, SOURCES, STEP_FILES, Trace};
+use crate::user_code::source;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! Converts panics of foreign code into findings.
 
-use crate::guard::{note_place, take_place};
+use crate::user_code::guard::{note_place, take_place};
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
 use std::sync::Once;

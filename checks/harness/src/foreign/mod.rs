@@ -61,9 +61,9 @@ pub use rebuilt::{Part, Rebuilt};
 pub use sample::{Difference, ProjectionSample, sample_projection};
 pub use state::ReplayedState;
 
-use crate::plural::plural;
 use cache::{Cached, Count};
 use consistency::Consistency;
+use quorate_spec::words::plural;
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec};
 use rebuilt::take_identity_read;
 use sample::{audit_identities, replay};

@@ -2,11 +2,11 @@
 
 use super::Foreign;
 use super::consistency::differs;
-use crate::guard::caught;
-use crate::plural::plural;
-use crate::simulate::Random;
+use crate::steps::random::Random;
+use crate::user_code::guard::caught;
 use foldhash::quality::FixedState;
 use hashbrown::HashMap;
+use quorate_spec::words::plural;
 use std::fmt;
 
 /// The size of the sample that follows a search.

@@ -2,8 +2,8 @@
 
 use super::evidence::{Evidence, Extent, Tested};
 use super::table::{ClaimKind, Method};
-use crate::plural::plural;
 use quorate_flat::Map;
+use quorate_spec::words::plural;
 use quorate_spec::{Bound, Gap, Kind};
 
 /// A claim that fewer runs than this have triggered is rare: other seeds might not trigger it at all.

@@ -100,7 +100,7 @@ impl Tested {
 
     /// The property that a panic violates.
     pub(crate) fn no_panic(runs_code: bool) -> Tested {
-        let text = format!("{} does not panic", crate::guard::culprit(runs_code));
+        let text = format!("{} does not panic", crate::user_code::guard::culprit(runs_code));
         Tested { is_builtin: true, ..Tested::new(crate::trace::NO_PANIC, &text, ClaimKind::Invariant) }
     }
 }

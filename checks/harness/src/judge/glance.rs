@@ -12,13 +12,13 @@
 use super::outcome::Outcome;
 use super::result::{Conclusion, Judgement, PropertyResult};
 use crate::escape::printable;
-use crate::plural::plural;
-use crate::stated::titled;
 use crate::trace::{self, Listing, NO_PANIC, Trace, indented};
+use crate::user_code::stated::titled;
 use crate::verdict::Limit;
 use indicatif::HumanCount;
 use quorate_spec::Bound;
 use quorate_spec::words::list;
+use quorate_spec::words::plural;
 use serde_json::Value;
 use std::path::Path;
 

@@ -10,7 +10,7 @@
 //! The engine's parallel loop and the candidates of an oracle or a log have their own evaluation, but deliver the same
 //! evidence. The rule then compares the evidence with the check's terms:
 //!
-//! * A claim is violated, decided, left to another kind of check by [the table](Method::reach), or undecided.
+//! * A claim is violated, decided, left to another kind of check by [the table](Method::ability), or undecided.
 //! * A [`Gap`] keeps the check from passing, unless a waiver has its name.
 //! * A [`Bound`] is only named.
 //!
@@ -59,7 +59,7 @@ pub use quorate_spec::{Bound, Gap, Reduction};
 pub use result::{Conclusion, Expect, Judgement, PropertyResult};
 pub(crate) use rule::decide;
 pub(crate) use run::Judge;
-pub use table::{ClaimKind, Method, Reach};
+pub use table::{Ability, ClaimKind, Method};
 pub(crate) use terms::{Terms, Waivers, is_selected};
 pub(crate) use uncaptured::{show_caveats, show_now};
 pub(crate) use wait::Wait;

@@ -1,9 +1,9 @@
 //! The result of one property in one check, compared with the expected result: [`PropertyResult`].
 
 use super::identity::{DEVIATIONS, Identity};
-use crate::plural::plural;
 use crate::verdict::{Limit, error_in};
 use quorate_spec::Gap;
+use quorate_spec::words::plural;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::path::PathBuf;
@@ -247,12 +247,6 @@ impl PropertyResult {
         };
         // Text, numbers and maps with text keys always serialise to JSON.
         serde_json::to_string(&line).expect("expected the result to serialise")
-    }
-
-    /// Compares the conclusion with the expectation, by the rule of every check.
-    pub fn judge(mut self) -> PropertyResult {
-        self.judgement = super::rule::compare(&self, &super::Terms::new(Identity::default()));
-        self
     }
 }
 

@@ -1,13 +1,14 @@
 //! The rule that turns the evidence of any kind of check into its outcome.
 
 use super::evidence::{Evidence, Extent, Tested};
+use super::identity::Identity;
 use super::outcome::Outcome;
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
-use super::table::{ClaimKind, Method, Reach};
+use super::table::{Ability, ClaimKind, Method};
 use super::terms::{Excuse, Terms};
-use crate::guard::culprit;
-use crate::plural::plural;
+use crate::user_code::guard::culprit;
 use crate::verdict::Limit;
+use quorate_spec::words::plural;
 use quorate_spec::{Bound, Demand, Gap, Kind, Need};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -78,7 +79,7 @@ impl Ruling<'_> {
             } else {
                 terms.wants(&claim.id) && (terms.reports(&claim.id) || (is_violated && !is_flawed))
             };
-            if is_reported && (is_violated || self.reach(claim) != Reach::Leaves) {
+            if is_reported && (is_violated || self.ability(claim) != Ability::Leaves) {
                 let result = self.result_of(claim);
                 self.outcome.results.push(result);
             }
@@ -93,8 +94,8 @@ impl Ruling<'_> {
         }
     }
 
-    fn reach(&self, claim: &Tested) -> Reach {
-        if self.terms.is_listed(claim) { Reach::Decides } else { self.evidence.method.reach(claim.kind) }
+    fn ability(&self, claim: &Tested) -> Ability {
+        if self.terms.is_listed(claim) { Ability::Decides } else { self.evidence.method.ability(claim.kind) }
     }
 
     fn result_of(&mut self, claim: &Tested) -> PropertyResult {
@@ -119,7 +120,7 @@ impl Ruling<'_> {
         let extent = &self.evidence.extent;
         let conclusion = match &claim.finding {
             Some(finding) => finding.clone(),
-            None if claim.triggers == 0 && self.reach(claim) == Reach::Decides => Conclusion::Vacuous,
+            None if claim.triggers == 0 && self.ability(claim) == Ability::Decides => Conclusion::Vacuous,
             None => extent.conclusion(),
         };
 
@@ -328,12 +329,12 @@ impl Ruling<'_> {
     /// Names the claims that the method leaves to a search, and what the model and the user leave open.
     fn name_bounds(&mut self) {
         let Evidence { claims, remarks, extent, .. } = self.evidence;
-        let why = |claim: &Tested| match self.reach(claim) {
-            Reach::Leaves => Some("left to a search"),
+        let why = |claim: &Tested| match self.ability(claim) {
+            Ability::Leaves => Some("left to a search"),
             _ if claim.kind == ClaimKind::Liveness && !self.evidence.method.is_search() => {
                 Some("except where a run ends: a loop needs an exhaustive search")
             }
-            Reach::Refutes if claim.triggers == 0 => Some("no run triggered these claims"),
+            Ability::Refutes if claim.triggers == 0 => Some("no run triggered these claims"),
             _ => None,
         };
 
@@ -394,7 +395,8 @@ impl Ruling<'_> {
         for (key, is_required) in [("required", true), ("excused", false)] {
             let is_listed = |claim: &&Tested| {
                 is_required
-                    == (self.reach(claim) == Reach::Decides && self.terms.excuse(&demand_of(claim)).is_none())
+                    == (self.ability(claim) == Ability::Decides
+                        && self.terms.excuse(&demand_of(claim)).is_none())
             };
             let actions = remarks.demands.iter().filter(|demand| {
                 matches!(
@@ -456,7 +458,7 @@ fn cut_at(limit: &Limit) -> String {
 }
 
 /// Compares the conclusion of one property with its expectation.
-pub(super) fn compare(result: &PropertyResult, terms: &Terms) -> Judgement {
+fn compare(result: &PropertyResult, terms: &Terms) -> Judgement {
     let PropertyResult { property: id, expect, .. } = result;
     let missed = expect.participle();
     let unmet = match (*expect, &result.conclusion) {
@@ -508,4 +510,12 @@ pub(super) fn compare(result: &PropertyResult, terms: &Terms) -> Judgement {
         (Expect::Holds, _) => "expected to hold, but does not".to_owned(),
     };
     Judgement::Unmet(unmet)
+}
+
+impl PropertyResult {
+    /// Compares the conclusion with the expectation, by the rule of every check.
+    pub fn judge(mut self) -> PropertyResult {
+        self.judgement = compare(&self, &Terms::new(Identity::default()));
+        self
+    }
 }

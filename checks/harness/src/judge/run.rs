@@ -5,9 +5,9 @@ use super::evidence::Tested;
 
 use super::wait::Wait;
 use crate::engine::{is_about_ends, truth_at_end};
-use crate::simulate::FAULTS;
-use crate::stated;
+use crate::steps::faults::FAULTS;
 use crate::steps::{self, same_hash};
+use crate::user_code::stated;
 use crate::verdict::Run;
 use quorate_spec::{Claim, Shape, Spec, Truth};
 use std::hash::Hash;

@@ -8,9 +8,9 @@ use super::rule::decide;
 use super::table::{ClaimKind, Method};
 use super::terms::Terms;
 use crate::engine::{Ended, Finding, IMPURE, Report};
-use crate::plural::plural;
-use crate::stated;
+use crate::user_code::stated;
 use crate::verdict::{Limit, Verdict};
+use quorate_spec::words::plural;
 use quorate_spec::{Bound, Demand, Gap, Kind, Need, Remarks};
 use stateright::Model;
 

@@ -41,7 +41,7 @@ pub enum ClaimKind {
 
 /// What a kind of check does with a kind of claim.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reach {
+pub enum Ability {
     /// A violation fails the check, and a claim that is never triggered or reached is a gap.
     Decides,
     /// A violation fails the check. Whatever its runs do not meet is left to a search.
@@ -68,8 +68,8 @@ impl Method {
 
     /// What this method does with claims of that kind. The claim that a check is named after, such as the invariant of
     /// an induction, is always decided.
-    pub fn reach(self, claim: ClaimKind) -> Reach {
-        use Reach::{Decides, Leaves, Refutes, Undecided};
+    pub fn ability(self, claim: ClaimKind) -> Ability {
+        use Ability::{Decides, Leaves, Refutes, Undecided};
 
         let [invariant, at_end, sometimes, liveness] = match self {
             Method::Search => [Decides, Decides, Decides, Decides],
@@ -111,14 +111,14 @@ impl ClaimKind {
     }
 }
 
-impl Reach {
+impl Ability {
     /// One word, as in the manual.
     pub fn word(self) -> &'static str {
         match self {
-            Reach::Decides => "decides",
-            Reach::Refutes => "refutes",
-            Reach::Leaves => "leaves",
-            Reach::Undecided => "undecided",
+            Ability::Decides => "decides",
+            Ability::Refutes => "refutes",
+            Ability::Leaves => "leaves",
+            Ability::Undecided => "undecided",
         }
     }
 }

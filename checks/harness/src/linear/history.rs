@@ -1,6 +1,6 @@
 //! Client histories: operations, their responses, and the order of both.
 
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::ops::Index;
 
@@ -19,7 +19,7 @@ impl OperationId {
 
 /// The outcome of an operation, as its client knows it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum Outcome<R> {
+pub enum Completion<R> {
     /// The client is still waiting.
     Pending,
     /// The client received a response.
@@ -49,23 +49,23 @@ pub struct Operation<O, R> {
     /// The logical time of the invocation: its index among the history's events.
     pub invoked: u64,
     /// The outcome.
-    pub outcome: Outcome<R>,
+    pub outcome: Completion<R>,
 }
 
 impl<O, R> Operation<O, R> {
     /// The logical time of the response, and the response, if there is one.
     pub fn response(&self) -> Option<(u64, &R)> {
         match &self.outcome {
-            Outcome::Completed { at, response } => Some((*at, response)),
-            Outcome::Pending | Outcome::Unknown | Outcome::Failed { .. } => None,
+            Completion::Completed { at, response } => Some((*at, response)),
+            Completion::Pending | Completion::Unknown | Completion::Failed { .. } => None,
         }
     }
 
     /// The logical time at which the client learned the outcome, by a response or a failure.
     pub fn settled(&self) -> Option<u64> {
         match &self.outcome {
-            Outcome::Completed { at, .. } | Outcome::Failed { at } => Some(*at),
-            Outcome::Pending | Outcome::Unknown => None,
+            Completion::Completed { at, .. } | Completion::Failed { at } => Some(*at),
+            Completion::Pending | Completion::Unknown => None,
         }
     }
 }
@@ -123,7 +123,7 @@ impl<O, R> History<O, R> {
                 .expect("expected a history to have fewer than 2^32 operations"),
         );
         let invoked = self.tick();
-        self.operations.push(Operation { client, asked, invoked, outcome: Outcome::Pending });
+        self.operations.push(Operation { client, asked, invoked, outcome: Completion::Pending });
         id
     }
 
@@ -134,7 +134,7 @@ impl<O, R> History<O, R> {
     /// If the operation already has a response or failure, or does not belong to this history.
     pub fn complete(&mut self, id: OperationId, response: R) -> Result<(), HistoryError> {
         let at = self.events;
-        self.open(id)?.outcome = Outcome::Completed { at, response };
+        self.open(id)?.outcome = Completion::Completed { at, response };
         self.tick();
         Ok(())
     }
@@ -146,7 +146,7 @@ impl<O, R> History<O, R> {
     /// If the operation already has a response or failure, or does not belong to this history.
     pub fn failed(&mut self, id: OperationId) -> Result<(), HistoryError> {
         let at = self.events;
-        self.open(id)?.outcome = Outcome::Failed { at };
+        self.open(id)?.outcome = Completion::Failed { at };
         self.tick();
         Ok(())
     }
@@ -156,7 +156,7 @@ impl<O, R> History<O, R> {
     /// # Errors
     /// If the operation already has a response or failure, or does not belong to this history.
     pub fn unknown(&mut self, id: OperationId) -> Result<(), HistoryError> {
-        self.open(id)?.outcome = Outcome::Unknown;
+        self.open(id)?.outcome = Completion::Unknown;
         Ok(())
     }
 
@@ -192,8 +192,8 @@ impl<O, R> History<O, R> {
     fn open(&mut self, id: OperationId) -> Result<&mut Operation<O, R>, HistoryError> {
         let operation = self.operations.get_mut(id.index()).ok_or(HistoryError::Stranger(id))?;
         match operation.outcome {
-            Outcome::Completed { .. } | Outcome::Failed { .. } => Err(HistoryError::Answered(id)),
-            Outcome::Pending | Outcome::Unknown => Ok(operation),
+            Completion::Completed { .. } | Completion::Failed { .. } => Err(HistoryError::Answered(id)),
+            Completion::Pending | Completion::Unknown => Ok(operation),
         }
     }
 

@@ -1,9 +1,9 @@
 //! The result of checking a history, as a type and as text.
 
 use super::history::{History, OperationId};
-use crate::plural::plural;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use crate::trace::{from_debug, show};
+use quorate_spec::words::plural;
 use std::fmt::{Debug, Write};
 
 /// Whether a history is linearizable.

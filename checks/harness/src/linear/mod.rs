@@ -47,6 +47,7 @@
 //! println!("{}", conclusion.sentence(&history));
 //! ```
 
+pub(crate) mod damage;
 mod history;
 mod ledger;
 mod linearizability;
@@ -57,12 +58,12 @@ mod rules;
 mod search;
 mod sets;
 
-pub use history::{History, HistoryError, Operation, OperationId, Outcome};
+pub use history::{Completion, History, HistoryError, Operation, OperationId};
 pub use ledger::{Adder, Ledger, LedgerOperation};
 pub use linearizability::{Linearizability, Refutation};
 pub(crate) use search::Found;
 
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use part::Part;
 use quorate_flat::Map;
 use rules::Plain;

@@ -6,8 +6,8 @@ use super::linearizability::Refutation;
 use super::part::Part;
 use super::rules::Plain;
 use super::search::{Found, Unknowns, search, search_fast};
-use crate::sorting::SharedSort;
 use crate::trace::minimise;
+use crate::trace::sorting::SharedSort;
 use quorate_flat::Set;
 
 /// The maximum number of configurations that one call of `search_fast` may examine.

@@ -5,7 +5,7 @@ use super::history::OperationId;
 use super::part::Part;
 use super::rules::{Choice, Rules};
 use super::sets::{Done, Taken};
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use foldhash::quality::FixedState;
 use hashbrown::HashMap;
 use std::cmp::Reverse;

@@ -1,12 +1,12 @@
 //! Model-driven lockstep: picks actions of the specification, and requires the code to perform each of them.
 
 use crate::{
-    guard::{caught, quietly},
     judge::{Counts, Judge},
     refine::{Mapping, Refinement},
-    simulate::{Plan, Random},
+    simulate::{Random, SeededRuns},
     steps,
     trace::{NO_PANIC, REFINES},
+    user_code::guard::{caught, quietly},
     verdict::Run,
 };
 use quorate_flat::{Map, Set};
@@ -68,7 +68,7 @@ pub(crate) struct Failure<R: Mapping> {
 /// walk begins once `is_interrupted` holds.
 pub(crate) fn walks<R>(
     refinement: &Refinement<R>,
-    plan: &Plan,
+    plan: &SeededRuns,
     reach: Reach,
     is_interrupted: &dyn Fn() -> bool,
 ) -> Walks<R>

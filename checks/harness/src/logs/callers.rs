@@ -3,7 +3,7 @@
 //! They come from a backtrace, which offers its frames only as text. A frame has a line only if the program has debug
 //! information; without that, an inlined function has no frame.
 
-use crate::source;
+use crate::user_code::source;
 use serde::Serialize;
 use std::backtrace::Backtrace;
 

@@ -5,7 +5,7 @@ use super::fields::Fields;
 use super::line::{Buffer, Line, Origin};
 use super::spans::{self, Spans};
 use crate::escape::shortened;
-use crate::source;
+use crate::user_code::source;
 use std::backtrace::Backtrace;
 use std::fmt::{self, Arguments, Write};
 use std::panic::Location;

@@ -1,7 +1,7 @@
 //! What a step logs and which effects it makes, as lines with their places.
 
 use super::callers::{self, Caller, MAX_CALLERS};
-use crate::plural::plural;
+use quorate_spec::words::plural;
 use serde::Serialize;
 use std::backtrace::Backtrace;
 use std::collections::VecDeque;

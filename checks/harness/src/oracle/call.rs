@@ -2,7 +2,7 @@
 
 use super::judge::{Entry, Timing};
 use super::observer::{visible, writes};
-use super::{Run, Witness, lock};
+use super::{OracleRun, Witness, lock};
 use crate::refine::{Describes, Specification};
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId, Output, RequestId};
@@ -10,10 +10,10 @@ use std::fmt::Display;
 use std::panic;
 use std::sync::Mutex;
 
-/// A call that has begun: see [`Run::call`]. Report its outcome as soon as it has returned.
+/// A call that has begun: see [`OracleRun::call`]. Report its outcome as soon as it has returned.
 #[must_use = "a call without an outcome fails the run"]
 pub struct Call<S: Specification> {
-    run: Run<S>,
+    run: OracleRun<S>,
     caller: String,
     start: u64,
     after: Option<usize>,
@@ -22,14 +22,14 @@ pub struct Call<S: Specification> {
     steps: Box<Mutex<Vec<Witness<S>>>>,
 }
 
-impl<S: Specification> Run<S> {
+impl<S: Specification> OracleRun<S> {
     /// Reports that `caller` begins a call that promises to take effect between now and its return.
     pub fn call(&self, caller: impl Display) -> Call<S> {
         self.begin(caller.to_string(), Timing::RealTime)
     }
 
     /// Reports that `caller` begins a call that promises no real-time order, such as a read of an atomic variable. It is
-    /// ordered only with the other calls of the same caller, and by [`Run::joined`].
+    /// ordered only with the other calls of the same caller, and by [`OracleRun::joined`].
     pub fn relaxed_call(&self, caller: impl Display) -> Call<S> {
         self.begin(caller.to_string(), Timing::Relaxed)
     }
@@ -45,7 +45,7 @@ impl<S: Specification> Run<S> {
 }
 
 impl<S: Specification> Call<S> {
-    /// Like [`Run::input`], for an input that this call gives to node `at`.
+    /// Like [`OracleRun::input`], for an input that this call gives to node `at`.
     pub fn input<M: Machine>(&mut self, at: NodeId, input: &Input<M>)
     where
         S: Describes<M>,
@@ -53,7 +53,7 @@ impl<S: Specification> Call<S> {
         lock(&self.steps).extend(self.run.0.observing(|observer, model| observer.input(model, at, input)));
     }
 
-    /// Like [`Run::synced`], for outputs that this call has caused. If its reply is among them, end the call with
+    /// Like [`OracleRun::synced`], for outputs that this call has caused. If its reply is among them, end the call with
     /// `returned_as([])`.
     pub fn synced<M: Machine>(&mut self, at: NodeId, outputs: &[Output<M>])
     where

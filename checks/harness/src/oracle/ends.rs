@@ -3,8 +3,7 @@
 //! That a test stops does not show that the code has nothing left to do. So a false claim is violated only if the model is
 //! at an end too. Elsewhere it is undecided, unless the test has waived it.
 
-use super::judge::IMPURE;
-use super::witness::Allowed;
+use super::witness::{Allowed, IMPURE};
 use crate::judge::{Wait, Waivers};
 use crate::refine::Specification;
 use crate::steps;

@@ -5,7 +5,7 @@
 
 use super::ends::Ends;
 use super::goals;
-use super::witness::{Allowed, Witness};
+use super::witness::{Allowed, IMPURE, Witness};
 use crate::judge::Wait;
 use crate::linear::{Found, History, Sequential, find_order};
 use crate::refine::Specification;
@@ -24,9 +24,6 @@ const MAX_SHOWN: usize = 1_000;
 
 /// The number of reasons that a failure gives for a step with many alternatives.
 const MAX_REASONS: usize = 3;
-
-pub(super) const IMPURE: &str =
-    "the model is not a function of its state: it refuses a step that it has allowed";
 
 #[derive(Clone, Copy)]
 pub(super) enum Timing {
@@ -378,7 +375,7 @@ fn show<S: Specification>(
         kind: actions.last().map_or("read", |action| rules.model.kind(action).0),
         label: entry.witness.label(actions),
         state: Form::<S>::debug().vars(&rules.model, state),
-        place: crate::source::place(entry.place.file(), entry.place.line()),
+        place: crate::user_code::source::place(entry.place.file(), entry.place.line()),
         overlaps: log.overlapping(entry).map(|other| other.caller.clone()).collect(),
     }
 }

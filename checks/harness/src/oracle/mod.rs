@@ -1,6 +1,6 @@
 //! Checks running code against a model in any test: a plain one, or one under proptest or loom.
 //!
-//! A test has one [`Oracle`], and starts a [`Run`] for each execution of the code. It reports what the code did, with the
+//! A test has one [`Oracle`], and starts a [`OracleRun`] for each execution of the code. It reports what the code did, with the
 //! results that the code returned. The test panics if the model does not allow that, or if a claim breaks.
 //!
 //! ```
@@ -29,9 +29,9 @@
 //!
 //! | the code | report it with | the oracle requires |
 //! |---|---|---|
-//! | acts in a known order | [`Run::take`]; for a machine, [`Run::input`] and [`Run::synced`] | that order |
-//! | promises linearizable calls | [`Run::call`] | some order in which each call takes effect before it returns |
-//! | may return stale results | [`Run::relaxed_call`] | some order that keeps each caller's own order |
+//! | acts in a known order | [`OracleRun::take`]; for a machine, [`OracleRun::input`] and [`OracleRun::synced`] | that order |
+//! | promises linearizable calls | [`OracleRun::call`] | some order in which each call takes effect before it returns |
+//! | may return stale results | [`OracleRun::relaxed_call`] | some order that keeps each caller's own order |
 //!
 //! The oracle synchronises only through the standard library, which loom cannot see, so it hides no race from loom.
 //!
@@ -55,7 +55,7 @@ mod witness;
 pub use call::Call;
 #[doc(hidden)]
 pub use receipt::Receipt;
-pub use run::Run;
+pub use run::OracleRun;
 pub use witness::Witness;
 
 use crate::judge::Identity;
@@ -93,7 +93,7 @@ pub struct Oracle<S: Specification> {
 impl<S: Specification> Oracle<S> {
     /// An oracle for `model`. Create it outside the closure that loom or proptest repeats.
     pub fn new(model: S) -> Self {
-        crate::guard::hush();
+        crate::user_code::guard::hush();
         let rules = Arc::new(Rules::new(model));
         let shared = Arc::clone(&rules);
         let missed_goal = Box::new(move |depth| goals::missed(&shared, depth));
@@ -108,7 +108,7 @@ impl<S: Specification> Oracle<S> {
     /// | the id of an `at_end` claim | the claim is false where a run is finished. With it, the claim must hold only if the model is at an end there |
     /// | `"goals"` | no run reaches a `sometimes` claim, although the model reaches one without a fault in as few actions as the longest run has |
     /// | `"inputs"` | the mapping has `map_input`, but no run reports an input |
-    /// | `"writes"` | the mapping names an action for a write that [`Run::outputs`] has skipped, and no run reports a write |
+    /// | `"writes"` | the mapping names an action for a write that [`OracleRun::outputs`] has skipped, and no run reports a write |
     ///
     /// # Panics
     /// If `name` is not one of these.
@@ -127,7 +127,7 @@ impl<S: Specification> Oracle<S> {
     #[track_caller]
     pub fn listed_as(self, identity: Identity) -> Self {
         let caller = std::panic::Location::caller();
-        lock(&self.totals).list_as(identity, crate::source::place(caller.file(), caller.line()));
+        lock(&self.totals).list_as(identity, crate::user_code::source::place(caller.file(), caller.line()));
         self
     }
 
@@ -141,12 +141,12 @@ impl<S: Specification> Oracle<S> {
     }
 
     /// Starts a run in the model's initial state. If there are several, the run may begin in any of them.
-    pub fn start(&self) -> Run<S> {
+    pub fn start(&self) -> OracleRun<S> {
         self.start_by(Arc::clone(&self.rules))
     }
 
     /// Like [`Oracle::start`], for a run in which the model has other parameters.
-    pub fn start_with(&self, model: S) -> Run<S> {
+    pub fn start_with(&self, model: S) -> OracleRun<S> {
         self.start_by(Arc::new(Rules::new(model)))
     }
 
@@ -163,8 +163,8 @@ impl<S: Specification> Oracle<S> {
         lock(&self.totals).outcome().caveats()
     }
 
-    fn start_by(&self, rules: Arc<Rules<S>>) -> Run<S> {
-        let run = Run::new(rules, Arc::clone(&self.totals));
+    fn start_by(&self, rules: Arc<Rules<S>>) -> OracleRun<S> {
+        let run = OracleRun::new(rules, Arc::clone(&self.totals));
         let mut runs = lock(&self.runs);
         // Pruning only a full list keeps the cost of a start constant on average.
         if runs.len() == runs.capacity() {

@@ -2,9 +2,9 @@
 
 use super::mapped::Mapped;
 use super::witness::Witness;
-use crate::guard::quietly;
 use crate::refine::describes::{Sight, first_start, starts_of};
 use crate::refine::{Consulted, Describes, Unanswered};
+use crate::user_code::guard::quietly;
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId, Output};
 use quorate_spec::{Bound, Gap, Remarks};

@@ -11,7 +11,7 @@ use crate::judge::{
 use crate::refine::Consulted;
 use crate::registry::LastRun;
 use crate::test::{Written, folder, look, show, steps_of, test_name};
-use crate::trace::{self, Lane, PLACE, REFINES, Step, Trace, excerpts};
+use crate::trace::{self, Lane, PLACE, REFINES, Trace, TraceStep, excerpts};
 use crate::validate::{Rejection, Taken, TraceBuilder};
 use quorate_spec::{Bound, Gap, Kind};
 use std::collections::BTreeSet;
@@ -173,7 +173,8 @@ impl Totals {
         let mut lanes: Vec<Lane> = Vec::new();
 
         for (index, Shown { caller, kind, label, state, place, overlaps }) in steps.into_iter().enumerate() {
-            let mut step = Step { token: "init".to_owned(), kind: kind.to_owned(), ..Step::default() };
+            let mut step =
+                TraceStep { token: "init".to_owned(), kind: kind.to_owned(), ..TraceStep::default() };
             if index > 0 {
                 let lane = lanes.iter().position(|lane| lane.name == caller).unwrap_or(lanes.len());
                 step.token = format!("step-{index}");

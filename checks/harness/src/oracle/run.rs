@@ -11,8 +11,8 @@ use super::observer::{Observer, visible, writes};
 use super::receipt::{InnerRun, Receipt};
 use super::report::{Totals, hint};
 use super::witness::Witness;
-use crate::guard::panic_message;
 use crate::refine::{Describes, Specification};
+use crate::user_code::guard::panic_message;
 use crate::validate::Rules;
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId, Output};
@@ -23,7 +23,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::thread;
 
 /// One execution of the code under an [`Oracle`](super::Oracle). Clone it for each thread.
-pub struct Run<S: Specification>(pub(super) Arc<Shared<S>>);
+pub struct OracleRun<S: Specification>(pub(super) Arc<Shared<S>>);
 
 pub(super) struct Shared<S: Specification> {
     rules: Arc<Rules<S>>,
@@ -62,7 +62,7 @@ impl<S: Specification> Recording<S> {
     }
 }
 
-impl<S: Specification> Run<S> {
+impl<S: Specification> OracleRun<S> {
     pub(super) fn new(rules: Arc<Rules<S>>, totals: Arc<Mutex<Totals>>) -> Self {
         lock(&totals).count_run(Receipt::current().is_some());
         let recording = Recording {
@@ -75,7 +75,7 @@ impl<S: Specification> Run<S> {
         };
         let receipt = Receipt::current();
         let observer = Observer::new(Arc::clone(&lock(&totals).consulted));
-        let run = Run(Arc::new(Shared {
+        let run = OracleRun(Arc::new(Shared {
             rules,
             totals,
             receipt,
@@ -109,13 +109,13 @@ impl<S: Specification> Run<S> {
     /// Reports that the code takes `action` now.
     ///
     /// # Panics
-    /// If the model refuses the action, or a claim breaks. In a run that has calls, [`Run::finish`] panics instead.
+    /// If the model refuses the action, or a claim breaks. In a run that has calls, [`OracleRun::finish`] panics instead.
     #[track_caller]
     pub fn take(&self, action: S::Action) {
         self.take_as("the code", Witness::new(action));
     }
 
-    /// Like [`Run::take`], for the actions that the mapping names for `seen`, if any.
+    /// Like [`OracleRun::take`], for the actions that the mapping names for `seen`, if any.
     #[track_caller]
     pub fn observe<M: Machine>(&self, at: NodeId, seen: &Observation<M>)
     where
@@ -126,7 +126,7 @@ impl<S: Specification> Run<S> {
         }
     }
 
-    /// Like [`Run::observe`], for an input that node `at` is about to handle. Only a mapping that reads inputs or
+    /// Like [`OracleRun::observe`], for an input that node `at` is about to handle. Only a mapping that reads inputs or
     /// requests needs this.
     #[track_caller]
     pub fn input<M: Machine>(&self, at: NodeId, input: &Input<M>)
@@ -139,7 +139,7 @@ impl<S: Specification> Run<S> {
     }
 
     /// Observes the messages, replies and notices among the `outputs` of a driver. It skips their writes, which are not
-    /// durable yet: see [`Run::synced`]. Pass inputs to [`Run::input`], and crashes to [`Run::observe`].
+    /// durable yet: see [`OracleRun::synced`]. Pass inputs to [`OracleRun::input`], and crashes to [`OracleRun::observe`].
     #[track_caller]
     pub fn outputs<M: Machine>(&self, at: NodeId, outputs: &[Output<M>])
     where
@@ -151,7 +151,7 @@ impl<S: Specification> Run<S> {
         }
     }
 
-    /// Like [`Run::outputs`], and then reports that the writes among `outputs` are synced.
+    /// Like [`OracleRun::outputs`], and then reports that the writes among `outputs` are synced.
     ///
     /// Call this before [`Driver::persisted`](quorate_machine::Driver::persisted), and again with the outputs which that
     /// releases. A reply that does not wait for its write is then observed before the write.
@@ -214,9 +214,9 @@ impl<S: Specification> Run<S> {
     }
 }
 
-impl<S: Specification> Clone for Run<S> {
+impl<S: Specification> Clone for OracleRun<S> {
     fn clone(&self) -> Self {
-        Run(Arc::clone(&self.0))
+        OracleRun(Arc::clone(&self.0))
     }
 }
 

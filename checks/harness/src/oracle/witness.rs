@@ -6,6 +6,9 @@ use crate::validate::Rules;
 use std::borrow::Cow;
 use std::fmt::Debug;
 
+pub(super) const IMPURE: &str =
+    "the model is not a function of its state: it refuses a step that it has allowed";
+
 /// Says why a state of the model contradicts a result of the code.
 type Contradiction<State> = Box<dyn Fn(&State) -> Option<String> + Send + Sync>;
 

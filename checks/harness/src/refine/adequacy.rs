@@ -1,7 +1,7 @@
 //! Adequacy is the coverage of a refinement check: it counts which actions of the specification the code
 //! performs.
 
-use crate::plural::plural;
+use quorate_spec::words::plural;
 use quorate_spec::{Demand, Gap, Kind, Need};
 use std::{
     cell::Cell,

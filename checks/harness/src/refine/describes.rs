@@ -2,7 +2,7 @@
 
 use super::walk::{Method, Treatment};
 use super::{Waiver, Walk};
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::Observation;
 use quorate_machine::{Input, Machine, NodeId};
 use quorate_spec::Spec;

@@ -2,9 +2,9 @@
 
 use super::Mismatch;
 use crate::escape::shortened;
-use crate::plural::plural;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use crate::trace::{Change, changes, from_debug, show};
+use quorate_spec::words::plural;
 use serde_json::Value;
 use std::fmt::{self, Debug};
 

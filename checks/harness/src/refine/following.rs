@@ -3,7 +3,7 @@
 use super::describes::{Sight, first_start, observe, starts_of};
 use super::world_step::{search_start, witness_event, witness_key};
 use super::{Describes, Mapping, Refinement, Refines, Shadow, Waiver, Walk};
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::{Checkable, Event, Ghost, Observation, Scope, Shared, Step, World};
 use quorate_machine::{Input, NodeId};
 use std::borrow::Cow;

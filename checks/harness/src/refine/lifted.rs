@@ -9,7 +9,7 @@
 //! *trigger* says where it applies. The *image* of a state is its abstraction, with the cached values of the claims.
 
 use super::{Mapping, Refinement};
-use crate::stated;
+use crate::user_code::stated;
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{
     Bound, Claim, Claims, Fairness, OfState, OfStep, Reason, Shape, Spec, Trigger, Violation,
@@ -170,28 +170,31 @@ fn exclusion<R: Mapping>(refinement: &Refinement<R>, id: &str) -> Option<&'stati
     is_restated.then_some("the code's claim with this id replaces it")
 }
 
-/// The properties of the specification or of the concrete model that are not evaluated.
-pub(super) fn unevaluated<R: Mapping>(refinement: &Refinement<R>) -> Vec<Bound> {
-    let mut bounds = Vec::new();
-    for claim in refinement.abstract_claims().iter().filter(|claim| is_about_progress(claim)) {
-        bounds.extend(
-            exclusion(refinement, claim.id())
-                .and_then(|why| Bound::unevaluated([format!("{} of the specification", claim.id())], why)),
-        );
+impl<R: Mapping> Refinement<R> {
+    /// The properties of the specification or of the concrete model that are not evaluated.
+    pub(super) fn unevaluated(&self) -> Vec<Bound> {
+        let mut bounds = Vec::new();
+        for claim in self.abstract_claims().iter().filter(|claim| is_about_progress(claim)) {
+            bounds.extend(
+                exclusion(self, claim.id()).and_then(|why| {
+                    Bound::unevaluated([format!("{} of the specification", claim.id())], why)
+                }),
+            );
+        }
+
+        let mut conditions = self.mapping().specification().fairness();
+        conditions.retain(|fairness| *fairness != Fairness::none());
+        let why = "the code may stop short of these steps, unless a liveness claim needs them";
+        bounds.extend(Bound::unevaluated(
+            conditions.iter().map(|fairness| format!("the specification's {fairness}")),
+            why,
+        ));
+
+        // A stateright property is not evaluated either if a claim of the same name replaces it.
+        bounds.extend(stated::replaced(self.mapping().specification()));
+        bounds.extend(stated::replaced(self.concrete()));
+        bounds
     }
-
-    let mut conditions = refinement.mapping().specification().fairness();
-    conditions.retain(|fairness| *fairness != Fairness::none());
-    let why = "the code may stop short of these steps, unless a liveness claim needs them";
-    bounds.extend(Bound::unevaluated(
-        conditions.iter().map(|fairness| format!("the specification's {fairness}")),
-        why,
-    ));
-
-    // A stateright property is not evaluated either if a claim of the same name replaces it.
-    bounds.extend(stated::replaced(refinement.mapping().specification()));
-    bounds.extend(stated::replaced(refinement.concrete()));
-    bounds
 }
 
 /// Adds the claims of the specification and of the concrete model to those of the refinement.

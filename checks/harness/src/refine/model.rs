@@ -14,9 +14,9 @@ use super::{
 };
 use crate::{
     engine::fingerprint,
-    expansion::{Expansion, PerState},
-    guard::quietly,
-    stated,
+    engine::signals::expansion::{Expansion, PerState},
+    user_code::guard::quietly,
+    user_code::stated,
     world::{Memo, mix},
 };
 use quorate_spec::{Claim, Claims, Gap, Kind, Remarks, Shape, Spec};
@@ -209,7 +209,7 @@ impl<R: Mapping> Refinement<R> {
 
     /// Adds the demand that the code performs each kind of action, and what the refinement leaves out.
     pub(crate) fn report_coverage(&self, remarks: &mut Remarks) {
-        remarks.bounds.extend(super::lifted::unevaluated(self));
+        remarks.bounds.extend(self.unevaluated());
         // A violation ends its run, so the counts are incomplete.
         if self.refuted.load(Relaxed) {
             return;

@@ -8,9 +8,9 @@
 
 use super::model::Refinement;
 use super::{Mapping, Mismatch, explain::disabling_changes, lifted};
-use crate::guard::quietly;
-use crate::source;
 use crate::trace::{REFINES, from_debug};
+use crate::user_code::guard::quietly;
+use crate::user_code::source;
 use quorate_spec::hooks::{Covering, Hooks};
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{

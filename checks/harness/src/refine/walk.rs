@@ -4,9 +4,9 @@
 //! that it does not allow; the list is then not consulted.
 //! An action's *actor* is the participant that performs it in a diagram.
 
-use crate::guard::quietly;
 use crate::steps;
 use crate::trace::{changes, from_debug};
+use crate::user_code::guard::quietly;
 use quorate_spec::{Claim, Kind, Spec, Truth};
 use std::borrow::Cow;
 use std::panic::Location;

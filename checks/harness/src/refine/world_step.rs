@@ -1,7 +1,7 @@
 //! What every mapping of a world does with a step. `refines.rs` defines the terms.
 
 use super::{Mapping, Refines, Walk};
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::{Checkable, Event, Ghost, Observation, Scope, Step, World};
 use quorate_machine::NodeId;
 use stateright::Model;

@@ -3,7 +3,7 @@
 use crate::check::Check;
 use crate::judge::Outcome;
 use crate::judge::{Conclusion, Judgement};
-use crate::plural::plural;
+use quorate_spec::words::plural;
 use std::collections::BTreeSet;
 
 /// The results of some checks. A property or a planted defect counts once, in however many scopes and models it occurs.

@@ -8,8 +8,8 @@ use super::summary::{Standing, Summary};
 use crate::check::Check;
 use crate::judge::Identity;
 use crate::judge::Outcome;
-use crate::plural::plural;
-use crate::sorting::{SharedSort, inserted};
+use crate::trace::sorting::{SharedSort, inserted};
+use quorate_spec::words::plural;
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -5,10 +5,10 @@
 
 use crate::check::Check;
 use crate::escape::file_name;
-use crate::guard::quietly;
 use crate::judge::Identity;
 use crate::judge::Outcome;
 use crate::judge::{Conclusion, Judgement, PropertyResult};
+use crate::user_code::guard::quietly;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::path::{Path, PathBuf};

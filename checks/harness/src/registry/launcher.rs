@@ -41,14 +41,14 @@ pub trait Launcher: Send + Sync {
     ///
     /// # Errors
     /// If a process cannot be started or reached, or runs a different build.
-    fn connect(&self, registry: &Registry, args: &ClusterArgs) -> Result<Rc<dyn Cluster>, String>;
+    fn connect(&self, registry: &Registry, args: &ClusterArgs) -> Result<Rc<dyn Workers>, String>;
 
     /// Serves one coordinator as a worker, and then ends the process. Returns only with an error message.
     fn serve(&self, registry: &Registry, args: &WorkerArgs) -> String;
 }
 
 /// The coordinator's handle on connected processes. Dropping it ends the workers.
-pub trait Cluster {
+pub trait Workers {
     /// Like [`Check::run`], on all processes.
     fn run(&self, check: &Check, context: &Context, stem: &str) -> Outcome;
 }

@@ -2,8 +2,8 @@
 
 use super::last_run::LastRun;
 use super::matrix::Cell;
-use crate::plural::plural;
-use crate::source;
+use crate::user_code::source;
+use quorate_spec::words::plural;
 use std::cell::OnceCell;
 use std::path::Path;
 

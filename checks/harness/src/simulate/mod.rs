@@ -14,17 +14,17 @@
 //! ```
 
 mod chooser;
-mod faults;
+
 mod mix;
-mod random;
+
 pub mod steer;
 mod steering;
 mod walk;
 
+pub(crate) use crate::steps::faults::{FAULTS, faults_among};
+pub use crate::steps::random::Random;
 pub(crate) use chooser::{Chooser, Pick};
-pub(crate) use faults::{FAULTS, faults_among};
 pub(crate) use mix::rare_kinds;
-pub use random::Random;
 pub(crate) use steering::Allows;
 pub use steering::Steering;
 pub(crate) use walk::{Choices, walk};
@@ -33,7 +33,7 @@ use std::ops::Range;
 
 /// The seeds and the length of random runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Plan {
+pub struct SeededRuns {
     /// One run for each seed.
     pub seeds: Range<u64>,
     /// The maximum number of steps in a run. A run ends sooner if no step is enabled.

@@ -2,9 +2,9 @@
 
 use crate::check::Check;
 use crate::judge::Identity;
-use crate::plural::plural;
 use crate::registry::Registry;
 use quorate_spec::Bound;
+use quorate_spec::words::plural;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) struct Delegated<'a> {

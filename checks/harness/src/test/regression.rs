@@ -1,8 +1,8 @@
 //! Regression tests that replay a run on a model that they build.
 
 use super::{LIMITS, Written, about, folder, save, short_name, steps_of, test_name};
-use crate::atomic_writes::SYNC;
 use crate::check::search::search_after_cut;
+use crate::engine::signals::atomic_writes::SYNC;
 use crate::engine::{Ended, Options, Stop, search};
 use crate::escape::{file_name, printable};
 use crate::judge::{ClaimKind, Judgement};
@@ -46,7 +46,7 @@ where
 
 /// Whether `property` must hold in every state or over every step.
 fn is_invariant<M: Spec>(model: &M, property: &str) -> bool {
-    crate::stated::claims(model)
+    crate::user_code::stated::claims(model)
         .as_slice()
         .iter()
         .any(|claim| claim.id() == property && ClaimKind::of(claim) == ClaimKind::Invariant)

@@ -2,9 +2,9 @@
 
 use super::explore::{CHECKS, Turn};
 use super::steps_of;
-use crate::atomic_writes::{AtomicWrites, SYNC};
 use crate::check::Check;
 use crate::check::seed::Pinned;
+use crate::engine::signals::atomic_writes::{AtomicWrites, SYNC};
 use crate::escape::printable;
 use crate::judge::{ClaimKind, Expect, Outcome, PropertyResult};
 use crate::trace::{NO_PANIC, Trace};

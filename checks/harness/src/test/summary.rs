@@ -6,9 +6,9 @@ use super::explore::test_command;
 use crate::check::Check;
 use crate::escape::visible;
 use crate::judge::{Identity, Outcome};
-use crate::plural::plural;
 use crate::registry::Registry;
 use quorate_spec::Bound;
+use quorate_spec::words::plural;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 

@@ -7,7 +7,7 @@ use crate::check::live::TEST;
 use crate::escape::{file_name, printable};
 use crate::judge::{Effort, Identity, TIMED_STEPS, Terms, UNNAMED, decide, labelled};
 use crate::trace::Listing;
-use crate::world::timed::{Plan, Report, Timed};
+use crate::world::timed::{Plan, Timed, TimedReport};
 use crate::world::{Checkable, Event, Ghost, World};
 use quorate_spec::Spec;
 use std::path::PathBuf;
@@ -21,7 +21,7 @@ use std::time::Instant;
 /// # Panics
 /// At the first violation, or for a [gap](crate::judge::Gap) that [`Timed::waive`] does not name.
 #[track_caller]
-pub fn timed_runs<M, G, S>(timed: &Timed<M, G, S>, plans: impl IntoIterator<Item = Plan<M>>) -> Report
+pub fn timed_runs<M, G, S>(timed: &Timed<M, G, S>, plans: impl IntoIterator<Item = Plan<M>>) -> TimedReport
 where
     M: Checkable,
     G: Ghost<M>,
@@ -30,7 +30,7 @@ where
     let turn = Turn::next();
     let start = Instant::now();
     let mut first = None;
-    let mut report = Report::default();
+    let mut report = TimedReport::default();
     let mut plans = plans.into_iter().zip(0..).peekable();
     while let Some((mut plan, number)) = plans.next() {
         // A single plan replays one run.

@@ -4,7 +4,7 @@ use super::explain::{MAX_EXPLAINED_STEPS, describe};
 use super::form::model_hash;
 use super::format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, Lane, PICKS, PLACE, PropertyRow,
-    SCHEMA, Step, Trace,
+    SCHEMA, Trace, TraceStep,
 };
 use super::lasso::note_conjunct;
 use super::marks::{Intervals, Mark};
@@ -15,10 +15,10 @@ use super::states::States;
 use super::tokens::{init_token, token_at};
 use super::write::fingerprint;
 use crate::engine::{Refutation, Steps};
-use crate::guard::quietly;
 use crate::logs::{self, Line};
-use crate::source;
 use crate::steps;
+use crate::user_code::guard::quietly;
+use crate::user_code::source;
 use crate::verdict::Run;
 use quorate_spec::{Actor, Claim, Diagram, Liveness, Shape, Spec};
 use serde_json::{Map, Value};
@@ -75,7 +75,7 @@ pub(crate) struct Builder<'r, 'm, M: Spec> {
 struct Written {
     vars: Vec<String>,
     states: States,
-    steps: Vec<Step>,
+    steps: Vec<TraceStep>,
     messages: Messages,
     lanes: Vec<Lane>,
     values: Vec<String>,
@@ -104,7 +104,13 @@ where
         let sent = || recorder.model.initial_messages(init);
         let sent = recorder.guarded("listing the initial messages", sent, |_| Vec::new());
         let sends = sent.iter().map(|message| builder.written.messages.send(message, 0)).collect();
-        builder.written.steps.push(Step { token, kind: "init".to_owned(), fp, sends, ..Step::default() });
+        builder.written.steps.push(TraceStep {
+            token,
+            kind: "init".to_owned(),
+            fp,
+            sends,
+            ..TraceStep::default()
+        });
         builder.written.log(lines.unwrap_or_default());
         builder.note_values(None, init);
         builder
@@ -123,7 +129,7 @@ where
         let fp = self.written.state(vars, kind, picks);
         self.written.step(
             diagram,
-            Step { token, action: text, event: recorder.event(action), fp, ..Step::default() },
+            TraceStep { token, action: text, event: recorder.event(action), fp, ..TraceStep::default() },
         );
         if let Ok(Some(place)) = quietly(|| recorder.model.hooks().place(&self.now, action)) {
             self.written.steps[index].extra.insert(PLACE.to_owned(), source::of_model(&place).into());
@@ -256,7 +262,7 @@ impl Written {
     }
 
     /// Adds `step`, with the fields that come from its diagram.
-    fn step(&mut self, diagram: Diagram, step: Step) {
+    fn step(&mut self, diagram: Diagram, step: TraceStep) {
         let index = self.steps.len();
         let recv = diagram.receives.as_ref().map(|message| self.messages.receive(message, index));
         let read: Vec<usize> =
@@ -273,7 +279,7 @@ impl Written {
         if let Some(fault) = &fault {
             self.annotations.push(Annotation { at: index, actor: actor.clone(), text: fault.clone() });
         }
-        self.steps.push(Step { kind, label, actor, recv, sends, drops, fault, refines, causes, ..step });
+        self.steps.push(TraceStep { kind, label, actor, recv, sends, drops, fault, refines, causes, ..step });
     }
 
     /// Adds what the code has logged in the last step, and its effects.

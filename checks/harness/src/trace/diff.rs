@@ -2,7 +2,7 @@
 
 use super::notation::{Form, Notation, identity, same};
 use super::tree::STRUCT_MARK;
-use crate::sorting::inserted;
+use crate::trace::sorting::inserted;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

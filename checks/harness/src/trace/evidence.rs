@@ -3,7 +3,7 @@
 use super::diff::{Change, elements, show, value_at};
 use super::format::{Evidence, Expected, Trace};
 use crate::escape::shortened;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use serde_json::Value;
 
 /// The maximum number of values in the evidence.

@@ -5,7 +5,7 @@
 //! `impl`.
 
 use super::format::{DEFECT, EFFECTS, EXCERPTS, LOGS, PANIC, PLACE, Trace};
-use crate::source;
+use crate::user_code::source;
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 

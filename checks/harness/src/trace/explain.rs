@@ -10,14 +10,14 @@ use super::lasso;
 use super::record::Recorder;
 use super::slow_disk;
 use super::tokens::init_index;
-use crate::guard::quietly;
-use crate::minimise::minimise;
-use crate::plural::plural;
-use crate::sorting::SharedSort;
-use crate::stated::titled;
 use crate::steps;
+use crate::steps::minimise::minimise;
+use crate::trace::sorting::SharedSort;
+use crate::user_code::guard::quietly;
+use crate::user_code::stated::titled;
 use crate::verdict::Run;
 use quorate_flat::Set;
+use quorate_spec::words::plural;
 use quorate_spec::{Counterpart, Reason, Spec, Violation};
 use serde_json::{Map, Value, json};
 use std::fmt::Debug;
@@ -162,7 +162,8 @@ where
         // The reason is the message of a task's panic if it begins with a place.
         let own = harness.properties.iter().find(|row| row.name == harness.check.property);
         let reason = own.and_then(|row| row.why.get(&(index + 1))?.split_once(": "));
-        if let Some((place, _)) = reason.filter(|(place, _)| crate::source::split(place).is_some()) {
+        if let Some((place, _)) = reason.filter(|(place, _)| crate::user_code::source::split(place).is_some())
+        {
             harness.steps[index + 1].extra.insert(PLACE.to_owned(), place.into());
         }
 
@@ -387,9 +388,9 @@ fn add_step_files(files: &[[&str; 2]], trace: &mut Trace) {
     if let Some(harness) = &mut trace.harness
         && !files.is_empty()
     {
-        let links = files
-            .iter()
-            .map(|[title, file]| json!({ "title": title, "place": crate::source::place(file, 1) }));
+        let links = files.iter().map(
+            |[title, file]| json!({ "title": title, "place": crate::user_code::source::place(file, 1) }),
+        );
         harness.extra.insert(STEP_FILES.to_owned(), links.collect());
     }
 }

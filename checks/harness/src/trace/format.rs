@@ -37,14 +37,14 @@ pub(crate) const DEFECT: &str = "defect";
 /// The key in [`Harness::extra`] of the names of the parts of a dotted value, such as the ballot `2.1`.
 pub(super) const DOTTED: &str = "dotted";
 
-/// The key in [`Step::extra`] of the lines that the code logs, each with `level`, `text` and `place`.
+/// The key in [`TraceStep::extra`] of the lines that the code logs, each with `level`, `text` and `place`.
 pub(crate) const LOGS: &str = "logs";
 
-/// The key in [`Step::extra`] of the effects that a machine makes, each with `method`, `text`, `place`, and
+/// The key in [`TraceStep::extra`] of the effects that a machine makes, each with `method`, `text`, `place`, and
 /// `callers`. A caller has a `function`, and may have a `place`.
 pub(crate) const EFFECTS: &str = "effects";
 
-/// The key in [`Step::extra`] of the file and line at which the code takes or reports the step, or fails in it.
+/// The key in [`TraceStep::extra`] of the file and line at which the code takes or reports the step, or fails in it.
 pub(crate) const PLACE: &str = "src";
 
 /// The key in [`Harness::extra`] of the step that panics. It leads to no state, so it is not among the steps.
@@ -95,10 +95,10 @@ pub struct Harness {
     pub actors: Vec<Lane>,
     /// The messages, in the order in which they were sent.
     #[serde(default)]
-    pub messages: Vec<Message>,
+    pub messages: Vec<TraceMessage>,
     /// One entry per state, with the step that led to it. The first entry identifies the initial state.
     #[serde(default)]
-    pub steps: Vec<Step>,
+    pub steps: Vec<TraceStep>,
     /// The value of each property at each state.
     #[serde(default)]
     pub properties: Vec<PropertyRow>,
@@ -110,7 +110,7 @@ pub struct Harness {
     pub annotations: Vec<Annotation>,
     /// Client operations, each from its call to its response.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub ops: Vec<Operation>,
+    pub ops: Vec<TraceOperation>,
     /// Roles that actors held for an interval: leader of a ballot, holder of a lock.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub spans: Vec<Span>,
@@ -130,7 +130,7 @@ pub struct Harness {
 
 impl Harness {
     /// The step's label, after the name of its actor unless the label begins with that.
-    pub(crate) fn caption(&self, step: &Step) -> String {
+    pub(crate) fn caption(&self, step: &TraceStep) -> String {
         let label = if step.label.is_empty() { &step.kind } else { &step.label };
         let actor = self.actors.iter().find(|actor| Some(&actor.id) == step.actor.as_ref());
         let actor = actor.filter(|actor| !label.starts_with(&actor.name));
@@ -236,7 +236,7 @@ pub enum Delivery {
 
 /// One message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Message {
+pub struct TraceMessage {
     /// `m0`, `m1`, …
     pub id: String,
     /// Its kind.
@@ -259,7 +259,7 @@ pub struct Message {
 /// How one state was reached.
 #[derive(Clone, Debug, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Step {
+pub struct TraceStep {
     /// `init` (`init~2` for the third initial state), or the hash of the formatted action.
     pub token: String,
     /// The kind of step.
@@ -379,7 +379,7 @@ pub struct Annotation {
 
 /// One request of a client.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct Operation {
+pub struct TraceOperation {
     /// A name that is unique within the run.
     pub id: String,
     /// The actor on whose lane it is drawn: the receiver of the request.

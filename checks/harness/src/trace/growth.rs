@@ -9,10 +9,10 @@
 use super::Form;
 use super::notation::{Form as Structure, Notation};
 use crate::engine::fingerprint;
-use crate::guard::quietly;
-use crate::simulate::Random;
-use crate::sorting::SharedSort;
 use crate::steps;
+use crate::steps::random::Random;
+use crate::trace::sorting::SharedSort;
+use crate::user_code::guard::quietly;
 use quorate_spec::{Kind, Spec};
 use serde_json::Value;
 use std::collections::{BTreeMap, HashSet};

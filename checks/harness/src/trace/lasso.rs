@@ -5,9 +5,9 @@ use super::record::Recorder;
 use super::tokens::tokens;
 
 use crate::engine::{Refutation, Steps, assumptions, refutation};
-use crate::guard::quietly;
-use crate::source;
 use crate::steps;
+use crate::user_code::guard::quietly;
+use crate::user_code::source;
 use crate::verdict::Run;
 use quorate_spec::temporal::Conjunct;
 use quorate_spec::{Claim, Fairness, Spec};

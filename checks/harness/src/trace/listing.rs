@@ -4,11 +4,11 @@
 //! its last 40 steps.
 
 use super::diff::{Change, step_changes};
-use super::format::{EFFECTS, Harness, LOGS, PANIC, Step, Trace};
+use super::format::{EFFECTS, Harness, LOGS, PANIC, Trace, TraceStep};
 use super::lasso::{ending, loop_heading};
 use crate::escape::{abridged, visible};
-use crate::plural::plural;
-use crate::stated::titled;
+use crate::user_code::stated::titled;
+use quorate_spec::words::plural;
 use serde_json::{Map, Value};
 use std::fmt;
 use std::time::Duration;
@@ -117,7 +117,7 @@ impl Listing<'_> {
     }
 }
 
-fn headline(harness: &Harness, index: usize, step: &Step) -> Row {
+fn headline(harness: &Harness, index: usize, step: &TraceStep) -> Row {
     let mut text = abridged(&harness.caption(step)).into_owned();
     if let Some(nanos) = step.extra.get("time").and_then(Value::as_u64) {
         text += &format!(" (at {:?})", Duration::from_nanos(nanos));

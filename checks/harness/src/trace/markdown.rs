@@ -6,7 +6,7 @@ use super::lasso::{ending, loop_heading};
 use super::plain::PlainRun;
 use super::states::WHOLE;
 use crate::escape::visible;
-use crate::plural::plural;
+use quorate_spec::words::plural;
 use std::fmt::Write;
 
 /// The run as Markdown, without the variables `hide`.

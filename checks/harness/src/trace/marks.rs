@@ -1,6 +1,6 @@
 //! Intervals of a run: the roles of actors, and the pending requests of clients.
 
-use super::format::{Expected, Operation, Span};
+use super::format::{Expected, Span, TraceOperation};
 use stateright::Model;
 use std::collections::BTreeMap;
 
@@ -51,7 +51,7 @@ pub enum Mark {
 #[derive(Default)]
 pub(crate) struct Intervals {
     pub(crate) spans: Vec<Span>,
-    pub(crate) ops: Vec<Operation>,
+    pub(crate) ops: Vec<TraceOperation>,
     /// The index in `spans` of each actor's current role.
     open: BTreeMap<String, usize>,
 }
@@ -74,7 +74,7 @@ impl Intervals {
                 }
             }
             Mark::Called { id, actor, label } => {
-                self.ops.push(Operation { id, actor, label, call: step, ..Operation::default() });
+                self.ops.push(TraceOperation { id, actor, label, call: step, ..TraceOperation::default() });
             }
             Mark::TakesEffect { id } => {
                 if let Some(op) = self.ops.iter_mut().find(|op| op.id == id && op.point.is_none()) {

@@ -1,13 +1,13 @@
 //! Tracks what happens to each message, by matching receives and losses to sends by [`DiagramMessage::key`].
 
-use super::format::{Delivery, Message};
+use super::format::{Delivery, TraceMessage};
 use quorate_spec::DiagramMessage;
 use std::collections::BTreeMap;
 
 /// All messages of a run so far.
 #[derive(Default)]
 pub(crate) struct Messages {
-    messages: Vec<Message>,
+    messages: Vec<TraceMessage>,
     /// For each message key, the copies that were sent, as indices into `messages`, oldest first.
     copies: BTreeMap<String, Vec<usize>>,
 }
@@ -65,7 +65,7 @@ impl Messages {
     }
 
     /// All messages, in the order in which they were first seen.
-    pub(crate) fn into_messages(self) -> Vec<Message> {
+    pub(crate) fn into_messages(self) -> Vec<TraceMessage> {
         self.messages
     }
 
@@ -76,7 +76,7 @@ impl Messages {
     fn add(&mut self, message: &DiagramMessage, sent: usize, fate: Delivery, recv: Option<usize>) -> String {
         let index = self.messages.len();
         let id = format!("m{index}");
-        self.messages.push(Message {
+        self.messages.push(TraceMessage {
             id: id.clone(),
             kind: message.kind.clone(),
             label: message.label.clone(),

@@ -73,6 +73,7 @@ mod read;
 mod record;
 mod signature;
 mod slow_disk;
+pub(crate) mod sorting;
 pub mod states;
 #[cfg(test)]
 mod tests;
@@ -83,7 +84,7 @@ mod tree;
 mod verify;
 mod write;
 
-pub use crate::minimise::minimise;
+pub use crate::steps::minimise::minimise;
 pub(crate) use builder::shape_name;
 pub use captured::CaptureError;
 pub use debug::{from_debug, parse as parse_debug};
@@ -92,8 +93,8 @@ pub use error::TraceError;
 pub use form::Form;
 pub(crate) use form::{names, without_name};
 pub use format::{
-    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
-    Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
+    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Minimised,
+    PICKS, PropertyRow, SCHEMA, Span, Trace, TraceMessage, TraceOperation, TraceStep,
 };
 pub(crate) use format::{DEFECT, EXCERPTS, INCIDENTS, NO_PANIC, PANIC, PLACE, REFINES, SOURCES, STEP_FILES};
 pub(crate) use growth::explain_growth;

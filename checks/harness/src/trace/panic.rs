@@ -4,10 +4,10 @@
 //! world runs its machines to find out what is enabled. So a world [announces](announce) each step of a machine.
 
 use super::format::{Harness, PANIC};
-use crate::guard::{hush, quietly, take_place};
 use crate::logs::{self, Line, Logs};
-use crate::source;
 use crate::steps::{self, Attempt, Same};
+use crate::user_code::guard::{hush, quietly, take_place};
+use crate::user_code::source;
 use quorate_spec::{Claim, Diagram, Spec};
 use serde_json::json;
 use std::cell::Cell;

@@ -8,8 +8,8 @@ use super::format::{ACTION_TAKEN, PICKS, Trace};
 use super::notation::{Form, Notation, identity, same};
 use super::tree::structure;
 use super::{lasso, tlc};
-use crate::plural::plural;
-use crate::sorting::inserted;
+use crate::trace::sorting::inserted;
+use quorate_spec::words::plural;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

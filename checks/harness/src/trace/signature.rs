@@ -3,9 +3,9 @@
 //! The signature is the hash of the property and of the causal skeleton: the kinds of steps with the roles of their
 //! actors, in causal order. If messages are recorded, steps outside the causal past of the failing step are left out.
 
-use super::format::{Harness, Step};
+use super::format::{Harness, TraceStep};
 use super::write::digest;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use std::collections::BTreeMap;
 
 /// The signature of a run: 12 hex digits.
@@ -29,7 +29,7 @@ pub fn signature(harness: &Harness) -> String {
 
 /// The steps in the causal past of step `end`, in order. If the trace records no causes, returns all steps up
 /// to `end`.
-pub fn cone(steps: &[Step], end: usize) -> Vec<usize> {
+pub fn cone(steps: &[TraceStep], end: usize) -> Vec<usize> {
     if steps.iter().all(|step| step.causes.is_empty()) {
         return (0..steps.len().min(end + 1)).collect();
     }
@@ -44,7 +44,7 @@ pub fn cone(steps: &[Step], end: usize) -> Vec<usize> {
     (0..steps.len()).filter(|&index| inside[index]).collect()
 }
 
-fn role<'a>(harness: &'a Harness, step: &'a Step) -> &'a str {
+fn role<'a>(harness: &'a Harness, step: &'a TraceStep) -> &'a str {
     let actor = step.actor.as_deref().unwrap_or_default();
     let lane = harness.actors.iter().find(|lane| lane.id == actor);
     lane.map_or(actor, |lane| lane.role.as_str())

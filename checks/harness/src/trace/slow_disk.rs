@@ -2,7 +2,7 @@
 
 use super::format::REFINES;
 use super::record::Recorder;
-use crate::atomic_writes::AtomicWrites;
+use crate::engine::signals::atomic_writes::AtomicWrites;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_spec::Spec;

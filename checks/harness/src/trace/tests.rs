@@ -337,7 +337,7 @@ fn a_long_run_is_kept_as_keyframes_and_edits() {
 fn long_harness(trace: &Trace) -> Harness {
     let mut harness = trace.harness.clone().unwrap();
     (harness.messages, harness.alternatives) = (Vec::new(), Vec::new());
-    harness.steps = vec![Step::default(); trace.states.len()];
+    harness.steps = vec![TraceStep::default(); trace.states.len()];
     harness.properties.clear();
     harness
 }

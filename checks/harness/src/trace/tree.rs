@@ -6,7 +6,7 @@
 //! readers in the `itf` crate, Quint and the editor plug-in.
 
 use super::captured::{CaptureError, Captured, LEVELS, Shape, Whole, capture};
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::fmt::Display;

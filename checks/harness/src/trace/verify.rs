@@ -5,15 +5,15 @@
 
 use super::diff::changes;
 use super::form::{Form, model_hash, text_or_panic, variables_of_text};
-use super::format::{CheckInfo, Harness, PropertyRow, Step, Trace};
+use super::format::{CheckInfo, Harness, PropertyRow, Trace, TraceStep};
 use super::record::Recorder;
 use super::tokens::{init_index, ordinal};
 use super::tree::{canonical, join_with_dots};
-use crate::guard::quietly;
-use crate::plural::plural;
 use crate::steps::{self, Attempt};
+use crate::user_code::guard::quietly;
 use crate::verdict::Run;
 use quorate_spec::Spec;
+use quorate_spec::words::plural;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -334,7 +334,7 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
     each("harness.actors", actors, &actual.actors, last)?;
     // Compare `necessary` only if both traces have it. Long runs compute it only on request, and older files
     // lack it.
-    let is_marked = |steps: &[Step]| steps.iter().any(|step| step.necessary.is_some());
+    let is_marked = |steps: &[TraceStep]| steps.iter().any(|step| step.necessary.is_some());
     let are_marked = is_marked(steps) && is_marked(&actual.steps);
     for (index, (recorded, actual)) in steps.iter().zip(&actual.steps).enumerate() {
         let (mut recorded, mut actual) = (recorded.clone(), actual.clone());

@@ -7,7 +7,7 @@ use super::format::{
 use super::states::Frame;
 use super::tree::{fields_of, write_canonical_record};
 use super::{excerpts, origin};
-use crate::sorting::inserted;
+use crate::trace::sorting::inserted;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::path::Path;

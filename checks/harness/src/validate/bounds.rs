@@ -4,8 +4,8 @@ use super::causality::{unordered_neighbours, unordered_pairs};
 use super::outcome::Outcome;
 use super::recording::Recording;
 use crate::judge::Bound;
-use crate::plural::plural;
 use quorate_spec::words::list;
+use quorate_spec::words::plural;
 
 /// A report names this many pairs of unordered files or events, and counts the rest.
 const NAMED_PAIRS: usize = 3;

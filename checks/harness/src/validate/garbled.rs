@@ -1,6 +1,6 @@
 //! Tells the remains of an event from the plain text that a program prints between its events.
 
-use crate::damage::is_binary;
+use crate::linear::damage::is_binary;
 
 /// The beginnings of the fields that make a line an event.
 const MARKS: [&str; 5] = ["\"action\":", "\"state\":", "\"state.", "\"send\":", "\"receive\":"];

@@ -54,9 +54,9 @@ mod value;
 
 pub use mapping::EventMapping;
 #[doc(hidden)]
-pub use reader::{EventReader, Fields, Gaps, Mismatch, is_logged_as};
+pub use reader::{Discrepancy, EventReader, Fields, Gaps, is_logged_as};
 pub use recording::InputError;
-pub use report::{Unexplained, Validation, Verdict};
+pub use report::{LogVerdict, Unexplained, Validation};
 pub use rules::{Objection, Rules, Taken};
 pub(crate) use trace::{Rejection, TRACE_KIND, TraceBuilder};
 pub use unlogged::UnloggedSteps;
@@ -168,7 +168,7 @@ impl Validator {
         self
     }
 
-    /// Declares that these fields of the log mean nothing to the model. A log is otherwise [undecided](Verdict::Unknown)
+    /// Declares that these fields of the log mean nothing to the model. A log is otherwise [undecided](LogVerdict::Unknown)
     /// if an unknown field may stand for one that its line lacks: an argument, `action`, `receive` or a part of `state`.
     pub fn extra_fields(mut self, fields: impl IntoIterator<Item: Into<String>>) -> Self {
         self.waivers.add_extra_fields(fields);
@@ -182,7 +182,7 @@ impl Validator {
         self
     }
 
-    /// Ends with [`Verdict::Unknown`] after so many states. The default is a million, plus 100 for each event.
+    /// Ends with [`LogVerdict::Unknown`] after so many states. The default is a million, plus 100 for each event.
     ///
     /// With an explicit budget, the search does not give up early, even if the order of events appears not to matter.
     pub fn budget(mut self, states: u64) -> Self {

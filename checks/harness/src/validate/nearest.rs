@@ -3,7 +3,7 @@
 use super::matcher::Matcher;
 use super::outcome::Misfit;
 use super::pattern::Difference;
-use super::reader::{EventReader, Mismatch};
+use super::reader::{Discrepancy, EventReader};
 use super::recording::EventId;
 use crate::steps;
 use quorate_spec::Spec;
@@ -119,6 +119,6 @@ fn by_reader<M: Spec<State: Clone, Action: Clone + Debug>>(
         return (Distance::OtherState(0), Misfit { event, nearest, reason, place });
     }
 
-    let Mismatch { nearest, reason, place, progress } = reader.mismatch(model, state, &fields);
+    let Discrepancy { nearest, reason, place, progress } = reader.mismatch(model, state, &fields);
     (Distance::OtherFields(usize::MAX - progress), Misfit { event, nearest, reason, place })
 }

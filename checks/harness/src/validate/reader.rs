@@ -28,7 +28,7 @@ pub trait EventReader<M: Model>: Send + Sync {
     fn actions_of(&self, model: &M, state: &M::State, kind: Kind) -> Vec<M::Action>;
 
     /// Why the event has no explanation.
-    fn mismatch(&self, model: &M, state: &M::State, event: &Fields) -> Mismatch;
+    fn mismatch(&self, model: &M, state: &M::State, event: &Fields) -> Discrepancy;
 
     /// What an explanation of the event has left out.
     fn gaps(&self, model: &M, event: &Fields, actions: &[M::Action]) -> Gaps;
@@ -43,7 +43,7 @@ pub trait EventReader<M: Model>: Send + Sync {
 /// Why an event does not fit a state.
 #[derive(Default)]
 #[non_exhaustive]
-pub struct Mismatch {
+pub struct Discrepancy {
     /// The action that comes closest.
     pub nearest: Option<String>,
     /// Why it does not fit.

@@ -4,9 +4,9 @@
 
 use super::garbled::is_garbled;
 use super::line::{Line, is_metadata, root, shortened};
-use crate::plural::plural;
 use encoding_rs::{Encoding, UTF_8};
 use quorate_spec::Gap;
+use quorate_spec::words::plural;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::fmt::Display;

@@ -9,19 +9,19 @@ use crate::escape::visible;
 use crate::judge::{
     ClaimKind, Conclusion, Evidence, Extent, Identity, Method, Terms, Tested, Waivers, decide,
 };
-use crate::plural::plural;
 use crate::trace::{REFINES, Trace, show};
 use crate::verdict::Limit;
 use indicatif::HumanCount;
 use quorate_spec::Kind;
 use quorate_spec::words::list;
+use quorate_spec::words::plural;
 use std::fmt;
 use std::path::PathBuf;
 
 /// Whether a recorded run is a run of the model.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
-pub enum Verdict {
+pub enum LogVerdict {
     /// A run of the model explains every event.
     Accepted,
     /// None does.
@@ -50,7 +50,7 @@ pub struct Unexplained {
 #[non_exhaustive]
 pub struct Validation {
     /// The verdict.
-    pub verdict: Verdict,
+    pub verdict: LogVerdict,
     /// The number of events in all files.
     pub events: usize,
     /// The number of model states that were visited.
@@ -77,7 +77,7 @@ impl Validation {
 
         let events = recording.order.len();
         let mut validation = Validation {
-            verdict: Verdict::Accepted,
+            verdict: LogVerdict::Accepted,
             events,
             states,
             never_taken,
@@ -116,7 +116,7 @@ impl Validation {
     }
 
     fn doubt(&mut self, judged: &crate::judge::Outcome) {
-        self.verdict = Verdict::Unknown;
+        self.verdict = LogVerdict::Unknown;
         if judged.gaps().next().is_none() {
             self.lines.extend(judged.failures().iter().map(|failure| format!("Unknown: {failure}")));
         }
@@ -125,7 +125,7 @@ impl Validation {
 
     fn give_up(&mut self, recording: &Recording, stop: &Stop) {
         let event = stop.misfit.event;
-        self.verdict = Verdict::Unknown;
+        self.verdict = LogVerdict::Unknown;
         self.lines
             .push(format!("Unknown: the budget ran out before {} was explained.", recording.location(event)));
         self.describe(recording, stop);
@@ -135,7 +135,7 @@ impl Validation {
     fn reject(&mut self, recording: &Recording, stop: &Stop) {
         let misfit = &stop.misfit;
         let event = recording.event(misfit.event);
-        self.verdict = Verdict::Rejected(Unexplained {
+        self.verdict = LogVerdict::Rejected(Unexplained {
             file: recording.processes[misfit.event.process].file.clone(),
             line: event.line,
             nearest: misfit.nearest.clone(),
@@ -156,7 +156,7 @@ impl Validation {
 
     fn suspect(&mut self, recording: &Recording, stop: &Stop) {
         let location = recording.location(stop.misfit.event);
-        self.verdict = Verdict::Unknown;
+        self.verdict = LogVerdict::Unknown;
         self.lines.push(format!("Unknown: probably no action explains {location}."));
         self.describe(recording, stop);
 

@@ -18,7 +18,7 @@ use super::pattern::is_restyled;
 use super::reader::Fields;
 use super::recording::{EventId, Recording};
 use super::value::{as_record, layers, member, parsed};
-use crate::damage::{is_misspelt, resembles};
+use crate::linear::damage::{is_misspelt, resembles};
 use quorate_spec::Gap;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

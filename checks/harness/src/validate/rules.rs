@@ -3,9 +3,9 @@
 use crate::engine::may_stop;
 use crate::judge::{ClaimKind, Tested, Wait};
 use crate::refine::Walk;
-use crate::stated::{self, titled};
 use crate::steps;
 use crate::steps::Same;
+use crate::user_code::stated::{self, titled};
 use quorate_spec::{Claim, Gap, Kind, Spec, Truth};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

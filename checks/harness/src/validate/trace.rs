@@ -3,12 +3,12 @@
 use super::line::shortened;
 use super::outcome::{Shown, Stop};
 use super::recording::{EventId, Recording};
-use crate::source;
 use crate::trace::states::States;
 use crate::trace::{
-    ACTION_TAKEN, CheckInfo, Delivery, Harness, Lane, Message, PICKS, PLACE, PropertyRow, SCHEMA, Step,
-    Trace, excerpts, signature,
+    ACTION_TAKEN, CheckInfo, Delivery, Harness, Lane, PICKS, PLACE, PropertyRow, SCHEMA, Trace, TraceMessage,
+    TraceStep, excerpts, signature,
 };
+use crate::user_code::source;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -84,8 +84,8 @@ fn lanes(recording: &Recording) -> Vec<Lane> {
 pub(crate) struct TraceBuilder {
     variables: Vec<String>,
     states: States,
-    steps: Vec<Step>,
-    messages: Vec<Message>,
+    steps: Vec<TraceStep>,
+    messages: Vec<TraceMessage>,
     /// The latest step of each process.
     latest: BTreeMap<usize, usize>,
     /// The latest step that has sent each message, with the message's label.
@@ -144,16 +144,18 @@ impl TraceBuilder {
         let token = format!("step-{index}");
 
         let mut step = match shown.event {
-            _ if index == 0 => Step { token: "init".to_owned(), kind: "init".to_owned(), ..Step::default() },
-            None => Step {
+            _ if index == 0 => {
+                TraceStep { token: "init".to_owned(), kind: "init".to_owned(), ..TraceStep::default() }
+            }
+            None => TraceStep {
                 token,
                 kind: "unlogged".to_owned(),
                 label: format!("{actions} (unlogged)"),
-                ..Step::default()
+                ..TraceStep::default()
             },
             Some(id) => {
                 let refines = Some(if actions.is_empty() { "stutter".to_owned() } else { actions });
-                Step { token, refines, ..self.step_of(recording, id) }
+                TraceStep { token, refines, ..self.step_of(recording, id) }
             }
         };
 
@@ -163,7 +165,7 @@ impl TraceBuilder {
     }
 
     /// Adds a step, with the model's state after it.
-    pub(crate) fn push(&mut self, step: Step, mut state: Map<String, Value>) {
+    pub(crate) fn push(&mut self, step: TraceStep, mut state: Map<String, Value>) {
         if self.steps.is_empty() {
             self.variables = state.keys().cloned().collect();
         }
@@ -175,23 +177,23 @@ impl TraceBuilder {
     }
 
     /// The step of an event. A message is drawn if both its send and its receipt are shown.
-    fn step_of(&mut self, recording: &Recording, id: EventId) -> Step {
+    fn step_of(&mut self, recording: &Recording, id: EventId) -> TraceStep {
         let index = self.steps.len();
         let event = recording.event(id);
         let fields = event.parsed().fields;
         let text = |name: &str| fields.get(name).and_then(Value::as_str);
 
-        let mut step = Step {
+        let mut step = TraceStep {
             kind: text("action").unwrap_or("event").to_owned(),
             label: format!("{} (line {})", shortened(&event.summary(), 80), event.line),
             action: event.summary(),
             actor: Some(lane_id(id.process)),
             causes: Vec::from_iter(self.latest.insert(id.process, index)),
-            ..Step::default()
+            ..TraceStep::default()
         };
 
         for (sent, label) in event.receives.iter().filter_map(|message| self.sent.get(message)) {
-            let message = Message {
+            let message = TraceMessage {
                 id: format!("m{}", self.messages.len()),
                 kind: label.clone(),
                 label: label.clone(),

@@ -71,7 +71,7 @@ pub use state::remaining_budgets::{Crashes, RemainingBudgets};
 pub use state::renaming::{Renaming, Symmetric};
 pub use state::timer_budgets::TimerBudgets;
 
-pub(crate) use crate::atomic_writes::optional_kinds;
+pub(crate) use crate::engine::signals::atomic_writes::optional_kinds;
 pub(crate) use cache::memo::Memo;
 pub(crate) use cache::shared::{digest, mix};
 

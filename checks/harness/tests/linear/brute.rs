@@ -1,7 +1,7 @@
 //! A brute-force linearizability checker, as a reference. It tries every subset of the operations, in every
 //! order.
 
-use quorate::linear::{History, OperationId, Outcome, Sequential};
+use quorate::linear::{Completion, History, OperationId, Sequential};
 
 /// Whether `order` is a valid linearization of `history`.
 pub(crate) fn explains<S: Sequential>(
@@ -15,7 +15,7 @@ pub(crate) fn explains<S: Sequential>(
     let in_time = order.iter().enumerate().all(|(index, id)| {
         order[index + 1..].iter().all(|later| later != id && returned(later) > history[*id].invoked)
     });
-    let failed = |id: &OperationId| matches!(history[*id].outcome, Outcome::Failed { .. });
+    let failed = |id: &OperationId| matches!(history[*id].outcome, Completion::Failed { .. });
     complete && in_time && !order.iter().any(failed) && obeys(object, object.init(), history, order)
 }
 

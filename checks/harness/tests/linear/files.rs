@@ -2,7 +2,7 @@
 
 use crate::linear::objects::{Access, Register, Reply};
 use proptest::{collection::vec, prelude::*, test_runner::*};
-use quorate::linear::{History, HistoryError, Linearizability, Operation, OperationId, Outcome, check};
+use quorate::linear::{Completion, History, HistoryError, Linearizability, Operation, OperationId, check};
 use serde_json::{Value, json};
 
 /// A history of numbers as JSON: the invocation and the outcome of each operation.
@@ -111,7 +111,7 @@ fn an_unknown_outcome_may_take_effect_but_a_definite_failure_cannot() {
     );
     assert!(matches!(
         failed.operations().next(),
-        Some((_, Operation { outcome: Outcome::Failed { at: 1 }, .. }))
+        Some((_, Operation { outcome: Completion::Failed { at: 1 }, .. }))
     ));
 }
 

@@ -4,7 +4,7 @@
 use crate::linear::brute::{explains, is_linearizable};
 use crate::linear::objects::{Access, FetchAdd, Queue, Register, Reply, Store, Turn};
 use proptest::{collection::vec, prelude::*, test_runner::*};
-use quorate::linear::{History, Linearizability, Operation, OperationId, Outcome, Sequential, check};
+use quorate::linear::{Completion, History, Linearizability, Operation, OperationId, Sequential, check};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 use std::cell::Cell;
 
@@ -110,7 +110,7 @@ impl Seen {
 }
 
 fn has_failed<O, R>(operation: &Operation<O, R>) -> bool {
-    matches!(operation.outcome, Outcome::Failed { .. })
+    matches!(operation.outcome, Completion::Failed { .. })
 }
 
 /// Checks our verdict against the brute-force checker. Also validates the linearization or the refutation
@@ -279,7 +279,7 @@ fn tester(history: &History<Access, Reply>) -> LinearizabilityTester<u64, Refere
     // A failed operation took no effect, so it is not passed to stateright's tester.
     for (_, operation) in history.operations().filter(|(_, operation)| !has_failed(operation)) {
         events.push((operation.invoked, operation.client, None, operation.asked));
-        if let Outcome::Completed { at, response } = operation.outcome {
+        if let Completion::Completed { at, response } = operation.outcome {
             events.push((at, operation.client, Some(response), operation.asked));
         }
     }

@@ -337,7 +337,7 @@ fn the_manual_has_the_table_of_the_code() {
     let row = |first: &str, cells: [&str; 4]| format!("| {first} | {} |\n", cells.join(" | "));
     let mut table = row("kind of check", ClaimKind::ALL.map(|(_, name)| name)) + "|---|---|---|---|---|\n";
     for (method, name) in Method::ALL {
-        table += &row(name, ClaimKind::ALL.map(|(claim, _)| method.reach(claim).word()));
+        table += &row(name, ClaimKind::ALL.map(|(claim, _)| method.ability(claim).word()));
     }
 
     let manual = include_str!("../../../../docs/check/concepts.md");

@@ -1,9 +1,9 @@
 //! What is judged when a run is over: the `at_end` claims of the model, and whether the mapping has had its inputs.
 
 use super::by_action::Adder;
-use quorate::oracle::{Run, Witness};
+use quorate::oracle::{OracleRun, Witness};
 use quorate::prelude::*;
-use quorate::validate::{Validator, Verdict};
+use quorate::validate::{LogVerdict, Validator};
 use quorate::wrapper::Receiving;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -58,7 +58,7 @@ fn write(digit: u32) -> Action {
 }
 
 /// The message with which a finished run fails, or else the caveats of its oracle.
-fn judged(oracle: Oracle<Digits>, act: impl FnOnce(&Run<Digits>)) -> Result<String, String> {
+fn judged(oracle: Oracle<Digits>, act: impl FnOnce(&OracleRun<Digits>)) -> Result<String, String> {
     let test = move || {
         let run = oracle.start();
         act(&run);
@@ -68,7 +68,7 @@ fn judged(oracle: Oracle<Digits>, act: impl FnOnce(&Run<Digits>)) -> Result<Stri
     catch_unwind(AssertUnwindSafe(test)).map_err(|panic| *panic.downcast().unwrap())
 }
 
-fn writing(digits: &[u32]) -> impl FnOnce(&Run<Digits>) {
+fn writing(digits: &[u32]) -> impl FnOnce(&OracleRun<Digits>) {
     move |run| digits.iter().for_each(|digit| run.take(write(*digit)))
 }
 
@@ -110,21 +110,21 @@ fn an_unknown_name_cannot_be_waived() {
 
 #[test]
 fn a_mapping_excludes_a_claim_that_does_not_apply_to_its_code() {
-    let reply = |run: &Run<Digits>| run.call("client").replied::<Adder>(NodeId(0), RequestId(0), 2);
+    let reply = |run: &OracleRun<Digits>| run.call("client").replied::<Adder>(NodeId(0), RequestId(0), 2);
     assert!(judged(Oracle::new(Digits), reply).unwrap().contains("not evaluated: twelve"));
 }
 
 #[test]
 fn any_allowed_order_of_overlapping_calls_may_satisfy_the_claim() {
     for digits in [[1, 2], [2, 1]] {
-        let overlap = |run: &Run<Digits>| {
+        let overlap = |run: &OracleRun<Digits>| {
             let calls = digits.map(|digit| (run.call(digit), digit));
             calls.into_iter().for_each(|(call, digit)| call.returned(write(digit)));
         };
         assert_eq!(judged(Oracle::new(Digits), overlap), Ok(String::new()), "{digits:?}");
     }
 
-    let abandon = |run: &Run<Digits>| {
+    let abandon = |run: &OracleRun<Digits>| {
         run.take(write(1));
         run.call("late").abandoned([Witness::new(write(2))]);
     };
@@ -152,7 +152,7 @@ impl Describes<Receiving<Adder>> for Digits {
 
 #[test]
 fn an_oracle_that_sees_no_input_of_its_mapping_is_undecided_unless_that_is_waived() {
-    let without_inputs = |run: &Run<Digits>| {
+    let without_inputs = |run: &OracleRun<Digits>| {
         writing(&[1, 2])(run);
         run.observe(NodeId(0), &Observation::<Receiving<Adder>>::Crashed);
     };
@@ -160,7 +160,7 @@ fn an_oracle_that_sees_no_input_of_its_mapping_is_undecided_unless_that_is_waive
     assert!(message.contains("undecided: the mapping reads inputs"), "{message}");
     judged(Oracle::new(Digits).waive("inputs", "the test sees none"), without_inputs).unwrap();
 
-    let with_inputs = |run: &Run<Digits>| {
+    let with_inputs = |run: &OracleRun<Digits>| {
         for request in [1, 2] {
             run.input(
                 NodeId(0),
@@ -179,8 +179,8 @@ fn a_log_may_stop_early_but_not_reach_an_end_that_breaks_the_claim() {
         std::fs::write(&file, String::from_iter(lines)).unwrap();
         Validator::new(Digits).validate([&file]).unwrap().verdict
     };
-    assert_eq!([verdict(&[1, 2]), verdict(&[2])], [Verdict::Accepted, Verdict::Accepted]);
+    assert_eq!([verdict(&[1, 2]), verdict(&[2])], [LogVerdict::Accepted, LogVerdict::Accepted]);
 
-    let Verdict::Rejected(unexplained) = verdict(&[2, 1]) else { panic!("expected a rejection") };
+    let LogVerdict::Rejected(unexplained) = verdict(&[2, 1]) else { panic!("expected a rejection") };
     assert!(unexplained.reason.contains("an end that breaks twelve"), "{unexplained:?}");
 }

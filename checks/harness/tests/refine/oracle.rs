@@ -1,7 +1,7 @@
 //! The oracle accepts exactly the runs that its model allows.
 
 use super::by_action::{RISING, Rising, reach};
-use quorate::oracle::{Call, Run, Witness};
+use quorate::oracle::{Call, OracleRun, Witness};
 use quorate::prelude::*;
 use quorate::proptest::collection::vec;
 use quorate::proptest::test_runner::{Config, TestRunner};
@@ -11,7 +11,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
 /// The message with which a run fails. Nothing calls `finish`, so dropping the run must judge it.
-fn failure(model: Rising, act: impl FnOnce(&Run<Rising>)) -> Option<String> {
+fn failure(model: Rising, act: impl FnOnce(&OracleRun<Rising>)) -> Option<String> {
     let panic =
         catch_unwind(AssertUnwindSafe(|| act(&Oracle::new(model).sharing_caveats().start()))).err()?;
     Some(*panic.downcast::<String>().unwrap())
@@ -36,7 +36,7 @@ fn a_refused_action_and_a_broken_claim_fail_at_once() {
 
 #[test]
 fn a_mapping_that_names_no_action_fails_but_one_empty_run_does_not() {
-    let reply = |run: &Run<Rising>| run.call("client").replied(NodeId(0), RequestId(0), 1);
+    let reply = |run: &OracleRun<Rising>| run.call("client").replied(NodeId(0), RequestId(0), 1);
     assert!(failure(Rising { is_mapped: false, ..RISING }, reply).unwrap().contains("no run took an action"));
 
     let oracle = Oracle::new(RISING);
@@ -167,7 +167,7 @@ struct Drawn {
     end: Option<usize>,
 }
 
-/// Tries every order of the calls, by the rules in the documentation of `Run`.
+/// Tries every order of the calls, by the rules in the documentation of `OracleRun`.
 fn is_allowed(sum: u32, left: &[Drawn], join: usize) -> bool {
     let precedes = |one: &Drawn, other: &Drawn| {
         let Some(end) = one.end.filter(|end| *end < other.start) else { return false };
@@ -185,7 +185,7 @@ fn is_allowed(sum: u32, left: &[Drawn], join: usize) -> bool {
 }
 
 /// Lets three callers begin and end calls at random. Returns the calls.
-fn draw(run: &Run<Rising>, random: &mut Random, join: usize) -> Vec<Drawn> {
+fn draw(run: &OracleRun<Rising>, random: &mut Random, join: usize) -> Vec<Drawn> {
     const STEPS: usize = 8;
     let mut open: [Option<(Call<Rising>, Drawn)>; 3] = [None, None, None];
     let mut calls = Vec::new();

@@ -233,7 +233,7 @@ fn ends(model: &Inc) -> (u64, u64, String) {
     live.verify(&walk.trace).unwrap();
     let rows = walk.trace.harness.unwrap().properties;
     let row = rows.into_iter().find(|row| row.name == "ends").unwrap();
-    let is_end = |node: &quorate::check::Node| node.end;
+    let is_end = |node: &quorate::check::GraphNode| node.end;
     assert_eq!(live.graph(9).nodes.iter().any(is_end), sampled == 1);
     (searched, sampled, row.values)
 }

@@ -2,7 +2,7 @@
 
 use quorate::check::{Check, Context, Sampling};
 use quorate::judge::{Conclusion, Judgement, Outcome, PropertyResult};
-use quorate::simulate::Plan;
+use quorate::simulate::SeededRuns;
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
@@ -53,11 +53,11 @@ impl Spec for Walker {
 
 const NEVER: u32 = u32::MAX;
 
-fn result(carries: usize, stops_at: u32, plan: Plan, context: &Context) -> PropertyResult {
+fn result(carries: usize, stops_at: u32, plan: SeededRuns, context: &Context) -> PropertyResult {
     outcome(carries, stops_at, plan, context).results.remove(0)
 }
 
-fn outcome(carries: usize, stops_at: u32, plan: Plan, context: &Context) -> Outcome {
+fn outcome(carries: usize, stops_at: u32, plan: SeededRuns, context: &Context) -> Outcome {
     let flag = Arc::new(AtomicBool::new(false));
     let sampling =
         Sampling::new("toy", "walker", Walker { carries, stops_at, flag: Arc::clone(&flag) }, Form::debug())
@@ -71,7 +71,7 @@ fn outcome(carries: usize, stops_at: u32, plan: Plan, context: &Context) -> Outc
 fn a_cut_check_says_how_many_runs_it_made() {
     let context = Context { threads: 1, ..Context::default() };
     let summary =
-        |stops_at| outcome(1, stops_at, Plan { seeds: 0..8, steps: 1_000 }, &context).advice.concat();
+        |stops_at| outcome(1, stops_at, SeededRuns { seeds: 0..8, steps: 1_000 }, &context).advice.concat();
     assert!(summary(300).ends_with("cut after 1 run"), "{}", summary(300));
     assert!(!summary(NEVER).contains("cut"), "{}", summary(NEVER));
 }
@@ -81,7 +81,7 @@ fn an_interrupt_during_the_last_seed_leaves_the_check_undecided() {
     for threads in [1, 2] {
         for seeds in [0..1, 3..4, 0..8] {
             let context = Context { threads, ..Context::default() };
-            let plan = Plan { seeds: seeds.clone(), steps: 1_000 };
+            let plan = SeededRuns { seeds: seeds.clone(), steps: 1_000 };
             let whole = result(1, NEVER, plan.clone(), &context);
             assert_eq!(whole.judgement, Judgement::Met);
             assert_eq!(whole.transitions, 1_000 * (seeds.end - seeds.start));
@@ -101,7 +101,7 @@ fn an_interrupt_during_the_last_seed_leaves_the_check_undecided() {
 fn an_interrupt_after_the_last_step_does_not_leave_the_check_undecided() {
     // A run polls the interrupt flag every 256 steps. Here the last poll would coincide with the last step.
     let result =
-        result(1, 512, Plan { seeds: 0..1, steps: 512 }, &Context { threads: 1, ..Context::default() });
+        result(1, 512, SeededRuns { seeds: 0..1, steps: 512 }, &Context { threads: 1, ..Context::default() });
     assert_eq!((result.judgement, result.transitions), (Judgement::Met, 512));
 }
 
@@ -113,7 +113,7 @@ fn random_runs_that_hit_the_memory_limit_are_cut_and_report_the_limit() {
         threads: 1,
         ..Context::default()
     };
-    let plan = Plan { seeds: 0..1, steps: 600 };
+    let plan = SeededRuns { seeds: 0..1, steps: 600 };
     // A run keeps its states for the report: 512 of them take 128 MiB.
     let cut = result(256 << 10, NEVER, plan.clone(), &limits(16 << 20));
     assert_eq!(cut.judgement, Judgement::Undecided("cut at 16.00 MiB of memory".to_owned()), "{cut:?}");

@@ -50,7 +50,7 @@ fn a_last_line_may_be_torn_at_any_byte() {
     for length in 1..last.len() {
         std::fs::write(&file, [LOCK_0.as_bytes(), b"\n", &last[..length]].concat()).unwrap();
         let validation = mutex().validate([&file]).unwrap();
-        assert_eq!(validation.verdict, Verdict::Accepted);
+        assert_eq!(validation.verdict, LogVerdict::Accepted);
         assert!(validation.to_string().contains(":2, an unfinished last line"), "{validation}");
     }
 }

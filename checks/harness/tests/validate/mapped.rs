@@ -103,7 +103,7 @@ fn a_later_event_decides_which_step_was_unlogged() {
     }
 
     let validation = try_validate(&expiring(), &[&[GRANTS, RENEWALS[0], RENEWALS[1]]]).unwrap();
-    assert!(matches!(&validation.verdict, Verdict::Rejected(event) if event.line == 5), "{validation}");
+    assert!(matches!(&validation.verdict, LogVerdict::Rejected(event) if event.line == 5), "{validation}");
     assert_eq!(validation.trace.unwrap().harness.unwrap().steps[3].label, "Expire(802) (unlogged)");
 }
 
@@ -115,7 +115,7 @@ fn only_the_declared_kinds_are_assumed() {
 
 #[test]
 fn neither_a_cut_search_nor_a_malformed_event_is_a_rejection() {
-    assert_eq!(try_validate(&expiring().budget(4), &[&[GRANTS]]).unwrap().verdict, Verdict::Unknown);
+    assert_eq!(try_validate(&expiring().budget(4), &[&[GRANTS]]).unwrap().verdict, LogVerdict::Unknown);
 
     let error = try_validate(&expiring(), &[&[GRANTS, r#"{"action": "Renew"}"#]]).unwrap_err();
     assert!(error.to_string().contains("p0:4: missing field `id`"), "{error}");

@@ -9,7 +9,7 @@ const STOLEN: [&str; 2] =
 #[track_caller]
 fn unknown(validator: &Validator, lines: &[&str]) -> String {
     let validation = try_validate(validator, &[lines]).unwrap();
-    assert_eq!(validation.verdict, Verdict::Unknown, "{validation}");
+    assert_eq!(validation.verdict, LogVerdict::Unknown, "{validation}");
     validation.to_string()
 }
 

@@ -13,7 +13,7 @@ mod values;
 mod verdicts;
 
 use quorate::prelude::*;
-use quorate::validate::{InputError, Unexplained, Validation, Validator, Verdict};
+use quorate::validate::{InputError, LogVerdict, Unexplained, Validation, Validator};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -121,14 +121,14 @@ fn try_validate(validator: &Validator, processes: &[&[&str]]) -> Result<Validati
 #[track_caller]
 fn accepted(validator: &Validator, processes: &[&[&str]]) -> Validation {
     let validation = try_validate(validator, processes).unwrap();
-    assert_eq!(validation.verdict, Verdict::Accepted, "{validation}");
+    assert_eq!(validation.verdict, LogVerdict::Accepted, "{validation}");
     validation
 }
 
 #[track_caller]
 fn rejected(validator: &Validator, processes: &[&[&str]]) -> Unexplained {
     let validation = try_validate(validator, processes).unwrap();
-    let Verdict::Rejected(unexplained) = validation.verdict else { panic!("{validation}") };
+    let LogVerdict::Rejected(unexplained) = validation.verdict else { panic!("{validation}") };
     unexplained
 }
 
@@ -136,7 +136,7 @@ fn rejected(validator: &Validator, processes: &[&[&str]]) -> Unexplained {
 #[track_caller]
 fn assert_undecided(validator: &Validator, processes: &[&[&str]], causes: &[&str]) {
     let validation = try_validate(validator, processes).unwrap();
-    assert_eq!(validation.verdict, Verdict::Unknown, "{validation}");
+    assert_eq!(validation.verdict, LogVerdict::Unknown, "{validation}");
     for cause in causes {
         assert!(validation.to_string().contains(cause), "expected {cause:?} in\n{validation}");
     }

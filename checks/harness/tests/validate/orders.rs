@@ -80,7 +80,7 @@ fn an_impossible_value_in_ten_linked_files_is_named_early_without_a_verdict() {
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
     let validation =
         try_validate(&Validator::new(Counters::default()), &Vec::from_iter(texts.chunks(1))).unwrap();
-    assert_eq!(validation.verdict, Verdict::Unknown);
+    assert_eq!(validation.verdict, LogVerdict::Unknown);
     for part in
         ["probably no action explains", "p4:100.", "`state.of.4` is 999 in the event, but 100 in the model"]
     {
@@ -111,7 +111,7 @@ fn an_event_that_needs_a_rare_order_is_accepted() {
 
     for (has_race, event) in cases {
         let validation = beside_two_counters(&Validator::new(Counters { has_race }), event);
-        assert_eq!(validation.verdict, Verdict::Accepted, "{validation}");
+        assert_eq!(validation.verdict, LogVerdict::Accepted, "{validation}");
     }
 }
 
@@ -120,7 +120,7 @@ fn an_impossible_event_is_rejected_if_the_budget_covers_every_order() {
     let validation =
         beside_two_counters(&Validator::new(Counters::default()), r#"{"action": "A", "arg0": 5}"#);
     assert!(
-        matches!(validation.verdict, Verdict::Rejected(_)) && validation.states >= 81 * 81,
+        matches!(validation.verdict, LogVerdict::Rejected(_)) && validation.states >= 81 * 81,
         "{validation}"
     );
 }
@@ -174,7 +174,7 @@ impl Spec for Permits {
 
 #[test]
 fn a_refusal_that_needs_two_brief_holders_at_once_is_never_rejected() {
-    for (unrelated, verdict) in [(70, Verdict::Accepted), (1_500, Verdict::Unknown)] {
+    for (unrelated, verdict) in [(70, LogVerdict::Accepted), (1_500, LogVerdict::Unknown)] {
         let rest = vec![r#"{"action": "Other"}"#; unrelated].join("\n");
         let holder = [r#"{"action": "Acquire", "granted": true}"#, r#"{"action": "Release"}"#, &rest];
         // The lines of the second holder come too late for the order that the search tries first.

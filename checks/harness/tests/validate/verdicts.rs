@@ -71,7 +71,7 @@ fn messages_order_the_files_and_clocks_do_not() {
 #[test]
 fn an_endless_search_is_unknown() {
     let validation = try_validate(&mutex().unlogged(["Tick"]).budget(500), &[&[UNLOCK_0]]).unwrap();
-    assert_eq!(validation.verdict, Verdict::Unknown);
+    assert_eq!(validation.verdict, LogVerdict::Unknown);
     assert_eq!(validation.states, 500);
 }
 

@@ -2,7 +2,7 @@
 
 use crate::world::replies::{Ask, Clerk};
 use quorate::{
-    linear::{History, Outcome, Sequential},
+    linear::{Completion, History, Sequential},
     world::{Calls, Ghost, Linearizable, Observation, Scope},
 };
 use quorate_machine::{NodeId, RequestId};
@@ -59,7 +59,7 @@ fn a_second_reply_to_a_request_is_recorded_only_if_it_differs_from_the_first() {
 fn a_request_without_a_definite_reply_has_an_unknown_or_pending_outcome() {
     let history = past([requested(0), replied(0, 9), requested(1)]).history(|reply| *reply == Some(9));
     let outcomes: Vec<_> = history.operations().map(|(_, operation)| operation.outcome.clone()).collect();
-    assert_eq!(outcomes, [Outcome::Unknown, Outcome::Pending]);
+    assert_eq!(outcomes, [Completion::Unknown, Completion::Pending]);
 }
 
 /// The sequential specification of `Clerk`: a value that is 1 until a `Change` sets it to 2.

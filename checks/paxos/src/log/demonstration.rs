@@ -19,7 +19,7 @@ use quorate::{
     check::Demonstration,
     refine::{OnWorld, Refinement},
     registry::Registry,
-    simulate::Plan,
+    simulate::SeededRuns,
     world::{NetworkKind, RestartPolicy},
 };
 use quorate_core::paxos::{Slot, Value};
@@ -32,7 +32,7 @@ pub const ID: &str = "survives";
 const TEXT: &str = "all replicas agree, although messages were lost and duplicated and a leader crashed";
 
 /// The seeds to try, in order, and the maximum length of a run.
-pub const RUNS: Plan = Plan { seeds: 0..2000, steps: 300 };
+pub const RUNS: SeededRuns = SeededRuns { seeds: 0..2000, steps: 300 };
 
 /// How many runs that satisfy the claim are collected. The shortest of them is kept.
 pub const COMPARED: usize = 12;

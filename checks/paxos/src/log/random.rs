@@ -14,18 +14,18 @@ use quorate::{
     check::{Check, LockstepTest, Sampling},
     lockstep::Reach,
     registry::Registry,
-    simulate::Plan,
+    simulate::SeededRuns,
 };
 
 /// The number and length of the random runs in the scope `wild`.
-pub const RANDOM: Plan = Plan { seeds: 0..300, steps: 300 };
+pub const RANDOM: SeededRuns = SeededRuns { seeds: 0..300, steps: 300 };
 
 /// The number and length of the random runs with every mechanism enabled. Many runs are needed, because each
 /// mechanism must be exercised in at least one.
-pub const RANDOM_MECHANISMS: Plan = Plan { seeds: 0..600, steps: 450 };
+pub const RANDOM_MECHANISMS: SeededRuns = SeededRuns { seeds: 0..600, steps: 450 };
 
 /// The number and length of the runs under `--deep`. Their seeds differ from those of the shorter runs.
-pub const LONG: Plan = Plan { seeds: 1_000..6_000, steps: 2_000 };
+pub const LONG: SeededRuns = SeededRuns { seeds: 1_000..6_000, steps: 2_000 };
 
 /// The kinds of events that must each happen in some run.
 pub const EXERCISED: &[&str] =
@@ -70,12 +70,12 @@ pub fn register(registry: &mut Registry) {
 
 /// Random runs in `scope`.
 #[inline]
-pub fn random(scope: Scope, plan: Plan) -> Sampling<Refining> {
+pub fn random(scope: Scope, plan: SeededRuns) -> Sampling<Refining> {
     sampling(refining(scope), plan)
 }
 
 #[inline]
-fn sampling(model: Refining, plan: Plan) -> Sampling<Refining> {
+fn sampling(model: Refining, plan: SeededRuns) -> Sampling<Refining> {
     Sampling::new(PROTOCOL, "core", model, form())
         .plan(plan)
         .faults(&["crash", "crash-during", "drop", "duplicate"])
@@ -85,7 +85,7 @@ fn sampling(model: Refining, plan: Plan) -> Sampling<Refining> {
 /// Random runs with every mechanism enabled. Together, the runs must also cover every action of the
 /// specification.
 #[inline]
-pub fn mechanisms(scope: Scope, plan: Plan) -> Sampling<Refining> {
+pub fn mechanisms(scope: Scope, plan: SeededRuns) -> Sampling<Refining> {
     let mapping = executing(&scope, RefinesLog::new(scope.replicas, scope.crashes)).without_clients();
     sampling(sampled(scope, mapping), plan)
 }

@@ -48,19 +48,19 @@ use quorate::{
     engine::Stop,
     judge::Expect,
     registry::Registry,
-    simulate::Plan,
+    simulate::SeededRuns,
     trace::Form,
 };
 use quorate_core::paxos::TimerKind;
 
 /// The number and length of the random runs in the scope `wild`.
-pub const RANDOM: Plan = Plan { seeds: 0..300, steps: 2_000 };
+pub const RANDOM: SeededRuns = SeededRuns { seeds: 0..300, steps: 2_000 };
 
 /// The number and length of the runs under `--deep`. Their seeds differ from those of [`RANDOM`].
-pub const LONG: Plan = Plan { seeds: 1_000..6_000, steps: 2_000 };
+pub const LONG: SeededRuns = SeededRuns { seeds: 1_000..6_000, steps: 2_000 };
 
 /// The runs in which a planted defect must be caught. The check stops at the first run that catches it.
-pub const PLANTED: Plan = Plan { seeds: 0..400, steps: 200 };
+pub const PLANTED: SeededRuns = SeededRuns { seeds: 0..400, steps: 200 };
 
 /// The `use` line for tests that are exported from these checks.
 const USES: &str = "#[allow(unused_imports)]\nuse quorate_checks::paxos::server::{planted::Defect, scopes};";
@@ -101,18 +101,18 @@ pub fn register(registry: &mut Registry) {
 
 /// Random runs of servers, with events chosen by `steer`.
 #[inline]
-pub fn random(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
+pub fn random(scope: Scope, name: &str, says: &str, plan: SeededRuns) -> Check {
     runs(scope, plan).scope(name, says).tally(tally).into()
 }
 
 /// Like [`random`], but does not require that every mechanism is exercised, so the scope may disable some.
 #[inline]
-pub fn untallied(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
+pub fn untallied(scope: Scope, name: &str, says: &str, plan: SeededRuns) -> Check {
     runs(scope, plan).scope(name, says).into()
 }
 
 #[inline]
-fn runs(scope: Scope, plan: Plan) -> Sampling<Model> {
+fn runs(scope: Scope, plan: SeededRuns) -> Sampling<Model> {
     sampling(scope, plan).property("PX-S17").exercised(EXERCISED)
 }
 
@@ -171,7 +171,7 @@ pub fn caught(defect: Defect, label: &str, property: &'static str) -> Check {
 }
 
 #[inline]
-fn sampling(scope: Scope, plan: Plan) -> Sampling<Model> {
+fn sampling(scope: Scope, plan: SeededRuns) -> Sampling<Model> {
     let has_defect = scope.config.defect.is_some();
     let model = scopes::model(scope).forgetting();
     Sampling::new(

@@ -27,7 +27,7 @@ use computer::Computer;
 use history::History;
 use quorate::simulate::Random;
 use quorate::world::Scope;
-use quorate::world::timed::{Plan, Report, Timed};
+use quorate::world::timed::{Plan, Timed, TimedReport};
 use setup::{Disks, Setup};
 use std::time::Duration;
 
@@ -87,7 +87,7 @@ impl Deployment {
     }
 
     /// Runs to the end, or to the first violation.
-    pub fn run(&self) -> Report {
+    pub fn run(&self) -> TimedReport {
         self.timed.run(&self.plan)
     }
 

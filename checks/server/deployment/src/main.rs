@@ -1,7 +1,7 @@
 //! Runs simulated deployments on fresh seeds, or explains one seed.
 
 use clap::Parser;
-use quorate::world::timed::Report;
+use quorate::world::timed::TimedReport;
 use quorate_allocator as _;
 use quorate_deployment::{Deployment, LENGTH};
 use std::hash::{BuildHasher, RandomState};
@@ -51,7 +51,7 @@ fn main() -> ExitCode {
 fn run_many(first: u64, total: Duration, expected: Option<&str>) -> bool {
     println!("seeds from {first}");
     let start = Instant::now();
-    let mut report = Report::default();
+    let mut report = TimedReport::default();
     for seed in first..first + total.as_secs() / LENGTH.as_secs() {
         report.add(Deployment::draw(seed, LENGTH).run());
         if report.failures.last().is_some_and(|failure| Some(failure.claim) == expected) {
@@ -92,7 +92,7 @@ fn bench() -> bool {
     report.failures.is_empty()
 }
 
-fn speed(report: &Report, elapsed: Duration) -> String {
+fn speed(report: &TimedReport, elapsed: Duration) -> String {
     let ratio = report.simulated.div_duration_f64(elapsed);
     let steps = report.steps as f64 / elapsed.as_secs_f64();
     format!("{ratio:.0} times real time, {steps:.0} steps a second")

@@ -1,12 +1,12 @@
 //! Timed runs on fixed seeds. The deep gate runs fresh ones.
 
-use quorate::world::timed::Report;
+use quorate::world::timed::TimedReport;
 use quorate_allocator as _;
 use quorate_deployment::{Deployment, LENGTH};
 
 #[test]
 fn a_deployment_stays_available_for_a_simulated_hour() {
-    let mut report = Report::default();
+    let mut report = TimedReport::default();
     for seed in 24..48 {
         let deployment = Deployment::draw(seed, LENGTH);
         report.add(deployment.run());

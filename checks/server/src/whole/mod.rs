@@ -15,7 +15,7 @@ mod stalls;
 use mix::{Ingredient, Mix};
 use quorate::check::Sampling;
 use quorate::registry::Registry;
-use quorate::simulate::{Plan, Random};
+use quorate::simulate::{Random, SeededRuns};
 use quorate::trace::Form;
 use quorate::world::{CrashLoss, Event, Member};
 use quorate_checks_lock::recipe as locks;
@@ -56,7 +56,7 @@ pub(crate) fn register(registry: &mut Registry) {
             Form::serde().dotted(BALLOT).beside_specification(),
         )
         .scope(name, says)
-        .plan(Plan { seeds, steps: STEPS })
+        .plan(SeededRuns { seeds, steps: STEPS })
         .pick(pick);
         let sampling = if tier == Tier::Deep {
             sampling.tally(coverage::tally)

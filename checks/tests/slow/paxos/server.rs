@@ -3,7 +3,7 @@
 use quorate::check::{Check, Context};
 use quorate::judge::{Conclusion, Expect, Judgement, PropertyResult};
 use quorate::registry::Registry;
-use quorate::simulate::Plan;
+use quorate::simulate::SeededRuns;
 use quorate::trace::Trace;
 use quorate_checks::paxos::server::{self, caught, planted::Defect, random, scopes};
 
@@ -20,7 +20,7 @@ fn silent() -> Context {
 /// A control experiment: the wrapper that plants defects must violate nothing if no defect is selected.
 #[test]
 fn the_defect_injecting_wrapper_violates_nothing_without_a_defect() {
-    let plan = Plan { seeds: 0..100, steps: 1_000 };
+    let plan = SeededRuns { seeds: 0..100, steps: 1_000 };
     let check = random(scopes::planted(Defect::Nothing, scopes::wild()), "nothing", "", plan);
     let result = run(&check, &silent()).remove(0);
     assert!(
@@ -32,7 +32,7 @@ fn the_defect_injecting_wrapper_violates_nothing_without_a_defect() {
 
 #[test]
 fn random_runs_fail_if_a_protocol_feature_is_never_exercised() {
-    let check = random(scopes::wild(), "short", "", Plan { seeds: 0..3, steps: 40 });
+    let check = random(scopes::wild(), "short", "", SeededRuns { seeds: 0..3, steps: 40 });
     let result = run(&check, &silent()).remove(0);
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
     let sentence = result.sentence.expect("expected the result to explain the failure");

@@ -2,7 +2,7 @@
 
 use quorate::check::{Check, Context};
 use quorate::judge::{Judgement, PropertyResult};
-use quorate::simulate::Plan;
+use quorate::simulate::SeededRuns;
 use quorate::trace::Trace;
 use quorate_checks::paxos::log::{planted::*, random, scopes};
 
@@ -14,7 +14,7 @@ fn run(check: &Check, context: &Context) -> PropertyResult {
 
 #[test]
 fn random_runs_fail_if_a_protocol_feature_is_never_exercised() {
-    let plan = Plan { seeds: 0..2, steps: 5 };
+    let plan = SeededRuns { seeds: 0..2, steps: 5 };
     let runs = random::mechanisms(scopes::wild_mechanisms(1), plan);
     let result = run(&runs.into(), &Context { traces: None, ..Context::default() });
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
@@ -24,7 +24,7 @@ fn random_runs_fail_if_a_protocol_feature_is_never_exercised() {
 
 #[test]
 fn a_rarely_triggered_claim_is_reported() {
-    let plan = Plan { seeds: 0..2, steps: 5 };
+    let plan = SeededRuns { seeds: 0..2, steps: 5 };
     let runs = Check::from(random::mechanisms(scopes::wild_mechanisms(1), plan));
     let lines = runs.run(&Context { traces: None, ..Context::default() }, "random").lines();
     let rare = lines.iter().find(|line| line.starts_with("rarely triggered, in fewer than 5 runs: "));
@@ -35,7 +35,7 @@ fn a_rarely_triggered_claim_is_reported() {
 fn a_failing_random_run_is_shrunk_and_its_trace_replays() {
     let folder = tempfile::tempdir().unwrap();
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
-    let plan = Plan { seeds: 0..300, steps: 300 };
+    let plan = SeededRuns { seeds: 0..300, steps: 300 };
     let check = Check::from(random::random(scopes::planted(&P01, scopes::wild()), plan).violated("refines"));
     let result = run(&check, &context);
     assert_eq!(result.judgement, Judgement::Met, "{:?}", result.sentence);
@@ -49,7 +49,7 @@ fn a_failing_random_run_is_shrunk_and_its_trace_replays() {
 
 #[test]
 fn random_runs_fail_if_an_event_kind_never_happens() {
-    let plan = Plan { seeds: 0..1, steps: 3 };
+    let plan = SeededRuns { seeds: 0..1, steps: 3 };
     let runs = random::random(scopes::wild(), plan);
     let result = run(&runs.into(), &Context { traces: None, ..Context::default() });
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);

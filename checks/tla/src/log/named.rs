@@ -6,7 +6,7 @@ use crate::error::or_stop;
 use crate::program::Program;
 use crate::state::State;
 use quorate::prelude::Kind;
-use quorate::validate::{EventReader, Fields, Gaps, Mismatch, Validator};
+use quorate::validate::{Discrepancy, EventReader, Fields, Gaps, Validator};
 use std::sync::Arc;
 
 /// A step that is enabled has come further than any that is not.
@@ -54,8 +54,8 @@ fn differences(model: &Logged, state: &State, event: &Event<'_>, step: &Move) ->
     (in_arguments, event.state_differences(step.after.values()))
 }
 
-fn mismatch(model: &Logged, state: &State, event: &Event<'_>) -> Mismatch {
-    let mut mismatch = Mismatch::default();
+fn mismatch(model: &Logged, state: &State, event: &Event<'_>) -> Discrepancy {
+    let mut mismatch = Discrepancy::default();
     if event.kinds.is_empty() {
         mismatch.reason = event.state_differences(state.values()).join(", ");
         return mismatch;
@@ -111,7 +111,7 @@ impl EventReader<Logged> for Named {
         model.moves(state, &model.focus(kind, Vec::new()))
     }
 
-    fn mismatch(&self, model: &Logged, state: &State, line: &Fields) -> Mismatch {
+    fn mismatch(&self, model: &Logged, state: &State, line: &Fields) -> Discrepancy {
         let event = parsed(model, line);
         let mut mismatch = mismatch(model, state, &event);
         if let Some(fraction) = event.fraction(&model.program) {

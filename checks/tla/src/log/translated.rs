@@ -6,7 +6,7 @@ use crate::program::Program;
 use crate::stack::on_large_stack;
 use crate::state::State;
 use quorate::prelude::Kind;
-use quorate::validate::{EventReader, Fields, Gaps, Mismatch, Validator};
+use quorate::validate::{Discrepancy, EventReader, Fields, Gaps, Validator};
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 
@@ -81,8 +81,8 @@ impl<E: DeserializeOwned> EventReader<Logged> for Translated<E> {
         model.moves(state, &model.focus(kind, Vec::new()))
     }
 
-    fn mismatch(&self, model: &Logged, state: &State, line: &Fields) -> Mismatch {
-        let mut mismatch = Mismatch::default();
+    fn mismatch(&self, model: &Logged, state: &State, line: &Fields) -> Discrepancy {
+        let mut mismatch = Discrepancy::default();
         let mut ways = vec![Way::new()];
         for (index, text) in self.formulas(state, line).iter().enumerate() {
             let longer = extended(model, state, &ways, text);

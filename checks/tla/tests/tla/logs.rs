@@ -2,7 +2,7 @@
 
 use crate::fixture::*;
 use quorate::prelude::*;
-use quorate::validate::{Unexplained, Validation, Validator, Verdict};
+use quorate::validate::{LogVerdict, Unexplained, Validation, Validator};
 use quorate_tla::{State, Tla, step};
 use serde_json::{Value, json};
 
@@ -13,14 +13,14 @@ fn validated(validator: &Validator, lines: &[&str]) -> Validation {
 #[track_caller]
 fn accepted(validator: &Validator, lines: &[&str]) -> String {
     let validation = validated(validator, lines);
-    assert_eq!(validation.verdict, Verdict::Accepted, "{validation}");
+    assert_eq!(validation.verdict, LogVerdict::Accepted, "{validation}");
     validation.to_string()
 }
 
 #[track_caller]
 fn rejected(validator: &Validator, lines: &[&str]) -> Unexplained {
     match validated(validator, lines).verdict {
-        Verdict::Rejected(unexplained) => unexplained,
+        LogVerdict::Rejected(unexplained) => unexplained,
         other => panic!("expected a rejection, got {other:?}"),
     }
 }
@@ -35,7 +35,7 @@ fn a_misnamed_argument_is_undecided() {
     rejected(&validator, &[r#"{"action": "Add", "k": 7}"#]);
 
     let validation = validated(&validator, &[r#"{"action": "Add", "K": 7}"#]);
-    assert_eq!(validation.verdict, Verdict::Unknown);
+    assert_eq!(validation.verdict, LogVerdict::Unknown);
     assert_has(&validation.to_string(), &["has the field `K`", "lacks `k`"]);
 
     accepted(&validator, &[r#"{"action": "Add", "k": 2, "K": 7}"#, r#"{"action": "Add"}"#]);
@@ -57,7 +57,7 @@ fn a_variable_without_its_prefix_is_undecided() {
 
     let misnamed = FORGETFUL.join("\n").replace("state.next", "next");
     let validation = validated(&validator, &[&misnamed]);
-    assert_eq!(validation.verdict, Verdict::Unknown);
+    assert_eq!(validation.verdict, LogVerdict::Unknown);
     assert_has(&validation.to_string(), &["`next`", "`state.next`"]);
     accepted(&validator.extra_fields(["next"]), &[&misnamed]);
 }
@@ -67,8 +67,8 @@ fn a_file_of_plain_text_is_undecided() {
     let first = log(&FORGETFUL[..3]);
     let verdict = |second: &str| of(open("Blocks")).validate([&first, &log(&[second])]).unwrap().verdict;
 
-    assert_eq!(verdict("Allocate c=c2 size=1 state.next=1"), Verdict::Unknown);
-    assert_eq!(verdict(&FORGETFUL[3].replace("next\": 1", "next\": 4")), Verdict::Accepted);
+    assert_eq!(verdict("Allocate c=c2 size=1 state.next=1"), LogVerdict::Unknown);
+    assert_eq!(verdict(&FORGETFUL[3].replace("next\": 1", "next\": 4")), LogVerdict::Accepted);
 }
 
 #[test]
@@ -186,10 +186,10 @@ fn messages_order_the_files_of_several_processes() {
     let undoing = |fields: &str| log(&[&format!(r#"{{"action": "Undo"{fields}}}"#)]);
     let adding = log(&[r#"{"send": "early"}"#, r#"{"receive": "done"}"#, r#"{"action": "Add", "k": 1}"#]);
     let verdict = |undoing| of(open("Undo")).validate([&undoing, &adding]).unwrap().verdict;
-    assert!(matches!(verdict(undoing(r#", "send": "done""#)), Verdict::Rejected(_)));
+    assert!(matches!(verdict(undoing(r#", "send": "done""#)), LogVerdict::Rejected(_)));
 
     let adding = log(&[r#"{"action": "Add", "k": 1, "send": "done"}"#]);
-    assert_eq!(of(open("Undo")).validate([&undoing(""), &adding]).unwrap().verdict, Verdict::Accepted);
+    assert_eq!(of(open("Undo")).validate([&undoing(""), &adding]).unwrap().verdict, LogVerdict::Accepted);
 }
 
 #[test]

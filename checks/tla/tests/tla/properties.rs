@@ -3,7 +3,7 @@
 use crate::fixture::*;
 use quorate::prelude::*;
 use quorate::test::complete;
-use quorate::validate::{Validator, Verdict};
+use quorate::validate::{LogVerdict, Validator};
 use quorate_tla::{Tla, step};
 
 const NEXT: &str = r#"{"action": "Next"}"#;
@@ -87,7 +87,7 @@ fn nested_safety_is_never_waived_and_leaves_all_checks_but_a_search_undecided() 
         assert_has(&failure(|| quorate::test::check(random_runs)), &["undecided", "in PROPERTY Wanted"]);
 
         let validation = Validator::new(spec).validate([&log(&[NEXT])]).unwrap();
-        assert_eq!(validation.verdict, Verdict::Unknown, "{validation}");
+        assert_eq!(validation.verdict, LogVerdict::Unknown, "{validation}");
     }
 }
 

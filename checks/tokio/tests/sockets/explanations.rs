@@ -3,7 +3,7 @@
 use crate::programs::{SECOND, call_once, echo, pause};
 use crate::system::sync_dir;
 use crate::{alone, in_a_new_process};
-use quorate::trace::{Step, Trace};
+use quorate::trace::{Trace, TraceStep};
 use quorate_tokio::{Setup, Simulation, cut_power, folder};
 use std::fs::{self, File};
 use std::io::Write;
@@ -13,13 +13,13 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
-fn steps(simulation: Simulation, symptom: &str) -> Vec<Step> {
+fn steps(simulation: Simulation, symptom: &str) -> Vec<TraceStep> {
     let result = simulation.fails_with(symptom).check().results.remove(0);
     Trace::load(&result.trace.unwrap()).unwrap().harness.unwrap().steps
 }
 
 /// Each effect of a step, with its innermost function.
-fn effects(step: &Step) -> Vec<String> {
+fn effects(step: &TraceStep) -> Vec<String> {
     let effects = step.extra.get("effects").into_iter().flat_map(|effects| effects.as_array().unwrap());
     let parts = effects.map(|effect| [&effect["method"], &effect["text"], &effect["callers"][0]["function"]]);
     let texts = parts.map(|parts| parts.map(|part| part.as_str().unwrap()));
@@ -27,7 +27,7 @@ fn effects(step: &Step) -> Vec<String> {
 }
 
 /// The reason of a simulation that does not finish, its last step, and the lines that name those who wait.
-fn deadlock(setup: fn(&mut Setup)) -> (String, Step, Vec<String>) {
+fn deadlock(setup: fn(&mut Setup)) -> (String, TraceStep, Vec<String>) {
     let result = Simulation::new(setup).deviations(0).fails_with("never finishes").check().results.remove(0);
     let last = Trace::load(&result.trace.unwrap()).unwrap().harness.unwrap().steps.pop().unwrap();
 
@@ -374,6 +374,7 @@ fn a_power_cut_of_the_search_names_its_damage_too() {
     });
 
     let steps = steps(simulation.power_cuts(1), "a hole");
-    let is_explained = |step: &Step| step.label.ends_with("; log loses what was written to its bytes 0..1");
+    let is_explained =
+        |step: &TraceStep| step.label.ends_with("; log loses what was written to its bytes 0..1");
     assert!(steps.iter().any(is_explained), "{steps:?}");
 }

@@ -1,7 +1,7 @@
 //! An oracle ties a simulation to a model.
 
 use crate::programs::{SECOND, call_once, pause, serve};
-use quorate::oracle::Run;
+use quorate::oracle::OracleRun;
 use quorate::prelude::*;
 use quorate_tokio::{Setup, Simulation, folder};
 use std::fs;
@@ -47,7 +47,7 @@ fn simulation(recovers: bool) -> Simulation {
     finishing(recovers, |sim, run| sim.at_end(move || run.finish()))
 }
 
-fn finishing(recovers: bool, finish: fn(&mut Setup, Run<Tickets>)) -> Simulation {
+fn finishing(recovers: bool, finish: fn(&mut Setup, OracleRun<Tickets>)) -> Simulation {
     let oracle = Oracle::new(Tickets);
     let simulation = Simulation::new(move |sim| {
         sim.host("db", move || {

@@ -1,19 +1,19 @@
 //! The only implementation of [`LiveModel`]: an [`Untyped`] model, with what is needed to record its traces.
 
 use super::falsify::falsify;
-use super::live_model::{ClaimInfo, LiveModel, Walk, claims_of};
+use super::live_model::{ClaimInfo, LiveModel, LiveRun, claims_of};
 use super::risk::{method, risk};
 use super::small_search::{self, Goal, Graph};
 use super::untyped::Untyped;
 use crate::check::Context;
-use crate::guard::quietly;
 use crate::judge::{Identity, Saved};
-use crate::source;
 use crate::steps;
 use crate::trace::export::RustModel;
 use crate::trace::{
     Alternative, CheckInfo, Divergence, Form, Origin, Recorder, Trace, Verified, excerpts, replay, verify,
 };
+use crate::user_code::guard::quietly;
+use crate::user_code::source;
 use crate::validate::Validator;
 use crate::verdict::Run;
 use quorate_spec::{Shape, Spec};
@@ -113,7 +113,7 @@ impl LiveModel for AnyLive {
     }
 
     fn without_reason(&self) -> Vec<&'static str> {
-        let claims = crate::stated::claims(&self.model);
+        let claims = crate::user_code::stated::claims(&self.model);
         let refutable =
             claims.as_slice().iter().filter(|claim| !matches!(claim.shape(), Shape::Sometimes(_)));
         refutable.filter(|claim| !claim.gives_reason()).map(|claim| claim.id()).collect()
@@ -127,12 +127,12 @@ impl LiveModel for AnyLive {
         steps::initial(&self.model).len()
     }
 
-    fn walk(&self, tokens: &[String]) -> Walk {
+    fn walk(&self, tokens: &[String]) -> LiveRun {
         let (run, followed) = small_search::follow(&self.model, tokens);
         // A saved exploration is a counterexample like any other.
         let violated = Recorder::new(&self.model, self.form).first_violated(&run.init, &run.steps);
         let about = CheckInfo { property: violated.unwrap_or_default().to_owned(), ..self.about() };
-        Walk { trace: self.record(&run, about), followed }
+        LiveRun { trace: self.record(&run, about), followed }
     }
 
     fn verify(&self, trace: &Trace) -> Result<Verified, Divergence> {

@@ -3,9 +3,9 @@
 //! A run goes on after a violation, and a panic ends only that run. So one defect can show all the claims that it breaks.
 
 use super::untyped::{Action, State, Untyped};
-use crate::guard::quietly;
 use crate::simulate::Random;
 use crate::steps;
+use crate::user_code::guard::quietly;
 use quorate_spec::{Claim, Claims, Shape, Spec, Truth};
 use std::collections::BTreeMap;
 

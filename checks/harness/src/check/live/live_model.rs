@@ -3,9 +3,9 @@
 
 use super::small_search::{self, Goal, Graph};
 use crate::judge::{ClaimKind, Identity};
-use crate::stated;
 use crate::trace::export::{ExportError, RustModel, to_rust};
 use crate::trace::{Alternative, Divergence, Trace, Verified, shape_name};
+use crate::user_code::stated;
 use crate::validate::Validator;
 use quorate_spec::Spec;
 
@@ -27,7 +27,7 @@ pub struct ClaimInfo {
 
 /// A path through a model, obtained by following tokens. Each token names one action.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Walk {
+pub struct LiveRun {
     /// The path, with the enabled actions of every state, including the last state.
     pub trace: Trace,
     /// The number of tokens that were followed.
@@ -62,7 +62,7 @@ pub trait LiveModel: Send + Sync {
     /// Follows `tokens` through the model: an optional `init`, then the token of one enabled action per step. The
     /// path ends at a token that matches no action, or at a step that leaves the boundary. If it violates a safety
     /// property, its trace is a counterexample of the one that fails first.
-    fn walk(&self, tokens: &[String]) -> Walk;
+    fn walk(&self, tokens: &[String]) -> LiveRun;
 
     /// Replays a trace and compares all of its contents.
     ///

@@ -17,8 +17,8 @@ mod untyped;
 pub(crate) use any_live::{AnyLive, write};
 pub(crate) use lent::{Lent, TEST};
 pub(crate) use live_model::claims_of;
-pub use live_model::{ClaimInfo, LiveModel, Walk};
-pub use small_search::{Edge, Found, Goal, Graph, Node};
+pub use live_model::{ClaimInfo, LiveModel, LiveRun};
+pub use small_search::{Edge, Found, Goal, Graph, GraphNode};
 pub(crate) use untyped::{Action, State, Untyped};
 
 use super::Context;

@@ -3,8 +3,8 @@
 use super::any_live::{AnyLive, Shortened};
 use super::small_search::{self, Goal};
 use super::untyped::{Action, Untyped};
-use crate::guard::quietly;
 use crate::trace::{CheckInfo, Recorder, verify};
+use crate::user_code::guard::quietly;
 use crate::verdict::Run;
 
 /// No more steps are removed once the attempts have replayed this many. Each attempt replays the run, so thousands of slow

@@ -42,7 +42,7 @@ pub struct Found {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Graph {
     /// The states, level by level.
-    pub nodes: Vec<Node>,
+    pub nodes: Vec<GraphNode>,
     /// The steps between them.
     pub edges: Vec<Edge>,
     /// The number of states found in each level.
@@ -53,7 +53,7 @@ pub struct Graph {
 
 /// One state of a graph.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Node {
+pub struct GraphNode {
     /// Steps from the nearest initial state.
     pub level: u32,
     /// The previous state on a shortest path; `None` for an initial one.
@@ -212,27 +212,28 @@ where
     let mut all = Graph { nodes: Vec::new(), edges: Vec::new(), levels: Vec::new(), cut: false };
     let mut states: Vec<M::State> = Vec::new();
     let mut known: HashMap<u128, u32> = HashMap::new();
-    let mut add = |all: &mut Graph, states: &mut Vec<M::State>, state: M::State, node: Node| -> Option<u32> {
-        if let Some(index) = known.get(&fingerprint(&state)) {
-            return Some(*index);
-        }
-        if states.len() >= cap {
-            all.cut = true;
-            return None;
-        }
-        let index = states.len() as u32;
-        known.insert(fingerprint(&state), index);
-        let level = node.level as usize;
-        all.levels.resize(all.levels.len().max(level + 1), 0);
-        all.levels[level] += 1;
-        all.nodes.push(node);
-        states.push(state);
-        Some(index)
-    };
+    let mut add =
+        |all: &mut Graph, states: &mut Vec<M::State>, state: M::State, node: GraphNode| -> Option<u32> {
+            if let Some(index) = known.get(&fingerprint(&state)) {
+                return Some(*index);
+            }
+            if states.len() >= cap {
+                all.cut = true;
+                return None;
+            }
+            let index = states.len() as u32;
+            known.insert(fingerprint(&state), index);
+            let level = node.level as usize;
+            all.levels.resize(all.levels.len().max(level + 1), 0);
+            all.levels[level] += 1;
+            all.nodes.push(node);
+            states.push(state);
+            Some(index)
+        };
     for (index, state) in steps::initial(model) {
         let token = crate::trace::init_token(index);
         let breaks = recorder.broken_at(&state);
-        add(&mut all, &mut states, state, Node { level: 0, parent: None, token, breaks, end: true });
+        add(&mut all, &mut states, state, GraphNode { level: 0, parent: None, token, breaks, end: true });
     }
 
     let mut labels = Vec::new();
@@ -252,7 +253,7 @@ where
             all.nodes[at].end &= steps::same_hash(&state, &next);
             let breaks = recorder.broken(&state, &action, &next);
             let level = all.nodes[at].level + 1;
-            let node = Node {
+            let node = GraphNode {
                 level,
                 parent: Some(at as u32),
                 token: token.clone(),

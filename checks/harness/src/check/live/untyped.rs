@@ -6,9 +6,9 @@ mod model;
 
 use crate::engine::fingerprint;
 use crate::simulate::Allows;
-use crate::stated;
 use crate::steps::converted;
 use crate::trace::{Expected, Form, Mark};
+use crate::user_code::stated;
 use crate::verdict::Run;
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{

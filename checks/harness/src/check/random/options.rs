@@ -2,10 +2,10 @@
 
 use crate::check::live::{ClaimInfo, Live};
 use crate::check::{Check, Context, Property};
-use crate::guard::quietly;
 use crate::judge::{ClaimKind, Expect, Identity, Outcome, Terms};
 use crate::simulate::{Chooser, Pick, Random, Steering, faults_among, rare_kinds};
 use crate::trace::{Form, NO_PANIC, REFINES};
+use crate::user_code::guard::quietly;
 use quorate_spec::Spec;
 use stateright::Model;
 use std::fmt::Debug;

@@ -3,13 +3,13 @@
 use super::options::Options;
 use crate::check::Context;
 use crate::check::live::{AnyLive, Untyped};
-use crate::guard::{caught, culprit, quietly};
 use crate::judge::{Counts, Effort, Ending, Evidence, Extent, Judge, Method, Outcome, Terms, Tested, decide};
-use crate::plural::plural;
 use crate::simulate::{Choices, Chooser, walk};
 use crate::trace::{CheckInfo, NO_PANIC};
+use crate::user_code::guard::{caught, culprit, quietly};
 use crate::verdict::{Limit, Run};
 use crate::world::optional_kinds;
+use quorate_spec::words::plural;
 use quorate_spec::{Demand, Gap, Kind, Need, Remarks, Spec};
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -129,7 +129,7 @@ impl Sample {
     pub(super) fn add_remarks_of<M: Spec>(&mut self, model: &M) {
         let remarks = caught(|| {
             let mut remarks = model.after_runs();
-            remarks.bounds.extend(crate::stated::replaced(model));
+            remarks.bounds.extend(crate::user_code::stated::replaced(model));
             demand_kinds(&model.kinds(), optional_kinds(model), &self.counts, &mut remarks);
             remarks
         });

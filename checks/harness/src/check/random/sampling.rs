@@ -11,14 +11,14 @@ use crate::check::builder::{check_methods, must_declare};
 use crate::check::live::AnyLive;
 use crate::check::{Check, Context};
 use crate::engine::{Limits, full, resident_bytes};
-use crate::guard::caught;
 use crate::judge::{Effort, Ending, Identity, Judge, Outcome, Terms, decide, show_now};
-use crate::plural::plural;
-use crate::simulate::{Choices, Plan, Random};
+use crate::simulate::{Choices, Random, SeededRuns};
 use crate::steps;
 use crate::trace::{CheckInfo, Form, NO_PANIC};
+use crate::user_code::guard::caught;
 use crate::verdict::Limit;
 use quorate_spec::Spec;
+use quorate_spec::words::plural;
 use std::cell::RefCell;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -73,7 +73,7 @@ impl<M: Spec> Sampling<M> {
     }
 
     /// Sets both the seeds and the number of steps.
-    pub fn plan(self, plan: Plan) -> Self {
+    pub fn plan(self, plan: SeededRuns) -> Self {
         self.seeds(plan.seeds).steps(plan.steps)
     }
 

@@ -6,7 +6,7 @@
 
 use crate::check::live::{AnyLive, State, Untyped};
 use crate::engine::Report;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use crate::trace::{canonical, changes};
 use crate::verdict::Verdict;
 use hashbrown::HashMap;

@@ -6,7 +6,7 @@
 //! That search runs on one thread and within the same limits. It can add a counterexample, but never makes the check
 //! pass.
 
-use crate::atomic_writes::{AtomicWrites, SYNC};
+use crate::engine::signals::atomic_writes::{AtomicWrites, SYNC};
 use crate::engine::{Ended, Options, Report};
 use crate::steps;
 use crate::trace::{Form, Named, Recorder, offered};

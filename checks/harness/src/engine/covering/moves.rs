@@ -8,7 +8,7 @@ use super::rows::Rows;
 use crate::engine::erased::Erased;
 use crate::engine::erased::boxed::{Action, State};
 use crate::engine::expand::coverage::Coverage;
-use crate::expansion::Expansion;
+use crate::engine::signals::expansion::Expansion;
 use hashbrown::HashMap;
 use quorate_spec::hooks::{Covering, LocalStep, Numbering};
 use quorate_spec::{Claim, Shape};

@@ -2,7 +2,7 @@
 
 use crate::engine::hash_audit::sample::Like;
 use crate::engine::store::frontier::Queue;
-use crate::fingerprint::fingerprint;
+use crate::steps::fingerprint::fingerprint;
 use std::any::Any;
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};

@@ -10,13 +10,13 @@ use crate::engine::hash_audit::Audit;
 use crate::engine::options::{Options, Store};
 use crate::engine::report::Report;
 use crate::engine::search::conclude::Shortcut;
+use crate::engine::signals::expansion::Expansion;
+use crate::engine::signals::unreduced::Unreduced;
 use crate::engine::split::conclude_together;
 use crate::engine::store::frontier::{Chunk, Queue};
 use crate::engine::store::visited::Seen;
 use crate::engine::subject::Subject;
 use crate::engine::subject::step_label::Label;
-use crate::expansion::Expansion;
-use crate::unreduced::Unreduced;
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Fairness, Kind, Remarks};
 

@@ -6,8 +6,8 @@
 use super::{Erased, Object, Search};
 use crate::engine::options::{Limits, Options, Stop};
 use crate::engine::report::{Ended, Finding, Report};
-use crate::plural::plural;
 use crate::verdict::{Limit, Run, Verdict};
+use quorate_spec::words::plural;
 use quorate_spec::{Gap, Remarks};
 use stateright::Model;
 

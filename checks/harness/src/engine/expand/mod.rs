@@ -27,7 +27,7 @@ use super::store::unstored_states::{Ancestors, Policy};
 use super::store::visited::{LinkRule, Seen, Table};
 use super::subject::Subject;
 use super::subject::step_label::Label;
-use crate::expansion::Judging;
+use crate::engine::signals::expansion::Judging;
 use crate::steps::Same;
 use quorate_spec::hooks::Previews;
 use quorate_spec::{Claim, Shape};

@@ -10,10 +10,10 @@ use super::{Buffers, Notes, Rules, Visit};
 use crate::engine::hash_audit::Audit;
 use crate::engine::hash_audit::exact_store::Audited;
 use crate::engine::hash_audit::sample::{Like, Sample};
+use crate::engine::signals::expansion::Expansion;
 use crate::engine::store::frontier::{Chunk, Queue};
 use crate::engine::store::visited::Seen;
 use crate::engine::subject::Subject;
-use crate::expansion::Expansion;
 use stateright::Model;
 
 /// The strategy by which a search identifies states and stores them in the frontier.

@@ -12,9 +12,9 @@
 use super::representation::Keep;
 use crate::engine::store::frontier::unlink;
 use crate::engine::store::visited::Table;
-use crate::guard::panic_message;
-use crate::plural::plural;
+use crate::user_code::guard::panic_message;
 use crate::verdict::Run;
+use quorate_spec::words::plural;
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

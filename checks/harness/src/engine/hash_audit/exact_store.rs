@@ -8,7 +8,7 @@
 
 use super::Audit;
 use super::sample::{Like, lock};
-use crate::fingerprint::fingerprint;
+use crate::steps::fingerprint::fingerprint;
 use hashbrown::HashMap;
 use stateright::Model;
 use std::collections::VecDeque;

@@ -7,7 +7,7 @@
 pub(super) mod exact_store;
 pub(super) mod sample;
 
-use crate::plural::plural;
+use quorate_spec::words::plural;
 use stateright::Model;
 use std::fmt;
 

@@ -9,7 +9,7 @@ pub(super) mod convert;
 use super::hash_audit::Audit;
 use super::soundness::determinism::Impurity;
 
-use crate::plural::plural;
+use quorate_spec::words::plural;
 
 use crate::verdict::{Limit, Run, Verdict};
 use quorate_spec::{Claim, Kind, Remarks};

@@ -3,8 +3,8 @@
 use crate::engine::liveness::UNRECORDED;
 use crate::engine::report::{Ended, Finding};
 use crate::engine::subject::Subject;
-use crate::guard::quietly;
 use crate::steps;
+use crate::user_code::guard::quietly;
 use crate::verdict::{Limit, Run, Verdict};
 use quorate_spec::{Claim, Shape, Truth};
 use stateright::Model;

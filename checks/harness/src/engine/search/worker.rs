@@ -26,7 +26,7 @@ use crate::engine::store::edges::Recording;
 use crate::engine::store::frontier::{CHUNK, Chunk, Queue};
 use crate::engine::store::visited::{Ids, LinkRule, Seen, Table};
 use crate::engine::subject::Subject;
-use crate::guard::panic_message;
+use crate::user_code::guard::panic_message;
 use crate::verdict::Limit;
 use quorate_spec::Claim;
 use stateright::Model;

@@ -13,8 +13,8 @@
 use crate::engine::expand::representation::Keep;
 use crate::engine::hash_audit::sample::lock;
 use crate::engine::subject::Subject;
-use crate::guard::panic_message;
-use crate::plural::plural;
+use crate::user_code::guard::panic_message;
+use quorate_spec::words::plural;
 use quorate_spec::{Claim, Kind, Truth};
 use stateright::Model;
 use std::collections::BTreeMap;

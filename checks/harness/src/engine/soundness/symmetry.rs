@@ -23,7 +23,7 @@ use crate::engine::expand::Buffers;
 use crate::engine::expand::representation::{Flaws, Keep};
 use crate::engine::hash_audit::sample::{Store, lock};
 use crate::engine::subject::{BySpec, Subject};
-use crate::fingerprint::fingerprint;
+use crate::steps::fingerprint::fingerprint;
 use quorate_spec::{Claim, Shape, Spec, Truth};
 use stateright::Model;
 use std::collections::BTreeSet;

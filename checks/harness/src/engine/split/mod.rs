@@ -29,7 +29,7 @@ use super::store::frontier::link;
 use super::store::visited::{Ids, LinkRule, Table};
 use super::subject::Subject;
 use crate::distributed::{Ending, take_peers};
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::verdict::Limit;
 use crate::verdict::Run;
 use share::Share;

@@ -7,12 +7,12 @@
 use crate::engine::expand::representation::Keep;
 use crate::engine::hash_audit::sample::Rate;
 use crate::engine::search::Search;
+use crate::engine::signals::expansion::Expansion;
 use crate::engine::soundness::determinism::Examiner;
 use crate::engine::store::unstored_states::Ancestors;
 use crate::engine::subject::Subject;
-use crate::expansion::Expansion;
-use crate::guard::quietly;
 use crate::steps;
+use crate::user_code::guard::quietly;
 use stateright::Model;
 
 /// Expands the states at `paths` without counting them, so that this process's model sees their steps, and its

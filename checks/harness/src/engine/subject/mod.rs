@@ -2,7 +2,7 @@
 
 pub(super) mod step_label;
 
-use crate::{atomic_writes, stated};
+use crate::{engine::signals::atomic_writes, user_code::stated};
 use quorate_spec::hooks::Previews;
 use quorate_spec::temporal::Atoms;
 use quorate_spec::{Claim, Fairness, Kind, Remarks, Spec};

@@ -1,8 +1,8 @@
 //! Deserializes a history, and rejects an ill-formed one.
 
 use super::{History, Operation};
-use crate::plural::plural;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
+use quorate_spec::words::plural;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use std::collections::BTreeMap;

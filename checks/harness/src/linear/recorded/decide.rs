@@ -14,7 +14,7 @@ use crate::linear::merge;
 use crate::linear::part::Part;
 use crate::linear::refute::core_of;
 use crate::linear::search::{Found, search_both};
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use std::collections::BTreeSet;
 
 /// A core is reported only if it has at most this many responses.

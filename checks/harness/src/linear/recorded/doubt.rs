@@ -6,8 +6,8 @@
 use super::call::{Specification, token};
 use super::event::{Event, Kind, Record, Records, Time};
 use super::value::Value;
-use crate::damage::resembles;
-use crate::sorting::SharedSort;
+use crate::linear::damage::resembles;
+use crate::trace::sorting::SharedSort;
 use quorate_spec::Gap;
 use std::collections::{BTreeMap, BTreeSet};
 

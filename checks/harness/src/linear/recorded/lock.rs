@@ -9,7 +9,7 @@ use super::value::Value;
 use crate::linear::part::Part;
 use crate::linear::rules::{Choice, Rules};
 use crate::linear::sets::Done;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use hashbrown::{HashMap, HashSet};
 
 pub(super) struct LockRules<'a, 'h> {

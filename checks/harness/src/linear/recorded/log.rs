@@ -17,7 +17,7 @@ use super::event::{Invalid, Records};
 use super::log_clock::LogClock;
 use super::syntax::leading_edn;
 use super::value::{Value, shortened};
-use crate::damage::is_binary;
+use crate::linear::damage::is_binary;
 
 /// The loggers that print events.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];

@@ -22,7 +22,7 @@ use crate::linear::part::{Answered, Maybe, Part};
 use crate::linear::rules::{Choice, Rules, keep_first_of_equals};
 use crate::linear::search::Found;
 use crate::linear::sets::Done;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use hashbrown::{HashMap, HashSet};
 use std::collections::VecDeque;
 

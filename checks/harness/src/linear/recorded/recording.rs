@@ -8,8 +8,8 @@ use super::log;
 use super::mutex;
 use super::syntax::{self, Notation};
 use super::value::{Value, shortened};
-use crate::linear::history::{History, OperationId, Outcome};
-use crate::sorting::SharedSort;
+use crate::linear::history::{Completion, History, OperationId};
+use crate::trace::sorting::SharedSort;
 use quorate_spec::Gap;
 use std::collections::BTreeMap;
 
@@ -145,9 +145,9 @@ impl Recording {
         let mut counts = [0; 3];
         for (_, operation) in self.history.operations() {
             counts[match operation.outcome {
-                Outcome::Completed { .. } => 0,
-                Outcome::Failed { .. } => 1,
-                Outcome::Pending | Outcome::Unknown => 2,
+                Completion::Completed { .. } => 0,
+                Completion::Failed { .. } => 1,
+                Completion::Pending | Completion::Unknown => 2,
             }] += 1;
         }
         counts
@@ -198,10 +198,10 @@ impl Recording {
     pub(super) fn result(&self, id: OperationId) -> String {
         let operation = &self.history[id];
         match &operation.outcome {
-            Outcome::Completed { response, .. } if operation.asked.has_result() => response.brief(),
-            Outcome::Completed { .. } => "ok".to_owned(),
-            Outcome::Failed { .. } => "failed".to_owned(),
-            Outcome::Pending | Outcome::Unknown => "unknown".to_owned(),
+            Completion::Completed { response, .. } if operation.asked.has_result() => response.brief(),
+            Completion::Completed { .. } => "ok".to_owned(),
+            Completion::Failed { .. } => "failed".to_owned(),
+            Completion::Pending | Completion::Unknown => "unknown".to_owned(),
         }
     }
 

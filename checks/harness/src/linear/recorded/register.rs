@@ -15,7 +15,7 @@ use super::value::Value;
 use crate::linear::part::Part;
 use crate::linear::rules::{Choice, Rules, keep_first_of_equals};
 use crate::linear::sets::Done;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use hashbrown::HashSet;
 
 /// The register's value, as far as it can be observed.

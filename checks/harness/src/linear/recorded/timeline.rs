@@ -8,8 +8,8 @@
 use super::recording::Recording;
 use super::value::Value;
 use super::verdict::{Conclusion, Verdict};
-use crate::linear::history::{OperationId, Outcome};
-use crate::sorting::SharedSort;
+use crate::linear::history::{Completion, OperationId};
+use crate::trace::sorting::SharedSort;
 use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;
 
@@ -102,9 +102,9 @@ fn points(recording: &Recording, conclusion: &Conclusion) -> Vec<Option<f64>> {
 fn operation(recording: &Recording, id: OperationId, point: Option<f64>) -> Json {
     let source = &recording.sources[id.index()];
     let outcome = match recording.history[id].outcome {
-        Outcome::Completed { .. } => "ok",
-        Outcome::Failed { .. } => "failed",
-        Outcome::Pending | Outcome::Unknown => "unknown",
+        Completion::Completed { .. } => "ok",
+        Completion::Failed { .. } => "failed",
+        Completion::Pending | Completion::Unknown => "unknown",
     };
     let mut operation = json!({
         "id": id.index(),

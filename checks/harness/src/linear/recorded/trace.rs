@@ -5,12 +5,13 @@ use super::object::Object;
 use super::recording::Recording;
 use super::timeline::timeline;
 use super::value::Value;
-use super::verdict::{Conclusion, Verdict};
+use super::verdict::{Conclusion, PROPERTY, Verdict};
 use crate::linear::history::OperationId;
-use crate::sorting::{SharedSort, inserted};
+use crate::trace::sorting::{SharedSort, inserted};
 use crate::trace::states::States;
 use crate::trace::{
-    ACTION_TAKEN, CheckInfo, Harness, Lane, Operation, PICKS, PropertyRow, SCHEMA, Step, Trace, signature,
+    ACTION_TAKEN, CheckInfo, Harness, Lane, PICKS, PropertyRow, SCHEMA, Trace, TraceOperation, TraceStep,
+    signature,
 };
 use serde_json::{Map, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,7 +22,6 @@ pub(crate) const TRACE_KIND: &str = "history";
 const MAX_SHOWN: usize = 200;
 /// The field of [`Harness::extra`] that holds the timeline.
 const TIMELINE: &str = "history";
-pub(super) const PROPERTY: &str = "linearizable";
 
 /// What happens in a step. At equal times, steps are in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -160,8 +160,8 @@ struct Builder<'r> {
     /// The object of each key that is shown, and its description unless that is out of date.
     objects: BTreeMap<&'r Option<Value>, (Object, Option<String>)>,
     states: States,
-    steps: Vec<Step>,
-    ops: BTreeMap<OperationId, Operation>,
+    steps: Vec<TraceStep>,
+    ops: BTreeMap<OperationId, TraceOperation>,
 }
 
 impl<'r> Builder<'r> {
@@ -169,7 +169,8 @@ impl<'r> Builder<'r> {
         let keys = shown.iter().map(|id| &recording.sources[id.index()].key);
         let objects =
             keys.map(|key| (key, (Object::new(recording.spec, &recording.initial), None))).collect();
-        let steps = vec![Step { token: "init".to_owned(), kind: "init".to_owned(), ..Step::default() }];
+        let steps =
+            vec![TraceStep { token: "init".to_owned(), kind: "init".to_owned(), ..TraceStep::default() }];
         let mut builder =
             Builder { recording, objects, states: States::default(), steps, ops: BTreeMap::new() };
         builder.push_state("init", Map::new());
@@ -188,12 +189,12 @@ impl<'r> Builder<'r> {
     fn step(&mut self, id: OperationId, moment: Moment) {
         let (recording, index) = (self.recording, self.steps.len());
         let (actor, call) = (lane_id(recording.history[id].client), recording.label(id));
-        let op = self.ops.entry(id).or_insert_with(|| Operation {
+        let op = self.ops.entry(id).or_insert_with(|| TraceOperation {
             id: id.index().to_string(),
             actor: actor.clone(),
             label: call.clone(),
             call: index,
-            ..Operation::default()
+            ..TraceOperation::default()
         });
         let (kind, label, line) = match moment {
             Moment::Invocation => {
@@ -212,7 +213,13 @@ impl<'r> Builder<'r> {
             }
         };
         let token = format!("{kind}-{}", id.index());
-        self.steps.push(Step { token, kind: kind.to_owned(), label, actor: Some(actor), ..Step::default() });
+        self.steps.push(TraceStep {
+            token,
+            kind: kind.to_owned(),
+            label,
+            actor: Some(actor),
+            ..TraceStep::default()
+        });
         self.push_state(kind, inserted([("line".to_owned(), json!({ "#bigint": line.to_string() }))]));
     }
 

@@ -1,7 +1,7 @@
 //! The values in a history, whether it is written in JSON or in EDN.
 
 use super::literals::NUMBER_TAG;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use clojure_reader::edn::Edn;
 use std::fmt::{self, Display};
 use std::rc::Rc;

@@ -1,12 +1,14 @@
 //! The result of checking a recording, as a type and as text.
 
 use super::recording::Recording;
-use super::trace::PROPERTY;
+
 use crate::judge::{self, ClaimKind, Evidence, Extent, Identity, Method, Terms, Tested};
 use crate::linear::history::OperationId;
-use crate::sorting::SharedSort;
+use crate::trace::sorting::SharedSort;
 use crate::verdict::Limit;
 use quorate_spec::Gap;
+
+pub(super) const PROPERTY: &str = "linearizable";
 
 /// The result of checking a recording.
 pub(crate) struct Conclusion {

@@ -5,7 +5,7 @@
 //! numbers of allocations, so neither trusts a user's `Hash`. No serial number enters a fingerprint.
 
 use super::memo::{Eviction, Table};
-use crate::expansion::Expansion;
+use crate::engine::signals::expansion::Expansion;
 use crate::world::{Shared, mix};
 use std::any::Any;
 use std::hash::Hash;

@@ -5,7 +5,7 @@
 //! If the error lists variants, the name was a variant of an enum. This finds enums at any depth of a request,
 //! and needs no bound beyond [`Plain`].
 
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::digest;
 use quorate_machine::Plain;
 use serde_json::Value;

@@ -10,7 +10,6 @@
 //! This is only one schedule, and the result says so. A livelock that needs other timing, such as a heartbeat at every
 //! third tick, goes unseen.
 
-use crate::plural::plural;
 use crate::world::state::node::Transition;
 use crate::world::state::outage::Outage;
 use crate::world::state::timer_pace::Pace;
@@ -19,6 +18,7 @@ use crate::world::{
 };
 use quorate_machine::{Connection, Machine, NodeId};
 use quorate_spec::Bound;
+use quorate_spec::words::plural;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::atomic::Ordering::Relaxed;
 

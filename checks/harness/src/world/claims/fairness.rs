@@ -8,12 +8,12 @@
 //! * A *monotone* network keeps every message, and may deliver it any number of times, or never.
 //! * A node has a *driver*, which runs its machine, only while it is up.
 
-use crate::plural::plural;
 use crate::world::cache::shared::Remainder;
 use crate::world::scope::labels::message_label;
 use crate::world::state::timer_pace::Pace;
 use crate::world::{Checkable, Event, Ghost, NetworkKind, Scope, World, digest};
 use quorate_machine::NodeId;
+use quorate_spec::words::plural;
 use quorate_spec::{Fairness, Kind, Spec, short};
 
 /// A world that is not idle after this many deliveries and syncs counts as busy forever.

@@ -6,7 +6,7 @@
 //!
 //! A *crash point* `(outputs, keep)` interrupts a step after `outputs` outputs, and keeps `keep` unsynced writes.
 
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::state::timer_pace::Pace;
 use crate::world::{Checkable, Event, Ghost, NetworkKind, Scope, World};
 use std::borrow::Cow;

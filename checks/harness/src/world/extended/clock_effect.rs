@@ -5,7 +5,7 @@
 //! or results that differ in more than their numbers.
 
 use crate::engine::fingerprint;
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::{Checkable, Event, Ghost, Scope, World};
 use quorate_spec::Bound;
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! What a scope computes and counts while it is checked.
 
 use super::recorded_steps::Repeats;
-use crate::expansion::PerState;
+use crate::engine::signals::expansion::PerState;
 use crate::world::cache::interner::Interner;
 use crate::world::cache::shared::next_serial;
 use crate::world::caveats::excluded_steps::ExcludedKinds;

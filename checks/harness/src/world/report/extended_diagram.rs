@@ -1,6 +1,5 @@
 //! How the explorer draws choices, ticks and disk faults.
 
-use crate::plural::plural;
 use crate::world::extended::disks::{CLONE, COPY_DISK};
 use crate::world::extended::{Rollback, clock::TICK};
 use crate::world::report::diagram::diagram;
@@ -8,6 +7,7 @@ use crate::world::scope::labels::{actor_id, diagram_message, label};
 use crate::world::{Checkable, Event, Ghost, Scope, World};
 use quorate_machine::NodeId;
 use quorate_spec::Diagram;
+use quorate_spec::words::plural;
 
 impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// `None` for an event that a scope without these extensions has too.

@@ -1,7 +1,7 @@
 //! Diagnoses the usual cause of an unbounded state space: on a monotone network, a message has a new effect
 //! on every delivery.
 
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::{Checkable, Event, Ghost, NetworkKind, Scope, World, digest};
 use quorate_spec::short;
 use stateright::Model;

@@ -9,7 +9,7 @@ use crate::judge::UNNAMED;
 use crate::world::scope::{CrashLoss, RestartPolicy};
 use crate::world::state::timer_pace::Pace;
 use crate::world::{Checkable, Event, Ghost, NetworkKind, Persistence, Scope};
-use crate::{atomic_writes::AtomicWrites, stated};
+use crate::{engine::signals::atomic_writes::AtomicWrites, user_code::stated};
 use quorate_spec::hooks::Hooks;
 use quorate_spec::{Actor, Bound, Claims, Counterpart, Diagram, Fairness, Gap, Kind, Remarks, Spec, short};
 use std::sync::atomic::Ordering::Relaxed;

@@ -1,10 +1,10 @@
 //! A scope in words, as results print it.
 
 use super::{CrashLoss, Persistence, RestartPolicy, Scope};
-use crate::plural::plural;
 use crate::world::state::timer_pace::Pace;
 use crate::world::{Checkable, Ghost, MAX_UNSYNCED_STEPS, NetworkKind};
 use quorate_machine::NodeId;
+use quorate_spec::words::plural;
 use std::fmt;
 
 impl<M: Checkable, G: Ghost<M>> fmt::Display for Scope<M, G> {

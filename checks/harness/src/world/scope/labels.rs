@@ -1,9 +1,9 @@
 //! The words for the events of a world. A value without a label of its own appears as `Debug` prints it.
 
-use crate::plural::plural;
 use crate::world::state::node::Step;
 use crate::world::{Checkable, Envelope, Event, Ghost, Partition, Role, Scope};
 use quorate_machine::{Connection, Labelled, NodeId};
+use quorate_spec::words::plural;
 use quorate_spec::{Diagram, DiagramMessage};
 use std::fmt::Debug;
 

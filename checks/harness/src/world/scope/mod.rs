@@ -11,7 +11,7 @@ pub(super) mod timers;
 use super::state::network::NetworkKind;
 use super::state::timer_pace::Pace;
 use super::{Checkable, Envelope, Ghost, Node, Persistence, Role, Scope, World};
-use crate::atomic_writes::AtomicWrites;
+use crate::engine::signals::atomic_writes::AtomicWrites;
 use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
 use settings::{Readers, Settings};

@@ -90,7 +90,7 @@ impl<M: Machine> Default for Settings<M> {
             shows_inputs: false,
             are_starts_mapped: false,
             are_starts_shown: false,
-            max_local_steps: crate::graph_limit::MAX_GRAPH_STEPS,
+            max_local_steps: crate::engine::signals::graph_limit::MAX_GRAPH_STEPS,
             covers_after_steps: COVERS_AFTER_STEPS,
         }
     }

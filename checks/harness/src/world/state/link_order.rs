@@ -15,7 +15,7 @@
 //! entries form a *pile*, whose messages arrive in any order. A crash of the sender ends a pile; the last entry before
 //! the crash is marked `precedes_crash`.
 
-use crate::fingerprint::fingerprint;
+use crate::steps::fingerprint::fingerprint;
 use crate::world::cache::shared::Remainder;
 use quorate_flat::Map;
 use quorate_machine::NodeId;

@@ -32,10 +32,9 @@
 
 use super::node_input::step_of;
 
-use crate::graph_limit::GraphLimit;
-use crate::guard::quietly;
-use crate::plural::plural;
-use crate::unreduced::Unreduced;
+use crate::engine::signals::graph_limit::GraphLimit;
+use crate::engine::signals::unreduced::Unreduced;
+use crate::user_code::guard::quietly;
 use crate::world::reduction::local::{Budgets, Builder, Checked, MissingStep, Reduction};
 use crate::world::reduction::reducer::Reducer;
 use crate::world::reduction::trial::Trial;
@@ -43,6 +42,7 @@ use crate::world::state::node::{Step, Transition};
 use crate::world::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Scope, Shared, World};
 use quorate_machine::{NodeId, RequestId};
 use quorate_spec::Reduction::{DeadDeliveries, DeadMessages};
+use quorate_spec::words::plural;
 use quorate_spec::{Claim, Remarks, Shape};
 use stateright::Model;
 use std::cell::Cell;

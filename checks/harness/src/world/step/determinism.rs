@@ -10,7 +10,7 @@
 
 use super::node_step;
 use super::wall_clock::TimestampFinder;
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::model::recorded_steps::Recorded;
 use crate::world::{Checkable, Ghost, Node, Scope};
 use std::hash::Hash;

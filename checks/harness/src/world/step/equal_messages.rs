@@ -13,8 +13,8 @@
 //! The result of such a search says `equal messages in flight merged`. After four attempts without a real
 //! counterexample, the search gives up, and the liveness claim is only bounded.
 
-use crate::guard::quietly;
-use crate::unreduced::Unreduced;
+use crate::engine::signals::unreduced::Unreduced;
+use crate::user_code::guard::quietly;
 use crate::world::cache::shared::Remainder;
 use crate::world::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Scope, Shared, World, digest};
 use quorate_spec::Spec;

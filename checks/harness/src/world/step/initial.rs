@@ -13,7 +13,7 @@
 //! If more than five nodes are acting, a search tries only the rotations of one order.
 
 use super::node_step;
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::model::recorded_steps::Recorded;
 use crate::world::state::node;
 use crate::world::state::node::{Step, Transition};

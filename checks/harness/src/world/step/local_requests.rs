@@ -4,7 +4,7 @@
 //! node. So the graph guesses, by putting that node into the initial world. That is exact for a filter that reads only the
 //! node. If a search takes a request that the guess has refused, it starts again with a graph that ignores the filter.
 
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::reduction::local::{MissingStep, Reduction};
 use crate::world::state::node::Step;
 use crate::world::{Checkable, Ghost, Node, Scope, Shared, World};

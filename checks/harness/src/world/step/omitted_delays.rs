@@ -29,8 +29,8 @@
 //! explorer have every step.
 
 use super::dead_messages::EARLY_DROPS;
-use crate::expansion::Judging;
-use crate::guard::quietly;
+use crate::engine::signals::expansion::Judging;
+use crate::user_code::guard::quietly;
 use crate::world::reduction::delays::Delay;
 use crate::world::{Checkable, Event, Ghost, Scope, Shared, World};
 use std::sync::atomic::Ordering::Relaxed;

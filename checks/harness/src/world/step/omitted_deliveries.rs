@@ -14,7 +14,7 @@
 //! * Every trace includes the dead deliveries that it needs. If they lengthen a counterexample, an unreduced search
 //!   looks for the shortest. If that search is cut, the result says "may not be the shortest".
 
-use crate::stated;
+use crate::user_code::stated;
 use crate::world::reduction::local::Reduction;
 use crate::world::{Checkable, Event, Ghost, Scope, World};
 use std::sync::atomic::Ordering::Relaxed;

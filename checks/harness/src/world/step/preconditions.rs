@@ -5,7 +5,7 @@
 //! budgets, `split` the partition, and `down` the failed links. The scope's `crash_loss` is what a crash may destroy.
 //! The *interner* lets equal parts of worlds share an allocation, and caches operations on them by *serial* number.
 
-use crate::atomic_writes::AtomicWrites;
+use crate::engine::signals::atomic_writes::AtomicWrites;
 use crate::world::cache::interner::{Operation, Part};
 use crate::world::scope::CrashLoss;
 use crate::world::state::network::Envelope;

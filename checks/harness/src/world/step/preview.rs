@@ -60,7 +60,8 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             let is_within = |world: &World<M, G>| self.is_within_bound(world);
             self.bound.is_none()
                 || (!self.shows_start()
-                    && crate::guard::quietly(|| self.initial_worlds().iter().all(is_within)) == Ok(true))
+                    && crate::user_code::guard::quietly(|| self.initial_worlds().iter().all(is_within))
+                        == Ok(true))
         };
         (is_plain && !is_stated && self.cache.interner.is_active() && begins_within())
             .then(|| Previewer { reducer, steps: HashMap::new() })

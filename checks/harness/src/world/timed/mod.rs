@@ -94,12 +94,12 @@ mod timekeeper;
 pub use clock::step_time;
 pub use deadline::{Deadline, Moment};
 pub use plan::{Incident, Plan, Route};
-pub use report::{Failure, Report, Tally};
+pub use report::{Failure, Tally, TimedReport};
 
 use super::{Checkable, Event, Ghost, Scope, World};
 use crate::judge::{Evidence, Waivers};
 use crate::logs::{self, Logs};
-use crate::simulate::Random;
+use crate::steps::random::Random;
 use crate::trace::panic::Panic;
 use crate::trace::{CheckInfo, INCIDENTS, PANIC, Trace, excerpts};
 use faults::Fault;
@@ -257,7 +257,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     }
 
     /// The evidence of all runs since the model was prepared, which `report` sums up.
-    pub(crate) fn evidence(&self, report: &Report) -> Evidence {
+    pub(crate) fn evidence(&self, report: &TimedReport) -> Evidence {
         let mut evidence = report.evidence();
         evidence.remarks.merge((self.remarks)(&self.model));
         evidence
@@ -277,7 +277,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     ///
     /// # Panics
     /// If the plan names a node that the world does not have, or two claims have the same id.
-    pub fn run(&self, plan: &Plan<M>) -> Report {
+    pub fn run(&self, plan: &Plan<M>) -> TimedReport {
         let _silence = logs::silence();
         self.run_recording(plan, None)
     }
@@ -368,7 +368,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     }
 
     /// Runs a plan once to select its frames, and once to record them; `None` unless both runs give `expected`.
-    fn frames(&self, plan: &Plan<M>, expected: &Report) -> Option<Vec<Frame>> {
+    fn frames(&self, plan: &Plan<M>, expected: &TimedReport) -> Option<Vec<Frame>> {
         let record = |is_kept| {
             let mut tape = Tape::new(Logs::current(), is_kept);
             // Claims and diagrams repeat the machines' steps.

@@ -3,8 +3,8 @@
 use super::report::{Failure, Tally};
 use super::selection::Weight;
 use crate::logs::{self, Line, Logs};
-use crate::plural::plural;
 use crate::trace::{CheckInfo, Form, NO_PANIC, Recorder, Trace};
+use quorate_spec::words::plural;
 use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Kind, OfState, Reason, Shape, Spec, Trigger};
 use serde_json::Value;
 use stateright::Model;

@@ -3,9 +3,9 @@
 use super::faults::Fault;
 use super::plan::Seconds;
 use crate::judge::{
-    ClaimKind, Evidence, Extent, Identity, Method, Outcome, Reach, Terms, Tested, Waivers, decide,
+    Ability, ClaimKind, Evidence, Extent, Identity, Method, Outcome, Terms, Tested, Waivers, decide,
 };
-use crate::plural::plural;
+use quorate_spec::words::plural;
 use quorate_spec::{Bound, Gap};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -14,7 +14,7 @@ use std::time::Duration;
 /// The result of one timed run, or the sum of several.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
-pub struct Report {
+pub struct TimedReport {
     /// The number of runs.
     pub runs: u64,
     /// The number of steps.
@@ -93,7 +93,7 @@ impl Tally {
 
     /// Whether timed runs must trigger the claim.
     pub(crate) fn is_decided(&self) -> bool {
-        Method::Timed.reach(self.kind) == Reach::Decides
+        Method::Timed.ability(self.kind) == Ability::Decides
     }
 
     pub(crate) fn tested(&self) -> Tested {
@@ -115,9 +115,9 @@ pub struct Failure {
     pub reason: String,
 }
 
-impl Report {
+impl TimedReport {
     /// Adds the results of other runs.
-    pub fn add(&mut self, other: Report) {
+    pub fn add(&mut self, other: TimedReport) {
         self.runs += other.runs;
         self.steps += other.steps;
         self.simulated += other.simulated;
@@ -209,7 +209,7 @@ fn unite(all: &mut Vec<&'static str>, more: Vec<&'static str>) {
     all.extend(more);
 }
 
-impl fmt::Display for Report {
+impl fmt::Display for TimedReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.totals())?;
 

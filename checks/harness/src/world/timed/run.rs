@@ -6,10 +6,10 @@ use super::rest::Spent;
 use super::scheduler::{Happening, Scheduler};
 use super::selection::Weight;
 use super::timekeeper::{Occasion, Timekeeper, Violated};
-use super::{Failure, Plan, Report, Timed, faults};
-use crate::fingerprint::fingerprint;
-use crate::guard::{hush, quietly};
+use super::{Failure, Plan, Timed, TimedReport, faults};
+use crate::steps::fingerprint::fingerprint;
 use crate::trace::{NO_PANIC, from_debug, without_name};
+use crate::user_code::guard::{hush, quietly};
 use crate::world::scope::labels::diagram_message;
 use crate::world::{Checkable, Event, Ghost, World};
 use quorate_machine::NodeId;
@@ -26,7 +26,7 @@ const POLL_PERIOD: Duration = Duration::from_millis(10);
 
 impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Timed<M, G, S> {
     /// Runs a plan, and writes it to `tape` if there is one.
-    pub(super) fn run_recording(&self, plan: &Plan<M>, tape: Option<&mut Tape>) -> Report {
+    pub(super) fn run_recording(&self, plan: &Plan<M>, tape: Option<&mut Tape>) -> TimedReport {
         hush();
         // This rejects unknown nodes.
         self.describe(plan);
@@ -50,7 +50,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
         let at = run.scheduler.now;
         let failure = outcome.err().map(|(claim, reason)| Failure { seed: plan.seed, claim, at, reason });
-        Report {
+        TimedReport {
             runs: 1,
             steps: run.steps,
             simulated: at,

@@ -3,7 +3,7 @@
 use super::clock::Clock;
 use super::in_place::{self, Sent};
 use super::plan::{Incident, Plan};
-use crate::simulate::Random;
+use crate::steps::random::Random;
 use crate::world::state::node::earlier_disks::{DiskPast, SharedDisk};
 use crate::world::{Checkable, Event, Ghost, Scope, World};
 use quorate_machine::{Connection, Machine, NodeId, RequestId};

@@ -7,11 +7,12 @@ use crate::draw;
 use proptest::prelude::*;
 use quorate::check::{Check, Context, Demonstration};
 use quorate::foreign::caught;
-use quorate::judge::{ClaimKind, Conclusion, Method, Outcome, Reach};
+use quorate::judge::{Ability, ClaimKind, Conclusion, Method, Outcome};
 use quorate::prelude::*;
+
 use quorate::registry::TimedRuns;
 use quorate::spec::Fairness;
-use quorate::validate::{Validator, Verdict};
+use quorate::validate::{LogVerdict, Validator};
 use quorate::world::timed::{Plan, Timed};
 use std::time::Duration;
 
@@ -237,22 +238,23 @@ fn timed(line: Line, taken: u8) -> Said {
         }
         plan
     };
-    let runs = TimedRuns::new("law", "line", Timed::new(code(line)), plan);
+    let runs = TimedRuns::new("law", "line", Timed::new(code(line)).following(line), plan);
     checked(runs.seeds(0..1).waive("done", "the plan may be short"))
 }
 
 fn oracle(line: Line, taken: u8) -> Said {
-    let mut oracle = Oracle::new(line).waive("goals", "the run may be short").sharing_caveats();
+    let mut oracle = Oracle::new(line);
     if line.stated == Stated::AtEnd {
         oracle = oracle.waive(CLAIM, "the run may be short");
     }
 
     let verdict = caught(|| {
-        let run = oracle.start().without_trace();
+        let run = oracle.start();
         (1..=taken).for_each(|count| run.take(Action::Count(count)));
         run.finish();
     });
-    oracle.acknowledge();
+    // At its end, the oracle would print its bounds past the capture of the test.
+    std::mem::forget(oracle);
     if verdict.is_ok() { Said::Passes } else { Said::Violated }
 }
 
@@ -262,14 +264,14 @@ fn log(line: Line, taken: u8) -> Said {
     std::fs::write(&file, String::from_iter(lines)).unwrap();
 
     match Validator::new(line).validate([&file]).unwrap().verdict {
-        Verdict::Accepted => Said::Passes,
-        Verdict::Rejected(_) => Said::Violated,
+        LogVerdict::Accepted => Said::Passes,
+        LogVerdict::Rejected(_) => Said::Violated,
         _ => Said::Undecided,
     }
 }
 
 fn code(line: Line) -> Scope<Server> {
-    World::of::<Server>(1).requests(vec![(); line.last.into()]).following(line)
+    World::of::<Server>(1).requests(vec![(); line.last.into()])
 }
 
 /// What each kind of check says, with the count to which its run goes.
@@ -289,7 +291,7 @@ fn verdicts(line: Line, taken: u8) -> Vec<(&'static str, Method, u8, Said)> {
             "random runs of code",
             Method::Random,
             last,
-            checked(Sampling::new("law", "line", code(line), Form::debug()).seeds(0..2)),
+            checked(Sampling::new("law", "line", code(line).following(line), Form::debug()).seeds(0..2)),
         ),
         (
             "proptest",
@@ -331,17 +333,17 @@ fn lines() -> impl Strategy<Value = (Line, u8)> {
 fn the_kinds_agree() {
     let is_broken = draw(200, lines, |(line, taken)| {
         for (name, method, taken, said) in verdicts(line, taken) {
-            let reach = method.reach(line.claim_kind());
+            let ability = method.ability(line.claim_kind());
             if line.is_broken(taken) {
                 prop_assert_ne!(said, Said::Passes, "{} passes a broken claim", name);
                 continue;
             }
 
             prop_assert_ne!(said, Said::Violated, "{} refutes a true claim", name);
-            if reach == Reach::Decides && line.is_untouched(taken) {
+            if ability == Ability::Decides && line.is_untouched(taken) {
                 prop_assert_ne!(said, Said::Passes, "{} passes a claim that it has not met", name);
             }
-            if matches!(reach, Reach::Refutes | Reach::Leaves) {
+            if matches!(ability, Ability::Refutes | Ability::Leaves) {
                 prop_assert_eq!(said, Said::Passes, "{} does not leave the claim to a search", name);
             }
         }

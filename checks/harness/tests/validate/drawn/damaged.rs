@@ -14,7 +14,7 @@ use proptest::sample::{Index, select};
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 use quorate::simulate::Random;
-use quorate::validate::{Validator, Verdict};
+use quorate::validate::{LogVerdict, Validator};
 use std::ops::Range;
 
 const FIELDS: [&str; 14] = [
@@ -137,7 +137,7 @@ impl Rejected {
         }
 
         let validator = Validator::new(self.case.table.clone()).unlogged(self.case.unlogged);
-        validator.validate(paths).is_ok_and(|validation| validation.verdict == Verdict::Accepted)
+        validator.validate(paths).is_ok_and(|validation| validation.verdict == LogVerdict::Accepted)
     }
 }
 

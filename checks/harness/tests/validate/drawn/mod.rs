@@ -7,7 +7,7 @@ mod model;
 mod reference;
 mod styles;
 
-use super::{Validator, Verdict, try_validate};
+use super::{LogVerdict, Validator, try_validate};
 use crate::damage::{inputs, seed};
 use model::{ACTIONS, Event, KINDS, PHASES, State, Table};
 use proptest::collection::vec;
@@ -141,9 +141,9 @@ impl Case {
         let validation = try_validate(&validator, &Vec::from_iter(texts.chunks(1)))?;
 
         let expected = reference::accepts(&self.table, events, self.unlogged);
-        prop_assert!(validation.verdict != Verdict::Unknown, "\n{}{}", texts.join("---\n"), validation);
+        prop_assert!(validation.verdict != LogVerdict::Unknown, "\n{}{}", texts.join("---\n"), validation);
         prop_assert_eq!(
-            validation.verdict == Verdict::Accepted,
+            validation.verdict == LogVerdict::Accepted,
             expected,
             "\n{}{}",
             texts.join("---\n"),

@@ -5,7 +5,7 @@
 
 use super::explore;
 use quorate::judge::Identity;
-use quorate::oracle::{Run, Witness};
+use quorate::oracle::{OracleRun, Witness};
 use quorate_core_loom::balance::{self as code, Change, Config, HostId, Outcome, Picker, open};
 use quorate_model::balance::choose::state::{Host, Request, State};
 use quorate_model::balance::choose::{Choose, Policy, action::Action};
@@ -25,7 +25,7 @@ fn looks(request: u8) -> Witness<Choose> {
 }
 
 /// Picks a host, and ends the request there.
-fn send(run: &Run<Choose>, thread: &str, picker: &mut Picker, request: u8) -> Host {
+fn send(run: &OracleRun<Choose>, thread: &str, picker: &mut Picker, request: u8) -> Host {
     let call = run.relaxed_call(thread);
     let pick = picker.pick(0).expect("one host is always healthy");
     let host = Host(pick.host().0 as u8);
@@ -45,7 +45,7 @@ fn send(run: &Run<Choose>, thread: &str, picker: &mut Picker, request: u8) -> Ho
 }
 
 /// Returns the host of the request that races with the change.
-fn race(run: &Run<Choose>, config: Config) -> Host {
+fn race(run: &OracleRun<Choose>, config: Config) -> Host {
     let (mut publisher, mut picker) = open(config).unwrap();
     publisher.publish(&[Change::Hosts(vec![code::Host::new(0, 1), code::Host::new(1, 1)])]);
     picker.snapshot();

@@ -3,7 +3,7 @@
 use super::explore;
 use super::shell::{Handle, ask, serve, stamp};
 use quorate::judge::Identity;
-use quorate::oracle::{Run, Witness};
+use quorate::oracle::{OracleRun, Witness};
 use quorate_core::lock::{
     Caller, Command, Demand, Entry, LockReply, LockRequest, Service, ServiceOutput, SessionId, Zxid,
 };
@@ -15,7 +15,7 @@ use quorate_model::lock::native::{Native, action::Action};
 struct Contender {
     client: Client,
     handle: Handle<Service>,
-    run: Run<Native>,
+    run: OracleRun<Native>,
     replies: Vec<Reply>,
 }
 

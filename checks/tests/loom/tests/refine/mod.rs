@@ -7,7 +7,7 @@ mod paxos;
 mod shell;
 
 use quorate::judge::Identity;
-use quorate::oracle::{Oracle, Run};
+use quorate::oracle::{Oracle, OracleRun};
 use quorate::refine::Specification;
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -20,7 +20,7 @@ fn explore<S: Specification, R: Ord + Send + 'static>(
     identity: Identity,
     model: S,
     preemptions: usize,
-    scenario: impl Fn(&Run<S>) -> R + Send + Sync + 'static,
+    scenario: impl Fn(&OracleRun<S>) -> R + Send + Sync + 'static,
 ) -> BTreeSet<R> {
     let preemptions = preemptions + usize::from(quorate::test::tier() > quorate::spec::Tier::Quick);
     let oracle = Oracle::new(model).listed_as(identity.bound("preemptions", preemptions)).sharing_caveats();

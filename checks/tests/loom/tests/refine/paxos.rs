@@ -6,7 +6,7 @@
 use super::explore;
 use super::shell::{Handle, ask, serve, stamp};
 use quorate::judge::Identity;
-use quorate::oracle::{Run, Witness};
+use quorate::oracle::{OracleRun, Witness};
 use quorate_core::paxos::server::{Request, Response};
 use quorate_machine::Replicated;
 use quorate_model::paxos::agreed::state::{self, CommandId, Index, ReadId, Server, State};
@@ -53,7 +53,7 @@ fn race(scope: &str, says: &str, next: fn(&Client) -> Option<Index>) -> BTreeSet
 struct Client {
     id: u64,
     handle: Handle<Counter>,
-    run: Run<Agreed>,
+    run: OracleRun<Agreed>,
 }
 
 impl Client {

@@ -1,6 +1,6 @@
 //! The servers record their runs, which are validated against the models of the log and the lock service.
 
-use quorate::validate::{Validation, Verdict};
+use quorate::validate::{LogVerdict, Validation};
 use quorate_checks_recorded::validator;
 use quorate_server_fixtures::client::{Client, PERSISTENT, acl, children, create, delete, exists, get, set};
 use quorate_server_fixtures::cluster::{Cluster, Server, wait_until};
@@ -149,7 +149,7 @@ fn a_falsified_event_is_rejected_at_its_line() {
         fs::write(&files[0], lines.join("\n")).unwrap();
 
         let validation = validator().validate(&files).unwrap();
-        let Verdict::Rejected(event) = &validation.verdict else { panic!("{field}: {validation}") };
+        let LogVerdict::Rejected(event) = &validation.verdict else { panic!("{field}: {validation}") };
         assert_eq!((&event.file, event.line), (&files[0], index + 1), "{field}: {validation}");
         assert!(event.reason.contains(reason), "{field}: {validation}");
     }

@@ -4,7 +4,7 @@
 
 use super::Tally;
 use super::session::Session;
-use quorate::linear::{self, History, OperationId, Outcome, Sequential};
+use quorate::linear::{self, Completion, History, OperationId, Sequential};
 use quorate_server_fixtures::client::{Answer, Client, PERSISTENT, create, get};
 use quorate_server_fixtures::cluster::Cluster;
 use quorate_wire::zookeeper::{Operation, Response};
@@ -130,7 +130,7 @@ impl Round {
             add("conditional writes", (is_write(true) && response == Some(true)).into());
             add("refused conditional writes", (response == Some(false)).into());
             add("synced reads", (!is_write(false) && !is_write(true) && response.is_some()).into());
-            add("writes of unknown outcome", (operation.outcome == Outcome::Unknown).into());
+            add("writes of unknown outcome", (operation.outcome == Completion::Unknown).into());
         }
     }
 }

@@ -19,7 +19,7 @@ use super::label::{Budgets, Used};
 use super::parts::{MissingStep, is_idle};
 use super::transitions::{Dirty, Edge, Local, LocalGraph};
 use crate::engine::Watchdog;
-use crate::graph_limit::MAX_GRAPH_STEPS;
+use crate::engine::signals::graph_limit::MAX_GRAPH_STEPS;
 use crate::world::cache::shared::next_serial;
 use crate::world::scope::CrashLoss;
 use crate::world::state::node::{CrashPoint, Step, Transition};

@@ -38,10 +38,10 @@ pub(crate) use graph::{Builder, FIRST_DEPTH};
 pub(crate) use label::Budgets;
 pub(crate) use parts::MissingStep;
 
-use crate::plural::plural;
 use crate::world::{Checkable, Envelope, Node, Shared};
 use foldhash::fast::FixedState;
 use quorate_machine::{Machine, NodeId};
+use quorate_spec::words::plural;
 use std::collections::HashMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};

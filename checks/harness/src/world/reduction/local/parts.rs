@@ -1,6 +1,6 @@
 //! Steps that are missing from a local graph, and the test for deliveries that have no effect.
 
-use crate::guard::quietly;
+use crate::user_code::guard::quietly;
 use crate::world::state::node::{CrashPoint, Step};
 use crate::world::{Checkable, Envelope, Node, Shared};
 use quorate_machine::{Driver, Machine, NodeId, Output};

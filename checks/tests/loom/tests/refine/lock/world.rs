@@ -3,7 +3,7 @@
 use super::shared::Shared;
 use super::threads::block_on;
 use loom::sync;
-use quorate::oracle::{Run, Witness};
+use quorate::oracle::{OracleRun, Witness};
 use quorate_core::lock::Outcome;
 use quorate_core::lock::client::{Config, Lock};
 use quorate_core::node::LeaseState::{self, Valid};
@@ -42,7 +42,7 @@ pub(super) struct Held {
 }
 
 pub(super) struct World {
-    pub(super) run: Run<Recipe>,
+    pub(super) run: OracleRun<Recipe>,
     pub(super) sessions: [Shared; 2],
     clock_ms: Arc<sync::Mutex<u64>>,
     /// Only one thread uses the node, so loom need not see this mutex.
@@ -53,7 +53,7 @@ pub(super) struct World {
 
 impl World {
     /// Both callers have queued, and the first has not taken its grant yet.
-    pub(super) fn new(run: Run<Recipe>) -> World {
+    pub(super) fn new(run: OracleRun<Recipe>) -> World {
         let mut outputs = Vec::new();
         let mut node = Driver::start(&node::Config::new(1), SERVER, &Default::default(), &mut outputs);
         node.timer(Timer::Log(TimerKind::Election), &mut outputs);

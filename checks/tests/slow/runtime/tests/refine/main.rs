@@ -20,7 +20,7 @@ mod snapshots;
 mod world;
 
 use quorate::prelude::*;
-use quorate::simulate::Plan;
+use quorate::simulate::SeededRuns;
 use schedule::{Faults, Schedule, Wipe};
 
 /// The first is a follower, and the second leads when it loses its disk.
@@ -52,6 +52,6 @@ fn with_several_faults_at_random() {
     let runs = if quorate::test::tier() == Tier::Quick { 30 } else { 1_000 };
     let schedule = Schedule::new(Faults { wipe: Wipe::Anywhere, crashes: 3, delays: 4 });
     let sampling = Sampling::new("paxos", "member", schedule, Form::debug());
-    let sampling = sampling.plan(Plan { seeds: 0..runs, steps: 2_000 });
+    let sampling = sampling.plan(SeededRuns { seeds: 0..runs, steps: 2_000 });
     quorate::test::check(sampling.faults(&["crash", "wipe", "delay", "release"]));
 }

@@ -1,6 +1,6 @@
 //! The bounds of the clocks that machines read.
 
-use crate::plural::plural;
+use quorate_spec::words::plural;
 use std::{fmt, time::Duration};
 
 /// The bounds of time in a scope: see [`Scope::clock`](crate::world::Scope::clock).

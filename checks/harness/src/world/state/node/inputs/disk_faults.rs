@@ -1,6 +1,6 @@
 //! The budgets of disks that forget.
 
-use crate::plural::plural;
+use quorate_spec::words::plural;
 use std::fmt;
 
 /// The budgets of disks that forget: see [`Scope::disk_faults`](crate::world::Scope::disk_faults).

@@ -6,7 +6,7 @@ mod disk_faults;
 pub use clock::Clock;
 pub use disk_faults::DiskFaults;
 
-use crate::simulate::Random;
+use crate::steps::random::Random;
 use quorate_machine::environment::{self, Entered, Environment};
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

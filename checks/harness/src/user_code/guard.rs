@@ -15,7 +15,7 @@ thread_local! {
 
 /// Remembers where this thread panics. Only a hook is told that, so each of ours calls this.
 pub(crate) fn note_place(panic: &PanicHookInfo<'_>) {
-    let place = panic.location().map(|at| crate::source::place(at.file(), at.line()));
+    let place = panic.location().map(|at| crate::user_code::source::place(at.file(), at.line()));
     // The panic may come from the destructor of another thread-local value.
     let _ = PLACE.try_with(|last| last.set(place));
 }

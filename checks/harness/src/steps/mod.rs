@@ -35,7 +35,12 @@
 //! assert!(!steps::is_end(&Count, &3), "only the boundary stops the run here");
 //! ```
 
-use crate::fingerprint::fingerprint;
+pub(crate) mod faults;
+pub(crate) mod fingerprint;
+pub(crate) mod minimise;
+pub(crate) mod random;
+
+use crate::steps::fingerprint::fingerprint;
 use quorate_spec::Spec;
 use stateright::Model;
 use std::hash::Hash;
