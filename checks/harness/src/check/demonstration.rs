@@ -11,7 +11,7 @@ use crate::simulate::{Random, SeededRuns};
 use crate::steps;
 use crate::trace::{CheckInfo, Form, Minimised, minimise};
 use crate::user_code::stated;
-use crate::verdict::{Limit, Run};
+use crate::verdict::Run;
 use quorate_spec::words::plural;
 use quorate_spec::{Claim, Counterpart, Kind, Spec, Truth};
 use std::fmt::Debug;
@@ -217,7 +217,9 @@ where
         claim.triggers = kept.is_some().into();
     }
 
-    let evidence = Evidence::new(Method::Demonstration, Extent::cut(Limit::Stopped), claims);
+    // A goal may hold from the start, so the runs need not take a step.
+    let extent = Extent::Sampled { runs: 1, steps: effort.transitions.max(1), faults: 0 };
+    let evidence = Evidence::new(Method::Demonstration, extent, claims);
     let mut outcome = decide(terms, Evidence { effort, ..evidence });
     if let Some(SelectedRun { seed, from, run }) = kept {
         let about = CheckInfo {

@@ -62,7 +62,7 @@ use crate::judge::Identity;
 use crate::refine::Specification;
 use crate::validate::Rules;
 
-use quorate_spec::{Claim, Gap};
+use quorate_spec::Claim;
 use report::Totals;
 use run::Shared;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -115,7 +115,9 @@ impl<S: Specification> Oracle<S> {
     #[must_use]
     #[track_caller]
     pub fn waive(self, name: &'static str, reason: &'static str) -> Self {
-        let known = Vec::from_iter(self.rules.ends.iter().map(Claim::id).chain(Gap::FIXED_NAMES));
+        let known = Vec::from_iter(
+            self.rules.ends.iter().map(Claim::id).chain(["inputs", "writes", "goals", "steps"]),
+        );
         assert!(known.contains(&name), "expected to waive one of {}, got {name}", known.join(", "));
         lock(&self.totals).waived.add(name, reason);
         self

@@ -77,7 +77,7 @@ pub(crate) fn place(file: &str, line: u32) -> String {
 
 /// Whether the compiler has recorded this path for a file of this crate, whose lines tell a user nothing.
 pub(crate) fn is_in_harness(file: &str) -> bool {
-    let within = file!().strip_suffix("source.rs").and_then(|folder| file.strip_prefix(folder));
+    let within = file!().strip_suffix("user_code/source.rs").and_then(|folder| file.strip_prefix(folder));
     within.is_some_and(|within| !within.contains(".."))
 }
 

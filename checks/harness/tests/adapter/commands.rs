@@ -73,7 +73,7 @@ fn the_counterexample_of_an_actor_model_replays_and_exports_a_test() {
         let model = Adapter::actors(model(is_durable));
         quorate::test::replay_or_search(&model, "signed parcels are kept", 0, &events(&test));
     };
-    assert!(panic_of(|| replay(false)).contains("is violated in 5 steps"));
+    assert!(panic_of(|| replay(false)).contains("is broken at step 5"));
     replay(true);
 }
 

@@ -56,7 +56,7 @@ const TABLE: &[Row] = &[
     ("foreign search", |graph| searched(Replayed::new(Opaque(graph))), "++++---", "xxxx---"),
     ("foreign runs", |graph| sampled(Replayed::new(Opaque(graph))), "++++---", "xxxx---"),
     ("induction", induction, "???????", "???????"),
-    ("demonstration", demonstration, "???????", "???????"),
+    ("demonstration", demonstration, "++??+??", "++??+??"),
 ];
 
 fn reported<M: Model>(report: &Report<M>) -> Said {

@@ -101,7 +101,7 @@ fn a_false_claim_before_an_end_is_undecided_unless_it_is_waived() {
 }
 
 #[test]
-#[should_panic(expected = "expected to waive one of twelve, inputs, writes, got eleven")]
+#[should_panic(expected = "expected to waive one of twelve, inputs, writes, goals, steps, got eleven")]
 fn an_unknown_name_cannot_be_waived() {
     let oracle = Oracle::new(Digits);
     writing(&[1, 2])(&oracle.start());

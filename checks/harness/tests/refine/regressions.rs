@@ -149,7 +149,7 @@ fn the_test_of_a_drawn_failure_draws_its_case_again() {
 /// What `trace export` writes for a failing test, in a program that does not have its model. Or else the exit code.
 fn exported(test: fn()) -> Result<String, u8> {
     let message = caught(test).unwrap_err();
-    let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
+    let (_, page) = message.split_once("open:   ").expect(&message);
     let trace = format!("{}.itf.json", page.split_once(".html").unwrap().0);
 
     let file = tempfile::NamedTempFile::with_suffix(".rs").unwrap();

@@ -162,7 +162,10 @@ fn an_exported_test_does_not_leave_the_boundary() {
     // Two hits in a row leave the boundary, so the failure is the longer run that a search finds.
     for events in [&[hit, hit][..], &[hit, down, hit]] {
         let message = failure(events);
-        assert!(message.contains("is violated in 3 steps"), "{message}");
+        assert!(
+            message.contains("is broken at step 3") || message.contains("is violated in 3 steps"),
+            "{message}"
+        );
     }
 }
 

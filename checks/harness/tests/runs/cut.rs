@@ -86,11 +86,7 @@ fn an_interrupt_during_the_last_seed_leaves_the_check_undecided() {
             assert_eq!(whole.judgement, Judgement::Met);
             assert_eq!(whole.transitions, 1_000 * (seeds.end - seeds.start));
             let cut = result(1, 300, plan.clone(), &context);
-            assert_eq!(
-                cut.judgement,
-                Judgement::Undecided("cut at interrupted".to_owned()),
-                "{seeds:?}: {cut:?}"
-            );
+            assert_eq!(cut.judgement, Judgement::Undecided("interrupted".to_owned()), "{seeds:?}: {cut:?}");
             assert!(matches!(cut.conclusion, Conclusion::Bounded { .. }), "{cut:?}");
             assert!(cut.transitions < whole.transitions, "{cut:?}");
         }

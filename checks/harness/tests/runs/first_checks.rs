@@ -63,7 +63,7 @@ fn every_kind_of_check_reports_the_bounds_of_its_world() {
     let proptest_check = ProptestCheck::new("greetings", "host", world(1), Form::serde());
     for check in [Check::from(search(1)), sampling.into(), proptest_check.into()] {
         let bounds = check.identity().bounds["scope"].to_string();
-        assert!(bounds.contains("2 replicas") && bounds.contains("atomic writes"), "{bounds}");
+        assert!(bounds.contains("2 replicas") && bounds.contains("no crashes"), "{bounds}");
     }
 }
 

@@ -33,7 +33,7 @@ fn a_passing_test_shows_every_gap() {
         "any value was accepted: Lock.client in 20 events.",
         "Assumed 20 unlogged steps: Unlock ×20.",
         "Nothing orders these files",
-        "not evaluated: early (never triggered in this run)",
+        "not evaluated: early (no run triggered these claims)",
     ] {
         assert!(shown.contains(caveat), "expected {caveat:?} in\n{shown}");
     }
@@ -45,7 +45,7 @@ fn a_complete_log_has_no_gaps() {
     let relay = [r#"{"receive": 1, "send": 2}"#];
     let validation =
         accepted(&mutex().unlogged(["Unlock"]), &[&first, &relay, &[r#"{"receive": 2}"#, LOCK_1]]);
-    assert_eq!(validation.caveats, ["not evaluated: held (only a search decides these claims)"]);
+    assert_eq!(validation.caveats, ["not evaluated: held (left to a search)"]);
 }
 
 #[test]

@@ -99,7 +99,7 @@ fn a_later_event_decides_which_step_was_unlogged() {
     for renewal in RENEWALS {
         let validation = accepted(&expiring(), &[&[GRANTS, renewal]]);
         assert_named(&validation, "Assumed 1 unlogged step: Expire ×1.");
-        assert_named(&validation, "alone (never triggered");
+        assert_named(&validation, "alone (no run triggered");
     }
 
     let validation = try_validate(&expiring(), &[&[GRANTS, RENEWALS[0], RENEWALS[1]]]).unwrap();

@@ -17,7 +17,7 @@ fn unknown(validator: &Validator, lines: &[&str]) -> String {
 fn an_unknown_field_in_place_of_an_argument_is_undecided() {
     let report = unknown(&mutex(), &STOLEN);
     assert!(
-        report.contains("p0:2 has the field `client_id`, which Unlock does not have, and lacks `client`"),
+        report.contains("p0:2 has the field `client_id`, which is not compared, and lacks `client`"),
         "{report}"
     );
 

@@ -110,8 +110,8 @@ fn the_verdict_names_what_is_assumed_of_the_disk() {
     let default = || scope(Variant::LacksBarrier);
     assert_contains(&bounds(default()), "1 crash, up to 3 unsynced steps lost");
     assert_contains(&bounds(default().slow_disk()), "1 crash, unsynced writes lost");
-    assert_contains(&bounds(default().atomic_writes()), "1 crash, atomic writes, ");
-    assert_contains(&bounds(default().crashes(0)), "no crashes, atomic writes, ");
+    assert_contains(&bounds(default().atomic_writes()), "1 crash, atomic writes");
+    assert_eq!(bounds(default().crashes(0)), "1 replica, 2 requests, no crashes");
 
     complete(default().atomic_writes().claim(unique));
 }
@@ -333,7 +333,7 @@ mod exported {
     fn a_test_that_builds_its_model_still_fails_for_a_wrong_recovery() {
         let defective = || scope(Variant::RecoversWrongly);
         let recorded = failure(|| builds_its_model(defective().atomic_writes().claim(unique)));
-        assert_contains(&recorded, "is violated in 3 steps");
+        assert_contains(&recorded, "is broken at step 3");
 
         let message = failure(|| builds_its_model(defective().claim(unique)));
         assert_contains(&message, "ticket 1 occurs twice");

@@ -149,7 +149,7 @@ fn a_protocol_that_needs_order_passes_until_a_connection_is_cut() {
     let report = quorate::test::complete(pair::<9>(&["321"]).fifo(0).claim(in_order));
     assert_eq!(report.unique_states, 5);
     let scope = pair::<9>(&["321"]).fifo(1);
-    assert!(scope.to_string().ends_with("atomic writes, FIFO links, 1 cut"), "{scope}");
+    assert!(scope.to_string().ends_with("no crashes, FIFO links, 1 cut"), "{scope}");
     let search = Search::new("relay", "pair", scope.clone().claim(in_order), Form::serde());
     quorate::test::check(search.violated("prefix", 3));
     quorate::test::check(

@@ -265,7 +265,7 @@ fn a_deadline_waits_for_each_node_and_only_while_its_premise_holds() {
 #[test]
 fn claims_that_are_not_tested_are_named() {
     let world = World::of::<Probe>(2).claim(|claims| {
-        claims.at_end("end", "never evaluated", |_, _| false);
+        claims.at_end("end", "never triggered", |_, _| false).when(|_, _| false);
     });
     let report = exact(world).deadline(is_soon_up().when(|_| false)).run(&plan(&[], &[]));
     assert!(!report.is_green() && report.failures.is_empty());

@@ -130,6 +130,7 @@ pub struct Timed<M: Checkable, G: Ghost<M> = (), S = Scope<M, G>> {
     remarks: fn(&S) -> Remarks,
     waivers: Waivers,
     check_tick: Option<CheckTick<M, G, S>>,
+    allowance: rest::Allowance,
     ignored: Vec<&'static str>,
     requested_faults: BTreeSet<Fault>,
     durations: Durations<M>,
@@ -151,6 +152,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
         Timed {
             ignored: ignored::bounds(&world),
             requested_faults: faults::requested(&world),
+            allowance: rest::Allowance::of(&world),
             model: world.for_timed_runs(),
             world: |world| world,
             remarks: |_| Remarks::default(),
@@ -177,6 +179,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
             waivers,
             ignored,
             requested_faults,
+            allowance,
             durations,
             deadlines,
             polling,
@@ -193,6 +196,7 @@ impl<M: Checkable, G: Ghost<M>> Timed<M, G> {
             check_tick,
             ignored,
             requested_faults,
+            allowance,
             durations,
             deadlines,
             polling,
@@ -265,7 +269,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
 
     /// The claims and the deadlines.
     pub(crate) fn claims(&self) -> Vec<Tally> {
-        Timekeeper::new(&self.model, &self.deadlines, rest::Spent::default()).into_tallies()
+        Timekeeper::new(&self.model, &self.deadlines, self.allowance).into_tallies()
     }
 
     /// Makes traces show this summary instead of the whole world.

@@ -2,7 +2,7 @@
 
 use super::clock::STEP_TIME;
 use super::recording::{Frame, GAP, Tape};
-use super::rest::Spent;
+
 use super::scheduler::{Happening, Scheduler};
 use super::selection::Weight;
 use super::timekeeper::{Occasion, Timekeeper, Violated};
@@ -36,7 +36,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let mut run = Run {
             timed: self,
             scheduler: Scheduler::new(world, &self.durations, plan),
-            timekeeper: Timekeeper::new(&self.model, &self.deadlines, Spent::new(scope, plan)),
+            timekeeper: Timekeeper::new(&self.model, &self.deadlines, self.allowance.under(plan)),
             last_tick: Duration::ZERO,
             observed: vec![Duration::ZERO; scope.replicas.into()],
             readings: Vec::new(),
@@ -118,7 +118,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
     /// Judges the last world, if that is an end of the scope.
     fn judge_rest(&mut self) -> Result<(), Violated> {
         let scope = (self.timed.world)(&self.timed.model);
-        if !self.timekeeper.spent.fits(scope) || !self.scheduler.is_at_rest() {
+        if !self.timekeeper.allowance.is_met(scope) || !self.scheduler.is_at_rest() {
             return Ok(());
         }
 
@@ -213,7 +213,7 @@ impl<M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>>
         let before = (is_recorded || self.timekeeper.has_step_claims()).then(|| self.scheduler.world.clone());
 
         let shown = self.shown(event);
-        self.timekeeper.spent.add((self.timed.world)(model), &self.scheduler.world, event);
+        self.timekeeper.allowance.spend((self.timed.world)(model), &self.scheduler.world, event);
         let logging = self.tape.as_ref().map(|tape| tape.logs.enter());
         let is_idle = self.scheduler.apply(event);
         drop(logging);

@@ -3,7 +3,7 @@
 use super::deadline::{Deadline, Moment};
 use super::plan::Seconds;
 use super::report::Tally;
-use super::rest::Spent;
+use super::rest::Allowance;
 use super::scheduler::Scheduler;
 use crate::judge::{ClaimKind, Judge};
 use crate::world::{Checkable, Event, Ghost, World};
@@ -33,7 +33,7 @@ struct Period {
 pub(super) struct Timekeeper<'r, M: Checkable, G, S: Spec> {
     model: &'r S,
     judge: Judge<'r, S>,
-    pub(super) spent: Spent,
+    pub(super) allowance: Allowance,
     deadlines: &'r [Deadline<M, G>],
     periods: Vec<Vec<Period>>,
     /// Those of the claims, and then those of the deadlines.
@@ -43,7 +43,7 @@ pub(super) struct Timekeeper<'r, M: Checkable, G, S: Spec> {
 }
 
 impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<M>>> Timekeeper<'r, M, G, S> {
-    pub(super) fn new(model: &'r S, deadlines: &'r [Deadline<M, G>], spent: Spent) -> Self {
+    pub(super) fn new(model: &'r S, deadlines: &'r [Deadline<M, G>], allowance: Allowance) -> Self {
         let judge = Judge::new(model, None);
         let of_claims = judge.claims().iter().map(|claim| Tally {
             kind: ClaimKind::of(claim),
@@ -64,7 +64,7 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
         Timekeeper {
             model,
             judge,
-            spent,
+            allowance,
             deadlines,
             periods: deadlines.iter().map(|deadline| vec![Period::default(); deadline.nodes.len()]).collect(),
             values: vec!['.'; tallies.len()],
@@ -90,7 +90,7 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
         let mut verdict = step.map_or(Ok(()), |(before, event)| self.judge.step(before, event, after));
         if verdict.is_ok() && !after.is_starting() {
             verdict = self.judge.state(after);
-            if self.spent.is_within_scope() {
+            if self.allowance.is_kept {
                 self.judge.follow(after);
             }
         }
