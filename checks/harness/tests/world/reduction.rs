@@ -207,50 +207,47 @@ fn ask_for_what_is_there(world: &World<Receiver, ()>, asks: &mut Vec<Said>) {
     asks.extend((is_there(1) && is_there(2)).then_some(Said::Forget));
 }
 
-/// Asserts that the reduced search fails because `name` depends on dead messages, and that the unreduced
-/// search passes.
-fn depends(scope: &Scope<Receiver, ()>, claims: fn(&mut Claims<Receivers>), name: &str) {
-    let check = |reduced| {
-        let model = Scope { reduced, ..scope.clone() }.claim(claims);
-        search(&model, &Options::default())
-    };
-    let reduced = check(true);
-    let depends = format!("{name} depends on a dead message, ");
-    let is_named = |failure: &String| failure.starts_with(&depends) && failure.ends_with("`reduced: false`");
-    assert!(!reduced.is_green());
-    assert!(reduced.failures().iter().any(is_named), "{name}: {:?}", reduced.failures());
-    assert_eq!(check(false).failures(), Vec::<String>::new(), "{name}");
+/// Asserts that the search passes, with all the states of an unreduced one.
+fn goes_on_unreduced(scope: &Scope<Receiver, ()>, claims: fn(&mut Claims<Receivers>)) {
+    let check = |scope: Scope<Receiver, ()>| search(&scope.claim(claims), &Options::default());
+    let whole = check(Scope { reduced: false, ..scope.clone() });
+
+    for dead in [None, Some(is_old as _)] {
+        let report = check(Scope { dead, ..scope.clone() });
+        assert!(report.is_green() && report.remarks.reductions.is_empty(), "{report:?}");
+        assert_eq!(report.unique_states, whole.unique_states);
+    }
 }
 
 #[test]
-fn a_claim_that_depends_on_dropped_messages_is_reported() {
-    let claims = |claims: &mut Claims<Receivers>| {
+fn a_claim_that_reads_the_network_turns_the_reduction_off() {
+    goes_on_unreduced(&scope(Habit::Plain), |claims| {
         claims.always("there", "what was heard is in the network", |_, world| what_was_heard_is_there(world));
-    };
-    depends(&scope(Habit::Plain), claims, "claim there");
-    let over_steps = |claims: &mut Claims<Receivers>| {
+    });
+    goes_on_unreduced(&scope(Habit::Plain), |claims| {
         claims.always_step("stays", "what was sent stays in the network", |_, before, _, after| {
             before.network().messages().iter().all(|sent| after.network().contains(sent))
         });
-    };
-    depends(&scope(Habit::Plain), over_steps, "claim stays");
+    });
 }
 
 #[test]
-fn a_bound_that_depends_on_dropped_messages_is_reported() {
-    depends(
-        &scope(Habit::Plain).bound("what was heard is there", what_was_heard_is_there),
-        claims,
-        "the bound `what was heard is there`",
-    );
+fn a_claim_that_prints_the_world_turns_the_reduction_off() {
+    goes_on_unreduced(&scope(Habit::Plain), |claims| {
+        claims.always("short", "the text is short", |_, world| format!("{world:?}").len() < 100_000);
+    });
 }
 
 #[test]
-fn client_requests_that_depend_on_dropped_messages_are_reported() {
+fn a_bound_that_reads_the_network_turns_the_reduction_off() {
+    goes_on_unreduced(&scope(Habit::Plain).bound("what was heard is there", what_was_heard_is_there), claims);
+}
+
+#[test]
+fn a_client_that_reads_the_network_turns_the_reduction_off() {
     let mut scope = scope(Habit::Plain);
     scope.requests.pop();
-    scope = scope.clients(1, ask_for_what_is_there);
-    depends(&scope, claims, "the choice of client requests");
+    goes_on_unreduced(&scope.clients(1, ask_for_what_is_there), claims);
 }
 
 #[test]
@@ -271,21 +268,4 @@ fn a_scope_prints_crashes_chosen_in_advance_as_a_bound() {
     let crashes = |foretold| Scope { crashes: 1, foretold, ..scope(Habit::Plain) }.to_string();
     assert!(crashes(true).contains(", 1 crash chosen in advance (a bound),"), "{}", crashes(true));
     assert!(crashes(false).contains(", 1 crash,") && !crashes(false).contains("in advance"));
-}
-
-/// Dropping dead messages cannot change this claim's value, but the harness cannot know that of claims in
-/// general. So a reduced search fails whenever a claim reads the network.
-#[test]
-fn a_claim_that_reads_the_network_needs_an_unreduced_search() {
-    let claims = |claims: &mut Claims<Receivers>| {
-        claims.always("looks", "there are not many messages", |_, world| world.network().len() < 1_000);
-    };
-    let check = |reduced| {
-        let model = Scope { reduced, ..scope(Habit::Plain) }.claim(claims);
-        search(&model, &Options::default())
-    };
-    let says =
-        |failure: &String| failure.contains("reads the network") && failure.ends_with("`reduced: false`");
-    assert!(check(true).failures().iter().any(says), "{:?}", check(true).failures());
-    assert_eq!(check(false).failures(), Vec::<String>::new());
 }

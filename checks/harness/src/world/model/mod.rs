@@ -184,7 +184,6 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         self.push_events(world, events);
         if reduction.is_some() {
             self.note_listing();
-            self.note_network_reads(world);
         }
     }
 

@@ -72,8 +72,10 @@ pub(crate) struct Reducing<M: Machine> {
     pub(crate) delays: Delays,
     /// The number of omitted delays that were checked against claims and bounds.
     pub(crate) delays_compared: AtomicU64,
-    /// On a lossy or FIFO network: whether user code has read something that dead messages affect.
+    /// Whether user code has read something that dead messages affect.
     pub(crate) was_read: Arc<AtomicBool>,
+    /// Whether that has made a search void. Later searches of this scope then drop no message.
+    pub(crate) keeps_dead_messages: AtomicBool,
     /// The number of dropped messages that were checked against claims and bounds.
     pub(crate) tried: AtomicU64,
     pub(crate) failures: Mutex<BTreeSet<String>>,
@@ -92,6 +94,7 @@ impl<M: Machine> Default for Reducing<M> {
             delays: Delays::default(),
             delays_compared: AtomicU64::new(0),
             was_read: Arc::default(),
+            keeps_dead_messages: AtomicBool::new(false),
             tried: AtomicU64::new(0),
             failures: Mutex::default(),
         }

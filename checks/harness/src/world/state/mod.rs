@@ -164,8 +164,8 @@ impl<M: Machine, G> World<M, G> {
         nodes.filter_map(|(node, id)| Some((NodeId(id), node.driver()?.machine())))
     }
 
-    /// The messages in flight. If claims, bounds or clients call this, a search on a lossy or FIFO network keeps its dead
-    /// messages. One on the default network fails, unless [`Scope::reduced`](super::Scope::reduced) is off.
+    /// The messages in flight. If claims, bounds or clients call this, a search goes on without the
+    /// [reductions](super::Scope::reduced) that leave messages out.
     pub fn network(&self) -> &Network<M> {
         self.network.mark_read()
     }

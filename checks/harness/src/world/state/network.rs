@@ -114,22 +114,15 @@ pub struct Network<M: Machine> {
     read: ReadFlag,
 }
 
-/// Whether a claim, a bound or a client has read the messages. Ignored by `Eq` and `Hash`.
-#[derive(Default)]
+/// Tells a search that a claim, a bound or a client has read the messages. Ignored by `Eq` and `Hash`.
+#[derive(Clone, Default)]
 struct ReadFlag {
-    own: AtomicBool,
-    /// The flag of the whole search, if its reduction depends on that. Clones keep it.
+    /// The flag of the search, if its reduction depends on that.
     search: Option<Arc<AtomicBool>>,
     /// Whether reading the world's budgets counts too.
     covers_budgets: bool,
     /// Whether the network stands for any set of messages. Comparing, hashing or printing its world then reads it.
     is_probe: bool,
-}
-
-impl Clone for ReadFlag {
-    fn clone(&self) -> Self {
-        ReadFlag { own: AtomicBool::new(false), search: self.search.clone(), ..*self }
-    }
 }
 
 impl PartialEq for ReadFlag {
@@ -164,7 +157,6 @@ impl<M: Machine> Default for Network<M> {
 impl<M: Machine> Network<M> {
     /// Records that user code reads the network.
     pub(crate) fn mark_read(&self) -> &Self {
-        self.read.own.store(true, Relaxed);
         if let Some(flag) = self.read.search.as_ref().filter(|flag| !flag.load(Relaxed)) {
             flag.store(true, Relaxed);
         }
@@ -214,12 +206,6 @@ impl<M: Machine> Network<M> {
             sum = sum.wrapping_add(sent.digest());
         }
         sum
-    }
-
-    /// Whether user code has read the network.
-    #[inline]
-    pub(crate) fn was_read(&self) -> bool {
-        self.read.own.load(Relaxed)
     }
 
     /// The messages, in canonical order.

@@ -3,6 +3,7 @@
 //! The state of a followed model is the field `ghost`, unless the scope has a ghost of its own. It is then `model`.
 
 use super::follower::Follower;
+use crate::expansion::Expansion;
 use crate::world::{Clocks, Connections, Links, Network, Node, Partition, RemainingBudgets, Shared, World};
 use quorate_machine::Machine;
 use serde::{Serialize, Serializer};
@@ -37,6 +38,11 @@ enum History<'w, M: Machine, G> {
 impl<M: Machine, G> World<M, G> {
     fn written(&self) -> Written<'_, M, G> {
         self.network.mark_read_if_probe();
+        // While a search expands a state, only user code prints worlds.
+        if Expansion::is_active() {
+            self.network.mark_read();
+        }
+
         let (ghost, model) = match self.follower.as_deref() {
             Some(follower) if size_of::<G>() == 0 => (History::Model(follower), None),
             follower => (History::Ghost(&*self.ghost), follower),

@@ -27,7 +27,7 @@
 //! result says "dead messages kept". So it does if a limit or an interruption stops the building of the graph. A
 //! distributed search builds the whole graph first, whatever its limits.
 //!
-//! A reduced search fails if a claim, or a function passed to `.bound` or `.clients`, calls `World::network()`.
+//! A search starts again without this reduction if user code calls `World::network()` or prints a world.
 //! `omitted_deliveries.rs` has the rules of the other networks.
 
 use super::node_input::step_of;
@@ -79,8 +79,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         self.cache.reducing.set(None);
         self.cache.reducing.failures.lock().unwrap_or_else(PoisonError::into_inner).clear();
         self.cache.reducing.cache_hits.store(0, Relaxed);
-        // Random runs, which have no step cache, are never reduced.
-        if !self.is_reduced() || self.cache.steps.is_none() || Unreduced::is_requested() {
+        if !self.is_reduced() || !self.may_drop_messages() {
             return;
         }
 
@@ -102,6 +101,13 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             self.forget();
         }
         self.cache.reducing.set(graph.map(Reducer::Graph));
+    }
+
+    /// Whether this search may use the reduction. Random runs, which have no step cache, never do.
+    pub(super) fn may_drop_messages(&self) -> bool {
+        self.cache.steps.is_some()
+            && !Unreduced::is_requested()
+            && !self.cache.reducing.keeps_dead_messages.load(Relaxed)
     }
 
     /// The local graph, unless it is too large for this stage of the search.
@@ -132,7 +138,12 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let describe =
             |by: String| format!("dead messages dropped {by}; {tried} checked against claims and bounds");
 
-        match self.cache.reducing.current().as_deref() {
+        let reducer = self.cache.reducing.current();
+        if reducer.is_some() && self.cache.reducing.was_read.load(Relaxed) {
+            self.cache.reducing.keeps_dead_messages.store(true, Relaxed);
+        }
+
+        match reducer.as_deref() {
             Some(Reducer::Graph(graph)) => {
                 remarks.reductions.push(reduction);
                 remarks.statistics.push(describe(graph.describe()));
@@ -406,48 +417,34 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         TRYING.set(false);
 
         // Ignore a panicking claim here: it also panics in the search, which reports it.
-        let Ok(Some(reader)) = differs else { return };
-        if self.network == NetworkKind::Monotone {
-            self.cache.reducing.fail(format!(
-                "{reader} depends on a dead message, {envelope:?}: search the scope with `reduced: false`"
-            ));
-        } else {
+        if differs == Ok(true) {
             self.cache.reducing.was_read.store(true, Relaxed);
         }
     }
 
-    /// Compares the world `next` with `restored`, which is the same world with the dropped message restored.
-    /// Returns a description of the bound, client function or claim that gives different results in the two, if
-    /// any.
+    /// Whether the bound, a client or a claim tells the world `next` from `restored`, which also has the dropped message.
     pub(super) fn differs(
         &self,
         world: &World<M, G>,
         event: &Event<M>,
         next: &World<M, G>,
         restored: &World<M, G>,
-    ) -> Option<String> {
-        if let Some((description, within)) = &self.bound {
-            if within(next) != within(restored) {
-                return Some(format!("the bound `{description}`"));
-            }
-            // Claims and clients never see a world that the bound excludes.
-            if !within(next) {
-                return None;
-            }
-        }
-        if self.clients.is_some() && self.asks(next) != self.asks(restored) {
-            return Some("the choice of client requests".to_owned());
-        }
-        if self.readers.filter.is_some() && self.allowed_requests(next) != self.allowed_requests(restored) {
-            return Some("the filter `asking`".to_owned());
+    ) -> bool {
+        // Claims and clients never see a world that the bound excludes.
+        if !self.is_within_bound(next) {
+            return self.is_within_bound(restored);
         }
 
-        let differs = |claim: &&Claim<Self>| {
+        let differs = |claim: &Claim<Self>| {
             claim.at_state(self, next) != claim.at_state(self, restored)
                 || claim.at_end(self, next) != claim.at_end(self, restored)
                 || claim.over_step(self, world, event, next) != claim.over_step(self, world, event, restored)
         };
-        self.own_claims().iter().find(differs).map(|claim| format!("claim {}", claim.id()))
+        !self.is_within_bound(restored)
+            || (self.clients.is_some() && self.asks(next) != self.asks(restored))
+            || (self.readers.filter.is_some()
+                && self.allowed_requests(next) != self.allowed_requests(restored))
+            || self.own_claims().iter().any(differs)
     }
 
     pub(super) fn has_step_claims(&self) -> bool {

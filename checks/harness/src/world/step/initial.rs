@@ -225,7 +225,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let mut ghost = self.first_ghost();
         let mut follower = self.settings.first_follower.as_deref().cloned();
         let mut network = Network::default();
-        if self.may_omit_deliveries() {
+        if self.is_reduced() || self.may_omit_deliveries() {
             network.report_reads(&self.cache.reducing.was_read, left.drops > 0);
         }
         let mut clocks = Clocks::default();

@@ -106,7 +106,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
 
         // A claim that panics does so in the search too, which reports it.
         let _judging = Judging::begin();
-        if let Ok(Some(_)) = quietly(|| self.differs(world, event, world, &next)) {
+        if quietly(|| self.differs(world, event, world, &next)) == Ok(true) {
             self.cache.reducing.delays.notice();
         }
     }

@@ -22,9 +22,7 @@ use std::sync::atomic::Ordering::Relaxed;
 impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Tries to build the local graph, if a search of this size can afford it. Returns whether to start again with it.
     pub(crate) fn attempt_reduction(&self, transitions: u64) -> bool {
-        if !self.may_omit_deliveries()
-            || self.cache.steps.is_none()
-            || self.cache.reducing.current().is_some()
+        if !self.may_omit_deliveries() || !self.may_drop_messages() || self.cache.reducing.current().is_some()
         {
             return false;
         }
@@ -46,15 +44,11 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         is_ready
     }
 
-    /// Prepares the search that follows a void one, in which user code read the network or steps were missing.
+    /// Prepares the search that follows a void one, in which steps may have been missing.
     /// `was_misled` says that they were missing because of the filter `asking`, which happens only once.
     pub(crate) fn repair_reduction(&self, was_misled: bool) {
-        if self.cache.reducing.was_read.load(Relaxed) {
-            return self.cache.reducing.trial().give_up();
-        }
-
         let max_steps = self.cache.reducing.trial().repair(was_misled);
-        if let Some(max_steps) = max_steps {
+        if let Some(max_steps) = max_steps.filter(|_| self.may_drop_messages()) {
             self.prepare_graph(max_steps);
         }
     }

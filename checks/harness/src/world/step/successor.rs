@@ -13,9 +13,7 @@ use crate::world::cache::interner::{Operation, Part};
 use crate::world::reduction::reducer::Reducer;
 use crate::world::state::node::Transition;
 use crate::world::state::outage::Outage;
-use crate::world::{
-    Checkable, Connections, Event, Ghost, Network, NetworkKind, Node, Observation, Scope, Shared, World,
-};
+use crate::world::{Checkable, Connections, Event, Ghost, Network, Node, Observation, Scope, Shared, World};
 use quorate_machine::NodeId;
 use quorate_spec::Spec;
 use std::sync::Arc;
@@ -56,7 +54,6 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
 
         self.note_coverage(world, event, step, next.left.next_request);
         if let Some(reduction) = &reduction {
-            self.note_network_reads(world);
             if let Some(step) = step {
                 self.check_step(reduction, world, event, &next, step);
             }
@@ -108,16 +105,6 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let mut change = Change::new(spent.network.as_ref().unwrap_or(&world.network), spent.taken, step);
         self.note_sends(&mut change);
         change
-    }
-
-    /// Records a failure if a claim, a bound or a client has read the network. Reading it is unsound while the
-    /// reduction drops messages from it.
-    pub(crate) fn note_network_reads(&self, world: &World<M, G>) {
-        if world.network.was_read() && self.network == NetworkKind::Monotone {
-            let problem =
-                "a claim, a bound or a client reads the network, from which dead messages are dropped";
-            self.cache.reducing.fail(format!("{problem}: search the scope with `reduced: false`"));
-        }
     }
 
     /// The world after `event`, ignoring the custom bound; `None` if it is not enabled, or changes nothing.
