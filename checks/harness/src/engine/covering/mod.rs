@@ -35,7 +35,8 @@
 //! The *greedy* pass expands first the states that have spent the least, and then those with the most messages. It meets
 //! few states that it must cover later, but its runs are long. The *breadth-first* pass takes no echo alone, and skips only
 //! a state that one of no greater depth covers, so its runs are shortest ones. It gets a fixed share of the work, which
-//! also finds a shallow violation in an infinite scope. After a violation or a cut of the greedy pass, it goes on alone.
+//! also finds a shallow violation in an infinite scope. It goes on alone after a violation or a cut of the greedy pass,
+//! and after that pass has met echoes that seem to have no end.
 //!
 //! Both run on one thread, and count work in steps, so no result depends on a clock or on the number of threads.
 //!

@@ -15,6 +15,9 @@ use quorate_spec::{Claim, Shape};
 use stateright::Model;
 use std::ops::Range;
 
+/// A state takes at most this many echoes at once. Echoes whose messages keep growing would have no end.
+const MAX_ECHOES: usize = 1_000;
+
 pub(super) struct Move {
     pub(super) step: LocalStep<Action>,
     /// The index of its kind in [`Moves::kinds`].
@@ -207,13 +210,15 @@ impl<'a, 'm> Moves<'a, 'm> {
     }
 
     /// Adds to `set` all that echoes can send. `taken` gets each echo that adds a message, with the set before it.
+    /// Returns `false` if it has given up after [`MAX_ECHOES`].
     #[inline]
     pub(super) fn take_echoes(
         &mut self,
         core: &[u32],
         set: &mut Vec<u32>,
         mut taken: impl FnMut(&Move, u32, &[u32]),
-    ) {
+    ) -> bool {
+        let mut count = 0;
         let mut has_grown = self.numbering.has_local_steps(core);
         while std::mem::take(&mut has_grown) {
             for node in 0..core.len() - 2 {
@@ -227,10 +232,15 @@ impl<'a, 'm> Moves<'a, 'm> {
                         taken(self.get(id), id, set);
                         bits::insert_all(set, &self.get(id).step.sends);
                         has_grown = true;
+                        count += 1;
                     }
+                }
+                if count > MAX_ECHOES {
+                    return false;
                 }
             }
         }
+        true
     }
 
     fn keeps_ghost(&mut self, core: &[u32], id: u32) -> bool {

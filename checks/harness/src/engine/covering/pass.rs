@@ -1,7 +1,7 @@
 //! One pass over the states, in one order. The parent module defines the terms.
 
 use super::bits;
-use super::moves::Moves;
+use super::moves::{Move, Moves};
 use super::rows::Rows;
 use crate::engine::erased::boxed::{Action, State};
 use crate::engine::expand::coverage::Coverage;
@@ -65,6 +65,8 @@ pub(super) struct Pass {
     states: Vec<Kept>,
     queue: BTreeMap<(u32, u32), VecDeque<u32>>,
     has_begun: bool,
+    /// Whether a state has had too many echoes to take them all. The pass ends there.
+    has_given_up: bool,
     /// The cores outside the custom bound that have states.
     pub(super) begun_outside: Vec<u32>,
 
@@ -97,6 +99,7 @@ impl Pass {
             states: Vec::new(),
             queue: BTreeMap::new(),
             has_begun: false,
+            has_given_up: false,
             begun_outside: Vec::new(),
             transitions: 0,
             levels: Vec::new(),
@@ -140,7 +143,7 @@ impl Pass {
     }
 
     pub(super) fn can_go_on(&self, max_states: u64) -> bool {
-        !self.is_complete() && self.panic.is_none() && self.found() < max_states
+        !self.is_complete() && !self.has_given_up && self.panic.is_none() && self.found() < max_states
     }
 
     pub(super) fn has_decided(&self, claim: usize) -> bool {
@@ -196,7 +199,7 @@ impl Pass {
     }
 
     fn pop(&mut self) -> Option<u32> {
-        loop {
+        while !self.has_given_up {
             let mut first = self.queue.first_entry()?;
             let id = first.get_mut().pop_front()?;
             if first.get().is_empty() {
@@ -206,6 +209,7 @@ impl Pass {
                 return Some(id);
             }
         }
+        None
     }
 
     fn expand(&mut self, moves: &mut Moves<'_, '_>, id: u32) {
@@ -392,8 +396,9 @@ impl Pass {
         let priority = match self.order {
             Order::BreadthFirst => (depth, 0),
             Order::Greedy => {
-                if !self.begun_outside.contains(&core_id) {
-                    moves.take_echoes(core, &mut self.next_set, |echo, _, _| self.coverage.count(echo.kind));
+                if !self.has_given_up && !self.begun_outside.contains(&core_id) {
+                    let count = |echo: &Move, _, _: &[u32]| self.coverage.count(echo.kind);
+                    self.has_given_up = !moves.take_echoes(core, &mut self.next_set, count);
                 }
                 let left = moves.numbering.budget_left(core[core.len() - 1]);
                 (u32::MAX - left, u32::MAX - bits::count(&self.next_set))
