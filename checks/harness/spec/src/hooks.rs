@@ -36,6 +36,11 @@ pub trait Hooks<S, A> {
         self.wrapped().is_some_and(Hooks::is_void)
     }
 
+    /// Whether the running search has met two different parts of states that have the same hash.
+    fn has_collision(&self) -> bool {
+        self.wrapped().is_some_and(Hooks::has_collision)
+    }
+
     /// Called if a search over-approximated the model, and found a run that is not real. Returns whether the next search
     /// will be more precise.
     fn sharpen(&self) -> bool {

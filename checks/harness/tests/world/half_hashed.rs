@@ -56,3 +56,52 @@ fn a_search_fails_if_a_machines_hash_omits_a_changed_field() {
     failures.retain(|failure| failure != "no step of kind deliver was ever taken");
     assert!(!failures.is_empty(), "the search silently skipped the open door");
 }
+
+/// Whether to open the door. `Hash` omits that.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize, serde::Deserialize)]
+struct Knock(bool);
+
+impl Hash for Knock {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Gate {
+    is_open: bool,
+}
+
+impl Machine for Gate {
+    type Config = ();
+    type Message = ();
+    type Write = ();
+    type Durable = ();
+    type Request = Knock;
+    type Response = ();
+    type Notice = ();
+    type TimerKind = ();
+
+    fn recover((): &(), _: NodeId, (): &()) -> Self {
+        Gate { is_open: false }
+    }
+
+    fn handle(&mut self, input: Input<Self>, _: &mut Effects<Self>) {
+        if let Input::Request { request: Knock(opens), .. } = input {
+            self.is_open = opens;
+        }
+    }
+
+    fn persist((): &mut (), (): &()) {}
+}
+
+#[test]
+fn a_request_whose_hash_omits_a_field_is_unsound() {
+    let scope = Scope::<Gate, ()>::new("gate", 1, ())
+        .clients(1, |_, knocks| knocks.extend([Knock(false), Knock(true)]));
+    let scope = scope.claim(|claims| {
+        claims.always("shut", "the gate is shut", |_, world| {
+            world.machine(NodeId(0)).is_none_or(|gate| !gate.is_open)
+        });
+    });
+    let report = search(&scope, &Options::single());
+    assert!(report.sample.hash_broken > 0 && !report.findings[0].verdict.is_green(), "{report:?}");
+}

@@ -133,13 +133,19 @@ fn search<'m>(
     control.finish();
 
     let is_noticed = search.moves.is_noticed();
-    let mut remarks = model.0.after(ending.is_complete() && !is_noticed);
-    if is_noticed || remarks.again {
+    let has_collision = model.0.has_collision();
+    let remarks = model.0.after(ending.is_complete() && !is_noticed);
+    let mut report = Report { remarks, ..begun };
+    if has_collision {
+        report.sample.hash_broken = 1;
+        report.mark_unsound();
+    } else if is_noticed || report.remarks.again {
         return None;
+    } else {
+        report.remarks.reductions.push(Reduction::CoveredStates);
+        report = search.report(ending, report)?;
     }
-    remarks.reductions.push(Reduction::CoveredStates);
 
-    let mut report = search.report(ending, Report { remarks, ..begun })?;
     let elapsed = stopwatch.elapsed();
     report.cpu_seconds = elapsed.cpu_seconds;
     report.wall_seconds = elapsed.wall_seconds;
@@ -181,7 +187,7 @@ impl<'m> Search<'_, 'm> {
             let known = pass.found();
             pass.advance(&mut self.moves, SLICE);
             control.report(pass.found() - known, 0);
-            if control.is_halted() {
+            if control.is_halted() || self.moves.model.0.has_collision() {
                 break;
             }
         }

@@ -197,6 +197,10 @@ impl<'m> Subject<Erased<'m>> for ByObject {
         model.0.is_void()
     }
 
+    fn has_collision(self, model: &Erased<'m>) -> bool {
+        model.0.has_collision()
+    }
+
     fn sharpen(self, model: &Erased<'m>) -> bool {
         model.0.sharpen()
     }

@@ -114,6 +114,7 @@ pub(super) trait Object: Sync {
     fn before(&self);
     fn after(&self, complete: bool) -> Remarks;
     fn is_void(&self) -> bool;
+    fn has_collision(&self) -> bool;
     fn sharpen(&self) -> bool;
     fn try_reduction(&self, transitions: u64) -> bool;
     fn omitted(&self, state: &State, next: Option<&Action>) -> Option<Action>;
@@ -357,6 +358,10 @@ where
 
     fn is_void(&self) -> bool {
         BySpec.is_void(self.model)
+    }
+
+    fn has_collision(&self) -> bool {
+        BySpec.has_collision(self.model)
     }
 
     fn sharpen(&self) -> bool {

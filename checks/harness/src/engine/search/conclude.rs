@@ -142,6 +142,7 @@ where
 fn needs_reduction<M: Model>(report: &Report<M>, options: &Options, began: Instant) -> bool {
     let verdicts = || report.findings.iter().map(|finding| &finding.verdict);
     match (&report.ended, options.stop) {
+        _ if !report.sample.is_clean() => false,
         (Ended::Stopped, Stop::FirstViolation) => {
             !verdicts().any(|verdict| matches!(verdict, Verdict::Violated(_)))
         }
@@ -268,7 +269,8 @@ where
     // The evidence of nondeterminism, and the number of states that were tested for it.
     let (impure, looks) = if is_void { (Vec::new(), 0) } else { search.impurities(&progress.initial) };
     // The evidence that a faulty `Hash` or canonical form identified states wrongly.
-    let Flaws { audit: sample, merged, pair, note } = search.keep.take_flaws();
+    let Flaws { audit: mut sample, merged, pair, note } = search.keep.take_flaws();
+    sample.hash_broken = sample.hash_broken.max(search.subject.has_collision(search.model).into());
 
     // The model may repair its reduction for the next attempt.
     let watchdog = search.watch(control);

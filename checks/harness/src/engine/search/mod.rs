@@ -280,7 +280,12 @@ where
             if let Some(ended) = self.end_level(progress, control, expand) {
                 return (ended, seconds);
             }
-            if progress.frontier.len() > 0 && self.starts_again_reduced(progress.total.transitions, control) {
+            // After a collision, no verdict without a run counts.
+            let is_pointless = || {
+                self.subject.has_collision(self.model)
+                    || self.starts_again_reduced(progress.total.transitions, control)
+            };
+            if progress.frontier.len() > 0 && is_pointless() {
                 return (Ended::Stopped, seconds);
             }
         }

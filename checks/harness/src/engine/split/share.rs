@@ -458,7 +458,7 @@ where
             flaws.impure = impurities.into_iter().map(|impurity| impurity.says).collect();
 
             let sampled = keep.take_flaws();
-            flaws.hash_broken = sampled.audit.hash_broken;
+            flaws.hash_broken = sampled.audit.hash_broken.max(subject.has_collision(model).into());
             flaws.eq_broken = sampled.audit.eq_broken;
             flaws.merged = sampled.merged;
 

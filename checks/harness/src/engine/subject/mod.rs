@@ -49,6 +49,9 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
     /// Whether the model has found its reduction unsound, which invalidates the running search.
     fn is_void(self, model: &M) -> bool;
 
+    /// Whether the model has met two different parts of states that have the same hash.
+    fn has_collision(self, model: &M) -> bool;
+
     /// Makes the next search more precise, if that is possible.
     fn sharpen(self, model: &M) -> bool;
 
@@ -126,6 +129,10 @@ impl<M: Spec> Subject<M> for BySpec {
 
     fn is_void(self, model: &M) -> bool {
         model.hooks().is_void()
+    }
+
+    fn has_collision(self, model: &M) -> bool {
+        model.hooks().has_collision()
     }
 
     fn sharpen(self, model: &M) -> bool {

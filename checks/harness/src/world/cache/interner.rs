@@ -3,12 +3,18 @@
 //! A search meets few distinct nodes, histories and networks, in many combinations. Equal parts share one allocation,
 //! and an operation on a part is computed once. Values are interned by `Eq`, and operations are keyed by the serial
 //! numbers of allocations, so neither trusts a user's `Hash`. No serial number enters a fingerprint.
+//!
+//! Fingerprints, the step cache and the reductions do trust that `Hash`. So two different values with one digest, a
+//! *collision*, make a search unsound. The step cache keeps each node state and message, so all their collisions are
+//! found. Those of a history are found while it is in use.
 
 use super::memo::{Eviction, Table};
 use crate::engine::signals::expansion::Expansion;
 use crate::world::{Shared, mix};
 use std::any::Any;
+use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::{Mutex, PoisonError};
 
 /// The kinds of interned values.
 #[derive(Clone, Copy, PartialEq)]
@@ -69,6 +75,8 @@ impl Key {
 pub(crate) struct Interner {
     values: Table,
     results: Table,
+    /// The two values of the first collision.
+    collision: Mutex<Option<[String; 2]>>,
     /// Whether digests are computed eagerly. If not, nothing is interned or cached.
     pub(crate) is_digested: bool,
 }
@@ -78,6 +86,7 @@ impl Interner {
         Interner {
             values: Table::new(Eviction::Unused),
             results: Table::new(Eviction::WhenFull),
+            collision: Mutex::default(),
             is_digested: true,
         }
     }
@@ -90,13 +99,24 @@ impl Interner {
     pub(crate) fn clear(&self) {
         self.results.clear();
         self.values.clear();
+        *self.collision.lock().unwrap_or_else(PoisonError::into_inner) = None;
+    }
+
+    pub(crate) fn collision(&self) -> Option<[String; 2]> {
+        self.collision.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    #[cold]
+    pub(crate) fn note_collision(&self, values: [&dyn Debug; 2]) {
+        let mut collision = self.collision.lock().unwrap_or_else(PoisonError::into_inner);
+        collision.get_or_insert_with(|| values.map(|value| format!("{value:?}")));
     }
 
     /// Wraps `value`, or returns the allocation of an equal value.
     ///
     /// A random run interns only its messages. A monotone network offers them all at each step, and their numbers let a
     /// node remember which ones it ignores.
-    pub(crate) fn share<T: Eq + Hash + Any + Send + Sync>(&self, part: Part, value: T) -> Shared<T> {
+    pub(crate) fn share<T: Eq + Hash + Debug + Any + Send + Sync>(&self, part: Part, value: T) -> Shared<T> {
         let mut new = Shared::wrap(value, self.is_digested);
         let is_interned = if part == Part::Message { self.is_digested } else { self.is_active() };
         if !is_interned {
@@ -105,8 +125,14 @@ impl Interner {
 
         let key = new.digest() ^ part as u128;
         if let Some(known) = self.values.get(key).map(Shared::from_any) {
-            // A faulty `Hash` can give different values the same digest.
-            return if known == new { known } else { new };
+            if known == new {
+                return known;
+            }
+            // Outputs are no part of a state, and only their serial numbers are keys.
+            if part != Part::Outputs {
+                self.note_collision([&known, &new]);
+            }
+            return new;
         }
 
         // Nodes index bit sets by the serial numbers of messages (`cache/ignored_messages.rs`).
@@ -124,7 +150,7 @@ impl Interner {
     }
 
     /// Interns and caches the result of an operation.
-    pub(crate) fn computed<T: Eq + Hash + Any + Send + Sync>(&self, key: Key, value: T) -> Shared<T> {
+    pub(crate) fn computed<T: Eq + Hash + Debug + Any + Send + Sync>(&self, key: Key, value: T) -> Shared<T> {
         self.remember(key, self.share(key.operation.result(), value))
     }
 

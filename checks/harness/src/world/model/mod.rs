@@ -138,6 +138,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             steps.clear();
         }
         self.cache.interner.clear();
+        self.cache.reducing.has_tried_steps.store(false, Relaxed);
         self.cache.orbits.digests.clear();
     }
 

@@ -74,7 +74,9 @@ pub(crate) struct Reducing<M: Machine> {
     pub(crate) delays_compared: AtomicU64,
     /// Whether user code has read something that dead messages affect.
     pub(crate) was_read: Arc<AtomicBool>,
-    /// Whether that has made a search void. Later searches of this scope then drop no message.
+    /// Whether the caches hold the steps of a local graph, some of which no run may take.
+    pub(crate) has_tried_steps: AtomicBool,
+    /// Whether such a read, or a collision among such steps, has made a search void. Later searches then drop no message.
     pub(crate) keeps_dead_messages: AtomicBool,
     /// The number of dropped messages that were checked against claims and bounds.
     pub(crate) tried: AtomicU64,
@@ -94,6 +96,7 @@ impl<M: Machine> Default for Reducing<M> {
             delays: Delays::default(),
             delays_compared: AtomicU64::new(0),
             was_read: Arc::default(),
+            has_tried_steps: AtomicBool::new(false),
             keeps_dead_messages: AtomicBool::new(false),
             tried: AtomicU64::new(0),
             failures: Mutex::default(),

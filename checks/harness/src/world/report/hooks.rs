@@ -23,7 +23,11 @@ impl<M: Checkable, G: Ghost<M>> Hooks<World<M, G>, Event<M>> for Scope<M, G> {
     }
 
     fn is_void(&self) -> bool {
-        self.cache.reducing.is_void() || self.cache.merging.is_void()
+        self.cache.reducing.is_void() || self.cache.merging.is_void() || self.has_doubtful_collision()
+    }
+
+    fn has_collision(&self) -> bool {
+        self.cache.interner.collision().is_some()
     }
 
     fn sharpen(&self) -> bool {

@@ -11,7 +11,9 @@ use super::node_input::step_of;
 use super::node_step;
 use crate::world::model::recorded_steps::Recorded;
 use crate::world::state::node::{CrashPoint, Node, Step, Transition, Writes};
-use crate::world::{Checkable, Envelope, Event, Ghost, Memo, Persistence, Scope, Shared, World, digest, mix};
+use crate::world::{
+    Checkable, Envelope, Event, Ghost, Memo, Observation, Persistence, Scope, Shared, World, digest, mix,
+};
 use quorate_machine::NodeId;
 use std::sync::Arc;
 
@@ -100,11 +102,24 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             return transition;
         };
 
+        if let Step::Request { request, .. } = step {
+            self.compare_requests(&transition, request);
+        }
+
         // A sample of the hits is recomputed, to detect a nondeterministic machine.
         if self.cache.reducing.is_sampled(key) {
             self.cache.reducing.compare(&transition, &compute(), step);
         }
         transition
+    }
+
+    /// Notes a collision unless the `cached` step belongs to `request`. Requests are not interned.
+    pub(super) fn compare_requests(&self, cached: &Transition<M>, request: &M::Request) {
+        if let Some(Observation::Requested { request: known, .. }) = cached.seen.first()
+            && known != request
+        {
+            self.cache.interner.note_collision([known, request]);
+        }
     }
 
     /// Like [`Scope::idle_delivery`], for the messages of one world in turn. `spare` is the copy of a receiver that

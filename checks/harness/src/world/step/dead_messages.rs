@@ -110,6 +110,11 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             && !self.cache.reducing.keeps_dead_messages.load(Relaxed)
     }
 
+    /// Whether the search has met a collision that may involve a state which no run reaches.
+    pub(crate) fn has_doubtful_collision(&self) -> bool {
+        self.cache.reducing.has_tried_steps.load(Relaxed) && self.cache.interner.collision().is_some()
+    }
+
     /// The local graph, unless it is too large for this stage of the search.
     fn affordable_graph(&self) -> Option<Reduction<M>> {
         if self.settings.max_local_steps == 0 {
@@ -139,8 +144,14 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             |by: String| format!("dead messages dropped {by}; {tried} checked against claims and bounds");
 
         let reducer = self.cache.reducing.current();
-        if reducer.is_some() && self.cache.reducing.was_read.load(Relaxed) {
+        if (reducer.is_some() && self.cache.reducing.was_read.load(Relaxed)) || self.has_doubtful_collision()
+        {
             self.cache.reducing.keeps_dead_messages.store(true, Relaxed);
+            self.cache.reducing.trial().graph = None;
+            remarks.again = true;
+        }
+        if let Some([one, other]) = self.cache.interner.collision() {
+            remarks.lines.push(format!("these differ and have the same hash: {one} and {other}"));
         }
 
         match reducer.as_deref() {
@@ -213,6 +224,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         let budgets = Budgets::of(self, request_count)?;
         let worlds = self.init_states();
         let first = worlds.first()?;
+        self.cache.reducing.has_tried_steps.store(true, Relaxed);
 
         // The graph also tries steps that no run takes, so a panic of the machine is no finding here: the step just
         // gets no edge. If a run does take it, the search panics too, and reports that.

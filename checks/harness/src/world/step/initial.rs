@@ -14,6 +14,7 @@
 
 use super::node_step;
 use crate::user_code::guard::quietly;
+use crate::world::cache::interner::Part;
 use crate::world::model::recorded_steps::Recorded;
 use crate::world::state::node;
 use crate::world::state::node::{Step, Transition};
@@ -288,8 +289,8 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             connections: self.has_connections().then(|| Shared::new(connections)),
             clocks: (!self.outlasts.is_empty()).then(|| Shared::new(clocks)),
             left,
-            ghost: Shared::new(ghost),
-            follower: follower.map(Shared::new),
+            ghost: self.cache.interner.share(Part::Ghost, ghost),
+            follower: follower.map(|follower| self.cache.interner.share(Part::Ghost, follower)),
         }
     }
 }

@@ -31,7 +31,7 @@ pub(crate) fn blank<M: Checkable, G: Ghost<M>>(
         ignored: IdleMessages::default(),
         driver: None,
         // The disk of a replica that has not lost one yet.
-        durable: Shared::new((scope.disk)(id, 0)),
+        durable: scope.cache.interner.share(Part::Disk, (scope.disk)(id, 0)),
         unsynced: VecDeque::new(),
         unsynced_steps: UnsyncedSteps::default(),
         log: Vec::new(),
@@ -351,7 +351,7 @@ impl<'s, M: Checkable, G: Ghost<M>> Stage<'s, M, G> {
         self.seen.push(Observation::DiskLost(disk));
 
         self.node.lost += 1;
-        self.node.durable = Shared::new((self.scope.disk)(self.id, self.node.lost));
+        self.node.durable = self.interner.share(Part::Disk, (self.scope.disk)(self.id, self.node.lost));
         self.node.log.clear();
         self.node.past.edit(self.interner, &|past| {
             past.tail = None;

@@ -38,24 +38,21 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     }
 }
 
-/// Values in the order of their numbers.
+/// Values in the order of their numbers. The interner finds any two that differ and have one digest.
 struct Numbered<T> {
     values: Vec<T>,
     numbers: HashMap<u128, u32>,
-    /// Whether two different values had one digest. The step cache cannot tell them apart then.
-    has_collision: bool,
 }
 
-impl<T: Eq + Hash> Numbered<T> {
+impl<T: Hash> Numbered<T> {
     fn new() -> Self {
-        Numbered { values: Vec::new(), numbers: HashMap::new(), has_collision: false }
+        Numbered { values: Vec::new(), numbers: HashMap::new() }
     }
 
     fn number(&mut self, value: T) -> u32 {
         let number = *self.numbers.entry(digest(&value)).or_insert(self.values.len() as u32);
-        match self.values.get(number as usize) {
-            Some(known) => self.has_collision |= *known != value,
-            None => self.values.push(value),
+        if number as usize == self.values.len() {
+            self.values.push(value);
         }
         number
     }
@@ -201,10 +198,6 @@ impl<M: Checkable, G: Ghost<M>> Numbering<World<M, G>, Event<M>> for Numbers<'_,
 
     fn is_noticed(&self) -> bool {
         self.scope.cache.reducing.was_read.load(Relaxed)
-            || self.nodes.has_collision
-            || self.messages.has_collision
-            || self.ghosts.has_collision
-            || self.disks.has_collision
     }
 
     fn receiver(&self, message: u32) -> usize {

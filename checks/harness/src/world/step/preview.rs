@@ -94,6 +94,10 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             _ => return None,
         };
 
+        if let (Event::Request { request, .. }, Some(step)) = (event, step) {
+            self.compare_requests(step, request);
+        }
+
         let spent = self.spend(world, event)?;
         let mut change = Change::new(&world.network, spent.taken, step);
         self.note_sends(&mut change);
