@@ -64,7 +64,7 @@ use super::options::{Limits, Options, Stop, Store};
 use super::report::{Ended, Finding, Report};
 use super::search::conclude::{Facts, Shortcut, undecided};
 use super::search::control::Control;
-use super::search::resources::Stopwatch;
+use super::search::resources::{Began, Stopwatch};
 use super::subject::Subject;
 use crate::engine::signals::unreduced::Unreduced;
 use crate::user_code::guard::quietly;
@@ -75,7 +75,6 @@ use pass::{Order, Pass};
 use quorate_spec::Reduction;
 use quorate_spec::{Claim, Shape};
 use stateright::Model;
-use std::time::Instant;
 
 /// The greedy pass takes this many steps for each step of the breadth-first one.
 const GREEDY_SHARE: u64 = 8;
@@ -108,7 +107,7 @@ fn applies<M: Model>(claims: &[Claim<M>], options: &Options) -> bool {
 fn search<'m>(
     model: &Erased<'m>,
     options: &Options,
-    began: Instant,
+    began: Began,
     begun: Report<Erased<'m>>,
 ) -> Option<Report<Erased<'m>>> {
     let stopwatch = Stopwatch::start();

@@ -15,7 +15,8 @@
 use super::control::Control;
 use super::omitted_steps::{count_omitted_delays, omits_steps, restore};
 use super::replay::{shows, unrecorded, without_interning, without_merging, without_reduction};
-use super::resources;
+use super::resources::{self, Began};
+use super::watchdog::Watchdog;
 use super::{Decision, Progress, Search};
 use crate::engine::expand::representation::{Flaws, Keep};
 use crate::engine::expand::retrace::{Retraced, Retracer};
@@ -34,7 +35,6 @@ use crate::verdict::{Limit, Run, Verdict};
 use quorate_spec::{Bound, Claim, Reduction, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::time::Instant;
 
 /// The maximum number of attempts at a search. A search restarts whenever the model reports that its reduction
 /// was unsound.
@@ -43,8 +43,8 @@ pub(crate) const MAX_SEARCHES: usize = 20;
 /// Another way to complete a search that has become large.
 pub(crate) struct Shortcut<'a, M: Model> {
     pub(crate) after_steps: u64,
-    /// Gets the start time and the report so far. Returns `None` if the shortcut turns out not to apply.
-    pub(crate) complete: &'a dyn Fn(Instant, Report<M>) -> Option<Report<M>>,
+    /// Gets the beginning of the search and the report so far. Returns `None` if the shortcut turns out not to apply.
+    pub(crate) complete: &'a dyn Fn(Began, Report<M>) -> Option<Report<M>>,
 }
 
 /// Searches from the initial states. Restarts the search whenever the model reports that its reduction was
@@ -66,7 +66,7 @@ where
     let _silence = crate::logs::silence();
 
     // The reported time covers all attempts.
-    let began = Instant::now();
+    let began = Began::now();
     let mut cpu_seconds = 0.0;
     let mut wall_seconds = 0.0;
     let mut settle = |options: &Options| {
@@ -79,7 +79,7 @@ where
             let covers_after = shortcut.as_ref().map(|shortcut| shortcut.after_steps);
             // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
             // sample.
-            let search = Search { began, covers_after, ..Search::new(model, keep, subject, options) };
+            let search = Search { covers_after, ..Search::new(model, keep, subject, options, began) };
             let mut report = search_once(&search);
             cpu_seconds += report.cpu_seconds;
             wall_seconds += report.wall_seconds;
@@ -139,7 +139,7 @@ where
 }
 
 /// Whether an unreduced search has ended for its size, so that a reduced one may get further.
-fn needs_reduction<M: Model>(report: &Report<M>, options: &Options, began: Instant) -> bool {
+fn needs_reduction<M: Model>(report: &Report<M>, options: &Options, began: Began) -> bool {
     let verdicts = || report.findings.iter().map(|finding| &finding.verdict);
     match (&report.ended, options.stop) {
         _ if !report.sample.is_clean() => false,
@@ -273,7 +273,7 @@ where
     sample.hash_broken = sample.hash_broken.max(search.subject.has_collision(search.model).into());
 
     // The model may repair its reduction for the next attempt.
-    let watchdog = search.watch(control);
+    let watchdog = Watchdog::start(search.options, search.began);
     let mut remarks = search.subject.after(search.model, ended.is_complete());
     drop(watchdog);
     if let Some(note) = note {

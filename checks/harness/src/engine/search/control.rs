@@ -1,7 +1,7 @@
 //! State shared by the threads of a search: progress, limits, and the stop flag.
 
 use super::resources;
-use super::resources::Meter;
+use super::resources::{Began, Meter};
 use crate::engine::expand::tally::Threshold;
 use crate::engine::options::{Options, Stop};
 use crate::verdict::Limit;
@@ -32,12 +32,9 @@ pub(crate) struct Caught {
 pub(crate) struct Control<'a> {
     options: &'a Options,
     started: Instant,
-    /// The time from which the limit counts. It lies before any earlier attempts, and before the preparation.
-    began: Instant,
+    began: Began,
     /// The steps that the search may still take, if it has a budget.
     steps_left: Option<AtomicU64>,
-    /// The resident set size when the search began. It may include memory retained from earlier searches.
-    pub(crate) initial_bytes: u64,
     /// The number of states found so far; threads report theirs in batches.
     found: AtomicU64,
     /// The current breadth-first level, shown in the progress line.
@@ -59,13 +56,12 @@ pub(crate) struct Control<'a> {
 
 impl<'a> Control<'a> {
     /// Starts the clock of an attempt that has already found `found` states, and may take `max_steps` steps.
-    pub(crate) fn new(options: &'a Options, began: Instant, found: u64, max_steps: Option<u64>) -> Self {
+    pub(crate) fn new(options: &'a Options, began: Began, found: u64, max_steps: Option<u64>) -> Self {
         Control {
             options,
             started: Instant::now(),
             began,
             steps_left: max_steps.map(AtomicU64::new),
-            initial_bytes: resources::resident_bytes().unwrap_or(0),
             found: AtomicU64::new(found),
             level: AtomicU32::new(1),
             open: AtomicU64::new(0),
@@ -161,14 +157,14 @@ impl<'a> Control<'a> {
 
     /// Enforces the memory limits, and updates the progress line.
     fn poll_memory(&self, found: u64) {
-        if let Some(full) = resources::full(&self.options.limits, self.initial_bytes) {
+        if let Some(full) = resources::full(&self.options.limits, self.began.bytes) {
             self.halt(full);
         }
         self.meter.show(found, self.level.load(Relaxed), self.open.load(Relaxed), self.seconds());
     }
 
     pub(crate) fn is_memory_scarce(&self) -> bool {
-        resources::is_memory_scarce(&self.options.limits, self.initial_bytes)
+        resources::is_memory_scarce(&self.options.limits, self.began.bytes)
     }
 
     /// Clears the progress line.

@@ -46,11 +46,11 @@ use crate::verdict::Limit;
 use control::Control;
 use level::Level;
 use quorate_spec::{Claim, Shape};
+use resources::Began;
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, OnceLock, RwLock};
-use std::time::Instant;
 use watchdog::Watchdog;
 use worker::{Replacement, Worker, WorkerContext};
 
@@ -111,8 +111,7 @@ pub(super) struct Search<'a, M: Model, K, S> {
     pub(super) claims: Vec<Claim<M>>,
     pub(super) options: &'a Options,
     pub(super) purity: Purity<M>,
-    /// The time from which the limit counts. All attempts at a search share it.
-    pub(super) began: Instant,
+    pub(super) began: Began,
     /// The limit that has kept the model from preparing its reduction, if any.
     pub(super) unprepared: OnceLock<Limit>,
     /// The number of steps after which this attempt hands over to a search that skips covered states.
@@ -127,7 +126,7 @@ where
     K: Keep<M>,
     S: Subject<M> + Send,
 {
-    pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options) -> Self {
+    pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options, began: Began) -> Self {
         let claims = subject.claims(model);
         Search {
             model,
@@ -136,7 +135,7 @@ where
             claims,
             options,
             purity: Purity::new(),
-            began: Instant::now(),
+            began,
             unprepared: OnceLock::new(),
             covers_after: None,
         }
@@ -145,11 +144,6 @@ where
     /// The control of an attempt that has already found `found` states.
     pub(super) fn control(&self, found: u64) -> Control<'a> {
         Control::new(self.options, self.began, found, self.subject.max_steps(self.model))
-    }
-
-    /// Applies the limits to what the model does during the attempt of `control`.
-    fn watch(&self, control: &Control<'_>) -> Watchdog {
-        Watchdog::start(self.options, self.began, Some(control.initial_bytes))
     }
 
     /// Lets the model prepare its reductions. Those that leave delays out need claims that no delay can change, and a
@@ -161,7 +155,7 @@ where
             self.subject.try_reduction(self.model, 0);
         }
 
-        let watchdog = Watchdog::start(self.options, self.began, None);
+        let watchdog = Watchdog::start(self.options, self.began);
         self.subject.before(self.model);
         if let Some(limit) = watchdog.finish() {
             self.unprepared.get_or_init(|| limit);
@@ -283,7 +277,7 @@ where
             // After a collision, no verdict without a run counts.
             let is_pointless = || {
                 self.subject.has_collision(self.model)
-                    || self.starts_again_reduced(progress.total.transitions, control)
+                    || self.starts_again_reduced(progress.total.transitions)
             };
             if progress.frontier.len() > 0 && is_pointless() {
                 return (Ended::Stopped, seconds);
@@ -293,14 +287,14 @@ where
 
     /// Whether the search should start again with a reduction: one that was postponed, or one that omits steps. A limit on
     /// the depth counts every step, so it excludes the latter.
-    fn starts_again_reduced(&self, transitions: u64, control: &Control<'_>) -> bool {
-        let is_pressed = || resources::is_pressed(&self.options.limits, self.began, control.initial_bytes);
+    fn starts_again_reduced(&self, transitions: u64) -> bool {
+        let is_pressed = || resources::is_pressed(&self.options.limits, self.began);
         let is_large = self.covers_after.is_some_and(|steps| transitions >= steps);
         if is_large || GraphLimit::is_outgrown(transitions, &is_pressed) {
             return true;
         }
 
-        let _watchdog = self.watch(control);
+        let _watchdog = Watchdog::start(self.options, self.began);
         let _expansion = (!self.keep.is_exact()).then(|| Expansion::of(&()));
         self.options.limits.depth.is_none() && self.subject.try_reduction(self.model, transitions)
     }

@@ -50,22 +50,36 @@ impl Stopwatch {
     }
 }
 
+/// The time and the memory from which the limits of a search count. All attempts at the search share them.
+#[derive(Clone, Copy)]
+pub(crate) struct Began {
+    time: Instant,
+    /// The resident set size. It may include memory retained from earlier searches.
+    pub(crate) bytes: u64,
+}
+
+impl Began {
+    pub(crate) fn now() -> Self {
+        Began { time: Instant::now(), bytes: resident_bytes().unwrap_or(0) }
+    }
+}
+
 /// The interruption or the time limit that ends a search which `began` then, if any.
-pub(crate) fn overdue(options: &Options, began: Instant) -> Option<Limit> {
+pub(crate) fn overdue(options: &Options, began: Began) -> Option<Limit> {
     if options.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed)) {
         return Some(Limit::Interrupted);
     }
-    let max = options.limits.seconds.filter(|max| began.elapsed().as_secs_f64() >= *max)?;
+    let max = options.limits.seconds.filter(|max| began.time.elapsed().as_secs_f64() >= *max)?;
     Some(Limit::Seconds(max))
 }
 
 /// Whether a search has used a quarter of its time, or of the memory that was left when it began.
-pub(crate) fn is_pressed(limits: &Limits, began: Instant, initial_bytes: u64) -> bool {
-    let room = limits.process.map(|max| max.saturating_sub(initial_bytes));
+pub(crate) fn is_pressed(limits: &Limits, began: Began) -> bool {
+    let room = limits.process.map(|max| max.saturating_sub(began.bytes));
     let bytes = room.into_iter().chain(limits.bytes).min().map(|bytes| bytes / 4);
 
-    limits.seconds.is_some_and(|max| began.elapsed().as_secs_f64() >= max / 4.0)
-        || full(&Limits { bytes, ..Limits::default() }, initial_bytes).is_some()
+    limits.seconds.is_some_and(|max| began.time.elapsed().as_secs_f64() >= max / 4.0)
+        || full(&Limits { bytes, ..Limits::default() }, began.bytes).is_some()
 }
 
 /// The memory limit that has been reached, if any. `initial_bytes` is the resident set size when the work

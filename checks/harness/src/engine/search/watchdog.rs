@@ -2,20 +2,17 @@
 //!
 //! The limits are thread-local, so that they also reach a world that is wrapped in a user's model.
 
-use super::resources;
+use super::resources::{self, Began};
 use crate::engine::options::Options;
 use crate::verdict::Limit;
 use std::cell::RefCell;
-use std::time::Instant;
 
 /// Memory use is measured once in this many polls.
 const POLLS_PER_MEASUREMENT: u32 = 32;
 
 struct Watched {
     options: Options,
-    began: Instant,
-    /// The resident set size from which growth is counted. Short work ends before it is measured.
-    initial_bytes: Option<u64>,
+    began: Began,
     polls: u32,
     reached: Option<Limit>,
 }
@@ -28,9 +25,9 @@ thread_local! {
 pub(crate) struct Watchdog(Option<Watched>);
 
 impl Watchdog {
-    /// Watches work for a search that `began` then, and that may know its `initial_bytes` of memory.
-    pub(super) fn start(options: &Options, began: Instant, initial_bytes: Option<u64>) -> Watchdog {
-        let watched = Watched { options: options.clone(), began, initial_bytes, polls: 0, reached: None };
+    /// Watches work for a search that `began` then.
+    pub(super) fn start(options: &Options, began: Began) -> Watchdog {
+        let watched = Watched { options: options.clone(), began, polls: 0, reached: None };
         Watchdog(WATCHED.replace(Some(watched)))
     }
 
@@ -59,9 +56,7 @@ impl Watched {
         }
 
         if self.reached.is_none() && self.polls.is_multiple_of(POLLS_PER_MEASUREMENT) {
-            let initial_bytes =
-                *self.initial_bytes.get_or_insert_with(|| resources::resident_bytes().unwrap_or(0));
-            self.reached = resources::full(&self.options.limits, initial_bytes);
+            self.reached = resources::full(&self.options.limits, self.began.bytes);
         }
         self.reached.is_some()
     }

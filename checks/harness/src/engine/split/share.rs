@@ -23,7 +23,7 @@ use crate::engine::hash_audit::sample::{self, Rate};
 use crate::engine::options::{Options, Stop};
 use crate::engine::search::conclude::{MAX_SEARCHES, search_once};
 use crate::engine::search::control::Control;
-use crate::engine::search::resources::thread_nanoseconds;
+use crate::engine::search::resources::{Began, thread_nanoseconds};
 use crate::engine::search::{Progress, Search};
 use crate::engine::signals::expansion::Expansion;
 use crate::engine::soundness::determinism;
@@ -92,7 +92,7 @@ where
 {
     /// The share of the process with this index; 0 is the coordinator.
     pub(super) fn new(model: &'a M, keep: &'a K, subject: S, options: &'a Options, process: usize) -> Self {
-        let search = Search::new(model, keep, subject, options);
+        let search = Search::new(model, keep, subject, options, Began::now());
         let tally = Tally::new(search.claims.len(), &subject.kinds(model));
         let mut notes = Notes::new(process, tally.clone());
         // Successors are reported by fingerprint and rebuilt later, so they are not stored.
@@ -495,7 +495,7 @@ where
 
         // A local search runs into the same unsound reduction, so that this process's model corrects it.
         let options = &Options { threads: 1, ..options.clone() };
-        let search = Search::new(model, keep, subject, options);
+        let search = Search::new(model, keep, subject, options, Began::now());
         self.attempts < MAX_SEARCHES && caught(|| search_once(&search).remarks.again) == Ok(true)
     }
 }
