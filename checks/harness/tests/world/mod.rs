@@ -265,3 +265,4 @@ fn a_message_across_a_partition_waits_or_is_lost() {
     let report = check(scope);
     assert!(report.unhit().is_empty(), "never taken: {:?}", report.unhit());
 }
+mod without_reduction;

@@ -22,7 +22,7 @@ use crate::engine::expand::representation::{Flaws, Keep};
 use crate::engine::expand::retrace::{Retraced, Retracer};
 use crate::engine::hash_audit::Audit;
 use crate::engine::liveness::{Cycles, Replayer};
-use crate::engine::options::{Options, Stop};
+use crate::engine::options::{Limits, Options, Stop};
 use crate::engine::report::{Ended, Finding, Report};
 use crate::engine::signals::expansion::Expansion;
 use crate::engine::signals::graph_limit::{ABANDONED, GraphLimit, POSTPONED, STAGES};
@@ -76,6 +76,8 @@ where
         let mut cut_covered = None;
         loop {
             let _limit = GraphLimit::set(STAGES[stage]);
+            // The last attempt needs no repair.
+            let _unreduced = (searches == MAX_SEARCHES).then(Unreduced::request);
             let covers_after = shortcut.as_ref().map(|shortcut| shortcut.after_steps);
             // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
             // sample.
@@ -134,6 +136,12 @@ where
     if omits_steps(&report.remarks) {
         let _unreduced = Unreduced::request();
         report = restore(model, subject, options, report, &mut settle);
+    } else if names(&report.remarks, MERGED) && is_open(&report, options, began) {
+        let _unreduced = Unreduced::request();
+        let unmerged = settle(&unmerged_options(options, report.unique_states));
+        if !matches!(unmerged.ended, Ended::Bounded { .. }) {
+            report = unmerged;
+        }
     }
     Report { cpu_seconds, wall_seconds, ..report }
 }
@@ -149,6 +157,30 @@ fn needs_reduction<M: Model>(report: &Report<M>, options: &Options, began: Began
         (Ended::Stopped, Stop::AllDecided) => !verdicts().all(|verdict| verdict.run().is_some()),
         (Ended::Stopped, Stop::Exhausted) => true,
         _ => report.is_too_large() && resources::overdue(options, began).is_none(),
+    }
+}
+
+/// Whether a search has left something undecided, and there is time for another.
+fn is_open<M: Model>(report: &Report<M>, options: &Options, began: Began) -> bool {
+    let is_bounded = |finding: &Finding<M>| matches!(finding.verdict, Verdict::Bounded { .. });
+    match report.ended {
+        Ended::Complete => report.findings.iter().any(is_bounded),
+        Ended::Bounded { .. } => resources::overdue(options, began).is_none(),
+        _ => needs_reduction(report, options, began),
+    }
+}
+
+/// The options of a search that follows one of `merged_states`, and merges no messages. Merging adds runs, so that search
+/// may be the smaller one. Usually it has no end, so it gets limits of its own.
+fn unmerged_options(options: &Options, merged_states: u64) -> Options {
+    const MIN_STATES: u64 = 10_000;
+    const MAX_DEPTH: u32 = 500;
+
+    let states = options.limits.states.unwrap_or(u64::MAX).min(merged_states.max(MIN_STATES));
+    let depth = options.limits.depth.unwrap_or(u32::MAX).min(MAX_DEPTH);
+    Options {
+        limits: Limits { states: Some(states), depth: Some(depth), ..options.limits },
+        ..options.clone()
     }
 }
 

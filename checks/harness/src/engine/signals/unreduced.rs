@@ -9,13 +9,12 @@ thread_local! {
     static IS_REQUESTED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Makes the request until it is dropped.
-pub(crate) struct Unreduced(());
+/// Makes the request until it is dropped. It holds whether one was made already.
+pub(crate) struct Unreduced(bool);
 
 impl Unreduced {
     pub(crate) fn request() -> Self {
-        IS_REQUESTED.set(true);
-        Unreduced(())
+        Unreduced(IS_REQUESTED.replace(true))
     }
 
     pub(crate) fn is_requested() -> bool {
@@ -25,6 +24,6 @@ impl Unreduced {
 
 impl Drop for Unreduced {
     fn drop(&mut self) {
-        IS_REQUESTED.set(false);
+        IS_REQUESTED.set(self.0);
     }
 }

@@ -11,7 +11,8 @@
 //! form a *pile*. An event that takes one names the *remainder* that it leaves: `Nothing`, or `More` copies.
 //!
 //! The result of such a search says `equal messages in flight merged`. After four attempts without a real
-//! counterexample, the search gives up, and the liveness claim is only bounded.
+//! counterexample, or after a cut, the engine tries a bounded search that merges nothing: the code may limit its own
+//! retries. If that is cut too, the claim is only bounded.
 
 use crate::engine::signals::unreduced::Unreduced;
 use crate::user_code::guard::quietly;
