@@ -1,8 +1,8 @@
-//! Diagnoses the usual cause of an unbounded state space: on a monotone network, a message has a new effect
-//! on every delivery.
+//! Diagnoses the usual causes of an unbounded state space on a monotone network: a message has a new effect on every
+//! delivery, or the answers to it never repeat.
 
 use crate::user_code::guard::quietly;
-use crate::world::{Checkable, Event, Ghost, NetworkKind, Scope, World, digest};
+use crate::world::{Checkable, Envelope, Event, Ghost, NetworkKind, Scope, Shared, World, digest};
 use quorate_spec::short;
 use stateright::Model;
 use std::collections::{HashSet, VecDeque};
@@ -16,25 +16,34 @@ const EARLY_STATES: usize = 200;
 /// A message is reported if this many consecutive deliveries of it each lead to a new state.
 const REPEATS: usize = 16;
 
+type Sent<M> = Shared<Envelope<<M as quorate_machine::Machine>::Message>>;
+
 impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// Panics if a scope with partitions needs a network that delivers each message once. Partitions mostly come with such a
     /// network, so this does not wait for the limit of a search.
     pub(crate) fn refuse_endless_partitions(&self) {
         // A panic of the machine occurs again in the search, which reports it.
+        let find = || self.diagnose(EARLY_STATES, &|world, sent| self.repeated_effect(world, sent));
         if self.partitions > 0
-            && let Ok(Some(problem)) = quietly(|| self.repeated_message_within(EARLY_STATES))
+            && let Ok(Some(problem)) = quietly(find)
         {
             panic!("{}: `.partitions` keeps the default network, on which {problem}", self.name);
         }
     }
 
-    /// Looks for a message that changes the state on every redelivery. Returns a text that explains the problem
-    /// and how to fix it.
-    pub(crate) fn repeated_message(&self) -> Option<String> {
-        self.repeated_message_within(STATES)
+    /// Looks for a message that makes the state space infinite. Returns a text that explains the problem.
+    pub(crate) fn endless_message(&self) -> Option<String> {
+        self.diagnose(STATES, &|world, sent| {
+            self.repeated_effect(world, sent).or_else(|| self.growing_answers(world, sent))
+        })
     }
 
-    fn repeated_message_within(&self, states: usize) -> Option<String> {
+    /// The first problem that a delivery has in one of the first `states`.
+    fn diagnose(
+        &self,
+        states: usize,
+        problem: &dyn Fn(&World<M, G>, &Sent<M>) -> Option<String>,
+    ) -> Option<String> {
         if self.network != NetworkKind::Monotone {
             return None;
         }
@@ -47,14 +56,9 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             for event in events.drain(..) {
                 if let Event::Deliver(sent) = &event
                     && !self.is_on_stream(&sent.message)
-                    && self.always_has_effect(&world, &event)
+                    && let Some(problem) = problem(&world, sent)
                 {
-                    let to = self.name_of(sent.to);
-                    let message = short(&sent.message);
-                    return Some(format!(
-                        "the state space may be infinite: {message} has a new effect each time {to} receives it. \
-                         Let the machine ignore a repeated message, or bound the copies with `.lossy(lost, repeated)`"
-                    ));
+                    return Some(format!("the state space may be infinite: {problem}"));
                 }
 
                 if let Some(next) = self.after(&world, &event, None)
@@ -68,17 +72,34 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
         None
     }
 
-    /// Whether [`REPEATS`] deliveries in a row each lead to a new state.
-    fn always_has_effect(&self, world: &World<M, G>, delivery: &Event<M>) -> bool {
+    /// Reports `sent` if [`REPEATS`] deliveries of it in a row each lead to a new state.
+    fn repeated_effect(&self, world: &World<M, G>, sent: &Sent<M>) -> Option<String> {
         let mut seen = HashSet::from([digest(world)]);
         let mut current = world.clone();
         for _ in 0..REPEATS {
-            let Some(next) = self.after(&current, delivery, None) else { return false };
-            if !seen.insert(digest(&next)) {
-                return false;
-            }
-            current = next;
+            let next = self.after(&current, &Event::Deliver(sent.clone()), None);
+            current = next.filter(|next| seen.insert(digest(next)))?;
         }
-        true
+
+        Some(format!(
+            "{} has a new effect each time {} receives it. \
+             Let the machine ignore a repeated message, or bound the copies with `.lossy(lost, repeated)`",
+            short(&sent.message),
+            self.name_of(sent.to)
+        ))
+    }
+
+    /// Reports `sent` if it begins a chain of [`REPEATS`] different answers, none of which changes its receiver.
+    fn growing_answers(&self, world: &World<M, G>, sent: &Sent<M>) -> Option<String> {
+        let mut chain = vec![sent.clone()];
+        for index in 0..REPEATS {
+            let step = self.transition(world, &Event::Deliver(chain[index].clone()));
+            let step = step.filter(|step| step.node == *world.node(step.id))?;
+            let is_new = |answer: &&Sent<M>| chain.iter().all(|known| known.message != answer.message);
+            chain.push(step.sends.iter().find(is_new)?.clone());
+        }
+
+        let [first, second, third] = [0, 1, 2].map(|index| short(&chain[index].message));
+        Some(format!("each answer is a new message, although no node changes: {first}, {second}, {third}, …"))
     }
 }

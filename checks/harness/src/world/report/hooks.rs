@@ -15,7 +15,7 @@ impl<M: Checkable, G: Ghost<M>> Hooks<World<M, G>, Event<M>> for Scope<M, G> {
              the ghost may grow with each retry, and retries must not pile up on a connection"
                 .to_owned()
         };
-        self.repeated_message().or_else(|| self.has_endless_timers().then(endless))
+        self.endless_message().or_else(|| self.has_endless_timers().then(endless))
     }
 
     fn has_default_slow_disk(&self) -> bool {
