@@ -31,6 +31,7 @@ mod out_of_scope;
 mod postponed;
 mod reduction;
 mod replies;
+mod ring;
 mod roles;
 mod sequencer;
 mod settling;
