@@ -72,6 +72,7 @@ macro_rules! call {
         }
     };
 }
+pub(super) use call;
 
 impl Drawn {
     pub(super) fn build(&self) -> Built {
@@ -113,7 +114,7 @@ fn phase<G>(world: &World<Tabled, G>, id: NodeId) -> Option<u8> {
     world.machine(id).map(|machine| machine.phase)
 }
 
-fn role(roles: Roles, id: NodeId) -> Role {
+pub(super) fn role(roles: Roles, id: NodeId) -> Role {
     match roles {
         Roles::OneClient if id == NodeId(1) => Role::CLIENT,
         Roles::OneClient => Role::REPLICA,

@@ -7,6 +7,8 @@ mod kinds_agree;
 mod methods;
 mod more_finds_no_less;
 mod order_does_not_matter;
+mod quirky;
+mod reductions_only_save;
 
 use crate::case::{Budgets, Case, Flag, Net, PHASES, Pace, Row, tables};
 use calls::Call;
