@@ -136,7 +136,7 @@ where
     if omits_steps(&report.remarks) {
         let _unreduced = Unreduced::request();
         report = restore(model, subject, options, report, &mut settle);
-    } else if names(&report.remarks, MERGED) && is_open(&report, options, began) {
+    } else if merges_messages(&report) && is_open(&report, options, began) {
         let _unreduced = Unreduced::request();
         let unmerged = settle(&unmerged_options(options, report.unique_states));
         if !matches!(unmerged.ended, Ended::Bounded { .. }) {
@@ -158,6 +158,10 @@ fn needs_reduction<M: Model>(report: &Report<M>, options: &Options, began: Began
         (Ended::Stopped, Stop::Exhausted) => true,
         _ => report.is_too_large() && resources::overdue(options, began).is_none(),
     }
+}
+
+fn merges_messages<M: Model>(report: &Report<M>) -> bool {
+    report.remarks.reductions.iter().any(|reduction| matches!(reduction, Reduction::MergedMessages(_)))
 }
 
 /// Whether a search has left something undecided, and there is time for another.

@@ -3,7 +3,7 @@
 //! The state of a followed model is the field `ghost`, unless the scope has a ghost of its own. It is then `model`.
 
 use super::follower::Follower;
-use crate::expansion::Expansion;
+use crate::engine::signals::expansion::Expansion;
 use crate::world::{Clocks, Connections, Links, Network, Node, Partition, RemainingBudgets, Shared, World};
 use quorate_machine::Machine;
 use serde::{Serialize, Serializer};

@@ -151,7 +151,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
             remarks.again = true;
         }
         if let Some([one, other]) = self.cache.interner.collision() {
-            remarks.lines.push(format!("these differ and have the same hash: {one} and {other}"));
+            remarks.advice.push(format!("these differ and have the same hash: {one} and {other}"));
         }
 
         match reducer.as_deref() {
