@@ -2,7 +2,6 @@
 
 use super::counts::{Counts, Ending};
 use super::evidence::Tested;
-
 use super::wait::Wait;
 use crate::engine::{is_about_ends, truth_at_end};
 use crate::steps::faults::FAULTS;
@@ -11,6 +10,9 @@ use crate::user_code::stated;
 use crate::verdict::Run;
 use quorate_spec::{Claim, Shape, Spec, Truth};
 use std::hash::Hash;
+
+/// A claim that a run violates.
+pub(crate) type Violated<M> = Box<Claim<M>>;
 
 /// Sees each state, step and end of some runs. Each of its methods fails with a claim that is violated there.
 pub(crate) struct Judge<'m, M: Spec> {
@@ -47,7 +49,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
         }
     }
 
-    pub(crate) fn state(&mut self, state: &M::State) -> Result<(), Claim<M>> {
+    pub(crate) fn state(&mut self, state: &M::State) -> Result<(), Violated<M>> {
         let model = self.model;
         self.evaluate(&|_, claim| claim.at_state(model, state))
     }
@@ -58,7 +60,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
         before: &M::State,
         action: &M::Action,
         after: &M::State,
-    ) -> Result<(), Claim<M>> {
+    ) -> Result<(), Violated<M>> {
         self.counts.steps += 1;
         let kind = self.model.kind(action);
         self.counts.faults += u64::from(self.model.is_fault(action) || FAULTS.contains(&kind.0));
@@ -72,13 +74,13 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
         before: &M::State,
         action: &M::Action,
         after: &M::State,
-    ) -> Result<(), Claim<M>> {
+    ) -> Result<(), Violated<M>> {
         let model = self.model;
         self.evaluate(&|_, claim| claim.over_step(model, before, action, after))
     }
 
     /// Judges the last step of `run`, and then its last state.
-    pub(crate) fn last_step(&mut self, run: &Run<M>) -> Result<(), Claim<M>> {
+    pub(crate) fn last_step(&mut self, run: &Run<M>) -> Result<(), Violated<M>> {
         if let Some((action, after)) = run.steps.last() {
             let before = run.steps.iter().nth_back(1).map_or(&run.init, |(_, state)| state);
             self.step(before, action, after)?;
@@ -88,7 +90,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
 
     /// If `run` is at an end, judges the `at_end` and liveness claims on the run that stays there. Returns whether it
     /// is, which is not examined unless a claim needs it.
-    pub(crate) fn end(&mut self, run: &Run<M>) -> Result<bool, Claim<M>> {
+    pub(crate) fn end(&mut self, run: &Run<M>) -> Result<bool, Violated<M>> {
         let model = self.model;
         if !self.has_claims_about_ends || !steps::is_end_by(model, run.last(), same_hash) {
             return Ok(false);
@@ -98,7 +100,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
     }
 
     /// Judges all of `run`. A violation comes with the beginning of the run that has it.
-    pub(crate) fn whole(&mut self, run: &Run<M>) -> Result<(), (Claim<M>, Run<M>)>
+    pub(crate) fn whole(&mut self, run: &Run<M>) -> Result<(), Box<(Claim<M>, Run<M>)>>
     where
         M::State: Clone,
     {
@@ -110,7 +112,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
                 verdict = self.last_step(&so_far);
             }
         }
-        verdict.and_then(|()| self.end(run).map(drop)).map_err(|claim| (claim, so_far))
+        verdict.and_then(|()| self.end(run).map(drop)).map_err(|claim| Box::new((*claim, so_far)))
     }
 
     /// Notes what the liveness claims wait for in `state`, for a run that is not kept.
@@ -121,7 +123,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
     }
 
     /// Judges the `at_end` and liveness claims of the run that was [followed](Self::follow), and rests in `state`.
-    pub(crate) fn rest(&mut self, state: &M::State) -> Result<(), Claim<M>> {
+    pub(crate) fn rest(&mut self, state: &M::State) -> Result<(), Violated<M>> {
         let model = self.model;
         let waits = self.waits.clone();
         self.evaluate(&|index, claim| match claim.liveness() {
@@ -160,7 +162,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
         self.counts
     }
 
-    fn evaluate(&mut self, truth_of: &dyn Fn(usize, &Claim<M>) -> Truth) -> Result<(), Claim<M>> {
+    fn evaluate(&mut self, truth_of: &dyn Fn(usize, &Claim<M>) -> Truth) -> Result<(), Violated<M>> {
         let mut broken = None;
         for (index, claim) in self.claims.iter().enumerate() {
             let truth = truth_of(index, claim);
@@ -171,7 +173,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
             self.counts.claims[index].0.triggers += 1;
             self.truths[index] = truth;
             if truth == Truth::Broken && (broken.is_none() || self.preferred == Some(index)) {
-                broken = Some(*claim);
+                broken = Some(Box::new(*claim));
             }
         }
         broken.map_or(Ok(()), Err)

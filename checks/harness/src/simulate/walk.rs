@@ -32,7 +32,7 @@ pub(crate) fn walk<M: Spec<State: Hash, Action: Clone>>(
     choices: Choices<'_>,
     judge: &mut Judge<'_, M>,
     must_stop: &dyn Fn() -> bool,
-) -> Result<Option<Ending>, Claim<M>> {
+) -> Result<Option<Ending>, Box<Claim<M>>> {
     let steps = match choices {
         Choices::Seeded(steps) => steps,
         Choices::Weighted(list) | Choices::Even(list) => list.len(),

@@ -74,12 +74,10 @@ where
     }
 }
 
+type Runner = dyn Fn(Terms, &Context, &str) -> Outcome + Send + Sync;
+
 /// The check that calls `run` with its terms, and lists its single result under one of the claims of `live`.
-pub(super) fn check(
-    mut terms: Terms,
-    live: Arc<dyn crate::check::LiveModel>,
-    run: Box<dyn Fn(Terms, &Context, &str) -> Outcome + Send + Sync>,
-) -> Check {
+pub(super) fn check(mut terms: Terms, live: Arc<dyn crate::check::LiveModel>, run: Box<Runner>) -> Check {
     // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
     let claims = quietly(|| live.claims()).unwrap_or_default();
     let listed = terms.listed.clone().unwrap_or_else(|| representative(&claims).to_owned());

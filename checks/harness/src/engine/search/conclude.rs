@@ -32,7 +32,7 @@ use crate::engine::store::visited::Table;
 use crate::engine::subject::Subject;
 use crate::user_code::guard::culprit;
 use crate::verdict::{Limit, Run, Verdict};
-use quorate_spec::{Bound, Claim, Reduction, Shape};
+use quorate_spec::{Bound, Claim, Reduction, Remarks, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -136,7 +136,7 @@ where
     if omits_steps(&report.remarks) {
         let _unreduced = Unreduced::request();
         report = restore(model, subject, options, report, &mut settle);
-    } else if merges_messages(&report) && is_open(&report, options, began) {
+    } else if merges_messages(&report.remarks) && is_open(&report, options, began) {
         let _unreduced = Unreduced::request();
         let unmerged = settle(&unmerged_options(options, report.unique_states));
         if !matches!(unmerged.ended, Ended::Bounded { .. }) {
@@ -160,8 +160,8 @@ fn needs_reduction<M: Model>(report: &Report<M>, options: &Options, began: Began
     }
 }
 
-fn merges_messages<M: Model>(report: &Report<M>) -> bool {
-    report.remarks.reductions.iter().any(|reduction| matches!(reduction, Reduction::MergedMessages(_)))
+fn merges_messages(remarks: &Remarks) -> bool {
+    remarks.reductions.iter().any(|reduction| matches!(reduction, Reduction::MergedMessages(_)))
 }
 
 /// Whether a search has left something undecided, and there is time for another.
@@ -320,9 +320,7 @@ where
     }
 
     // `after` has turned the model's reductions and caches off, so a replay yields the real runs.
-    let has_merged =
-        remarks.reductions.iter().any(|reduction| matches!(reduction, Reduction::MergedMessages(_)));
-    if has_merged && !remarks.again {
+    if merges_messages(&remarks) && !remarks.again {
         let is_finding = |claim: &Claim<M>, run: &Run<M>| match claim.shape() {
             _ if claim.liveness().is_some() => replayer.refutation(claim, run).is_some(),
             Shape::AtEnd(_) if !replayer.is_end(run.last()) => false,

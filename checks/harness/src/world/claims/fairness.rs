@@ -247,10 +247,8 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     pub(crate) fn describe_script(&self, world: &World<M, G>) -> Option<String> {
         let total = self.requests.len() + self.clients.as_ref().map_or(0, |(times, _)| usize::from(*times));
         if total > 0 && usize::from(world.left.next_request) >= total {
-            return Some(format!(
-                "no further request comes, because the script has ended (if the goal needs one, such as a release, add it to `.requests` \
-                 and choose its node with `.asking`, or let the node act on a timer)"
-            ));
+            return Some("no further request comes, because the script has ended (if the goal needs one, such as a release, add it to `.requests` \
+                 and choose its node with `.asking`, or let the node act on a timer)".to_owned());
         }
 
         self.readers.filter.as_ref()?;

@@ -23,7 +23,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     /// network, so this does not wait for the limit of a search.
     pub(crate) fn refuse_endless_partitions(&self) {
         // A panic of the machine occurs again in the search, which reports it.
-        let find = || self.diagnose(EARLY_STATES, &|world, sent| self.repeated_effect(world, sent));
+        let find = || self.diagnose(EARLY_STATES, |world, sent| self.repeated_effect(world, sent));
         if self.partitions > 0
             && let Ok(Some(problem)) = quietly(find)
         {
@@ -33,7 +33,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
 
     /// Looks for a message that makes the state space infinite. Returns a text that explains the problem.
     pub(crate) fn endless_message(&self) -> Option<String> {
-        self.diagnose(STATES, &|world, sent| {
+        self.diagnose(STATES, |world, sent| {
             self.repeated_effect(world, sent).or_else(|| self.growing_answers(world, sent))
         })
     }
@@ -42,7 +42,7 @@ impl<M: Checkable, G: Ghost<M>> Scope<M, G> {
     fn diagnose(
         &self,
         states: usize,
-        problem: &dyn Fn(&World<M, G>, &Sent<M>) -> Option<String>,
+        problem: impl Fn(&World<M, G>, &Sent<M>) -> Option<String>,
     ) -> Option<String> {
         if self.network != NetworkKind::Monotone {
             return None;

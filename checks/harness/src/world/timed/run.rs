@@ -2,7 +2,6 @@
 
 use super::clock::STEP_TIME;
 use super::recording::{Frame, GAP, Tape};
-
 use super::scheduler::{Happening, Scheduler};
 use super::selection::Weight;
 use super::timekeeper::{Occasion, Timekeeper, Violated};

@@ -106,7 +106,7 @@ impl<'r, M: Checkable, G: Ghost<M>, S: Spec<State = World<M, G>, Action = Event<
     /// Keeps the values of the claims for the trace, and words a violation.
     fn conclude(
         &mut self,
-        verdict: Result<(), Claim<S>>,
+        verdict: Result<(), Box<Claim<S>>>,
         step: Option<(&World<M, G>, &Event<M>)>,
         after: &World<M, G>,
     ) -> Result<(), Violated> {
