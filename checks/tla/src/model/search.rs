@@ -14,7 +14,7 @@ use crate::value::{Sequence, Value};
 use quorate::prelude::{Claims, Fairness, Kind, Model, Spec};
 use quorate::spec::hooks::Hooks;
 use quorate::spec::temporal::Atoms;
-use quorate::spec::{Bound, Diagram, Gap, Reduction, Remarks};
+use quorate::spec::{Bound, Diagram, Gap, Remarks};
 use quorate::validate::Validator;
 use serde::de::DeserializeOwned;
 use std::any::Any;
@@ -414,7 +414,7 @@ impl Spec for Tla {
                     remarks.bounds.push(Bound::Note(format!(
                         "as in TLC, the states that {name} merges are assumed to behave alike"
                     )));
-                    remarks.reductions.push(Reduction::Declared(name));
+                    remarks.reductions.push(quorate::spec::Reduction::Declared(name));
                 }
             }
         }

@@ -25,7 +25,8 @@ fn a_search_has_the_counts_of_tlc_and_names_its_reduction() {
         [("TicketsSymmetry", 7, "SYMMETRY Alike"), ("TicketsView", 4, "VIEW Holders")]
     {
         let report = complete(configured("Tickets", config));
-        assert_eq!((report.unique_states, report.remarks.reductions), (count, vec![line.to_owned()]));
+        assert_eq!(report.unique_states, count);
+        assert_eq!(report.remarks.reductions, [quorate::spec::Reduction::Declared(line.to_owned())]);
     }
 }
 
