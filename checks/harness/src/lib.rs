@@ -38,31 +38,32 @@
 //! results. `checks/harness/examples` has four complete programs: `counter.rs` checks a model, `lock.rs` checks a machine against
 //! a model, `foreign.rs` checks third-party code, and `lease.rs` validates the log of a tokio service.
 //!
-//! # Modules that most users need
+//! # The way through
 //!
-//! | module | purpose |
-//! |---|---|
-//! | [`prelude`] | the common names of this crate, [`machine`], [`spec`] and [`stateright`] |
-//! | [`mod@test`] | runs a check from a `#[test]` function |
-//! | [`world`] | runs machines with a simulated network, disks and faults |
-//! | [`refine`] | maps production code to a model |
-//! | [`linear`] | checks linearizability |
-//! | [`registry`], [`cli`] | collect checks into a program with a command line |
+//! ```text
+//! model ─► runs ─────────────────► judge ─► evidence ─► one rule ─► outcome ─► text, JSON, trace, explorer
+//!          search, random, timed,           counts,
+//!          lockstep, oracle, log            bounds, gaps
+//! ```
 //!
-//! # Modules for particular tasks
+//! | stage | module | purpose |
+//! |---|---|---|
+//! | model | [`world`] | runs machines with a simulated network, disks and faults |
+//! | | [`refine`] | maps production code to a model |
+//! | | [`adapter`] | an unchanged stateright model |
+//! | | [`foreign`] | code whose state can be neither cloned nor compared |
+//! | | [`replicated`] | a replicated state machine without its consensus protocol |
+//! | | [`wrapper`] | intercepts a machine's inputs and effects, for example to plant a defect |
+//! | runs | [`check`] | the kinds of check, and their options |
+//! | | [`engine`], [`distributed`] | search every state, in one process or in several |
+//! | | [`simulate`], [`lockstep`] | take random steps of the code, or of the model |
+//! | | [`oracle`], [`validate`], [`linear`] | take the runs of a test, a log or a history |
+//! | outcome | [`judge`] | evaluates the claims, and decides whether a check passes |
+//! | text | [`mod@test`] | runs a check from a `#[test]` function |
+//! | | [`registry`], [`cli`] | collect checks into a program with a command line |
+//! | | [`trace`], [`explorer`] | store a run, and show it |
 //!
-//! | module | purpose |
-//! |---|---|
-//! | [`adapter`] | checks an unchanged stateright model |
-//! | [`validate`] | checks a recorded run against a model |
-//! | [`foreign`] | checks code whose state can be neither cloned nor compared |
-//! | [`replicated`] | checks a replicated state machine without its consensus protocol |
-//! | [`wrapper`] | intercepts a machine's inputs and effects, for example to plant a defect |
-//! | [`simulate`] | takes seeded random runs through a scope that is too large to search |
-//! | [`lockstep`] | checks that the code can take the steps of a model |
-//!
-//! The remaining modules are for those who build tools on the harness: [`engine`], [`verdict`], [`steps`], [`trace`],
-//! [`explorer`], [`distributed`] and [`escape`].
+//! [`steps`], [`verdict`] and [`escape`] serve those who build tools on the harness.
 //!
 //! # Terms
 //!
@@ -76,6 +77,7 @@
 //!   [`engine::Finding`] is wider: every claim has one.)
 //! * A *trace* is a run stored as data, with everything that the explorer shows.
 //! * A search is *cut* if a limit on states, depth, time or memory stops it before it is complete.
+//! * A *bound* is what a pass leaves open on purpose. A *gap* is what a check was given and has not checked.
 //! * A result is *green* if it counts as a pass. [`verdict`] compares the types that hold results.
 //!
 //! # Tests
@@ -85,14 +87,12 @@
 pub use {proptest, quorate_machine as machine, quorate_spec as spec, stateright};
 
 pub mod adapter;
-
 pub mod check;
 pub mod cli;
 pub mod distributed;
 pub mod engine;
 pub mod escape;
 pub mod explorer;
-
 pub mod foreign;
 pub mod judge;
 pub mod linear;
@@ -101,15 +101,12 @@ pub mod lockstep;
 pub mod logs;
 pub mod oracle;
 pub mod prelude;
-
 pub mod refine;
 pub mod registry;
 pub mod replicated;
-
 pub mod simulate;
 pub mod steps;
 pub mod test;
-
 pub mod trace;
 mod user_code;
 pub mod validate;

@@ -48,17 +48,15 @@ pub use runner::{main, main_except};
 pub use timed::timed_runs;
 pub(crate) use written::Written;
 
-use crate::engine::{Limits, Report};
-use crate::escape::{file_name, printable};
-use crate::user_code::guard::hush;
-
 use crate::check::live::TEST;
 use crate::check::seed::Pinned;
 use crate::check::{Check, Context};
+use crate::engine::{Limits, Report};
+use crate::escape::{file_name, printable};
 use crate::judge::{Judgement, Outcome};
 use crate::refine::{OnWorld, Refinement, Refines};
-
 use crate::trace::{CheckInfo, Form};
+use crate::user_code::guard::hush;
 use crate::validate::{LogVerdict, Validation, Validator};
 use crate::world::Scope;
 use explore::Turn;

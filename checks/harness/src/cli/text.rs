@@ -1,7 +1,6 @@
 //! The text of `check`: one line for each property under `--verbose`, and the summary that ends the output.
 
 use super::paint::Paint;
-
 use crate::check::Check;
 use crate::escape::abridged;
 use crate::judge::{Conclusion, Expect, Judgement, PropertyResult};

@@ -11,7 +11,6 @@ use crate::linear::{Found, History, Sequential, find_order};
 use crate::refine::Specification;
 use crate::trace::Form;
 use crate::validate::{Rules, Taken};
-
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use std::panic::Location;

@@ -1,7 +1,7 @@
 //! Checks running code against a model in any test: a plain one, or one under proptest or loom.
 //!
-//! A test has one [`Oracle`], and starts a [`OracleRun`] for each execution of the code. It reports what the code did, with the
-//! results that the code returned. The test panics if the model does not allow that, or if a claim breaks.
+//! A test has one [`Oracle`], and starts an [`OracleRun`] for each execution of the code. It reports what the code did,
+//! with the results that the code returned. The test panics if the model does not allow that, or if a claim breaks.
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -61,7 +61,6 @@ pub use witness::Witness;
 use crate::judge::Identity;
 use crate::refine::Specification;
 use crate::validate::Rules;
-
 use quorate_spec::Claim;
 use report::Totals;
 use run::Shared;

@@ -36,14 +36,14 @@ mod recorded;
 mod stored_names;
 mod summary;
 
-pub use crate::check::TimedRuns;
+pub use crate::check::{Check, Search, TimedRuns};
 pub(crate) use counts::Counts;
 pub(crate) use last_run::LastRun;
 pub(crate) use measurement::Measurement;
 pub use recorded::Recorded;
 pub use summary::Summary;
 
-use crate::check::{Check, LiveModel};
+use crate::check::LiveModel;
 use crate::escape::file_name;
 use crate::judge::Identity;
 use crate::trace::{CheckInfo, digest};

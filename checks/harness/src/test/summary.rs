@@ -2,7 +2,6 @@
 
 use super::delegated::Delegated;
 use super::explore::test_command;
-
 use crate::check::Check;
 use crate::escape::visible;
 use crate::judge::{Identity, Outcome};

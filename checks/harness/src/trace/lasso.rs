@@ -3,7 +3,6 @@
 use super::format::{SOURCES, Trace};
 use super::record::Recorder;
 use super::tokens::tokens;
-
 use crate::engine::{Refutation, Steps, assumptions, refutation};
 use crate::steps;
 use crate::user_code::guard::quietly;

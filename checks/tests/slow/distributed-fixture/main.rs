@@ -8,7 +8,6 @@ use grid::{Counters, Grid, Quirk};
 use lottery::{Message, Prize};
 use quorate::engine::{Limits, Stop, Symmetry};
 use quorate::prelude::*;
-
 use std::process::ExitCode;
 
 fn main() -> ExitCode {

@@ -8,7 +8,6 @@
 
 use crate::check::live::Untyped;
 use crate::engine::{Deviations, Ended, Limits, Options, Report, Store, resident_bytes};
-
 use crate::verdict::{Limit, Verdict};
 use std::time::Instant;
 

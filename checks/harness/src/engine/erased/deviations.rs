@@ -16,7 +16,6 @@
 
 use super::boxed::{Action, State};
 use crate::engine::report::{Ended, Report};
-
 use crate::verdict::{Limit, Verdict};
 use quorate_spec::Kind;
 use stateright::Model;

@@ -8,10 +8,8 @@ pub(super) mod convert;
 
 use super::hash_audit::Audit;
 use super::soundness::determinism::Impurity;
-
-use quorate_spec::words::plural;
-
 use crate::verdict::{Limit, Run, Verdict};
+use quorate_spec::words::plural;
 use quorate_spec::{Claim, Kind, Remarks};
 use stateright::Model;
 use std::fmt;

@@ -1,7 +1,6 @@
 //! Time and memory used by the process, and the progress line that shows them.
 
 use crate::engine::options::{Limits, Options};
-
 use crate::verdict::Limit;
 use indicatif::{HumanBytes, HumanCount, ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::{

@@ -1,7 +1,6 @@
 //! The result of checking a recording, as a type and as text.
 
 use super::recording::Recording;
-
 use crate::judge::{self, ClaimKind, Evidence, Extent, Identity, Method, Terms, Tested};
 use crate::linear::history::OperationId;
 use crate::trace::sorting::SharedSort;

@@ -31,7 +31,6 @@
 //! `omitted_deliveries.rs` has the rules of the other networks.
 
 use super::node_input::step_of;
-
 use crate::engine::signals::graph_limit::GraphLimit;
 use crate::engine::signals::unreduced::Unreduced;
 use crate::user_code::guard::quietly;

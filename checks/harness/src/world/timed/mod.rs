@@ -62,8 +62,11 @@
 //! once for each multiple of `period` that a clock has reached, as in a search.
 //!
 //! **Claims.** Once all nodes have started, claims and then deadlines are evaluated after each tick, step, and start or
-//! end of an incident. Step claims see only steps, and `at_end` and liveness claims are not evaluated. The first
-//! violation ends the run.
+//! end of an incident. Step claims see only steps. The first violation ends the run.
+//!
+//! **Ends.** `at_end` and liveness claims are evaluated if the run is at an end when its time is over: nothing is
+//! scheduled, no incident is in force, the plan has sent exactly the scope's requests, and its faults are within the
+//! scope's budgets.
 //!
 //! **Deadlines.** A *wait* starts when an evaluation finds the `when` condition true and the goal unmet, and lasts
 //! until one does not. It expires after the deadline's limit, and is a violation if it is still open after all events

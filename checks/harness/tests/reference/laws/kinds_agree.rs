@@ -9,7 +9,6 @@ use quorate::check::{Check, Context, Demonstration};
 use quorate::foreign::caught;
 use quorate::judge::{Ability, ClaimKind, Conclusion, Method, Outcome};
 use quorate::prelude::*;
-
 use quorate::registry::TimedRuns;
 use quorate::spec::Fairness;
 use quorate::validate::{LogVerdict, Validator};
