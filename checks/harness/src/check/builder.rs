@@ -49,7 +49,7 @@ macro_rules! check_methods {
         /// triggered or a kind of step that is never taken. The result prints `reason`. The check fails if it has nothing
         /// of that name.
         pub fn waive(mut self, name: &str, reason: &str) -> Self {
-            self.terms.waivers.add(name, reason);
+            self.terms.waive(name, reason);
             self
         }
 

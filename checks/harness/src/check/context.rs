@@ -84,7 +84,7 @@ impl Context {
     }
 
     /// The terms of a check in this run.
-    pub(super) fn apply_to(&self, terms: &Terms) -> Terms {
+    pub fn apply_to(&self, terms: &Terms) -> Terms {
         Terms { selected: self.property.clone(), ..terms.clone() }
     }
 

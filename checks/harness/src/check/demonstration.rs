@@ -200,9 +200,8 @@ where
     let goal = terms.listed.as_deref().unwrap_or_default();
     let mut judge = Judge::new(live.model(), None);
     if let Some(SelectedRun { run, .. }) = &kept
-        && let Err(violation) = judge.whole(run)
+        && let Err((claim, run)) = judge.whole(run)
     {
-        let (claim, run) = *violation;
         let evidence = Evidence::of_violation(Method::Demonstration, Tested::of(&claim), Some(run.len()));
         let mut outcome = decide(terms, Evidence { effort, ..evidence });
         let about =

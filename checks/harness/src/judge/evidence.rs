@@ -7,58 +7,85 @@ use quorate_spec::{Claim, Remarks};
 use stateright::Model;
 
 /// Everything that the rule gets from the runs of a check.
-pub(crate) struct Evidence {
-    pub(crate) method: Method,
-    pub(crate) extent: Extent,
-    pub(crate) claims: Vec<Tested>,
-    pub(crate) remarks: Remarks,
+pub struct Evidence {
+    /// How the runs were made.
+    pub method: Method,
+    /// How far they went.
+    pub extent: Extent,
+    /// What they show of each claim.
+    pub claims: Vec<Tested>,
+    /// Their bounds, gaps and advice.
+    pub remarks: Remarks,
     /// The harness's own tests that have failed, each with the property under which it is listed.
-    pub(crate) flaws: Vec<(&'static str, String)>,
-    pub(crate) effort: Effort,
+    pub flaws: Vec<(&'static str, String)>,
+    /// What they have cost.
+    pub effort: Effort,
 }
 
 /// How far the runs went.
 #[derive(Clone)]
-pub(crate) enum Extent {
+pub enum Extent {
     /// There are no other runs.
     Complete,
     /// All the runs that were asked for were made.
-    Sampled { runs: u64, steps: u64, faults: u64 },
-    /// Something has stopped the check, with this many states still to be expanded.
-    Cut { limit: Limit, frontier: u64 },
+    Sampled {
+        /// Their number.
+        runs: u64,
+        /// Their steps in all.
+        steps: u64,
+        /// Their faults in all.
+        faults: u64,
+    },
+    /// Something has stopped the check.
+    Cut {
+        /// What has stopped it.
+        limit: Limit,
+        /// The states that were still to be expanded.
+        frontier: u64,
+    },
 }
 
 /// What is known of one claim.
 #[derive(Clone)]
-pub(crate) struct Tested {
-    pub(crate) id: String,
-    pub(crate) text: String,
-    pub(crate) kind: ClaimKind,
+pub struct Tested {
+    /// Its id.
+    pub id: String,
+    /// Its sentence.
+    pub text: String,
+    /// Its kind.
+    pub kind: ClaimKind,
     /// How often it was triggered or reached.
-    pub(crate) triggers: u64,
+    pub triggers: u64,
     /// Its conclusion, unless that follows from the triggers and the extent.
-    pub(crate) finding: Option<Conclusion>,
+    pub finding: Option<Conclusion>,
     /// The length of the run that violates or reaches it.
-    pub(crate) steps: Option<usize>,
+    pub steps: Option<usize>,
     /// What the result says if it has no trace.
-    pub(crate) sentence: Option<String>,
+    pub sentence: Option<String>,
     /// Whether the harness has added it, as it does `no-panic`. Its failure is reported whatever the user selects.
-    pub(crate) is_builtin: bool,
+    pub is_builtin: bool,
 }
 
 /// The statistics that every result of a check repeats.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Effort {
-    pub(crate) unique_states: u64,
-    pub(crate) transitions: u64,
-    pub(crate) depth: u32,
-    pub(crate) cpu_seconds: f64,
-    pub(crate) wall_seconds: f64,
-    pub(crate) collision_odds: f64,
+pub struct Effort {
+    /// Distinct states examined.
+    pub unique_states: u64,
+    /// Steps examined.
+    pub transitions: u64,
+    /// The levels of a breadth-first search.
+    pub depth: u32,
+    /// Processor seconds.
+    pub cpu_seconds: f64,
+    /// Wall-clock seconds.
+    pub wall_seconds: f64,
+    /// The probability that a collision of fingerprints hid a state.
+    pub collision_odds: f64,
 }
 
 impl Evidence {
-    pub(crate) fn new(method: Method, extent: Extent, claims: Vec<Tested>) -> Evidence {
+    /// Evidence without remarks.
+    pub fn new(method: Method, extent: Extent, claims: Vec<Tested>) -> Evidence {
         let remarks = Remarks::default();
         Evidence { method, extent, claims, remarks, flaws: Vec::new(), effort: Effort::default() }
     }
@@ -72,7 +99,8 @@ impl Evidence {
 }
 
 impl Extent {
-    pub(crate) fn cut(limit: Limit) -> Extent {
+    /// A cut that has left no known state open.
+    pub fn cut(limit: Limit) -> Extent {
         Extent::Cut { limit, frontier: 0 }
     }
 
@@ -88,7 +116,7 @@ impl Extent {
 
 impl Tested {
     /// A claim that nothing has triggered yet.
-    pub(crate) fn new(id: &str, text: &str, kind: ClaimKind) -> Tested {
+    pub fn new(id: &str, text: &str, kind: ClaimKind) -> Tested {
         let id = id.to_owned();
         let text = text.to_owned();
         Tested { id, text, kind, triggers: 0, finding: None, steps: None, sentence: None, is_builtin: false }

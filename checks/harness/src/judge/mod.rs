@@ -14,6 +14,8 @@
 //! * A [`Gap`] keeps the check from passing, unless a waiver has its name.
 //! * A [`Bound`] is only named.
 //!
+//! A kind of check in another crate fills an [`Evidence`], and calls [`decide`].
+//!
 //! ```
 //! use quorate::judge::Gap;
 //! use quorate::prelude::*;
@@ -48,7 +50,7 @@ mod uncaptured;
 mod wait;
 
 pub(crate) use counts::{Counts, Ending};
-pub(crate) use evidence::{Effort, Evidence, Extent, Tested};
+pub use evidence::{Effort, Evidence, Extent, Tested};
 pub(crate) use glance::{Glance, TIMED_STEPS, labelled};
 pub use identity::Identity;
 pub(crate) use identity::{DEVIATIONS, UNNAMED};
@@ -57,9 +59,10 @@ pub(crate) use outcome::Saved;
 pub(crate) use outcome::exit_code;
 pub use quorate_spec::{Bound, Gap, Reduction};
 pub use result::{Conclusion, Expect, Judgement, PropertyResult};
-pub(crate) use rule::decide;
+pub use rule::decide;
 pub(crate) use run::Judge;
 pub use table::{Ability, ClaimKind, Method};
-pub(crate) use terms::{Terms, Waivers, is_selected};
+pub use terms::Terms;
+pub(crate) use terms::{Waivers, is_selected};
 pub(crate) use uncaptured::{show_caveats, show_now};
 pub(crate) use wait::Wait;

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 pub(super) const COVERAGE: &str = "coverage";
 
 /// Decides the outcome of a check. Nothing else does.
-pub(crate) fn decide(terms: &Terms, mut evidence: Evidence) -> Outcome {
+pub fn decide(terms: &Terms, mut evidence: Evidence) -> Outcome {
     add_demands_of_terms(terms, &mut evidence);
     let mut ruling = Ruling { terms, evidence: &evidence, outcome: Outcome::default() };
 
@@ -105,7 +105,13 @@ impl Ruling<'_> {
         result.trace_steps = claim.steps;
         result.sentence.clone_from(&claim.sentence);
 
-        if result.conclusion == Conclusion::Vacuous && !matches!(expect, Expect::Violated { .. }) {
+        let is_unmet = match result.conclusion {
+            Conclusion::Bounded { limit: Limit::Deviations(_), .. } => {
+                claim.triggers == 0 && self.terms.excuse(&demand_of(claim)).is_some()
+            }
+            _ => result.conclusion == Conclusion::Vacuous,
+        };
+        if is_unmet && !matches!(expect, Expect::Violated { .. }) {
             (result.judgement, result.gaps) = self.judgement_of(&[&demand_of(claim)]);
         } else {
             result.judgement = compare(&result, self.terms);
@@ -211,9 +217,13 @@ impl Ruling<'_> {
             return;
         }
         let part = self.outcome.results.iter().position(|result| result.property == id);
-        if let Some(part) = part.map(|index| &self.outcome.results[index])
-            && (part.judgement != Judgement::Met || part.expect != Expect::Holds)
-        {
+        let stands = |part: &PropertyResult| match part.judgement {
+            _ if part.expect != Expect::Holds => true,
+            Judgement::Met => false,
+            Judgement::Unmet(_) => true,
+            Judgement::Undecided(_) => self.terms.excuse(demand).is_some(),
+        };
+        if part.is_some_and(|index| stands(&self.outcome.results[index])) {
             return;
         }
 
@@ -465,6 +475,12 @@ fn compare(result: &PropertyResult, terms: &Terms) -> Judgement {
         (Expect::Holds, Conclusion::Complete | Conclusion::Sampled { .. }) => return Judgement::Met,
         (Expect::Reachable { .. }, Conclusion::Sampled { .. }) if result.triggers > 0 => {
             return Judgement::Met;
+        }
+        (Expect::Violated { .. }, Conclusion::Violated)
+            if let Some(cause) = &terms.cause
+                && !result.sentence.as_ref().is_some_and(|sentence| sentence.contains(cause)) =>
+        {
+            format!("expected a failure with {cause:?}, found another")
         }
         (Expect::Violated { steps: expected }, Conclusion::Violated)
         | (Expect::Reachable { steps: expected }, Conclusion::Reached) => {

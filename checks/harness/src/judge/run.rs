@@ -100,7 +100,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
     }
 
     /// Judges all of `run`. A violation comes with the beginning of the run that has it.
-    pub(crate) fn whole(&mut self, run: &Run<M>) -> Result<(), Box<(Claim<M>, Run<M>)>>
+    pub(crate) fn whole(&mut self, run: &Run<M>) -> Result<(), (Violated<M>, Run<M>)>
     where
         M::State: Clone,
     {
@@ -112,7 +112,7 @@ impl<'m, M: Spec<State: Hash, Action: Clone>> Judge<'m, M> {
                 verdict = self.last_step(&so_far);
             }
         }
-        verdict.and_then(|()| self.end(run).map(drop)).map_err(|claim| Box::new((*claim, so_far)))
+        verdict.and_then(|()| self.end(run).map(drop)).map_err(|claim| (claim, so_far))
     }
 
     /// Notes what the liveness claims wait for in `state`, for a run that is not kept.

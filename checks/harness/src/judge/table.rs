@@ -16,6 +16,8 @@ pub enum Method {
     Lockstep,
     /// Runs in simulated time.
     Timed,
+    /// Runs of a program on simulated sockets and files, within a bound on deviations.
+    Simulation,
     /// Runs that a test reports.
     Oracle,
     /// A recorded run.
@@ -54,12 +56,13 @@ pub enum Ability {
 
 impl Method {
     /// Every method, with its name in the manual.
-    pub const ALL: [(Method, &str); 9] = [
+    pub const ALL: [(Method, &str); 10] = [
         (Method::Search, "search, refinement"),
         (Method::Deviations, "search with a bound on deviations"),
         (Method::Random, "random runs, property test"),
         (Method::Lockstep, "lockstep test"),
         (Method::Timed, "timed runs"),
+        (Method::Simulation, "simulation"),
         (Method::Oracle, "oracle"),
         (Method::Log, "trace validation"),
         (Method::Induction, "induction"),
@@ -75,7 +78,7 @@ impl Method {
             Method::Search => [Decides, Decides, Decides, Decides],
             Method::Deviations => [Decides, Decides, Decides, Undecided],
             Method::Random | Method::Lockstep => [Decides, Decides, Decides, Refutes],
-            Method::Timed => [Decides, Refutes, Decides, Refutes],
+            Method::Timed | Method::Simulation => [Decides, Refutes, Decides, Refutes],
             Method::Oracle | Method::Log | Method::Demonstration => [Refutes, Refutes, Leaves, Refutes],
             Method::Induction => [Leaves, Leaves, Leaves, Leaves],
         };

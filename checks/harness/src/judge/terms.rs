@@ -12,7 +12,7 @@ const TIMER: &str = "timer";
 
 /// What the author of a check has said about it.
 #[derive(Clone)]
-pub(crate) struct Terms {
+pub struct Terms {
     pub(crate) identity: Identity,
     pub(crate) tier: Tier,
     /// The expectations other than the default of each claim.
@@ -22,6 +22,8 @@ pub(crate) struct Terms {
     /// The claim that stands for all others, if the check has a single result.
     pub(crate) listed: Option<String>,
     pub(crate) waivers: Waivers,
+    /// A text that the sentence of an expected violation must contain.
+    pub(crate) cause: Option<String>,
     /// The property that the user has selected for this run.
     pub(crate) selected: Option<String>,
     /// Whether the user has chosen the seeds of this run, who may have chosen too few.
@@ -45,7 +47,8 @@ pub(super) enum Excuse<'a> {
 }
 
 impl Terms {
-    pub(crate) fn new(identity: Identity) -> Terms {
+    /// The terms of a check that expects every claim to hold, and waives nothing.
+    pub fn new(identity: Identity) -> Terms {
         Terms {
             identity,
             tier: Tier::Quick,
@@ -53,9 +56,21 @@ impl Terms {
             only: Vec::new(),
             listed: None,
             waivers: Waivers::default(),
+            cause: None,
             selected: None,
             has_chosen_seeds: false,
         }
+    }
+
+    /// Accepts the gap of this name.
+    pub fn waive(&mut self, name: &str, reason: &str) {
+        self.waivers.add(name, reason);
+    }
+
+    /// Expects a violation of the claim `id`, whose sentence contains `cause`.
+    pub fn expect_violation(&mut self, id: &str, cause: &str) {
+        self.expect.insert(id.to_owned(), Expect::Violated { steps: None });
+        self.cause = Some(cause.to_owned());
     }
 
     /// Makes `id` stand for all claims. With a planted defect, it is the claim that the runs must violate.

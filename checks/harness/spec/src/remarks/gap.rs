@@ -98,6 +98,15 @@ pub enum Gap {
     Idle,
     /// A defect is planted, but no violation is expected.
     Overlooked,
+    /// A gap of a kind of check that another crate defines, such as a simulation.
+    Other {
+        /// The name that waives it.
+        name: String,
+        /// What has had no effect, or has escaped.
+        what: String,
+        /// What may close it.
+        remedy: String,
+    },
 }
 
 impl Gap {
@@ -128,6 +137,7 @@ impl Gap {
             | Gap::Unreached(name)
             | Gap::Unfired(name)
             | Gap::Unbudgeted(name)
+            | Gap::Other { name, .. }
             | Gap::Misnamed { field: name, .. }
             | Gap::Unsupported { property: name, .. } => name,
             Gap::Untaken(Kind(name))
@@ -186,6 +196,7 @@ Gap::Unsettled(_) => "let the code complete its work",
 Gap::Unfinished { .. } => "raise `.steps(…)`",
             Gap::Unreported { method, .. } => return format!("report them with `{method}`"),
             Gap::Unsupported { .. } => "leave that property out",
+ Gap::Other { remedy, .. } => remedy,
             Gap::Overlooked => "add `.violated(id, None)`",
             _ if is_sampled => "try more or longer runs, or add the request, timer or fault that leads there",
             Gap::Unfired(_) => "remove its budget, or add the request or fault that sets it",
@@ -256,6 +267,7 @@ impl fmt::Display for Gap {
             Gap::Eventless(file) => write!(f, "{file} has no event"),
             Gap::Garbled(location) => write!(f, "{location} was skipped, but may be a damaged event"),
             Gap::Unasked => f.write_str("the clients never send a request"),
+            Gap::Other { what, .. } => f.write_str(what),
             Gap::Idle => f.write_str("no action was ever taken"),
             Gap::Overlooked => f.write_str("a defect is planted, but no violation is expected"),
         }

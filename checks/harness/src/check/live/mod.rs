@@ -22,7 +22,7 @@ pub use small_search::{Edge, Found, Goal, Graph, GraphNode};
 pub(crate) use untyped::{Action, State, Untyped};
 
 use super::Context;
-use crate::judge::{Identity, Outcome, Saved};
+use crate::judge::{Identity, Outcome};
 use crate::simulate::Allows;
 use crate::trace::export::RustModel;
 use crate::trace::{CheckInfo, Form};
@@ -30,7 +30,7 @@ use crate::verdict::Run;
 use quorate_spec::Spec;
 use std::fmt::Debug;
 use std::hash::Hash;
-use std::path::PathBuf;
+
 use std::sync::Arc;
 
 /// A model of type `M`, with its identity and its trace format. Custom checks use it to write traces.
@@ -71,25 +71,9 @@ where
         Arc::<AnyLive>::clone(&self.untyped)
     }
 
-    /// Writes the trace of a run into the traces folder, as `STEM-NAME.itf.json`. Returns the file's path, if
-    /// it was written, and the finding in one sentence. `about` describes the check; start from
-    /// [`Live::about`].
-    pub fn save(
-        &self,
-        run: &Run<M>,
-        about: CheckInfo,
-        context: &Context,
-        stem: &str,
-        name: &str,
-    ) -> (Option<PathBuf>, String) {
-        // Convert the run inside a closure, so that a panic in a state's `Clone` loses only the trace.
-        let Saved { file, sentence, problem, .. } =
-            self.untyped.save(&|| Untyped::run(run), about, context, context.trace_file(stem, name));
-        (file, Vec::from_iter(sentence.into_iter().chain(problem)).join("; "))
-    }
-
-    /// Gives the result of `property` the trace of `run`.
-    pub(super) fn attach(
+    /// Gives the result of `property` the trace of `run`, as the file `STEM-PROPERTY.itf.json`. `about` describes the
+    /// check; start from [`Live::about`].
+    pub fn attach(
         &self,
         outcome: &mut Outcome,
         property: &str,
