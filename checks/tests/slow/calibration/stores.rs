@@ -42,7 +42,7 @@ fn a_broken_hash_limits_stateright_to_nine_states_and_is_reported_by_our_audit()
         report
             .failures()
             .iter()
-            .any(|line| line.starts_with("hash broken: 247 states with the hash of a different state"))
+            .any(|line| line.contains("hash broken: 247 states with the hash of a different state"))
     );
     let (one, other) = audit.alike.as_ref().unwrap();
     assert_ne!(one, other);

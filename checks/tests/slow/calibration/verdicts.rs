@@ -21,10 +21,7 @@ fn an_at_end_claim_is_vacuous_without_final_states() {
     assert!(report.ended.is_complete());
     assert_eq!((report.unique_states, report.transitions), (101, 100 + 91 + 1));
     assert!(matches!(verdict(&report, "ends full"), Verdict::Vacuous));
-    assert_eq!(
-        report.failures(),
-        ["ends full: vacuous (it applies to no state, step or end that the search reached)"]
-    );
+    assert_eq!(report.failures(), ["ends full is vacuous: it is never triggered"]);
 }
 
 #[test]

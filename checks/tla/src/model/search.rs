@@ -435,8 +435,8 @@ impl Spec for Tla {
         for name in &self.sources.config.postconditions {
             // TLC evaluates it after `-simulate`, so the user of that option expects a verdict.
             if self.sources.config.is_simulated {
-                let advice = "use a configuration without it";
-                remarks.failures.push(format!("undecided: POSTCONDITION {name} needs a search; {advice}"));
+                let why = format!("POSTCONDITION {name} needs a search; use a configuration without it");
+                remarks.gap(Gap::Unsupported { property: name.to_string(), why });
             } else {
                 remarks.bounds.extend(Bound::unevaluated(
                     [format!("POSTCONDITION {name}")],
@@ -446,7 +446,8 @@ impl Spec for Tla {
         }
         for part in &self.program().unjudged {
             if matches!(part, Unjudged::Conjunct { .. }) {
-                remarks.failures.push(format!("undecided: {part} may be safety, but cannot be checked"));
+                let why = format!("{part} may be safety, but cannot be checked");
+                remarks.gap(Gap::Unsupported { property: part.name().to_owned(), why });
             } else if self.is_safety_only || !matches!(part, Unjudged::Liveness(_)) {
                 remarks.bounds.extend(Bound::unevaluated([part.to_string()], "it applies only to a search"));
             }

@@ -110,7 +110,7 @@ mod liveness {
     fn search(needs_two: bool, model: Mapped) -> String {
         let scope =
             World::of::<Server>(1).config(needs_two).requests([(2, 2), (2, 1), (1, 1)]).retry_timer(());
-        quorate::test::complete(scope.following(Serving(model))).summary()
+        quorate::test::complete(scope.following(Serving(model))).remarks.lines().join("\n")
     }
 
     /// `Blocks` for two clients, with this `Allocate` and this property.
@@ -147,7 +147,7 @@ Wanted == {property}"
     fn the_fairness_of_the_specification_is_not_assumed() {
         let model = with("last' = 0", "next = 3 ~> [](next = 4)").with_liveness("Wanted");
         search(false, model.clone());
-        assert_has(&failure(|| search(true, model)), &["Wanted: violated"]);
+        assert_has(&failure(|| search(true, model)), &["Wanted is violated"]);
     }
 
     #[test]

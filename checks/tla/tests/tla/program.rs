@@ -47,7 +47,7 @@ fn a_search_that_leaves_out_a_property_or_a_postcondition_is_undecided() {
 
         let (text, json): (&[&str], &[&str]) = match code {
             2 => (&["`y` is not defined"], &[]),
-            3 => (&["UNDECIDED"], &[r#""property":"P""#, r#""met":false,"reason":"not evaluated: "#]),
+            3 => (&["UNDECIDED"], &[r#""property":"P""#, r#""met":false,"reason":"P is not evaluated: "#]),
             _ => (&[], &[]),
         };
         assert_ends(&folder, "check Two.tla", code, text);

@@ -60,7 +60,7 @@ fn a_search_judges_liveness_unless_it_is_waived_and_is_only_listed_beside_code()
         "WF_x(Next)",
     ] {
         let spec = with(property, "");
-        assert_has(&failure(|| complete(spec.clone())), &["is broken", "assumed: no fairness"]);
+        assert_has(&failure(|| complete(spec.clone())), &["is violated", "assumed: no fairness"]);
 
         let caveat = ["the liveness of PROPERTY Wanted"];
         assert_has(&complete(spec.safety_only()).remarks.lines().join("\n"), &caveat);
@@ -80,7 +80,7 @@ fn nested_safety_is_never_waived_and_leaves_all_checks_but_a_search_undecided() 
     for property in ["~<>(x = 2)", "x = 0 => [](x = 0)", "[](x = 1 => [](x = 1))", r"[](x < 2 /\ <>(x = 1))"]
     {
         let spec = with(property, "").safety_only();
-        assert_has(&failure(|| complete(spec.clone())), &["Wanted: violated"]);
+        assert_has(&failure(|| complete(spec.clone())), &["Wanted is violated"]);
         assert_has(&failure(|| spec.mapped()), &["undecided", "in PROPERTY Wanted"]);
 
         let random_runs = Sampling::new("tla", "test", spec.clone(), Form::debug()).seeds(0..1);

@@ -108,7 +108,7 @@ fn a_result_names_what_was_not_evaluated() {
         &lines(open("Counters").safety_only()),
         &["not evaluated: the liveness of PROPERTY Returns", "ASSUME in Counter"],
     );
-    assert_has(&lines(open("Names")), &["note: the action Never was never enabled"]);
+    assert_has(&lines(open("Names")), &["the action Never was never enabled"]);
 
     let spec = over_x("Next == x' = x  Done == TRUE", &format!("{PLAIN} TYPE Done"));
     assert_has(&lines(spec), &["not evaluated: TYPE Done"]);

@@ -116,7 +116,10 @@ fn only_the_temporal_part_is_judged_without_the_symmetry() {
     let verdicts = Vec::from_iter(report.findings.iter().map(|one| (one.claim.id(), one.verdict.word())));
     assert_eq!(verdicts, [("Inv", "complete"), ("Prop", "complete"), ("Prop-temporal", "violated")]);
     assert_eq!(report.unique_states, 2);
-    assert_has(&report.summary(), &["reduced: SYMMETRY Sym", "without the reduction, has found 4 states"]);
+    assert_has(
+        &report.outcome().lines().join("\n"),
+        &["reduced: under SYMMETRY Sym", "without the reduction, has found 4 states"],
+    );
 }
 
 #[test]
@@ -132,7 +135,7 @@ fn a_cut_search_names_the_reduction_that_it_cannot_use() {
     let spec = case(&format!("{}\nInv == x < 2", blocks()["view-hides-a-counter: undecided"]));
     let report = limited(&spec);
     assert!(report.finding("Inv").unwrap().verdict.is_green());
-    assert_has(&report.failures().join("\n"), &["Prop: undecided", "VIEW View", "--safety-only"]);
+    assert_has(&report.failures().join("\n"), &["Prop is not evaluated", "VIEW View", "--safety-only"]);
     assert_eq!(quorate::test::complete(spec.safety_only()).unique_states, 2);
 }
 
@@ -145,7 +148,7 @@ Prop == []<>(f[1] = 1)
 Small == f[1] + f[2] < 2
 cfg: CONSTRAINT Small";
     assert_has(
-        &quorate::test::complete(case(text)).summary(),
+        &quorate::test::complete(case(text)).remarks.lines().join("\n"),
         &[r"liveness assumes \A p \in P : WF_f(Flip(p)), SF_f(Flip(1))", "the runs that stay within Small"],
     );
 

@@ -27,6 +27,8 @@ pub(crate) fn rewritten(mut outcome: Outcome, spec: &Tla) -> Outcome {
     }
 
     if has_error {
+        // Recording the trace has met the same error again.
+        outcome.advice.clear();
         outcome
             .results
             .retain(|result| !matches!(result.conclusion, Conclusion::Bounded { limit: Limit::Panic, .. }));
